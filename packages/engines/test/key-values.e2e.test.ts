@@ -9,7 +9,7 @@ import { inspect } from 'node:util'
 import { utf8Decode, utf8Encode } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import { openKeyValues } from '@myelin/engines'
-import { runTool, skipWithoutTool } from '@myelin/testkit'
+import { runTool, skipWithoutTool, VirtualClock } from '@myelin/testkit'
 import { jetstreamManager } from '@nats-io/jetstream'
 import { connect } from '@nats-io/transport-node'
 import { etcdServer, freePort, natsServer, type Server } from './servers.ts'
@@ -81,6 +81,19 @@ test('the next server of etcd is asked if one is gone', etcd, async () => {
   assert.ok(await values.put('values/a', utf8Encode('a')))
 })
 
+test('an etcd that stays silent is reported like one that is gone', etcd, async () => {
+  await using server = await etcdServer()
+  const clock = new VirtualClock()
+  await using values = await openKeyValues({ url: server.url, clock })
+  server.freeze()
+  const refused = assert.rejects(values.get('values/a'), {
+    code: 'CONSENSUS_NO_QUORUM',
+    message: /no answer for 10 s/,
+  })
+  await clock.advance(10_000)
+  await refused
+})
+
 test('other clients of NATS find the keys in a bucket', nats, async () => {
   await using server = await natsServer()
   await using values = await openKeyValues({ url: `${server.url}/acme`, clock })
@@ -113,6 +126,8 @@ test('etcd and NATS ask for a certificate', {
 }, async () => {
   await using first = await etcdServer('IP:127.0.0.1')
   const [authority, key] = [first.authority, join(first.folder, 'key.pem')]
+  // If etcd is killed before it has stored its own membership, it never elects a leader again.
+  await etcdctl(first, '--command-timeout=60s', 'put', 'started', 'yes')
   await first.kill()
   await first.start(['--client-cert-auth', '--trusted-ca-file', authority])
   const files = `cert_file: "${authority}", key_file: "${key}", ca_file: "${authority}"`

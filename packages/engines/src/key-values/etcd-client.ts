@@ -3,7 +3,7 @@
 
 import { Agent as HttpAgent, type IncomingMessage, request as requestHttp } from 'node:http'
 import { Agent as HttpsAgent, request as requestHttps } from 'node:https'
-import { describeError } from '@myelin/base'
+import { type Clock, describeError } from '@myelin/base'
 import { ConsensusError } from '@myelin/consensus'
 import type { StoreAddress } from './store-address.ts'
 
@@ -20,15 +20,17 @@ type Json = Readonly<Record<string, unknown>>
 
 export class EtcdClient implements Disposable {
   readonly #address: StoreAddress
+  readonly #clock: Clock
   readonly #agent: HttpAgent | HttpsAgent
   readonly place: string
   #token: string | undefined
   /** The server that answered last. */
   #turn = 0
 
-  constructor(address: StoreAddress) {
+  constructor(address: StoreAddress, clock: Clock) {
     const { scheme, hosts, ca, cert, key } = address
     this.#address = address
+    this.#clock = clock
     this.place = `etcd at ${hosts.join(', ')}`
     const tls = { ...(ca && { ca }), ...(cert && { cert }), ...(key && { key }) }
     this.#agent =
@@ -39,8 +41,17 @@ export class EtcdClient implements Disposable {
 
   /** Throws `CONSENSUS_NO_QUORUM` if no server answers. */
   async call(path: string, body: Json): Promise<Json> {
-    const response = await this.#post(path, body, AbortSignal.timeout(answerMs))
-    return JSON.parse(await textOf(response)) as Json
+    const late = new AbortController()
+    const timer = this.#clock.setTimer(answerMs, () => late.abort())
+    try {
+      return JSON.parse(await textOf(await this.#post(path, body, late.signal))) as Json
+    } catch (error) {
+      if (error instanceof ConsensusError) throw error
+      const silence = `there was no answer for ${answerMs / 1000} s`
+      throw this.#unreachable(late.signal.aborted ? silence : describeError(error), error)
+    } finally {
+      timer.cancel()
+    }
   }
 
   /** Yields the objects of an answer that ends with the signal. */

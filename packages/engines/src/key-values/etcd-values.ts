@@ -1,6 +1,7 @@
 // Keys and values in etcd, from version 3.4. Numbers of 64 bits are text in its JSON, and bytes are
 // base64.
 
+import type { Clock } from '@myelin/base'
 import type { KeyChange, KeyValue, KeyValues } from '@myelin/consensus'
 import { EtcdClient } from './etcd-client.ts'
 import type { StoreAddress } from './store-address.ts'
@@ -28,8 +29,8 @@ export class EtcdValues implements KeyValues {
   readonly #client: EtcdClient
   readonly #prefix: string
 
-  constructor(address: StoreAddress) {
-    this.#client = new EtcdClient(address)
+  constructor(address: StoreAddress, clock: Clock) {
+    this.#client = new EtcdClient(address, clock)
     this.#prefix = `${address.name}/`
   }
 

@@ -20,6 +20,6 @@ export async function openKeyValues({ url, clock }: KeyValuesOptions): Promise<K
   if (address.scheme === 'memory')
     return (await import('@myelin/consensus')).memoryValues(address.hosts[0] ?? '')
   if (address.scheme === 'etcd' || address.scheme === 'etcds')
-    return new (await import('./etcd-values.ts')).EtcdValues(address)
+    return new (await import('./etcd-values.ts')).EtcdValues(address, clock)
   return await (await import('./nats-values.ts')).natsValues(address, clock)
 }
