@@ -35,3 +35,37 @@ test('a small heap may grow by a quarter of a gigabyte, a large one as V8 thinks
   const [own, large] = [false, true].map((isRoomy) => limitBytes({ heapMib: 200, isRoomy }))
   assert.ok((large as number) < 1.5 * (own as number), `${own}, ${large}`)
 })
+
+/** Lets 2 GiB of payloads pass through a process that keeps the last so many megabytes. */
+function passPayloads(keptMib: number): { fullCollections: number; peakMib: number } {
+  const program = `
+    import { keepHeapRoomy } from '../src/daemon/heap-room.ts'
+    import { setImmediate as turn } from 'node:timers/promises'
+    using room = keepHeapRoomy()
+    gc()
+    const kept = []
+    for (let i = 0; i < 2048 * 16; i += 1) {
+      kept[i % ${keptMib * 16}] = Buffer.allocUnsafeSlow(65536).fill(1)
+      // A session releases the ciphertext of each.
+      Buffer.allocUnsafeSlow(65536).buffer.transfer(0)
+      if (i % 16 === 0) await turn()
+    }
+    console.log('peak', process.resourceUsage().maxRSS)`
+  const printed = execFileSync(
+    process.execPath,
+    ['--expose-gc', '--trace-gc', '--input-type=module', '--eval', program],
+    { cwd: import.meta.dirname, encoding: 'utf8' },
+  )
+  const peakMib = Number(/peak (\d+)/.exec(printed)?.[1]) / 1024
+  return { fullCollections: printed.match(/Mark-Compact/g)?.length ?? 0, peakMib }
+}
+
+test('payloads that pass cause few full collections, and those that stay a while are freed', {
+  skip:
+    !process.version.startsWith('v26.') && 'only Node.js 26 has one limit for heap and payloads',
+}, () => {
+  const { fullCollections } = passPayloads(1)
+  assert.ok(fullCollections <= 5, `${fullCollections} full collections`)
+  const { peakMib } = passPayloads(200)
+  assert.ok(peakMib < 1024, `${peakMib} MiB`)
+})

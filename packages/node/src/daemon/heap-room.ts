@@ -2,6 +2,9 @@
 // heap, but V8 counts them against a limit that depends on the heap's size. An agent of 15 MB that
 // received a transfer therefore collected a hundred times per gigabyte, for some milliseconds each,
 // and delayed urgent messages. Large heaps keep V8's own limit, which saves memory.
+//
+// V8 has a second limit for payloads alone, which starts a full collection after every 64 MiB even
+// if a minor one frees them all. Without a memory limit, they count against the first one only.
 
 import { constants, type PerformanceNodeEntry, PerformanceObserver } from 'node:perf_hooks'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
@@ -14,6 +17,8 @@ const roomBytes = 256 * mib
 /** With a memory limit, garbage may take this part of what the process has left, but at least this much. */
 const leftPart = 1 / 4
 const roomBytesMin = 8 * mib
+/** In the V8 of Node.js 24, the same flag lets payloads grow by gigabytes. */
+const canJoinLimits = process.versions.v8.startsWith('14.6.')
 
 /**
  * Lasts until disposed. If the process has a memory limit, pass it. The setting affects the whole
@@ -22,6 +27,10 @@ const roomBytesMin = 8 * mib
 export function keepHeapRoomy(memoryBytesMax = 0): Disposable {
   const growthBytes = memoryBytesMax === 0 ? roomBytes : roomWithin(memoryBytesMax)
   const setGrowth = (percent: number) => setFlagsFromString(`--heap-growing-percent=${percent}`)
+  const joinLimits = (isOn: boolean) => {
+    if (canJoinLimits && memoryBytesMax === 0)
+      setFlagsFromString(`--${isOn ? '' : 'no-'}external-memory-accounted-in-global-limit`)
+  }
   const review = () => {
     const { used_heap_size: usedBytes } = getHeapStatistics()
     setGrowth(usedBytes > smallHeapBytesMax ? 0 : Math.ceil((100 * growthBytes) / usedBytes))
@@ -30,10 +39,12 @@ export function keepHeapRoomy(memoryBytesMax = 0): Disposable {
     if ((list.getEntries() as PerformanceNodeEntry[]).some(isFullCollection)) review()
   })
   observer.observe({ entryTypes: ['gc'] })
+  joinLimits(true)
   review()
   return {
     [Symbol.dispose]: () => {
       observer.disconnect()
+      joinLimits(false)
       setGrowth(0)
     },
   }
