@@ -74,6 +74,11 @@ test('the average of large updates is that of 64-bit numbers, and refuses the sa
   assert.deepEqual(averageWeights(updates), expected)
   const ruined = [...updates, { weights: new Float32Array(length).fill(Number.NaN), examples: 1 }]
   assert.throws(() => averageWeights(ruined), { message: /update_not_finite/ })
+  const opposed = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY].map((value) => ({
+    weights: new Float32Array(length).fill(value, length - 1),
+    examples: 1,
+  }))
+  assert.throws(() => averageWeights(opposed), { message: /update_not_finite/ })
 })
 
 test('an update that would ruin the average is refused with its fault', () => {

@@ -46,8 +46,6 @@ export interface VectorSum {
   /** The sum of the squares, with the precision of 32-bit floats. It may be infinite. */
   squares(values: Float32Array): number
   add(values: Float32Array, share: number): void
-  /** Adds up to as many values as fit into the cache of the processor, and returns the sum of their squares. */
-  addPiece(values: Float32Array, share: number): number
   /** Returns that many of the first sums, divided by `total`. The next call changes them. */
   meanOfPiece(length: number, total: number): Float32Array
 }
@@ -108,12 +106,6 @@ function vectorSumOf(module: SumModule, length: number): VectorSum {
         sum += squaresOfPiece(load(values, at))
       return sum
     },
-    addPiece: (values, share) => {
-      factor[0] = share
-      const bytes = load(values, 0)
-      module.add(bytes, sumsAt)
-      return squaresOfPiece(bytes)
-    },
     meanOfPiece: (length, total) => {
       factor[0] = total
       module.divide(4 * Math.ceil(length / 16) * 16)
@@ -149,8 +141,10 @@ export function vectorMean(
     const end = Math.min(mean.length, start + pieceLength)
     sums.fill(0)
     for (let at = 0; at < vectors.length; at += 1)
-      squares += pieceSum.addPiece(vectors[at]!.subarray(start, end), shares[at]!)
+      pieceSum.add(vectors[at]!.subarray(start, end), shares[at]!)
     mean.set(pieceSum.meanOfPiece(end - start, total), start)
+    // A value that is not finite makes its mean so, which saves checking each vector.
+    squares += pieceSum.squares(mean.subarray(start, end))
   }
   return Number.isFinite(squares) ? mean : undefined
 }
