@@ -7,6 +7,7 @@
 // one whose answer is expected. So a turn without success yields the processor. If that took time
 // because another process has run, the next turns yield at once.
 
+import { systemClock } from '@myelin/base/system'
 import { shmContendedUs } from '../limits.ts'
 import { yieldProcessor } from './shm-native.ts'
 
@@ -45,7 +46,7 @@ class Poller {
 
   /** Returns the time when a stream is ready or the wait is over. */
   #await(): number {
-    let nowMs = performance.now()
+    let nowMs = systemClock.monotonicMs()
     let spinUs = 0
     for (const stream of this.#awake) {
       if (stream.isReady) return nowMs
@@ -54,10 +55,10 @@ class Poller {
     const deadlineMs = this.#isContended ? nowMs : nowMs + spinUs / 1_000
     while (nowMs < deadlineMs) {
       for (const stream of this.#awake) if (stream.isReady) return nowMs
-      nowMs = performance.now()
+      nowMs = systemClock.monotonicMs()
     }
     yieldProcessor()
-    const afterMs = performance.now()
+    const afterMs = systemClock.monotonicMs()
     this.#isContended = (afterMs - nowMs) * 1_000 > shmContendedUs
     return afterMs
   }

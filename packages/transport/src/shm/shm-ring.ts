@@ -14,7 +14,10 @@
 // (Dekker). So publishing uses `Atomics.exchange`, because a read-modify-write is a full barrier on
 // every processor, even if the engine does not know that the memory is shared.
 
-import { assert } from '@myelin/base'
+import { assert, ownBytes, pooledBytes } from '@myelin/base'
+
+/** For a short chunk, memory of its own costs more than the copy. */
+const pooledBytesMax = 2_048
 
 /**
  * The 4-byte words of a cache line and the one that is fetched with it. So the two sides write to
@@ -180,7 +183,7 @@ export class RingReader {
     if (count === 0) return undefined
     const from = this.#tail & (this.capacity - 1)
     const first = Math.min(count, this.capacity - from)
-    const chunk = Buffer.allocUnsafeSlow(count)
+    const chunk = count <= pooledBytesMax ? pooledBytes(count) : ownBytes(count)
     chunk.set(this.#data.subarray(from, from + first))
     if (count > first) chunk.set(this.#data.subarray(0, count - first), first)
     this.#tail = (this.#tail + count) | 0

@@ -10,6 +10,7 @@
 
 import type { Socket } from 'node:net'
 import { BoundedQueue } from '@myelin/base'
+import { systemClock } from '@myelin/base/system'
 import { attachedTwiceError, resetError, TransportError } from '../errors.ts'
 import {
   memoryChunksMax,
@@ -217,7 +218,7 @@ export class ShmStream implements ByteStream, Pollable {
   }
 
   #deliver(handlers: ByteStreamHandlers): void {
-    const beganMs = performance.now()
+    const beganMs = systemClock.monotonicMs()
     // Only data that is there now is delivered. What handlers cause is handled later.
     let left = this.#isOver ? 0 : this.#inbound.waiting
     if (left > 0) this.#patience.heard()
@@ -227,7 +228,7 @@ export class ShmStream implements ByteStream, Pollable {
       left -= chunk.length
       if (this.#inbound.isAwaited) this.#wake()
       handlers.data(chunk)
-      if (performance.now() - beganMs >= streamTurnMsMax) break
+      if (systemClock.monotonicMs() - beganMs >= streamTurnMsMax) break
     }
     this.#checkRings()
     if (!this.#isPaused && !this.#isOver && this.#hasNewEnd) {
@@ -338,7 +339,7 @@ export class ShmStream implements ByteStream, Pollable {
   readonly #onWake = (): void => {
     this.#wakesReceived += 1
     if (this.#isOver || !this.#isAsleep) return
-    this.#patience.woken(performance.now())
+    this.#patience.woken(systemClock.monotonicMs())
     this.#rouse()
   }
 
