@@ -77,7 +77,6 @@ export const bench = defineBench({
       ...compressions.map(compressed),
       secureAggregation(isQuick ? 50 : 500, isQuick),
       ...(isQuick ? [] : [secureAggregation(1_000, isQuick)]),
-      ...(isQuick ? [] : [secureAggregation(1_000, isQuick)]),
     ]
     return { contests, [Symbol.asyncDispose]: () => open.disposeAsync() }
   },
