@@ -34,6 +34,8 @@ const slowness: Partial<Record<KindName, number>> = {
   grpc: 4,
   ws: 2,
 }
+/** As many round trips as over a socket would be over before V8 has optimised their code. */
+const memoryTripsFactor = 10
 /** Sessions over QUIC, each a connection of its own. */
 const quicSessions = 100
 const quicBulk: readonly Goal[] = [{ atLeast: 60 }]
@@ -169,12 +171,12 @@ function contestsOf(partyOf: PartyOf, amounts: Amounts, certificate: Certificate
       goals: nearSocket,
       goalsP99: [],
     }),
-    roundTrips(those('XKhfs-shm'), amounts.roundTrips, {
+    roundTrips(those('XKhfs-shm'), amounts.roundTrips * memoryTripsFactor, {
       title: '1 KiB round trip over shared memory',
       goals: [],
       goalsP99: [],
     }),
-    roundTrips(those('XKhfs-shm-plain'), amounts.roundTrips, {
+    roundTrips(those('XKhfs-shm-plain'), amounts.roundTrips * memoryTripsFactor, {
       title: '1 KiB round trip over shared memory without encryption',
       goals: [{ atMost: 8 }],
       goalsP99: [],
