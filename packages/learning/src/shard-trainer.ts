@@ -10,8 +10,7 @@ import { type WeightUpdate, weightsFromBytes } from './federated.ts'
 import { networkFromWeights, parameterCount } from './network.ts'
 import { type ClippedGradient, clippedGradient } from './privacy/clipped-gradient.ts'
 import type { GradientRequest } from './privacy/gradient-request.ts'
-import type { PrivacyBudget } from './privacy/ledger.ts'
-import { TaskAccount } from './privacy/task-account.ts'
+import type { TaskAccount } from './privacy/task-account.ts'
 import { shardRange } from './shard.ts'
 import {
   decodeTask,
@@ -30,8 +29,8 @@ export interface ShardTrainerParts {
   readonly random: Random
   /** The data set from files, for tasks whose source is `idx`. */
   readonly whole?: Dataset | undefined
-  /** What may become known about one example of this worker. Tasks that would tell more are refused. */
-  readonly budget?: PrivacyBudget | undefined
+  /** Refuses tasks that would tell too much about one example of this worker. */
+  readonly account?: TaskAccount | undefined
   /** Changes each update before it is sent, to test what a training withstands. */
   readonly tamper?: ((update: WeightUpdate, before: Float32Array) => WeightUpdate) | undefined
 }
@@ -73,16 +72,13 @@ export class ShardTrainer {
   // A worker keeps its shard from round to round, until it gets a task for another shard.
   #shard: { readonly key: string; readonly data: Dataset } | undefined
 
-  readonly #account: TaskAccount | undefined
-
   constructor(parts: ShardTrainerParts) {
     this.#parts = parts
-    this.#account = parts.budget && new TaskAccount(parts.budget)
   }
 
   /** Throws `LEARNING_TASK_INVALID` for a task that cannot be done. */
   async train(received: ReceivedTask): Promise<TrainedTask> {
-    const { task, weights, length } = this.#read(received)
+    const { task, weights, length } = await this.#read(received)
     const result = await this.#run(task, weights, received)
     const before = weights.subarray(0, length)
     const { update } = result
@@ -92,7 +88,7 @@ export class ShardTrainer {
 
   /** Adds up the gradients for a task that asks for them, and lets messages through in between. */
   async sumGradients(received: ReceivedTask): Promise<SummedTask> {
-    const { task, weights } = this.#read(received)
+    const { task, weights } = await this.#read(received)
     const { gradient: request } = task
     const { taskId, signal } = received
     if (request === undefined)
@@ -115,7 +111,7 @@ export class ShardTrainer {
     return { task, request, gradient: { sum, short }, examples: end - start }
   }
 
-  #read(received: ReceivedTask) {
+  async #read(received: ReceivedTask) {
     const { taskId, parameters, body } = received
     const task = decodeTask(parameters)
     if (!task.ok)
@@ -131,7 +127,7 @@ export class ShardTrainer {
         'LEARNING_TASK_INVALID',
         `task ${taskId} has no usable weights: ${weights.fault}`,
       )
-    this.#account?.enter(task.value, this.#dataOf(task.value).count)
+    await this.#parts.account?.enter(task.value, this.#dataOf(task.value).count)
     return { task: task.value, weights: weights.value, length }
   }
 

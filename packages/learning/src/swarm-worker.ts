@@ -1,7 +1,7 @@
 // A worker of a training. It takes tasks from the coordinator, trains on its shard and sends the update,
 // or takes part in private rounds.
 
-import type { Clock, Logger, Random } from '@myelin/base'
+import type { Clock, Logger, Random, Store } from '@myelin/base'
 import {
   type Agent,
   type BackoffOptions,
@@ -17,7 +17,9 @@ import { LearningError } from './errors.ts'
 import { farewellKind } from './farewell.ts'
 import { swarmModel } from './plan.ts'
 import { isGradientTask } from './privacy/gradient-request.ts'
+import type { PrivacyBudget } from './privacy/ledger.ts'
 import { encodeSum, sumEncoding } from './privacy/noisy-updates.ts'
+import { TaskAccount } from './privacy/task-account.ts'
 import { ReceiptChecker } from './receipts/receipt-checker.ts'
 import type { StatementSigner } from './secure-aggregation/member.ts'
 import { PrivateWorker } from './secure-aggregation/private-worker.ts'
@@ -50,8 +52,10 @@ export interface SwarmWorkerOptions {
   readonly privacy?: WorkerPrivacy | undefined
   /** In rounds with two servers, the only second one for which the worker splits its updates. */
   readonly secondServer?: AgentId | undefined
-  /** What may become known about one example of this worker. It refuses tasks that would tell more. */
-  readonly budget?: ShardTrainerParts['budget']
+  /** What may become known about one example of this worker. It ends at a task that would tell more. */
+  readonly budget?: PrivacyBudget | undefined
+  /** Keeps what has been spent of the budget. Without it, each start has the whole budget again. */
+  readonly store?: Store | undefined
   /** Changes each update before it is sent, to test what a training withstands. */
   readonly tamper?: ShardTrainerParts['tamper']
   /** Called for each event of the worker. */
@@ -68,14 +72,27 @@ export interface WorkerPrivacy {
   readonly isRequired: boolean
 }
 
-/** Works for the coordinator until the signal aborts. */
+/**
+ * Works for the coordinator until the signal aborts. With a `budget`, it throws `LEARNING_TASK_INVALID`
+ * at the first task that is beyond it; close the agent then, so that another worker gets that task.
+ */
 export async function runSwarmWorker(options: SwarmWorkerOptions): Promise<void> {
+  if (options.budget === undefined) return await work(options)
+  const account = await TaskAccount.open(options.budget, options.store)
+  await work({ ...options, account, signal: AbortSignal.any([options.signal, account.refused]) })
+  account.refused.throwIfAborted()
+}
+
+async function work(
+  options: SwarmWorkerOptions & Pick<ShardTrainerParts, 'account'>,
+): Promise<void> {
   const { agent, coordinator, clock, random, logger, signal, backoff, privacy, onEvent } = options
   const trainer = new ShardTrainer(options)
   const receipts = privacy && new ReceiptChecker(privacy.signer.publicKey, onEvent)
   const parts = { trainer, clock, random, signal, onEvent }
   using _private = receipts && new PrivateWorker({ ...privacy, ...parts, receipts })
   const feedback = new ErrorFeedback()
+  const tellRefusal = refusalTeller(logger, signal)
   const isFixed = typeof coordinator === 'string'
   await workLoop({
     agent: isFixed
@@ -88,10 +105,23 @@ export async function runSwarmWorker(options: SwarmWorkerOptions): Promise<void>
     signal,
     ...(backoff === undefined ? {} : { backoff }),
     work: async (task, client) => {
-      if (task.kind === farewellKind) onEvent?.({ kind: 'training-ended' })
-      else await sendUpdate(task, client.coordinator, { ...options, trainer, receipts, feedback })
+      if (task.kind === farewellKind) return onEvent?.({ kind: 'training-ended' })
+      const tools = { ...options, trainer, receipts, feedback }
+      await sendUpdate(task, client.coordinator, tools).catch(tellRefusal)
     },
   })
+}
+
+/** Logs why the worker refuses a task, and throws again. The same task returns, so each reason is told once. */
+function refusalTeller(logger: Logger, signal: AbortSignal): (error: unknown) => never {
+  let told = ''
+  return (error) => {
+    if (error instanceof LearningError && error.message !== told && !signal.aborted) {
+      told = error.message
+      logger.log('warn', 'task-refused', { reason: told })
+    }
+    throw error
+  }
 }
 
 /** The methods of an agent may need it as their `this`. */

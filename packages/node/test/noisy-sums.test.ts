@@ -52,7 +52,7 @@ async function trained(
     const own = at === 0 && Number.isFinite(epsilon) ? { budget: { epsilon, delta: 1e-5 } } : {}
     return () => runSwarmWorker({ agent, coordinator, signal, privacy, ...own, ...ports })
   })
-  const running = (await Promise.all(working)).map((work) => work())
+  const running = (await Promise.all(working)).map((work) => work().catch((error) => error))
   const events: SwarmEvent[] = []
   const entries: BudgetEntry[] = []
   const outcome = await runSwarmCoordinator({
@@ -65,8 +65,10 @@ async function trained(
     },
   })
   stop.abort()
-  await Promise.all(running)
-  return { outcome, events, entries }
+  const [refusal, ...others] = await Promise.all(running)
+  assert.ok(others.every((error) => error === undefined))
+  assert.equal(refusal !== undefined, Number.isFinite(epsilon))
+  return { outcome, events, entries, refusal }
 }
 
 test('members that share the noise learn, and go on when one of them leaves', async () => {
@@ -99,11 +101,12 @@ test('a worker with a budget of its own leaves the rounds that would exceed it',
   const plan = { ...base, isPrivate: true as const, privacy }
   const ledger = new PrivacyLedger(budget)
   ledger.charge(privacyUse(plan, 3))
-  const { events } = await trained('careful', plan, { epsilon: 1.01 * ledger.spent })
+  const { events, refusal } = await trained('careful', plan, { epsilon: 1.01 * ledger.spent })
   const updates = events.flatMap((event) =>
     event.kind === 'round-finished' ? [event.updates] : [],
   )
   assert.deepEqual(updates, [4, 4, 4, 3, 3, 3])
+  assert.match(String(refusal), /exceed the budget of this worker/)
 })
 
 test('each round is entered before it begins, and the one that would exceed the budget is refused', async () => {

@@ -24,7 +24,7 @@ export const workerOptions = {
   home: {
     kind: 'text',
     value: 'DIR',
-    describes: 'Folder for its keys (default: a new agent at each start).',
+    describes: 'Folder for its keys and its privacy account (default: a new agent at each start).',
   },
   data: {
     kind: 'text',
@@ -45,7 +45,7 @@ export const workerOptions = {
     kind: 'text',
     value: 'E',
     describes:
-      'Refuse tasks with which more could be learned about one example of this worker, since its start.',
+      'Leave at the first task with which more could be learned about one example of this worker. With --home, earlier runs count, too.',
   },
 } as const satisfies OptionSpecs
 
@@ -78,7 +78,7 @@ export async function workOnTraining(
   if (!isToFind && !isBack && !token) throw usageError(`the join token is missing; ${tokenMend}`)
   const [
     { createAgent, createLogger, streamSink },
-    { systemClock, systemRandom },
+    { fileStore, systemClock, systemRandom },
     { defaultPrivacy, runSwarmWorker },
     { parseAgentId, publicKeyOf },
   ] = await Promise.all([
@@ -141,6 +141,7 @@ export async function workOnTraining(
     },
     secondServer,
     budget: epsilon === undefined ? undefined : { epsilon, delta: defaultPrivacy.delta },
+    store: options.home === undefined ? undefined : fileStore(options.home),
     tamper: options.reverse ? reversed : undefined,
     backoff: { firstMs: 100, maxMs: 2_000 },
     onEvent: (work) => say({ event: 'work', work }),
