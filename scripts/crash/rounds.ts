@@ -14,6 +14,8 @@ import type { CrashSubject } from './subject.ts'
 const patienceMs = 600_000
 const complaintLengthMax = 2000
 
+const thoroughEvery = 50
+
 export interface CrashOptions {
   readonly rounds: number
   /** The longest life of a worker after its first answer. */
@@ -44,7 +46,7 @@ export async function crashRounds(
     const faults =
       answers.length === before
         ? [`the worker answered nothing, and ended with ${end}`]
-        : await subject.judge(folder, answers)
+        : await subject.judge(folder, answers, round === rounds || round % thoroughEvery === 0)
     if (faults.length > 0) return { answers: answers.length, faults, folder }
     onRound?.(round, answers.length)
   }

@@ -7,6 +7,13 @@ export interface CrashSubject {
    * writes to its standard output with `answer`, one JSON value for each.
    */
   readonly worker: string
-  /** Looks into the folder after a kill: what of all answers so far does not hold. */
-  judge(folder: string, answers: readonly unknown[]): Promise<readonly string[]>
+  /**
+   * Looks into the folder after a kill: what of all answers so far does not hold. Slow searches for damage that
+   * would stay may wait for a thorough round, such as the last one.
+   */
+  judge(
+    folder: string,
+    answers: readonly unknown[],
+    isThorough: boolean,
+  ): Promise<readonly string[]>
 }

@@ -29,13 +29,15 @@ export function openVault(folder: string): Vault {
 export const vaultSubject: CrashSubject = {
   name: 'vault',
   worker: resolve(import.meta.dirname, 'vault-worker.ts'),
-  judge: async (folder, answers) => {
+  judge: async (folder, answers, isThorough) => {
     await using vault = openVault(folder)
     const there = new Set(vault.keys('entry/'))
     const lost = (answers as readonly VaultAnswer[]).filter((key) => !there.has(key))
     const faults = lost.map((key) => `${key} is gone`)
     const count = vault.get('count') ?? 0
     if (count !== there.size) faults.push(`${there.size} entries were counted as ${count}`)
+    // This verifies every signature since the first round.
+    if (!isThorough) return faults
     const { damaged, areEntriesWhole } = await vault.check()
     if (damaged.length > 0 || !areEntriesWhole) faults.push('the copy is damaged')
     return faults

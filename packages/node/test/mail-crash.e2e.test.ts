@@ -150,7 +150,7 @@ test('after a sync that failed nothing more is acknowledged', { skip: straceIsMi
     .split('\n')
     .map((line) => JSON.parse(line))
   assert.ok(answers.length > 0, 'the fault came before the first mail')
-  return Promise.resolve(mailSubject.judge(folder, answers)).then((faults) =>
+  return Promise.resolve(mailSubject.judge(folder, answers, true)).then((faults) =>
     assert.deepEqual(faults, []),
   )
 })
