@@ -86,7 +86,7 @@ export {
 } from './quic/engine-choice.ts'
 export { type QuicOptions, quic } from './quic/quic.ts'
 export { type ShmOptions, shm } from './shm/shm.ts'
-export { type TcpOptions, tcp } from './tcp/tcp.ts'
+export { type SocketListen, type TcpOptions, tcp, tcpListener } from './tcp/tcp.ts'
 export { endsOf } from './tcp/tcp-socket.ts'
 export { type TlsListen, type TlsTransportOptions, tls, tlsListener } from './tls/tls.ts'
 export { type TlsIdentity, type TlsOptions, tlsGroups, tlsSuites } from './tls/tls-options.ts'

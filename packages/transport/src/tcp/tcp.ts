@@ -6,7 +6,7 @@ import { tcpEndpoint } from '../address.ts'
 import type { ByteStream, DialOptions, Listener, StreamTransport } from '../ports.ts'
 import { type ListenerOptions, listenerBounds } from './net-listener.ts'
 import { NetStream } from './net-stream.ts'
-import { dialTcp, endpointOf, endsOf, listenTcp } from './tcp-socket.ts'
+import { dialTcp, endpointOf, endsOf, listenTcp, type TcpListen } from './tcp-socket.ts'
 
 /** Options of the transport `tcp`. */
 export interface TcpOptions extends ListenerOptions {
@@ -40,6 +40,15 @@ export function tcp(options: TcpOptions = {}): StreamTransport {
       return listenTcp({ address, endpoint, bounds, logger, reusePort, onSocket })
     },
   }
+}
+
+/** What a transport that reads the sockets itself asks of a listener. */
+export type SocketListen = Pick<TcpListen, 'address' | 'endpoint' | 'suffix' | 'onSocket'>
+
+/** Returns a function that listens on TCP. Limits and lists of addresses apply as in the transport `tcp`. */
+export function tcpListener(options: ListenerOptions): (listen: SocketListen) => Promise<Listener> {
+  const { logger = silentLogger } = options
+  return (listen) => listenTcp({ ...listen, bounds: listenerBounds(options), logger })
 }
 
 function tcpStream(socket: Socket): ByteStream {
