@@ -16,6 +16,8 @@ export type NodeErrorCode =
   /** The records of groups cannot be opened, read or written. */
   | 'NODE_GROUPS'
   | 'NODE_HOME'
+  /** A ticket key of an agent behind a web site does not exist, or cannot be made as asked. */
+  | 'NODE_HTX_KEY'
   | 'NODE_JOIN'
   /** The other end of a control socket violated the protocol, or a parameter of a call is invalid. */
   | 'NODE_CONTROL'

@@ -140,6 +140,7 @@ export type { AgentGroups } from './groups/agent-groups.ts'
 export { type AgentKeyPlace, isAgentHome, keyFileName } from './home/agent-keys.ts'
 export { type Home, type HomeOptions, openHome } from './home/home.ts'
 export { PeerMemory, type RememberedPeer } from './home/peer-memory.ts'
+export type { AgentHtx, HtxKey, HtxKeyOptions } from './htx/htx-keys.ts'
 export { type RotatingFile, type RotatingFileOptions, rotatingFile } from './logs/log-file.ts'
 export {
   type ConfiguredLogger,

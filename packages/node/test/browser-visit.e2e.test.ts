@@ -8,9 +8,8 @@ import { createServer as createHttp2Server, type Http2Server } from 'node:http2'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { after, test } from 'node:test'
+import { test } from 'node:test'
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls'
-import { systemClock, systemRandom } from '@myelin/base/system'
 import {
   type ClientHello,
   currentChromium,
@@ -18,16 +17,8 @@ import {
   fingerprintOf,
 } from '@myelin/privacy/tls'
 import { verifies } from '@myelin/testkit'
-import { Authority, skipWithoutOpenssl } from '../../transport/test/certificates.ts'
-import { htx } from '../src/htx/lazy-htx.ts'
 import { chromiumPath, withoutChromium } from './dashboard-scene.ts'
-
-const skip = skipWithoutOpenssl
-const authority = skip ? undefined : new Authority()
-after(() => authority?.dispose())
-const identity = authority?.issue('DNS:localhost') ?? { key: '', cert: '' }
-/** The code of an agent that does not exist. */
-const code = `${'B'.repeat(53)}A`
+import { code, identity, openHtx, skip } from './htx-scene.ts'
 
 interface Site extends AsyncDisposable {
   readonly port: number
@@ -63,11 +54,10 @@ async function openSite(protocol: string, meet: (socket: TLSSocket) => void): Pr
   }
 }
 
-async function visitAsAgent({ port }: Site): Promise<void> {
-  const secret = async () => new Uint8Array(32)
-  const parts = { tls: {}, site: undefined, name: undefined, clock: systemClock, secret }
-  const transport = htx({ ...parts, random: systemRandom })
-  await transport.dial(`/dns4/localhost/tcp/${port}/htx/${code}`).catch(() => {})
+async function visitAsAgent({ port }: Site, way = ''): Promise<void> {
+  await openHtx()
+    .dial(`/dns4/localhost/tcp/${port}${way}/htx/${code}`)
+    .catch(() => {})
 }
 
 test('HTTP/2 begins with the bytes that Chromium 156 sends', { skip }, async () => {

@@ -3,48 +3,37 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { type AddressInfo, createServer as createTcpServer } from 'node:net'
-import { after, test } from 'node:test'
+import { test } from 'node:test'
 import { createServer, rootCertificates } from 'node:tls'
-import { systemClock, systemRandom } from '@myelin/base/system'
 import { decodeClientHello, fingerprintOf } from '@myelin/privacy/tls'
 import { streamTransportCompliance, verifies } from '@myelin/testkit'
-import { Authority, skipWithoutOpenssl } from '../../transport/test/certificates.ts'
+import { quic } from '@myelin/transport'
+import { noOpenssl } from '../../transport/test/quic-engines.ts'
 import type { BrowserName } from '../src/configuration/settings/htx-settings.ts'
-import { htx } from '../src/htx/lazy-htx.ts'
+import { anyPort, authority, code, identity, openHtx as open, skip } from './htx-scene.ts'
 
-verifies('R209', 'R214')
+verifies('R208', 'R209', 'R214')
 
-const skip = skipWithoutOpenssl
-const authority = skip ? undefined : new Authority()
-after(() => authority?.dispose())
-const identity = authority?.issue('DNS:localhost,IP:127.0.0.1') ?? { key: '', cert: '' }
+const ways = [
+  { name: 'HTTP/2', address: anyPort, browser: 'chromium', skip },
+  { name: 'HTTP/1.1', address: anyPort, browser: 'none', skip },
+  { name: 'WebSocket', address: '/ip4/127.0.0.1/tcp/0/tls/ws/htx', browser: 'chromium', skip },
+  {
+    name: 'QUIC',
+    address: '/ip4/127.0.0.1/udp/0/quic-v1/htx',
+    browser: 'chromium',
+    skip: skip || noOpenssl,
+  },
+] as const
 
-/** The code of an agent that does not exist. */
-const code = `${'B'.repeat(53)}A`
-
-interface Options {
-  readonly browser?: BrowserName
-  readonly authorities?: () => readonly string[]
-  readonly admits?: () => boolean
-}
-
-const open = ({ browser, authorities, ...tls }: Options = {}) =>
-  htx({
-    authorities,
-    ...{ tls: { ...identity, ...tls }, site: undefined, name: undefined },
-    ...(browser !== undefined && { browser }),
-    ...{ clock: systemClock, random: systemRandom },
-    secret: async () => new Uint8Array(32).fill(7),
-  })
-
-for (const browser of ['chromium', 'none'] as const)
+for (const { name, address, browser, skip } of ways)
   streamTransportCompliance(
     async () => ({
-      transport: open({ browser }),
-      address: () => '/ip4/127.0.0.1/tcp/0/htx',
+      transport: open({ browser, quic: quic() }),
+      address: () => address,
       dispose: async () => {},
     }),
-    { test: (title, body) => test(title, { skip }, body), name: `htx as ${browser}` },
+    { test: (title, body) => test(title, { skip }, body), name: `htx over ${name}` },
   )
 
 test('a connection to a site has the fingerprint of the chosen browser', async () => {
@@ -107,7 +96,7 @@ test('a site that is called by its name needs a valid certificate', { skip }, as
 })
 
 test('lists of addresses apply to a web site too', { skip }, async () => {
-  await using listener = await open({ admits: () => false }).listen(
+  await using listener = await open({ tls: { ...identity, admits: () => false } }).listen(
     '/ip4/127.0.0.1/tcp/0/htx',
     () => assert.fail('a stream'),
   )

@@ -9,28 +9,15 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { systemClock, systemRandom } from '@myelin/base/system'
-import { Authority, skipWithoutOpenssl } from '../../transport/test/certificates.ts'
-import { htx } from '../src/htx/lazy-htx.ts'
+import { anyPort, openHtx, portOf, skip } from './htx-scene.ts'
 
-const skip = skipWithoutOpenssl
-const authority = skip ? undefined : new Authority()
-const identity = authority?.issue('DNS:localhost') ?? { key: '', cert: '' }
 const folder = mkdtempSync(join(tmpdir(), 'myelin-site-'))
 writeFileSync(join(folder, 'index.html'), '<h1>Recipes</h1>')
-after(() => {
-  authority?.dispose()
-  rmSync(folder, { recursive: true })
-})
+after(() => rmSync(folder, { recursive: true }))
 
 async function openSite(site: string) {
-  const transport = htx({
-    ...{ tls: identity, site, name: undefined, clock: systemClock, random: systemRandom },
-    secret: async () => new Uint8Array(32).fill(7),
-  })
-  const listener = await transport.listen('/ip4/127.0.0.1/tcp/0/htx', () => assert.fail('an agent'))
-  const port = /\/tcp\/(\d+)/.exec(listener.addresses[0] ?? '')?.[1]
-  return { url: `https://127.0.0.1:${port}`, close: () => listener.close() }
+  const listener = await openHtx({ site }).listen(anyPort, () => assert.fail('an agent'))
+  return { url: `https://127.0.0.1:${portOf(listener)}`, close: () => listener.close() }
 }
 
 /** Asks for a page over HTTP/2. */

@@ -12,26 +12,49 @@ export {
   isDarkName,
 } from './dark/address.ts'
 export { PrivacyError, type PrivacyErrorCode } from './errors.ts'
+export { deviationOf, type SiteDeviation, type SiteProfile } from './htx/calibration.ts'
+export { type Cover, Fallback, type FallbackPlan } from './htx/fallback.ts'
+export { type HtxEnd, type HtxFault, htxCloseCodes, htxFaults } from './htx/faults.ts'
+export { FrameBuffer, type FrameBufferOptions, type SealedFrame } from './htx/frame-buffer.ts'
 export {
-  associatedOf,
-  encodeFrame,
-  FrameBuffer,
   type FrameFault,
+  type FrameHead,
+  type FrameLayout,
+  type FrameLayoutName,
+  frameLayouts,
   frameTypes,
   type HtxFrameType,
-  type SealedFrame,
-} from './htx/frame.ts'
+  type ReadHead,
+} from './htx/frame-layouts.ts'
+export type { HtxHandshakeConfig } from './htx/handshake.ts'
 export { IdlePadding, type IdlePaddingParts } from './htx/idle-padding.ts'
-export { InnerKey, innerSecrets, nonceSalt } from './htx/inner-keys.ts'
-export { type HtxConfig, type HtxEvents, HtxSession, type HtxState } from './htx/session.ts'
+export { drawPriority, PingSchedule, type PingScheduleParts } from './htx/ping-schedule.ts'
+export type { HtxProfileName } from './htx/profiles.ts'
+export {
+  type HtxConfig,
+  type HtxEvents,
+  HtxSession,
+  type HtxState,
+  htxSentBytesMax,
+} from './htx/session.ts'
 export {
   createTicket,
+  type GateKey,
+  proveTicket,
   TicketGate,
   type TicketKey,
   ticketKeyIdBytes,
-  ticketOf,
 } from './htx/ticket.ts'
-export { cellBytes, hopDelayMsMax, mixHopsMax, onionHopsMax } from './limits.ts'
+export {
+  type CarrierPolicy,
+  type CarrierTexts,
+  carryTicket,
+  drawCarrier,
+  findTicket,
+  parseCarrierPolicy,
+  type TicketCarrier,
+} from './htx/ticket-carriers.ts'
+export { cellBytes, hopDelayMsMax, mixHopsMax, onionHopsMax, ticketWorkBitsMax } from './limits.ts'
 export { delayInput, drawnDelay } from './mix/drawn-delay.ts'
 export { exponential } from './mix/exponential.ts'
 export {

@@ -37,7 +37,16 @@ export const htxFrameBytesMax: number = 2 ** 24 - 1
 export const htxChunkBytes = 65_536
 /** Bytes that may be under way on a stream, and on a connection (HTX 1.1 §5.4). */
 export const htxWindowBytes = 65_535
+/** A window that grows beyond this is a fault, as in HTTP/2. */
+export const htxWindowBytesMax: number = 2 ** 31 - 1
+/** Streams that the other side may have open. */
 export const htxStreamsMax = 1024
+/** Pieces of an incomplete frame that are kept as they came. */
+export const htxPiecesMax = 32
+/** One message of the handshake. The longest has a key of ML-KEM. */
+export const htxHandshakeBytesMax = 2048
+/** Zero bits that a ticket may have to prove. */
+export const ticketWorkBitsMax = 28
 
 assert(mixHeldOfPeerMax < mixHeldMax, 'one peer must leave room for others')
 assert(cellBytes - onionHopsMax * 17 > 1300, 'the key exchange must fit in the innermost cell')

@@ -1,103 +1,16 @@
+// Connections of HTX: streams, windows, keys, and what ends them.
+
 import assert from 'node:assert/strict'
+import { createCipheriv } from 'node:crypto'
 import { test } from 'node:test'
-import { hexDecode, hexEncode } from '@myelin/base'
-import { X25519KeyPair } from '@myelin/crypto'
+import { FrameBuffer, frameLayouts, type HtxFault, HtxSession } from '@myelin/privacy'
 import { SeededRandom, verifies } from '@myelin/testkit'
-import { associatedOf, encodeFrame, FrameBuffer } from '../src/htx/frame.ts'
-import { innerSecrets, nonceSalt } from '../src/htx/inner-keys.ts'
-import { type HtxEvents, HtxSession } from '../src/htx/session.ts'
-import { createTicket, TicketGate, ticketOf } from '../src/htx/ticket.ts'
+import { isKeySpent } from '../src/htx/inner-keys.ts'
+import { connect, exporter, type PairOptions } from './htx-pair.ts'
 
 const random = new SeededRandom('htx')
 const bytes = (length: number) => random.fill(new Uint8Array(length))
-const hex = (text: string) => hexDecode(text) as Uint8Array
-
-test('tickets and inner keys have the values that two other programs compute', () => {
-  verifies('R210')
-  const shared = hex('9e004098efc091d4ec2663b4e9f5cfd4d7064571690b4bea97ab146ab9f35056')
-  const ticket = ticketOf(shared, hex('0001020304050607'), 482_000)
-  assert.equal(
-    hexEncode(ticket),
-    'f268f0e57e6ba6d0a0ad4026b6f202b24d6ff4b9081658e7f8485d873081ab07',
-  )
-  const { client, server } = innerSecrets(new Uint8Array(32).fill(0x55))
-  assert.equal(
-    hexEncode(client),
-    '1063df7a11c8de65674a9f64237637d3f2fee33fb0ad55cea3a2ed37c797cb3d',
-  )
-  assert.equal(
-    hexEncode(server),
-    '0d0a8e462963b54e659c1113e9bf3d81a036a7d9f40e2e540a9ac8ecf426a992',
-  )
-  assert.equal(hexEncode(nonceSalt(client)), 'b5f215f89f4367b6a07fd627')
-  assert.equal(hexEncode(nonceSalt(server)), '64d0a17f48b10c1dcce407fd')
-})
-
-test('a ticket opens the gate once, within an hour of its time', () => {
-  verifies('R210')
-  const key = X25519KeyPair.generate(random)
-  const id = bytes(8)
-  const gate = new TicketGate(key, id)
-  const nowMs = Date.UTC(2026, 0, 1, 12, 30)
-  const create = (keyId = id) =>
-    createTicket({ id: keyId, publicKey: key.publicKey }, { random, nowMs }) as Uint8Array
-  const ticket = create()
-  assert.ok(ticket.length >= 129 && ticket.length <= 169)
-  assert.equal(gate.accepts(ticket, nowMs + 3_600_000), true)
-  assert.equal(gate.accepts(ticket, nowMs), false)
-  assert.equal(gate.accepts(create(), nowMs + 3 * 3_600_000), false)
-  assert.equal(gate.accepts(create(bytes(8)), nowMs), false)
-  assert.equal(gate.accepts(bytes(140), nowMs), false)
-  const named = [ticket, create(bytes(8)), bytes(140), bytes(0)].map((one) => gate.isNamed(one))
-  assert.deepEqual(named, [true, false, false, false])
-})
-
-interface End {
-  readonly session: HtxSession
-  readonly received: Map<number, number>
-  reason: string | undefined
-}
-
-/** Two ends of a connection whose bytes arrive in pieces. */
-function connect(changed: (chunk: Uint8Array) => Uint8Array = (chunk) => chunk) {
-  const key = X25519KeyPair.generate(random)
-  const exporter = bytes(32)
-  const queue: (() => void)[] = []
-  let nowMs = 0
-  const endOf = (role: 'client' | 'server', other: () => End): End => {
-    const received = new Map<number, number>()
-    const events: HtxEvents = {
-      write: (written) => {
-        for (const piece of [written.slice(0, 7), written.slice(7)])
-          queue.push(() => other().session.receive(changed(piece)))
-      },
-      opened: () => {},
-      data: (stream, data) => {
-        received.set(stream, (received.get(stream) ?? 0) + data.length)
-        end.session.consumed(stream, data.length)
-      },
-      writable: () => {},
-      closed: (reason) => {
-        end.reason = reason
-      },
-    }
-    const keys = role === 'client' ? { serverKey: key.publicKey } : { key }
-    const config = { role, exporter, random, ...keys, monotonicMs: () => nowMs }
-    const end: End = { session: new HtxSession(config, events), received, reason: undefined }
-    return end
-  }
-  const client: End = endOf('client', () => server)
-  const server: End = endOf('server', () => client)
-  const run = () => {
-    for (let next = queue.shift(); next !== undefined; next = queue.shift()) next()
-  }
-  client.session.start()
-  run()
-  const wait = (ms: number) => {
-    nowMs += ms
-  }
-  return { client, server, run, wait }
-}
+const typesOf = (frames: readonly Uint8Array[]) => frames.map((frame) => frame[3])
 
 test('both sides open streams, with odd and even numbers, and send more than a window', () => {
   verifies('R207', 'R209', 'R211', 'R213')
@@ -117,6 +30,52 @@ test('both sides open streams, with odd and even numbers, and send more than a w
   assert.equal(client.received.get(even), 10)
 })
 
+test('credit is given when half of a window was used', () => {
+  verifies('R209')
+  const { client, server, run } = connect()
+  const stream = client.session.openStream()
+  server.written.length = 0
+  client.session.send(stream, bytes(32_767))
+  run()
+  assert.deepEqual(typesOf(server.written), [])
+  client.session.send(stream, bytes(1))
+  run()
+  // One for the stream, and one for the connection.
+  assert.deepEqual(typesOf(server.written), [4, 4])
+})
+
+test('streams that have ended make room for others', () => {
+  const { client, server, run } = connect({ server: { streamsMax: 1 } })
+  for (let i = 0; i < 5; i += 1) {
+    const stream = client.session.openStream()
+    client.session.end(stream)
+    run()
+    server.session.end(stream)
+    run()
+  }
+  assert.deepEqual(
+    [client.session.streams, server.session.streams, server.ended],
+    [[], [], undefined],
+  )
+})
+
+test('the handshake has a key of ML-KEM, and fails with another exporter or without that key', () => {
+  verifies('R206', 'R207')
+  const lengthOf = (options: PairOptions) => connect(options).client.written[0]?.length
+  // Its length, X25519, ML-KEM-768 with a tag (FIPS 203, table 3), and the tag of the empty payload.
+  assert.equal(lengthOf({}), 2 + 32 + 1184 + 16 + 16)
+  assert.equal(lengthOf({ both: { isHybrid: false } }), 2 + 32 + 16)
+  for (const server of [
+    { exporter: bytes(32) },
+    { isHybrid: false },
+    { profile: 'aivillage' } as const,
+  ]) {
+    const pair = connect({ server })
+    assert.equal(pair.server.ended?.fault, 'handshake_failed')
+    assert.notEqual(pair.client.session.state, 'open')
+  }
+})
+
 test('padding is ignored, and data goes on after it', () => {
   const { client, server, run } = connect()
   const stream = client.session.openStream()
@@ -124,56 +83,187 @@ test('padding is ignored, and data goes on after it', () => {
   client.session.send(stream, bytes(10))
   run()
   assert.deepEqual([...server.received], [[stream, 10]])
-  assert.equal(server.reason, undefined)
+  assert.equal(server.ended, undefined)
 })
 
-test('keys are replaced after an hour, and after 65,536 frames', () => {
+test('keys are replaced after an hour, after 65,536 frames and after 8 GiB', () => {
   verifies('R215')
-  const { client, server, run, wait } = connect()
+  const { client, server, run, wait } = connect({ both: { windowBytes: 2 ** 20 } })
   const stream = client.session.openStream()
-  for (let hour = 0; hour < 3; hour += 1) {
-    client.session.send(stream, bytes(10))
-    run()
-    wait(3_600_001)
-  }
-  for (let i = 0; i < 70_000; i += 1) {
-    client.session.send(stream, Uint8Array.of(1))
-    if (i % 1000 === 0) run()
-  }
   run()
-  assert.equal(server.received.get(stream), 70_030)
-  assert.equal(server.reason, undefined)
+  client.written.length = 0
+  for (const ms of [3_599_999, 1]) {
+    wait(ms)
+    client.session.send(stream, bytes(1))
+  }
+  assert.deepEqual(typesOf(client.written.splice(0)), [0, 3, 0])
+  for (let i = 0; i < 65_540; i += 1) client.session.send(stream, Uint8Array.of(1))
+  run()
+  // One frame was sent with this key before, and the last one replaces it.
+  assert.equal(typesOf(client.written).indexOf(3), 65_534)
+  assert.equal(server.received.get(stream), 65_542)
+  assert.deepEqual([isKeySpent(1, 2 ** 33 - 1, 0), isKeySpent(1, 2 ** 33, 0)], [false, true])
 })
 
-test('a connection ends at the first frame that was changed, or is not allowed', () => {
+test('a connection ends at the first frame that was changed', () => {
   verifies('R293')
   let isChanging = false
-  const { client, server, run } = connect((chunk) => {
-    if (!isChanging || chunk.length < 20) return chunk
-    const changed = chunk.slice()
-    changed[10] = (changed[10] as number) ^ 1
-    return changed
-  })
+  const changed = (chunk: Uint8Array) =>
+    isChanging && chunk.length > 100 ? chunk.with(10, 0) : chunk
+  const { client, server, run } = connect({ changed })
   isChanging = true
   client.session.send(client.session.openStream(), bytes(100))
   run()
-  assert.equal(server.reason, 'a frame was changed')
-  assert.equal(server.session.state, 'closed')
-  const buffer = new FrameBuffer(1000)
-  buffer.push(Uint8Array.of(0, 4, 0, 0))
-  assert.deepEqual(buffer.next(), { ok: false, fault: 'frame_too_long' })
-  const unknown = new FrameBuffer()
-  unknown.push(Uint8Array.of(0, 0, 1, 9))
-  assert.deepEqual(unknown.next(), { ok: false, fault: 'frame_type' })
+  assert.deepEqual(server.ended, { code: 2, fault: 'frame_changed', reason: 'frame_changed' })
+  assert.deepEqual(client.ended, { code: 2, fault: undefined, reason: 'frame_changed' })
+  assert.deepEqual([client.session.state, server.session.state], ['closed', 'closed'])
+})
+
+/** Frames of a client in the profile `spec`, made here from the published key and salt: head and content. */
+function forged(frames: readonly (readonly [string, Uint8Array])[]): Uint8Array {
+  const key = Buffer.from('1063df7a11c8de65674a9f64237637d3f2fee33fb0ad55cea3a2ed37c797cb3d', 'hex')
+  const sealed = frames.flatMap(([text, content], count) => {
+    const [head, nonce] = [Buffer.from(text, 'hex'), Buffer.from('b5f215f89f4367b6a07fd627', 'hex')]
+    nonce[0] = (nonce[0] as number) ^ count
+    const cipher = createCipheriv('chacha20-poly1305', key, nonce, { authTagLength: 16 })
+    cipher.setAAD(head, { plaintextLength: content.length })
+    const length = Buffer.of(content.length >> 16, content.length >> 8, content.length)
+    return [length, head, cipher.update(content), cipher.final(), cipher.getAuthTag()]
+  })
+  return Buffer.concat(sealed)
+}
+
+const [none, one] = [new Uint8Array(0), new Uint8Array(1)]
+const credit = (text: string) => Buffer.from(text, 'hex')
+const faults: readonly (readonly [string, Parameters<typeof forged>[0], HtxFault, number])[] = [
+  ['data on an even stream that the server has not opened', [['0002', one]], 'stream_parity', 7],
+  ['credit for such a stream', [['0404', credit('00000001')]], 'stream_parity', 7],
+  ['data on stream 0', [['0000', one]], 'frame_stream', 7],
+  ['a stream number beyond 2^53', [['00ffffffffffffffff', one]], 'frame_stream', 7],
+  [
+    'data after the end of a stream',
+    [
+      ['0001', none],
+      ['0001', one],
+    ],
+    'stream_ended',
+    7,
+  ],
+  [
+    'a stream number that falls',
+    [
+      ['0005', one],
+      ['0003', one],
+    ],
+    'stream_ended',
+    7,
+  ],
+  [
+    'a third stream of two',
+    [
+      ['0001', one],
+      ['0003', one],
+      ['0005', one],
+    ],
+    'streams_too_many',
+    9,
+  ],
+  [
+    'more than the window of a stream',
+    [
+      ['0001', bytes(65_535)],
+      ['0001', one],
+    ],
+    'window_exceeded',
+    5,
+  ],
+  [
+    'more than the window of the connection',
+    [
+      ['0001', bytes(65_535)],
+      ['0003', one],
+    ],
+    'window_exceeded',
+    5,
+  ],
+  [
+    'a window that overflows',
+    [
+      ['0400', credit('7fff0000')],
+      ['0400', credit('00000001')],
+    ],
+    'window_overflow',
+    5,
+  ],
+  ['credit of three bytes', [['0400', credit('000001')]], 'frame_content', 7],
+  ['a close frame without a code', [['02', one]], 'frame_content', 7],
+  ['a frame of an unknown type', [['09', one]], 'frame_type', 7],
+  ['a frame above the limit', [['01', bytes(70_001)]], 'frame_too_long', 7],
+]
+
+for (const [title, frames, fault, code] of faults)
+  test(`a connection is closed with a code after ${title}`, () => {
+    verifies('R206', 'R213', 'R293')
+    const both = { profile: 'spec', streamsMax: 2, frameBytesMax: 70_000 } as const
+    const { client, server, run } = connect({ both, isReading: false })
+    const all = forged(frames)
+    const allowed = forged(frames.slice(0, -1)).length
+    server.session.receive(all.subarray(0, allowed))
+    assert.equal(server.session.state, 'open')
+    server.session.receive(all.subarray(allowed))
+    run()
+    assert.deepEqual([server.ended?.fault, client.ended?.code], [fault, code])
+  })
+
+test('the inner keys of our profile do not follow from the outer connection', () => {
+  const { server } = connect()
+  server.session.receive(forged([['0001', one]]))
+  assert.equal(server.ended?.fault, 'frame_changed')
 })
 
 test('a frame can have 16,777,215 bytes, and not one more', () => {
   verifies('R212')
-  const associated = associatedOf(0, 1)
-  const longest = encodeFrame(new Uint8Array(2 ** 24 - 1 + 16), associated)
-  const buffer = new FrameBuffer()
-  buffer.push(longest as Uint8Array)
-  const next = buffer.next()
-  assert.ok(next?.ok && next.value.sealed.length === 2 ** 24 + 15)
-  assert.equal(encodeFrame(new Uint8Array(2 ** 24 + 16), associated), undefined)
+  const headOf = (contentBytes: number) =>
+    frameLayouts.spec.encode({ type: 0, stream: 1, contentBytes })
+  assert.deepEqual(headOf(2 ** 24 - 1), Uint8Array.of(0xff, 0xff, 0xff, 0, 1))
+  assert.equal(headOf(2 ** 24), undefined)
+  const { server } = connect({ both: { profile: 'spec' }, server: { windowBytes: 2 ** 24 } })
+  const frame = forged([['0001', new Uint8Array(2 ** 24 - 1)]])
+  for (let at = 0; at < frame.length; at += 16_384)
+    server.session.receive(frame.subarray(at, at + 16_384))
+  assert.equal(server.received.get(1), 2 ** 24 - 1)
+})
+
+test('frames come out whole, however their bytes were cut', () => {
+  const frames = [0, 1, 500, 40].map((length) => ['0041ff', bytes(length)] as const)
+  const all = forged(frames)
+  for (const step of [1, 2, 7, 100, all.length]) {
+    const [buffer, sealed] = [new FrameBuffer(), [] as Uint8Array[]]
+    for (let at = 0; at < all.length; at += step) {
+      buffer.push(all.subarray(at, at + step))
+      for (let next = buffer.next(); next?.ok; next = buffer.next())
+        sealed.push(
+          Buffer.of(0, (next.value.sealed.length - 16) >> 8, next.value.sealed.length - 16),
+          next.value.associated,
+          next.value.sealed,
+        )
+    }
+    assert.deepEqual(Buffer.concat(sealed), all)
+  }
+})
+
+test('a session refuses wrong settings, and streams before it is open', () => {
+  verifies('R293')
+  const { config } = connect().client.session
+  const events = { write() {}, opened() {}, data() {}, writable() {}, closed() {} }
+  for (const wrong of [
+    { serverKey: undefined },
+    { windowBytes: 100 },
+    { profile: 'other' as 'spec' },
+  ])
+    assert.throws(() => new HtxSession({ ...config, ...wrong }, events), {
+      code: 'PRIVACY_HTX_CONFIG',
+    })
+  const early = new HtxSession({ ...config, exporter }, events)
+  assert.throws(() => early.openStream(), { code: 'PRIVACY_HTX_STATE' })
 })

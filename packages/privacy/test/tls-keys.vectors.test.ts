@@ -10,6 +10,7 @@ import { sharedPath, skipWithout, verifies } from '@myelin/testkit'
 import { cipherSuites, RecordKey } from '../src/tls/cipher-suites.ts'
 import { digest, expandLabel, KeySchedule } from '../src/tls/key-schedule.ts'
 import { decodeNewTicket, decodeServerHello } from '../src/tls/messages/server-messages.ts'
+import { sealRecords } from '../src/tls/records.ts'
 import { isProofOf, keyOfCertificate } from '../src/tls/server-proof.ts'
 
 const vectors = 'vectors/tls13-rfc8448'
@@ -37,8 +38,7 @@ function opened(key: RecordKey, record: string | undefined): Uint8Array {
 }
 
 function sealed(key: RecordKey, type: number, content: Uint8Array): string {
-  const header = Uint8Array.of(23, 3, 3, 0, content.length + 17)
-  return Buffer.concat([header, ...key.seal(header, content, type)]).toString('hex')
+  return Buffer.from(sealRecords(key, type, content)).toString('hex')
 }
 
 /** The client's side of a full handshake, up to its last message. */

@@ -81,7 +81,9 @@ export const invite = defineCommand({
 
 /** The addresses at which the agent will listen, as far as they are known before it starts. */
 function fixedAddresses({ configuration }: AgentSettings): string[] {
-  const isFixed = (address: string) => !/\/tcp\/0$|^\/ip4\/0\.0\.0\.0\/|^\/ip6\/::\//.test(address)
+  // The address of an agent behind a web site gets its code when it listens.
+  const isFixed = (address: string) =>
+    !/\/tcp\/0$|\/htx$|^\/ip4\/0\.0\.0\.0\/|^\/ip6\/::\//.test(address)
   const addresses = configuration.listen.filter(isFixed)
   if (addresses.length > 0) return addresses
   const mend = 'start it with "myelin up", or give its address with --address'

@@ -13,7 +13,8 @@ const addressSettings: Readonly<Record<string, (value: Configuration) => readonl
 }
 
 /** Makes the address of an agent behind a web site that of the site. */
-const siteSuffix = /(\/tcp\/\d+)\/htx(?:\/[\w-]+)?(?=\/p2p\/|$)/
+const siteSuffix = /(\/tcp\/\d+(?:\/tls)?(?:\/wss?)?|\/quic-v1)\/htx(?:\/[\w-]+)?(?=\/p2p\/|$)/
+const namedQuic = /^(\/dns[46]?\/[^/]+)\/udp\/(\d+)\/quic-v1/
 
 /** One fault for each unusable address, with the address that was probably meant. */
 export async function findUnusableAddresses(loaded: {
@@ -22,7 +23,9 @@ export async function findUnusableAddresses(loaded: {
 }): Promise<readonly ConfigurationFault[]> {
   const { addressProblem, parseAddress } = await import('@myelin/transport')
   const problemOf = (path: string, address: string) => {
-    const parsed = parseAddress(address.replace(siteSuffix, '$1'))
+    // Unlike other addresses of QUIC, that of a site may have a name.
+    const site = address.replace(siteSuffix, '$1')
+    const parsed = parseAddress(site === address ? site : site.replace(namedQuic, '$1/tcp/$2'))
     if (!parsed.ok) return addressProblem(address, parsed.fault)
     if (path !== 'listen' || !address.startsWith('/dns')) return undefined
     return {

@@ -25,6 +25,7 @@ import type { Configuration } from '../configuration/config-settings.ts'
 import type { AgentDiscovery } from '../discovery/agent-discovery.ts'
 import type { AgentBundles } from '../dtn/agent-bundles.ts'
 import type { AgentGroups } from '../groups/agent-groups.ts'
+import type { AgentHtx } from '../htx/htx-keys.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import type { AgentMix } from '../privacy/agent-mix.ts'
 import type { AgentOnion } from '../privacy/agent-onion.ts'
@@ -75,6 +76,8 @@ export interface AgentNetwork {
   readonly bundles: AgentBundles | undefined
   /** The libp2p node (docs/libp2p.md). */
   readonly libp2p: P2PNode | undefined
+  /** The ticket keys of an agent behind a web site (docs/htx.md). */
+  readonly htx: AgentHtx
   /** Onion routes, which hide with whom this agent talks (docs/onion.md). */
   readonly onion: AgentOnion
   /** Dark domains: agents that are reached by name, without anyone knowing where they are (docs/dark.md). */

@@ -3,7 +3,6 @@
 
 import { getCACertificates, rootCertificates } from 'node:tls'
 import type { Logger, Random } from '@myelin/base'
-import { openHomeKey } from '@myelin/identity'
 import {
   type DatagramTransport,
   ipc,
@@ -22,7 +21,8 @@ import { stapleVerifier } from '../certificates/must-staple.ts'
 import { openTlsFiles } from '../certificates/tls-files.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { Home } from '../home/home.ts'
-import { htx } from '../htx/lazy-htx.ts'
+import { agentHtx } from '../htx/agent-htx.ts'
+import type { HtxKeys } from '../htx/htx-keys.ts'
 
 /** Key and certificates as PEM, for programs that do not keep them in files. */
 export type TlsMaterial = Pick<TlsOptions, 'key' | 'cert' | 'ca'>
@@ -34,7 +34,9 @@ export interface TransportParts {
   readonly certificates: AgentCertificates
   readonly logger: Logger
   readonly home: Home
-  readonly passphrase: string | undefined
+  readonly htxKeys: HtxKeys
+  /** Holds what ends with the agent. */
+  readonly opened: AsyncDisposableStack
   readonly random: Random
   /** Decides whether connections from an address are accepted, before any handshake. */
   admits(remoteAddress: string): boolean
@@ -45,41 +47,38 @@ export interface TransportParts {
  * cannot be read or used.
  */
 export async function agentTransports(parts: TransportParts): Promise<StreamTransport[]> {
-  const { configuration, certificates, logger, admits, home, passphrase, random } = parts
+  const { configuration, certificates, logger, admits, home, random } = parts
   const { limits, session, websocket: web, quic: quicSettings } = configuration
   const handshakes = {
     handshakesPendingMax: limits.handshakesPendingMax,
     handshakeTimeoutMs: session.handshakeTimeoutMs,
   }
   const doors = { logger, admits, balancers: configuration.access.balancers }
-  const { templateFile } = configuration.htx
   const options = withCertificates(tlsOptions(parts), certificates)
+  const overUdp = quic({
+    idleTimeoutMs: quicSettings.idleTimeoutMs,
+    keepAliveMs: quicSettings.keepAliveMs,
+    lanesMax: quicSettings.lanesMax,
+    engine: quicSettings.engine,
+    ...(quicSettings.opensslFile === undefined ? {} : { opensslFile: quicSettings.opensslFile }),
+    ...handshakes,
+    logger,
+    admits,
+  })
+  const closing = parts.opened.adopt(new AbortController(), (controller) => controller.abort())
   return [
     memory(),
     tcp(doors),
     ipc({ logger }),
     shm({ logger }),
     tls({ ...options, ...handshakes, ...doors }),
-    quic({
-      idleTimeoutMs: quicSettings.idleTimeoutMs,
-      keepAliveMs: quicSettings.keepAliveMs,
-      lanesMax: quicSettings.lanesMax,
-      engine: quicSettings.engine,
-      ...(quicSettings.opensslFile === undefined ? {} : { opensslFile: quicSettings.opensslFile }),
-      ...handshakes,
-      logger,
-      admits,
-    }),
-    htx({
-      ...configuration.htx,
-      template: templateFile === undefined ? undefined : await readHtxTemplate(templateFile),
+    overUdp,
+    await agentHtx({
+      ...{ configuration, logger, random, keys: parts.htxKeys, quic: overUdp },
+      ...{ clock: certificates.clock, store: home.store, signal: closing.signal },
       // Visitors of a web site have no certificate.
       tls: { ...identityOf(options), ...handshakes, ...doors },
-      authorities: configuration.tls.rejectUnauthorized
-        ? () => trustedBy(options.authorities, options.ca)
-        : undefined,
-      ...{ clock: certificates.clock, random },
-      secret: () => openHomeKey({ store: home.store, path: 'htx.key', passphrase, random }),
+      authorities: () => trustedBy(options.authorities, options.ca),
     }),
     websocket({
       path: web.path,
@@ -89,11 +88,6 @@ export async function agentTransports(parts: TransportParts): Promise<StreamTran
       ...doors,
     }),
   ]
-}
-
-/** Few agents need it, so the code is loaded when one does. */
-async function readHtxTemplate(path: string) {
-  return await (await import('../htx/browser-template.ts')).readTemplate(path)
 }
 
 function identityOf({ key, cert, identity }: TlsOptions): TlsOptions {

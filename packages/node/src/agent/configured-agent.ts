@@ -39,6 +39,7 @@ import { LazyGroups } from '../groups/agent-groups.ts'
 import type { Home } from '../home/home.ts'
 import { HomeWatch } from '../home/home-watch.ts'
 import type { PeerMemory } from '../home/peer-memory.ts'
+import type { AgentHtx } from '../htx/htx-keys.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import type { AgentMix } from '../privacy/agent-mix.ts'
 import type { AgentOnion } from '../privacy/agent-onion.ts'
@@ -100,6 +101,7 @@ export class ConfiguredAgent implements AgentCore, AgentMembers {
   mesh: AgentMesh | undefined
   relay: AgentRelay | undefined
   bundles: AgentBundles | undefined
+  htx: AgentHtx | undefined
   libp2p: P2PNode | undefined
   onion: AgentOnion | undefined
   dark: AgentDark | undefined
@@ -297,6 +299,9 @@ export class ConfiguredAgent implements AgentCore, AgentMembers {
       },
       get libp2p() {
         return agent.libp2p
+      },
+      get htx() {
+        return agent.htx as AgentHtx
       },
       get onion() {
         return agent.onion as AgentOnion

@@ -7,6 +7,7 @@ import { SecurityLog } from '@myelin/guard'
 import type { Candidate, SessionEnvironment } from '@myelin/session'
 import { transports } from '@myelin/transport'
 import { Introductions } from '../discovery/introductions.ts'
+import { homeHtxKeys } from '../htx/htx-keys.ts'
 import { openAgentLibp2p, transportsOf } from '../libp2p/agent-libp2p.ts'
 import { AgentOnion } from '../privacy/agent-onion.ts'
 import { AgentDark } from '../privacy/dark/agent-dark.ts'
@@ -61,9 +62,10 @@ export async function createAgent(options: CreateAgentOptions = {}): Promise<Nod
     home: settings.configuration.home,
     guests: isolation?.roles,
   })
+  const htxKeys = homeHtxKeys({ store: belongings.home.store, clock, random, passphrase })
   const openTransports = async () => [
     ...(options.transports ?? []),
-    ...(await agentTransports({ ...creation, ...belongings, passphrase, admits })),
+    ...(await agentTransports({ ...creation, ...belongings, htxKeys, admits })),
     ...transportsOf(libp2p),
     onion.transport,
     dark.transport,
@@ -85,6 +87,7 @@ export async function createAgent(options: CreateAgentOptions = {}): Promise<Nod
   // From here on the agent closes what was opened.
   const agent: ConfiguredAgent = new ConfiguredAgent(parts, state, opened.move())
   agent.libp2p = libp2p
+  agent.htx = htxKeys
   agent.onion = onion
   agent.dark = agent.use(dark)
   dark.start()

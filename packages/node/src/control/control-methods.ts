@@ -16,6 +16,7 @@ import { darkCalls } from './control-dark.ts'
 import { within } from './control-deadline.ts'
 import { parameterFault, peerFault, quoted } from './control-faults.ts'
 import { groupCalls } from './control-groups.ts'
+import { htxCalls } from './control-htx.ts'
 import type { ControlListeners } from './control-listeners.ts'
 import { localCalls } from './control-local.ts'
 import { mailCalls } from './control-mail.ts'
@@ -65,6 +66,7 @@ const calls: { readonly [Method in ControlMethod]: Call<Method> } = {
   ...vaultCalls,
   ...onionCalls,
   ...darkCalls,
+  ...htxCalls,
   ...assistantCalls,
   ...localCalls,
   status: (_params, { agent }) => ({

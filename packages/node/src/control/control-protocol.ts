@@ -28,6 +28,7 @@ import type { ListenMethods } from './control-listeners.ts'
 import type { ControlMailOptions, ControlReceipt, MailMethods } from './control-mail.ts'
 import { type DarkMethods, darkSchemas } from './dark-protocol.ts'
 import { type GroupMethods, groupSchemas } from './group-protocol.ts'
+import { type HtxMethods, htxSchemas } from './htx-protocol.ts'
 import {
   bundleLifetimeMsMax,
   controlMailsMax,
@@ -123,6 +124,7 @@ export interface ControlMethods
     VaultMethods,
     OnionMethods,
     DarkMethods,
+    HtxMethods,
     AssistantMethods,
     LocalMethods {
   status: { params: Record<never, never>; result: ControlStatus }
@@ -366,6 +368,7 @@ const schemas: { readonly [Method in ControlMethod]: Schema<ControlMethods[Metho
   ...vaultSchemas(payload, milliseconds),
   ...onionSchemas,
   ...darkSchemas,
+  ...htxSchemas,
 }
 
 export const controlMethods = Object.keys(schemas) as readonly ControlMethod[]

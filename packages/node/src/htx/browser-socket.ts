@@ -8,7 +8,7 @@ import {
   TlsClient,
   type TlsFailure,
 } from '@myelin/privacy/tls'
-import { PriorityMarks } from './priority-marks.ts'
+import { giveRoom, takeRoom } from './rooms.ts'
 
 type Done = (error?: Error | null) => void
 
@@ -20,7 +20,8 @@ export interface BrowserSocketOptions extends HandshakeConfig {
 export class BrowserSocket extends Duplex {
   readonly #socket: Socket
   readonly #tls: TlsClient
-  readonly #marks = new PriorityMarks()
+  /** Called when the next records have left. */
+  #sent: Done | undefined
   #isSecure = false
   #isEnded = false
 
@@ -28,7 +29,8 @@ export class BrowserSocket extends Duplex {
     super({ allowHalfOpen: true })
     this.#socket = socket
     this.#tls = new TlsClient(config, {
-      write: (bytes) => void (socket.writable && socket.write(bytes)),
+      write: (bytes) => this.#write(bytes),
+      room: takeRoom,
       opened: () => {
         this.#isSecure = true
         this.emit('secureConnect')
@@ -57,6 +59,20 @@ export class BrowserSocket extends Duplex {
     return this.#tls.protocol
   }
 
+  get unsentBytes(): number {
+    return this.#socket.writableLength
+  }
+
+  /** Encrypts the parts at once, past the queue of the stream. Calls `done` when they have left. */
+  send(parts: readonly Uint8Array[], done?: Done): void {
+    if (!this.#tls.isOpen) {
+      done?.(new Error('the TLS connection is not open'))
+      return
+    }
+    this.#sent = done
+    this.#tls.send(parts)
+  }
+
   exportKey(label: string, length: number): Uint8Array {
     return this.#tls.exportKey(label, length)
   }
@@ -71,11 +87,14 @@ export class BrowserSocket extends Duplex {
   }
 
   override _write(chunk: Uint8Array, _: BufferEncoding, done: Done): void {
-    this.#send(chunk, done)
+    this.send([chunk], done)
   }
 
   override _writev(chunks: readonly { readonly chunk: Uint8Array }[], done: Done): void {
-    this.#send(Buffer.concat(chunks.map(({ chunk }) => chunk)), done)
+    this.send(
+      chunks.map(({ chunk }) => chunk),
+      done,
+    )
   }
 
   override _final(done: Done): void {
@@ -91,15 +110,15 @@ export class BrowserSocket extends Duplex {
     done(error)
   }
 
-  #send(bytes: Uint8Array, done: Done): void {
-    if (!this.#tls.isOpen) {
-      done(new Error('the TLS connection is not open'))
-      return
-    }
-    const parts = this.protocol === 'h2' ? this.#marks.mark(bytes) : [bytes]
-    for (const part of parts) this.#tls.send(part)
-    if (this.#socket.writableNeedDrain) this.#socket.once('drain', () => done())
-    else done()
+  #write(records: Uint8Array): void {
+    const done = this.#sent
+    this.#sent = undefined
+    if (!this.#socket.writable) done?.(resetError())
+    else
+      this.#socket.write(records, (error) => {
+        if (!error) giveRoom(records)
+        done?.(error)
+      })
   }
 }
 

@@ -1,67 +1,63 @@
 // Agents behind web sites (HTX 1.1): a connection looks like one to the site, whose server is real. Only a
 // request with a valid ticket reaches the agent.
 
-import { base64urlDecode, base64urlEncode, type Clock, emptyBytes, type Random } from '@myelin/base'
-import { sha256, X25519KeyPair } from '@myelin/crypto'
-import { createTicket, TicketGate, ticketKeyIdBytes } from '@myelin/privacy'
-import { currentChromium, type HelloTemplate } from '@myelin/privacy/tls'
+import { parseCarrierPolicy } from '@myelin/privacy'
+import type { HelloTemplate } from '@myelin/privacy/tls'
 import {
   abortedError,
   type ByteStream,
   type DialOptions,
   type Listener,
   type StreamTransport,
-  type TcpEndpoint,
-  type TlsTransportOptions,
   TransportError,
-  type TransportErrorCode,
-  tlsListener,
   transportErrorOf,
 } from '@myelin/transport'
 import type { BrowserName } from '../configuration/settings/htx-settings.ts'
 import { browserTemplate } from './browser-template.ts'
-import { askSite } from './first-request.ts'
-import { type HtxAddress, htxSuffix, parseHtxAddress } from './htx-address.ts'
-import { htxStream } from './htx-stream.ts'
-import { asBrowser, asNode, type SiteConnection, type SiteConnections } from './site-connection.ts'
-import { TicketRate } from './ticket-rate.ts'
-import { siteProtocols, Visitors } from './visitors.ts'
+import { type HtxAddress, parseHtxAddress } from './htx-address.ts'
+import { type HtxStreamParts, htxStream } from './htx-stream.ts'
+import type { SiteParts, SiteTarget } from './site-connection.ts'
+import { SiteDialler } from './site-dialler.ts'
+import { type SiteListenerParts, SiteListeners } from './site-listener.ts'
 
-export interface HtxTransportParts {
-  /** The certificate of the site, and the limits of its listener. */
-  readonly tls: TlsTransportOptions
-  /** A folder with the files of the site, or the http address of its server. */
-  readonly site: string | undefined
-  /** The host name of the site, for the addresses that others get. */
-  readonly name: string | undefined
+export interface HtxTransportParts extends SiteListenerParts, SiteParts, HtxStreamParts {
   /** The browser that connections to other sites resemble. */
   readonly browser?: BrowserName
   /** Another browser, instead of that one. */
   readonly template?: HelloTemplate | undefined
-  /** The authorities that other sites need a certificate of, in PEM; by default none. */
-  readonly authorities?: (() => readonly string[]) | undefined
-  /** Whether to fill silence on connections with random bytes. */
-  readonly padding?: boolean
-  readonly clock: Clock
-  readonly random: Random
-  /** Returns the secret of the service, 32 bytes that stay the same. */
-  secret(): Promise<Uint8Array>
+  /** Where tickets travel, such as `cookie:0.5,query:0.3,body:0.2`. In a cookie by default. */
+  readonly carriers?: string
+  /** Whether to measure a site before each connection. */
+  readonly calibrate?: boolean
+  /** Other sites to visit when UDP has failed, as `host` or `host:port`. */
+  readonly covers?: readonly string[]
 }
-
-const cookieName = '__Host-bn'
-const exporter = { label: 'EXPORTER-htx', bytes: 32 } as const
 
 export class HtxTransport implements StreamTransport {
   readonly kind = 'stream'
   readonly name = 'htx'
   readonly #parts: HtxTransportParts
-  readonly #sites: SiteConnections
-  readonly #template: HelloTemplate | undefined
+  readonly #dialler: SiteDialler
+  readonly #listeners: SiteListeners
 
   constructor(parts: HtxTransportParts) {
+    const { carriers = 'cookie', calibrate = false, covers = [], quic } = parts
+    const policy = parseCarrierPolicy(carriers)
+    if (policy === undefined) {
+      const message = `carriers is ${JSON.stringify(carriers)}; write it like cookie:0.5,query:0.3,body:0.2`
+      throw new TransportError('TRANSPORT_OPTION', message, { kind: 'usage' })
+    }
+    const template = parts.template ?? browserTemplate(parts.browser ?? 'chromium')
     this.#parts = parts
-    this.#template = parts.template ?? browserTemplate(parts.browser ?? 'chromium')
-    this.#sites = this.#template === undefined ? asNode(parts) : asBrowser(this.#template, parts)
+    this.#dialler = new SiteDialler({
+      ...parts,
+      template,
+      policy,
+      calibrate,
+      quic,
+      covers: covers.map(targetOf),
+    })
+    this.#listeners = new SiteListeners(parts)
   }
 
   handles(address: string): boolean {
@@ -70,25 +66,16 @@ export class HtxTransport implements StreamTransport {
 
   async dial(address: string, { signal }: DialOptions = {}): Promise<ByteStream> {
     const what = `cannot dial ${address}`
-    const { endpoint, service } = parsed(address, what)
-    const { random, clock } = this.#parts
-    const ticket = service && createTicket(service, { random, nowMs: clock.wallMs() })
-    if (service === undefined || ticket === undefined)
-      throw refusal('TRANSPORT_ADDRESS', `${what}: it does not end in the code of the agent`)
+    const { service, ...site } = parsed(address, what)
+    if (service === undefined) throw refusal(`${what}: it does not end in the code of the agent`)
     if (signal?.aborted) throw abortedError(what, signal.reason)
-    const { stream, opened } = this.#sites.begin(endpoint)
-    const stop = () => void stream.destroy()
+    // The connection outlives the signal of its caller.
+    const attempt = new AbortController()
+    const stop = () => attempt.abort()
     signal?.addEventListener('abort', stop)
-    stream.on('error', () => {})
     try {
-      const cookie = `${cookieName}=${base64urlEncode(ticket)}`
-      const version = this.#template?.version ?? currentChromium
-      const admission = await askSite(await opened, { host: siteName(endpoint), cookie, version })
-      if (admission === undefined)
-        throw refusal('TRANSPORT_REFUSED', `${what}: the site did not accept the ticket`)
-      const { connection, early } = admission
-      const config = { role: 'client', serverKey: service.publicKey } as const
-      return htxStream(connection, { ...config, ...this.#common(connection) }, early)
+      const passage = await this.#dialler.dial({ ...site, service, what, signal: attempt.signal })
+      return htxStream(passage, this.#parts)
     } catch (cause) {
       stop()
       throw signal?.aborted ? abortedError(what, signal.reason) : transportErrorOf(cause, what)
@@ -98,72 +85,25 @@ export class HtxTransport implements StreamTransport {
   }
 
   async listen(address: string, onStream: (stream: ByteStream) => void): Promise<Listener> {
-    const { endpoint } = parsed(address, `cannot listen on ${address}`)
-    const { tls, site, name, clock, secret } = this.#parts
-    const listen = tlsListener(tls)
-    const key = X25519KeyPair.fromSecret(await secret())
-    const { publicKey } = key
-    const id = sha256(publicKey).slice(0, ticketKeyIdBytes)
-    const gate = new TicketGate(key, id)
-    const rate = new TicketRate(clock)
-    const visitors = new Visitors({
-      site,
-      isAgent: (cookies, address) => {
-        const ticket = ticketIn(cookies)
-        return gate.isNamed(ticket) && rate.take(address) && gate.accepts(ticket, clock.wallMs())
-      },
-      onAgent: (connection, early) => {
-        const config = { role: 'server', key } as const
-        onStream(htxStream(connection, { ...config, ...this.#common(connection) }, early))
-      },
+    return await this.#listeners.listen({
+      ...parsed(address, `cannot listen on ${address}`),
+      address,
+      onAgent: (passage) => onStream(htxStream(passage, this.#parts)),
     })
-    const suffix = htxSuffix({ id, publicKey })
-    const listener = await listen({
-      ...{ address, endpoint, suffix, protocols: siteProtocols },
-      onSocket: (socket) => visitors.take(socket),
-    })
-    const close = async () => {
-      await listener.close()
-      visitors.close()
-    }
-    return {
-      get addresses() {
-        if (name === undefined) return listener.addresses
-        // The site has one name, whatever interfaces it listens on.
-        const port = /\/tcp\/\d+/.exec(listener.addresses[0] ?? '')?.[0]
-        return [`/dns/${name}${port}${suffix}`]
-      },
-      close,
-      [Symbol.asyncDispose]: close,
-    }
-  }
-
-  #common(connection: SiteConnection) {
-    const { random, clock, padding = false } = this.#parts
-    const shared = connection.exportKey(exporter.label, exporter.bytes)
-    const paddingClock = padding ? clock : undefined
-    return { exporter: shared, random, monotonicMs: () => clock.monotonicMs(), paddingClock }
   }
 }
 
 function parsed(address: string, what: string): HtxAddress {
   const found = parseHtxAddress(address)
-  if (found === undefined) throw refusal('TRANSPORT_ADDRESS', `${what}: it is no address of a site`)
+  if (found === undefined) throw refusal(`${what}: it is no address of a site`)
   return found
 }
 
-/** As browsers write it: with the port, unless it is the usual one. */
-function siteName({ host, port }: TcpEndpoint): string {
-  const name = host.includes(':') ? `[${host}]` : host
-  return port === 443 ? name : `${name}:${port}`
+function targetOf(site: string): SiteTarget {
+  const [host = '', port = 443] = site.split(':')
+  return { host, port: Number(port) }
 }
 
-function refusal(code: TransportErrorCode, message: string): TransportError {
-  const kind = code === 'TRANSPORT_REFUSED' ? 'recoverable' : 'usage'
-  return new TransportError(code, message, { kind })
-}
-
-function ticketIn(cookies: string): Uint8Array {
-  const [, cookie = ''] = new RegExp(`\\b${cookieName}=([\\w-]+)`).exec(cookies) ?? []
-  return base64urlDecode(cookie) ?? emptyBytes
+function refusal(message: string): TransportError {
+  return new TransportError('TRANSPORT_ADDRESS', message, { kind: 'usage' })
 }

@@ -6,8 +6,14 @@ import { connect as connectTcp, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { connect as connectTls, type TLSSocket } from 'node:tls'
 import { type Clock, type Random, RecentMap } from '@myelin/base'
-import { type HelloTemplate, isAddress, type SessionTicket } from '@myelin/privacy/tls'
+import {
+  type HelloTemplate,
+  isAddress,
+  type SessionTicket,
+  webSocketTemplate,
+} from '@myelin/privacy/tls'
 import { BrowserSocket } from './browser-socket.ts'
+import { sitesMax } from './limits.ts'
 import { siteJudge } from './site-judge.ts'
 
 export interface SiteConnection {
@@ -16,12 +22,19 @@ export interface SiteConnection {
   readonly socket: Socket
   /** What the site has chosen, such as `h2`. */
   readonly protocol: string | undefined
-  exportKey(label: string, length: number): Uint8Array
+  /** Missing without TLS. */
+  exportKey?(label: string, length: number): Uint8Array
 }
 
 export interface SiteTarget {
   readonly host: string
   readonly port: number
+  readonly family?: 0 | 4 | 6 | undefined
+  /** The IP address to call, instead of looking up the host. */
+  readonly address?: string | undefined
+  /** Whether no earlier connection may be resumed. */
+  readonly isFresh?: boolean | undefined
+  readonly isForWebSocket?: boolean | undefined
 }
 
 export interface SiteConnections {
@@ -29,7 +42,6 @@ export interface SiteConnections {
   begin(target: SiteTarget): { readonly stream: Duplex; readonly opened: Promise<SiteConnection> }
 }
 
-const resumableMax = 256
 const protocols = ['http/1.1']
 
 export interface SiteParts {
@@ -45,16 +57,17 @@ export function asBrowser(
 ): SiteConnections {
   const judge = authorities && siteJudge(clock, authorities)
   /** A ticket is used once, as browsers do. */
-  const tickets = new RecentMap<string, SessionTicket>(resumableMax)
+  const tickets = new RecentMap<string, SessionTicket>(sitesMax)
   return {
-    begin: ({ host, port }) => {
+    begin: ({ host, port, family = 0, address = host, isFresh, isForWebSocket }) => {
       const site = `${host}:${port}`
-      const known = tickets.peek(site)
+      const known = isFresh ? undefined : tickets.peek(site)
       tickets.delete(site)
       const ticket = known !== undefined && known.expiresMs > clock.wallMs() ? known : undefined
-      const socket = connectTcp({ host, port })
+      const socket = connectTcp({ host: address, port, family, noDelay: true })
       const stream = new BrowserSocket(socket, {
-        ...{ template, random, ticket, host },
+        ...{ random, ticket, host },
+        template: isForWebSocket ? webSocketTemplate(template) : template,
         nowMs: () => clock.wallMs(),
         verifyServer: (server) => (isAddress(host) ? undefined : judge?.(server)),
         onTicket: (latest) => {
@@ -62,33 +75,42 @@ export function asBrowser(
           tickets.take(site, () => latest)
         },
       })
-      return { stream, opened: whenSecure(browserConnection(stream, socket)) }
+      return { stream, opened: when('secureConnect', browserConnection(stream, socket)) }
     },
   }
 }
 
 export function asNode({ authorities }: SiteParts): SiteConnections {
   /** Node.js sends no early data. */
-  const sessions = new RecentMap<string, Buffer>(resumableMax)
+  const sessions = new RecentMap<string, Buffer>(sitesMax)
   return {
-    begin: ({ host, port }) => {
+    begin: ({ host, port, family = 0, address = host, isFresh }) => {
       const site = `${host}:${port}`
-      const session = sessions.peek(site)
+      const session = isFresh ? undefined : sessions.peek(site)
       const stream = connectTls({
-        ...{ host, port, ALPNProtocols: protocols },
+        ...{ host: address, port, family, ALPNProtocols: protocols },
         ...(isAddress(host)
           ? { servername: '' }
           : { servername: host, ca: [...(authorities?.() ?? [])] }),
         rejectUnauthorized: !isAddress(host) && authorities !== undefined,
         ...(session === undefined ? {} : { session }),
       })
-      stream.on('session', (latest) => {
+      stream.setNoDelay(true).on('session', (latest) => {
         sessions.delete(site)
         sessions.take(site, () => latest)
       })
-      return { stream, opened: whenSecure(nodeConnection(stream)) }
+      return { stream, opened: when('secureConnect', nodeConnection(stream)) }
     },
   }
+}
+
+/** For a WebSocket on the same machine, or in a network that is trusted. */
+export const withoutTls: SiteConnections = {
+  begin: ({ host, port, family = 0, address = host }) => {
+    const socket = connectTcp({ host: address, port, family, noDelay: true })
+    const connection = { stream: socket, socket, protocol: undefined }
+    return { stream: socket, opened: when('connect', connection) }
+  },
 }
 
 function browserConnection(stream: BrowserSocket, socket: Socket): SiteConnection {
@@ -107,12 +129,12 @@ export function nodeConnection(stream: TLSSocket): SiteConnection {
   return { stream, socket: stream, protocol: stream.alpnProtocol || undefined, exportKey }
 }
 
-async function whenSecure(connection: SiteConnection): Promise<SiteConnection> {
+async function when(event: string, connection: SiteConnection): Promise<SiteConnection> {
   const { stream } = connection
   const closed = async () => {
     await once(stream, 'close')
     throw new Error('the connection was closed')
   }
-  await Promise.race([once(stream, 'secureConnect'), closed()])
+  await Promise.race([once(stream, event), closed()])
   return connection
 }

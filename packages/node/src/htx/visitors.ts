@@ -1,81 +1,81 @@
-// Those who visit a site over HTTP/1.1 and HTTP/2, among whom are agents with a ticket.
+// Those who visit a site over HTTP/1.1 and HTTP/2, among whom are agents with a ticket. Nothing here waits for a
+// visitor or answers one, so the site behaves as it would alone.
 
-import { createServer, type Http2Session } from 'node:http2'
+import type { IncomingMessage } from 'node:http'
+import {
+  createServer,
+  type Http2ServerRequest,
+  type Http2ServerResponse,
+  type Http2Session,
+} from 'node:http2'
+import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
-import { emptyBytes } from '@myelin/base'
+import { concatBytes } from '@myelin/base'
+import { type CarrierTexts, findTicket, type GateKey, htxSentBytesMax } from '@myelin/privacy'
 import { endsOf } from '@myelin/transport'
-import { agentType, welcome } from './first-request.ts'
-import { readHead } from './http-head.ts'
-import { nodeConnection, type SiteConnection } from './site-connection.ts'
-import { webSite } from './web-site.ts'
+import type { WebSocketServer } from 'ws'
+import { type Carrier, duplexCarrier, webSocketCarrier, webSocketOptions } from './carriers.ts'
+import { type ClassicRequest, readClassicRequest, textsOf } from './classic-request.ts'
+import { agentType, bindingOf, classicAnswer, welcomeOf } from './greeting.ts'
+import { type HtxWay, waySuffixes } from './htx-address.ts'
+import type { Passage } from './htx-stream.ts'
+import { agentWindowBytes, silenceMsMax, visitMsMax, visitorStreamsMax } from './limits.ts'
+import { nodeConnection } from './site-connection.ts'
+import type { WebSite } from './web-site.ts'
 
 export interface VisitorParts {
-  /** A folder, or the http address of another server. */
-  readonly site: string | undefined
-  /** `cookies` is the header of the request, and `address` where it comes from. */
-  isAgent(cookies: string, address: string): boolean
-  onAgent(connection: SiteConnection, early: Uint8Array): void
+  readonly site: WebSite
+  /** Returns the key of the ticket, if it is valid. `address` is where it comes from. */
+  admit(ticket: Uint8Array, address: string): GateKey | undefined
+  onAgent(passage: Passage): void
+}
+
+interface Admission {
+  readonly ticket: Uint8Array
+  readonly key: GateKey
+  readonly socket: Socket
 }
 
 /** Protocols of the site, the preferred one first. */
-export const siteProtocols = ['h2', 'http/1.1']
-/** Requests of one visitor at once. Each may have the usual 64 KiB under way. */
-const streamsMax = 100
-/** An agent sends more than a visitor. HTX has smaller limits of its own. */
-const agentWindowBytes = 2 ** 22
-const visitMsMax = 120_000
+export const siteProtocols: readonly string[] = ['h2', 'http/1.1']
+const formBytesMax = 1_024
 
 export class Visitors {
   readonly #parts: VisitorParts
-  readonly #web: ReturnType<typeof webSite>
-  readonly #modern = createServer({ settings: { maxConcurrentStreams: streamsMax } })
-  readonly #sockets = new WeakMap<Http2Session, TLSSocket>()
-  readonly #sessions = new Set<Http2Session>()
+  readonly #modern = createServer({ settings: { maxConcurrentStreams: visitorStreamsMax } })
+  readonly #sockets = new WeakMap<Http2Session, Socket>()
+  /** Those that belong to the site, and end with it. */
+  readonly #visits = new Set<Socket | Http2Session>()
+  #webSockets: Promise<WebSocketServer> | undefined
 
   constructor(parts: VisitorParts) {
     this.#parts = parts
-    this.#web = webSite(parts.site)
     this.#modern.on('request', (asked, answer) => {
-      const { session } = asked.stream
-      const socket = session && this.#sockets.get(session)
-      if (
-        session === undefined ||
-        socket === undefined ||
-        !parts.isAgent(asked.headers.cookie ?? '', endsOf(socket).remoteAddress)
-      ) {
-        this.#web.emit('request', asked, answer)
-        return
-      }
-      const { stream } = asked
-      // From here on, it does not belong to the site.
-      session.setTimeout(0)
-      session.settings({ initialWindowSize: agentWindowBytes })
-      session.setLocalWindowSize(agentWindowBytes)
-      this.#sessions.delete(session)
-      stream.respond({ ':status': 200, 'content-type': agentType })
-      stream.on('error', () => {}).on('close', () => session.close())
-      parts.onAgent({ ...nodeConnection(socket), stream }, emptyBytes)
+      // The body that has come with the headers is read within this turn.
+      if (asked.method === 'POST') setImmediate(() => this.#takeRequest(asked, answer))
+      else this.#takeRequest(asked, answer)
     })
   }
 
-  /** Takes a connection after its TLS handshake. */
-  take(socket: TLSSocket): void {
+  /** Takes a connection, after its TLS handshake if it has one. */
+  take(socket: Socket): void {
     socket.on('error', () => {})
-    if (socket.alpnProtocol === 'h2') this.#takeModern(socket)
-    else this.#takeClassic(socket).catch(() => void socket.destroy())
+    if ((socket as TLSSocket).alpnProtocol === 'h2') this.#takeModern(socket)
+    else this.#takeClassic(socket)
   }
 
   close(): void {
-    this.#web.closeAllConnections()
-    for (const session of this.#sessions) session.destroy()
+    for (const visit of this.#visits) visit.destroy()
   }
 
-  #takeModern(socket: TLSSocket): void {
+  #takeModern(socket: Socket): void {
     const meet = (session: Http2Session) => {
       this.#sockets.set(session, socket)
-      this.#sessions.add(session)
-      session.on('error', () => {}).on('close', () => this.#sessions.delete(session))
+      this.#visits.add(session)
+      session.on('error', () => {}).on('close', () => this.#visits.delete(session))
       session.setTimeout(visitMsMax, () => session.close())
+      // The socket stays half open, and HTTP/2 would wait on it for ever.
+      socket.on('end', () => session.destroy())
     }
     // The server creates the session within this call, unless the visitor is gone.
     this.#modern.once('session', meet)
@@ -83,16 +83,94 @@ export class Visitors {
     this.#modern.off('session', meet)
   }
 
-  async #takeClassic(socket: TLSSocket): Promise<void> {
-    const { head, rest, bytes } = await readHead(socket)
-    const [, cookies = ''] = /^cookie:(.*)/im.exec(head) ?? []
-    if (this.#parts.isAgent(cookies, endsOf(socket).remoteAddress)) {
-      socket.write(welcome)
-      this.#parts.onAgent(nodeConnection(socket), rest)
+  #takeRequest(asked: Http2ServerRequest, answer: Http2ServerResponse): void {
+    const { stream, url, headers } = asked
+    const { session } = stream
+    const socket = session && this.#sockets.get(session)
+    if (session === undefined || socket === undefined || stream.closed) return
+    const form = asked.method === 'POST' ? (stream.read() as Buffer | null) : null
+    const body = form?.toString('latin1', 0, formBytesMax) ?? ''
+    const admission = this.#admit(textsOf(url ?? '', headers.cookie, body), socket)
+    if (admission === undefined) {
+      if (form !== null) stream.unshift(form)
+      this.#parts.site.answer(asked, answer)
       return
     }
-    socket.unshift(bytes)
-    this.#web.emit('connection', socket)
-    socket.resume()
+    // From here on, it does not belong to the site.
+    session.setTimeout(0)
+    session.settings({ initialWindowSize: agentWindowBytes, maxFrameSize: htxSentBytesMax })
+    session.setLocalWindowSize(agentWindowBytes)
+    this.#visits.delete(session)
+    stream.respond({ ':status': 200, 'content-type': agentType })
+    stream.on('close', () => session.close())
+    this.#welcome(duplexCarrier(stream), admission, 'tls')
+  }
+
+  #takeClassic(socket: Socket): void {
+    const decide = (chunk?: Buffer) => {
+      clearTimeout(silence)
+      socket.off('data', decide).off('end', decide).pause()
+      const request = chunk && readClassicRequest(chunk)
+      const texts = request && textsOf(request.url, request.headers.cookie, request.body)
+      const admission = texts && this.#admit(texts, socket)
+      if (request !== undefined && admission !== undefined) this.#takeAgent(request, admission)
+      else if (socket.readableEnded) socket.end()
+      else {
+        if (chunk !== undefined) socket.unshift(chunk)
+        this.#parts.site.take(socket)
+      }
+    }
+    const silence = setTimeout(decide, silenceMsMax).unref()
+    this.#visits.add(socket)
+    socket.on('data', decide).on('end', decide)
+    socket.on('close', () => {
+      clearTimeout(silence)
+      this.#visits.delete(socket)
+    })
+  }
+
+  #takeAgent(request: ClassicRequest, admission: Admission): void {
+    const { socket } = admission
+    const isSecure = 'encrypted' in socket
+    this.#visits.delete(socket)
+    if (request.headers.upgrade === undefined) {
+      this.#welcome(duplexCarrier(socket), admission, 'tls', classicAnswer)
+      return
+    }
+    this.#webSockets ??= import('ws').then(
+      (ws) =>
+        new ws.WebSocketServer({ ...webSocketOptions, noServer: true, clientTracking: false }),
+    )
+    const upgrade = (server: WebSocketServer) =>
+      // It reads only the method, the address and the headers of a request.
+      server.handleUpgrade(
+        request as unknown as IncomingMessage,
+        socket,
+        Buffer.alloc(0),
+        (opened) => {
+          this.#welcome(webSocketCarrier(opened), admission, isSecure ? 'wss' : 'ws')
+          socket.resume()
+        },
+      )
+    this.#webSockets.then(upgrade).catch(() => void socket.destroy())
+  }
+
+  #admit(texts: CarrierTexts, socket: Socket): Admission | undefined {
+    const ticket = findTicket(texts)
+    const key = ticket && this.#parts.admit(ticket, endsOf(socket).remoteAddress)
+    return ticket && key && { ticket, key, socket }
+  }
+
+  #welcome(
+    carrier: Carrier,
+    { ticket, key, socket }: Admission,
+    way: HtxWay,
+    head?: Uint8Array,
+  ): void {
+    const isBound = way === 'tls' && 'encrypted' in socket
+    const exporter = bindingOf(ticket, isBound ? nodeConnection(socket as TLSSocket) : undefined)
+    const ends = endsOf(socket, waySuffixes[way])
+    carrier.write(head === undefined ? welcomeOf(ticket) : concatBytes(head, welcomeOf(ticket)))
+    this.#parts.onAgent({ role: 'server', key: key.pair, carrier, exporter, ends })
   }
 }

@@ -8,11 +8,21 @@ import {
   type IncomingMessage,
   type RequestOptions,
   request,
-  type Server,
   type ServerResponse,
 } from 'node:http'
+import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2'
+import { connect, type Socket } from 'node:net'
 import { extname, join, normalize } from 'node:path'
+import { pipeline } from 'node:stream'
 import { urlToHttpOptions } from 'node:url'
+import { visitMsMax } from './limits.ts'
+
+export interface WebSite extends Disposable {
+  /** Takes over a connection of HTTP/1.1. */
+  take(socket: Socket): void
+  /** Answers a request of HTTP/2. */
+  answer(asked: Http2ServerRequest, answer: Http2ServerResponse): void
+}
 
 const types: Readonly<Record<string, string>> = {
   '.css': 'text/css',
@@ -32,12 +42,37 @@ const hops: ReadonlySet<string> = new Set([
 ])
 
 /** `place` is a folder, or the http address of another server. */
-export function webSite(place: string | undefined): Server {
-  if (place === undefined) return createServer((_, answer) => notFound(answer))
-  if (!place.startsWith('http://'))
-    return createServer((asked, answer) => serve(place, asked, answer))
-  const server = urlToHttpOptions(new URL(place))
-  return createServer((asked, answer) => passOn(server, asked, answer))
+export function webSite(place: string | undefined): WebSite {
+  if (place?.startsWith('http://')) return otherServer(urlToHttpOptions(new URL(place)))
+  const server = createServer((asked, answer) =>
+    place === undefined ? notFound(answer) : serve(place, asked, answer),
+  )
+  // Only a server that listens ends the connections of visitors who never finish a request.
+  server.emit('listening')
+  return {
+    take: (socket) => {
+      server.emit('connection', socket)
+      socket.resume()
+    },
+    answer: (asked, answer) => void server.emit('request', asked, answer),
+    [Symbol.dispose]: () => void server.close(),
+  }
+}
+
+/** HTTP/1.1 passes as it is in both directions, so that even the answers to nonsense are those of the server. */
+function otherServer(server: RequestOptions): WebSite {
+  const target = { host: server.hostname ?? '', port: Number(server.port ?? 80) }
+  return {
+    take: (socket) => {
+      const onward = connect({ ...target, noDelay: true })
+      socket.setTimeout(visitMsMax, () => socket.destroy())
+      socket.on('close', () => onward.destroy())
+      onward.on('error', () => {}).on('close', () => socket.destroySoon())
+      socket.pipe(onward).pipe(socket)
+    },
+    answer: (asked, answer) => passOn(server, asked, answer),
+    [Symbol.dispose]: () => {},
+  }
 }
 
 function serve(folder: string, asked: IncomingMessage, answer: ServerResponse): void {
@@ -52,10 +87,8 @@ function serve(folder: string, asked: IncomingMessage, answer: ServerResponse): 
   const type = types[extname(found.path)] ?? 'application/octet-stream'
   answer.writeHead(200, { 'content-type': type, 'content-length': found.size })
   if (method === 'HEAD') answer.end()
-  else
-    createReadStream(found.path)
-      .on('error', () => answer.destroy())
-      .pipe(answer)
+  // This closes the file also if the visitor leaves early.
+  else pipeline(createReadStream(found.path), answer, () => {})
 }
 
 /** Visitors send what they like: whatever is no file within the folder is not found. */
@@ -72,28 +105,47 @@ function findFile(folder: string, url: string): { path: string; size: number } |
   }
 }
 
-function passOn(server: RequestOptions, asked: IncomingMessage, answer: ServerResponse): void {
-  const { method, url: path } = asked
-  const headers = classicHeaders(asked)
-  const onward = request({ ...server, path, method, headers }, (reply) => {
-    const isModern = asked.httpVersionMajor > 1
-    const passed = Object.entries(reply.headers).filter(([name]) => !isModern || !hops.has(name))
-    answer.writeHead(reply.statusCode ?? 502, Object.fromEntries(passed))
-    reply.pipe(answer)
-  })
-  onward.on('error', () => {
+function passOn(
+  server: RequestOptions,
+  asked: Http2ServerRequest,
+  answer: Http2ServerResponse,
+): void {
+  const fail = () => {
     if (!answer.headersSent) answer.writeHead(502)
     answer.end()
+  }
+  const passBack = (reply: IncomingMessage) => {
+    const passed = Object.entries(reply.headers).filter(([name]) => !hops.has(name))
+    answer.writeHead(reply.statusCode ?? 502, Object.fromEntries(passed))
+    reply.on('error', () => answer.stream.destroy()).pipe(answer)
+  }
+  // Each version of HTTP allows paths, headers and statuses that Node.js refuses in the other.
+  const orFail = (work: () => void) => {
+    try {
+      work()
+    } catch {
+      for (const name of answer.getHeaderNames()) answer.removeHeader(name)
+      fail()
+    }
+  }
+  orFail(() => {
+    const options = {
+      ...server,
+      path: asked.url,
+      method: asked.method,
+      headers: classicHeaders(asked),
+    }
+    const onward = request(options, (reply) => orFail(() => passBack(reply)))
+    answer.on('close', () => onward.destroy())
+    asked.pipe(onward.on('error', fail))
   })
-  asked.pipe(onward)
 }
 
 /** What HTTP/2 writes in another way than HTTP/1.1 (RFC 9113 §8.3.1). */
-function classicHeaders({ headers }: IncomingMessage): IncomingHttpHeaders {
+function classicHeaders({ headers }: Http2ServerRequest): IncomingHttpHeaders {
   const { ':authority': host } = headers
-  if (host === undefined) return headers
   const named = Object.entries(headers).filter(([name]) => !name.startsWith(':'))
-  return { ...Object.fromEntries(named), host: `${host}` }
+  return { ...(host !== undefined && { host }), ...Object.fromEntries(named) }
 }
 
 function notFound(answer: ServerResponse): void {

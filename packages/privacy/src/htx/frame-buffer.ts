@@ -1,19 +1,19 @@
-// Frames of HTX 1.1 (§5.4):
+// Takes frames of HTX out of the bytes of a connection: head · ciphertext · tag(16).
 //
-// length(u24) · type(1) · [stream id(varint)] · ciphertext · tag(16)
-//
-// The length is that of the ciphertext without tag. Only frames of streams and their windows name a
-// stream. Type and stream id are authenticated with the ciphertext.
+// After a fault nothing is read any more, because the place of the next frame is unknown.
 
-import { err, ok, type Result } from '@myelin/base'
-import { readVarint, varintLengthAt, writeVarint } from '@myelin/wire'
-import { htxFrameBytesMax } from '../limits.ts'
-
-export const frameTypes = { stream: 0, ping: 1, close: 2, keyUpdate: 3, windowUpdate: 4 } as const
-export type HtxFrameType = (typeof frameTypes)[keyof typeof frameTypes]
-
-const tagBytes = 16
-const headBytes = 4
+import { concatBytes, err, ok, type Result } from '@myelin/base'
+import { htxFrameBytesMax, htxPiecesMax } from '../limits.ts'
+import {
+  type FrameFault,
+  type FrameLayout,
+  frameLayouts,
+  type HtxFrameType,
+  headBytesMax,
+  lengthBytes,
+  type ReadHead,
+  tagBytes,
+} from './frame-layouts.ts'
 
 export interface SealedFrame {
   readonly type: HtxFrameType
@@ -21,93 +21,93 @@ export interface SealedFrame {
   readonly stream: number
   /** Ciphertext and tag. */
   readonly sealed: Uint8Array
-  /** What is authenticated with it. */
+  /** Type and stream as they were sent. */
   readonly associated: Uint8Array
 }
 
-export type FrameFault = 'frame_too_long' | 'frame_type' | 'frame_stream'
-
-export function hasStream(type: HtxFrameType): boolean {
-  return type === frameTypes.stream || type === frameTypes.windowUpdate
+export interface FrameBufferOptions {
+  /** Frames with more content are refused before they have arrived. */
+  readonly bytesMax?: number | undefined
+  /** That of the text by default. */
+  readonly layout?: FrameLayout | undefined
+  /** Memory in which the pieces of a frame are joined. With it, a frame is valid until the next one. */
+  readonly scratch?: Uint8Array | undefined
 }
 
-export function associatedOf(type: HtxFrameType, stream: number): Uint8Array {
-  const bytes = new Uint8Array(9)
-  bytes[0] = type
-  return bytes.subarray(0, hasStream(type) ? writeVarint(bytes, 1, stream) : 1)
-}
-
-/** Returns undefined if the content is too long for a frame. */
-export function encodeFrame(sealed: Uint8Array, associated: Uint8Array): Uint8Array | undefined {
-  const length = sealed.length - tagBytes
-  if (length > htxFrameBytesMax) return undefined
-  const frame = new Uint8Array(3 + associated.length + sealed.length)
-  frame.set([length >> 16, length >> 8, length])
-  frame.set(associated, 3)
-  frame.set(sealed, 3 + associated.length)
-  return frame
-}
-
-const noRoom = new Uint8Array(0)
-
-/** Takes frames out of the bytes of a connection. */
 export class FrameBuffer {
-  readonly #bytesMax: number
-  #bytes: Uint8Array = noRoom
-  /** The memory behind it, if it is our own. */
-  #room: Uint8Array = noRoom
+  readonly #options: FrameBufferOptions
+  #pieces: Uint8Array[] = []
+  #length = 0
+  /** The first pieces, which were joined from smaller ones. */
+  #joined = 0
+  #head: ReadHead | undefined
   #isFailed = false
 
-  /** Frames that are longer are refused before they have arrived. */
-  constructor(bytesMax: number = htxFrameBytesMax) {
-    this.#bytesMax = bytesMax
+  constructor(options: FrameBufferOptions = {}) {
+    this.#options = options
   }
 
+  /** The chunk belongs to the buffer from then on. */
   push(chunk: Uint8Array): void {
-    if (this.#isFailed) return
-    const rest = this.#bytes
-    if (rest.length === 0) {
-      this.#bytes = chunk
-      this.#room = noRoom
-      return
-    }
-    const length = rest.length + chunk.length
-    const from = rest.byteOffset - this.#room.byteOffset
-    const isOwn = rest.buffer === this.#room.buffer && from + length <= this.#room.length
-    if (!isOwn) {
-      // Twice as much as needed, so that a long frame in small pieces is not copied for each of them.
-      this.#room = new Uint8Array(length * 2)
-      this.#room.set(rest)
-    }
-    const start = isOwn ? from : 0
-    this.#room.set(chunk, start + rest.length)
-    this.#bytes = this.#room.subarray(start, start + length)
+    if (this.#isFailed || chunk.length === 0) return
+    this.#length += chunk.length
+    if (this.#pieces.push(chunk) - this.#joined <= htxPiecesMax) return
+    // A piece of one byte can keep a large buffer alive.
+    this.#joined = this.#pieces.push(concatBytes(...this.#pieces.splice(this.#joined)))
   }
 
-  /** Returns undefined until a frame is complete. After a fault, nothing can be read any more. */
+  /** Returns undefined until a frame is complete. */
   next(): Result<SealedFrame, FrameFault> | undefined {
-    const bytes = this.#bytes
-    if (bytes.length < headBytes) return undefined
-    const [a = 0, b = 0, c = 0, type = 0] = bytes
-    const length = a * 65_536 + b * 256 + c
-    if (length > this.#bytesMax) return this.#fail('frame_too_long')
-    if (type > frameTypes.windowUpdate) return this.#fail('frame_type')
-    const known = type as HtxFrameType
-    const idBytes = hasStream(known) ? varintLengthAt(bytes, headBytes) : 0
-    if (hasStream(known) && idBytes === 0) return undefined
-    const end = headBytes + idBytes + length + tagBytes
-    if (bytes.length < end) return undefined
-    const stream = idBytes === 0 ? 0 : readVarint(bytes, headBytes)
-    if (stream < 0) return this.#fail('frame_stream')
-    this.#bytes = bytes.subarray(end)
-    const sealed = bytes.subarray(headBytes + idBytes, end)
-    return ok({ type: known, stream, sealed, associated: bytes.subarray(3, headBytes + idBytes) })
+    if (this.#head === undefined) {
+      if (this.#length === 0) return undefined
+      const { layout = frameLayouts.spec, bytesMax = htxFrameBytesMax } = this.#options
+      const head = layout.decode(this.#peek(Math.min(this.#length, headBytesMax)))
+      if (head === undefined) return undefined
+      if (!head.ok) return this.#fail(head.fault)
+      if (head.value.contentBytes > bytesMax) return this.#fail('frame_too_long')
+      this.#head = head.value
+    }
+    const { type, stream, headBytes, contentBytes } = this.#head
+    const length = headBytes + contentBytes + tagBytes
+    if (this.#length < length) return undefined
+    const frame = this.#peek(length)
+    this.#drop(length)
+    this.#head = undefined
+    const associated = frame.subarray(lengthBytes, headBytes)
+    return ok({ type, stream, sealed: frame.subarray(headBytes), associated })
+  }
+
+  #peek(length: number): Uint8Array {
+    const first = this.#pieces[0] as Uint8Array
+    if (first.length >= length) return first.subarray(0, length)
+    const { scratch } = this.#options
+    const isRoom = scratch !== undefined && scratch.length >= length
+    const bytes = isRoom ? scratch.subarray(0, length) : new Uint8Array(length)
+    for (let i = 0, at = 0; at < length; i += 1) {
+      const piece = (this.#pieces[i] as Uint8Array).subarray(0, length - at)
+      bytes.set(piece, at)
+      at += piece.length
+    }
+    return bytes
+  }
+
+  #drop(length: number): void {
+    this.#length -= length
+    let [whole, left] = [0, length]
+    for (const piece of this.#pieces) {
+      if (piece.length > left) break
+      left -= piece.length
+      whole += 1
+    }
+    this.#pieces = this.#pieces.slice(whole)
+    this.#joined = Math.max(0, this.#joined - whole)
+    if (left > 0) this.#pieces[0] = (this.#pieces[0] as Uint8Array).subarray(left)
   }
 
   #fail(fault: FrameFault): Result<never, FrameFault> {
     this.#isFailed = true
-    this.#bytes = noRoom
-    this.#room = noRoom
+    this.#pieces = []
+    this.#length = 0
     return err(fault)
   }
 }

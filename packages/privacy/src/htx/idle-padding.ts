@@ -2,10 +2,11 @@
 // messages from silence. Pure.
 
 import type { Clock, Random, Timer } from '@myelin/base'
+import { drawWhole } from './chance.ts'
 
 /** How long a silence is before it is filled. */
-const silenceMs = { least: 200, most: 1_200 } as const
-const paddingBytesMax = 3_072
+const silenceMs = [200, 1_200] as const
+const paddingBytes = [0, 3_072] as const
 
 export interface IdlePaddingParts {
   readonly clock: Pick<Clock, 'monotonicMs' | 'setTimer'>
@@ -36,20 +37,14 @@ export class IdlePadding implements Disposable {
   }
 
   #wait(): void {
-    const { clock, pad } = this.#parts
-    const delayMs = this.#draw(silenceMs.least, silenceMs.most)
+    const { clock, random, pad } = this.#parts
+    const delayMs = drawWhole(random, silenceMs)
     this.#timer = clock.setTimer(delayMs, () => {
       if (clock.monotonicMs() - this.#sentMs >= delayMs) {
-        pad(this.#draw(0, paddingBytesMax))
+        pad(drawWhole(random, paddingBytes))
         this.sent()
       }
       this.#wait()
     })
-  }
-
-  #draw(least: number, most: number): number {
-    const bytes = this.#parts.random.fill(new Uint8Array(4))
-    const chance = new DataView(bytes.buffer, bytes.byteOffset).getUint32(0) / 2 ** 32
-    return least + Math.floor(chance * (most - least + 1))
   }
 }

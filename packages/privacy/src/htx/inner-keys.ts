@@ -1,11 +1,13 @@
 // The inner keys of HTX 1.1 (§5.3). Each direction has a key and a nonce salt. The text leaves open how the
-// Noise handshake takes part; here it does, so a proxy that ends the outer TLS connection learns nothing.
+// Noise handshake takes part; in our profile it does, so a proxy that ends the outer TLS connection learns
+// nothing.
 
-import { ByteWriter, concatBytes, utf8Encode } from '@myelin/base'
-import { chacha20Poly1305, hkdf, hkdfExpand, hkdfExtract } from '@myelin/crypto'
+import { ByteWriter, utf8Encode } from '@myelin/base'
+import { chacha20Poly1305, hkdfExpand, hkdfExtract, wipe } from '@myelin/crypto'
+import type { HtxProfile } from './profiles.ts'
 
-const nonceBytes = 12
-const noContext = new Uint8Array(0)
+/** Limits for one key. */
+const keyLimits = { frames: 2 ** 16, bytes: 8 * 2 ** 30, ms: 3_600_000 } as const
 
 /** HKDF-Expand-Label of TLS 1.3 (RFC 8446 §7.1) without context. */
 function expandLabel(secret: Uint8Array, label: string, length: number): Uint8Array {
@@ -21,58 +23,71 @@ export function innerSecrets(
 ): { readonly client: Uint8Array; readonly server: Uint8Array } {
   const secret = noise === undefined ? exporter : hkdfExtract('sha256', noise, exporter)
   const both = expandLabel(secret, 'htx inner v1', 64)
-  return { client: both.slice(0, 32), server: both.slice(32) }
+  return { client: both.subarray(0, 32), server: both.subarray(32) }
 }
 
-export function nonceSalt(key: Uint8Array): Uint8Array {
-  return hkdf('sha256', key, utf8Encode('ns'), noContext, nonceBytes)
+/** One frame is left for the one that replaces the key. */
+export function isKeySpent(frames: number, bytes: number, ageMs: number): boolean {
+  return frames >= keyLimits.frames - 1 || bytes >= keyLimits.bytes || ageMs >= keyLimits.ms
 }
 
 /** One direction of a connection. */
-export class InnerKey {
+export class InnerKey implements Disposable {
+  readonly #profile: HtxProfile
+  readonly #nonce = new Uint8Array(12)
   #key: Uint8Array
   #salt: Uint8Array
-  #count = 0
-  /** Encrypted with the present key. */
-  bytes = 0
+  #frames = 0
+  #bytes = 0
+  #sinceMs: number
 
-  constructor(key: Uint8Array) {
+  /** Takes over the key. */
+  constructor(key: Uint8Array, profile: HtxProfile, nowMs: number) {
+    this.#profile = profile
     this.#key = key
-    this.#salt = nonceSalt(key)
+    this.#salt = profile.nonceSalt(key)
+    this.#sinceMs = nowMs
   }
 
-  /** Frames with the present key. */
-  get frames(): number {
-    return this.#count
+  /** Whether the next frame has to be the one that replaces the key. */
+  isSpent(nowMs: number): boolean {
+    return isKeySpent(this.#frames, this.#bytes, nowMs - this.#sinceMs)
   }
 
-  seal(plain: Uint8Array, associated: Uint8Array): Uint8Array {
-    this.bytes += plain.length
-    return chacha20Poly1305.seal(this.#key, this.#nonce(), plain, associated)
+  /** Writes ciphertext and tag to `target`. */
+  sealInto(plain: Uint8Array, associated: Uint8Array, target: Uint8Array): void {
+    this.#bytes += plain.length
+    chacha20Poly1305.sealInto(this.#key, this.#next(), plain, associated, target, 0)
   }
 
   open(sealed: Uint8Array, associated: Uint8Array): Uint8Array | undefined {
-    this.bytes += sealed.length
-    return chacha20Poly1305.open(this.#key, this.#nonce(), sealed, associated)
+    return chacha20Poly1305.open(this.#key, this.#next(), sealed, associated)
   }
 
-  /** Both sides do this at the same frame. */
-  update(transcript: Uint8Array): void {
-    this.#key = hkdf('sha256', this.#key, utf8Encode('next'), transcript, 64).slice(0, 32)
-    this.#salt = nonceSalt(this.#key)
-    this.#count = 0
-    this.bytes = 0
+  /** Both sides do this at the same frame. The old key is wiped. */
+  update(transcript: Uint8Array, nowMs: number): void {
+    const next = this.#profile.nextKey(this.#key, transcript)
+    wipe(this.#key)
+    this.#key = next
+    this.#salt = this.#profile.nonceSalt(next)
+    this.#frames = 0
+    this.#bytes = 0
+    this.#sinceMs = nowMs
+  }
+
+  [Symbol.dispose](): void {
+    wipe(this.#key)
   }
 
   /** The salt XOR the number of the frame in little-endian, in the first 8 bytes. */
-  #nonce(): Uint8Array {
-    const nonce = concatBytes(this.#salt)
-    let left = this.#count
-    for (let i = 0; i < 8; i += 1) {
+  #next(): Uint8Array {
+    const nonce = this.#nonce
+    nonce.set(this.#salt)
+    for (let i = 0, left = this.#frames; left > 0; i += 1) {
       nonce[i] = (nonce[i] as number) ^ (left % 256)
       left = Math.floor(left / 256)
     }
-    this.#count += 1
+    this.#frames += 1
     return nonce
   }
 }

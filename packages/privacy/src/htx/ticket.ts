@@ -1,26 +1,45 @@
 // Access tickets of HTX 1.1 (§5.2): what a client shows a web site so that it opens the hidden service
 // behind it. To everyone else, the site is just a site.
 //
-// payload = 01 · client key(32) · key id(8) · nonce(32) · ticket(32) · padding(24..64), in base64url
+// payload = 01 · client key(32) · key id(8) · nonce(32) · ticket(32) · padding(24..64)
+//
+// The text binds the nonce to nothing. So a payload with another nonce is the same ticket, and the nonce has
+// room for a proof of work (§6.3), which a key can ask for if its address is public.
 
-import { ByteReader, ByteWriter, concatBytes, type Random, RecentMap } from '@myelin/base'
+import {
+  ByteWriter,
+  concatBytes,
+  emptyBytes,
+  hexEncode,
+  type Random,
+  RecentMap,
+} from '@myelin/base'
 import { equalConstantTime, hkdf, sha256, X25519KeyPair } from '@myelin/crypto'
+import { findWork, isWorkDone, workBytes } from '../dark/work.ts'
 import { ticketsSeenMax } from '../limits.ts'
+import { drawWhole } from './chance.ts'
 
 const version = 1
-const keyBytes = 32
 export const ticketKeyIdBytes = 8
+const [clientAt, idAt, nonceAt, ticketAt, paddingAt] = [1, 33, 41, 73, 105] as const
 const saltContext = new TextEncoder().encode('betanet-ticket-v1')
-const padding = { least: 24, most: 64 } as const
+const paddingBytes = [24, 64] as const
 const hourMs = 3_600_000
-const noInfo = new Uint8Array(0)
 
 /** What a client has to know of a service. */
 export interface TicketKey {
   readonly id: Uint8Array
   readonly publicKey: Uint8Array
+  /** Zero bits that each ticket has to prove; none by default. */
+  readonly workBits?: number | undefined
 }
 
+/** What the service knows. */
+export interface GateKey extends TicketKey {
+  readonly pair: X25519KeyPair
+}
+
+/** Returns undefined if the key is none of X25519. */
 export function createTicket(
   { id, publicKey }: TicketKey,
   { random, nowMs }: { readonly random: Random; readonly nowMs: number },
@@ -28,64 +47,76 @@ export function createTicket(
   using client = X25519KeyPair.generate(random)
   const shared = client.agree(publicKey)
   if (shared === undefined) return undefined
-  const [chance = 0] = random.fill(new Uint8Array(1))
-  const padded = padding.least + (chance % (padding.most - padding.least + 1))
   return new ByteWriter(192)
     .u8(version)
     .put(client.publicKey)
     .put(id)
-    .put(random.fill(new Uint8Array(32)))
+    .put(random.fill(new Uint8Array(ticketAt - nonceAt)))
     .put(ticketOf(shared, id, hourOf(nowMs)))
-    .put(random.fill(new Uint8Array(padded)))
+    .put(random.fill(new Uint8Array(drawWhole(random, paddingBytes))))
     .finish()
+}
+
+/** Writes a proof of work into the payload. Calls `rest` every few milliseconds, which may throw to give up. */
+export async function proveTicket(
+  payload: Uint8Array,
+  bits: number,
+  rest: () => Promise<void>,
+): Promise<void> {
+  if (bits > 0) payload.set(await findWork(workedOf(payload), bits, rest), nonceAt)
 }
 
 /** The secret part of a ticket, for an hour since 1970. */
 export function ticketOf(shared: Uint8Array, keyId: Uint8Array, hour: number): Uint8Array {
   const salt = sha256(concatBytes(saltContext, keyId, new ByteWriter(8).u64(BigInt(hour)).finish()))
-  return hkdf('sha256', shared, salt, noInfo, 32)
+  return hkdf('sha256', shared, salt, emptyBytes, 32)
 }
 
 /** Checks tickets for one service. A ticket is good for one connection. */
 export class TicketGate {
-  readonly #key: X25519KeyPair
-  readonly #id: Uint8Array
-  /** Client keys and the end of the time in which they could come again. */
+  readonly #keys: () => readonly GateKey[]
+  /** Each stands for a client key and an hour. */
   readonly #seen = new RecentMap<string, true>(ticketsSeenMax)
 
-  constructor(key: X25519KeyPair, id: Uint8Array) {
-    this.#key = key
-    this.#id = id
+  /** `keys` returns those that are valid now. */
+  constructor(keys: () => readonly GateKey[]) {
+    this.#keys = keys
   }
 
-  /** Whether the ticket names this service. This costs no key exchange, and strangers cannot do it. */
-  isNamed(payload: Uint8Array): boolean {
-    const id = payload.subarray(1 + keyBytes, 1 + keyBytes + ticketKeyIdBytes)
-    return payload[0] === version && equalConstantTime(id, this.#id)
+  /**
+   * Returns the key that the ticket names, if it has done the work for it. This costs no key exchange, and
+   * strangers cannot pass it.
+   */
+  keyOf(payload: Uint8Array): GateKey | undefined {
+    if (payload[0] !== version || payload.length < paddingAt) return undefined
+    const id = payload.subarray(idAt, nonceAt)
+    const key = this.#keys().find((one) => equalConstantTime(id, one.id))
+    const work = payload.subarray(nonceAt, nonceAt + workBytes)
+    return key && isWorkDone(workedOf(payload), work, key.workBits ?? 0) ? key : undefined
   }
 
-  /** The clocks of both sides may be an hour apart. */
+  /** The clocks of both sides may be an hour apart. What follows the ticket in the payload is ignored. */
   accepts(payload: Uint8Array, nowMs: number): boolean {
-    const reader = new ByteReader(payload)
-    const isKnown = reader.u8() === version
-    const client = reader.take(keyBytes)
-    const id = reader.take(ticketKeyIdBytes)
-    reader.take(32)
-    const ticket = reader.take(32)
-    if (!isKnown || !reader.isValid || !equalConstantTime(id, this.#id)) return false
-    const shared = this.#key.agree(client)
-    if (shared === undefined) return false
+    const key = this.keyOf(payload)
+    const client = payload.subarray(clientAt, idAt)
+    const shared = key?.pair.agree(client)
+    if (key === undefined || shared === undefined) return false
+    const ticket = payload.subarray(ticketAt, paddingAt)
     const hour = hourOf(nowMs)
-    const valid = [hour - 1, hour, hour + 1].filter((one) =>
-      equalConstantTime(ticket, ticketOf(shared, id, one)),
+    const [found] = [hour - 1, hour, hour + 1].filter((one) =>
+      equalConstantTime(ticket, ticketOf(shared, key.id, one)),
     )
-    const [found] = valid
     if (found === undefined) return false
-    const mark = `${client.join()} ${found}`
+    // X25519 gives one secret for several encodings of a client key, so the ticket itself is remembered.
+    const mark = hexEncode(ticket)
     if (this.#seen.peek(mark) !== undefined) return false
     this.#seen.take(mark, () => true)
     return true
   }
+}
+
+function workedOf(payload: Uint8Array): Uint8Array {
+  return concatBytes(payload.subarray(0, nonceAt), payload.subarray(ticketAt, paddingAt))
 }
 
 function hourOf(nowMs: number): number {

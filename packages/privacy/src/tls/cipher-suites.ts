@@ -1,33 +1,55 @@
 // The cipher suites of TLS 1.3 (RFC 8446 §B.4), and the encryption of records with them (§5.2).
 
-import { type CipherGCMTypes, createCipheriv, createDecipheriv } from 'node:crypto'
-import { wipe } from '@myelin/crypto'
+import { createCipheriv, createDecipheriv } from 'node:crypto'
+import { type Aead, aes256Gcm, chacha20Poly1305, wipe } from '@myelin/crypto'
 import { expandLabel, type TlsHash } from './key-schedule.ts'
 
 export interface CipherSuite {
   readonly name: string
-  readonly cipher: CipherGCMTypes | 'chacha20-poly1305'
+  readonly cipher: Pick<Aead, 'sealInto' | 'open'>
   readonly keyBytes: 16 | 32
   readonly hash: TlsHash
 }
 
+export const tagBytes = 16
+const ivBytes = 12
+const tagLength = { authTagLength: tagBytes }
+
+/** Nothing else in Myelin uses keys of 128 bits. */
+const aes128Gcm: CipherSuite['cipher'] = {
+  sealInto: (key, nonce, plain, header, target, offset) => {
+    const cipher = createCipheriv('aes-128-gcm', key, nonce, tagLength).setAAD(header)
+    target.set(cipher.update(plain), offset)
+    cipher.final()
+    target.set(cipher.getAuthTag(), offset + plain.length)
+    return plain.length + tagBytes
+  },
+  open: (key, nonce, sealed, header) => {
+    const decipher = createDecipheriv('aes-128-gcm', key, nonce, tagLength).setAAD(header)
+    decipher.setAuthTag(sealed.subarray(-tagBytes))
+    const plain = decipher.update(sealed.subarray(0, -tagBytes))
+    try {
+      decipher.final()
+      return plain
+    } catch {
+      return undefined
+    }
+  },
+}
+
 export const cipherSuites: ReadonlyMap<number, CipherSuite> = new Map([
-  [0x1301, { name: 'TLS_AES_128_GCM_SHA256', cipher: 'aes-128-gcm', keyBytes: 16, hash: 'sha256' }],
-  [0x1302, { name: 'TLS_AES_256_GCM_SHA384', cipher: 'aes-256-gcm', keyBytes: 32, hash: 'sha384' }],
+  [0x1301, { name: 'TLS_AES_128_GCM_SHA256', cipher: aes128Gcm, keyBytes: 16, hash: 'sha256' }],
+  [0x1302, { name: 'TLS_AES_256_GCM_SHA384', cipher: aes256Gcm, keyBytes: 32, hash: 'sha384' }],
   [
     0x1303,
     {
       name: 'TLS_CHACHA20_POLY1305_SHA256',
-      cipher: 'chacha20-poly1305',
+      cipher: chacha20Poly1305,
       keyBytes: 32,
       hash: 'sha256',
     },
   ],
 ] satisfies [number, CipherSuite][])
-
-export const tagBytes = 16
-const ivBytes = 12
-const tagLength = { authTagLength: tagBytes }
 
 /** The key of one direction. It counts its records, so each of them has to pass here once. */
 export class RecordKey {
@@ -51,39 +73,16 @@ export class RecordKey {
     return this.#count
   }
 
-  /** `header` is that of the record. Returns the parts of its content. */
-  seal(header: Uint8Array, plain: Uint8Array, type: number): Uint8Array[] {
-    const cipher = createCipheriv(
-      this.#suite.cipher as CipherGCMTypes,
-      this.#key,
-      this.#next(),
-      tagLength,
-    )
-    cipher.setAAD(header)
-    const sealed = cipher.update(plain)
-    const end = cipher.update(Uint8Array.of(type))
-    cipher.final()
-    return [sealed, end, cipher.getAuthTag()]
+  /** Encrypts the body of a record where it is. Its last 16 bytes are the room for the tag. */
+  seal(header: Uint8Array, body: Uint8Array): void {
+    const plain = body.subarray(0, -tagBytes)
+    this.#suite.cipher.sealInto(this.#key, this.#next(), plain, header, body, 0)
   }
 
   /** Returns undefined if the record was changed. */
   open(header: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
     if (sealed.length < tagBytes) return undefined
-    const decipher = createDecipheriv(
-      this.#suite.cipher as CipherGCMTypes,
-      this.#key,
-      this.#next(),
-      tagLength,
-    )
-    decipher.setAAD(header)
-    decipher.setAuthTag(sealed.subarray(-tagBytes))
-    const plain = decipher.update(sealed.subarray(0, -tagBytes))
-    try {
-      decipher.final()
-      return plain
-    } catch {
-      return undefined
-    }
+    return this.#suite.cipher.open(this.#key, this.#next(), sealed, header)
   }
 
   /** The key after a KeyUpdate (§7.2). This one is wiped. */

@@ -35,9 +35,11 @@ export {
 } from './hello/template.ts'
 export { decodeTemplate, encodeTemplate, type TemplateFileFault } from './hello/template-file.ts'
 export { type TemplateFault, templateOf } from './hello/template-maker.ts'
+export { webSocketTemplate } from './hello/websocket-template.ts'
 export type { SessionTicket } from './session-ticket.ts'
 export { type SiteVerifierOptions, siteVerifier } from './site-verifier.ts'
 export { chromiumTemplates } from './templates/chromium.ts'
+export { chromiumHeaderBlock } from './templates/chromium-hpack.ts'
 export {
   chromiumHeaders,
   chromiumPageRequest,

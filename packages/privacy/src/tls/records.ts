@@ -1,7 +1,7 @@
 // The record layer (RFC 8446 §5): it cuts the bytes of a connection into records, and opens and seals them
 // with the key of their direction.
 
-import { concatBytes, emptyBytes, err, ok, type Result } from '@myelin/base'
+import { concatBytes, emptyBytes, err, ok, ownBytes, type Result } from '@myelin/base'
 import { type RecordKey, tagBytes } from './cipher-suites.ts'
 import type { TlsFault } from './faults.ts'
 import { recordPlainBytesMax, recordSealedBytesMax } from './limits.ts'
@@ -23,10 +23,17 @@ const headerBytes = 5
 /** Set `key` as soon as the other side encrypts. */
 export class RecordReader {
   #rest = emptyBytes
+  /** What follows the record that `#rest` begins. */
+  #later = emptyBytes
   key: RecordKey | undefined
 
   push(chunk: Uint8Array): void {
-    this.#rest = this.#rest.length === 0 ? chunk : concatBytes(this.#rest, chunk)
+    const rest = this.#later.length === 0 ? this.#rest : concatBytes(this.#rest, this.#later)
+    // Only the record that was cut is copied.
+    const missing = headerBytes + (((rest[3] ?? 0) << 8) | (rest[4] ?? 0)) - rest.length
+    const taken = rest.length < headerBytes || missing <= 0 ? chunk.length : missing
+    this.#rest = rest.length === 0 ? chunk : concatBytes(rest, chunk.subarray(0, taken))
+    this.#later = chunk.subarray(taken)
   }
 
   /** Returns undefined if the next record is not complete. */
@@ -43,7 +50,8 @@ export class RecordReader {
       return err('record_too_long')
     const end = headerBytes + length
     if (bytes.length < end) return ok(undefined)
-    this.#rest = bytes.subarray(end)
+    this.#rest = end < bytes.length ? bytes.subarray(end) : this.#later
+    this.#later = emptyBytes
     const content = bytes.subarray(headerBytes, end)
     return key === undefined
       ? ok({ type, content })
@@ -63,15 +71,44 @@ function open(key: RecordKey, header: Uint8Array, sealed: Uint8Array): Result<Tl
   return ok({ type: plain[end] as number, content: plain.subarray(0, end) })
 }
 
-/** Returns the bytes of as many records as the content needs. */
-export function sealRecords(key: RecordKey, type: number, content: Uint8Array): Uint8Array {
-  const parts: Uint8Array[] = []
-  for (let from = 0; from === 0 || from < content.length; from += recordPlainBytesMax) {
-    const plain = content.subarray(from, from + recordPlainBytesMax)
-    const header = recordHeader(recordTypes.data, 3, plain.length + 1 + tagBytes)
-    parts.push(header, ...key.seal(header, plain, type))
+/**
+ * Returns the bytes of as many records as the content needs, which may be given in parts. `room` returns
+ * memory for them.
+ */
+export function sealRecords(
+  key: RecordKey,
+  type: number,
+  content: Uint8Array | readonly Uint8Array[],
+  room: (bytes: number) => Uint8Array = ownBytes,
+): Uint8Array {
+  const parts = content instanceof Uint8Array ? [content] : [...content]
+  let left = parts.reduce((sum, { length }) => sum + length, 0)
+  const count = Math.max(1, Math.ceil(left / recordPlainBytesMax))
+  const records = room(left + count * (headerBytes + 1 + tagBytes))
+  for (let at = 0; at < records.length; ) {
+    const plainBytes = Math.min(left, recordPlainBytesMax)
+    const header = recordHeader(recordTypes.data, 3, plainBytes + 1 + tagBytes)
+    const body = records.subarray(at + headerBytes, at + headerBytes + plainBytes + 1 + tagBytes)
+    records.set(header, at)
+    moveFirst(parts, body.subarray(0, plainBytes))
+    body[plainBytes] = type
+    key.seal(header, body)
+    left -= plainBytes
+    at += headerBytes + body.length
   }
-  return concatBytes(...parts)
+  return records
+}
+
+/** Fills the target with the first bytes of the parts, and takes them off the list. */
+function moveFirst(parts: Uint8Array[], target: Uint8Array): void {
+  for (let at = 0; at < target.length; ) {
+    const part = parts[0] as Uint8Array
+    const length = Math.min(part.length, target.length - at)
+    target.set(part.subarray(0, length), at)
+    at += length
+    if (length === part.length) parts.shift()
+    else parts[0] = part.subarray(length)
+  }
 }
 
 /** `minor` is 1 for the first ClientHello, and 3 after that (§5.1). */

@@ -78,11 +78,11 @@ export class TlsClient implements Disposable {
     }
   }
 
-  /** Throws if the connection is not open. */
-  send(bytes: Uint8Array): void {
+  /** Several parts are sent as if they were joined. Throws if the connection is not open. */
+  send(bytes: Uint8Array | readonly Uint8Array[]): void {
     if (!this.isOpen) throw new TypeError('the TLS connection is not open')
     if (this.#key().count > recordsPerKeyMax) this.updateKey()
-    this.#events.write(sealRecords(this.#key(), recordTypes.data, bytes))
+    this.#events.write(sealRecords(this.#key(), recordTypes.data, bytes, this.#events.room))
   }
 
   /** Encrypts with a new key from here on (§4.6.3). */

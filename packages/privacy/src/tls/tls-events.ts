@@ -16,6 +16,8 @@ export interface TlsFailure {
 export interface TlsEvents {
   /** Bytes for the connection below. */
   write(bytes: Uint8Array): void
+  /** Returns memory of this length for the next `write`. By default it is new. */
+  readonly room?: (bytes: number) => Uint8Array
   /** The handshake is complete. */
   opened(): void
   data(bytes: Uint8Array): void

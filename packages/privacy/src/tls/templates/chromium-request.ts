@@ -5,27 +5,38 @@ import type { ChromeVersion } from '../hello/template.ts'
 
 export interface PageRequest {
   readonly version: Pick<ChromeVersion, 'major'>
-  readonly cookie: string
+  /** As browsers write it: with the port, unless it is the usual one. */
+  readonly host: string
+  /** `/` by default. */
+  readonly path?: string | undefined
+  readonly cookie?: string | undefined
+  /** The fields of a form on the same site, which make the request a POST. */
+  readonly form?: string | undefined
 }
 
 /** SETTINGS of its HTTP/2 connections (RFC 9113 §6.5.2), in their order. */
 export const chromiumSettings = {
-  headerTableSize: 65_536,
-  enablePush: false,
-  initialWindowSize: 6_291_456,
-  maxHeaderListSize: 262_144,
+  headerTableSize: [1, 65_536],
+  enablePush: [2, 0],
+  initialWindowSize: [4, 6_291_456],
+  maxHeaderListSize: [6, 262_144],
 } as const
 
 /** What may be under way on a connection of Chromium, in bytes. */
 export const chromiumWindowBytes = 15_728_640
 
 /** Names in lower case. The address comes before them. */
-export function chromiumHeaders({ version: { major }, cookie }: PageRequest): [string, string][] {
+export function chromiumHeaders(request: PageRequest): [string, string][] {
+  const { version, host, cookie, form } = request
+  const { major } = version
+  const ifForm = (name: string, value: string): [string, string] => [name, form ? value : '']
   const pictures = `${major >= 152 ? 'image/jxl,' : ''}image/avif,image/webp,image/apng`
   const headers: [string, string][] = [
     ['sec-ch-ua', brands(major)],
     ['sec-ch-ua-mobile', '?0'],
     ['sec-ch-ua-platform', '"Linux"'],
+    ifForm('origin', `https://${host}`),
+    ifForm('content-type', 'application/x-www-form-urlencoded'),
     ['upgrade-insecure-requests', '1'],
     [
       'user-agent',
@@ -35,27 +46,30 @@ export function chromiumHeaders({ version: { major }, cookie }: PageRequest): [s
       'accept',
       `text/html,application/xhtml+xml,application/xml;q=0.9,${pictures},*/*;q=0.8,application/signed-exchange;v=b3;q=0.7`,
     ],
-    ['sec-fetch-site', 'none'],
+    ['sec-fetch-site', form ? 'same-origin' : 'none'],
     ['sec-fetch-mode', 'navigate'],
     ['sec-fetch-user', '?1'],
     ['sec-fetch-dest', 'document'],
     ['accept-encoding', major >= 123 ? 'gzip, deflate, br, zstd' : 'gzip, deflate, br'],
     ['accept-language', 'en-US,en;q=0.9'],
-    ['cookie', cookie],
+    ['cookie', cookie ?? ''],
+    ['priority', major >= 124 ? 'u=0, i' : ''],
   ]
-  return major >= 124 ? [...headers, ['priority', 'u=0, i']] : headers
+  return headers.filter(([, value]) => value !== '')
 }
 
 /** The first page request over HTTP/1.1, which has no priorities. */
-export function chromiumPageRequest(host: string, request: PageRequest): string {
+export function chromiumPageRequest(request: PageRequest): string {
+  const { host, path = '/', form = '' } = request
   const named = chromiumHeaders(request).filter(([name]) => name !== 'priority')
   const lines = [
-    'GET / HTTP/1.1',
+    `${form ? 'POST' : 'GET'} ${path} HTTP/1.1`,
     `Host: ${host}`,
     'Connection: keep-alive',
+    ...(form ? [`Content-Length: ${form.length}`] : []),
     ...named.map(([name, value]) => `${writtenName(name)}: ${value}`),
   ]
-  return `${lines.join('\r\n')}\r\n\r\n`
+  return `${lines.join('\r\n')}\r\n\r\n${form}`
 }
 
 /** Newer headers are in lower case there, too. */

@@ -1,0 +1,175 @@
+// Orders a certificate for one name from an authority such as Let's Encrypt (ACME, RFC 8555). It proves the name
+// by answering a request over HTTP (§8.3).
+
+import { createPublicKey, type KeyObject, sign } from 'node:crypto'
+import { once } from 'node:events'
+import type { IncomingMessage } from 'node:http'
+import { request } from 'node:https'
+import { base64urlEncode, type Clock, sleep, utf8Encode } from '@myelin/base'
+import { sha256 } from '@myelin/crypto'
+
+export interface AcmeParts {
+  /** The address of the authority's directory. */
+  readonly directory: string
+  readonly email: string | undefined
+  /** A key of P-256. The authority knows the account by it. */
+  readonly accountKey: KeyObject
+  /** Those that sign the certificate of the authority's server, in PEM. */
+  readonly authorities: readonly string[]
+  readonly clock: Clock
+  readonly signal: AbortSignal
+}
+
+export interface AcmeOrder {
+  readonly name: string
+  /** The certificate request in DER. */
+  readonly request: Uint8Array
+  /** Answers requests for the path with the text, until it is disposed. */
+  publish(path: string, text: string): Promise<Disposable>
+}
+
+interface Answer {
+  readonly location: string
+  readonly text: string
+  readonly waitMs: number
+}
+
+interface Problem {
+  readonly type?: string
+  readonly detail?: string
+}
+
+/** What is used of orders, authorizations and challenges (§7.1). */
+interface Resource {
+  readonly status?: string
+  readonly error?: Problem
+  readonly authorizations?: readonly string[]
+  readonly finalize?: string
+  readonly certificate?: string
+  readonly challenges?: readonly { type?: string; url?: string; token?: string; error?: Problem }[]
+}
+
+const answerBytesMax = 2 ** 18
+const badNonce = 'urn:ietf:params:acme:error:badNonce'
+const triesMax = 10
+const pollMs = { first: 100, most: 5_000 } as const
+
+export class AcmeClient {
+  readonly #parts: AcmeParts
+  /** The members are in the order that its thumbprint needs (RFC 7638 §3.2). */
+  readonly #publicKey: object
+  #addresses: Readonly<Record<string, string | undefined>> = {}
+  #account: string | undefined
+  #nonce: string | undefined
+
+  constructor(parts: AcmeParts) {
+    const { crv, kty, x, y } = createPublicKey(parts.accountKey).export({ format: 'jwk' })
+    this.#parts = parts
+    this.#publicKey = { crv, kty, x, y }
+  }
+
+  /** Resolves to the chain in PEM. Rejects with what the authority has said. */
+  async order({ name, request, publish }: AcmeOrder): Promise<string> {
+    const { directory, email } = this.#parts
+    this.#addresses = JSON.parse((await this.#ask(directory, 'GET')).text)
+    const contact = email === undefined ? [] : [`mailto:${email}`]
+    const account = await this.#post(this.#addresses.newAccount, {
+      termsOfServiceAgreed: true,
+      contact,
+    })
+    this.#account = account.location
+    const created = await this.#post(this.#addresses.newOrder, {
+      identifiers: [{ type: 'dns', value: name }],
+    })
+    const order: Resource = JSON.parse(created.text)
+    for (const authorization of order.authorizations ?? [])
+      await this.#prove(authorization, publish)
+    await this.#until('ready', created.location)
+    await this.#post(order.finalize, { csr: base64urlEncode(request) })
+    const { certificate } = await this.#until('valid', created.location)
+    return (await this.#post(certificate)).text
+  }
+
+  async #prove(address: string, publish: AcmeOrder['publish']): Promise<void> {
+    const { status, challenges = [] }: Resource = JSON.parse((await this.#post(address)).text)
+    if (status === 'valid') return
+    const { url, token = '' } = challenges.find(({ type }) => type === 'http-01') ?? {}
+    if (!/^[\w-]+$/.test(token)) throw new Error('the authority offers no proof over HTTP')
+    const thumbprint = base64urlEncode(sha256(utf8Encode(JSON.stringify(this.#publicKey))))
+    using _answering = await publish(
+      `/.well-known/acme-challenge/${token}`,
+      `${token}.${thumbprint}`,
+    )
+    await this.#post(url, {})
+    await this.#until('valid', address)
+  }
+
+  /** The signal bounds the wait. */
+  async #until(wanted: string, address: string): Promise<Resource> {
+    for (let pauseMs: number = pollMs.first; ; pauseMs *= 2) {
+      const { text, waitMs } = await this.#post(address)
+      const found: Resource = JSON.parse(text)
+      if (found.status === wanted) return found
+      if (found.status !== 'pending' && found.status !== 'processing') {
+        const problem = found.error ?? found.challenges?.find(({ error }) => error)?.error
+        throw new Error(problem?.detail ?? `the order is ${found.status}`)
+      }
+      await sleep(
+        this.#parts.clock,
+        Math.max(waitMs, Math.min(pauseMs, pollMs.most)),
+        this.#parts.signal,
+      )
+    }
+  }
+
+  /** §6.2. Without a payload, the request only reads. */
+  async #post(url: string | undefined, content?: object): Promise<Answer> {
+    const encode = (value: object) => base64urlEncode(utf8Encode(JSON.stringify(value)))
+    for (let tries = 1; ; tries += 1) {
+      if (this.#nonce === undefined) await this.#ask(this.#addresses.newNonce, 'HEAD')
+      const signer = this.#account === undefined ? { jwk: this.#publicKey } : { kid: this.#account }
+      const header = encode({ alg: 'ES256', nonce: this.#nonce, url, ...signer })
+      const payload = content === undefined ? '' : encode(content)
+      const key = { key: this.#parts.accountKey, dsaEncoding: 'ieee-p1363' } as const
+      const signature = base64urlEncode(sign('sha256', utf8Encode(`${header}.${payload}`), key))
+      try {
+        return await this.#ask(
+          url,
+          'POST',
+          JSON.stringify({ protected: header, payload, signature }),
+        )
+      } catch (error) {
+        // An authority may refuse any nonce, and sends another with the refusal (§6.5).
+        if ((error as Error).cause !== badNonce || tries === triesMax) throw error
+      }
+    }
+  }
+
+  async #ask(url: string | undefined, method: string, body?: string): Promise<Answer> {
+    if (!url?.startsWith('https://'))
+      throw new Error('this is no authority that speaks ACME over HTTPS')
+    const { authorities, signal } = this.#parts
+    const headers = {
+      'user-agent': 'acme',
+      ...(body && { 'content-type': 'application/jose+json' }),
+    }
+    const asked = request(url, { method, headers, signal, ca: [...authorities], agent: false })
+    const [answer] = (await once(asked.on('error', () => {}).end(body), 'response')) as [
+      IncomingMessage,
+    ]
+    let text = ''
+    for await (const chunk of answer.setEncoding('utf8')) {
+      text += chunk
+      if (text.length > answerBytesMax) throw new Error('an answer of the authority is too long')
+    }
+    const { location = '', 'replay-nonce': nonce, 'retry-after': wait } = answer.headers
+    this.#nonce = nonce?.toString()
+    if ((answer.statusCode ?? 0) < 300)
+      return { location, text, waitMs: 1000 * (Number(wait) || 0) }
+    const isProblem = answer.headers['content-type']?.startsWith('application/problem+json')
+    const { type, detail = `${url} answers with ${answer.statusCode}` }: Problem = isProblem
+      ? JSON.parse(text)
+      : {}
+    throw new Error(detail, { cause: type })
+  }
+}

@@ -1,0 +1,34 @@
+// The first request of HTTP/1.1 in the first bytes of a connection. An agent sends it in one piece, so nothing
+// is waited for here: whatever else comes belongs to the site, which answers it as it always would.
+
+import type { CarrierTexts } from '@myelin/privacy'
+
+export interface ClassicRequest {
+  readonly method: string
+  readonly url: string
+  /** Names are in lower case. */
+  readonly headers: Readonly<Record<string, string>>
+  readonly body: string
+}
+
+/** An agent's request is shorter, with all that proxies add. */
+const requestBytesMax = 8_192
+
+export function readClassicRequest(chunk: Buffer): ClassicRequest | undefined {
+  if (chunk.length > requestBytesMax || !chunk.includes('bn')) return undefined
+  const [head = '', body] = chunk.toString('latin1').split('\r\n\r\n')
+  const [first = '', ...lines] = head.split('\r\n')
+  const [, method, url] = /^(GET|POST) (\S+) HTTP\/1\.1$/.exec(first) ?? []
+  if (method === undefined || url === undefined || body === undefined) return undefined
+  const fields = lines.map((line) => {
+    const colon = line.indexOf(':')
+    return [line.slice(0, colon).toLowerCase(), line.slice(colon + 1).trim()]
+  })
+  return { method, url, headers: Object.fromEntries(fields), body }
+}
+
+/** The places of a request where a ticket may be. */
+export function textsOf(url: string, cookie: string | undefined, body: string): CarrierTexts {
+  const mark = url.indexOf('?')
+  return { cookie: cookie ?? '', query: mark < 0 ? '' : url.slice(mark + 1), body }
+}

@@ -1,0 +1,40 @@
+// The bounds of agents behind web sites.
+
+import { assert } from '@myelin/base'
+
+/** How long a site may take to answer a ticket, and a client over QUIC to show one, in ms. */
+export const answerMsMax = 10_000
+/** How long the other side may take to hang up after a close frame, in ms. */
+export const farewellMsMax = 5_000
+/** After so long without a QUIC connection, TCP is used, in ms. */
+export const udpMsMax = 2_000
+/** A site that was not reached over UDP is called over TCP for this long, in ms. */
+export const udpBrokenMs = 300_000
+/** Sites of which something is remembered. */
+export const sitesMax = 256
+/** What may be under way in HTX, in bytes. The session above has a limit of its own. */
+export const windowBytes: number = 2 ** 21
+/** The same for HTTP/2 below it, once a visitor has turned out to be an agent. */
+export const agentWindowBytes: number = 2 ** 22
+/** Frames of HTX that other agents may send, in bytes of content. */
+export const frameBytesMax = 65_536
+/** What the outer connection may hold before it counts as buffered, in bytes. */
+export const carriedBytesMax: number = 2 ** 20
+/** A site that asks for answers and does not read so many bytes of them is left. */
+export const unreadBytesMax: number = 2 ** 23
+/** Buffers for frames that are kept for the next ones. */
+export const spareRoomsMax = 48
+/** Requests of one visitor at once. Each may have the usual 64 KiB under way. */
+export const visitorStreamsMax = 100
+/** A visitor who is silent for this long is no agent, and is left to the site, in ms. */
+export const silenceMsMax = 10_000
+/** A connection of a visitor that is idle for this long ends, in ms. */
+export const visitMsMax = 120_000
+/** Ticket keys of one agent. */
+export const keysMax = 256
+
+assert(windowBytes < agentWindowBytes, 'HTX must stop a sender before HTTP/2 does')
+assert(
+  windowBytes < unreadBytesMax,
+  'a window of data must not look like a site that does not read',
+)
