@@ -5,11 +5,13 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createAgent, type NodeAgent } from '../packages/node/src/index.ts'
-import { type Bench, defineBench } from './harness.ts'
+import { type Bench, type Contest, defineBench } from './harness.ts'
+import { connectionBytes } from './htx-memory.ts'
 import { measureHandshakes } from './tls-handshakes.ts'
 
-const layers = ['htx', 'tls'] as const
-const names = { htx: 'behind a web site', tls: 'over TLS' } as const
+const layers = ['htx', 'tls', 'ws'] as const
+const names = { htx: 'behind a web site', tls: 'over TLS', ws: 'in a WebSocket' } as const
+const suffixes = { htx: '/htx', tls: '/tls', ws: '/tls/ws/htx' } as const
 const mebibyte = new Uint8Array(2 ** 20).fill(7)
 
 export const bench: Bench = defineBench({
@@ -19,12 +21,18 @@ export const bench: Bench = defineBench({
     const open = new AsyncDisposableStack()
     const tls = certificate()
     const { agents, hosts } = await connected(open, tls)
-    const count = isQuick ? 8 : 200
+    const count = isQuick ? 8 : 100
     return {
       contests: [
         {
           title: 'throughput',
-          metrics: [{ metric: 'messages of 1 MiB', unit: 'MB/s', goals: [{ atLeast: 100 }] }],
+          metrics: [
+            {
+              metric: 'messages of 1 MiB',
+              unit: 'MB/s',
+              goals: [{ atLeast: 100 }, { peer: names.tls, atLeast: 0.8 }],
+            },
+          ],
           contenders: layers.map((layer) => ({
             name: names[layer],
             sample: async () => {
@@ -70,23 +78,38 @@ export const bench: Bench = defineBench({
             },
           })),
         },
+        memoryContest(tls, isQuick ? 5 : 150),
       ],
       [Symbol.asyncDispose]: () => open.disposeAsync(),
     }
   },
 })
 
-type Pair = Readonly<Record<(typeof layers)[number], NodeAgent>>
+type Layer = (typeof layers)[number]
+
+function memoryContest(tls: { key: string; cert: string }, count: number): Contest {
+  return {
+    title: 'memory',
+    roundsMax: 3,
+    metrics: [
+      { metric: 'heap and buffers of an idle connection, both ends', unit: 'kB' },
+      { metric: 'resident memory of it', unit: 'kB' },
+    ],
+    contenders: layers.map((layer) => ({
+      name: names[layer],
+      sample: async () =>
+        (await connectionBytes(tls, suffixes[layer], count)).map((bytes) => bytes / 1000),
+    })),
+  }
+}
 
 async function connected(open: AsyncDisposableStack, tls: { key: string; cert: string }) {
-  const start = async (layer: string, listen: string[]) =>
-    open.use(await createAgent({ name: layer, listen, tls: { ...tls, ca: tls.cert } }))
-  const hosts: Pair = {
-    htx: await start('htx-host', ['/ip4/127.0.0.1/tcp/0/htx']),
-    tls: await start('tls-host', ['/ip4/127.0.0.1/tcp/0/tls']),
-  }
-  const agents: Pair = { htx: await start('htx', []), tls: await start('tls', []) }
+  const start = async (name: string, listen: string[]) =>
+    open.use(await createAgent({ name, listen, tls: { ...tls, ca: tls.cert } }))
+  const [agents, hosts] = [{}, {}] as [Record<Layer, NodeAgent>, Record<Layer, NodeAgent>]
   for (const layer of layers) {
+    hosts[layer] = await start(`${layer}-host`, [`/ip4/127.0.0.1/tcp/0${suffixes[layer]}`])
+    agents[layer] = await start(layer, [])
     hosts[layer].handle('data', () => {})
     hosts[layer].handle('json', () => 0)
     await agents[layer].join(await hosts[layer].invite())

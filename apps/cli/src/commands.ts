@@ -60,6 +60,7 @@ export const commands: readonly CommandEntry[] = [
     name: 'bundle receive',
     load: async () => (await import('./commands/bundle/receive.ts')).bundleReceive,
   },
+  { name: 'htx ticket', load: async () => (await import('./commands/htx/ticket.ts')).htxTicket },
   { name: 'invite', load: async () => (await import('./commands/invite.ts')).invite },
   { name: 'join', load: async () => (await import('./commands/join.ts')).join },
   { name: 'backup', load: async () => (await import('./commands/backup.ts')).backup },

@@ -1,12 +1,8 @@
 // The TLS client that resembles a browser, with servers of others on loopback.
 
 import assert from 'node:assert/strict'
-import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, connect, createServer as createTcpServer } from 'node:net'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { createServer, type TLSSocket, type TlsOptions } from 'node:tls'
 import { systemClock, systemRandom } from '@myelin/base/system'
@@ -15,6 +11,7 @@ import { chromiumTemplates, type SessionTicket, siteVerifier } from '@myelin/pri
 import { skipWithoutTool } from '@myelin/testkit'
 import { Authority, skipWithoutOpenssl } from '../../transport/test/certificates.ts'
 import { BrowserSocket, type BrowserSocketOptions } from '../src/htx/browser-socket.ts'
+import { startServer } from './server-program.ts'
 
 const skip = skipWithoutOpenssl
 const authority = skip ? undefined : new Authority()
@@ -142,40 +139,7 @@ test('a server without TLS 1.3, or without TLS, is refused', { skip }, async () 
   plain.close()
 })
 
-/** Starts a program that listens on a port, and stops it. */
-async function withProgram(
-  name: string,
-  words: (port: number, folder: string) => string[],
-  use: (port: number, program: ChildProcess) => Promise<void>,
-): Promise<void> {
-  const probe = createTcpServer().listen(0, '127.0.0.1')
-  await once(probe, 'listening')
-  const { port } = probe.address() as AddressInfo
-  await new Promise((resolve) => probe.close(resolve))
-  const folder = mkdtempSync(join(tmpdir(), 'myelin-browser-'))
-  writeFileSync(join(folder, 'site.pem'), `${identity.key}${identity.cert}`)
-  const program = spawn(name, words(port, folder), { stdio: ['pipe', 'pipe', 'ignore'] })
-  const ended = once(program, 'exit')
-  try {
-    await untilOpen(port)
-    await use(port, program)
-  } finally {
-    program.kill()
-    await ended
-    rmSync(folder, { recursive: true })
-  }
-}
-
-async function untilOpen(port: number): Promise<void> {
-  for (let isOpen = false; !isOpen; ) {
-    const socket = connect({ port, host: '127.0.0.1' })
-    isOpen = await new Promise<boolean>((resolve) => {
-      socket.once('connect', () => resolve(true)).once('error', () => resolve(false))
-    })
-    socket.destroy()
-    if (!isOpen) await new Promise((resolve) => setTimeout(resolve, 20))
-  }
-}
+const pem = { 'site.pem': `${identity.key}${identity.cert}` }
 
 /** Waits until the stream has said the text. */
 async function heard(stream: NodeJS.ReadableStream, text: string): Promise<void> {
@@ -190,51 +154,47 @@ async function heard(stream: NodeJS.ReadableStream, text: string): Promise<void>
 }
 
 test('OpenSSL changes keys, asks for new ones, and gets them', { skip }, async () => {
-  const words = (port: number, folder: string) =>
-    `s_server -accept 127.0.0.1:${port} -cert ${folder}/site.pem -tls1_3`.split(' ')
-  await withProgram('openssl', words, async (port, program) => {
-    const { stdin, stdout } = program as ChildProcessWithoutNullStreams
-    const socket = dial(port)
-    await once(socket, 'secureConnect')
-    // To its operator, "k" means a new key, and "K" one for each side.
-    for (const command of ['', 'k\n', 'K\n', 'K\n']) {
-      stdin.write(command)
-      const there = heard(stdout, 'to the server')
-      const back = heard(socket, 'to the client')
-      socket.write('to the server\n')
-      await there
-      stdin.write('to the client\n')
-      await back
-      socket.updateKey()
-    }
-    socket.destroy()
-  })
+  await using server = await startServer('openssl', (port) => ({
+    words: `s_server -accept 127.0.0.1:${port} -cert site.pem -tls1_3`.split(' '),
+    files: pem,
+  }))
+  const { stdin, stdout } = server.program
+  const socket = dial(server.port)
+  await once(socket, 'secureConnect')
+  // To its operator, "k" means a new key, and "K" one for each side.
+  for (const command of ['', 'k\n', 'K\n', 'K\n']) {
+    stdin.write(command)
+    const there = heard(stdout, 'to the server')
+    const back = heard(socket, 'to the client')
+    socket.write('to the server\n')
+    await there
+    stdin.write('to the client\n')
+    await back
+    socket.updateKey()
+  }
+  socket.destroy()
 })
 
 test('HAProxy takes it for a visitor', { skip: skip || skipWithoutTool('haproxy') }, async () => {
-  const words = (port: number, folder: string) => {
-    const path = join(folder, 'haproxy.cfg')
-    writeFileSync(
-      path,
-      `defaults
+  const settings = (port: number) =>
+    `defaults
   mode http
   timeout connect 2s
   timeout client 10s
   timeout server 10s
 frontend site
-  bind 127.0.0.1:${port} ssl crt ${folder}/site.pem alpn http/1.1
+  bind 127.0.0.1:${port} ssl crt site.pem alpn http/1.1
   http-request return status 200 content-type text/plain lf-string "%[ssl_fc_protocol] %[ssl_fc_sni]"
-`,
-    )
-    return ['-db', '-f', path]
-  }
-  await withProgram('haproxy', words, async (port) => {
-    const socket = dial(port)
-    await once(socket, 'secureConnect')
-    assert.equal(socket.protocol, 'http/1.1')
-    socket.write('GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n')
-    const chunks: Buffer[] = []
-    for await (const chunk of socket) chunks.push(chunk as Buffer)
-    assert.match(`${Buffer.concat(chunks)}`, /^HTTP\/1\.1 200 OK.*TLSv1\.3 localhost$/s)
-  })
+`
+  await using server = await startServer('haproxy', (port) => ({
+    words: ['-db', '-f', 'haproxy.cfg'],
+    files: { ...pem, 'haproxy.cfg': settings(port) },
+  }))
+  const socket = dial(server.port)
+  await once(socket, 'secureConnect')
+  assert.equal(socket.protocol, 'http/1.1')
+  socket.write('GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n')
+  const chunks: Buffer[] = []
+  for await (const chunk of socket) chunks.push(chunk as Buffer)
+  assert.match(`${Buffer.concat(chunks)}`, /^HTTP\/1\.1 200 OK.*TLSv1\.3 localhost$/s)
 })

@@ -8,15 +8,19 @@ import { createServer as createHttp2Server, type Http2Server } from 'node:http2'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { type Duplex, duplexPair } from 'node:stream'
 import { test } from 'node:test'
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls'
 import {
   type ClientHello,
+  chromiumHeaderBlock,
   currentChromium,
   decodeClientHello,
   fingerprintOf,
 } from '@myelin/privacy/tls'
 import { verifies } from '@myelin/testkit'
+import { profileOf } from '../../privacy/test/hello-profile.ts'
+import { Http2Reader, http2Types } from '../src/htx/http2-frames.ts'
 import { chromiumPath, withoutChromium } from './dashboard-scene.ts'
 import { code, identity, openHtx, skip } from './htx-scene.ts'
 
@@ -27,10 +31,10 @@ interface Site extends AsyncDisposable {
 }
 
 /** `meet` gets each connection after its TLS handshake. */
-async function openSite(protocol: string, meet: (socket: TLSSocket) => void): Promise<Site> {
+async function openSite(meet: (socket: TLSSocket) => void): Promise<Site> {
   const hellos: ClientHello[] = []
   const sockets = new Set<Socket>()
-  const secure = createTlsServer({ ...identity, ALPNProtocols: [protocol] }, meet)
+  const secure = createTlsServer({ ...identity, ALPNProtocols: ['h2', 'http/1.1'] }, meet)
   secure.on('tlsClientError', () => {})
   const server = createServer((socket) => {
     sockets.add(socket)
@@ -63,7 +67,7 @@ async function visitAsAgent({ port }: Site, way = ''): Promise<void> {
 test('HTTP/2 begins with the bytes that Chromium 156 sends', { skip }, async () => {
   const records: Buffer[] = []
   const { promise, resolve } = Promise.withResolvers<void>()
-  await using site = await openSite('h2', (socket) => {
+  await using site = await openSite((socket) => {
     socket
       .on('error', () => {})
       .on('data', (chunk: Buffer) => {
@@ -85,16 +89,19 @@ test('HTTP/2 begins with the bytes that Chromium 156 sends', { skip }, async () 
   await visit
 })
 
-/** Answers each request with a page, and remembers the headers. */
+/** Answers each request with a page that opens a WebSocket, and remembers the headers. */
 function pageServer(seen: string[][]): Http2Server {
   return createHttp2Server((asked, answer) => {
     seen.push(asked.rawHeaders)
-    answer.end('<p>Recipes</p>')
+    // The picture keeps the page loading until the test has seen the WebSocket.
+    if (asked.url !== '/') return
+    answer.setHeader('content-type', 'text/html')
+    answer.end('<script>new WebSocket(location.href.replace("https", "wss"))</script><img src=/a>')
   })
 }
 
 /** It reaches nothing but the site, whose name is `localhost` for it too. */
-async function visitAsChromium({ port }: Site): Promise<void> {
+async function visitAsChromium({ port }: Site, seen: Promise<void>): Promise<void> {
   const profile = mkdtempSync(join(tmpdir(), 'myelin-chromium-'))
   const words = [
     '--headless=new --no-sandbox --disable-gpu --disable-dev-shm-usage --no-first-run',
@@ -108,7 +115,10 @@ async function visitAsChromium({ port }: Site): Promise<void> {
     [...words.join(' ').split(' '), rules, '--dump-dom', page],
     { stdio: 'ignore', timeout: 60_000, killSignal: 'SIGKILL' },
   )
-  await once(browser, 'exit')
+  const ended = once(browser, 'exit')
+  await Promise.race([seen, ended])
+  browser.kill()
+  await ended
   rmSync(profile, { recursive: true, force: true, maxRetries: 5 })
 }
 
@@ -124,21 +134,53 @@ test('the Chromium of this machine looks the same to a site', {
   timeout: 120_000,
 }, async () => {
   verifies('R222', 'R252')
-  const seen: string[][] = []
+  const [seen, blocks] = [[] as string[][], [] as Uint8Array[]]
   const pages = pageServer(seen)
-  await using site = await openSite('h2', (socket) => void pages.emit('connection', socket))
-  await visitAsChromium(site)
-  const [browser, browserHello] = [seen[0], site.hellos[0]]
-  const before = site.hellos.length
-  seen.length = 0
-  await visitAsAgent(site)
-  const [agent, agentHello] = [seen[0], site.hellos[before]]
-  assert.ok(browser && agent && browserHello && agentHello)
-  assert.equal(fingerprintOf(agentHello).ja4, fingerprintOf(browserHello).ja4)
+  const upgraded = Promise.withResolvers<void>()
+  await using site = await openSite((socket) => {
+    socket.on('error', () => {})
+    if (socket.alpnProtocol === 'h2') pages.emit('connection', noting(socket, blocks))
+    else socket.once('data', () => socket.end(() => upgraded.resolve()))
+  })
+  const visit = async (visitor: () => Promise<void>) => {
+    await visitor()
+    const hellos = site.hellos.splice(0)
+    const isForPage = (hello: ClientHello) => fingerprintOf(hello).ja4.includes('h2_')
+    const [page, webSocket] = [hellos.find(isForPage), hellos.find((one) => !isForPage(one))]
+    const [headers, block] = [seen.splice(0)[0], blocks.splice(0)[0]]
+    assert.ok(page && webSocket && headers && block)
+    // A browser comes back with a ticket, for which there is another test.
+    const profiles = [page, webSocket].map((hello) =>
+      profileOf({ ...hello, extensions: hello.extensions.filter(({ type }) => type !== 0x29) }),
+    )
+    return { profiles, ja4: fingerprintOf(page).ja4, headers, block }
+  }
+  const browser = await visit(() => visitAsChromium(site, upgraded.promise))
+  const agent = await visit(() => visitAsAgent(site).then(() => visitAsAgent(site, '/tls/ws')))
+  assert.deepEqual([agent.ja4, agent.profiles], [browser.ja4, browser.profiles])
   const described = (headers: readonly string[]) =>
     headers
       .join('\n')
       .replace('HeadlessChrome', 'Chrome')
       .replace(/\ncookie\n.*/, '')
-  assert.equal(described(agent), described(browser))
+  assert.equal(described(agent.headers), described(browser.headers))
+  const pairs = browser.headers.flatMap((name, at) =>
+    at % 2 === 0 ? [[name, browser.headers[at + 1] ?? ''] as const] : [],
+  )
+  assert.deepEqual(chromiumHeaderBlock(pairs), browser.block)
 })
+
+/** Passes a connection of HTTP/2 on, and notes the compressed headers of its requests. */
+function noting(socket: TLSSocket, blocks: Uint8Array[]): Duplex {
+  const [outer, inner] = duplexPair()
+  const reader = new Http2Reader(({ type }, payload) => {
+    if (type === http2Types.headers) blocks.push(new Uint8Array(payload.subarray(5)))
+  })
+  let prefaceBytes = 24
+  socket.on('data', (chunk: Buffer) => {
+    reader.push(chunk.subarray(prefaceBytes))
+    prefaceBytes = 0
+  })
+  socket.pipe(outer).pipe(socket)
+  return inner
+}

@@ -1,6 +1,7 @@
 // Transports behind web sites for tests, with a certificate for localhost.
 
 import { after } from 'node:test'
+import type { Clock } from '@myelin/base'
 import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
 import type { ByteStream, StreamTransport } from '@myelin/transport'
 import {
@@ -29,9 +30,9 @@ export const identity: Pick<Credentials, 'key' | 'cert'> = {
 export const code = `${'B'.repeat(53)}A`
 export const anyPort = '/ip4/127.0.0.1/tcp/0/htx'
 
-export function newKeys(): HtxKeys {
+export function newKeys(clock: Pick<Clock, 'wallMs'> = systemClock): HtxKeys {
   const secret = async () => new Uint8Array(32).fill(7)
-  return new HtxKeys({ store: memoryStore(), clock: systemClock, random: systemRandom, secret })
+  return new HtxKeys({ store: memoryStore(), clock, random: systemRandom, secret })
 }
 
 export function openHtx(parts: Partial<HtxTransportParts> = {}): StreamTransport {

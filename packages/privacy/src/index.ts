@@ -51,6 +51,8 @@ export {
   carryTicket,
   drawCarrier,
   findTicket,
+  keyMarkIn,
+  keyMarkOf,
   parseCarrierPolicy,
   type TicketCarrier,
 } from './htx/ticket-carriers.ts'

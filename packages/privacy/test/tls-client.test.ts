@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { brotliCompressSync } from 'node:zlib'
+import { brotliCompressSync, constants } from 'node:zlib'
 import { ByteWriter, concatBytes } from '@myelin/base'
 import {
   chromiumTemplates,
@@ -66,7 +66,7 @@ const withExtension = (type: number, value: string) => (body: Uint8Array) => {
   return concatBytes(body.subarray(0, from), new ByteWriter(256).bytes16(list).finish())
 }
 const compressed = (algorithm: number, length: number) => (body: Uint8Array) => {
-  const bytes = brotliCompressSync(body)
+  const bytes = brotliCompressSync(body, { params: { [constants.BROTLI_PARAM_QUALITY]: 2 } })
   const writer = new ByteWriter(4096)
     .u16(algorithm)
     .u8(length >> 16)
@@ -141,6 +141,11 @@ const faults: readonly (readonly [string, Changes, TlsFailure['alert']])[] = [
   [
     'a compressed certificate without end',
     { types: { certificate: 25 }, certificate: compressed(2, 2 ** 24 - 1) },
+    'bad_certificate',
+  ],
+  [
+    'a small certificate that expands to 16 MB',
+    { types: { certificate: 25 }, certificate: () => compressed(2, 400)(new Uint8Array(2 ** 24)) },
     'bad_certificate',
   ],
   [

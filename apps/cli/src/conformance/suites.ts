@@ -28,6 +28,8 @@ export const suites: ReadonlyMap<string, () => Promise<Suite | AsyncSuite>> = ne
   ['katzenpost-sphinx', async () => (await import('./katzenpost-sphinx.ts')).katzenpostSphinx],
   ['ecvrf-rfc9381', async () => (await import('./ecvrf-rfc9381.ts')).ecvrfRfc9381],
   ['bolt04-onion', async () => (await import('./bolt04-onion.ts')).bolt04Onion],
+  ['ja4', async () => (await import('./tls/ja4.ts')).ja4],
+  ['tls13-rfc8448', async () => (await import('./tls/tls13-rfc8448.ts')).tls13Rfc8448],
   ['vdaf', async () => (await import('./vdaf.ts')).vdaf],
   ['x509-bsi', async () => (await import('./x509-paths.ts')).bsi],
 ])

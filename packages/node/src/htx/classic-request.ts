@@ -11,12 +11,8 @@ export interface ClassicRequest {
   readonly body: string
 }
 
-/** An agent's request is shorter, with all that proxies add. */
-const requestBytesMax = 8_192
-
-export function readClassicRequest(chunk: Buffer): ClassicRequest | undefined {
-  if (chunk.length > requestBytesMax || !chunk.includes('bn')) return undefined
-  const [head = '', body] = chunk.toString('latin1').split('\r\n\r\n')
+export function readClassicRequest(text: string): ClassicRequest | undefined {
+  const [head = '', body] = text.split('\r\n\r\n')
   const [first = '', ...lines] = head.split('\r\n')
   const [, method, url] = /^(GET|POST) (\S+) HTTP\/1\.1$/.exec(first) ?? []
   if (method === undefined || url === undefined || body === undefined) return undefined

@@ -14,7 +14,13 @@ import {
 } from '@myelin/base'
 import { hkdf, wipe, X25519KeyPair } from '@myelin/crypto'
 import { type HomeKeyFile, openHomeKey } from '@myelin/identity'
-import { type GateKey, ticketKeyIdBytes, ticketWorkBitsMax } from '@myelin/privacy'
+import {
+  type GateKey,
+  keyMarkIn,
+  keyMarkOf,
+  ticketKeyIdBytes,
+  ticketWorkBitsMax,
+} from '@myelin/privacy'
 import { NodeError } from '../errors.ts'
 import { encodeCode } from './htx-address.ts'
 import { keysMax } from './limits.ts'
@@ -74,6 +80,7 @@ export class HtxKeys implements AgentHtx {
   readonly listeners: Set<() => readonly string[]> = new Set()
   #secret: Promise<Uint8Array> | undefined
   #keys: readonly OpenKey[] = []
+  #marks: ReadonlySet<string> = new Set()
   #changes: Promise<unknown> = Promise.resolve()
 
   constructor(parts: HtxKeysParts) {
@@ -83,6 +90,11 @@ export class HtxKeys implements AgentHtx {
   /** The keys that work now. Call `open` before. */
   get valid(): readonly GateKey[] {
     return this.#valid()
+  }
+
+  /** Whether the text of a request has a ticket for one of them. */
+  isNamedIn(text: string): boolean {
+    return this.#marks.has(keyMarkIn(text))
   }
 
   /** Reads the keys, and resolves to the secret that they come from. */
@@ -149,7 +161,7 @@ export class HtxKeys implements AgentHtx {
       ticketKeyIdBytes,
     )
     const entries = stored === undefined ? [ownEntry(hexEncode(firstId))] : decodeEntries(stored)
-    this.#keys = entries.map((entry) => keyOf(entry, secret))
+    this.#adopt(entries.map((entry) => keyOf(entry, secret)))
     return secret
   }
 
@@ -162,11 +174,16 @@ export class HtxKeys implements AgentHtx {
         throw refusal(`an agent can have ${keysMax} keys; revoke one first`)
       await this.#parts.store.put(path, utf8Encode(JSON.stringify({ keys: entries })))
       const known = new Map(this.#keys.map((key) => [key.entry, key]))
-      this.#keys = entries.map((entry) => known.get(entry) ?? keyOf(entry, secret))
+      this.#adopt(entries.map((entry) => known.get(entry) ?? keyOf(entry, secret)))
       return this.#keys
     })
     this.#changes = changed.catch(() => {})
     return changed
+  }
+
+  #adopt(keys: readonly OpenKey[]): void {
+    this.#keys = keys
+    this.#marks = new Set(keys.map(({ id }) => keyMarkOf(id)))
   }
 
   #valid(): readonly OpenKey[] {

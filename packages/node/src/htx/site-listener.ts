@@ -86,6 +86,7 @@ export class SiteListeners {
     const visitors = new Visitors({
       site,
       onAgent,
+      isNamedIn: (text) => this.#parts.keys.isNamedIn(text),
       admit: (ticket, from) => this.#admit(ticket, from),
     })
     opened.defer(() => visitors.close())

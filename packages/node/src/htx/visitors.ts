@@ -25,6 +25,8 @@ import type { WebSite } from './web-site.ts'
 
 export interface VisitorParts {
   readonly site: WebSite
+  /** Whether the text may have a ticket. Strangers cause no other work. */
+  isNamedIn(text: string): boolean
   /** Returns the key of the ticket, if it is valid. `address` is where it comes from. */
   admit(ticket: Uint8Array, address: string): GateKey | undefined
   onAgent(passage: Passage): void
@@ -39,6 +41,8 @@ interface Admission {
 /** Protocols of the site, the preferred one first. */
 export const siteProtocols: readonly string[] = ['h2', 'http/1.1']
 const formBytesMax = 1_024
+/** An agent's request is shorter, with all that proxies add. */
+const requestBytesMax = 8_192
 
 export class Visitors {
   readonly #parts: VisitorParts
@@ -90,7 +94,8 @@ export class Visitors {
     if (session === undefined || socket === undefined || stream.closed) return
     const form = asked.method === 'POST' ? (stream.read() as Buffer | null) : null
     const body = form?.toString('latin1', 0, formBytesMax) ?? ''
-    const admission = this.#admit(textsOf(url ?? '', headers.cookie, body), socket)
+    const isNamed = this.#parts.isNamedIn(`${url} ${headers.cookie} ${body}`)
+    const admission = isNamed ? this.#admit(textsOf(url, headers.cookie, body), socket) : undefined
     if (admission === undefined) {
       if (form !== null) stream.unshift(form)
       this.#parts.site.answer(asked, answer)
@@ -109,15 +114,16 @@ export class Visitors {
   #takeClassic(socket: Socket): void {
     const decide = (chunk?: Buffer) => {
       clearTimeout(silence)
-      socket.off('data', decide).off('end', decide).pause()
-      const request = chunk && readClassicRequest(chunk)
+      socket.off('data', decide).off('end', decide)
+      const text = chunk?.toString('latin1', 0, requestBytesMax) ?? ''
+      const request = this.#parts.isNamedIn(text) ? readClassicRequest(text) : undefined
       const texts = request && textsOf(request.url, request.headers.cookie, request.body)
       const admission = texts && this.#admit(texts, socket)
       if (request !== undefined && admission !== undefined) this.#takeAgent(request, admission)
       else if (socket.readableEnded) socket.end()
       else {
-        if (chunk !== undefined) socket.unshift(chunk)
         this.#parts.site.take(socket)
+        if (chunk !== undefined) socket.emit('data', chunk)
       }
     }
     const silence = setTimeout(decide, silenceMsMax).unref()
@@ -130,7 +136,7 @@ export class Visitors {
   }
 
   #takeAgent(request: ClassicRequest, admission: Admission): void {
-    const { socket } = admission
+    const socket = admission.socket.pause()
     const isSecure = 'encrypted' in socket
     this.#visits.delete(socket)
     if (request.headers.upgrade === undefined) {

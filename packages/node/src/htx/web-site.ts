@@ -50,10 +50,7 @@ export function webSite(place: string | undefined): WebSite {
   // Only a server that listens ends the connections of visitors who never finish a request.
   server.emit('listening')
   return {
-    take: (socket) => {
-      server.emit('connection', socket)
-      socket.resume()
-    },
+    take: (socket) => void server.emit('connection', socket),
     answer: (asked, answer) => void server.emit('request', asked, answer),
     [Symbol.dispose]: () => void server.close(),
   }

@@ -49,3 +49,16 @@ export function findTicket(texts: CarrierTexts): Uint8Array | undefined {
   const found = carriers.flatMap((name) => [...texts[name].matchAll(patterns[name])])
   return found.length === 1 ? base64urlDecode(found[0]?.[1] ?? '') : undefined
 }
+
+/** The part of a ticket's text that only the id of its key decides. */
+export function keyMarkOf(id: Uint8Array): string {
+  return base64urlEncode(id).slice(0, 10)
+}
+
+/**
+ * Finds that part in a request, in too short a time to be measured from outside. So a site can skip all other work
+ * for tickets that name none of its keys.
+ */
+export function keyMarkIn(text: string): string {
+  return /bn1?=[\w-]{44}([\w-]{10})/.exec(text)?.[1] ?? ''
+}

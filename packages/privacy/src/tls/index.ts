@@ -15,6 +15,7 @@
  * ```
  */
 export { type AlertName, alerts } from './alerts.ts'
+export { type CipherSuite, cipherSuites, RecordKey } from './cipher-suites.ts'
 export type { HandshakeConfig, ShownServer } from './handshake-config.ts'
 export { isAddress } from './hello/amend-hello.ts'
 export {
@@ -36,6 +37,16 @@ export {
 export { decodeTemplate, encodeTemplate, type TemplateFileFault } from './hello/template-file.ts'
 export { type TemplateFault, templateOf } from './hello/template-maker.ts'
 export { webSocketTemplate } from './hello/websocket-template.ts'
+export { digest, expandLabel, KeySchedule } from './key-schedule.ts'
+export {
+  decodeCertificate as decodeServerCertificate,
+  decodeNewTicket,
+  decodeProtocol,
+  decodeServerHello,
+} from './messages/server-messages.ts'
+export { RecordReader, sealRecords } from './records.ts'
+export { readServerShare } from './server-choice.ts'
+export { isProofOf, keyOfCertificate } from './server-proof.ts'
 export type { SessionTicket } from './session-ticket.ts'
 export { type SiteVerifierOptions, siteVerifier } from './site-verifier.ts'
 export { chromiumTemplates } from './templates/chromium.ts'

@@ -45,13 +45,15 @@ export function readChoice(
   for (const type of extensions.keys())
     if (!wanted.has(type) && !(isRetry && type === extensionTypes.cookie))
       return err('extension_not_offered')
-  return readShare(extensions, { suite, isRetry })
+  const share = readServerShare(extensions, isRetry)
+  return share.ok ? ok({ ...share.value, suite, isRetry }) : share
 }
 
-function readShare(
+/** Reads the key, the cookie and the choice of a ticket out of the extensions of a ServerHello. */
+export function readServerShare(
   extensions: ReadonlyMap<number, Uint8Array>,
-  { suite, isRetry }: Pick<ServerChoice, 'suite' | 'isRetry'>,
-): Result<ServerChoice, TlsFault> {
+  isRetry: boolean,
+): Result<Omit<ServerChoice, 'suite' | 'isRetry'>, TlsFault> {
   const [shareBody, psk, cookieBody] = [
     extensions.get(extensionTypes.keyShare),
     extensions.get(extensionTypes.preSharedKey),
@@ -66,7 +68,7 @@ function readShare(
   // There was one ticket, with the number 0.
   if (psk !== undefined && numberIn(psk) !== 0) return err('choice_not_offered')
   if (!isRetry && group === undefined) return err('share_missing')
-  return ok({ suite, isRetry, group, share, isResumed: psk !== undefined, cookie })
+  return ok({ group, share, isResumed: psk !== undefined, cookie })
 }
 
 function numberIn(body: Uint8Array | undefined): number | undefined {

@@ -94,6 +94,8 @@ function protocolMark(hello: ClientHello): string {
   if (first.length === 0) return '00'
   const ends = latin1Decode(Uint8Array.of(first[0] as number, first.at(-1) as number))
   if (/^[0-9a-z]{2}$/i.test(ends)) return ends
+  // The description of JA4 asks for hexadecimal digits here too, but the programs of its authors write nines.
+  if (/[\x80-\xff]/.test(ends)) return ends.replaceAll(/[\x80-\xff]/g, '9')
   const digits = hexEncode(first)
   return `${digits[0]}${digits.at(-1)}`
 }

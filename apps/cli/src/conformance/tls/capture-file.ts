@@ -1,38 +1,44 @@
-// Reads the TCP streams out of a capture: pcap, and pcapng (draft-ietf-opsawg-pcapng).
+// Reads the streams of TCP and QUIC out of a capture: pcap, and pcapng (draft-ietf-opsawg-pcapng).
 
 export interface CapturedStream {
+  readonly over: 'tcp' | 'quic'
   readonly sourcePort: number
-  readonly targetPort: number
   readonly bytes: Uint8Array
 }
 
-interface Segment {
+export interface Segment {
   readonly sequence: number
-  readonly content: Buffer
+  readonly content: Uint8Array
 }
 
 const ethernet = 1
-const tcp = 6
+const [tcp, udp] = [6, 17]
 
-/** Of each direction, what was sent. Without its repetitions, and up to the first gap. */
-export function readStreams(file: Buffer): CapturedStream[] {
+/**
+ * Of each direction, what was sent. Without its repetitions, and up to the first gap. `piecesOf` finds the pieces
+ * of a stream in a datagram.
+ */
+export function readStreams(
+  file: Buffer,
+  piecesOf: (datagram: Buffer) => Segment[],
+): CapturedStream[] {
   const streams = new Map<string, Segment[]>()
   for (const { link, packet } of packetsIn(file)) {
-    const found = tcpIn(link, packet)
-    if (found === undefined || found.content.length === 0) continue
-    const segments = streams.get(found.name) ?? []
-    segments.push(found)
-    streams.set(found.name, segments)
+    const found = segmentIn(link, packet)
+    if (found === undefined) continue
+    const { name, over, segment } = found
+    const pieces = over === 'quic' ? piecesOf(segment.subarray(8)) : tcpPieces(segment)
+    if (pieces.length > 0) streams.set(name, [...(streams.get(name) ?? []), ...pieces])
   }
   return [...streams].map(([name, segments]) => {
-    const [sourcePort = 0, targetPort = 0] = name.split(' ').map(Number)
-    return { sourcePort, targetPort, bytes: new Uint8Array(join(segments)) }
+    const [over, port] = name.split(' ') as [CapturedStream['over'], string]
+    const start = over === 'quic' ? 0 : (segments[0] as Segment).sequence
+    return { over, sourcePort: Number(port), bytes: new Uint8Array(join(segments, start)) }
   })
 }
 
-function join(segments: readonly Segment[]): Buffer {
-  const start = segments[0]?.sequence ?? 0
-  const parts: Buffer[] = []
+function join(segments: readonly Segment[], start: number): Buffer {
+  const parts: Uint8Array[] = []
   let length = 0
   for (const { sequence, content } of segments.toSorted((a, b) => a.sequence - b.sequence)) {
     const at = sequence - start
@@ -65,16 +71,21 @@ function* packetsIn(file: Buffer): Generator<{ link: number; packet: Buffer }> {
   }
 }
 
-function tcpIn(link: number, packet: Buffer): (Segment & { name: string }) | undefined {
+function segmentIn(link: number, packet: Buffer) {
   const ip = packet.subarray(link === ethernet ? 14 : 4)
   const isFour = (ip[0] ?? 0) >> 4 === 4
   const headerBytes = isFour ? 4 * ((ip[0] ?? 0) & 15) : 40
   const end = isFour ? ip.readUInt16BE(2) : 40 + (ip.length > 6 ? ip.readUInt16BE(4) : 0)
-  if (ip[isFour ? 9 : 6] !== tcp) return undefined
+  const protocol = ip[isFour ? 9 : 6]
   const segment = ip.subarray(headerBytes, end)
+  if ((protocol !== tcp && protocol !== udp) || segment.length < 8) return undefined
   const [source, target] = [segment.readUInt16BE(0), segment.readUInt16BE(2)]
   const addresses = ip.subarray(isFour ? 12 : 8, isFour ? 20 : 40).toString('hex')
+  const over = protocol === tcp ? 'tcp' : 'quic'
+  return { name: `${over} ${source} ${target} ${addresses}`, over, segment }
+}
+
+function tcpPieces(segment: Buffer): Segment[] {
   const content = segment.subarray(4 * ((segment[12] ?? 0) >> 4))
-  const name = `${source} ${target} ${addresses}`
-  return { name, sequence: segment.readUInt32BE(4), content }
+  return content.length === 0 ? [] : [{ sequence: segment.readUInt32BE(4), content }]
 }
