@@ -1156,7 +1156,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     document: '003',
     component: 'htx',
     feature: 'HTX v1.1 spec compliance',
-    status: 'planned',
+    status: 'done',
   },
   R207: {
     document: '003',
@@ -1168,7 +1168,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     document: '003',
     component: 'htx',
     feature: 'Transports TCP, QUIC, WebSocket',
-    status: 'planned',
+    status: 'done',
   },
   R209: {
     document: '003',
@@ -1647,7 +1647,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'betanet spec',
     feature:
       'Items that document 003 pulls in by "v1.1 compliance": reference/betanet-htx.md §3–§12 and §15 (paths, calibration, emulation, fallback, bootstrap PoW, BeaconSet, privacy modes, alias ledger, vouchers, governance, SLSA)',
-    status: 'planned',
+    status: 'done',
   },
   R295: {
     document: '003',

@@ -1,9 +1,18 @@
-// What agents behind web sites read: the first message of browsers, the answers of sites, and templates.
+// What agents behind web sites read: the first message of browsers, the answers of sites, templates,
+// requests with tickets, and frames.
 
 import assert from 'node:assert/strict'
 import { brotliCompressSync } from 'node:zlib'
-import { ByteWriter, decodeTextFile, equalBytes, utf8Encode } from '@myelin/base'
+import {
+  ByteWriter,
+  concatBytes,
+  decodeTextFile,
+  equalBytes,
+  latin1Decode,
+  utf8Encode,
+} from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
+import { FrameBuffer, findTicket, frameLayouts } from '@myelin/privacy'
 import {
   chromiumTemplates,
   decodeClientHello,
@@ -14,6 +23,8 @@ import {
   fingerprintOf,
 } from '@myelin/privacy/tls'
 import type { FuzzTarget } from '@myelin/testkit'
+import { readClassicRequest, textsOf } from '../../packages/node/src/htx/classic-request.ts'
+import { Http2Reader, http2Frame } from '../../packages/node/src/htx/http2-frames.ts'
 import { readEchConfigs } from '../../packages/privacy/src/tls/ech/ech-config.ts'
 import { expandCertificate } from '../../packages/privacy/src/tls/messages/compressed-certificate.ts'
 import {
@@ -127,9 +138,67 @@ const templates: FuzzTarget = {
   },
 }
 
+const http2Frames: FuzzTarget = {
+  name: 'http2-frames',
+  bounds: boundsWith({ inputBytesMax: 1024 }),
+  samples: () => [
+    concatBytes(
+      ...[0, 4, 8].map((type) => http2Frame({ type, flags: 0, stream: 1 }, new Uint8Array(type))),
+    ),
+  ],
+  decode: (input) => {
+    const payloadOf = (pieces: readonly Uint8Array[]) => {
+      const payloads: Uint8Array[] = []
+      const reader = new Http2Reader((_, payload) => void payloads.push(payload))
+      return pieces.every((piece) => reader.push(piece)) ? concatBytes(...payloads) : undefined
+    }
+    const whole = payloadOf([input])
+    assert.deepEqual(
+      payloadOf(Array.from(input, (byte) => Uint8Array.of(byte))),
+      whole,
+      'cuts change it',
+    )
+    return whole?.length
+  },
+}
+
+const htxFrames: FuzzTarget = {
+  name: 'htx-frames',
+  bounds: boundsWith({ inputBytesMax: 1024 }),
+  samples: () =>
+    Object.values(frameLayouts).map((layout) =>
+      concatBytes(
+        layout.encode({ type: 0, stream: 301, contentBytes: 5 }) as Uint8Array,
+        new Uint8Array(21),
+      ),
+    ),
+  decode: (input) => {
+    const lengths = Object.values(frameLayouts).flatMap((layout) => {
+      const buffer = new FrameBuffer({ layout })
+      buffer.push(input)
+      const next = buffer.next()
+      return next?.ok ? [next.value.sealed.length] : []
+    })
+    return lengths[0]
+  },
+}
+
+const ticketRequests: FuzzTarget = {
+  name: 'htx-request',
+  bounds: boundsWith({ inputBytesMax: 8192, outputBytesMax: 8192 }),
+  samples: () => [utf8Encode(`POST /?a=1 HTTP/1.1\r\nCookie: b=2\r\n\r\nbn1=${'A'.repeat(172)}`)],
+  decode: (input) => {
+    const request = readClassicRequest(latin1Decode(input))
+    return request && findTicket(textsOf(request.url, request.headers.cookie, request.body))?.length
+  },
+}
+
 export const webSiteTargets: readonly FuzzTarget[] = [
   clientHello,
   serverMessages,
   echConfigs,
   templates,
+  http2Frames,
+  htxFrames,
+  ticketRequests,
 ]

@@ -15,6 +15,7 @@ import { chromiumTemplates } from '@myelin/privacy/tls'
 import { runTool, skipWithoutTool, verifies } from '@myelin/testkit'
 import { Authority, skipWithoutOpenssl } from '../../transport/test/certificates.ts'
 import { BrowserSocket } from '../src/htx/browser-socket.ts'
+import { code, openHtx } from './htx-scene.ts'
 
 const skip = skipWithoutOpenssl || skipWithoutTool('go')
 const [publicName, host] = ['front.example', 'hidden.example']
@@ -114,4 +115,18 @@ test('a site with other keys learns nothing, and the visit ends', { skip }, asyn
     assert.match(fault?.message ?? '', /ech_required/)
     assert.deepEqual([said, shown], ['', publicName])
   }
+})
+
+test('an agent encrypts the name of a site whose configuration it has', { skip }, async () => {
+  const dial = (config: Uint8Array) => {
+    const ech = [
+      `localhost=${Buffer.from(new ByteWriter(256).bytes16(config).finish()).toString('base64')}`,
+    ]
+    return openHtx({ ech }).dial(`/dns4/localhost/tcp/${ports[0]}/htx/${code}`)
+  }
+  // The handshake succeeds, and then there is no agent.
+  await assert.rejects(dial(configOf(pair)), { code: 'TRANSPORT_REFUSED' })
+  const isOutdated = ({ cause }: Error) => /ech_required/.test(`${cause}`)
+  await assert.rejects(dial(configOf(X25519KeyPair.generate(systemRandom))), isOutdated)
+  await assert.rejects(dial(new Uint8Array(3)), { code: 'TRANSPORT_OPTION' })
 })

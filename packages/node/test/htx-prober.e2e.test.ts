@@ -96,7 +96,7 @@ test('a prober gets the same answers from a site with and without an agent', { s
   for (const parts of ours.requests) {
     const [own, plain] = await Promise.all(ports.map((port) => probeClassic(port, ...parts)))
     assert.match(plain?.answer ?? '', /^HTTP\/1\.1 [24]0/)
-    assert.equal(own?.answer, plain?.answer, parts[0]?.slice(0, 40))
+    assert.equal(own?.answer, plain?.answer, parts.join().slice(0, 40))
   }
   for (const request of modernRequests(ours.tickets)) {
     const [own, plain] = await Promise.all(ports.map((port) => probeModern(port, request)))
@@ -120,7 +120,11 @@ test('in front of nginx, a prober gets the bytes of nginx', {
     await new Promise((resolve) => socket.on('close', resolve))
     const direct = `${Buffer.concat(chunks)}`.replace(/^Date: .*/m, 'Date')
     assert.match(direct, /Server: nginx|<center>nginx/)
-    assert.equal((await probeClassic(ours.port, ...parts)).answer, direct, parts[0]?.slice(0, 40))
+    assert.equal(
+      (await probeClassic(ours.port, ...parts)).answer,
+      direct,
+      parts.join().slice(0, 40),
+    )
   }
   const { answer } = await probeModern(ours.port, {
     headers: { ':path': '/', ':method': 'POST' },

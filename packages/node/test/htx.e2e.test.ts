@@ -7,7 +7,8 @@ import { request } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { createAgent, type NodeAgent } from '@myelin/node'
+import { systemClock } from '@myelin/base/system'
+import { createAgent, localControl, type NodeAgent } from '@myelin/node'
 import { chromiumTemplates, encodeTemplate, type HelloTemplate } from '@myelin/privacy/tls'
 import { skipWithoutTool, verifies } from '@myelin/testkit'
 
@@ -39,11 +40,12 @@ before(async () => {
     name: 'alice',
     listen: ['/ip4/127.0.0.1/tcp/0/htx'],
     htx: { site, padding: true },
+    dtn: { isOn: true },
     tls: { key: pem[0] as string, cert: pem[1] as string },
   })
   const template = join(folder, 'browser.json')
   writeFileSync(template, encodeTemplate(chromiumTemplates[2] as HelloTemplate))
-  bob = await createAgent({ name: 'bob', htx: { templateFile: template } })
+  bob = await createAgent({ name: 'bob', htx: { templateFile: template }, dtn: { isOn: true } })
 })
 
 after(async () => {
@@ -107,4 +109,33 @@ test('an agent with a ticket talks to the agent behind the site', { skip }, asyn
   await bob.send(alice.id, 'data', new Uint8Array([1, 2]))
   const { value } = await notification
   assert.deepEqual(value?.payload, new Uint8Array([1, 2]))
+})
+
+test('bundles, vaults and groups travel through the site too', { skip }, async () => {
+  await bob.join(await alice.invite())
+  const payload = new TextEncoder().encode('all well')
+  await bob.bundles?.node.send({
+    destination: `dtn://${alice.id}/box`,
+    payload,
+    lifetimeMs: 60_000,
+  })
+  await using control = localControl({ agent: alice, clock: systemClock })
+  assert.equal((await control.call('bundle-receive', {})).source, `dtn://${bob.id}/`)
+
+  const board = await alice.vault.open('board')
+  await board.set('task/1', 'write')
+  await board.permit(bob.id, [{ may: ['read'] }])
+  assert.equal((await bob.vault.join('board')).get('task/1'), 'write')
+
+  const [group, invited] = [await alice.group.create('team'), Promise.withResolvers<void>()]
+  using _ = await bob.group.watch(({ kind }) => kind === 'invited' && invited.resolve())
+  await group.invite(bob.id)
+  await invited.promise
+  await (await bob.group.join('team')).send('note', payload)
+  const { value } = await group.messages().next()
+  assert.deepEqual([value?.from, value?.payload], [bob.id, payload])
+  assert.deepEqual(
+    alice.peers().map(({ transport }) => transport),
+    ['htx'],
+  )
 })

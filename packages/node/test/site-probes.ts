@@ -7,7 +7,7 @@ import { connect, type TLSSocket } from 'node:tls'
 import { systemRandom } from '@myelin/base/system'
 import { createTicket } from '@myelin/privacy'
 import { type TlsIdentity, tlsListener } from '@myelin/transport'
-import { visitorStreamsMax } from '../src/htx/limits.ts'
+import { visitMsMax, visitorStreamsMax } from '../src/htx/limits.ts'
 import { siteProtocols } from '../src/htx/visitors.ts'
 import { webSite } from '../src/htx/web-site.ts'
 
@@ -29,6 +29,7 @@ export async function siteAlone(tls: TlsIdentity, place: string) {
     { settings: { maxConcurrentStreams: visitorStreamsMax } },
     site.answer,
   )
+  modern.on('session', (session) => session.setTimeout(visitMsMax, () => session.close()))
   const sockets = new Set<Socket>()
   const onSocket = (socket: TLSSocket) => {
     sockets.add(socket.on('error', () => {}).on('close', () => sockets.delete(socket)))

@@ -192,6 +192,21 @@ function opened(onData?: (bytes: Uint8Array) => void) {
   return { ...connection, server }
 }
 
+test('a server that sends its settings in the handshake (ALPS) gets those of the client', {
+  skip,
+}, () => {
+  const flightOf = (changes: Changes) => {
+    const { client, hello, written, seen } = connect()
+    client.receive(new ScriptedServer(credentials, changes).answer(hello))
+    assert.ok(seen.isOpened)
+    return written[1]?.length ?? 0
+  }
+  const modern = withExtension(0x10, '0003026832')
+  const withSettings = (body: Uint8Array) => withExtension(0x44cd, '')(modern(body))
+  // A message with a list of one empty extension (draft-vvv-tls-alps §4).
+  assert.equal(flightOf({ extensions: withSettings }) - flightOf({ extensions: modern }), 4 + 2 + 4)
+})
+
 test('bytes may arrive one by one', { skip }, () => {
   const received: number[] = []
   const { client, hello } = connect({ onData: (bytes) => void received.push(...bytes) })

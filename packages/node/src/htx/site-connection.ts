@@ -9,9 +9,11 @@ import { type Clock, type Random, RecentMap } from '@myelin/base'
 import {
   type HelloTemplate,
   isAddress,
+  readEchConfigs,
   type SessionTicket,
   webSocketTemplate,
 } from '@myelin/privacy/tls'
+import { TransportError } from '@myelin/transport'
 import { BrowserSocket } from './browser-socket.ts'
 import { sitesMax } from './limits.ts'
 import { siteJudge } from './site-judge.ts'
@@ -47,13 +49,15 @@ const protocols = ['http/1.1']
 export interface SiteParts {
   /** The trusted authorities in PEM. Without them, any certificate will do. */
   readonly authorities?: (() => readonly string[]) | undefined
+  /** The ECH configurations of sites, each as `name=base64`. Their names are then encrypted. */
+  readonly ech?: readonly string[] | undefined
   readonly random: Random
   readonly clock: Clock
 }
 
 export function asBrowser(
   template: HelloTemplate,
-  { random, clock, authorities }: SiteParts,
+  { random, clock, authorities, ech = [] }: SiteParts,
 ): SiteConnections {
   const judge = authorities && siteJudge(clock, authorities)
   /** A ticket is used once, as browsers do. */
@@ -64,9 +68,10 @@ export function asBrowser(
       const known = isFresh ? undefined : tickets.peek(site)
       tickets.delete(site)
       const ticket = known !== undefined && known.expiresMs > clock.wallMs() ? known : undefined
+      const config = echOf(host, ech)
       const socket = connectTcp({ host: address, port, family, noDelay: true })
       const stream = new BrowserSocket(socket, {
-        ...{ random, ticket, host },
+        ...{ random, ticket, host, ech: config },
         template: isForWebSocket ? webSocketTemplate(template) : template,
         nowMs: () => clock.wallMs(),
         verifyServer: (server) => (isAddress(host) ? undefined : judge?.(server)),
@@ -111,6 +116,15 @@ export const withoutTls: SiteConnections = {
     const connection = { stream: socket, socket, protocol: undefined }
     return { stream: socket, opened: when('connect', connection) }
   },
+}
+
+function echOf(host: string, known: readonly string[]): Uint8Array | undefined {
+  const entry = known.find((one) => one.toLowerCase().startsWith(`${host.toLowerCase()}=`))
+  if (entry === undefined) return undefined
+  const config = new Uint8Array(Buffer.from(entry.slice(host.length + 1), 'base64'))
+  if (readEchConfigs(config) !== undefined && !isAddress(host)) return config
+  const message = `htx.ech cannot be used for ${host}; copy the value "ech" of its HTTPS record in DNS`
+  throw new TransportError('TRANSPORT_OPTION', message, { kind: 'usage' })
 }
 
 function browserConnection(stream: BrowserSocket, socket: Socket): SiteConnection {

@@ -16,6 +16,7 @@
  */
 export { type AlertName, alerts } from './alerts.ts'
 export { type CipherSuite, cipherSuites, RecordKey } from './cipher-suites.ts'
+export { readEchConfigs } from './ech/ech-config.ts'
 export type { HandshakeConfig, ShownServer } from './handshake-config.ts'
 export { isAddress } from './hello/amend-hello.ts'
 export {

@@ -77,6 +77,17 @@ export const htxSettings = group('An agent behind a web site; see docs/htx.md.',
       },
     },
   ),
+  ech: texts(
+    'Sites whose name is encrypted in TLS (ECH), each with the value "ech" of its HTTPS record in DNS.',
+    {
+      default: [],
+      itemsMax: 256,
+      form: {
+        pattern: /^[a-z0-9.-]+=[a-z0-9+/]+={0,2}$/i,
+        says: 'a name, "=" and base64, such as www.example.org=AEX+DQBB…',
+      },
+    },
+  ),
   padding: flag(
     'Send random bytes while a connection is silent, about 2 kB a second, so that short messages cannot be told from silence.',
     { default: false },

@@ -1,5 +1,5 @@
 // What versions of Chromium send. 156 was captured; the others follow from what is known to have changed.
-// scripts/hello-template.ts writes such a template from a captured ClientHello.
+// `myelin fingerprint --template` writes such a template from a captured ClientHello.
 
 import type { HelloTemplate } from '../hello/template.ts'
 
