@@ -59,6 +59,8 @@ test('records are sealed with the AES instructions of the processor, in gigabyte
 test('an agent behind a web site carries 100 MB/s, and looking like a browser costs it nothing', () => {
   verifies('R253')
   assert.ok(figureOf('htx', 'messages of 1 MiB') > 100)
+  const beside = kept('htx', 'messages of 1 MiB').find(({ peer }) => peer === 'over TLS')
+  assert.ok((beside?.ratio ?? 0) >= 0.8)
   assert.ok(figureOf('htx', 'what that adds to TLS of Node.js') < 5)
 })
 

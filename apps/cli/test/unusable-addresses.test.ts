@@ -14,6 +14,8 @@ async function faultsOf(...listen: readonly string[]): Promise<readonly string[]
 test('the address of an agent behind a web site is fine, in both of its forms', async () => {
   const code = `${'B'.repeat(53)}A`
   assert.deepEqual(await faultsOf('/ip4/0.0.0.0/tcp/443/htx', `/ip6/::/tcp/443/htx/${code}`), [])
+  const ways = ['tcp/443/tls', 'tcp/443/ws', 'tcp/443/tls/ws', 'udp/443/quic-v1']
+  assert.deepEqual(await faultsOf(...ways.map((way) => `/ip4/0.0.0.0/${way}/htx`)), [])
 })
 
 test('what no transport supports is named', async () => {
