@@ -76,7 +76,8 @@ function overview(): (Row | Promise<Row>)[] {
   const groups = new Set<string>()
   return commands.flatMap((entry): (Row | Promise<Row>)[] => {
     const [word = ''] = entry.name.split(' ')
-    if (tools.includes(word)) return []
+    // The last line of the overview explains help.
+    if (tools.includes(word) || word === 'help') return []
     const summary = commandGroups[word]
     const isAlone = summary === undefined && !commands.some(({ name }) => name === word)
     if (entry.name === word || isAlone) return [rowOf(entry)]
