@@ -16,7 +16,8 @@ test('keys are issued, rotated and revoked, and stay so after the agent has stop
   verifies('R210')
   const home = await mkdtemp(join(tmpdir(), 'myelin-htx-'))
   t.after(() => rm(home, { recursive: true, force: true }))
-  const run = (...words: string[]) => runMyelin(['htx', 'ticket', ...words, '--home', home])
+  const run = (...words: string[]) =>
+    runMyelin(['htx', 'ticket', ...words, '--home', home], { cwd: home })
   const dial = (address: string) =>
     openHtx()
       .dial(address.trim())
@@ -24,18 +25,13 @@ test('keys are issued, rotated and revoked, and stay so after the agent has stop
         (stream) => stream.destroy(),
         ({ code }) => code,
       )
-  await runMyelin(['init', '--name', 'site', '--home', home])
+  const settings = ['--listen', '/ip4/127.0.0.1/tcp/0/ws/htx', '--set', 'discovery.use=["static"]']
+  await runMyelin(['init', '--name', 'site', '--home', home], { cwd: home })
   let own = ''
   {
-    await using agent = startMyelin([
-      'up',
-      '--home',
-      home,
-      '--listen',
-      '/ip4/127.0.0.1/tcp/0/ws/htx',
-      '--set',
-      'discovery.use=["static"]',
-    ])
+    await using agent = startMyelin(['up', '--home', home, ...settings], {
+      cwd: home,
+    })
     await agent.line(/^address /)
     const { stdout: bob } = await run('--issue', 'bob', '--work', '8', '--lifetime', '1h')
     own = (await run('--rotate', '--grace', '0s')).stdout.trim()
