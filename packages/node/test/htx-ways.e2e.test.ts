@@ -271,13 +271,13 @@ test('the retry over TCP resumes no earlier connection', { skip }, async () => {
   const client = openHtx({ clock })
   for (const address of [
     site.address,
-    site.address,
     site.address.replace(/tcp\/(\d+)/, 'udp/$1/quic-v1'),
+    site.address,
   ])
     await assert.rejects(client.dial(address), refused)
   assert.deepEqual(
     site.requests.map(({ isResumed }) => isResumed),
-    [false, true, false],
+    [false, false, true],
   )
 })
 

@@ -12,6 +12,7 @@ import {
 import { isDarkName } from '@myelin/privacy'
 import { addressProblem, parseAddress, readAddress, splitPeer } from '@myelin/transport'
 import type { NodeAgent } from '../agent/node-agent.ts'
+import { parseHtxAddress } from '../htx/htx-address.ts'
 import { parameterFault, peerFault, quoted } from './control-faults.ts'
 import { knownName } from './known-name.ts'
 
@@ -119,7 +120,7 @@ export function parsePeer(written: string): { readonly id: AgentId; readonly add
 export function requireAddress(written: string): string {
   const text = readAddress(written) ?? written
   const parsed = parseAddress(text)
-  if (parsed.ok) return text
+  if (parsed.ok || parseHtxAddress(text)?.service !== undefined) return text
   const { problem, mend } = addressProblem(text, parsed.fault)
   throw parameterFault(`${quoted(written)} ${problem}; ${mend}`)
 }
