@@ -143,7 +143,7 @@ test('bundles, vaults and groups travel through the site too', { skip }, async (
 test('an invitation can name the address of an issued key', { skip }, async () => {
   const { addresses } = await alice.network.htx.issue('carol')
   await using control = localControl({ agent: alice, clock: systemClock })
-  const { token } = await control.call('invite', { addresses })
+  const { token } = await control.call('invite', { addresses: [...addresses] })
   await using carol = await createAgent({ name: 'carol' })
   assert.equal(await carol.join(token), alice.id)
 })
