@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { brotliCompressSync } from 'node:zlib'
+import { brotliCompressSync, constants } from 'node:zlib'
 import { ByteWriter, concatBytes } from '@myelin/base'
 import {
   chromiumTemplates,
@@ -66,7 +66,7 @@ const withExtension = (type: number, value: string) => (body: Uint8Array) => {
   return concatBytes(body.subarray(0, from), new ByteWriter(256).bytes16(list).finish())
 }
 const compressed = (algorithm: number, length: number) => (body: Uint8Array) => {
-  const bytes = brotliCompressSync(body)
+  const bytes = brotliCompressSync(body, { params: { [constants.BROTLI_PARAM_QUALITY]: 2 } })
   const writer = new ByteWriter(4096)
     .u16(algorithm)
     .u8(length >> 16)
@@ -144,6 +144,11 @@ const faults: readonly (readonly [string, Changes, TlsFailure['alert']])[] = [
     'bad_certificate',
   ],
   [
+    'a small certificate that expands to 16 MB',
+    { types: { certificate: 25 }, certificate: () => compressed(2, 400)(new Uint8Array(2 ** 24)) },
+    'bad_certificate',
+  ],
+  [
     'a compression that was not offered',
     { types: { certificate: 25 }, certificate: compressed(1, 400) },
     'bad_certificate',
@@ -186,6 +191,21 @@ function opened(onData?: (bytes: Uint8Array) => void) {
   assert.equal(connection.client.isOpen, true)
   return { ...connection, server }
 }
+
+test('a server that sends its settings in the handshake (ALPS) gets those of the client', {
+  skip,
+}, () => {
+  const flightOf = (changes: Changes) => {
+    const { client, hello, written, seen } = connect()
+    client.receive(new ScriptedServer(credentials, changes).answer(hello))
+    assert.ok(seen.isOpened)
+    return written[1]?.length ?? 0
+  }
+  const modern = withExtension(0x10, '0003026832')
+  const withSettings = (body: Uint8Array) => withExtension(0x44cd, '')(modern(body))
+  // A message with a list of one empty extension (draft-vvv-tls-alps §4).
+  assert.equal(flightOf({ extensions: withSettings }) - flightOf({ extensions: modern }), 4 + 2 + 4)
+})
 
 test('bytes may arrive one by one', { skip }, () => {
   const received: number[] = []
