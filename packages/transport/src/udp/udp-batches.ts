@@ -11,8 +11,11 @@ import {
   type SocketName,
 } from './socket-name.ts'
 
-/** Slots hold the largest datagram that there is. Memory that is never written takes no space. */
-const incomingShape = { slots: 64, slotBytes: 65_536 }
+/**
+ * Slots hold the largest datagram that there is. Memory that is never written takes no space. With
+ * a power of two, all slots would compete for the same lines of the processor's cache.
+ */
+const incomingShape = { slots: 64, slotBytes: 65_536 + 1_216 }
 /** Smaller slots stay in the cache of the processor. Larger datagrams are rare, and sent alone. */
 const outgoingShape = { slots: 64, slotBytes: 2_048 }
 /** Batches that are received before other sockets get their turn. */
@@ -77,15 +80,17 @@ export class UdpBatches {
     const { incoming } = this.#rings
     let length = 0
     for (let slot = 0; slot < count; slot += 1) length += incoming.lengthOf(slot)
-    const block = new Uint8Array(length)
-    let end = 0
-    return Array.from({ length: count }, (_, slot) => {
-      const start = slot * incoming.slotBytes
-      const at = end
-      end += incoming.lengthOf(slot)
-      block.set(incoming.bytes.subarray(start, start + end - at), at)
-      return { bytes: block.subarray(at, end), from: this.#addressOf(incoming.nameOf(slot)) }
-    })
+    // Every byte is overwritten, so it need not be cleared.
+    const { buffer } = Buffer.allocUnsafeSlow(length)
+    const { buffer: slots, byteOffset } = incoming.bytes
+    const datagrams = []
+    for (let slot = 0, at = 0; slot < count; slot += 1) {
+      const bytes = new Uint8Array(buffer, at, incoming.lengthOf(slot))
+      bytes.set(new Uint8Array(slots, byteOffset + slot * incoming.slotBytes, bytes.length))
+      at += bytes.length
+      datagrams.push({ bytes, from: this.#addressOf(incoming.nameOf(slot)) })
+    }
+    return datagrams
   }
 
   /** Sends at the end of the turn. */
