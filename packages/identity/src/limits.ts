@@ -14,6 +14,8 @@ export const recordKeysMax = 4
 export const recordKeyBytesMax = 2592
 /** Peer records that are remembered as genuine. Each takes 32 bytes and its place in a set. */
 export const verifiedRecordsMax = 4096
+/** The same for mesh passes. There is room for those of all open sessions of a large agent. */
+export const verifiedPassesMax = 65_536
 /** Size of the largest encoded peer record, in bytes. */
 export const recordBytesMax = 20_000
 /** Envelopes that are signed together. Their proofs have at most 6 hashes of 32 bytes. */

@@ -21,7 +21,8 @@ import {
 import { type Ed25519KeyPair, ed25519SignatureBytes, verifyEd25519 } from '@myelin/crypto'
 import { type AgentId, publicKeyOf } from '../agent-id.ts'
 import { IdentityError } from '../errors.ts'
-import { passBytesMax, rolesPerAgentMax } from '../limits.ts'
+import { passBytesMax, rolesPerAgentMax, verifiedPassesMax } from '../limits.ts'
+import { VerifiedRecords } from '../verified-records.ts'
 
 /** What a mesh pass certifies. */
 export interface MeshMembership {
@@ -35,6 +36,8 @@ export type MeshPassFault = 'pass_malformed' | 'pass_expired' | 'pass_signature'
 
 const version = 1
 const domain = utf8Encode('myelin mesh pass 1')
+/** All open sessions are judged again whenever another agent is trusted. */
+const verified = new VerifiedRecords(verifiedPassesMax)
 
 /** Throws `IDENTITY_MESH` if the roles are too long. */
 export function signMeshPass(
@@ -77,7 +80,10 @@ export function checkMeshPass(
   for (let i = 0; i < roleCount; i += 1) roles.push(utf8Decode(reader.take(reader.u8())) ?? '')
   if (!reader.isComplete || roles.includes('')) return err('pass_malformed')
   if (nowMs >= expiresMs) return err('pass_expired')
-  const isGenuine = verifyEd25519(publicKey, signedBytes(agent, body), pass.subarray(body.length))
+  const [signed, signature] = [signedBytes(agent, body), pass.subarray(body.length)]
+  const isGenuine = verified.check(concatBytes(publicKey, signed, signature), () =>
+    verifyEd25519(publicKey, signed, signature),
+  )
   return isGenuine ? ok({ roles, expiresMs }) : err('pass_signature')
 }
 
