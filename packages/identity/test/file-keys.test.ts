@@ -15,10 +15,11 @@ const plainStore = memoryStore()
 const folder = await mkdtemp(join(tmpdir(), 'myelin-keys-'))
 after(() => rm(folder, { recursive: true, force: true }))
 
+// OpenSSL, which checks the signatures, does not know hybrid keys. They have tests of their own.
 keyProviderCompliance({
   test,
   name: 'plain files',
-  algorithms: keyAlgorithms.filter((algorithm) => !/rsa-[34]/.test(algorithm)),
+  algorithms: keyAlgorithms.filter((algorithm) => !/rsa-[34]|-ed25519/.test(algorithm)),
   open: async () => fileKeys({ store: plainStore, passphrase: undefined, random }),
 })
 

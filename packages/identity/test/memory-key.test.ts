@@ -8,7 +8,7 @@ import { keyAlgorithms } from '../src/keys/signing-key.ts'
 
 const message = new TextEncoder().encode('what is signed')
 
-for (const algorithm of keyAlgorithms.filter((name) => name !== 'rsa-4096')) {
+for (const algorithm of keyAlgorithms.filter((name) => !/rsa-4096|-ed25519/.test(name))) {
   test(`a ${algorithm} key signs, and is the same key after its export`, async () => {
     using key = MemoryKey.generate(algorithm)
     using again = MemoryKey.fromPkcs8(key.exportPkcs8())

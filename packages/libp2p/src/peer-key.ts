@@ -77,7 +77,8 @@ function peerOf(key: Uint8Array): string {
 /** Reads a `SubjectPublicKeyInfo`, under the same rules as in certificates. */
 function fromInfo(data: Uint8Array, kind: string): Verify | undefined {
   const known = checkPublicKey({ publicKey: data }, modernAlgorithms)
-  return known.ok && known.value.kind === kind ? verifyWith(known.value.key) : undefined
+  const key = known.ok && known.value.kind === kind ? known.value.key : undefined
+  return typeof key === 'object' ? verifyWith(key) : undefined
 }
 
 /** Reads a compressed point. */

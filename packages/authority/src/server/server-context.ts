@@ -1,6 +1,7 @@
 // The certificate of the authority's own HTTPS server. The authority signs it, and its key is only
 // in this process.
 
+import { createSecureContext } from 'node:tls'
 import { MemoryKey } from '@myelin/identity'
 import type { GeneralName } from '@myelin/identity/x509'
 import type { CertificateAuthority } from '../certificate-authority.ts'
@@ -42,7 +43,18 @@ export async function makeServerContext(
     const ca = pemOf(roots.map((root) => root.certificate.encoded))
     const renewMs = (certificate.notBeforeMs + certificate.notAfterMs) / 2
     const context = { key: key.exportPem(), cert: pemOf(chain), ca }
-    return { context, renewMs, issuer: issued.value.issuer }
+    if (isUsable(context)) return { context, renewMs, issuer: issued.value.issuer }
+    faults.push(`${issuer}: TLS does not know the algorithm of its key`)
   }
   throw issuerError(`no issuer can sign the certificate of the HTTPS server (${faults.join(', ')})`)
+}
+
+/** OpenSSL cannot read hybrid keys. */
+function isUsable(context: ServerContext): boolean {
+  try {
+    createSecureContext(context)
+    return true
+  } catch {
+    return false
+  }
 }

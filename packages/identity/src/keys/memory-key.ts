@@ -8,11 +8,15 @@ import {
   type KeyObject,
   sign,
 } from 'node:crypto'
-import { inspectCustom } from '@myelin/base'
-import { redacted } from '@myelin/crypto'
+import { emptyBytes, inspectCustom } from '@myelin/base'
+import { redacted, wipe } from '@myelin/crypto'
 import { IdentityError } from '../errors.ts'
+import { decodePem, encodePem } from '../x509/der/pem.ts'
+import { CompositeSecret, compositeAlgorithm } from './composite-key.ts'
 import { keyAlgorithmOf, keyDigests } from './public-key.ts'
 import type { KeyAlgorithm, SigningKey } from './signing-key.ts'
+
+type Secret = KeyObject | CompositeSecret
 
 /**
  * A signing key in memory. Disposing releases the secret, and OpenSSL wipes its memory when the
@@ -21,12 +25,15 @@ import type { KeyAlgorithm, SigningKey } from './signing-key.ts'
 export class MemoryKey implements SigningKey, Disposable {
   readonly algorithm: KeyAlgorithm
   readonly publicKey: Uint8Array
-  #secret: KeyObject | undefined
+  #secret: Secret | undefined
 
-  private constructor(algorithm: KeyAlgorithm, secret: KeyObject) {
+  private constructor(algorithm: KeyAlgorithm, secret: Secret) {
     this.algorithm = algorithm
     this.#secret = secret
-    this.publicKey = new Uint8Array(createPublicKey(secret).export({ type: 'spki', format: 'der' }))
+    this.publicKey =
+      secret instanceof CompositeSecret
+        ? secret.publicKey
+        : new Uint8Array(createPublicKey(secret).export({ type: 'spki', format: 'der' }))
   }
 
   /** Generates a key. */
@@ -38,7 +45,9 @@ export class MemoryKey implements SigningKey, Disposable {
    * Reads PKCS #8 in DER. Throws `IDENTITY_KEY_ALGORITHM` if the key has none of `keyAlgorithms`.
    */
   static fromPkcs8(bytes: Uint8Array): MemoryKey {
-    const secret = createPrivateKey({ key: Buffer.from(bytes), type: 'pkcs8', format: 'der' })
+    const secret =
+      CompositeSecret.fromPkcs8(bytes) ??
+      createPrivateKey({ key: Buffer.from(bytes), type: 'pkcs8', format: 'der' })
     return new MemoryKey(algorithmOf(secret), secret)
   }
 
@@ -47,9 +56,13 @@ export class MemoryKey implements SigningKey, Disposable {
    * key.
    */
   static fromPem(text: string): MemoryKey {
-    let secret: KeyObject
+    const blocks = decodePem('PRIVATE KEY', text)
+    let secret: Secret | undefined = blocks.ok
+      ? CompositeSecret.fromPkcs8(blocks.value[0] ?? emptyBytes)
+      : undefined
+    if (blocks.ok) for (const block of blocks.value) wipe(block)
     try {
-      secret = createPrivateKey(text)
+      secret ??= createPrivateKey(text)
     } catch {
       // The cause is left out, because a parser's message about a secret must not get into a log.
       throw new IdentityError('IDENTITY_KEY', 'the text is not a private key in PEM', {
@@ -60,9 +73,11 @@ export class MemoryKey implements SigningKey, Disposable {
   }
 
   sign(message: Uint8Array): Promise<Uint8Array> {
+    const secret = this.#live()
+    if (secret instanceof CompositeSecret) return secret.sign(message)
     const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>()
     // ML-DSA and RSA take up to a millisecond and SLH-DSA up to a second, so they run outside the main thread.
-    sign(keyDigests[this.algorithm], message, this.#live(), (error, signature) => {
+    sign(keyDigests[this.algorithm], message, secret, (error, signature) => {
       if (error === null) resolve(new Uint8Array(signature))
       else reject(error)
     })
@@ -71,12 +86,17 @@ export class MemoryKey implements SigningKey, Disposable {
 
   /** Returns PKCS #8 in DER, which the caller wipes. */
   exportPkcs8(): Uint8Array {
-    return new Uint8Array(this.#live().export({ type: 'pkcs8', format: 'der' }))
+    const secret = this.#live()
+    if (secret instanceof CompositeSecret) return secret.exportPkcs8()
+    return new Uint8Array(secret.export({ type: 'pkcs8', format: 'der' }))
   }
 
   /** Returns the same as PEM, for TLS and files. A string cannot be wiped. */
   exportPem(): string {
-    return String(this.#live().export({ type: 'pkcs8', format: 'pem' }))
+    const pkcs8 = this.exportPkcs8()
+    const pem = encodePem('PRIVATE KEY', pkcs8)
+    wipe(pkcs8)
+    return pem
   }
 
   [Symbol.dispose](): void {
@@ -91,7 +111,7 @@ export class MemoryKey implements SigningKey, Disposable {
     return `MemoryKey ${this.algorithm} ${redacted}`
   }
 
-  #live(): KeyObject {
+  #live(): Secret {
     if (this.#secret !== undefined) return this.#secret
     throw new IdentityError('IDENTITY_KEY', 'the key was disposed of; open it again', {
       kind: 'usage',
@@ -99,7 +119,7 @@ export class MemoryKey implements SigningKey, Disposable {
   }
 }
 
-function newSecret(algorithm: KeyAlgorithm): KeyObject {
+function newSecret(algorithm: KeyAlgorithm): Secret {
   switch (algorithm) {
     case 'ed25519':
       return generateKeyPairSync('ed25519').privateKey
@@ -113,6 +133,8 @@ function newSecret(algorithm: KeyAlgorithm): KeyObject {
       return generateKeyPairSync('ml-dsa-65').privateKey
     case 'ml-dsa-87':
       return generateKeyPairSync('ml-dsa-87').privateKey
+    case compositeAlgorithm:
+      return CompositeSecret.generate()
     case 'slh-dsa-sha2-128s':
       return generateKeyPairSync('slh-dsa-sha2-128s').privateKey
     case 'slh-dsa-sha2-128f':
@@ -122,7 +144,8 @@ function newSecret(algorithm: KeyAlgorithm): KeyObject {
   }
 }
 
-function algorithmOf(secret: KeyObject): KeyAlgorithm {
+function algorithmOf(secret: Secret): KeyAlgorithm {
+  if (secret instanceof CompositeSecret) return compositeAlgorithm
   const algorithm = keyAlgorithmOf(secret)
   if (algorithm !== undefined) return algorithm
   const type = secret.asymmetricKeyType

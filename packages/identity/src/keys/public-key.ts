@@ -3,6 +3,7 @@
 
 import { createPublicKey, type KeyObject, verify } from 'node:crypto'
 import { rsaExponentMax } from '../limits.ts'
+import { compositeAlgorithm, compositeVerifier } from './composite-key.ts'
 import type { KeyAlgorithm } from './signing-key.ts'
 
 /** The digest for each algorithm; null if the algorithm includes its own. */
@@ -16,6 +17,7 @@ export const keyDigests: Readonly<Record<KeyAlgorithm, string | null>> = {
   'ml-dsa-44': null,
   'ml-dsa-65': null,
   'ml-dsa-87': null,
+  'ml-dsa-65-ed25519': null,
   'slh-dsa-sha2-128s': null,
   'slh-dsa-sha2-128f': null,
 }
@@ -52,6 +54,8 @@ export interface PublicKey {
  * `keyAlgorithms`.
  */
 export function publicKeyFrom(spki: Uint8Array): PublicKey | undefined {
+  const composite = compositeVerifier(spki)
+  if (composite !== undefined) return { algorithm: compositeAlgorithm, isSignature: composite }
   const key = importKey(spki)
   const algorithm = key && keyAlgorithmOf(key)
   if (key === undefined || algorithm === undefined) return undefined

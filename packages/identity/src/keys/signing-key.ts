@@ -17,6 +17,8 @@ export const keyAlgorithms = [
   'ml-dsa-44',
   'ml-dsa-65',
   'ml-dsa-87',
+  /** ML-DSA-65 and Ed25519 together. It holds as long as either does (an IETF draft). */
+  'ml-dsa-65-ed25519',
   /**
    * SLH-DSA (FIPS 205, SPHINCS+; RFC 9909), whose security rests on SHA-256 alone. The first has short
    * signatures (8 kB) and takes long to sign, for roots. The second is fast and has 17 kB.

@@ -1,6 +1,6 @@
 // myelin keys show: prints the public key that belongs to a signing key.
 
-import { createPublicKey } from 'node:crypto'
+import { encodePem } from '@myelin/identity/x509'
 import { defineCommand } from '../../command.ts'
 import { fingerprintOf, keyPlaceOptions, openKeys, requireKey } from '../../keys/key-place.ts'
 
@@ -13,7 +13,7 @@ export const keysShow = defineCommand({
   run: async ({ operands: { label }, options, environment, output }) => {
     await using keys = await openKeys({ options, environment })
     const { algorithm, publicKey } = await requireKey(keys, label)
-    const pem = pemOf(publicKey)
+    const pem = encodePem('PUBLIC KEY', publicKey)
     const document = {
       label,
       algorithm,
@@ -25,8 +25,3 @@ export const keysShow = defineCommand({
     return 0
   },
 })
-
-function pemOf(publicKey: Uint8Array): string {
-  const key = createPublicKey({ key: Buffer.from(publicKey), type: 'spki', format: 'der' })
-  return key.export({ type: 'spki', format: 'pem' }) as string
-}

@@ -1,6 +1,7 @@
 // The signature algorithms of certificates by their identifiers: RSA (RFC 4055), ECDSA (RFC 5758),
 // Ed25519 (RFC 8410), ML-DSA (RFC 9881) and SLH-DSA (RFC 9909).
 
+import { compositeOid } from '../../keys/composite-key.ts'
 import { DerReader, explicitTag } from '../der/der-reader.ts'
 import type { Digest } from '../path/algorithm-policy.ts'
 import type { AlgorithmIdentifier } from './signed-object.ts'
@@ -17,6 +18,7 @@ export const fixedKinds = [
   'ml-dsa-44',
   'ml-dsa-65',
   'ml-dsa-87',
+  'ml-dsa-65-ed25519',
   'slh-dsa-sha2-128s',
   'slh-dsa-sha2-128f',
 ] as const
@@ -41,6 +43,7 @@ const schemes = new Map<string, SignatureScheme>([
   ['2.16.840.1.101.3.4.3.17', { kind: 'ml-dsa-44' }],
   ['2.16.840.1.101.3.4.3.18', { kind: 'ml-dsa-65' }],
   ['2.16.840.1.101.3.4.3.19', { kind: 'ml-dsa-87' }],
+  [compositeOid, { kind: 'ml-dsa-65-ed25519' }],
   ['2.16.840.1.101.3.4.3.20', { kind: 'slh-dsa-sha2-128s' }],
   ['2.16.840.1.101.3.4.3.21', { kind: 'slh-dsa-sha2-128f' }],
 ])

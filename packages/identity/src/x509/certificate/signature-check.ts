@@ -4,6 +4,7 @@
 import { constants, createPublicKey, type KeyObject, verify } from 'node:crypto'
 import { concatBytes, err, ok, type Result } from '@myelin/base'
 import { decodeSpki, verifyEd25519 } from '@myelin/crypto'
+import { compositeAlgorithm, compositeVerifier, type Verify } from '../../keys/composite-key.ts'
 import { issuedCertificatesMax, publicKeysMax, rsaBitsMax, rsaExponentMax } from '../../limits.ts'
 import { LruMap } from '../../lru-map.ts'
 import { VerifiedRecords } from '../../verified-records.ts'
@@ -29,7 +30,8 @@ export type SignatureFault =
   | 'signature_invalid'
 
 interface KnownKey {
-  readonly key: KeyObject
+  /** A function for a hybrid key, which OpenSSL cannot read. */
+  readonly key: KeyObject | Verify
   /** The same as in `SignatureScheme`. Keys of the kind `rsa-pss` have no other scheme. */
   readonly kind: string
   /**
@@ -120,8 +122,9 @@ interface Claim {
   readonly signer: Uint8Array
 }
 
-function verifyWith(scheme: SignatureScheme, key: KeyObject, claim: Claim): boolean {
+function verifyWith(scheme: SignatureScheme, key: KnownKey['key'], claim: Claim): boolean {
   const { tbs, signature } = claim
+  if (typeof key === 'function') return key(signature, tbs)
   if (scheme.kind === 'ed25519') {
     // This uses the same rules for Ed25519 as the rest of Myelin.
     const raw = decodeSpki('ed25519', claim.signer)
@@ -148,6 +151,9 @@ function keyOf(publicKey: Uint8Array): KnownKey | undefined {
 }
 
 function readKey(publicKey: Uint8Array): KnownKey | undefined {
+  const composite = compositeVerifier(publicKey)
+  if (composite !== undefined)
+    return { key: composite, kind: compositeAlgorithm, bits: Number.POSITIVE_INFINITY }
   let key: KeyObject
   try {
     key = createPublicKey({ key: Buffer.from(publicKey), format: 'der', type: 'spki' })

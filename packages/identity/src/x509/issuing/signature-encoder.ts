@@ -2,6 +2,7 @@
 // certificates, requests, CRLs and OCSP responses (RFC 5280 §4.1.1.2; RFC 3279, 5758, 8410, 9881,
 // 9909).
 
+import { compositeOid } from '../../keys/composite-key.ts'
 import type { KeyAlgorithm, SigningKey } from '../../keys/signing-key.ts'
 import { der } from '../der/der-writer.ts'
 
@@ -18,6 +19,7 @@ const identifiers: Readonly<Record<KeyAlgorithm, Uint8Array>> = {
   'ml-dsa-44': der.sequence(der.oid('2.16.840.1.101.3.4.3.17')),
   'ml-dsa-65': der.sequence(der.oid('2.16.840.1.101.3.4.3.18')),
   'ml-dsa-87': der.sequence(der.oid('2.16.840.1.101.3.4.3.19')),
+  'ml-dsa-65-ed25519': der.sequence(der.oid(compositeOid)),
   'slh-dsa-sha2-128s': der.sequence(der.oid('2.16.840.1.101.3.4.3.20')),
   'slh-dsa-sha2-128f': der.sequence(der.oid('2.16.840.1.101.3.4.3.21')),
 }
