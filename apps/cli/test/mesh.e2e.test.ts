@@ -5,7 +5,7 @@ import { mkdir, mkdtemp, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { test } from 'node:test'
+import { type TestContext, test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
 import { MeshKey } from '@myelin/identity'
 import { verifies } from '@myelin/testkit'
@@ -59,6 +59,16 @@ test('machines of a network that share a key find each other, also when the link
   skip: skipWithoutNamespaces,
 }, async (t) => {
   verifies('R037')
+  await meetInLan(t, 4)
+})
+
+test('machines find each other in a network that has only IPv6', {
+  skip: skipWithoutNamespaces,
+}, async (t) => {
+  await meetInLan(t, 6)
+})
+
+async function meetInLan(t: TestContext, family: 4 | 6): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'myelin-lan-'))
   // When the machines are gone, and their agents with them.
   t.after(() => rm(folder, { recursive: true, force: true }))
@@ -68,9 +78,15 @@ test('machines of a network that share a key find each other, also when the link
   )
   const keyFile = join(folder, 'key')
   await writeFile(keyFile, MeshKey.generate(systemRandom).toText(), { mode: 0o600 })
-  machines[1]?.run('ip', ['link', 'set', 'lan', 'down'])
+  if (family === 4) machines[1]?.run('ip', ['link', 'set', 'lan', 'down'])
+  else
+    for (const [i, machine] of machines.entries()) {
+      machine.run('ip', ['-4', 'address', 'flush', 'dev', 'lan'])
+      machine.run('ip', ['address', 'add', `fd00:33::${i + 1}/64`, 'dev', 'lan', 'nodad'])
+    }
+  const listen = family === 4 ? [] : ['--listen', '/ip6/::/tcp/0']
   const agents = machines.map((machine, i) => {
-    const words = [...commandWords, 'up', '--mesh', '--mesh-key', keyFile]
+    const words = [...commandWords, 'up', '--mesh', '--mesh-key', keyFile, ...listen]
     const env = { PATH: process.env.PATH, XDG_DATA_HOME: join(folder, String(i)) }
     const child = machine.start(commandProgram, words, { cwd: folder, env })
     const lines = createInterface({ input: child.stdout })
@@ -84,7 +100,7 @@ test('machines of a network that share a key find each other, also when the link
   await Promise.all(agents.map(({ started }) => started))
   machines[1]?.run('ip', ['link', 'set', 'lan', 'up'])
   await Promise.all(agents.map(({ connected }) => connected))
-})
+}
 
 test('workers find their coordinator by themselves, and train', async () => {
   const words = ['swarm', '--json', '--discovery', 'mdns', '--agents', '2']

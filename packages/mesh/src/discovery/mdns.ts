@@ -27,16 +27,17 @@ import {
 } from './dns-sd.ts'
 import type { Discovery, DiscoveryHost } from './ports.ts'
 
-/** The multicast group of mDNS. */
+/** The multicast group of mDNS over IPv4. */
 export const mdnsAddress = '/ip4/224.0.0.251/udp/5353'
+const mdnsAddressIpv6 = '/ip6/ff02::fb/udp/5353'
 const mdnsPort = /\/udp\/5353$/
 
 /** Provides the sockets for multicast DNS. */
 export interface MdnsNetwork {
-  /** Returns the present interfaces, each by one of its IPv4 addresses. */
+  /** Returns the present interfaces: for IPv4 by an address, for IPv6 by name, as in `::%eth0`. */
   interfaces(): readonly string[]
-  /** Opens a socket in the mDNS group on that interface. It also receives what it sends. */
-  join(host: string): Promise<DatagramSocket>
+  /** Opens a socket in this group on that interface. It also receives what it sends. */
+  join(host: string, group: string): Promise<DatagramSocket>
 }
 
 /** The parts of `mdns`. */
@@ -126,7 +127,7 @@ class Speaker implements AsyncDisposable {
   }
 
   #ask(): void {
-    for (const socket of this.#links.values()) socket.send(encodeQuestion(), mdnsAddress)
+    for (const [host, socket] of this.#links) socket.send(encodeQuestion(), groupOn(host))
   }
 
   /** Interfaces can change. A new one starts with the first announcement. */
@@ -164,7 +165,7 @@ class Speaker implements AsyncDisposable {
     for (const host of hosts) {
       if (this.#links.has(host) || this.#isClosed) continue
       try {
-        const socket = await network.join(host)
+        const socket = await network.join(host, groupOn(host))
         socket.attach({
           message: (bytes, from) => this.#receive(bytes, from),
           closed: () => {
@@ -202,7 +203,7 @@ class Speaker implements AsyncDisposable {
       const speaker = this.#speakerOn(host)
       // If no one could call this agent, it is not announced.
       if (speaker.addresses.length > 0)
-        socket.send(encodeAnnouncement(speaker, ttlSeconds), mdnsAddress)
+        socket.send(encodeAnnouncement(speaker, ttlSeconds), groupOn(host))
     }
   }
 
@@ -214,7 +215,8 @@ class Speaker implements AsyncDisposable {
     const { agent, mark, addresses } = this.#host.announcement()
     const isLocal = isLoopback(host)
     const good = addresses.filter((address) => isLocal || !isOnlyHere(address))
-    const first = good.filter((address) => address.startsWith(`/ip4/${host}/`))
+    const start = host.includes(':') ? '/ip6/' : `/ip4/${host}/`
+    const first = good.filter((address) => address.startsWith(start))
     return { agent, mark, addresses: [...new Set([...first, ...good])] }
   }
 
@@ -258,7 +260,7 @@ class Speaker implements AsyncDisposable {
     const nowMs = clock.monotonicMs()
     // Simple tools ask from their own port and do not receive multicast (RFC 6762 §6.7).
     if (!mdnsPort.test(from)) {
-      const links = [...this.#links]
+      const links = [...this.#links].filter(([host]) => from.startsWith(groupOn(host).slice(0, 5)))
       const near = links.find(([host]) => from.startsWith(`/ip4/${host}/`))
       const [host, socket] = near ?? links.find(([host]) => !isLoopback(host)) ?? []
       if (host !== undefined && this.#direct.take(1, nowMs))
@@ -279,6 +281,11 @@ class Speaker implements AsyncDisposable {
   #share(): number {
     return (this.#parts.random.fill(new Uint8Array(1))[0] ?? 0) / 255
   }
+}
+
+/** RFC 6762 §3. */
+function groupOn(host: string): string {
+  return host.includes(':') ? mdnsAddressIpv6 : mdnsAddress
 }
 
 function isLoopback(host: string): boolean {

@@ -3,21 +3,26 @@
 
 import { networkInterfaces } from 'node:os'
 import type { Logger } from '@myelin/base'
-import { type MdnsNetwork, mdnsAddress } from '@myelin/mesh'
+import type { MdnsNetwork } from '@myelin/mesh'
 import { udp } from '@myelin/transport'
 
 /** Number of hops. A multicast DNS packet that has passed a router is invalid (RFC 6762 §11). */
 const ttl = 255
 
-/** `only` names one interface by its address. */
+/** `only` names one interface, as the setting udp.multicastInterface does. */
 export function mdnsNetwork(logger: Logger, only: string | undefined): MdnsNetwork {
   return {
-    interfaces: () =>
-      Object.values(networkInterfaces())
-        .flatMap((entries) => entries ?? [])
-        .filter(({ family }) => family === 'IPv4')
-        .map(({ address }) => address)
-        .filter((address) => only === undefined || address === only),
-    join: (host) => udp({ multicast: { interface: host, ttl }, logger }).bind(mdnsAddress),
+    interfaces: () => presentInterfaces().filter((host) => only === undefined || host === only),
+    join: (host, group) => udp({ multicast: { interface: host, ttl }, logger }).bind(group),
   }
+}
+
+/** IPv4 comes first. The loopback interface carries no multicast of IPv6. */
+function presentInterfaces(): string[] {
+  const all = Object.entries(networkInterfaces()).flatMap(([name, entries = []]) =>
+    entries.map((entry) => ({ ...entry, name })),
+  )
+  const ipv4 = all.filter(({ family }) => family === 'IPv4').map(({ address }) => address)
+  const ipv6 = all.filter(({ family, internal }) => family === 'IPv6' && !internal)
+  return [...ipv4, ...new Set(ipv6.map(({ name }) => `::%${name}`))]
 }
