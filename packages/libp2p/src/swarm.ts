@@ -124,7 +124,9 @@ async function loadUpnp() {
     () => import('@libp2p/upnp-nat'),
     ['@libp2p/upnp-nat@4.0.28'],
   )
-  return uPnPNAT()
+  // Otherwise the port is announced only after several other nodes have tried it, which a small
+  // swarm does not have.
+  return uPnPNAT({ autoConfirmAddress: true })
 }
 
 function relayOf({ maxClients, reservationMs, maxCircuitMs, maxCircuitBytes }: RelayLimits) {
