@@ -13,6 +13,15 @@ import {
   messagesFrame,
   readChannelContent,
 } from '../../packages/fabric/src/datagrams/frames.ts'
+import {
+  decodeHoleFrame,
+  encodeHoleFrame,
+  type HoleFrame,
+} from '../../packages/fabric/src/holes/hole-frames.ts'
+import {
+  decodeMapResponse,
+  encodeMapRequest,
+} from '../../packages/fabric/src/holes/port-control.ts'
 import { boundsWith, texts } from './bounds.ts'
 
 const id = new Uint8Array(8).fill(1)
@@ -76,4 +85,35 @@ const content: FuzzTarget = {
   },
 }
 
-export const datagramTargets: readonly FuzzTarget[] = [control, content]
+const holeFrames: readonly HoleFrame[] = [
+  { kind: 'probe', nonce: new Uint8Array(16).fill(5) },
+  { kind: 'data', order: 9, segment: 7, bytes: id },
+  { kind: 'ack', order: 9, next: 5, limit: 2_053, bits: Uint8Array.of(6) },
+  { kind: 'reset' },
+  { kind: 'look', wantsKnock: true },
+  { kind: 'seen', address: '/ip4/192.0.2.1/udp/4001' },
+]
+
+const holeFrame: FuzzTarget = {
+  name: 'hole-frame',
+  bounds: boundsWith(),
+  samples: () => holeFrames.map(encodeHoleFrame),
+  decode: (input) => {
+    const read = decodeHoleFrame(input)
+    if (!read.ok) return undefined
+    assert.ok(equalBytes(encodeHoleFrame(read.value), input), 'two encodings of one frame')
+    return input.length
+  },
+}
+
+const mapRequest = { ownHost: '192.168.1.2', port: 4_001, nonce: new Uint8Array(12).fill(6) }
+
+const mapResponse: FuzzTarget = {
+  name: 'pcp-response',
+  bounds: boundsWith(),
+  // A response has the layout of its request, with the highest bit of the second byte set.
+  samples: () => [encodeMapRequest(mapRequest).with(1, 0x81)],
+  decode: (input) => (decodeMapResponse(input, mapRequest).ok ? input.length : undefined),
+}
+
+export const datagramTargets: readonly FuzzTarget[] = [control, content, holeFrame, mapResponse]

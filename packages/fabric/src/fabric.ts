@@ -95,6 +95,7 @@ export class Fabric implements Agent {
   readonly #closing = new AbortController()
   #closed: Promise<void> | undefined
   #learnName: ((name: string) => void) | undefined
+  #findOtherwise: ((name: string) => AgentId | undefined) | undefined
   readonly #finders: ((name: string) => AgentId | undefined)[] = []
 
   constructor(parts: FabricParts) {
@@ -217,7 +218,7 @@ export class Fabric implements Agent {
     }
     const isId = () => book.get(to as AgentId) !== undefined || parseAgentId(to).ok
     if (this.#learnName !== undefined && !to.startsWith('/') && !isId()) this.#learnName(to)
-    return book.resolve(to)
+    return book.resolve(to, this.#findOtherwise)
   }
 
   /**
@@ -231,6 +232,11 @@ export class Fabric implements Agent {
   /** Asks `find` first which agent a target stands for. It returns undefined for targets that are not its own. */
   findBy(find: (target: string) => AgentId | undefined): void {
     this.#finders.push(find)
+  }
+
+  /** Asks `find` about names that no peer has. */
+  findOtherwise(find: (name: string) => AgentId | undefined): void {
+    this.#findOtherwise = find
   }
 
   handle(type: string, handler: Handler<never>): Disposable {

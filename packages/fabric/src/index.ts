@@ -28,6 +28,7 @@ export {
   type CircuitOptions,
   type CircuitState,
 } from './connections/circuit-breaker.ts'
+export { holeTransportName, isIndirect, tunnelTransportName } from './connections/detours.ts'
 export type { ConnectOptions } from './connections/dialer.ts'
 export type { DoorwayCounts } from './connections/doorway.ts'
 export type { HealthFault } from './connections/health.ts'
@@ -50,6 +51,17 @@ export { FabricError, type FabricErrorCode, Refusal } from './errors.ts'
 export type { Expulsion } from './fabric.ts'
 export { type AboutHandler, type DeliveryStats, Fabric } from './fabric.ts'
 export type { FabricParts } from './fabric-parts.ts'
+export { HolePorts } from './holes/hole-ports.ts'
+export {
+  type AgentNat,
+  HolePunching,
+  type HolePunchingParts,
+  type PunchOutcome,
+} from './holes/hole-punching.ts'
+export { HoleTransport, holesAddress } from './holes/hole-transport.ts'
+export type { NatReport, NatType } from './holes/nat-type.ts'
+export type { Router } from './holes/port-control.ts'
+export type { PunchWay } from './holes/punch.ts'
 export { judgeOf, type MailParts } from './mailbox/agent-mail.ts'
 export type { MailJudge } from './mailbox/incoming.ts'
 export { mailPackMessagesMax, mailTtlMsMax, readMailsKeptMax } from './mailbox/limits.ts'
@@ -186,5 +198,4 @@ export {
   type TunnelCounts,
   type TunnelParts,
   Tunnels,
-  tunnelTransportName,
 } from './tunnels/tunnels.ts'

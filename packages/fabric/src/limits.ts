@@ -81,6 +81,12 @@ export const healthStalledBytesMax = 4096
 /** How long a replaced session may take to hand over. An unhealthy one gets less time. */
 export const handoverMs = 30_000
 export const handoverUnhealthyMs = 5_000
+/**
+ * How long a session may be silent after its peer has come back from another network: this time, or
+ * so many round trips if that is longer.
+ */
+export const abandonedMs = 300
+export const abandonedTrips = 3
 
 /** Time for one attempt to reach a peer over all its addresses. */
 export const connectAttemptMs = 30_000

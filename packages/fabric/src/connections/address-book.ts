@@ -140,8 +140,11 @@ export class AddressBook {
     if (known !== undefined) this.#peers.set(agent, { ...known, staticKey: undefined })
   }
 
-  /** Throws `FABRIC_PEER_UNKNOWN` with a message that names the correct form. */
-  resolve(target: PeerTarget): AgentId {
+  /**
+   * `otherwise` is asked about a name that no peer has. Throws `FABRIC_PEER_UNKNOWN` with a message
+   * that names the correct form.
+   */
+  resolve(target: PeerTarget, otherwise?: (name: string) => AgentId | undefined): AgentId {
     // Known agents were checked when they were added.
     if (this.#peers.has(target as AgentId)) return target as AgentId
     if (target.startsWith('/')) return this.#resolveAddress(target)
@@ -156,6 +159,8 @@ export class AddressBook {
     }
     const named = [...this.#peers.values()].filter((peer) => peer.name === target)
     if (named.length === 1 && named[0] !== undefined) return named[0].agent
+    const found = named.length === 0 ? otherwise?.(target) : undefined
+    if (found !== undefined) return found
     const fault = named.length === 0 ? 'no peer has this name' : 'several peers have this name'
     throw new FabricError(
       'FABRIC_PEER_UNKNOWN',

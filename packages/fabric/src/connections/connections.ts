@@ -22,8 +22,10 @@ import { handoverTypeName } from '@myelin/wire'
 import type { PeerTarget } from '../agent.ts'
 import { FabricError } from '../errors.ts'
 import * as limits from '../limits.ts'
+import { endAbandoned } from './abandoned.ts'
 import { AddressBook } from './address-book.ts'
 import type { CircuitOptions, CircuitState } from './circuit-breaker.ts'
+import { holeTransportName, isIndirect } from './detours.ts'
 import { type ConnectOptions, Dialer } from './dialer.ts'
 import type { HealthFault } from './health.ts'
 import { Keeper, type KeepOptions } from './keeper.ts'
@@ -253,8 +255,14 @@ export class Connections {
       // in this one.
       this.links.add(link)
       this.pool.opened()
-      for (const other of this.links.all(agent))
-        if (other.isReplaced && !other.isRetiring) this.#handOver(other)
+      // A session through a hole replaces all detours. The one in use is the oldest, and goes last,
+      // so that new messages wait for it.
+      const isShortCut = session.transport === holeTransportName
+      for (const other of isShortCut ? this.links.all(agent).reverse() : this.links.all(agent)) {
+        const isReplaced = other.isReplaced || (isShortCut && isIndirect(other.session))
+        if (isReplaced && !other.isRetiring) this.#handOver(other)
+      }
+      endAbandoned(link, this.links.all(agent), environment.clock)
       this.#dialer.arrived(agent, link)
       this.book.learnRecord(session.peer)
       const attempt = this.keeper.attempt(agent)

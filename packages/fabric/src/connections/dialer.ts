@@ -31,6 +31,8 @@ interface AttemptOptions extends ConnectOptions {
   readonly addresses?: readonly string[] | undefined
 }
 
+type Dialing = PromiseWithResolvers<Link> & Pick<AttemptOptions, 'addresses'>
+
 export interface DialerParts {
   readonly environment: SessionEnvironment
   readonly transport: Pick<StreamTransport, 'dial'>
@@ -47,7 +49,7 @@ export interface DialerParts {
 export class Dialer {
   readonly #parts: DialerParts
   readonly #circuits: Circuits
-  readonly #dialing = new Map<AgentId, PromiseWithResolvers<Link>>()
+  readonly #dialing = new Map<AgentId, Dialing>()
 
   constructor(parts: DialerParts) {
     this.#parts = parts
@@ -75,7 +77,10 @@ export class Dialer {
    * Opens a session that will replace an existing one, over these addresses or over all known ones.
    */
   async succeed(agent: AgentId, addresses?: readonly string[]): Promise<Link> {
-    const dialing = this.#dialing.get(agent)
+    const running = this.#dialing.get(agent)
+    // A move to other addresses may wait long for them, and says nothing about these.
+    const isOther = addresses && running?.addresses && running.addresses.join() !== addresses.join()
+    const dialing = isOther === true ? undefined : running
     return await (dialing ?? this.#start(agent, { isSuccessor: true, addresses })).promise
   }
 
@@ -87,12 +92,9 @@ export class Dialer {
     this.#dialing.delete(agent)
   }
 
-  #start(
-    agent: AgentId,
-    options: AttemptOptions & { readonly isSuccessor?: boolean },
-  ): PromiseWithResolvers<Link> {
+  #start(agent: AgentId, options: AttemptOptions & { readonly isSuccessor?: boolean }): Dialing {
     const { pool, tell } = this.#parts
-    const dialing = Promise.withResolvers<Link>()
+    const dialing = { ...Promise.withResolvers<Link>(), addresses: options.addresses }
     this.#dialing.set(agent, dialing)
     const attempt = async () => {
       tell({ kind: 'connecting', agent })

@@ -16,13 +16,12 @@ import {
   tunnelTarget,
 } from '@myelin/transport'
 import type { Agent } from '../agent.ts'
+import { tunnelTransportName } from '../connections/detours.ts'
 import { failureNumbers } from '../errors.ts'
 import * as limits from './limits.ts'
 import { encodeTunnelHead, TunnelReader, tunnelAnswer } from './tunnel-head.ts'
 import { tunnelStream } from './tunnel-stream.ts'
 
-/** The name of this transport, as `PeerInfo.transport` shows it. */
-export const tunnelTransportName = 'tunnel'
 /**
  * The type of the streams that carry tunnels. A peer whose role may not send it can neither forward
  * nor open tunnels.

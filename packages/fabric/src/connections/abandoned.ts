@@ -1,0 +1,36 @@
+// Recognises a session that its peer has left behind in another network. The peer cannot say so in
+// that session, which would otherwise take all messages until its heartbeat fails.
+
+import type { Clock } from '@myelin/base'
+import type { Session } from '@myelin/session'
+import { placeOf } from '../holes/places.ts'
+import { abandonedMs, abandonedTrips } from '../limits.ts'
+import type { Link } from './links.ts'
+
+/** Transports whose connections cannot follow a peer to another address. */
+const fixedTransports: ReadonlySet<string> = new Set(['tcp', 'tls', 'websocket'])
+
+/**
+ * Ends older sessions with the peer of `next` that are silent. Only the process that had an earlier
+ * session can resume, so a resumption from another host means that it has moved, or has two networks.
+ */
+export function endAbandoned(next: Link, links: readonly Link[], clock: Clock): void {
+  if (next.session.isInitiator || !next.session.isResumed) return
+  const host = hostOf(next.session)
+  for (const { session, health } of links) {
+    if (host === undefined || session.isInitiator || (hostOf(session) ?? host) === host) continue
+    const { bytesReceived } = session.stats
+    const tripMs = Math.max(next.handshakeMs, health.roundTripMs ?? 0)
+    session.ping().catch(() => {})
+    const judge = () => {
+      if (session.isOpen && next.session.isOpen && session.stats.bytesReceived === bytesReceived)
+        session.expel('SESSION_GOING_AWAY', 'the peer has moved to another network')
+    }
+    // The second timer lets a busy process read its sockets first.
+    clock.setTimer(Math.max(abandonedMs, abandonedTrips * tripMs), () => clock.setTimer(0, judge))
+  }
+}
+
+function hostOf({ transport, remoteAddress }: Session): string | undefined {
+  return fixedTransports.has(transport) ? placeOf(remoteAddress)?.host : undefined
+}
