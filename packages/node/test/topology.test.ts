@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { emptyBytes, utf8Decode, utf8Encode } from '@myelin/base'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { Simulation, verifies } from '@myelin/testkit'
 
@@ -13,13 +14,25 @@ const names = ['ann', 'ben', 'cem', 'dia', 'eva', 'fay']
 type Shape = NodeAgent['configuration']['mesh']['topology']
 
 /** Agents that trust each other and know the first. */
-async function swarm(simulation: Simulation, topology: Shape): Promise<NodeAgent[]> {
+async function swarm(
+  simulation: Simulation,
+  topology: Shape,
+  prefixes: readonly string[] = [],
+): Promise<NodeAgent[]> {
   const agents: NodeAgent[] = []
-  for (const name of names) {
+  for (const [index, name] of names.entries()) {
     const { clock, random, store, transports } = simulation.host(name).ports
     const mesh = { isOn: true, topology, hubs: ['ann'] }
     const listen = [`/memory/${name}.1`]
-    const created = createAgent({ name, listen, clock, random, store, transports, mesh })
+    const created = createAgent({
+      name: (prefixes[index] ?? '') + name,
+      listen,
+      clock,
+      random,
+      store,
+      transports,
+      mesh,
+    })
     agents.push(await simulation.complete(created, patienceMs, 'the boot'))
   }
   for (const agent of agents)
@@ -40,7 +53,9 @@ async function swarm(simulation: Simulation, topology: Shape): Promise<NodeAgent
 /** Cuts the cables between members that the topology does not join. */
 function cutOthers(simulation: Simulation, [first, ...rest]: readonly NodeAgent[]): void {
   const members = first?.mesh?.topology.members() ?? []
-  const nameOf = new Map([first as NodeAgent, ...rest].map(({ id, name }) => [id, name]))
+  const nameOf = new Map(
+    [first as NodeAgent, ...rest].map(({ id, name }) => [id, name.replace(/.*\//, '')]),
+  )
   for (const { agent, joined } of members)
     for (const other of members)
       if (other.agent !== agent && !joined.includes(other.agent))
@@ -78,3 +93,34 @@ for (const shape of ['star', 'ring'] as const) {
     }
   })
 }
+
+test('a prefix is an address: it leads to the nearest member below it, and to the next when that one fails', async () => {
+  verifies('R082')
+  const simulation = new Simulation({ seed: 7 })
+  const prefixes = ['acme/', 'acme/east/', 'acme/east/', 'acme/west/', 'acme/west/', 'acme/west/']
+  const agents = await swarm(simulation, 'hierarchical', prefixes)
+  for (const agent of agents) agent.handle('data', () => utf8Encode(agent.name))
+  cutOthers(simulation, agents)
+  await simulation.advance(60_000)
+  await allPairsTalk(simulation, agents)
+  const [ann, ben, cem] = agents as [NodeAgent, NodeAgent, NodeAgent]
+  const whoIs = async (prefix: string) => {
+    const asking = cem.request(prefix, 'data', emptyBytes, { timeoutMs: patienceMs })
+    return utf8Decode((await simulation.complete(asking, patienceMs, prefix)).payload as Uint8Array)
+  }
+  const west = agents.filter(({ name }) => name.startsWith('acme/west/'))
+  const steps = ({ id }: NodeAgent) => cem.mesh?.topology.route(id)?.steps ?? 0
+  const [head, second] = west.toSorted((a, b) => steps(a) - steps(b)) as [NodeAgent, NodeAgent]
+  assert.ok(steps(head) > 1 && steps(head) < steps(second))
+  assert.equal(await whoIs('acme/west'), head.name)
+  assert.equal(await whoIs('acme/east'), ben.name)
+  assert.equal(await whoIs('acme/ann'), ann.name)
+  for (const nothing of ['acme/north', 'acme/we'])
+    await assert.rejects(whoIs(nothing), { code: 'FABRIC_PEER_UNKNOWN' })
+  assert.ok((cem.mesh?.topology.table().length ?? 9) <= 3)
+  simulation.network.healAll()
+  simulation.host(head.name.replace('acme/west/', '')).crash()
+  await simulation.advance(90_000)
+  const next = await whoIs('acme/west')
+  assert.ok(next?.startsWith('acme/west/') && next !== head.name, `${next}`)
+})

@@ -23,6 +23,7 @@ import { readMesh } from './mesh-metrics.ts'
 import { MeshPapers } from './mesh-papers.ts'
 import { MeshRecords } from './mesh-records.ts'
 import { multicast } from './multicast.ts'
+import { prefixAddresses } from './prefix-addresses.ts'
 import { Silence } from './silence.ts'
 
 export interface AgentMeshParts {
@@ -99,6 +100,7 @@ export class AgentMesh implements AsyncDisposable {
     this.topology = this.#open.use(
       keepTopology({ agent, mesh: this, configuration, clock, canCall }),
     )
+    agent.fabric.findOtherwise(prefixAddresses({ mesh: this, topology: this.topology, canCall }))
     for (const { agent: id, transport } of agent.fabric.peers())
       if (transport !== darkTransportName) this.#connected(id)
     // A member that connects to us may not know our current address yet, so we also connect to those that we knew.

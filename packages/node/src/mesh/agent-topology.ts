@@ -13,7 +13,6 @@ import {
   type MembershipEvent,
   type Position,
   type PrefixRoute,
-  prefixTable,
   type Route,
   routesOf,
   type Site,
@@ -22,6 +21,7 @@ import {
 import { tunnelTarget } from '@myelin/transport'
 import type { AgentCore } from '../agent/core.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
+import { Forwarding } from './forwarding.ts'
 
 /** The members between which connections are chosen. */
 export interface MemberList {
@@ -36,8 +36,12 @@ export interface AgentTopology extends Disposable {
   members(): readonly (Site & { readonly joined: readonly AgentId[] })[]
   /** Returns the neighbour through which an agent is reached at the moment, other than `from`. */
   route(to: AgentId, from?: AgentId): Route | undefined
+  /** Returns the routes to all members that can be reached, the shortest first. */
+  routes(): ReadonlyMap<AgentId, Route>
   /** Returns the same by hierarchical names. */
   table(): readonly PrefixRoute[]
+  /** Returns the neighbour, other than `from`, to which the table sends a tunnel to an agent. */
+  next(to: AgentId, from?: AgentId): AgentId | undefined
 }
 
 export interface AgentTopologyParts {
@@ -59,11 +63,14 @@ export function keepTopology(parts: AgentTopologyParts): AgentTopology {
   const kept = new Map<AgentId, Disposable>()
   let [sites, graph]: [readonly Site[], Graph] = [[], []]
   let timer: Timer | undefined
+  /** Undefined after members or sessions have changed. */
+  let forwarding: Forwarding | undefined
   const joinedWith = (place: number) =>
     (graph[place] ?? []).map((other) => (sites[other] as Site).agent)
   const redraw = () => {
     timer = undefined
-    const there = mesh.members().filter(({ state }) => state === 'alive' || state === 'suspect')
+    forwarding = undefined
+    const there = mesh.members().filter(isThere)
     const own = {
       agent: agent.fabric.id,
       name: agent.fabric.name,
@@ -86,6 +93,9 @@ export function keepTopology(parts: AgentTopologyParts): AgentTopology {
     timer ??= clock.setTimer(redrawMs, redraw)
     takeShortCut(agent, member.agent)
   })
+  const sessions = agent.fabric.watchPeers(({ kind }) => {
+    if (kind === 'connected' || kind === 'disconnected') forwarding = undefined
+  })
   redraw()
   const routes = (from?: AgentId) => {
     // Addresses that lead through other members are left out, because they cannot be called directly.
@@ -94,13 +104,25 @@ export function keepTopology(parts: AgentTopologyParts): AgentTopology {
     const roundTripMs = (id: AgentId) => mesh.member(id)?.roundTripMs
     return routesOf(agent.fabric.id, sites, graph, { first, roundTripMs })
   }
+  const current = () => {
+    forwarding ??= new Forwarding(sites, routes())
+    return forwarding
+  }
   return {
     shape,
     members: () => sites.map((site, place) => ({ ...site, joined: joinedWith(place) })),
     route: (to, from) => routes(from).get(to),
-    table: () => prefixTable(sites, routes()),
+    routes: () => routes(),
+    table: () => current().table,
+    next: (to, from) => {
+      // A member that the table does not know yet would take its default route.
+      const member = timer === undefined ? mesh.member(to) : undefined
+      const by = isThere(member) ? current().next(member) : undefined
+      return by === undefined || by === from ? routes(from).get(to)?.by : by
+    },
     [Symbol.dispose]: () => {
       watching[Symbol.dispose]()
+      sessions[Symbol.dispose]()
       timer?.cancel()
       for (const keeping of kept.values()) keeping[Symbol.dispose]()
     },
@@ -123,6 +145,10 @@ function takeShortCut(agent: AgentCore, id: AgentId): void {
   )
   // If none answers, everything stays as it is.
   if (direct.length > 0) agent.fabric.move(id, direct).catch(() => {})
+}
+
+function isThere(member: Member | undefined): member is Member {
+  return member?.state === 'alive' || member?.state === 'suspect'
 }
 
 /** True if an agent can only be reached through others. */

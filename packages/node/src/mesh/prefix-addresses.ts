@@ -1,0 +1,35 @@
+// Makes addresses of the prefixes of hierarchical names: `acme/east` stands for the nearest member
+// below it. The choice stays while that member is alive, so that messages keep their order.
+
+import { RecentMap } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import type { AgentTopology, MemberList } from './agent-topology.ts'
+
+const prefixesMax = 1_024
+
+export interface PrefixParts {
+  readonly mesh: MemberList
+  readonly topology: Pick<AgentTopology, 'routes'>
+  /** True if an agent would accept a session with this one. */
+  canCall(id: AgentId): boolean
+}
+
+/** Returns a function that finds the member for a prefix, or undefined if none is below it. */
+export function prefixAddresses(parts: PrefixParts): (prefix: string) => AgentId | undefined {
+  const { mesh, topology, canCall } = parts
+  const chosen = new RecentMap<string, AgentId>(prefixesMax)
+  return (prefix) => {
+    const isBelow = (id: AgentId | undefined) => {
+      const member = id && mesh.member(id)
+      return (
+        member?.state === 'alive' && member.name.startsWith(`${prefix}/`) && canCall(member.agent)
+      )
+    }
+    const known = chosen.peek(prefix)
+    if (isBelow(known)) return known
+    chosen.delete(prefix)
+    // The routes are in the order of their length.
+    const nearest = [...topology.routes().keys()].find(isBelow)
+    return nearest && chosen.take(prefix, () => nearest)
+  }
+}
