@@ -50,10 +50,12 @@ export class Machine {
 
   start(command: string, words: readonly string[], options: ProcessOptions = {}) {
     const all = ['netns', 'exec', this.namespace, command, ...words]
-    const child = spawn('ip', all, { stdio: ['ignore', 'pipe', 'pipe'], ...options })
-    this.#children.add(child)
-    child.once('exit', () => this.#children.delete(child))
-    return child
+    return this.#keep(spawn('ip', all, { stdio: ['ignore', 'pipe', 'pipe'], ...options }))
+  }
+
+  /** Starts a program that reads its standard input. */
+  steer(command: string, words: readonly string[]) {
+    return this.#keep(spawn('ip', ['netns', 'exec', this.namespace, command, ...words]))
   }
 
   async close(): Promise<void> {
@@ -62,6 +64,12 @@ export class Machine {
       await once(child, 'exit')
     }
     execFileSync('ip', ['netns', 'del', this.namespace])
+  }
+
+  #keep<Child extends ChildProcess>(child: Child): Child {
+    this.#children.add(child)
+    child.once('exit', () => this.#children.delete(child))
+    return child
   }
 }
 

@@ -13,6 +13,7 @@ import { defineCommand } from '../command.ts'
 import type { Finding } from '../doctor/finding.ts'
 import { examineHome, type HomeReport } from '../doctor/home.ts'
 import { judgeClock, judgeDisk, judgeNode } from '../doctor/machine.ts'
+import { judgeNat } from '../doctor/nat.ts'
 import { judgeFirewall, judgePort, judgeReach, type Place, placeOf } from '../doctor/network.ts'
 import { examineMulticast, listenFault, outputOf } from '../doctor/probes.ts'
 import { isBundled } from '../own-version.ts'
@@ -23,7 +24,7 @@ export const doctor = defineCommand({
   name: 'doctor',
   summary: 'Find out why an agent does not work, and how to fix it.',
   details: [
-    'Checks Node.js, the home of the agent, its ports, who can reach it, the clock, the firewall, the disk, QUIC, optional packages and multicast. It changes nothing and contacts no other machine.',
+    'Checks Node.js, the home of the agent, its ports, who can reach it, its NAT, the clock, the firewall, the disk, QUIC, optional packages and multicast. It changes nothing. Only a running agent contacts other machines: it asks its peers how it looks from outside.',
     'The exit code is 1 if it finds a fault, and otherwise 0. Warnings are not faults.',
   ],
   options: agentOptions,
@@ -95,7 +96,8 @@ async function examineNetwork(
     tried.map(async (place: Place) => judgePort(place, await listenFault(place))),
   )
   const numbers = [...new Set(fixed.map(({ port }) => port))]
-  return [...ports, judgeReach(places, hostsOf()), await examineFirewall(numbers)]
+  const nat = home?.nat === undefined ? [] : [judgeNat(home.nat)]
+  return [...ports, judgeReach(places, hostsOf()), ...nat, await examineFirewall(numbers)]
 }
 
 async function examineFirewall(ports: readonly number[]): Promise<Finding> {

@@ -1,5 +1,6 @@
 // myelin explain: shows how mail and sessions reach a peer, or what a peer may send to this agent, and why.
 
+import type { PunchOutcome, PunchWay } from '@myelin/fabric'
 import { type AgentControl, openAgentControl } from '../agent/agent-control.ts'
 import { agentOptions, loadAgentSettings } from '../agent/agent-home.ts'
 import { agentNaming } from '../agent/agent-names.ts'
@@ -65,7 +66,7 @@ async function explainWay(
   signal: AbortSignal,
 ): Promise<void> {
   const explanation = await control.call('explain', { to }, signal)
-  const { agent, path, reason, paths, ways } = explanation
+  const { agent, path, reason, paths, ways, nat, hole } = explanation
   const nameOf = await agentNaming(control, output)
   const isSilent = ways.some(({ isUsed }) => isUsed) && !(await answers(control, agent, signal))
   const document = isSilent ? { ...explanation, isSilent } : explanation
@@ -87,7 +88,26 @@ async function explainWay(
     ])
     yield ''
     yield* output.table([['SESSION', 'STATE', 'ROUND TRIP', 'WHY'], ...ends], { wrap: 'WHY' })
+    if (nat === undefined) return
+    const width = output.columns ?? Number.POSITIVE_INFINITY
+    yield ''
+    yield* wrapText(`NAT of this agent: ${nat.type}: ${printableReason(nat.reason)}`, width)
+    if (hole !== undefined) yield* wrapText(`Hole punching: ${describeHole(hole)}`, width)
   })
+}
+
+const holeWays: Readonly<Record<PunchWay, string>> = {
+  local: 'in the local network',
+  mapped: 'at a port that a router has opened on request',
+  simultaneous: 'by probes from both sides',
+  predicted: 'at a predicted port',
+  guessed: 'at a guessed port',
+}
+
+function describeHole(hole: PunchOutcome): string {
+  return hole.isOpen
+    ? `the agents met ${holeWays[hole.way]}, after ${Math.round(hole.tookMs)} ms`
+    : `failed: ${printableReason(hole.reason)}`
 }
 
 const silence = `However, it does not answer: nothing came back within ${answerMs / 1000} s. Its machine may be off or disconnected.`

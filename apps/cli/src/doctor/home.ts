@@ -3,24 +3,29 @@
 import { access, constants, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describeError, MyelinError } from '@myelin/base'
+import type { NatReport } from '@myelin/fabric'
 import type { ControlStatus } from '@myelin/node'
 import type { Finding } from './finding.ts'
 
 /** A running daemon answers at once. */
 const answerMs = 3000
+/** It has to wait for other agents to tell its NAT. */
+const natMs = 15_000
 
 export interface HomeReport {
   readonly findings: readonly Finding[]
   /** The status of the agent that is running there. */
   readonly status: ControlStatus | undefined
+  /** How that agent looks from outside, if it punches holes. */
+  readonly nat: NatReport | undefined
   readonly newestFileMs: number | undefined
 }
 
 export async function examineHome(home: string): Promise<HomeReport> {
   const files = await filesOf(home)
-  const { finding, status } = await examineDaemon(home, files)
+  const { finding, status, nat } = await examineDaemon(home, files)
   const newestFileMs = files.length === 0 ? undefined : Math.max(...files.map((one) => one.mtimeMs))
-  return { findings: [await examineFolder(home, files), finding], status, newestFileMs }
+  return { findings: [await examineFolder(home, files), finding], status, nat, newestFileMs }
 }
 
 interface HomeFile {
@@ -68,7 +73,7 @@ async function examineFolder(home: string, files: readonly HomeFile[]): Promise<
 async function examineDaemon(
   home: string,
   files: readonly HomeFile[],
-): Promise<{ readonly finding: Finding; readonly status: ControlStatus | undefined }> {
+): Promise<Pick<HomeReport, 'status'> & { readonly finding: Finding; readonly nat?: NatReport }> {
   const about = 'agent'
   const { connectControl } = await import('@myelin/node')
   try {
@@ -77,7 +82,9 @@ async function examineDaemon(
     const status = await control.call('status', {}, { signal })
     const peers = status.peers === 1 ? '1 peer' : `${status.peers} peers`
     const says = `${status.name} is running (process ${status.pid}), connected to ${peers}`
-    return { finding: { about, state: 'ok', says }, status }
+    // An agent of an earlier version does not know the method.
+    const asking = control.call('nat', {}, { signal: AbortSignal.timeout(natMs) })
+    return { finding: { about, state: 'ok', says }, status, ...(await asking.catch(() => ({}))) }
   } catch (error) {
     const isAbsent = error instanceof MyelinError && error.code === 'NODE_DAEMON_ABSENT'
     if (!isAbsent) {

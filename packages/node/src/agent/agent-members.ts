@@ -5,6 +5,7 @@ import type { Metrics } from '@myelin/base'
 import type {
   Agent,
   AgentMail,
+  AgentNat,
   AgentSessions,
   AgentStats,
   AgentTopics,
@@ -75,6 +76,8 @@ export interface AgentNetwork {
   readonly bundles: AgentBundles | undefined
   /** The libp2p node (docs/libp2p.md). */
   readonly libp2p: P2PNode | undefined
+  /** The type of the NAT in front of this agent, and the holes through it (docs/nat.md). */
+  readonly nat: AgentNat | undefined
   /** Onion routes, which hide with whom this agent talks (docs/onion.md). */
   readonly onion: AgentOnion
   /** Dark domains: agents that are reached by name, without anyone knowing where they are (docs/dark.md). */

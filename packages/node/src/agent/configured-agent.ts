@@ -4,6 +4,7 @@ import type { Clock, Logger, Metrics, Random } from '@myelin/base'
 import {
   type Agent,
   type AgentMail,
+  type AgentNat,
   type AgentSessions,
   type AgentStats,
   type AgentTopics,
@@ -101,6 +102,7 @@ export class ConfiguredAgent implements AgentCore, AgentMembers {
   relay: AgentRelay | undefined
   bundles: AgentBundles | undefined
   libp2p: P2PNode | undefined
+  nat: AgentNat | undefined
   onion: AgentOnion | undefined
   dark: AgentDark | undefined
   mix: AgentMix | undefined
@@ -297,6 +299,9 @@ export class ConfiguredAgent implements AgentCore, AgentMembers {
       },
       get libp2p() {
         return agent.libp2p
+      },
+      get nat() {
+        return agent.nat
       },
       get onion() {
         return agent.onion as AgentOnion

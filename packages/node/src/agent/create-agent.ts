@@ -2,12 +2,13 @@
 
 import { silentLogger } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
-import { type FabricParts, Tunnels } from '@myelin/fabric'
+import { type FabricParts, HolePorts, HoleTransport, Tunnels } from '@myelin/fabric'
 import { SecurityLog } from '@myelin/guard'
 import type { Candidate, SessionEnvironment } from '@myelin/session'
 import { transports } from '@myelin/transport'
 import { Introductions } from '../discovery/introductions.ts'
 import { openAgentLibp2p, transportsOf } from '../libp2p/agent-libp2p.ts'
+import { punchesHoles } from '../nat/agent-nat.ts'
 import { AgentOnion } from '../privacy/agent-onion.ts'
 import { AgentDark } from '../privacy/dark/agent-dark.ts'
 import { environmentOf } from './agent-environment.ts'
@@ -61,21 +62,30 @@ export async function createAgent(options: CreateAgentOptions = {}): Promise<Nod
     home: settings.configuration.home,
     guests: isolation?.roles,
   })
+  const datagrams = options.datagramTransport ?? agentDatagrams(settings.configuration, logger)
+  const holes = punchesHoles(creation)
+    ? {
+        ports: opened.use(new HolePorts(datagrams, () => agent.addresses)),
+        transport: new HoleTransport(),
+      }
+    : undefined
   const openTransports = async () => [
     ...(options.transports ?? []),
     ...(await agentTransports({ ...creation, ...belongings, passphrase, admits })),
     ...transportsOf(libp2p),
+    ...(holes === undefined ? [] : [holes.transport]),
     onion.transport,
     dark.transport,
     new Tunnels({
       clock,
       logger,
       agent: () => agent.fabric,
-      route: (to, from) => agent.mesh?.topology.route(to, from)?.by,
+      route: (to, from) => agent.mesh?.topology.next(to, from),
     }),
   ]
   const parts: FabricParts = {
     ...fabricParts(creation, belongings, environment),
+    datagramTransport: holes?.ports.shared ?? datagrams,
     takeIntroductions: (id, payload) => introductions.take(id, payload),
     transport: transports(
       isolation === undefined ? await openTransports() : [isolation.transport(dark.calls)],
@@ -93,7 +103,7 @@ export async function createAgent(options: CreateAgentOptions = {}): Promise<Nod
   const { memory } = belongings
   const named = withEarlierNames(agent, { fabric: agent.fabric, memory, refreshHome })
   try {
-    await openFeatures({ creation, belongings, introductions, named })
+    await openFeatures({ creation, belongings, introductions, named, holes })
   } catch (error) {
     await agent.close({ drainMs: 0 })
     throw error
@@ -102,7 +112,7 @@ export async function createAgent(options: CreateAgentOptions = {}): Promise<Nod
 }
 
 function fabricParts(
-  { configuration, options, logger, log, agent }: Creation,
+  { configuration, log, agent }: Creation,
   { home, access, types, mailStore, memory }: Belongings,
   environment: SessionEnvironment,
 ): Omit<FabricParts, 'transport'> {
@@ -125,7 +135,6 @@ function fabricParts(
     types,
     sessionsMax,
     handshakesPendingMax,
-    datagramTransport: options.datagramTransport ?? agentDatagrams(configuration, logger),
     datagramBytesMax: configuration.udp.datagramBytesMax,
     pool,
     circuits: { failuresMax: circuitFailuresMax, openMs: circuitOpenMs },

@@ -6,6 +6,7 @@ import { waysOf } from '../discovery/methods.ts'
 import { tellLinks } from '../discovery/topology.ts'
 import { listenOverLibp2p } from '../libp2p/agent-libp2p.ts'
 import { AgentMesh } from '../mesh/agent-mesh.ts'
+import { type Holes, openAgentNat } from '../nat/agent-nat.ts'
 import { darkAddress } from '../privacy/dark/dark-address.ts'
 import { openAgentRelay } from '../relay/agent-relay.ts'
 import { learnAddress, rememberPeers } from './agent-peers.ts'
@@ -19,10 +20,12 @@ export interface FeatureParts {
   readonly introductions: Introductions
   /** The same agent, as its user sees it. */
   readonly named: NodeAgent
+  /** Undefined if the agent punches no holes. */
+  readonly holes: Holes | undefined
 }
 
 export async function openFeatures(parts: FeatureParts): Promise<void> {
-  const { creation, belongings, introductions, named } = parts
+  const { creation, belongings, introductions, named, holes } = parts
   const { configuration, options, clock, random, logger } = creation
   const { home, memory, mailKeys, mailStore, record } = belongings
   const agent = creation.agent()
@@ -32,6 +35,7 @@ export async function openFeatures(parts: FeatureParts): Promise<void> {
   rememberPeers(agent, logger)
   agent.relay = agent.use(await openAgentRelay({ agent, ...state }))
   options.prepare?.(named)
+  if (holes !== undefined) agent.nat = agent.use(await openAgentNat(creation, holes))
   await openDoors({
     addresses: configuration.listen,
     logger,

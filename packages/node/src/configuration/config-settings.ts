@@ -12,6 +12,7 @@ import { libp2pSettings } from './settings/libp2p-settings.ts'
 import { dtnSettings, mailboxSettings, relaySettings } from './settings/mail-settings.ts'
 import { meshSettings } from './settings/mesh-settings.ts'
 import { mixSettings } from './settings/mix-settings.ts'
+import { natSettings } from './settings/nat-settings.ts'
 import { onionSettings } from './settings/onion-settings.ts'
 import {
   httpSettings,
@@ -74,6 +75,7 @@ export const settings = group('The configuration of one agent.', {
   udp: udpSettings,
   dtn: dtnSettings,
   mesh: meshSettings,
+  nat: natSettings,
   onion: onionSettings,
   mix: mixSettings,
   libp2p: libp2pSettings,

@@ -14,7 +14,7 @@ import type { NodeAgent } from '../agent/node-agent.ts'
 import { targetOf } from './control-targets.ts'
 import { knownName } from './known-name.ts'
 import { controlMailsMax } from './limits.ts'
-import { type PeerWay, waysTo } from './peer-ways.ts'
+import { holeTo, type PeerHole, type PeerWay, waysTo } from './peer-ways.ts'
 
 /** How a message is sent as mail. */
 export interface ControlMailOptions
@@ -100,7 +100,7 @@ export interface MailMethods {
   }
   explain: {
     params: { readonly to: string }
-    result: PathExplanation & { readonly ways: readonly PeerWay[] }
+    result: PathExplanation & PeerHole & { readonly ways: readonly PeerWay[] }
   }
 }
 
@@ -147,9 +147,9 @@ export const mailCalls: MailCalls = {
     const mailbox = agent.mail.box
     return { isFound: await (isRevived ? mailbox.revive(number) : mailbox.forget(number)) }
   },
-  explain: ({ to }, { agent }) => {
+  explain: async ({ to }, { agent }) => {
     const id = targetOf(agent, to)
-    return { ...agent.mail.explain(id), ways: waysTo(agent, id) }
+    return { ...agent.mail.explain(id), ways: waysTo(agent, id), ...(await holeTo(agent, id)) }
   },
 }
 

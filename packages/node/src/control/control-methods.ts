@@ -76,6 +76,10 @@ const calls: { readonly [Method in ControlMethod]: Call<Method> } = {
     traffic: agent.stats().traffic,
     security: agent.security.log.counts,
   }),
+  nat: async (_params, { agent }) => {
+    const nat = await agent.network.nat?.report()
+    return nat === undefined ? {} : { nat }
+  },
   peers: (_params, { agent }) => ({
     peers: agent.peers().map(describePeer),
     others: knownAgents(agent).filter((one) => !one.isConnected && one.state !== 'left'),

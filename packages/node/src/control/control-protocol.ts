@@ -4,6 +4,7 @@
 // effect then. Payloads are encoded by their type and written in base64url. Pure.
 
 import { err, type MetricFamily, ok, type Result, utf8Decode } from '@myelin/base'
+import type { NatReport } from '@myelin/fabric'
 import {
   mailPathNames,
   mailPriorities,
@@ -126,6 +127,8 @@ export interface ControlMethods
     AssistantMethods,
     LocalMethods {
   status: { params: Record<never, never>; result: ControlStatus }
+  /** The result is empty if the agent punches no holes. */
+  nat: { params: Record<never, never>; result: { readonly nat?: NatReport } }
   peers: {
     params: Record<never, never>
     result: {
@@ -300,6 +303,7 @@ const { to: _to, ...content } = message
 
 const schemas: { readonly [Method in ControlMethod]: Schema<ControlMethods[Method]['params']> } = {
   status: {},
+  nat: {},
   peers: {},
   topology: {},
   evidence: {},

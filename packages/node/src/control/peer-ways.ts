@@ -1,6 +1,12 @@
 // The paths to a peer that a session can take, with their cost: first the one in use, then those that would be tried.
 
-import { tunnelTransportName } from '@myelin/fabric'
+import {
+  holeTransportName,
+  isIndirect,
+  type NatReport,
+  type PeerInfo,
+  type PunchOutcome,
+} from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { tunnelTarget } from '@myelin/transport'
 import type { NodeAgent } from '../agent/node-agent.ts'
@@ -13,13 +19,21 @@ export interface PeerWay {
   readonly reason: string
 }
 
+/** Why a session leads through a hole, or through others. Empty for any other session. */
+export interface PeerHole {
+  /** The NAT in front of this agent. */
+  readonly nat?: NatReport
+  /** The latest attempt to punch a hole. */
+  readonly hole?: PunchOutcome
+}
+
 export function waysTo(agent: NodeAgent, id: AgentId): PeerWay[] {
   const session = agent.peers().find((peer) => peer.agent === id)
   const used = session && {
     address: session.remoteAddress,
     isUsed: true,
     roundTripMs: session.stats.roundTripMs,
-    reason: `${session.direction === 'in' ? 'the peer connected' : 'the first address that answered'}, by ${session.transport}`,
+    reason: reasonOf(session),
   }
   const known = (agent.sessions.known(id)?.addresses ?? []).filter(
     (one) => one !== session?.remoteAddress,
@@ -34,10 +48,28 @@ export function waysTo(agent: NodeAgent, id: AgentId): PeerWay[] {
       isUsed: false,
       roundTripMs: undefined,
       reason:
-        session?.transport === tunnelTransportName ? 'does not answer' : 'an address of the peer',
+        session !== undefined && isDetoured(session) ? 'does not answer' : 'an address of the peer',
     })),
     ...tunnels.map((address) => throughOthers(agent, id, address)),
   ]
+}
+
+export async function holeTo(agent: NodeAgent, id: AgentId): Promise<PeerHole> {
+  const { nat } = agent.network
+  const session = agent.peers().find((peer) => peer.agent === id)
+  if (nat === undefined || session === undefined || !isDetoured(session)) return {}
+  const hole = nat.outcome(id)
+  return { nat: await nat.report(), ...(hole === undefined ? {} : { hole }) }
+}
+
+/** Whether none of the peer's own addresses has led to this session. */
+function isDetoured(session: PeerInfo): boolean {
+  return isIndirect(session) || session.transport === holeTransportName
+}
+
+function reasonOf({ direction, transport }: PeerInfo): string {
+  if (transport === holeTransportName) return 'a hole through the routers, over UDP'
+  return `${direction === 'in' ? 'the peer connected' : 'the first address that answered'}, by ${transport}`
 }
 
 function throughOthers(agent: NodeAgent, id: AgentId, address: string): PeerWay {

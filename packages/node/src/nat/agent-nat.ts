@@ -1,0 +1,33 @@
+// Hole punching for an agent whose sessions may lead through others: in a mesh, or over libp2p.
+
+import { networkInterfaces } from 'node:os'
+import { type HolePorts, HolePunching, type HoleTransport, holesAddress } from '@myelin/fabric'
+import type { Creation } from '../agent/belongings.ts'
+import { defaultRouter } from './default-router.ts'
+
+/** What has to exist before the agent does. */
+export interface Holes {
+  readonly ports: HolePorts
+  readonly transport: HoleTransport
+}
+
+export function punchesHoles({ configuration, options }: Creation): boolean {
+  const { nat, mesh, libp2p } = configuration
+  return nat.punchHoles && (mesh.isOn || libp2p.isOn) && options.isolation === undefined
+}
+
+export async function openAgentNat(creation: Creation, holes: Holes): Promise<HolePunching> {
+  const { configuration, clock, random, logger } = creation
+  const { fabric, access } = creation.agent()
+  await fabric.listen(holesAddress)
+  return new HolePunching({
+    ...{ ...holes, agent: fabric, clock, random, logger },
+    guesses: configuration.nat.guessPorts,
+    router: configuration.nat.askRouter ? defaultRouter : undefined,
+    observes: ({ agent, transport }) =>
+      transport === 'libp2p' || creation.agent().mesh?.member(agent) !== undefined,
+    hosts: () =>
+      Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address)),
+    admits: (address) => access.guard.admitsAddress(address),
+  })
+}
