@@ -102,6 +102,12 @@ export const connectionsMax = 1_000_000
  * 0.1 ms.
  */
 export const addressesHoldMs = 1000
+/**
+ * How often a machine with dialled connections looks whether it still has their addresses, and the
+ * share of the processor that this may take.
+ */
+export const addressLookMs = 250
+export const addressLookShareMax = 0.005
 
 /**
  * Load balancer networks for each listener, and how long a balancer may take to name the client.

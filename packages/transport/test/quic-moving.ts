@@ -1,19 +1,11 @@
-// Runs in a network of its own, for quic-network.e2e.test.ts: a client loses its address and gets
+// Runs in a network of its own, for roaming.e2e.test.ts: a client loses its address and gets
 // another one while it talks to a server.
 
-import { execFileSync } from 'node:child_process'
 import type { ByteStream } from '@myelin/transport'
+import { arrive, move, server } from './moving-machine.ts'
 import { opensslQuic } from './quic-engines.ts'
 
-const [server, before, after] = ['10.9.0.1', '10.9.0.2', '10.9.0.3'] as const
-const ip = (...words: readonly string[]) => void execFileSync('ip', words)
-/** Packets to the server leave with this address. */
-const leaveWith = (address: string) =>
-  ip('route', 'replace', 'local', server, 'dev', 'lo', 'table', 'local', 'src', address)
-
-ip('link', 'set', 'lo', 'up')
-for (const address of [server, before, after]) ip('address', 'add', `${address}/32`, 'dev', 'lo')
-leaveWith(before)
+arrive()
 
 const nothing = { data: () => {}, drain: () => {}, end: () => {}, closed: () => {} }
 const seen: string[] = []
@@ -44,8 +36,7 @@ async function echo(): Promise<void> {
 }
 
 await echo()
-leaveWith(after)
-ip('address', 'delete', `${before}/32`, 'dev', 'lo')
+move()
 await echo()
 console.log(seen.join())
 process.exit()

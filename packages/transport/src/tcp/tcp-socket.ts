@@ -16,6 +16,7 @@ import { TransportError } from '../errors.ts'
 import { addressesHoldMs } from '../limits.ts'
 import type { Listener } from '../ports.ts'
 import { SparseLog } from '../sparse-log.ts'
+import { endIfMoved } from './moved-sockets.ts'
 import { dialNet } from './net-dial.ts'
 import {
   type ListenerBounds,
@@ -43,7 +44,10 @@ export async function dialTcp<Outcome>(dial: TcpDial<Outcome>): Promise<Outcome>
     signal,
     open: () =>
       connect({ ...tcpSocketOptions, ...resolver, host, port, family, autoSelectFamily: true }),
-    wrap,
+    wrap: (socket) => {
+      endIfMoved(socket)
+      return wrap(socket)
+    },
   })
 }
 

@@ -8,15 +8,25 @@ import { noOpenssl } from './quic-engines.ts'
 /** A network of its own, with the right to change it. */
 const namespace = ['--user', '--map-root-user', '--net']
 const isPossible = spawnSync('unshare', [...namespace, 'ip', 'link']).status === 0
-const skip = noOpenssl || (!isPossible && 'this system permits no network namespaces')
+const noNamespaces = !isPossible && 'this system permits no network namespaces'
 
 test('a connection survives when the system takes away the address of the client', {
-  skip,
+  skip: noOpenssl || noNamespaces,
 }, async () => {
   verifies('R268')
-  const conditions = process.execArgv.filter((word) => /condition/.test(word))
-  const program = join(import.meta.dirname, 'quic-moving.ts')
-  const words = [...namespace, process.execPath, ...conditions, program]
-  const { code, stdout, stderr } = await runTool('unshare', words, { timeoutMs: 30_000 })
-  assert.deepEqual([code, stdout], [0, '10.9.0.2\n'], stderr)
+  assert.equal(await outputOf('quic-moving.ts'), '10.9.0.2\n')
 })
+
+test('a connection over TCP ends then, so that another one can be dialled', {
+  skip: noNamespaces,
+}, async () => {
+  assert.match(await outputOf('tcp-moving.ts'), /has moved from 10\.9\.0\.2 to 10\.9\.0\.3/)
+})
+
+async function outputOf(name: string): Promise<string> {
+  const conditions = process.execArgv.filter((word) => /condition/.test(word))
+  const words = [...namespace, process.execPath, ...conditions, join(import.meta.dirname, name)]
+  const { code, stdout, stderr } = await runTool('unshare', words, { timeoutMs: 30_000 })
+  assert.equal(code, 0, stderr)
+  return stdout
+}
