@@ -27,6 +27,7 @@ const fromDebian: readonly Server[] = [
   { package: 'tpm2-tools', program: 'tpm2', for: 'keys and quotes of a TPM' },
   { package: 'nftables', program: 'nft', for: 'firewall rules' },
   { package: 'iptables', program: 'iptables', for: 'firewall rules' },
+  { package: 'miniupnpd', program: 'miniupnpd', for: 'routers that open ports on request' },
   { package: 'haproxy', program: 'haproxy', for: 'the example of a deployment' },
   { package: 'docker-compose', program: 'docker-compose', for: 'the example of a deployment' },
   { package: 'prometheus', program: 'promtool', for: 'alerts' },
@@ -106,6 +107,13 @@ const toBuild: readonly (Server & {
     for: 'libp2p as others speak it',
     command: ['go', 'build', '-o', goPeerPath(), '.'],
     folder: goPeerSource,
+  },
+  {
+    package: 'quic-go',
+    program: 'quic-go-peer',
+    for: 'QUIC as quic-go speaks it',
+    command: ['go', 'build', '-o', join(tools, 'bin', 'quic-go-peer'), '.'],
+    folder: join(import.meta.dirname, '..', 'packages', 'transport', 'test', 'quic-go'),
   },
   {
     package: 'dtn7',

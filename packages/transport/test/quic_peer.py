@@ -1,4 +1,4 @@
-"""The other side of quic-aioquic.e2e.test.ts: QUIC as aioquic speaks it.
+"""The other side of quic-foreign.ts: QUIC as aioquic speaks it.
 
 `client PORT` sends bytes to a listener of Myelin and prints how many came back. `server CERTIFICATE KEY` prints its port and
 sends back what comes, until its input ends.
@@ -24,7 +24,7 @@ async def dial(port: int) -> None:
         reader, writer = await peer.create_stream()
         writer.write(GREETING)
         await reader.readexactly(len(GREETING))
-        writer.write(bytes(300_000))
+        writer.write(bytes(100_000))
         writer.write_eof()
         print(len(await reader.read()), flush=True)
 

@@ -1,0 +1,118 @@
+// Transports over UDP on a bad link: a round trip of 20 ms through the proxy of `npm run impair`,
+// which loses, reorders and repeats packets. Everything but the foreign stacks runs in this process.
+//
+//   npm run lossy              both parts
+//   npm run lossy -- rates     the rate of one stream, for QUIC and for a stream through a hole
+//   npm run lossy -- foreign   handshake and echo between our QUIC and aioquic and quic-go
+
+import assert from 'node:assert/strict'
+import { kib, sleep } from '@myelin/base'
+import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
+import { HolePorts } from '@myelin/fabric'
+import { type ByteStream, udp, udpAddress } from '@myelin/transport'
+import { median } from '../bench/harness.ts'
+import { Hole } from '../packages/fabric/src/holes/hole.ts'
+import { holeStream } from '../packages/fabric/src/holes/hole-stream.ts'
+import { type MakeQuic, opensslQuic, packageQuic } from '../packages/transport/test/quic-engines.ts'
+import * as foreign from '../packages/transport/test/quic-foreign.ts'
+import { datagramProxyTo } from './wire.ts'
+
+type Link = Parameters<typeof datagramProxyTo>[1]
+type Connect = (link: Link, open: AsyncDisposableStack) => Promise<[ByteStream, ByteStream]>
+
+const rounds = 3
+const warmUpMs = 1_000
+const measuredMs = 2_000
+const losses = [0, 0.01, 0.05, 0.1]
+const quicAt = (port: number) => `/ip4/127.0.0.1/udp/${port}/quic-v1`
+const portOf = ([address = '']: readonly string[]) => Number(address.split('/')[4])
+const patient = { handshakeTimeoutMs: 60_000 }
+
+const contenders: Readonly<Record<string, Connect>> = {
+  'through a hole': throughHole,
+  'QUIC, package': (...given) => overQuic(packageQuic, ...given),
+  'QUIC, OpenSSL': (...given) => overQuic(opensslQuic, ...given),
+}
+
+const [part] = process.argv.slice(2)
+if (part !== 'foreign') await compareRates()
+if (part !== 'rates') await meetForeign()
+
+async function compareRates(): Promise<void> {
+  const table: Record<string, Record<string, number>> = {}
+  for (const loss of losses) {
+    const rates = Object.keys(contenders).map((name) => ({ name, all: [] as number[] }))
+    for (let round = 0; round < rounds; round += 1)
+      for (const { name, all } of rates)
+        all.push(await rateOf(contenders[name] as Connect, { delayMs: 10, loss }))
+    const row = rates.map(({ name, all }) => [name, Number(median(all).toFixed(2))])
+    table[`${100 * loss} % loss`] = Object.fromEntries(row)
+  }
+  console.log(`MB/s at a round trip of 20 ms, median of ${rounds} rounds`)
+  console.table(table)
+}
+
+async function rateOf(connect: Connect, link: Link): Promise<number> {
+  await using open = new AsyncDisposableStack()
+  const [writer, reader] = await connect(link, open)
+  const nothing = { data: () => {}, drain: () => {}, end: () => {}, closed: () => {} }
+  const chunk = random.fill(new Uint8Array(64 * kib))
+  const fill = () => {
+    while (writer.write(chunk.slice())) {}
+  }
+  let bytes = 0
+  const data = ({ length }: Uint8Array) => {
+    bytes += length
+  }
+  reader.attach({ ...nothing, data })
+  writer.attach({ ...nothing, drain: fill })
+  fill()
+  await sleep(clock, warmUpMs)
+  const [before, startMs] = [bytes, performance.now()]
+  await sleep(clock, measuredMs)
+  for (const stream of [writer, reader]) stream.destroy()
+  return (bytes - before) / (performance.now() - startMs) / 1_000
+}
+
+async function overQuic(make: MakeQuic, ...[link, open]: Parameters<Connect>): ReturnType<Connect> {
+  const { promise, resolve } = Promise.withResolvers<ByteStream>()
+  const listener = open.use(await make(patient).listen(quicAt(0), resolve))
+  const proxy = open.use(await datagramProxyTo(portOf(listener.addresses), link))
+  return await Promise.all([make(patient).dial(quicAt(proxy.port)), promise])
+}
+
+async function throughHole(...[link, open]: Parameters<Connect>): ReturnType<Connect> {
+  const ports = open.use(new HolePorts(udp(), () => []))
+  const [secret, ...ends] = [new Uint8Array(32), await ports.spare(4), await ports.spare(4)]
+  random.fill(secret)
+  const [near, far] = ends.map(
+    (port, index) =>
+      new Hole({ secret: secret.slice(), isInitiator: index === 0, port, clock, random }),
+  ) as [Hole, Hole]
+  const proxy = open.use(await datagramProxyTo(ends[1].number, link))
+  while (near.path === undefined) {
+    near.probe(udpAddress('127.0.0.1', proxy.port))
+    await sleep(clock, 50)
+  }
+  const writer = holeStream(near, clock)
+  await far.opened
+  return [writer, holeStream(far, clock)]
+}
+
+async function meetForeign(): Promise<void> {
+  for (const stack of foreign.foreignStacks) {
+    if (stack.skip !== false) console.log(`${stack.name}: skipped: ${stack.skip}`)
+    else for (const loss of losses.slice(1)) await echoBothWays(stack, loss)
+  }
+}
+
+async function echoBothWays(stack: foreign.ForeignStack, loss: number): Promise<void> {
+  const link = { delayMs: 5, jitterMs: 10, loss, duplication: 0.05 }
+  await using listener = await opensslQuic(patient).listen(quicAt(0), foreign.echo)
+  await using toUs = await datagramProxyTo(portOf(listener.addresses), link)
+  assert.equal(await foreign.callFrom(stack, toUs.port), foreign.foreignBytes)
+  await using server = await foreign.serveBy(stack)
+  await using toThem = await datagramProxyTo(server.port, link)
+  assert.ok(await foreign.isEchoed(await opensslQuic(patient).dial(quicAt(toThem.port))))
+  console.log(`${stack.name}, ${100 * loss} % loss, reordered and repeated: echoed in both roles`)
+}
