@@ -1,106 +1,82 @@
-// Two agents behind NAT routers with a relay between, in network namespaces of their own: they meet through the relay, go over
-// to a direct connection where a router lets one in, and go on when the relay has died. Not a message may be missing.
+// Agents behind every kind of router, in network namespaces of their own: what they find out about
+// their routers, which pairs get a direct session, how and how fast. Not a message may be missing.
 //
-//   npm run nat     needs Linux and root, ip and nft; without them it says so, and fails nothing
+//   npm run nat              all parts; needs Linux and root, ip and nft, and says so without them
+//   npm run nat -- pairs     only the parts that are named
 
-import { join } from 'node:path'
-import { createInterface } from 'node:readline'
-import { systemRandom } from '@myelin/base/system'
-import { MeshKey } from '@myelin/identity'
-import { type Machine, Networks, skipWithoutNamespaces } from '../apps/cli/test/namespaces.ts'
+import assert from 'node:assert/strict'
+import { skipWithoutTool } from '@myelin/testkit'
+import { skipWithoutNamespaces } from '../apps/cli/test/namespaces.ts'
+import { type RouterKind, routerKinds } from '../apps/cli/test/routers.ts'
+import { serveMappings } from '../apps/cli/test/upnp-router.ts'
+import { callThroughUpnp, meetAtRelay } from './nat/libp2p-homes.ts'
+import { leaveRelay } from './nat/libp2p-relay.ts'
+import { type Meeting, meet, nameRouters, type TwoHomes, twoHomes } from './nat/pairings.ts'
+import { roam } from './nat/roaming.ts'
 
-// libp2p tries no private addresses. These are for documentation (RFC 9637), and lead nowhere outside.
-const place = { relay: '3fff::9', east: '3fff::e', west: '3fff::f' }
-const inside = { east: 'fd00:e::', west: 'fd00:f::' }
-const port = 4001
+const parts: Readonly<Record<string, () => Promise<void>>> = {
+  types: nameRouters,
+  pairs: async () => {
+    for (const [index, east] of routerKinds.entries())
+      for (const west of routerKinds.slice(index)) await pair(east, west)
+    await pair('port-restricted', 'no-udp')
+  },
+  neighbours: async () => {
+    await using homes = twoHomes('symmetric-random', 'symmetric-random')
+    const beside = homes.networks.machine('beside', { east: '192.168.1.3' })
+    beside.run('ip', ['route', 'add', 'default', 'via', '192.168.1.1'])
+    // They listen nowhere, so neither can call the other.
+    const meeting = await meet([homes.hub, homes.east.machine, beside], { listen: [] })
+    show('two agents behind one router', meeting, true)
+  },
+  pcp: () =>
+    withMiniupnpd(async (homes) => {
+      const machines = [homes.hub, homes.east.machine, homes.west.machine] as const
+      const meeting = await meet(machines, { nat: { askRouter: true } })
+      show('both symmetric-random, one with PCP', meeting, true)
+    }),
+  upnp: () => withMiniupnpd(callThroughUpnp),
+  libp2p: async () => {
+    await using homes = twoHomes('port-restricted', 'port-restricted')
+    show('both port-restricted, a relay of libp2p', await meetAtRelay(homes), true)
+  },
+  dcutr: leaveRelay,
+  roaming: roam,
+}
 
+const named = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(parts)
 if (skipWithoutNamespaces !== false) console.log(`nat: skipped: ${skipWithoutNamespaces}`)
-else {
-  for (const isForwarded of [true, false]) await run(isForwarded)
-}
-
-async function run(isForwarded: boolean): Promise<void> {
-  await using networks = new Networks('public', 'east', 'west')
-  const relay = networks.machine('relay', { public: '10.0.0.9' })
-  addAddress(relay, 'public', place.relay)
-  const sayer = home(networks, 'east', isForwarded)
-  const hearer = home(networks, 'west', false)
-  const key = MeshKey.generate(systemRandom).toText()
-
-  const middle = start(relay, 'relay', key, `/ip6/${place.relay}/tcp/${port}`)
-  const relayAddress = await middle.next('at')
-  const listener = start(hearer, 'hearer', key, '', '', relayAddress)
-  const address = await listener.next('at')
-  const listen = `/ip6/${inside.east}2/tcp/${port}`
-  const announce = isForwarded ? `/ip6/${place.east}/tcp/${port}` : ''
-  const speaker = start(sayer, 'sayer', key, listen, announce, relayAddress, address)
-  const path = await speaker.next('path')
-  const heard = await hear(listener, 0, 200)
-  if (!isForwarded) {
-    console.log(`nat: both routers closed: ${path}; ${heard} messages without a gap`)
-    return
+else
+  for (const name of named) {
+    const part = parts[name]
+    if (part === undefined) throw new Error(`the parts are ${Object.keys(parts).join(', ')}`)
+    console.log(`\n${name}`)
+    await part()
   }
-  const better = await speaker.next('path')
-  middle.kill()
-  const all = await hear(listener, heard, Number(better.split(' ').at(-1)) + 1000)
-  console.log(`nat: one port let in: ${path}, ${better}, and the relay killed`)
-  console.log(`nat: ${all} messages without a gap`)
+
+async function pair(east: RouterKind, west: RouterKind): Promise<void> {
+  await using homes = twoHomes(east, west)
+  const meeting = await meet([homes.hub, homes.east.machine, homes.west.machine])
+  // If both routers take new ports and one of them at random, there is nothing to aim at.
+  const isHopeless =
+    west === 'no-udp' || (east.startsWith('symmetric') && west === 'symmetric-random')
+  show(`${east.padEnd(21)} ${west}`, meeting, !isHopeless)
 }
 
-/** A machine behind a router that hides its address; the router may let one port in. */
-function home(networks: Networks, name: 'east' | 'west', isForwarded: boolean): Machine {
-  const router = networks.machine(`${name}-router`, { public: '10.0.0.1', [name]: '10.0.1.1' })
-  addAddress(router, 'public', place[name])
-  addAddress(router, name, `${inside[name]}1`)
-  router.run('sysctl', ['-qw', 'net.ipv6.conf.all.forwarding=1'])
-  const forward = `tcp dport ${port} dnat to [${inside[name]}2]:${port}`
-  const rules = `
-    table ip6 nat {
-      chain out { type nat hook postrouting priority 100; oifname "public" masquerade; }
-      chain in { type nat hook prerouting priority -100; iifname "public" ${isForwarded ? forward : 'accept'}; }
-    }
-    table ip6 filter {
-      chain pass {
-        type filter hook forward priority 0; policy drop
-        ct state established,related accept
-        iifname "${name}" accept
-        ct status dnat accept
-      }
-    }`
-  router.run('nft', ['-f', '-'], rules)
-  const machine = networks.machine(name, { [name]: '10.0.1.2' })
-  addAddress(machine, name, `${inside[name]}2`)
-  machine.run('ip', ['-6', 'route', 'add', 'default', 'via', `${inside[name]}1`])
-  return machine
+async function withMiniupnpd(run: (homes: TwoHomes) => Promise<void>): Promise<void> {
+  const skip = skipWithoutTool('miniupnpd')
+  if (skip !== false) return console.log(`skipped: ${skip}; run npm run install:servers`)
+  await using homes = twoHomes('symmetric-random', 'symmetric-random')
+  await serveMappings(homes.east, 'east')
+  await run(homes)
 }
 
-function addAddress(machine: Machine, network: string, address: string): void {
-  machine.run('ip', ['address', 'add', `${address}/64`, 'dev', network, 'nodad'])
-}
-
-function start(machine: Machine, ...words: readonly string[]) {
-  const program = join(import.meta.dirname, 'nat', 'agent.ts')
-  const child = machine.start(process.execPath, ['--conditions=@myelin/source', program, ...words])
-  child.stderr.pipe(process.stderr)
-  const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
-  return {
-    kill: () => child.kill('SIGKILL'),
-    /** What follows this word on the next line that begins with it. */
-    next: async (word: string): Promise<string> => {
-      for (;;) {
-        const { value, done } = await lines.next()
-        if (done === true) throw new Error(`${words[0]} has ended`)
-        if (value.startsWith(`${word} `)) return value.slice(word.length + 1)
-      }
-    },
-  }
-}
-
-/** Hears the numbers of a range. Throws where one is missing or out of turn; returns the one that comes next. */
-async function hear(listener: ReturnType<typeof start>, from: number, to: number): Promise<number> {
-  for (let number = from; number < to; number += 1) {
-    const heard = Number(await listener.next('heard'))
-    if (heard !== number) throw new Error(`${heard} was heard instead of ${number}`)
-  }
-  return to
+function show(what: string, { outcome, messages, detoured }: Meeting, isExpected: boolean): void {
+  const result = outcome.isOpen
+    ? `direct, ${outcome.way}, ${Math.round(outcome.tookMs)} ms`.padEnd(31)
+    : `tunnel: ${outcome.reason};`
+  console.log(
+    `${what.padEnd(43)} ${result} ${messages} in order, ${detoured} of them by the detour`,
+  )
+  assert.equal(outcome.isOpen, isExpected)
 }

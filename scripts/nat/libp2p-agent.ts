@@ -1,4 +1,4 @@
-// One agent behind a NAT, or the relay between: node agent.ts ROLE MESH-KEY [LISTEN ANNOUNCE RELAY PEER]. It says on its output
+// One agent behind a NAT, or the relay between: node libp2p-agent.ts ROLE MESH-KEY [LISTEN ANNOUNCE RELAY PEER]. It says on its output
 // where it can be reached, which way its session takes, and each number that it hears.
 
 import { ByteReader, ByteWriter, sleep } from '@myelin/base'
@@ -12,6 +12,7 @@ const some = (text: string) => (text === '' ? [] : [text])
 const agent = await createAgent({
   name: role,
   mesh: { key },
+  nat: { punchHoles: false },
   libp2p: {
     isOn: true,
     listen: some(listen),
