@@ -8,9 +8,10 @@ import { gossipArena } from './mesh/gossip.ts'
 import { lookupArena } from './mesh/lookups.ts'
 
 const full = {
-  connections: { kilobyte: 100_000, bulk: 200, roundTrips: 3_000, handshakes: 20, idle: 1_000 },
-  circuits: { circuits: 20, messages: 50_000 },
+  connections: { kilobyte: 20_000, bulk: 200, roundTrips: 3_000, handshakes: 20, idle: 1_000 },
+  circuits: { circuits: 20, messages: 20_000 },
   gossip: { members: 1_000, messages: 20 },
+  crowd: { members: 10_000, messages: 2 },
   checking: { messages: 20_000 },
   lookups: { nodes: 100, lookups: 5, quietMs: 1_000 },
 } as const
@@ -18,13 +19,14 @@ const quick = {
   connections: { kilobyte: 1_000, bulk: 4, roundTrips: 50, handshakes: 2, idle: 5 },
   circuits: { circuits: 2, messages: 500 },
   gossip: { members: 50, messages: 2 },
+  crowd: { members: 100, messages: 1 },
   checking: { messages: 640 },
   lookups: { nodes: 8, lookups: 2, quietMs: 0 },
 } as const
 
 export const bench: Bench = defineBench({
   name: 'mesh',
-  summary: 'Connections, circuits, gossip to 1,000 members and a DHT of 100 nodes, beside libp2p.',
+  summary: 'Connections, circuits, gossip to 10,000 members and a DHT of 100 nodes, beside libp2p.',
   open: async ({ isQuick = false, only = '' }) => ({
     contests: contestsOf(isQuick ? quick : full, only),
     [Symbol.asyncDispose]: async () => {},
@@ -42,6 +44,7 @@ async function* contestsOf(
     ['', () => circuitArena(amounts.circuits)],
     ['gossip checked', async () => checkingArena(amounts.checking)],
     ['gossip delay', async () => gossipArena(amounts.gossip)],
+    ['gossip delay', async () => gossipArena(amounts.crowd)],
     ['lookup', async () => lookupArena(amounts.lookups)],
   ]
   const isAskedFor = ([title]: readonly [title: string, open: unknown]) =>

@@ -48,11 +48,15 @@ export async function connectionArena(amounts: ConnectionAmounts): Promise<Arena
         title: 'throughput: 1 KiB messages to one agent',
         goals: [{ atLeast: messagesPerSecond }],
       }),
-      idle(all, amounts.idle, undefined, {
-        title: `memory per peer of ${amounts.idle.toLocaleString('en-US')}`,
-        goals: [{ atMost: most.peerKiB }],
-        goalsHeap: [],
-      }),
+      {
+        ...idle(all, amounts.idle, undefined, {
+          title: `memory per peer of ${amounts.idle.toLocaleString('en-US')}`,
+          goals: [{ atMost: most.peerKiB }],
+          goalsHeap: [],
+        }),
+        // Each turn starts a thousand peers, and memory hardly varies.
+        roundsMax: 1,
+      },
       connect(`${withHybrid}: a node starts and is connected`, handshakes),
       roundTrips(handshakes, amounts.roundTrips, {
         title: `${withHybrid}: 1 KiB and back`,

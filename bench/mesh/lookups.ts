@@ -1,7 +1,7 @@
 // The DHT. The others are nodes of js-libp2p in this process, over memory; each has found its neighbours as newcomers do.
 // Whoever searches is a node of ours that has just come. The others' work is in the figures: they share its processor.
 
-import { randomInt } from 'node:crypto'
+import { randomBytes, randomInt } from 'node:crypto'
 import { identify } from '@libp2p/identify'
 import { type KadDHT, kadDHT, passthroughMapper, type SingleKadDHT } from '@libp2p/kad-dht'
 import { memory } from '@libp2p/memory'
@@ -53,14 +53,15 @@ export function lookupArena({ nodes, lookups, quietMs }: LookupAmounts): Arena {
     const bootstrapMs = performance.now() - startMs
     await sleep(clock, quietMs)
     const { peerRouting, contentRouting } = node.swarm
-    const [found, read]: [number[], number[]] = [[], []]
+    const [found, read, hops]: [number[], number[], number[]] = [[], [], []]
     for (let i = 0; i < lookups; i += 1) {
       const { peerId } = any()
       found.push(await timed(() => peerRouting.findPeer(peerId, { useCache: false })))
       const key = await writeRecord(any())
       read.push(await timed(() => contentRouting.get(key)))
+      hops.push(await hopsToNearest(node.swarm.services.dht))
     }
-    return [bootstrapMs, median(found), median(read)]
+    return [bootstrapMs, median(found), median(read), Math.max(...hops)]
   }
   const title = `lookup in a DHT of ${nodes} nodes`
   const metric = (what: string, atMost: number) => ({
@@ -72,6 +73,11 @@ export function lookupArena({ nodes, lookups, quietMs }: LookupAmounts): Arena {
     metric('a newcomer starts and knows its neighbours', bootstrapMsMax),
     metric('an agent is found by its id', lookupMsMax),
     metric('the record of an agent is read', lookupMsMax),
+    {
+      metric: `${title}: hops to the node that is nearest to a key`,
+      unit: 'hops',
+      goals: [{ atMost: Math.ceil(Math.log2(nodes)) }],
+    },
   ]
   return {
     contests: [{ title, metrics, contenders: [{ name: 'myelin', sample }], roundsMax: 3 }],
@@ -142,6 +148,19 @@ async function writeRecord({ contentRouting }: Neighbour): Promise<Uint8Array> {
   const key = agentRecordKey(keys.agent)
   await contentRouting.put(key, record.encoded)
   return key
+}
+
+/** A node of the own table is one hop away, and one that it names two. */
+async function hopsToNearest(dht: KadDHT): Promise<number> {
+  const hops = new Map<string, number>()
+  for await (const event of dht.getClosestPeers(randomBytes(32))) {
+    if (event.name === 'SEND_QUERY' && !hops.has(`${event.to}`)) hops.set(`${event.to}`, 1)
+    if (event.name === 'FINAL_PEER') return hops.get(`${event.peer.id}`) ?? Number.NaN
+    if (event.name !== 'PEER_RESPONSE') continue
+    const next = (hops.get(`${event.from}`) ?? 1) + 1
+    for (const { id } of event.closer) if (!hops.has(`${id}`)) hops.set(`${id}`, next)
+  }
+  throw new Error('the lookup has found no node')
 }
 
 async function timed(work: () => Promise<unknown>): Promise<number> {
