@@ -425,7 +425,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     document: '000',
     component: 'scale',
     feature: 'Routing tables, hierarchical addressing',
-    status: 'planned',
+    status: 'done',
   },
   R083: {
     document: '000',
@@ -1547,13 +1547,13 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'relay',
     feature:
       'Circuit Relay v2 client + server; AutoNAT; DCUtR hole punching; bandwidth limits; connection upgrade; RelayServer(max_circuits, duration, bytes); NATStatus',
-    status: 'planned',
+    status: 'done',
   },
   R279: {
     document: '004',
     component: 'relay',
     feature: '5 tests: NAT type, relay connect, hole punch, bandwidth, server behaviour',
-    status: 'planned',
+    status: 'done',
   },
   R280: {
     document: '004',
