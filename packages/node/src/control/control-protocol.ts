@@ -303,8 +303,8 @@ const { to: _to, ...content } = message
 
 const schemas: { readonly [Method in ControlMethod]: Schema<ControlMethods[Method]['params']> } = {
   status: {},
-  nat: {},
   peers: {},
+  nat: {},
   topology: {},
   evidence: {},
   metrics: {},
