@@ -3,8 +3,17 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { verifies } from '@myelin/testkit'
+import type { TransportError } from '@myelin/transport'
 import { noOpenssl, opensslQuic } from './quic-engines.ts'
-import { callFrom, echo, foreignBytes, foreignStacks, isEchoed, serveBy } from './quic-foreign.ts'
+import {
+  callFrom,
+  echo,
+  type ForeignStack,
+  foreignBytes,
+  foreignStacks,
+  isEchoed,
+  serveBy,
+} from './quic-foreign.ts'
 
 for (const stack of foreignStacks) {
   const skip = noOpenssl || stack.skip
@@ -22,3 +31,17 @@ for (const stack of foreignStacks) {
     assert.ok(await isEchoed(stream))
   })
 }
+
+const [aioquic] = foreignStacks as [ForeignStack]
+
+test('a client that acknowledges packets that were never sent is cut off', {
+  skip: noOpenssl || aioquic.skip,
+}, async () => {
+  const { promise: error, resolve: closed } = Promise.withResolvers<Error | undefined>()
+  await using listener = await opensslQuic().listen('/ip4/127.0.0.1/udp/0/quic-v1', (stream) =>
+    stream.attach({ data: () => {}, drain: () => {}, end: () => {}, closed }),
+  )
+  const port = Number(listener.addresses[0]?.split('/')[4])
+  assert.equal(await callFrom(aioquic, port, 'liar'), -1)
+  assert.equal(((await error) as TransportError).code, 'TRANSPORT_PROTOCOL')
+})

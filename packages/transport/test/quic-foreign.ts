@@ -39,8 +39,12 @@ export const foreignStacks: readonly ForeignStack[] = [
 ]
 
 /** Lets the stack call a port of this machine. Resolves with the bytes that came back. */
-export async function callFrom(stack: ForeignStack, port: number): Promise<number> {
-  await using client = start(stack, 'client', String(port))
+export async function callFrom(
+  stack: ForeignStack,
+  port: number,
+  role = 'client',
+): Promise<number> {
+  await using client = start(stack, role, String(port))
   return await client.number
 }
 

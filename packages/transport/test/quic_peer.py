@@ -1,7 +1,7 @@
 """The other side of quic-foreign.ts: QUIC as aioquic speaks it.
 
 `client PORT` sends bytes to a listener of Myelin and prints how many came back. `server CERTIFICATE KEY` prints its port and
-sends back what comes, until its input ends.
+sends back what comes, until its input ends. `liar PORT` is a client with false acknowledgements.
 """
 
 import asyncio
@@ -10,13 +10,14 @@ import sys
 
 from aioquic.asyncio import connect, serve
 from aioquic.quic.configuration import QuicConfiguration
+from aioquic.tls import Epoch
 
 ALPN = ["myelin"]
 # The first bytes of the main stream: kind 1, an IPv4 address and its port.
 GREETING = bytes([1, 4, 127, 0, 0, 1, 0, 9])
 
 
-async def dial(port: int) -> None:
+async def dial(port: int, is_lying: bool) -> None:
     configuration = QuicConfiguration(
         is_client=True, alpn_protocols=ALPN, verify_mode=ssl.CERT_NONE
     )
@@ -24,9 +25,15 @@ async def dial(port: int) -> None:
         reader, writer = await peer.create_stream()
         writer.write(GREETING)
         await reader.readexactly(len(GREETING))
+        if is_lying:
+            # aioquic then acknowledges a million packets that it has never received.
+            peer._quic._spaces[Epoch.ONE_RTT].ack_queue.add(0, 1_000_000)
         writer.write(bytes(100_000))
         writer.write_eof()
-        print(len(await reader.read()), flush=True)
+        try:
+            print(len(await reader.read()), flush=True)
+        except ConnectionError:
+            print(-1, flush=True)
 
 
 async def echo(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -49,4 +56,4 @@ async def listen(certificate: str, key: str) -> None:
 
 
 role, *words = sys.argv[1:]
-asyncio.run(dial(int(words[0])) if role == "client" else listen(*words))
+asyncio.run(listen(*words) if role == "server" else dial(int(words[0]), role == "liar"))

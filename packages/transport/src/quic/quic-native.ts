@@ -151,6 +151,11 @@ const faults: readonly QuicFault[] = [
     reason: 'the peer broke the connection; dial again',
   },
   {
+    pattern: /^protocol violation/,
+    code: 'TRANSPORT_PROTOCOL',
+    reason: 'the peer broke the rules of QUIC',
+  },
+  {
     pattern: /aborted by peer|cryptographic handshake/,
     code: 'TRANSPORT_HANDSHAKE',
     reason: 'the QUIC handshake failed; check that the peer is a Myelin agent with QUIC',
