@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { firewallRules } from '@myelin/node'
+import { firewallRules, loadConfiguration } from '@myelin/node'
 import { verifies } from '@myelin/testkit'
 import { answering, listenOn, type Machine, Networks, skipWithoutNamespaces } from './namespaces.ts'
 import { runMyelin } from './run-myelin.ts'
@@ -64,4 +64,15 @@ test('the command prints rules for the configuration that it is given', async ()
   assert.match(stdout, /^ +ip6 daddr 2001:db8::1 tcp dport 443 accept$/m)
   const wrong = await runMyelin(['firewall', '--ca', 'ca.example.org'])
   assert.deepEqual([wrong.code, /rules cannot use host names/.test(wrong.stderr)], [2, true])
+})
+
+test('the rules of a member that punches holes open its port for UDP too', () => {
+  const rulesWith = (punchHoles: boolean) => {
+    const code = { listen: ['/ip4/0.0.0.0/tcp/4001'], mesh: { isOn: true }, nat: { punchHoles } }
+    const loaded = loadConfiguration({ code })
+    assert.ok(loaded.ok)
+    return firewallRules(loaded.value, { format: 'nft' })
+  }
+  assert.match(rulesWith(true), /udp dport \{ 4001 \} accept/)
+  assert.doesNotMatch(rulesWith(false), /udp dport/)
 })

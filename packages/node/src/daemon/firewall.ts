@@ -22,7 +22,8 @@ const usualPorts = [8443, 8444]
 const shut = { first: 8000, last: 8999 }
 const authorityPort = 443
 
-type Doors = Pick<Configuration, 'listen' | 'nnp' | 'peers'>
+type Doors = Pick<Configuration, 'listen' | 'nnp' | 'peers'> &
+  Partial<Pick<Configuration, 'mesh' | 'nat'>>
 
 /** The ports of addresses that are reached over the network, not of loopback addresses. */
 function portsOf(addresses: readonly string[], protocol: 'tcp' | 'udp'): readonly number[] {
@@ -34,10 +35,13 @@ function portsOf(addresses: readonly string[], protocol: 'tcp' | 'udp'): readonl
 }
 
 export function firewallRules(
-  { listen, nnp, peers }: Doors,
+  { listen, nnp, peers, mesh, nat }: Doors,
   { format, authorities = [], isClosed = false }: FirewallOptions,
 ): string {
-  const own = [...listen, ...nnp.listen]
+  // A member that punches holes uses the number of its TCP port for UDP too.
+  const isPunching = mesh?.isOn === true && nat?.punchHoles === true
+  const holes = isPunching ? listen.map((address) => address.replace('/tcp/', '/udp/')) : []
+  const own = [...listen, ...holes, ...nnp.listen]
   const ports = (addresses: readonly string[]) => ({
     tcp: portsOf(addresses, 'tcp'),
     udp: portsOf(addresses, 'udp'),
