@@ -441,9 +441,9 @@ export class Fabric implements Agent {
     await Promise.all(links.map((link) => link.session.close()))
   }
 
-  /** Ends the sessions for which `judge` returns a reason. */
-  expel(judge: (session: Session) => Expulsion | undefined): void {
-    for (const { session } of this.#connections.links.all()) {
+  /** Ends the sessions for which `judge` returns a reason. `agent` limits it to those of one peer. */
+  expel(judge: (session: Session) => Expulsion | undefined, agent?: AgentId): void {
+    for (const { session } of this.#connections.links.all(agent)) {
       const expulsion = judge(session)
       if (expulsion !== undefined) session.expel(expulsion.code, expulsion.reason)
     }

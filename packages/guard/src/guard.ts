@@ -42,8 +42,11 @@ export interface GuardOptions extends RuleChanges {
   readonly used?: ((agent: AgentId, type: string) => void) | undefined
 }
 
-/** Called when some peers may have lost or gained the right to a session. */
-export type GuardWatcher = () => void
+/**
+ * Called when some peers may have lost or gained the right to a session. `isGain` means that none
+ * has lost anything.
+ */
+export type GuardWatcher = (isGain: boolean) => void
 
 /**
  * The counters of one peer over all its sessions, so that a new session does not reset the limits.
@@ -217,11 +220,11 @@ export class Guard {
 
   /**
    * Call this when the rights of issuers have changed elsewhere: the rights from their tokens are
-   * determined again.
+   * determined again. `isGain` promises that no agent has lost a right.
    */
-  refresh(): void {
+  refresh(isGain = false): void {
     this.#book.touch()
-    this.#tell()
+    this.#tell(isGain)
   }
 
   /** Calls `watcher` when some peers may have lost or gained the right to a session. */
@@ -235,8 +238,8 @@ export class Guard {
     this.#book.close()
   }
 
-  #tell(): void {
-    for (const watcher of this.#watchers) watcher()
+  #tell(isGain = false): void {
+    for (const watcher of this.#watchers) watcher(isGain)
   }
 
   #standingOf(agent: AgentId, { roles }: Grant): Standing {

@@ -11,7 +11,10 @@ function scene() {
   const expiresMs = clock.wallMs() + 3_600_000
   const peer = { agent: 'bob', expiresMs } as unknown as PeerInfo
   const said: string[] = []
-  const state: { found: ReturnType<ReviewParts['judge']['review']>; changed: () => void } = {
+  const state: {
+    found: ReturnType<ReviewParts['judge']['review']>
+    changed: (isGain?: boolean) => void
+  } = {
     found: undefined,
     changed: () => {},
   }
@@ -19,7 +22,7 @@ function scene() {
     clock,
     guard: {
       watch: (watcher) => {
-        state.changed = watcher
+        state.changed = (isGain = false) => watcher(isGain)
         return { [Symbol.dispose]: () => {} }
       },
     },
@@ -55,4 +58,20 @@ test('several changes of one turn cause one look, and other roles another sessio
   state.changed()
   await clock.advance(0)
   assert.deepEqual(said, ['stays', 'disconnected', 'stays'])
+})
+
+test('new members cause one review together, and a loss does not wait for it', async () => {
+  const { clock, parts, said, state } = scene()
+  using _review = reviewSessions(parts)
+  for (let member = 0; member < 100; member += 1) {
+    state.changed(true)
+    await clock.advance(10)
+  }
+  assert.equal(said.length, 1, 'only that of the arrival')
+  await clock.advance(5_000)
+  assert.equal(said.length, 2)
+  state.changed(true)
+  state.changed(false)
+  await clock.advance(0)
+  assert.equal(said.length, 3)
 })

@@ -172,8 +172,8 @@ export class AgentAccess {
     this.judge = judge
     const { verifier } = parts.certificates
     this.#watching.push(
-      home.trust.watch((agent, _before, change, isOurs) => {
-        if (isOurs) this.#trustChanged(agent, change)
+      home.trust.watch((agent, before, change, isOurs) => {
+        if (isOurs) this.#trustChanged(agent, change, before === undefined)
         // The process that changed it has admitted the agent or shut it out, which `refresh` has read.
         else this.guard.refresh()
       }),
@@ -228,7 +228,7 @@ export class AgentAccess {
     await this.settled()
   }
 
-  #trustChanged(agent: AgentId, change: TrustChange): void {
+  #trustChanged(agent: AgentId, change: TrustChange, isNew: boolean): void {
     const { trust } = this.#parts.home
     const source = trust.get(agent)?.source
     if (change === 'removed') void this.shutOut(agent).catch(() => {})
@@ -237,7 +237,7 @@ export class AgentAccess {
       void this.letIn(agent)
       if (source === 'manual') this.judge.forgetExpired(agent)
     }
-    this.guard.refresh()
+    this.guard.refresh(isNew && source === 'mesh')
   }
 
   /**

@@ -18,6 +18,8 @@ export interface ReviewParts {
 
 /** No event reports that a list has expired without a successor, so sessions are also checked at this interval. */
 const waitMsMax = 60_000
+/** A new member takes nothing from others, and a review for each of a thousand would take minutes. */
+const gainWaitMs = 5_000
 
 /** Runs until disposed. */
 export function reviewSessions({ agent, judge, guard, clock }: ReviewParts): Disposable {
@@ -52,12 +54,14 @@ export function reviewSessions({ agent, judge, guard, clock }: ReviewParts): Dis
     isPlanned = true
     clock.defer(review)
   }
-  const changes = guard.watch(soon)
+  const changes = guard.watch((isGain) => (isGain ? plan(clock.wallMs() + gainWaitMs) : soon()))
   const arrivals = agent.watchPeers((event) => {
     if (event.kind !== 'connected') return
     if (event.peer.expiresMs !== undefined) plan(event.peer.expiresMs)
-    // Much may have changed between the decision and the session.
-    soon()
+    // Much may have changed between the decision and this session.
+    clock.defer(() => {
+      if (!isOver) agent.expel(reviewOne, event.peer.agent)
+    })
   })
   return {
     [Symbol.dispose]: () => {
