@@ -32,13 +32,12 @@ export interface OutlookParts {
 export class Outlook {
   readonly #parts: OutlookParts
   readonly #signal: AbortSignal
-  readonly #portControl: PortControl
+  #portControl: PortControl | undefined
   #report: { readonly untilMs: number; readonly value: Promise<NatReport> } | undefined
 
   constructor(parts: OutlookParts, closing: AbortSignal) {
     this.#parts = parts
     this.#signal = closing
-    this.#portControl = new PortControl(parts.clock, parts.random)
   }
 
   /** The address families in which a neighbour could observe this agent. IPv6 rarely has NAT. */
@@ -89,8 +88,11 @@ export class Outlook {
   }
 
   async #map(port: HolePort): Promise<string | undefined> {
+    const { ports, clock, random } = this.#parts
     const router = await this.#parts.router?.()
-    return router && this.#portControl.map(await this.#parts.ports.bare(4), router, port.number)
+    if (router === undefined) return undefined
+    this.#portControl ??= new PortControl(clock, random)
+    return await this.#portControl.map(await ports.bare(4), router, port.number)
   }
 
   #surveying(port: HolePort, family: Family): SurveyParts {
