@@ -60,6 +60,15 @@ test('direct reaches one, and broadcast everybody else, each once', async () => 
   )
 })
 
+test('a broadcast in the first moment of a mesh reaches everybody', async () => {
+  verifies('R282')
+  for (const seed of [2, 3, 9]) {
+    const { ann, done, settle } = await scene(seed)
+    await done(meshOfAgent(ann).broadcast('data', bytes('this')))
+    assert.equal((await settle()).length, names.length - 1, `seed ${seed}`)
+  }
+})
+
 test('what an agent says in quick succession reaches everybody, each once', async () => {
   const { agents, ann, done, settle } = await scene(5)
   const words = Array.from({ length: 100 }, (_, i) => `word ${i}`)

@@ -268,13 +268,14 @@ export class Gossip {
     this.#offers.refresh(nowMs)
     for (const [tag, topic] of this.#topics) {
       topic.refresh(nowMs)
+      const newcomers = topic.takeNewcomers()
       const offerOf = (withBatched: boolean) => {
         const ids = this.#history.latest(tag, historyGossip, withBatched).slice(-idsInFrameMax)
         return ids.length === 0 ? undefined : encodeGossip({ kind: 'have', tag, ids })
       }
       const offers = { all: offerOf(true), signedAlone: offerOf(false) }
       if (offers.all === undefined) continue
-      for (const peer of topic.others(meshN, nowMs)) {
+      for (const peer of [...newcomers, ...topic.others(meshN, nowMs)]) {
         const offer = readsBatches?.(peer) === false ? offers.signedAlone : offers.all
         if (offer !== undefined) send(peer, offer)
       }

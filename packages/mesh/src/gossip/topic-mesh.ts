@@ -40,6 +40,8 @@ export class TopicMesh {
   >()
   /** Subscribers that were named by peers which have removed this agent. */
   #named: readonly AgentId[] = []
+  /** Peers that were added since the last heartbeat. */
+  readonly #newcomers = new Set<AgentId>()
   #heartbeats = 0
 
   constructor(parts: TopicMeshParts, { rate = topicRate }: Listener, nowMs: number) {
@@ -69,6 +71,7 @@ export class TopicMesh {
   }
 
   remove(peer: AgentId, nowMs: number): void {
+    this.#newcomers.delete(peer)
     if (this.peers.delete(peer)) this.#parts.scores.inMesh(peer, false, nowMs)
   }
 
@@ -92,6 +95,13 @@ export class TopicMesh {
   /** Call this when this agent has unsubscribed. */
   close(nowMs: number): void {
     for (const peer of this.peers) this.#sendAway(peer, nowMs)
+  }
+
+  /** Returns each added peer once. It was not sent the messages from before, so it needs an offer. */
+  takeNewcomers(): AgentId[] {
+    const newcomers = [...this.#newcomers]
+    this.#newcomers.clear()
+    return newcomers
   }
 
   /** Returns other subscribers that may be offered messages. */
@@ -139,6 +149,7 @@ export class TopicMesh {
 
   #add(peer: AgentId, nowMs: number): void {
     this.peers.add(peer)
+    this.#newcomers.add(peer)
     this.#parts.scores.inMesh(peer, true, nowMs)
   }
 
