@@ -10,9 +10,9 @@ import { lookupArena } from './mesh/lookups.ts'
 const full = {
   connections: { kilobyte: 20_000, bulk: 200, roundTrips: 3_000, handshakes: 20, idle: 1_000 },
   circuits: { circuits: 20, messages: 20_000 },
-  gossip: { members: 1_000, messages: 20 },
-  crowd: { members: 10_000, messages: 2 },
-  checking: { messages: 20_000 },
+  gossip: { members: 1_000, messages: 10 },
+  crowd: { members: 10_000, messages: 1 },
+  checking: { messages: 10_000 },
   lookups: { nodes: 100, lookups: 5, quietMs: 1_000 },
 } as const
 const quick = {

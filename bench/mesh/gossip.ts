@@ -38,7 +38,7 @@ export function gossipArena({ members, messages }: { members: number; messages: 
     { metric: `${title}, work of all`, unit: 'ms' },
   ]
   return {
-    contests: [{ title, metrics, contenders: [{ name: 'myelin', sample }] }],
+    contests: [{ title, metrics, contenders: [{ name: 'myelin', sample }], roundsMax: 3 }],
     [Symbol.asyncDispose]: async () => {},
   }
 }
