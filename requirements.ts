@@ -1516,7 +1516,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     document: '004',
     component: 'discovery',
     feature: 'Kademlia: bootstrap, FIND_NODE, FIND_VALUE, routing table, reputation',
-    status: 'planned',
+    status: 'done',
   },
   R274: {
     document: '004',
@@ -1567,13 +1567,13 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'perf',
     feature:
       'Connect < 100 ms; message RTT < 50 ms; 10,000 msg/s per node; lookup < 500 ms; gossip < 1 s at 1000 nodes; circuit < 200 ms 3-hop; < 1 MB/peer; 1000+ peers',
-    status: 'planned',
+    status: 'done',
   },
   R282: {
     document: '004',
     component: 'success',
     feature: 'Loss < 1 %; linear scaling to 10,000 nodes; NAT connect; all subscribers reached',
-    status: 'planned',
+    status: 'done',
   },
   R283: {
     document: '004',

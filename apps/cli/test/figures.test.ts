@@ -98,3 +98,32 @@ test('a request, a mixed mail, a merged conflict and a bundle take as long as th
   assert.ok(figureOf('vault', 'conflict merged, p99, 1,000,000 entries') < 1)
   assert.ok(figureOf('fabric', 'bundles of 1 KiB taken over') > 1000)
 })
+
+/** The rows of the mesh that have a goal, by the beginning of their metrics. */
+function areGoalsMet(...beginnings: readonly string[]): void {
+  const { rows } = JSON.parse(readFileSync(join(results, 'mesh.json'), 'utf8')) as {
+    readonly rows: readonly BenchRow[]
+  }
+  for (const beginning of beginnings) {
+    const judged = rows.filter(({ metric, goal }) => metric.startsWith(beginning) && goal)
+    assert.ok(judged.length > 0 && judged.every(({ met }) => met), beginning)
+  }
+}
+
+test('connections, messages, circuits and a thousand peers of a mesh are within their goals', () => {
+  verifies('R281')
+  areGoalsMet('connection latency', 'round trip', 'throughput', 'memory per peer of 1,000')
+  areGoalsMet('circuit build: a session through three', 'gossip delay of a message to 1,000')
+})
+
+test('a DHT is joined within seconds, and searched in a few hops', () => {
+  verifies('R273', 'R281')
+  areGoalsMet('lookup in a DHT of 100 nodes')
+})
+
+test('gossip to ten times as many members takes hardly longer', () => {
+  verifies('R282')
+  const delayMs = (members: string) =>
+    figureOf('mesh', `gossip delay of a message to ${members} members, p99`)
+  assert.ok(delayMs('10,000') < 2 * delayMs('1,000'))
+})

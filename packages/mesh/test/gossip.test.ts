@@ -68,6 +68,7 @@ function scene(options: Partial<GossipParts> = {}, listener = {}) {
 }
 
 test('a message reaches hundreds in steps that grow with the logarithm, and each once', async () => {
+  verifies('R282')
   const reach = async (hosts: number) => {
     const simulation = new Simulation({ seed: hosts, link: { delayMs: 10, loss: 0.01 } })
     const cluster = new GossipCluster(simulation)
