@@ -5,6 +5,7 @@ import type { Metrics } from '@myelin/base'
 import type {
   Agent,
   AgentMail,
+  AgentNat,
   AgentSessions,
   AgentStats,
   AgentTopics,
@@ -78,6 +79,8 @@ export interface AgentNetwork {
   readonly libp2p: P2PNode | undefined
   /** The ticket keys of an agent behind a web site (docs/htx.md). */
   readonly htx: AgentHtx
+  /** The type of the NAT in front of this agent, and the holes through it (docs/nat.md). */
+  readonly nat: AgentNat | undefined
   /** Onion routes, which hide with whom this agent talks (docs/onion.md). */
   readonly onion: AgentOnion
   /** Dark domains: agents that are reached by name, without anyone knowing where they are (docs/dark.md). */

@@ -4,6 +4,7 @@ import type { Clock, Logger, Metrics, Random } from '@myelin/base'
 import {
   type Agent,
   type AgentMail,
+  type AgentNat,
   type AgentSessions,
   type AgentStats,
   type AgentTopics,
@@ -103,6 +104,7 @@ export class ConfiguredAgent implements AgentCore, AgentMembers {
   bundles: AgentBundles | undefined
   htx: AgentHtx | undefined
   libp2p: P2PNode | undefined
+  nat: AgentNat | undefined
   onion: AgentOnion | undefined
   dark: AgentDark | undefined
   mix: AgentMix | undefined
@@ -302,6 +304,9 @@ export class ConfiguredAgent implements AgentCore, AgentMembers {
       },
       get htx() {
         return agent.htx as AgentHtx
+      },
+      get nat() {
+        return agent.nat
       },
       get onion() {
         return agent.onion as AgentOnion
