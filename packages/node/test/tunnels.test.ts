@@ -74,6 +74,24 @@ test('what cannot be a tunnel, leads nowhere or in circles is refused, and nobod
   stream.destroy()
 })
 
+test('a refused tunnel takes another neighbour, and so does the next one at once', async () => {
+  await using lost = await createAgent({ name: 'lost', listen: ['/memory/tunnels-lost'] })
+  await client.join(await lost.issueJoinToken())
+  const refusing = tunnelsOf(lost, () => undefined)
+  await refusing.listen(tunnelAddress(lost.id), (stream) => stream.destroy())
+  await using listener = await there.listen(tunnelAddress(server.id), (stream) => stream.destroy())
+  const tunnels = new Tunnels({
+    ...{ clock: systemClock, logger: silentLogger, agent: () => client, route: () => lost.id },
+    detour: (_, avoided) => [lost.id, between.id].find((id) => !avoided.has(id)),
+  })
+  for (let dials = 0; dials < 2; dials += 1) {
+    const stream = await tunnels.dial(listener.addresses[0] ?? '')
+    stream.destroy()
+    assert.equal(refusing.counts.refused, 1)
+  }
+  while (passing.counts.carried > 0) await setTimeout(10)
+})
+
 test('one neighbour gets a bounded share of what an agent carries', async () => {
   await using listener = await there.listen(tunnelAddress(server.id), (stream) =>
     stream.attach({ data() {}, drain() {}, end() {}, closed() {} }),

@@ -3,7 +3,7 @@
 // them knows. The agents between see the destination of a tunnel and its amount of data. The
 // content is encrypted from end to end, as in any session.
 
-import { type Clock, describeError, type Logger, withDeadline } from '@myelin/base'
+import { type Clock, describeError, type Logger, RecentMap, withDeadline } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { SessionError, type SessionStream } from '@myelin/session'
 import {
@@ -42,6 +42,11 @@ export interface TunnelParts {
    * route is known.
    */
   route(to: AgentId, from?: AgentId): AgentId | undefined
+  /**
+   * Returns the best neighbour for an agent among those that are not `avoided`. A route says nothing
+   * about whether the agents on it accept each other, so a refused tunnel is tried this way.
+   */
+  detour?(to: AgentId, avoided: ReadonlySet<AgentId>): AgentId | undefined
 }
 
 /** Counters of tunnels. */
@@ -60,6 +65,8 @@ export class Tunnels implements StreamTransport {
   readonly counts: TunnelCounts = { carried: 0, passedOn: 0, refused: 0 }
   readonly #parts: TunnelParts
   readonly #carriedOf = new Map<AgentId, number>()
+  /** By destination: the neighbours through which a tunnel was refused. */
+  readonly #refusers = new RecentMap<AgentId, Set<AgentId>>(limits.tunnelRefusalsKeptMax)
   #arrived: ((stream: ByteStream) => void) | undefined
 
   constructor(parts: TunnelParts) {
@@ -71,9 +78,34 @@ export class Tunnels implements StreamTransport {
   }
 
   async dial(address: string, { signal }: DialOptions = {}): Promise<ByteStream> {
-    const { clock, agent } = this.#parts
+    const { route, detour } = this.#parts
     const to = this.#target(address)
-    const stream = await this.#open({ to, hops: limits.tunnelHopsMax })
+    const refusers = this.#refusers.take(to, () => new Set())
+    const usual = route(to)
+    let next = usual !== undefined && refusers.has(usual) ? detour?.(to, refusers) : usual
+    if (next === undefined) {
+      // All have refused, but that may have changed.
+      refusers.clear()
+      next = usual
+    }
+    for (let tries = 1; ; tries += 1) {
+      try {
+        return await this.#dialThrough(next, { to, address, signal })
+      } catch (error) {
+        if (next === undefined || !isRefusal((error as Error).cause)) throw error
+        refusers.add(next)
+        next = tries < limits.tunnelTriesMax ? detour?.(to, refusers) : undefined
+        if (next === undefined) throw error
+      }
+    }
+  }
+
+  async #dialThrough(
+    next: AgentId | undefined,
+    { to, address, signal }: { to: AgentId; address: string; signal: AbortSignal | undefined },
+  ): Promise<ByteStream> {
+    const { clock, agent } = this.#parts
+    const stream = await this.#open({ to, hops: limits.tunnelHopsMax }, next)
     const reader = new TunnelReader(stream)
     try {
       const timeoutMs = limits.tunnelOpenMs
@@ -84,8 +116,7 @@ export class Tunnels implements StreamTransport {
       stream.reset()
       stream.stop()
       if (signal?.aborted === true) throw aborted(address, cause)
-      const isRefused = cause instanceof SessionError && cause.code === 'SESSION_STREAM_RESET'
-      const reason = isRefused ? 'an agent on the route refuses it' : describeError(cause)
+      const reason = isRefusal(cause) ? 'an agent on the route refuses it' : describeError(cause)
       throw unreachable(address, reason, cause)
     }
     const localAddress = tunnelAddress(agent().id)
@@ -144,7 +175,7 @@ export class Tunnels implements StreamTransport {
     this.counts.carried += 1
     this.#carriedOf.set(from, ofPeer + 1)
     try {
-      const onward = await this.#open({ to, hops: hops - 1 }, from)
+      const onward = await this.#open({ to, hops: hops - 1 }, this.#parts.route(to, from))
       this.counts.passedOn += 1
       await Promise.all([pipe(reader, onward), pipe(new TunnelReader(onward), stream)]).catch(
         () => {
@@ -161,13 +192,11 @@ export class Tunnels implements StreamTransport {
     }
   }
 
-  /** Uses a connected neighbour, and never the one from which the tunnel came. */
-  async #open(head: { to: AgentId; hops: number }, from?: AgentId): Promise<SessionStream> {
-    const { agent, route } = this.#parts
-    const next = route(head.to, from)
+  /** Opens the stream to the neighbour `next`. */
+  async #open(head: { to: AgentId; hops: number }, next?: AgentId): Promise<SessionStream> {
     if (next === undefined)
       throw unreachable(tunnelAddress(head.to), 'no connected agent knows a route')
-    const stream = await agent().stream(next, tunnelTypeName)
+    const stream = await this.#parts.agent().stream(next, tunnelTypeName)
     stream.write(encodeTunnelHead(head))
     return stream
   }
@@ -190,6 +219,10 @@ async function pipe(from: TunnelReader, to: SessionStream): Promise<void> {
   for (let bytes = await from.next(); bytes !== undefined; bytes = await from.next())
     if (!to.write(bytes)) await to.drained()
   to.finish()
+}
+
+function isRefusal(cause: unknown): boolean {
+  return cause instanceof SessionError && cause.code === 'SESSION_STREAM_RESET'
 }
 
 function cut(stream: SessionStream): void {

@@ -83,6 +83,7 @@ export async function createAgent(options: CreateAgentOptions = {}): Promise<Nod
       logger,
       agent: () => agent.fabric,
       route: (to, from) => agent.mesh?.topology.next(to, from),
+      detour: (to, avoided) => agent.mesh?.topology.detour(to, avoided),
     }),
   ]
   const parts: FabricParts = {

@@ -42,6 +42,8 @@ export interface AgentTopology extends Disposable {
   table(): readonly PrefixRoute[]
   /** Returns the neighbour, other than `from`, to which the table sends a tunnel to an agent. */
   next(to: AgentId, from?: AgentId): AgentId | undefined
+  /** Returns the best neighbour for a tunnel to an agent among those that are not `avoided`. */
+  detour(to: AgentId, avoided: ReadonlySet<AgentId>): AgentId | undefined
 }
 
 export interface AgentTopologyParts {
@@ -97,10 +99,10 @@ export function keepTopology(parts: AgentTopologyParts): AgentTopology {
     if (kind === 'connected' || kind === 'disconnected') forwarding = undefined
   })
   redraw()
-  const routes = (from?: AgentId) => {
+  const routes = (from?: AgentId, avoided?: ReadonlySet<AgentId>) => {
     // Addresses that lead through other members are left out, because they cannot be called directly.
     const direct = agent.fabric.peers().filter(({ transport }) => transport !== tunnelTransportName)
-    const first = direct.map((peer) => peer.agent).filter((id) => id !== from)
+    const first = direct.map((peer) => peer.agent).filter((id) => id !== from && !avoided?.has(id))
     const roundTripMs = (id: AgentId) => mesh.member(id)?.roundTripMs
     return routesOf(agent.fabric.id, sites, graph, { first, roundTripMs })
   }
@@ -120,6 +122,7 @@ export function keepTopology(parts: AgentTopologyParts): AgentTopology {
       const by = isThere(member) ? current().next(member) : undefined
       return by === undefined || by === from ? routes(from).get(to)?.by : by
     },
+    detour: (to, avoided) => routes(undefined, avoided).get(to)?.by,
     [Symbol.dispose]: () => {
       watching[Symbol.dispose]()
       sessions[Symbol.dispose]()
