@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type CreateAgentOptions, createAgent } from '@myelin/node'
 import { verifies } from '@myelin/testkit'
-import { hiddenSwarm, names } from './hidden-swarm.ts'
+import { hiddenSwarm, type Name, names } from './hidden-swarm.ts'
 
 async function swarm(seed: number, onion: CreateAgentOptions['onion'] = {}) {
   const { simulation, agents, agent, complete, part } = await hiddenSwarm(seed, { onion })
@@ -106,4 +106,33 @@ test('a route that cannot be built is replaced by one through other agents', asy
     circuit.cut()
     await simulation.advance(100)
   }
+})
+
+/** The name of the first agent on all routes, of which none is left open. */
+async function guardOf({ simulation, build, carriers }: Awaited<ReturnType<typeof swarm>>) {
+  let common = names.map(String)
+  while (common.length > 1) {
+    const circuit = await build()
+    common = common.filter((name) => carriers().some((one) => one.name === name))
+    circuit.cut()
+    assert.ok(await simulation.until(() => carriers().length === 0, 5000))
+  }
+  return common[0] as Name
+}
+
+test('routes are built at once after the first agent has crashed, while the mesh still lists it', async () => {
+  verifies('R272')
+  const opened = await swarm(7)
+  opened.simulation.host(await guardOf(opened)).crash()
+  const startMs = opened.simulation.nowMs
+  await Promise.all(Array.from({ length: 8 }, () => opened.build()))
+  assert.ok(opened.simulation.nowMs - startMs < 1000)
+})
+
+test('a first agent that has fallen silent leaves time for a route through others', async () => {
+  verifies('R272')
+  const opened = await swarm(8, { buildMs: 4000 })
+  const guard = await guardOf(opened)
+  for (const name of names) opened.part(name, guard)
+  await opened.build()
 })

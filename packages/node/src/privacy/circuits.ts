@@ -15,7 +15,7 @@ import {
 } from '@myelin/privacy'
 import { TransportError } from '@myelin/transport'
 import { OnionCircuit } from './onion-circuit.ts'
-import { onionStreamType } from './onion-hop.ts'
+import { cut, onionStreamType } from './onion-hop.ts'
 import type { RelayAgent } from './relay-agents.ts'
 import { type RouteAgentParts, RouteAgents } from './route-agents.ts'
 
@@ -64,7 +64,9 @@ const lookMs = 10_000
 const replacementMs = 60_000
 const sparesMax = 2
 /** Routes that are built one after the other, if an agent on them fails. */
-const routesTried = 3
+const routesTried = 4
+/** How many delays of each agent before it the answer of an agent may take: two on average. */
+const delaysWaited = 8
 
 export class Circuits implements Disposable {
   readonly #parts: CircuitParts
@@ -132,12 +134,14 @@ export class Circuits implements Disposable {
         spare.cut()
       }
     }
+    // The mesh takes seconds to find out that an agent has gone. What fails here is avoided for this route alone, so
+    // that an agent which blames the next one cannot steer other routes.
+    const failed: AgentId[] = []
     for (let routes = 1; ; routes += 1) {
-      const relays = await this.#agents.choose(this.#parts.hops, last, without)
+      const relays = await this.#agents.choose(this.#parts.hops, { last, without, failed })
       try {
-        return this.#keep(await this.#build(relays), worn)
+        return this.#keep(await this.#build(relays, failed), worn)
       } catch (error) {
-        // One of them has gone, or does not know the next one yet. Other agents may still work.
         if (routes === routesTried) throw error
       }
     }
@@ -163,10 +167,29 @@ export class Circuits implements Disposable {
     return found
   }
 
-  async #build(relays: readonly RelayAgent[]): Promise<OnionCircuit> {
+  /** Adds the agent that could not be reached to `failed`. */
+  async #build(relays: readonly RelayAgent[], failed: AgentId[] = []): Promise<OnionCircuit> {
+    let circuit: OnionCircuit | undefined
+    for (const relay of relays) {
+      try {
+        if (circuit === undefined) circuit = await this.#begin(relay)
+        else await this.#extend(circuit, relay)
+      } catch (error) {
+        circuit?.cut()
+        failed.push(relay.agent)
+        throw error
+      }
+    }
+    return circuit as OnionCircuit
+  }
+
+  async #begin(first: RelayAgent): Promise<OnionCircuit> {
     const { agent, random } = this.#parts
-    const [first, ...others] = relays as [RelayAgent, ...RelayAgent[]]
-    const stream = await agent().stream(first.agent, onionStreamType)
+    const opening = agent().stream(first.agent, onionStreamType)
+    const stream = await this.#inTime(opening, 0).catch((error) => {
+      opening.then(cut, () => {})
+      throw error
+    })
     const reader = new TunnelReader(stream)
     const used = () => this.#used(circuit)
     const route = new OnionRoute(random)
@@ -174,9 +197,8 @@ export class Circuits implements Disposable {
     try {
       const call = this.#call(first, 0)
       stream.write(padCell(call.request, random))
-      const answer = await reader.take(cellBytes)
+      const answer = await this.#inTime(reader.take(cellBytes), 0)
       route.add(keysOf(call.finish(answer.slice(0, hopAnswerBytes))))
-      for (const relay of others) await this.#extend(circuit, relay)
       return circuit
     } catch (error) {
       circuit.cut()
@@ -188,8 +210,16 @@ export class Circuits implements Disposable {
     const { route } = circuit
     const call = this.#call(relay, route.length)
     const data = concatBytes(publicKeyOf(relay.agent), call.request)
-    route.add(keysOf(call.finish(await circuit.ask({ kind: 'extend', data }, 'extended'))))
+    const answer = circuit.ask({ kind: 'extend', data }, 'extended')
+    route.add(keysOf(call.finish(await this.#inTime(answer, route.length))))
     circuit.last = relay.agent
+  }
+
+  /** An agent that has fallen silent must leave time for routes through others. */
+  #inTime<Value>(answer: Promise<Value>, place: number): Promise<Value> {
+    const { clock, buildMs, delayMs } = this.#parts
+    const timeoutMs = buildMs / routesTried + delaysWaited * place * delayMs
+    return withDeadline(answer, { clock, timeoutMs, what: 'an agent on an onion route' })
   }
 
   #keep(circuit: OnionCircuit, worn?: () => void): OnionCircuit {

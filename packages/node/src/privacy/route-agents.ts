@@ -22,6 +22,15 @@ export interface RouteAgentParts {
   fellBack(hour: number): void
 }
 
+export interface AgentWish {
+  /** The last agent, if it matters. */
+  readonly last?: RelayAgent | undefined
+  /** An agent that must not be on the route. */
+  readonly without?: AgentId | undefined
+  /** Agents that could not be reached, the latest last. They are left out as long as there are enough others. */
+  readonly failed?: readonly AgentId[]
+}
+
 export class RouteAgents {
   readonly #parts: RouteAgentParts
   /** First agents, in the order in which they are preferred. */
@@ -33,14 +42,17 @@ export class RouteAgents {
   }
 
   /** Returns as many agents as a route has hops, `last` at its end. Rejects if there are too few. */
-  async choose(hops: number, last?: RelayAgent, without?: AgentId): Promise<readonly RelayAgent[]> {
+  async choose(hops: number, wish: AgentWish = {}): Promise<readonly RelayAgent[]> {
+    const { last, without, failed = [] } = wish
     const all = await this.#parts.relays()
-    const relays = all.filter(({ agent }) => agent !== without && agent !== last?.agent)
+    let relays = all.filter(({ agent }) => agent !== without && agent !== last?.agent)
     const wanted = last === undefined ? hops : hops - 1
     if (relays.length < wanted) {
       const message = `an onion route needs ${wanted} other agents, but only ${relays.length} are there`
       throw new TransportError('TRANSPORT_UNREACHABLE', message, { kind: 'recoverable' })
     }
+    for (const avoided of failed.toReversed())
+      if (relays.length > wanted) relays = relays.filter(({ agent }) => agent !== avoided)
     const end = last === undefined ? [] : [last]
     const guard = this.#guardAmong(relays)
     const start = guard === undefined || wanted === 0 ? [] : [guard]
@@ -49,7 +61,8 @@ export class RouteAgents {
       { count: wanted - start.length, fixed: [...start, ...end], to: without ?? last?.agent },
     )
     const route = [...start, ...chosen, ...end]
-    if (guard === undefined && route[0] !== undefined) this.#guards.push(route[0].agent)
+    if (guard === undefined && wanted > 0 && route[0] !== undefined)
+      this.#guards.push(route[0].agent)
     return route
   }
 
