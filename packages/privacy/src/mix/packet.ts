@@ -16,7 +16,7 @@ import {
   type Result,
   utf8Encode,
 } from '@myelin/base'
-import { equalConstantTime, hmac, sha256 } from '@myelin/crypto'
+import { equalConstantTime, sha256 } from '@myelin/crypto'
 import { mailKeyId, mailKeyIdBytes } from '@myelin/identity'
 import {
   hybridMixFormat,
@@ -25,7 +25,7 @@ import {
   mixMacBytes as macBytes,
   mixRoutingBytes as routingBytes,
 } from './format.ts'
-import { blockKeyBytes, crypt, openBlock, sealBlock } from './wide-block.ts'
+import { authenticate, blockKeyBytes, crypt, openBlock, sealBlock } from './wide-block.ts'
 
 export const mixPacketBytes: number = hybridMixFormat.packetBytes
 const proofBytes = 16
@@ -115,9 +115,9 @@ export function createTaggedPacket(
     }
     mac = macOf(keys, routes)
   }
-  let payload: Uint8Array = new Uint8Array(payloadBytes)
+  const payload = new Uint8Array(payloadBytes)
   payload.set(new ByteWriter(2).u16(data.length).put(data).finish(), proofBytes)
-  for (const { keys } of layers.toReversed()) payload = sealBlock(keys.payload, payload)
+  for (const { keys } of layers.toReversed()) sealBlock(keys.payload, payload)
   const [first] = layers
   const packet = concatBytes(first?.sealedKey ?? new Uint8Array(0), mac, routes, payload)
   return { packet, tags: layers.map(({ keys }) => keys.tag) }
@@ -138,17 +138,21 @@ export function openMixPacket(
   const mac = reader.take(macBytes)
   const routes = reader.take(routesBytes)
   if (!equalConstantTime(mac, macOf(keys, routes))) return err('mix_mac')
-  const opened = crypt(keys.routes, concatBytes(routes, new Uint8Array(slotBytes)))
+  // Without the beginning of the slot, this is the next packet.
+  const whole = new Uint8Array(routingBytes + packetBytes)
+  const opened = whole.subarray(0, routesBytes + slotBytes)
+  const payload = whole.subarray(opened.length)
+  opened.set(routes)
+  payload.set(reader.rest())
+  crypt(keys.routes, opened)
+  openBlock(keys.payload, payload)
   const slot = new ByteReader(opened)
   const to = slot.take(32)
   const delayMs = slot.u32()
   const common = { tag: keys.tag, madeMs: slot.u32() * 60_000 }
   const isHere = slot.u8() === kinds.here
-  const payload = openBlock(keys.payload, reader.rest())
-  if (!isHere) {
-    const next = concatBytes(opened.subarray(routingBytes), payload)
-    return ok({ ...common, kind: 'onward', to, delayMs, packet: next })
-  }
+  if (!isHere)
+    return ok({ ...common, kind: 'onward', to, delayMs, packet: whole.subarray(routingBytes) })
   const content = new ByteReader(payload)
   const isWhole = content.take(proofBytes).every((byte) => byte === 0)
   const data = content.bytes16()
@@ -173,7 +177,7 @@ function keysOf(secret: Uint8Array): Keys {
 }
 
 function macOf({ mac }: Keys, routes: Uint8Array): Uint8Array {
-  return hmac('sha256', mac, routes).subarray(0, macBytes)
+  return authenticate(mac, routes).subarray(0, macBytes)
 }
 
 /** What the agents before the last one append when they open their layers. */
