@@ -47,7 +47,7 @@ export async function openFeatures(parts: FeatureParts): Promise<void> {
     tellLinks(named)
     if (configuration.onion.isOn) agent.onion?.serve()
     if (configuration.mix.isOn) {
-      const { openAgentMix } = await import('../privacy/agent-mix.ts')
+      const { openAgentMix } = await import('../privacy/mix/agent-mix.ts')
       const { recordOf, take } = agent.relay
       const parts = { agent, signer: home.keys, recordOf, take, ...configuration.mix }
       agent.mix = agent.use(await openAgentMix({ ...state, ...parts }))

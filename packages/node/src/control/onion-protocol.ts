@@ -3,7 +3,7 @@
 import type { AgentId } from '@myelin/identity'
 import type { PlaceCounts } from '@myelin/privacy/dark'
 import { checks, type Schema } from '@myelin/wire'
-import type { MixAuditResult } from '../privacy/mix-audit.ts'
+import type { MixAuditResult } from '../privacy/mix/mix-audit.ts'
 import { controlTextBytesMax } from './limits.ts'
 
 export interface ControlHiddenPeer {

@@ -24,18 +24,18 @@ import {
   splitMessage,
   spreadOut,
 } from '@myelin/privacy'
-import { registerBytes } from '../control/byte-types.ts'
-import { MixArrivals } from './mix-arrivals.ts'
-import { MixAudit, type MixAuditResult, probeBytes } from './mix-audit.ts'
-import { delaysType, MixDelays } from './mix-delays.ts'
-import { PeerAllowance } from './peer-allowance.ts'
+import { registerBytes } from '../../control/byte-types.ts'
+import { PeerAllowance } from '../peer-allowance.ts'
 import {
   presentAgents,
   type RelayAgent,
   type RelayHost,
   relayAgents,
   relayOf,
-} from './relay-agents.ts'
+} from '../relay-agents.ts'
+import { MixArrivals } from './mix-arrivals.ts'
+import { MixAudit, type MixAuditResult, probeBytes } from './mix-audit.ts'
+import { delaysType, MixDelays } from './mix-delays.ts'
 
 const packetType = 'mix-packet'
 /** Packets from one peer. */

@@ -4,10 +4,10 @@
 import { ByteReader, ByteWriter, type Clock, type Random, sleep } from '@myelin/base'
 import { type AgentId, publicKeyOf } from '@myelin/identity'
 import { createTaggedPacket, delayInput, drawnDelay } from '@myelin/privacy'
-import { NodeError } from '../errors.ts'
+import { NodeError } from '../../errors.ts'
+import { type RelayAgent, type RelayHost, relayAgents, relayOf } from '../relay-agents.ts'
 import type { MixArrivals } from './mix-arrivals.ts'
 import { delaySuite, delaysType } from './mix-delays.ts'
-import { type RelayAgent, type RelayHost, relayAgents, relayOf } from './relay-agents.ts'
 
 /** Packets for a check. */
 const packets = 20
