@@ -114,8 +114,8 @@ export const plantedVaultBugs = [
     what: 'an attacker sends a packet again, and sees where it goes',
     edits: edit(
       `${privacy}/mix/mix-node.ts`,
-      "if (!this.#isNew(tag, nowMs)) return err('mix_repeated')",
-      'this.#isNew(tag, nowMs)',
+      "if (!this.#tags.add(tag, madeMs, nowMs)) return err('mix_repeated')",
+      'this.#tags.add(tag, madeMs, nowMs)',
     ),
     by: {
       test: 'packages/privacy/test/mix.test.ts',

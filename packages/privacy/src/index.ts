@@ -41,20 +41,33 @@ export {
   type MixFormat,
   type MixKeyPair,
 } from './mix/format.ts'
-export { MixNode, type MixNodeParts, type MixRefusal } from './mix/mix-node.ts'
+export { type MixHop, type MixPacketOptions, mixRuns } from './mix/header.ts'
+export { type LoopCounts, LoopRecord } from './mix/loop-record.ts'
+export { MixNode, type MixNodeParts, type MixRefusal, type MixRun } from './mix/mix-node.ts'
 export {
   createMixPacket,
   createTaggedPacket,
   type MixFault,
-  type MixHop,
-  type MixPacketOptions,
   mixDataBytes,
   mixPacketBytes,
   type OpenedPacket,
+  openAnyMixPacket,
   openMixPacket,
   type TaggedPacket,
 } from './mix/packet.ts'
-export { MessageParts, type MixMessage, mixMessageIdBytes, splitMessage } from './mix/parts.ts'
+export {
+  MessageParts,
+  type MixMessage,
+  mixMessageIdBytes,
+  partsFor,
+  splitMessage,
+} from './mix/parts.ts'
+export {
+  createReply,
+  createReplyBlock,
+  type ReplyBlock,
+  replyBlockBytes,
+} from './mix/reply-block.ts'
 export { MixSender, type MixSenderParts, mixDelayMs } from './mix/sender.ts'
 export { addressGroup, spreadOut } from './onion/address-group.ts'
 export {

@@ -21,14 +21,17 @@ export const mixHeldMax = 8192
 export const mixHeldOfPeerMax = 2048
 /** The longest time for which a packet is held back, whatever its sender wishes. */
 export const mixDelayMsMax = 60_000
-/** Packets that an agent remembers, to recognise them. */
-export const mixTagsMax = 1_000_000
+/** Packets that an agent remembers, to recognise them: three minutes of 28,750 a second, in at most 110 MB. */
+export const mixTagsMax = 5_200_000
 /** Packets of one message, which then has up to 4 MB. */
 export const mixPartsMax = 2048
 /** Packets that wait for their time to leave. */
 export const mixQueuedMax = 4096
 /** Messages of which only some parts have arrived. */
 export const mixMessagesMax = 64
+/** The latest loops, by which an agent judges mixes, and how long a loop counts. */
+export const mixLoopsMax = 512
+export const mixLoopAgeMsMax = 1_800_000
 /** Tickets that a service remembers, to recognise them. */
 export const ticketsSeenMax = 100_000
 /** The content of one HTX frame. */

@@ -1,29 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { XWingKeyPair } from '@myelin/crypto'
-import { SeededRandom, Simulation, VirtualClock, verifies } from '@myelin/testkit'
+import { Simulation, VirtualClock, verifies } from '@myelin/testkit'
 import { MixNode } from '../src/mix/mix-node.ts'
-import {
-  createMixPacket,
-  type MixHop,
-  mixDataBytes,
-  mixPacketBytes,
-  openMixPacket,
-} from '../src/mix/packet.ts'
+import { createMixPacket, mixDataBytes, mixPacketBytes, openMixPacket } from '../src/mix/packet.ts'
 import { MessageParts, splitMessage } from '../src/mix/parts.ts'
+import { type Agent, bytes, newAgent, random } from './mix-path.ts'
 
-const random = new SeededRandom('mix')
-const bytes = (length: number) => random.fill(new Uint8Array(length))
 const nowMs = Date.UTC(2026, 0, 1)
-
-interface Agent extends MixHop {
-  readonly pair: XWingKeyPair
-}
-
-function newAgent(delayMs = 0): Agent {
-  const pair = XWingKeyPair.fromSeed(bytes(32))
-  return { agent: bytes(32), sealKey: pair.publicKey, delayMs, pair }
-}
 
 const create = (data: Uint8Array, hops: readonly Agent[]) =>
   createMixPacket(data, hops, { random, nowMs }) as Uint8Array

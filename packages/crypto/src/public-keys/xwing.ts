@@ -51,6 +51,14 @@ export class XWingKeyPair {
   }
 
   /**
+   * The X25519 part, which belongs to this pair. Hash its secrets with a label of your own, and
+   * never show them.
+   */
+  get curve(): X25519KeyPair {
+    return this.#curve
+  }
+
+  /**
    * Returns the 32-byte shared secret, which the caller wipes; undefined if the ciphertext is
    * malformed.
    */

@@ -10,6 +10,8 @@ const curvePacketBytes = 2048
 export const mixMacBytes = 16
 /** The part of a slot that says where the packet goes. */
 export const mixRoutingBytes = 44
+/** Zeros at the beginning of a payload, which show that it was not changed. */
+export const mixProofBytes = 16
 
 type Encapsulate = (
   publicKey: Uint8Array,
@@ -24,6 +26,8 @@ export interface MixFormat {
   readonly routesBytes: number
   readonly payloadBytes: number
   readonly packetBytes: number
+  /** Data in one packet. */
+  readonly dataBytes: number
   readonly encapsulate: Encapsulate
 }
 
@@ -40,11 +44,15 @@ export const hybridMixFormat: MixFormat = formatOf(
   encapsulateXWing,
 )
 
-/** X25519 alone, in packets of 2048 bytes. With a quantum computer, one could follow them later. */
+/**
+ * X25519 alone, in packets of 2048 bytes. With a quantum computer, one could follow them later. Of an X-Wing key, it
+ * uses the X25519 key at the end.
+ */
 export const curveMixFormat: MixFormat = formatOf(
   curveBytes,
   (headerBytes) => curvePacketBytes - headerBytes,
-  (publicKey, random) => {
+  (sealKey, random) => {
+    const publicKey = sealKey.subarray(-curveBytes)
     using ephemeral = X25519KeyPair.generate(random)
     const shared = ephemeral.agree(publicKey)
     const { publicKey: ciphertext } = ephemeral
@@ -80,5 +88,6 @@ function formatOf(
   const headerBytes = sealedKeyBytes + mixMacBytes + routesBytes
   const payloadBytes = payloadBytesFor(headerBytes)
   const packetBytes = headerBytes + payloadBytes
-  return { sealedKeyBytes, slotBytes, routesBytes, payloadBytes, packetBytes, encapsulate }
+  const lengths = { sealedKeyBytes, slotBytes, routesBytes, payloadBytes, packetBytes }
+  return { ...lengths, dataBytes: payloadBytes - mixProofBytes - 2, encapsulate }
 }

@@ -1,15 +1,10 @@
 // An agent that mixes packets: it opens each of them, refuses those that come again, and holds the others
 // back for as long as their senders have chosen, so that they leave in another order.
 
-import { type Clock, err, hexEncode, ok, type Result } from '@myelin/base'
-import {
-  mixDelayMsMax,
-  mixHeldMax,
-  mixHeldOfPeerMax,
-  mixPacketAgeMsMax,
-  mixTagsMax,
-} from '../limits.ts'
+import { type Clock, err, ok, type Result } from '@myelin/base'
+import { mixDelayMsMax, mixHeldMax, mixHeldOfPeerMax, mixPacketAgeMsMax } from '../limits.ts'
 import type { MixFault, OpenedPacket } from './packet.ts'
+import { SeenTags } from './seen-tags.ts'
 
 export interface MixNodeParts {
   readonly clock: Clock
@@ -21,14 +16,27 @@ export interface MixNodeParts {
   send(to: Uint8Array, packet: Uint8Array): void
   /** Called with data for this agent. */
   receive(data: Uint8Array): void
+  /** Called with a packet that was made from a reply block. */
+  receiveReply?(tag: Uint8Array, data: Uint8Array): void
+  readonly run?: MixRun
+}
+
+/**
+ * The time from one start of an agent to its end. Senders name it in their packets, so no packet passes again after a
+ * restart, though nothing is written to disk.
+ */
+export interface MixRun {
+  /** From 1 to 2²⁴ − 1, and another one after each start. */
+  readonly number: number
+  /** Whether the keys of the agent are new, so that it cannot have seen any packet. */
+  readonly isFirst: boolean
 }
 
 export type MixRefusal = MixFault | 'mix_repeated' | 'mix_old' | 'mix_full'
 
 export class MixNode {
   readonly #parts: MixNodeParts
-  /** Tags of packets, with the time from which on they are refused for their age. */
-  readonly #tags = new Map<string, number>()
+  readonly #tags = new SeenTags()
   /** Packets that wait, by the peer that has brought them. */
   readonly #heldOf = new Map<string, number>()
   #startedMs = Number.POSITIVE_INFINITY
@@ -49,19 +57,25 @@ export class MixNode {
 
   /** `from` names the peer that has brought the packet. */
   processPacket(packet: Uint8Array, from = ''): Result<'forwarded' | 'received', MixRefusal> {
-    const { clock, open, send, receive } = this.#parts
-    const isFull = this.held >= mixHeldMax || (this.#heldOf.get(from) ?? 0) >= mixHeldOfPeerMax
-    if (isFull) return err('mix_full')
-    const opened = open(packet)
+    return this.#isFull(from) ? err('mix_full') : this.processOpened(this.#parts.open(packet), from)
+  }
+
+  /** Does the same with a packet that another thread has opened. */
+  processOpened(
+    opened: Result<OpenedPacket, MixFault>,
+    from = '',
+  ): Result<'forwarded' | 'received', MixRefusal> {
+    const { clock, send, receive, receiveReply } = this.#parts
     if (!opened.ok) return opened
+    if (this.#isFull(from)) return err('mix_full')
     const { tag, madeMs } = opened.value
     const nowMs = clock.wallMs()
-    // The time of a packet is rounded down to minutes.
-    const isOld = madeMs + 60_000 < this.#startedMs || madeMs < nowMs - mixPacketAgeMsMax
-    if (isOld || madeMs > nowMs + mixPacketAgeMsMax) return err('mix_old')
-    if (!this.#isNew(tag, nowMs)) return err('mix_repeated')
+    const isOld = Math.abs(madeMs - nowMs) > mixPacketAgeMsMax || !this.#isOfThisRun(opened.value)
+    if (isOld) return err('mix_old')
+    if (!this.#tags.add(tag, madeMs, nowMs)) return err('mix_repeated')
     if (opened.value.kind === 'here') {
-      receive(opened.value.data)
+      if (opened.value.isReply) receiveReply?.(tag, opened.value.data)
+      else receive(opened.value.data)
       return ok('received')
     }
     const { to, packet: next } = opened.value
@@ -81,14 +95,14 @@ export class MixNode {
     else this.#heldOf.delete(from)
   }
 
-  #isNew(tag: Uint8Array, nowMs: number): boolean {
-    const key = hexEncode(tag)
-    if (this.#tags.has(key)) return false
-    for (const [old, untilMs] of this.#tags) {
-      if (untilMs > nowMs && this.#tags.size < mixTagsMax) break
-      this.#tags.delete(old)
-    }
-    this.#tags.set(key, nowMs + 2 * mixPacketAgeMsMax)
-    return true
+  #isFull(from: string): boolean {
+    return this.held >= mixHeldMax || (this.#heldOf.get(from) ?? 0) >= mixHeldOfPeerMax
+  }
+
+  #isOfThisRun({ run: named = 0, madeMs }: OpenedPacket): boolean {
+    const { run } = this.#parts
+    if (named !== 0 && run !== undefined) return named === run.number
+    // The time of a packet is rounded down to minutes, so after a restart the rest of the minute is refused too.
+    return madeMs + (run?.isFirst === false ? 0 : 60_000) >= this.#startedMs
   }
 }

@@ -12,7 +12,6 @@ import { mixMessagesMax, mixPartsMax } from '../limits.ts'
 import { mixDataBytes } from './packet.ts'
 
 const headBytes = 20
-const partBytes = mixDataBytes - headBytes
 
 export const mixMessageIdBytes = 16
 
@@ -22,12 +21,19 @@ export interface MixMessage {
   readonly message: Uint8Array
 }
 
-/** Returns undefined if the message is too long. */
+/** The packets that a message needs, if `dataBytes` fit in each. */
+export function partsFor(messageBytes: number, dataBytes: number): number {
+  return Math.max(1, Math.ceil(messageBytes / (dataBytes - headBytes)))
+}
+
+/** `dataBytes` is what fits in a packet. Returns undefined if the message is too long. */
 export function splitMessage(
   message: Uint8Array,
   random: Random,
+  dataBytes: number = mixDataBytes,
 ): { readonly id: Uint8Array; readonly parts: readonly Uint8Array[] } | undefined {
-  const count = Math.max(1, Math.ceil(message.length / partBytes))
+  const partBytes = dataBytes - headBytes
+  const count = partsFor(message.length, dataBytes)
   if (count > mixPartsMax) return undefined
   const id = random.fill(new Uint8Array(mixMessageIdBytes))
   const parts = Array.from({ length: count }, (_, i) => {
