@@ -5,6 +5,7 @@ import { type Agent, encodeTunnelHead, TunnelReader } from '@myelin/fabric'
 import { type AgentId, agentIdOf } from '@myelin/identity'
 import {
   type Command,
+  type CommandKind,
   cellBytes,
   contentBytesAt,
   dataBytesAt,
@@ -24,6 +25,12 @@ import { CellWriter } from './onion-cells.ts'
 export const onionStreamType = 'onion'
 const tunnelType = 'tunnel'
 const publicKeyBytes = 32
+/**
+ * A route is what its caller pays for with its allowance, so it is good for one call of another agent, one
+ * announcement, or the parts of one descriptor.
+ */
+const wishesMax = 16
+const onlyWishes: readonly CommandKind[] = ['extend', 'connect', 'introduce']
 
 export interface OnionHopParts {
   readonly agent: Pick<Agent, 'id' | 'stream'>
@@ -31,6 +38,8 @@ export interface OnionHopParts {
   readonly random: Random
   /** Where dark domains and their callers meet. It is loaded when the first of them comes. */
   place(): Promise<MeetingPlace>
+  /** Returns false if too many routes lead from the agent before to this one. Otherwise this route counts. */
+  mayExtend(to: AgentId): boolean
 }
 
 /** The side of the route from which the cells of its caller come. */
@@ -57,6 +66,7 @@ export class OnionHop implements RouteEnd {
   /** To the destination, if this agent is the last one. */
   #tunnel: SessionStream | undefined
   #place: MeetingPlace | undefined
+  #wishes = 0
 
   constructor(parts: OnionHopParts, before: Before, layers: HopLayers) {
     this.#parts = parts
@@ -114,6 +124,8 @@ export class OnionHop implements RouteEnd {
       if (this.#tunnel?.write(data.slice()) === false) await this.#tunnel.drained()
     } else if (kind === 'end') this.#tunnel?.finish()
     else if (kind !== 'drop') {
+      if (this.#wishes >= wishesMax) throw new Error('the caller has asked for too much')
+      this.#wishes += onlyWishes.includes(kind) ? wishesMax : 1
       const isTaken = this.#next !== undefined || this.#tunnel !== undefined
       const done = isTaken ? Promise.reject(new Error('taken')) : this.#open(command)
       await done.catch(() => this.answer({ kind: 'failed', data: new Uint8Array(0) }))
@@ -133,6 +145,7 @@ export class OnionHop implements RouteEnd {
 
   async #extend(to: AgentId, request: Uint8Array): Promise<void> {
     const { agent, random } = this.#parts
+    if (!this.#parts.mayExtend(to)) throw new Error('too many routes')
     const stream = await agent.stream(to, onionStreamType)
     stream.write(padCell(request, random))
     const reader = new TunnelReader(stream)

@@ -8,17 +8,20 @@ import { answerHop, cellBytes, HopLayers, hopRequestBytes, padCell } from '@myel
 import type { MeetingPlace, PlaceCounts } from '@myelin/privacy/dark'
 import type { SessionStream } from '@myelin/session'
 import { cut, OnionHop, type OnionHopParts, onionStreamType } from './onion-hop.ts'
-import { PeerAllowance } from './peer-allowance.ts'
+import { RouteShares } from './route-shares.ts'
 
 const routesMax = 1024
-/** Of the routes, what may come from one peer. */
-const peerRoutesMax = 256
-/** New routes of one peer. */
-const routeRate = { perSecond: 20, burst: 100 }
+/** The routes that may come from one peer. */
+const peerShare = { routesMax: 256, rate: { perSecond: 20, burst: 100 } }
+/**
+ * Of these, the routes that may go on to one other agent. That one counts them all as routes of this agent, so a
+ * peer with more would use up the share of everybody who comes this way.
+ */
+const onwardShare = { routesMax: 128, rate: { perSecond: 10, burst: 50 } }
 /** A peer that has opened a stream for a route says at once where it leads. */
 const requestMs = 10_000
 
-export interface OnionRelayParts extends Omit<OnionHopParts, 'agent' | 'place'> {
+export interface OnionRelayParts extends Omit<OnionHopParts, 'agent' | 'mayExtend' | 'place'> {
   readonly agent: Pick<Agent, 'id' | 'stream' | 'handleStream'>
   readonly mailKeys: MailKeys
   readonly logger: Logger
@@ -29,15 +32,15 @@ export class OnionRelay implements Disposable {
   readonly #handling: Disposable
   #opening: Promise<MeetingPlace> | undefined
   #place: MeetingPlace | undefined
-  readonly #allowance: PeerAllowance
-  /** How many routes come from each peer. */
-  readonly #peers = new Map<AgentId, number>()
+  readonly #incoming: RouteShares
+  readonly #onward: RouteShares
   /** Routes that lead through this agent. */
   routes = 0
 
   constructor(parts: OnionRelayParts) {
     this.#parts = parts
-    this.#allowance = new PeerAllowance(parts.clock, routeRate)
+    this.#incoming = new RouteShares(parts.clock, peerShare)
+    this.#onward = new RouteShares(parts.clock, onwardShare)
     this.#handling = parts.agent.handleStream(onionStreamType, (stream, from) =>
       this.#admit(stream, from),
     )
@@ -54,22 +57,18 @@ export class OnionRelay implements Disposable {
   }
 
   async #admit(stream: SessionStream, from: AgentId): Promise<void> {
-    const count = this.#peers.get(from) ?? 0
-    const hasRoom = this.routes < routesMax && count < peerRoutesMax
-    if (!hasRoom || !this.#allowance.take(from)) return cut(stream)
+    using shares = new DisposableStack()
+    if (this.routes >= routesMax || !shares.use(this.#incoming.take(from))) return cut(stream)
+    const mayExtend = (to: AgentId) => shares.use(this.#onward.take(`${from} ${to}`)) !== undefined
     this.routes += 1
-    this.#peers.set(from, count + 1)
     try {
-      await this.#serve(stream)
+      await this.#serve(stream, mayExtend)
     } finally {
       this.routes -= 1
-      const left = (this.#peers.get(from) ?? 1) - 1
-      if (left > 0) this.#peers.set(from, left)
-      else this.#peers.delete(from)
     }
   }
 
-  async #serve(stream: SessionStream): Promise<void> {
+  async #serve(stream: SessionStream, mayExtend: OnionHopParts['mayExtend']): Promise<void> {
     const { agent, mailKeys, clock, random, logger } = this.#parts
     const reader = new TunnelReader(stream)
     try {
@@ -81,7 +80,7 @@ export class OnionRelay implements Disposable {
       if (!answered.ok) throw new Error(answered.fault)
       const { answer, keys, terms } = answered.value
       stream.write(padCell(answer, random))
-      const parts = { ...this.#parts, place: () => this.#openPlace() }
+      const parts = { ...this.#parts, mayExtend, place: () => this.#openPlace() }
       await new OnionHop(parts, { stream, reader, terms }, new HopLayers(keys, terms.place)).run()
       await stream.closed()
     } catch (error) {
