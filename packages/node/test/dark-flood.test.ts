@@ -80,4 +80,8 @@ test('a flood of calls is refused and counted, and raises the work that callers 
   await call(12)
   assert.equal(service.state.answered, 1)
   assert.equal(asked.at(-1)?.kind, 'join')
+
+  for (let i = 0; i < 200; i += 1) arriving.push({ kind: 'introduce', data: new Uint8Array(1280) })
+  await clock.advance(1000)
+  assert.equal(service.state.workBits, 12, 'calls without the work do not raise it further')
 })

@@ -14,7 +14,8 @@ import {
   MeetingPlace,
   type RouteEnd,
 } from '@myelin/privacy/dark'
-import { VirtualClock } from '@myelin/testkit'
+import { VirtualClock, verifies } from '@myelin/testkit'
+import { findWork } from '../src/dark/work.ts'
 
 const nowMs = 1_700_000_000_000
 const bytesOf = (length: number) => systemRandom.fill(new Uint8Array(length))
@@ -153,6 +154,23 @@ test('a flood of callers is held back, and counted', async () => {
   await clock.advance(1000)
   for (let i = 0; i < 500; i += 1) await call()
   assert.equal(domain.got.length - 1, 64 + 16)
+})
+
+test('a caller that works passes a flood of others that do not, but only once with the same work', async () => {
+  verifies('R284')
+  const { place, attend } = newPlace()
+  const domain = newEnd()
+  const { publicKey } = await attend(domain)
+  const call = async (announcement: Uint8Array) => {
+    const [caller, data] = [newEnd(), Buffer.concat([publicKey, announcement])]
+    await place.obey({ kind: 'introduce', data }, caller)
+    return kinds(caller)
+  }
+  for (let i = 0; i < 100; i += 1) await call(new Uint8Array(100))
+  assert.deepEqual(await call(new Uint8Array(100)), ['failed'])
+  const sealed = bytesOf(92)
+  const worked = Buffer.concat([await findWork(sealed, 12, async () => {}), sealed])
+  assert.deepEqual([await call(worked), await call(worked)], [['done'], ['failed']])
 })
 
 test('no other agent can wait under the key of a domain', async () => {

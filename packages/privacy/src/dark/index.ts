@@ -32,6 +32,7 @@ export {
   introductionRate,
   meetingMs,
   workBitsMax,
+  workLevels,
 } from './limits.ts'
 export {
   attendanceText,

@@ -21,10 +21,12 @@ export const darkCallersMax = 200
 export const meetingsMax = 1024
 /** How long a caller waits at the agent where it wants to meet the domain. */
 export const meetingMs = 30_000
-/** Callers that one agent announces to a domain: at first, and then in a second. */
+/** Callers with one level of work that an agent announces to a domain: at first, and then in a second. */
 export const introductionRate = { burst: 64, perSecond: 16 } as const
 /** The most work that a domain can ask of its callers: half a minute of one core. */
 export const workBitsMax = 24
+/** The levels of work, in bits. The second takes a caller some milliseconds, and each further one four times as long. */
+export const workLevels: readonly number[] = [0, 12, 14, 16, 18, 20, 22, workBitsMax]
 /** An announcement is refused if it is older, or from the future. */
 export const introductionAgeMsMax = 300_000
 /** Announcements that a domain remembers, to recognise them: more than can arrive in their time. */

@@ -2,18 +2,12 @@
 // descriptors, lets domains wait for callers, and joins the routes of the two. It learns no name and no
 // address. Pure: time, and what to do with a route, come from outside.
 
-import {
-  type Clock,
-  concatBytes,
-  hexEncode,
-  type Timer,
-  TokenBucket,
-  utf8Encode,
-} from '@myelin/base'
+import { type Clock, concatBytes, hexEncode, RecentMap, type Timer, utf8Encode } from '@myelin/base'
 import { ed25519SignatureBytes, verifyEd25519 } from '@myelin/crypto'
 import type { Command, CommandKind } from '../onion/command.ts'
 import { DescriptorShelf, type ShelfFault } from './descriptor-shelf.ts'
-import { descriptorBytesMax, introductionRate, meetingMs, meetingsMax } from './limits.ts'
+import { IntroductionGate } from './introduction-gate.ts'
+import { descriptorBytesMax, introductionsSeenMax, meetingMs, meetingsMax } from './limits.ts'
 
 /** The end of one route at this agent. */
 export interface RouteEnd {
@@ -54,7 +48,7 @@ export interface MeetingPlaceParts {
 
 interface Point {
   readonly end: RouteEnd
-  readonly rate: TokenBucket
+  readonly gate: IntroductionGate
 }
 
 interface Caller {
@@ -102,6 +96,7 @@ export class MeetingPlace implements Disposable {
   readonly #points = new Map<string, Point>()
   readonly #callers = new Map<string, Caller>()
   readonly #refused = new Map<PlaceFault, number>()
+  readonly #worked = new RecentMap<string, true>(introductionsSeenMax)
   #introduced = 0
   #met = 0
 
@@ -172,14 +167,14 @@ export class MeetingPlace implements Disposable {
       const before = this.#points.get(name)
       if (before === undefined && this.#points.size >= meetingsMax) return 'place_full'
       // A domain that comes by a new route keeps its place, and its callers their limit.
-      const rate = before?.rate ?? new TokenBucket(introductionRate, clock.monotonicMs())
-      this.#points.set(name, { end, rate })
+      const gate = before?.gate ?? new IntroductionGate(clock, this.#worked)
+      this.#points.set(name, { end, gate })
       return await done(end)
     },
     introduce: async (data, end) => {
       const point = this.#points.get(hexEncode(data.subarray(0, keyBytes)))
       if (point === undefined) return 'place_unknown'
-      if (!point.rate.take(1, this.#parts.clock.monotonicMs())) return 'place_flooded'
+      if (!point.gate.admits(data.subarray(keyBytes))) return 'place_flooded'
       this.#introduced += 1
       try {
         await point.end.answer({ kind: 'introduce', data: data.slice(keyBytes) })

@@ -1,12 +1,10 @@
 // How much work a domain asks of its callers: none, until more of them call than it wants to answer.
 
 import { type Clock, TokenBucket } from '@myelin/base'
-import { workBitsMax } from './limits.ts'
+import { workLevels } from './limits.ts'
 
 /** Calls that are answered without work. */
 const calmRate = { perSecond: 4, burst: 64 } as const
-/** The first level takes a caller some milliseconds, and each further one four times as long. */
-const [bitsFirst, bitsStep] = [12, 2]
 /** After so long without a flood, callers work less again. */
 const calmMs = 60_000
 /** Callers may not know the new level yet. */
@@ -43,18 +41,18 @@ export class WorkLevel {
     this.#floodedMs = nowMs
     // The last change needs time to show its effect.
     if (nowMs - this.#changedMs < graceMs) return false
-    return this.#change(this.#bits === 0 ? bitsFirst : this.#bits + bitsStep)
+    return this.#change(1)
   }
 
   /** Call this from time to time. Returns true if the level has fallen. */
   rest(): boolean {
     const isCalm = this.#clock.monotonicMs() - Math.max(this.#floodedMs, this.#changedMs) >= calmMs
-    if (!isCalm || this.#bits === 0) return false
-    return this.#change(this.#bits <= bitsFirst ? 0 : this.#bits - bitsStep)
+    return isCalm && this.#change(-1)
   }
 
-  #change(bits: number): boolean {
-    if (bits > workBitsMax) return false
+  #change(levels: 1 | -1): boolean {
+    const bits = workLevels[workLevels.indexOf(this.#bits) + levels]
+    if (bits === undefined) return false
     const nowMs = this.#clock.monotonicMs()
     this.#before = this.#bits
     this.#bits = bits

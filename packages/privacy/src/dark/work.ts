@@ -23,10 +23,15 @@ export async function findWork(
 }
 
 export function isWorkDone(announced: Uint8Array, work: Uint8Array, bits: number): boolean {
-  return bits === 0 || zeroBits(sha256(sha256(announced), work)) >= bits
+  return bits === 0 || zeroBits(workHash(announced, work)) >= bits
 }
 
-function zeroBits(hash: Uint8Array): number {
+/** Its zero bits are the work that was done. */
+export function workHash(announced: Uint8Array, work: Uint8Array): Uint8Array {
+  return sha256(sha256(announced), work)
+}
+
+export function zeroBits(hash: Uint8Array): number {
   const at = hash.findIndex((byte) => byte !== 0)
   return at < 0 ? 256 : 8 * at + Math.clz32(hash[at] as number) - 24
 }

@@ -11,6 +11,7 @@ import {
   type Descriptor,
   type IntroductionPoint,
   meetingMs,
+  workLevels,
 } from '@myelin/privacy/dark'
 import type { RouteWish } from '../circuits.ts'
 import type { OnionCircuit } from '../onion-circuit.ts'
@@ -34,6 +35,8 @@ const agentsBetween = 20
 /** Announcements of one call. A domain that has lost its introduction points gets some time for new ones. */
 const attemptsMax = 6
 const pauseMs = 300
+/** The level of work up to which a caller goes by itself: less than a tenth of a second. */
+const ownLevelMax = 3
 
 /** Routes on which a call waits for the domain, if an agent on them fails. */
 const routesMax = 3
@@ -113,7 +116,12 @@ export class DarkCaller {
       const point = points[(start + attempt) % points.length]
       try {
         if (point === undefined) throw last
-        calls.push(await this.#announce(point, descriptor, { waiting, cookie }))
+        // A flood may begin before the descriptor tells of it. More work passes it.
+        const workBits = Math.max(
+          descriptor.workBits,
+          workLevels[Math.min(attempt, ownLevelMax)] ?? 0,
+        )
+        calls.push(await this.#announce(point, { ...descriptor, workBits }, { waiting, cookie }))
         const what = 'the answer of the domain'
         const answer = await withDeadline(joined, { clock, timeoutMs, signal, what })
         join(waiting, calls, answer)

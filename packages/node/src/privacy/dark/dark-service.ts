@@ -76,6 +76,7 @@ const retryMs = 2_000
 /** A descriptor lives for three hours. */
 const renewMs = 3_600_000
 const nothing = new Uint8Array(0)
+const cheapFaults: readonly string[] = ['call_malformed', 'call_work', 'call_repeated']
 const busy = { ok: false, fault: 'call_busy' } as const
 
 export class DarkService implements Disposable {
@@ -231,10 +232,6 @@ export class DarkService implements Disposable {
 
   #introduced(point: Point, announcement: Uint8Array): void {
     const { clock, random } = this.#parts
-    if (this.#level.called()) {
-      this.#isStale = true
-      this.#lookLater(0)
-    }
     const isBusy = this.#answering >= answeringMax
     const answered = isBusy
       ? busy
@@ -243,6 +240,12 @@ export class DarkService implements Disposable {
           workBits: this.#level.bitsMin,
           nowMs: clock.wallMs(),
         })
+    // Calls without the work cost a hash. If they counted, they would raise the work of honest callers without end.
+    const isCheap = !answered.ok && cheapFaults.includes(answered.fault)
+    if (!isCheap && this.#level.called()) {
+      this.#isStale = true
+      this.#lookLater(0)
+    }
     if (!answered.ok) {
       this.#refuse(answered.fault)
       return
