@@ -11,6 +11,8 @@
 //     --json              one object instead of a table
 
 import { parseArgs } from 'node:util'
+import { curveMixFormat, hybridMixFormat } from '@myelin/privacy'
+import { flipBits, linkPackets } from '../sim/mixes/bits.ts'
 import { accuracyOf, judgeMixes } from '../sim/mixes/judge.ts'
 import { markPackets, repeatPackets } from '../sim/mixes/meddling.ts'
 
@@ -48,9 +50,13 @@ const [open, covered] = [judge(0), judge(coverMs)]
 const marks = markPackets(400, 1)
 const tagging = accuracyOf({ right: marks.marked, wrong: marks.unmarked })
 const repeated = { sent: 100, passed: repeatPackets(100, 1) - 100 }
+const formats = Object.entries({ hybrid: hybridMixFormat, x25519: curveMixFormat })
+const bits = formats.map(([name, format]) => {
+  return { name, linking: linkPackets({ format, count: 2000 }), ...flipBits(format) }
+})
 
 if (values.json)
-  console.log(JSON.stringify({ ...common, coverMs, open, covered, tagging, repeated }))
+  console.log(JSON.stringify({ ...common, coverMs, open, covered, tagging, repeated, bits }))
 else {
   const row = (...cells: readonly string[]) =>
     console.log(cells.map((cell, i) => (i === 0 ? cell.padEnd(34) : cell.padStart(14))).join(''))
@@ -65,6 +71,12 @@ else {
     kilobytes(covered.bytesPerSecond),
   )
   row('a mail takes, in s', seconds(open.latencyMs), seconds(covered.latencyMs))
+  console.log()
+  row('bits of packets', ...bits.map(({ name }) => name))
+  row('classifier that links them', ...bits.map(({ linking }) => linking.toFixed(2)))
+  row('changed bits that are refused', ...bits.map(({ refused }) => `${refused}`))
+  row('that destroy the payload', ...bits.map(({ destroyed }) => `${destroyed}`))
+  row('that pass', ...bits.map(({ passed }) => `${passed}`))
 }
 
 function kilobytes(bytes: number): string {

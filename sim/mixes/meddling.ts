@@ -12,13 +12,13 @@ import {
 } from '@myelin/privacy'
 import { SeededRandom, VirtualClock } from '@myelin/testkit'
 
-interface Hop extends MixHop {
+export interface Hop extends MixHop {
   readonly pair: XWingKeyPair
 }
 
 const payloadBytes = 2048
 
-function newHop(random: SeededRandom): Hop {
+export function newHop(random: SeededRandom): Hop {
   const pair = XWingKeyPair.fromSeed(random.fill(new Uint8Array(32)))
   const agent = random.fill(new Uint8Array(32))
   return { agent, sealKey: pair.publicKey, delayMs: 0, pair }

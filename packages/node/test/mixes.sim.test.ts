@@ -2,7 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { curveMixFormat, hybridMixFormat } from '@myelin/privacy'
 import { verifies } from '@myelin/testkit'
+import { flipBits, linkPackets } from '../../../sim/mixes/bits.ts'
 import { accuracyOf, judgeMixes } from '../../../sim/mixes/judge.ts'
 import { markPackets, repeatPackets } from '../../../sim/mixes/meddling.ts'
 
@@ -30,4 +32,25 @@ test('packets cannot be recognised by a mark, and are good once', () => {
   assert.ok(Math.abs(accuracy - 0.5) < 0.2, `${accuracy}`)
   assert.equal(refused, headers)
   assert.equal(repeatPackets(20, 1), 20)
+})
+
+test('a classifier cannot tell which packet has become which, but could if sixteen bytes stayed', () => {
+  verifies('R216')
+  const sample = { format: curveMixFormat, count: 400 }
+  const accuracy = linkPackets(sample)
+  assert.ok(Math.abs(accuracy - 0.5) < 0.1, `${accuracy}`)
+  assert.ok(linkPackets({ ...sample, leakedBytes: 16 }) > 0.8)
+})
+
+test('a changed bit is refused in the header, and destroys the payload behind it', () => {
+  verifies('R216', 'R252')
+  for (const [format, step] of [
+    [curveMixFormat, 7],
+    [hybridMixFormat, 31],
+  ] as const) {
+    const { refused, destroyed, passed } = flipBits(format, step)
+    assert.equal(passed, 0)
+    assert.equal(refused, Math.ceil((8 * (format.packetBytes - format.payloadBytes)) / step))
+    assert.equal(refused + destroyed, Math.ceil((8 * format.packetBytes) / step))
+  }
 })
