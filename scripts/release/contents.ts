@@ -4,12 +4,13 @@
 /** Modules that run as threads. They lie beside the module that starts them, so all files of a bundle are in one folder. */
 export const threads: Readonly<Record<string, string>> = {
   'audit-thread': 'packages/node/src/audit/audit-thread.ts',
+  'mix-thread': 'packages/node/src/privacy/mix/mix-thread.ts',
   'token-thread': 'packages/keystore/src/pkcs11/token-thread.ts',
   worker: 'packages/node/src/workers/worker.ts',
 }
 
 /** The others run modules of a program, and the command alone has none. */
-export const commandThreads: readonly string[] = ['audit-thread', 'token-thread']
+export const commandThreads: readonly string[] = ['audit-thread', 'mix-thread', 'token-thread']
 
 /** Packages of which files are read as they are, with these files: a browser loads them, or they are no JavaScript. */
 export const copiedPackages: Readonly<Record<string, readonly string[]>> = {

@@ -279,6 +279,8 @@ export const commands: readonly CommandEntry[] = [
     name: 'dark remove',
     load: async () => (await import('./commands/dark/remove.ts')).darkRemove,
   },
+  { name: 'mix status', load: async () => (await import('./commands/mix/status.ts')).mixStatus },
+  { name: 'mix request', load: async () => (await import('./commands/mix/request.ts')).mixRequest },
   { name: 'mix audit', load: async () => (await import('./commands/mix/audit.ts')).mixAudit },
   { name: 'ca init', load: async () => (await import('./commands/ca/init.ts')).caInit },
   {
@@ -416,6 +418,7 @@ export const commandGroups: Readonly<Record<string, string>> = {
   lease: 'Files that assistants have reserved',
   mesh: 'The key that your agents share',
   keys: 'Signing keys in files, an HSM, a TPM or Vault',
+  mix: 'Mixes, which hide whose mail arrives where',
   onion: 'Hide who talks to whom',
   policy: 'Permissions of peers',
   trust: 'Trusted agents',

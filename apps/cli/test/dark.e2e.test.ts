@@ -1,5 +1,5 @@
 // A dark domain among real processes on this machine: five agents of one mesh, of which one carries the domain and another
-// calls it.
+// calls it. The same agents try the commands of mixes.
 
 import assert from 'node:assert/strict'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -62,6 +62,13 @@ test('a domain is called by name, survives a lost agent, and only its caller kno
     const lines = running.get(name)?.agent.lines.join('\n') ?? ''
     assert.ok(!lines.includes(domain.agent) && !lines.includes(domain.address))
   }
+
+  assert.match(await run('ben', 'mix', 'request', 'dia', 'echo', 'who am I'), /who am I/)
+  const { mixes } = await tell<{ mixes: { loops: number }[] }>('ben', 'mix', 'status', '--probe')
+  assert.deepEqual(
+    mixes.map(({ loops }) => loops > 0),
+    [true, true, true, true],
+  )
 
   const lost = running.get('cem')?.agent
   lost?.kill('SIGKILL')

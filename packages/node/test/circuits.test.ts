@@ -5,6 +5,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type CreateAgentOptions, createAgent } from '@myelin/node'
 import { verifies } from '@myelin/testkit'
+import { Circuits } from '../src/privacy/circuits.ts'
+import { type RelayAgent, type RelayHost, relayOf } from '../src/privacy/relay-agents.ts'
 import { hiddenSwarm, type Name, names } from './hidden-swarm.ts'
 
 async function swarm(seed: number, onion: CreateAgentOptions['onion'] = {}) {
@@ -135,4 +137,45 @@ test('a first agent that has fallen silent leaves time for a route through other
   const guard = await guardOf(opened)
   for (const name of names) opened.part(name, guard)
   await opened.build()
+})
+
+test('a route is good for one wish that costs others work', async () => {
+  verifies('R284')
+  const { simulation, build } = await swarm(9)
+  for (const kind of ['extend', 'introduce'] as const) {
+    const circuit = await build()
+    const wish = async () => {
+      circuit.send({ kind, data: new Uint8Array(1200) })
+      return (await simulation.complete(circuit.receive(), 30_000, 'an answer'))?.kind
+    }
+    assert.equal(await wish(), 'failed')
+    assert.equal(await wish().catch(() => undefined), undefined, 'the route has ended')
+  }
+})
+
+test('a caller that floods the agent behind its first one leaves room for others on that way', async () => {
+  verifies('R284')
+  const { simulation, agent, complete } = await hiddenSwarm(10)
+  const [ben, cem] = await complete(
+    Promise.all(
+      (['ben', 'cem'] as const).map((name) =>
+        relayOf(agent('ann') as unknown as RelayHost, agent(name).id),
+      ),
+    ),
+    'their records',
+  )
+  const built = async (name: Name, count: number) => {
+    const { configuration, network } = agent(name)
+    const { clock, random } = simulation.host(name).ports
+    using circuits = new Circuits({
+      ...{ ...configuration.onion, hops: 2, routesMax: count, clock, random },
+      ...{ draw: network.onion.draw, agent: () => agent(name) },
+      relays: async () => [ben as RelayAgent],
+    })
+    const routes = Array.from({ length: count }, () => circuits.build({ last: cem }))
+    const settled = await complete(Promise.allSettled(routes), 'the routes')
+    return settled.filter(({ status }) => status === 'fulfilled').length
+  }
+  assert.ok((await built('eva', 100)) < 60)
+  assert.equal(await built('ann', 30), 30)
 })

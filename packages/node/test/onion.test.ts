@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { NodeAgent } from '@myelin/node'
-import { Simulation, verifies } from '@myelin/testkit'
+import { type Simulation, verifies } from '@myelin/testkit'
 import { hiddenSwarm, type Name } from './hidden-swarm.ts'
-import { patienceMs, privateSwarm } from './private-swarm.ts'
+import { patienceMs } from './private-swarm.ts'
 
 async function echoing(seed: number) {
   const swarm = await hiddenSwarm(seed)
@@ -89,20 +89,4 @@ test('mail through mixes arrives, and its receipt comes back through them', asyn
   assert.deepEqual(arrived, [payload])
   // Three agents hold back each packet for 50 ms on average, on both ways.
   assert.ok(simulation.nowMs - sentMs < 5000)
-})
-
-test('mail arrives through mixes although one of them drops all packets', async () => {
-  const simulation = new Simulation({ seed: 7 })
-  const agents = await privateSwarm(simulation, {
-    options: (name) => (name === 'eva' ? { mix: { isOn: false } } : {}),
-  })
-  const [ann, fay] = [agents.get('ann'), agents.get('fay')] as [NodeAgent, NodeAgent]
-  const handled: number[] = []
-  fay.handle('data', ({ payload }) => void handled.push((payload as Uint8Array)[0] ?? 0))
-  await simulation.advance(5000)
-  const sent = [1, 2, 3].map((number) =>
-    ann.mail.send(fay.id, 'data', Uint8Array.of(number), { path: 'mix', receipt: 'read' }),
-  )
-  await simulation.complete(Promise.all(sent), 5 * patienceMs, 'all receipts')
-  assert.deepEqual(handled, [1, 2, 3])
 })

@@ -122,6 +122,11 @@ export class MailKeys implements Disposable {
     return this.#keys.find((key) => equalBytes(key.id, id))?.pair
   }
 
+  /** Returns a copy of the newest private key, for another thread. The caller wipes it. */
+  exportSeed(): Uint8Array | undefined {
+    return this.#keys[0]?.seed.slice()
+  }
+
   /**
    * Replaces the newest key after its week, and deletes expired ones. Resolves with true if there
    * is a new key. That key is on disk before it is published.

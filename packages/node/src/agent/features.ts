@@ -46,11 +46,12 @@ export async function openFeatures(parts: FeatureParts): Promise<void> {
     agent.mesh = agent.use(new AgentMesh({ agent, ...state }))
     tellLinks(named)
     if (configuration.onion.isOn) agent.onion?.serve()
-    if (configuration.mix.isOn) {
+    if (configuration.mix.isOn && agent.onion !== undefined) {
       const { openAgentMix } = await import('../privacy/mix/agent-mix.ts')
       const { recordOf, take } = agent.relay
       const parts = { agent, signer: home.keys, recordOf, take, ...configuration.mix }
-      agent.mix = agent.use(await openAgentMix({ ...state, ...parts }))
+      const run = { number: agent.mesh.offer.run, isFirst: home.isNew }
+      agent.mix = agent.use(await openAgentMix({ ...state, ...parts, run, draw: agent.onion.draw }))
     }
   }
   agent.use(agent.discovery)

@@ -1,5 +1,6 @@
 // The implementation of the control methods for onion routes and mixes.
 
+import { base64urlDecode, base64urlEncode } from '@myelin/base'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { NodeError } from '../errors.ts'
 import { targetOf } from './control-targets.ts'
@@ -8,6 +9,7 @@ import type { OnionMethods } from './onion-protocol.ts'
 
 interface CallParts {
   readonly agent: NodeAgent
+  readonly signal: AbortSignal
 }
 
 export const onionCalls: {
@@ -31,10 +33,25 @@ export const onionCalls: {
     })
     return { peers, routes: onion.routes, place: onion.place }
   },
-  'mix-audit': async ({ agent: written }, { agent }) => {
-    const { mix } = agent.network
-    if (mix !== undefined) return await mix.audit(targetOf(agent, written))
-    const message = 'this agent has no part in mixes; it needs the settings mesh.isOn and mix.isOn'
-    throw new NodeError('NODE_PEER', message)
+  'mix-audit': async ({ agent: written }, { agent }) =>
+    await mixOf(agent).audit(targetOf(agent, written)),
+  'mix-status': async ({ probes }, { agent }) => {
+    const status = probes ? await mixOf(agent).probe() : mixOf(agent).status
+    const mixes = status.mixes.map((one) => ({ ...one, name: knownName(agent, one.agent) }))
+    return { ...status, mixes }
   },
+  'mix-request': async ({ agent: written, service, payload, answerBytesMax }, parts) => {
+    const { agent, signal } = parts
+    const bytes = base64urlDecode(payload)
+    if (bytes === undefined) throw new NodeError('NODE_PEER', 'the payload is not in base64url')
+    const peer = targetOf(agent, written)
+    const answer = await mixOf(agent).request(peer, service, bytes, { answerBytesMax, signal })
+    return { agent: peer, payload: base64urlEncode(answer) }
+  },
+}
+
+function mixOf({ network }: NodeAgent): NonNullable<NodeAgent['network']['mix']> {
+  if (network.mix !== undefined) return network.mix
+  const message = 'this agent has no part in mixes; it needs the settings mesh.isOn and mix.isOn'
+  throw new NodeError('NODE_PEER', message)
 }

@@ -3,8 +3,13 @@
 import type { AgentId } from '@myelin/identity'
 import type { PlaceCounts } from '@myelin/privacy/dark'
 import { checks, type Schema } from '@myelin/wire'
+import type { MixStatus } from '../privacy/mix/agent-mix.ts'
 import type { MixAuditResult } from '../privacy/mix/mix-audit.ts'
+import type { MixState } from '../privacy/mix/mix-paths.ts'
 import { controlTextBytesMax } from './limits.ts'
+
+/** More than a request through mixes can have. */
+const payloadCharactersMax = 65_536
 
 export interface ControlHiddenPeer {
   readonly agent: AgentId
@@ -29,6 +34,23 @@ export interface OnionMethods {
   }
   /** Checks the delays that another agent draws. */
   'mix-audit': { params: { readonly agent: string }; result: MixAuditResult }
+  /** With `probes`, loops are sent through the mixes first. */
+  'mix-status': {
+    params: { readonly probes: boolean }
+    result: Omit<MixStatus, 'mixes'> & {
+      readonly mixes: readonly (MixState & { readonly name: string })[]
+    }
+  }
+  /** Asks a service of an agent that does not learn who asks. Payloads are in base64url. */
+  'mix-request': {
+    params: {
+      readonly agent: string
+      readonly service: string
+      readonly payload: string
+      readonly answerBytesMax?: number
+    }
+    result: { readonly agent: AgentId; readonly payload: string }
+  }
 }
 
 export const onionSchemas: {
@@ -37,4 +59,11 @@ export const onionSchemas: {
   'onion-hide': { agent: checks.text(controlTextBytesMax), isHidden: checks.flag },
   'onion-status': {},
   'mix-audit': { agent: checks.text(controlTextBytesMax) },
+  'mix-status': { probes: checks.flag },
+  'mix-request': {
+    agent: checks.text(controlTextBytesMax),
+    service: checks.text(controlTextBytesMax),
+    payload: checks.text(payloadCharactersMax),
+    answerBytesMax: checks.optional(checks.count),
+  },
 }

@@ -16,6 +16,7 @@ import type { AgentCore } from '../agent/core.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { Home } from '../home/home.ts'
 import { darkTransportName } from '../privacy/dark/dark-address.ts'
+import { encodeOffer, offerOf, type RelayOffer } from '../privacy/relay-offer.ts'
 import { type AgentTopology, keepTopology, ownPosition } from './agent-topology.ts'
 import { LossySender } from './lossy-sender.ts'
 import { MeshGossip } from './mesh-gossip.ts'
@@ -43,6 +44,8 @@ const evictedMax = 1024
 
 /** The members of the mesh, and the messages between them (docs/mesh.md). */
 export class AgentMesh implements AsyncDisposable {
+  /** What this agent does to hide others, as it announces it. */
+  readonly offer: RelayOffer
   readonly #parts: AgentMeshParts
   readonly #listeners = new Set<(event: MembershipEvent) => void>()
   /** Members that this agent no longer trusts. News about them is ignored. */
@@ -59,6 +62,7 @@ export class AgentMesh implements AsyncDisposable {
   constructor(parts: AgentMeshParts) {
     const { agent, configuration, home, clock, random } = parts
     this.#parts = parts
+    this.offer = offerOf(configuration, clock.wallMs())
     this.#silence = new Silence(clock)
     const { probeMs, ...gossipOptions } = configuration.mesh
     agent.fabric.types.register<Uint8Array>({
@@ -222,7 +226,7 @@ export class AgentMesh implements AsyncDisposable {
     const { name, addresses, sequence } = this.#parts.agent.record()
     const callable = addresses.filter((address) => parseRelayAddress(address) === undefined)
     const position = ownPosition(this.#parts.configuration)
-    const { topics } = this.#gossip
+    const topics = [...this.#gossip.topics, encodeOffer(this.offer)]
     const said = { name, addresses: callable, recordSequence: sequence, topics, position }
     return { ...said, readsBatches: true }
   }

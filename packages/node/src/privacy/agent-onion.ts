@@ -9,6 +9,7 @@ import type { AgentCore } from '../agent/core.ts'
 import { registerBytes } from '../control/byte-types.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import { type CircuitOptions, Circuits } from './circuits.ts'
+import { HopDraw } from './hop-draw.ts'
 import { OnionRelay } from './onion-relay.ts'
 import { OnionTransport, onionAddress } from './onion-transport.ts'
 import { groupOf, relayAgents } from './relay-agents.ts'
@@ -30,6 +31,8 @@ export class AgentOnion implements Disposable {
   readonly transport: OnionTransport
   /** The onion routes of this agent. */
   readonly circuits: Circuits
+  /** Chooses the agents of routes, and of paths through mixes. */
+  readonly draw: HopDraw
   readonly #parts: AgentOnionParts
   readonly #hidden = new Set<AgentId>()
   #relay: OnionRelay | undefined
@@ -42,13 +45,14 @@ export class AgentOnion implements Disposable {
     this.#parts = parts
     const { clock, random, options } = parts
     const agent = () => parts.agent().fabric
-    const relays = () => relayAgents(parts.agent(), undefined, random)
-    this.circuits = new Circuits({
-      ...{ ...options, clock, random, agent, relays },
+    const relays = () => relayAgents(parts.agent(), { service: 'onion' }, random)
+    this.draw = new HopDraw({
+      ...{ clock, random, agent },
       groupOf: (id) => groupOf(parts.agent(), id),
       beacons: (hour) => (this.#beacons.hour === hour ? this.#beacons.values : []),
       fellBack: (hour) => parts.logger.log('debug', 'onion-beacon-missing', { hour }),
     })
+    this.circuits = new Circuits({ ...options, clock, random, agent, relays, draw: this.draw })
     this.transport = new OnionTransport({
       ...{ clock, circuits: this.circuits, agent },
       worn: (peer) => this.#renew(peer),
@@ -67,7 +71,7 @@ export class AgentOnion implements Disposable {
 
   /**
    * Adds a public random value of this hour, such as that of drand, 32 bytes. It takes part in the choice of
-   * agents for onion routes, so that no one can prepare for it. Without any, the agent uses a secret of its own.
+   * agents for onion routes and mixes, so that no one can prepare for it. Without any, the agent uses a secret of its own.
    */
   addBeacon(value: Uint8Array): void {
     const hour = Math.floor(this.#parts.clock.wallMs() / 3_600_000)

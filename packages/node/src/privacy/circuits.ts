@@ -1,7 +1,14 @@
 // The onion routes that this agent has built: their number, their agents, and when they end or are replaced.
 // Everything that travels on onion routes gets them here.
 
-import { choreClock, concatBytes, type Timer, withDeadline } from '@myelin/base'
+import {
+  type Clock,
+  choreClock,
+  concatBytes,
+  type Random,
+  type Timer,
+  withDeadline,
+} from '@myelin/base'
 import { type Agent, TunnelReader } from '@myelin/fabric'
 import { type AgentId, publicKeyOf } from '@myelin/identity'
 import {
@@ -34,6 +41,8 @@ export interface CircuitOptions {
 }
 
 export interface CircuitParts extends CircuitOptions, RouteAgentParts {
+  readonly clock: Clock
+  readonly random: Random
   agent(): Pick<Agent, 'id' | 'stream'>
 }
 

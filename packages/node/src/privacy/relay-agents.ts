@@ -1,5 +1,5 @@
-// The agents that can hide others: members of the mesh that are there, and connected peers, with a key in
-// their records.
+// The agents that can hide others: members of the mesh that are there and offer it, with a key in their records.
+// An agent without a mesh tries its connected peers.
 
 import type { Random } from '@myelin/base'
 import { type AgentId, mailKeyOf } from '@myelin/identity'
@@ -7,6 +7,7 @@ import { addressGroup } from '@myelin/privacy'
 import type { AgentCore } from '../agent/core.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import { darkTransportName } from './dark/dark-address.ts'
+import { decodeOffer, type RelayOffer } from './relay-offer.ts'
 
 export interface RelayAgent {
   readonly agent: AgentId
@@ -14,30 +15,47 @@ export interface RelayAgent {
   readonly sealKey: Uint8Array
   /** The network in which it is. */
   readonly group: string
+  /** The number of its run, if it has announced one. */
+  readonly run?: number | undefined
+}
+
+export interface RelayWish {
+  /** What the agents have to do. */
+  readonly service: 'onion' | 'mix'
+  readonly without?: AgentId | undefined
 }
 
 export type RelayHost = Pick<AgentCore, 'fabric'> & { readonly mesh: AgentMesh | undefined }
 
-/** Agents that are there now, apart from this one and `other`. */
-export function presentAgents({ fabric, mesh }: RelayHost, other?: AgentId): readonly AgentId[] {
+/** Agents that are there now, apart from this one. */
+export function presentAgents(
+  host: RelayHost,
+  { service, without }: RelayWish,
+): readonly AgentId[] {
+  const { fabric, mesh } = host
   const alive = (mesh?.members() ?? []).filter(({ state }) => state === 'alive')
   // A dark domain would see who uses it as a relay.
   const peers = fabric.peers().filter(({ transport }) => transport !== darkTransportName)
   const ids = new Set([...peers, ...alive].map(({ agent }) => agent))
-  return [...ids].filter((id) => id !== other && id !== fabric.id)
+  const isWilling = (id: AgentId) =>
+    mesh === undefined || (mesh.member(id) !== undefined && offerBy(host, id)?.[service] !== false)
+  return [...ids].filter((id) => id !== without && id !== fabric.id && isWilling(id))
+}
+
+/** Returns undefined for an agent that has announced nothing. */
+export function offerBy({ fabric, mesh }: RelayHost, agent: AgentId): RelayOffer | undefined {
+  return agent === fabric.id ? mesh?.offer : decodeOffer(mesh?.member(agent)?.topics ?? [])
 }
 
 /** The same agents with their keys, in random order. */
 export async function relayAgents(
   host: RelayHost,
-  other: AgentId | undefined,
+  wish: RelayWish,
   random: Random,
 ): Promise<readonly RelayAgent[]> {
-  const found = await Promise.all(presentAgents(host, other).map((agent) => relayOf(host, agent)))
-  return shuffled(
-    found.filter((relay) => relay !== undefined),
-    random,
-  )
+  const present = shuffled(presentAgents(host, wish), random)
+  const found = await Promise.all(present.map((agent) => relayOf(host, agent)))
+  return found.filter((relay) => relay !== undefined)
 }
 
 /** Returns the network in which an agent is, as far as its addresses tell. */
@@ -51,7 +69,7 @@ export async function relayOf(host: RelayHost, agent: AgentId): Promise<RelayAge
   const { fabric, mesh } = host
   const record = fabric.known(agent)?.record ?? (await mesh?.record(agent))
   const sealKey = record && mailKeyOf(record)
-  return sealKey && { agent, sealKey, group: groupOf(host, agent) }
+  return sealKey && { agent, sealKey, group: groupOf(host, agent), run: offerBy(host, agent)?.run }
 }
 
 function shuffled<Item>(items: readonly Item[], random: Random): readonly Item[] {

@@ -1,25 +1,15 @@
 // Chooses the agents of an onion route. The first one stays the same, so that few agents learn who calls. The
 // others differ each time, and are in different networks as far as possible.
 
-import type { Clock, Random } from '@myelin/base'
-import type { Agent } from '@myelin/fabric'
-import { type AgentId, publicKeyOf } from '@myelin/identity'
-import type { HopChooser } from '@myelin/privacy/dark'
+import type { AgentId } from '@myelin/identity'
 import { TransportError } from '@myelin/transport'
+import type { HopDraw } from './hop-draw.ts'
 import type { RelayAgent } from './relay-agents.ts'
 
 export interface RouteAgentParts {
-  readonly clock: Clock
-  readonly random: Random
-  agent(): Pick<Agent, 'id'>
+  readonly draw: Pick<HopDraw, 'among'>
   /** The agents that are there, without this one. */
   relays(): Promise<readonly RelayAgent[]>
-  /** The network in which an agent is. */
-  groupOf(agent: AgentId): string
-  /** Public random values of an hour, which no agent controls. */
-  beacons(hour: number): readonly Uint8Array[]
-  /** Called once in an hour without beacons. */
-  fellBack(hour: number): void
 }
 
 export interface AgentWish {
@@ -35,7 +25,6 @@ export class RouteAgents {
   readonly #parts: RouteAgentParts
   /** First agents, in the order in which they are preferred. */
   readonly #guards: AgentId[] = []
-  #chooser: Promise<HopChooser> | undefined
 
   constructor(parts: RouteAgentParts) {
     this.#parts = parts
@@ -56,7 +45,7 @@ export class RouteAgents {
     const end = last === undefined ? [] : [last]
     const guard = this.#guardAmong(relays)
     const start = guard === undefined || wanted === 0 ? [] : [guard]
-    const chosen = await this.#draw(
+    const chosen = await this.#parts.draw.among(
       relays.filter((one) => one !== guard),
       { count: wanted - start.length, fixed: [...start, ...end], to: without ?? last?.agent },
     )
@@ -64,38 +53,6 @@ export class RouteAgents {
     if (guard === undefined && wanted > 0 && route[0] !== undefined)
       this.#guards.push(route[0].agent)
     return route
-  }
-
-  async #draw(
-    relays: readonly RelayAgent[],
-    wish: {
-      readonly count: number
-      readonly fixed: readonly RelayAgent[]
-      readonly to: AgentId | undefined
-    },
-  ): Promise<readonly RelayAgent[]> {
-    const { agent, groupOf, clock } = this.#parts
-    this.#chooser ??= this.#openChooser()
-    const { count, fixed, to = agent().id } = wish
-    const candidateOf = (relay: RelayAgent) => ({ ...relay, publicKey: publicKeyOf(relay.agent) })
-    return (await this.#chooser).choose(relays.map(candidateOf), {
-      count,
-      fixed: fixed.map(candidateOf),
-      to: { publicKey: publicKeyOf(to), group: groupOf(to) },
-      nowMs: clock.wallMs(),
-    })
-  }
-
-  async #openChooser(): Promise<HopChooser> {
-    const { HopChooser } = await import('@myelin/privacy/dark')
-    const { agent, groupOf, random, beacons, fellBack } = this.#parts
-    const { id } = agent()
-    return new HopChooser({
-      ...{ random, beacons, fellBack },
-      own: { publicKey: publicKeyOf(id), group: groupOf(id) },
-      // The identity key may be in a provider that cannot do this.
-      seed: random.fill(new Uint8Array(32)),
-    })
   }
 
   #guardAmong(relays: readonly RelayAgent[]): RelayAgent | undefined {

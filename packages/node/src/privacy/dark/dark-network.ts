@@ -3,7 +3,7 @@
 import type { Clock, Logger, Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { AgentOnion } from '../agent-onion.ts'
-import { type RelayAgent, type RelayHost, relayAgents, relayOf } from '../relay-agents.ts'
+import { offerBy, type RelayAgent, type RelayHost, relayAgents, relayOf } from '../relay-agents.ts'
 import { DarkCaller } from './dark-caller.ts'
 import { DarkService, type DarkServiceParts } from './dark-service.ts'
 import { DescriptorDirectory } from './descriptor-directory.ts'
@@ -41,16 +41,17 @@ export class DarkNetwork {
       ...this.#mesh(),
       circuits: onion.circuits,
       directory: this.directory,
-      relays: () => relayAgents(agent(), undefined, random),
+      relays: () => relayAgents(agent(), { service: 'onion' }, random),
     })
   }
 
-  /** Domains and callers have to agree on who is there, so only members of the mesh count. */
+  /** Domains and callers have to agree on who is there, so only members of the mesh count that carry routes. */
   #mesh() {
     const members = (): readonly AgentId[] => {
-      const { fabric, mesh } = this.#parts.agent()
-      const alive = (mesh?.members() ?? []).filter(({ state }) => state === 'alive')
-      return [fabric.id, ...alive.map(({ agent }) => agent)]
+      const host = this.#parts.agent()
+      const alive = (host.mesh?.members() ?? []).filter(({ state }) => state === 'alive')
+      const all = [host.fabric.id, ...alive.map(({ agent }) => agent)]
+      return all.filter((agent) => offerBy(host, agent)?.onion !== false)
     }
     const find = async (agent: AgentId): Promise<RelayAgent | undefined> =>
       members().includes(agent) ? await relayOf(this.#parts.agent(), agent) : undefined

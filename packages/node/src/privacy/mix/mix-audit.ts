@@ -100,7 +100,10 @@ export class MixAudit {
   async #neighbours(peer: AgentId, madeMs: number): Promise<readonly RelayAgent[]> {
     const { agent, random } = this.#parts
     const found: RelayAgent[] = []
-    for (const one of (await relayAgents(agent, peer, random)).slice(0, candidatesMax)) {
+    for (const one of (await relayAgents(agent, { service: 'mix', without: peer }, random)).slice(
+      0,
+      candidatesMax,
+    )) {
       const draws = await this.#draws(one.agent, madeMs).catch(() => 'unknown')
       if (draws === undefined) found.push(one)
       if (found.length === 2) break
@@ -115,8 +118,8 @@ export class MixAudit {
     { madeMs, draws }: { readonly madeMs: number; readonly draws: Draws },
   ): Promise<number | undefined> {
     const { clock, random, arrivals, self, post } = this.#parts
-    const hops = [...path, self()].map(({ agent, sealKey }) => {
-      return { agent: publicKeyOf(agent), sealKey, delayMs: 0 }
+    const hops = [...path, self()].map(({ agent, sealKey, run }) => {
+      return { agent: publicKeyOf(agent), sealKey, run, delayMs: 0 }
     })
     const probe = random.fill(new Uint8Array(probeBytes))
     const made = createTaggedPacket(probe, hops, { random, nowMs: madeMs })

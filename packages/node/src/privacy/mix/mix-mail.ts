@@ -1,0 +1,100 @@
+// Mail through mixes. It is encrypted and signed as for a relay, and sent again until its recipient answers.
+
+import type { Clock, Logger, Random } from '@myelin/base'
+import { type MailKeeper, type SealedPathParts, sealedPath } from '@myelin/fabric'
+import { type AgentId, agentIdOf, inspectSealedMail } from '@myelin/identity'
+import { type MixMessage, mixMessageIdBytes, splitMessage } from '@myelin/privacy'
+import { offerBy, type RelayHost } from '../relay-agents.ts'
+import type { MixArrivals } from './mix-arrivals.ts'
+import type { MixOutlet } from './mix-outlet.ts'
+import { type MixPaths, mixesOnPath, tooFewMixes } from './mix-paths.ts'
+
+/** How often a message is sent until its recipient answers. */
+export const attemptsMax = 5
+/** How much longer each attempt waits than the one before: a slow network gets slower if all is sent again at once. */
+export const growth = 1.5
+/** The content of the packet with which a recipient answers. Parts of messages are longer. */
+export const answerBytes: number = mixMessageIdBytes + 1
+
+export interface MixMailParts {
+  readonly agent: RelayHost
+  readonly signer: SealedPathParts['signer']
+  readonly recordOf: SealedPathParts['recordOf']
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+  readonly paths: MixPaths
+  readonly outlet: MixOutlet
+  readonly arrivals: MixArrivals
+  /** Takes encrypted mail into the mailbox. */
+  take(sealed: Uint8Array): Promise<string | undefined>
+}
+
+export class MixMail implements Disposable {
+  readonly #parts: MixMailParts
+  readonly #path: Disposable
+
+  constructor(parts: MixMailParts) {
+    this.#parts = parts
+    const { agent, signer, recordOf, clock, random, outlet } = parts
+    const keeper: MailKeeper = {
+      name: 'the mixes',
+      keep: async (to, { sealed }) => {
+        await this.#post(to, sealed)
+        return undefined
+      },
+    }
+    const of = (to: AgentId) => {
+      const reason = this.#obstacleTo(to)
+      return { open: reason === '' ? [keeper] : [], reason }
+    }
+    const receiptMs = () => 2 * growth ** attemptsMax * outlet.answerMs
+    const common = { signer, recordOf, clock, random, receiptMs }
+    this.#path = agent.fabric.mailbox.addPath(
+      sealedPath({ ...common, name: 'mix', keepers: { of } }),
+    )
+  }
+
+  async receive({ id, message }: MixMessage): Promise<void> {
+    const { agent, clock, take, logger, outlet, paths } = this.#parts
+    const head = inspectSealedMail(message, clock.wallMs())
+    const from = head.ok ? agentIdOf(head.value.from) : undefined
+    // A receipt that took another path would show whose mail it was.
+    if (from !== undefined) agent.fabric.mailbox.answerBy(from, 'mix')
+    const fault = await take(message)
+    if (fault !== undefined) return logger.log('debug', 'mix-mail-refused', { fault })
+    const sender = from && (await paths.endAt(from))
+    const answer = new Uint8Array(answerBytes)
+    answer.set(id)
+    if (sender !== undefined) await outlet.send(sender, answer)
+  }
+
+  [Symbol.dispose](): void {
+    this.#path[Symbol.dispose]()
+  }
+
+  #obstacleTo(to: AgentId): string {
+    const { agent, paths } = this.#parts
+    if (offerBy(agent, to)?.mix === false) return 'the recipient has switched off mix.isOn'
+    return paths.present(to).length < mixesOnPath ? tooFewMixes : ''
+  }
+
+  /** Resolves when the recipient has the message. An agent that fails takes the packets with it that it holds. */
+  async #post(to: AgentId, sealed: Uint8Array): Promise<void> {
+    const { random, paths, outlet, arrivals } = this.#parts
+    const first = await paths.endAt(to)
+    const split = first && splitMessage(sealed, random, paths.formatFor(first).dataBytes)
+    if (first === undefined || split === undefined)
+      throw new Error('the mail is too long for mixes, or the recipient has no key')
+    // The recipient keeps the parts that have arrived.
+    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+      const passed: AgentId[] = []
+      const recipient = paths.renewed(first)
+      for (const part of split.parts) passed.push(...(await outlet.send(recipient, part)))
+      const answeredMs = await arrivals.wait(split.id, outlet.answerMs * growth ** attempt)
+      if (answeredMs !== undefined) return
+      outlet.suspect(passed)
+    }
+    throw new Error('the recipient did not answer through the mixes')
+  }
+}

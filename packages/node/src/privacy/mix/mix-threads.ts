@@ -1,0 +1,105 @@
+// Opens mix packets on several cores. The threads do only the cryptography: tags and delays stay with the agent, so a
+// packet that comes twice is recognised whichever threads have opened it.
+
+import type { Worker } from 'node:worker_threads'
+import { equalBytes } from '@myelin/base'
+import { startThread } from '@myelin/base/system'
+import { wipe } from '@myelin/crypto'
+import { mailKeyId, mailKeyIdBytes } from '@myelin/identity'
+import { mixPacketBytes } from '@myelin/privacy'
+import type { MixThreadOrder } from './mix-thread.ts'
+import { batchPacketsMax, type Opening, PacketBatch } from './packet-batch.ts'
+
+/** Batches that wait for one thread: at most 8 MB, and a tenth of a second of its work. */
+const waitingMax = 32
+/** Pieces of memory that are kept for further batches. */
+const sparesMax = 8
+
+export interface MixThreadsParts {
+  readonly count: number
+  /** The X-Wing key with which packets are opened. The seed is wiped. */
+  readonly publicKey: Uint8Array
+  readonly seed: Uint8Array
+  /** Called for each packet, in the order of its thread. */
+  opened(opening: Opening, from: string): void
+  /** Called when a thread has failed. Its packets are lost. */
+  failed(error: unknown): void
+}
+
+interface Thread {
+  readonly worker: Worker
+  /** For each batch that it has, who has brought the packets. */
+  readonly batches: string[][]
+}
+
+export class MixThreads implements Disposable {
+  readonly #parts: MixThreadsParts
+  readonly #keyId: Uint8Array
+  readonly #threads: readonly Thread[]
+  readonly #spares: ArrayBuffer[] = []
+  #filling: { readonly batch: PacketBatch; readonly from: string[] } | undefined
+
+  constructor(parts: MixThreadsParts) {
+    this.#parts = parts
+    this.#keyId = mailKeyId(parts.publicKey)
+    this.#threads = Array.from({ length: parts.count }, () => this.#start())
+    wipe(parts.seed)
+  }
+
+  get count(): number {
+    return this.#threads.length
+  }
+
+  /** Whether the threads have the key of a packet. */
+  canOpen(packet: Uint8Array): boolean {
+    const id = packet.subarray(0, mailKeyIdBytes)
+    return packet.length <= mixPacketBytes && equalBytes(id, this.#keyId)
+  }
+
+  /** Copies a packet for which `canOpen` is true. Returns false if all threads have too many. */
+  open(packet: Uint8Array, from: string): boolean {
+    if (this.#filling === undefined) {
+      if (this.#idlest().batches.length >= waitingMax) return false
+      this.#filling = { batch: new PacketBatch(this.#spares.pop()), from: [] }
+      setImmediate(() => this.#flush())
+    }
+    this.#filling.batch.add(packet)
+    if (this.#filling.from.push(from) === batchPacketsMax) this.#flush()
+    return true
+  }
+
+  /** The threads end when they have opened what they have. */
+  [Symbol.dispose](): void {
+    this.#flush()
+    for (const { worker } of this.#threads) worker.postMessage(null)
+  }
+
+  #start(): Thread {
+    const { seed, opened, failed } = this.#parts
+    const copy = seed.slice()
+    const options = { workerData: copy, transferList: [copy.buffer], name: 'myelin-mix' }
+    const worker = startThread('mix-thread', import.meta.url, options)
+    const batches: string[][] = []
+    worker.on('message', (memory: ArrayBuffer) => {
+      const batch = new PacketBatch(memory)
+      for (const from of batches.shift() ?? []) opened(batch.takeNext(), from)
+      if (this.#spares.length < sparesMax) this.#spares.push(memory)
+    })
+    worker.on('error', failed)
+    return { worker, batches }
+  }
+
+  #flush(): void {
+    if (this.#filling === undefined) return
+    const { batch, from } = this.#filling
+    this.#filling = undefined
+    const { worker, batches } = this.#idlest()
+    batches.push(from)
+    const order: MixThreadOrder = { memory: batch.memory, count: from.length }
+    worker.postMessage(order, [order.memory])
+  }
+
+  #idlest(): Thread {
+    return this.#threads.reduce((a, b) => (b.batches.length < a.batches.length ? b : a))
+  }
+}
