@@ -20,5 +20,5 @@ parentPort?.on('message', (order: MixThreadOrder | null) => {
   const { memory, count } = order
   const batch = new PacketBatch(memory)
   for (let i = 0; i < count; i += 1) batch.openNext(open)
-  parentPort?.postMessage(memory, [memory])
+  parentPort?.postMessage(memory)
 })

@@ -12,8 +12,6 @@ import { batchPacketsMax, type Opening, PacketBatch } from './packet-batch.ts'
 
 /** Batches that wait for one thread: at most 8 MB, and a tenth of a second of its work. */
 const waitingMax = 32
-/** Pieces of memory that are kept for further batches. */
-const sparesMax = 8
 
 export interface MixThreadsParts {
   readonly count: number
@@ -36,8 +34,9 @@ export class MixThreads implements Disposable {
   readonly #parts: MixThreadsParts
   readonly #keyId: Uint8Array
   readonly #threads: readonly Thread[]
-  readonly #spares: ArrayBuffer[] = []
-  #filling: { readonly batch: PacketBatch; readonly from: string[] } | undefined
+  readonly #filling = new PacketBatch()
+  /** Who has brought the packets in it. */
+  #from: string[] = []
 
   constructor(parts: MixThreadsParts) {
     this.#parts = parts
@@ -58,13 +57,12 @@ export class MixThreads implements Disposable {
 
   /** Copies a packet for which `canOpen` is true. Returns false if all threads have too many. */
   open(packet: Uint8Array, from: string): boolean {
-    if (this.#filling === undefined) {
+    if (this.#from.length === 0) {
       if (this.#idlest().batches.length >= waitingMax) return false
-      this.#filling = { batch: new PacketBatch(this.#spares.pop()), from: [] }
       setImmediate(() => this.#flush())
     }
-    this.#filling.batch.add(packet)
-    if (this.#filling.from.push(from) === batchPacketsMax) this.#flush()
+    this.#filling.add(packet)
+    if (this.#from.push(from) === batchPacketsMax) this.#flush()
     return true
   }
 
@@ -76,27 +74,26 @@ export class MixThreads implements Disposable {
 
   #start(): Thread {
     const { seed, opened, failed } = this.#parts
-    const copy = seed.slice()
-    const options = { workerData: copy, transferList: [copy.buffer], name: 'myelin-mix' }
-    const worker = startThread('mix-thread', import.meta.url, options)
+    const worker = startThread('mix-thread', import.meta.url, {
+      workerData: seed,
+      name: 'myelin-mix',
+    })
     const batches: string[][] = []
     worker.on('message', (memory: ArrayBuffer) => {
       const batch = new PacketBatch(memory)
       for (const from of batches.shift() ?? []) opened(batch.takeNext(), from)
-      if (this.#spares.length < sparesMax) this.#spares.push(memory)
     })
     worker.on('error', failed)
     return { worker, batches }
   }
 
   #flush(): void {
-    if (this.#filling === undefined) return
-    const { batch, from } = this.#filling
-    this.#filling = undefined
+    if (this.#from.length === 0) return
     const { worker, batches } = this.#idlest()
-    batches.push(from)
-    const order: MixThreadOrder = { memory: batch.memory, count: from.length }
-    worker.postMessage(order, [order.memory])
+    const order: MixThreadOrder = { memory: this.#filling.finish(), count: this.#from.length }
+    batches.push(this.#from)
+    this.#from = []
+    worker.postMessage(order)
   }
 
   #idlest(): Thread {

@@ -1,5 +1,5 @@
-// Packets on their way to a thread and back, many in one piece of memory that changes its owner without a copy. The
-// thread writes what it has found over each packet.
+// Packets on their way to a thread and back, many in one piece of memory. The thread writes what it has found over each
+// packet. The memory is copied: handing it over was measured to be slower.
 //
 // entry = length of the packet(u16) · outcome(u8) · padding(1) · length of the content(u32) · made in ms(f64)
 //         · run(u32) · delay in ms(u32) · tag(16) · next agent(32) · packet
@@ -25,8 +25,11 @@ export class PacketBatch {
     this.#view = new DataView(memory)
   }
 
-  get memory(): ArrayBuffer {
-    return this.#bytes.buffer
+  /** Returns a copy of the packets that were added, and begins anew. */
+  finish(): ArrayBuffer {
+    const memory = this.#bytes.buffer.slice(0, this.#end)
+    this.#end = 0
+    return memory
   }
 
   /** Copies a packet, which is not longer than `mixPacketBytes`. */
