@@ -4,6 +4,7 @@
 //   npm run dudect [-- --samples 2000000]
 
 import { parseArgs } from 'node:util'
+import { mixComparisons } from './dudect/mix-packets.ts'
 import { classes, comparisons, leakFrom, naive, persistentT } from './dudect/timing.ts'
 
 const { values } = parseArgs({
@@ -17,9 +18,14 @@ if (!Number.isSafeInteger(samples) || samples < 10_000) {
 
 let isConstant = true
 let isSeen = true
-for (const { name, compare, bytes } of comparisons) {
+// A packet takes a thousand times as long as a comparison.
+const all = [
+  ...comparisons.map((one) => ({ ...one, count: samples })),
+  ...mixComparisons.map((one) => ({ ...one, count: Math.ceil(samples / 20) })),
+]
+for (const { name, compare, bytes, count } of all) {
   for (const pair of classes) {
-    const ours = persistentT(compare, pair, bytes, samples)
+    const ours = persistentT(compare, pair, bytes, count)
     const control = persistentT(naive, pair, bytes, 10_000)
     const verdict = ours < leakFrom ? 'constant' : 'LEAKS'
     console.log(
