@@ -1,11 +1,13 @@
 // What anonymity costs: packets that an agent mixes in a second, each with a key agreement of its own, and
-// the cells of an onion route.
+// the time and the memory of onion routes.
 
 import { systemRandom } from '@myelin/base/system'
 import { XWingKeyPair } from '@myelin/crypto'
 import { answerHop, callHop, HopLayers, type MixHop, OnionRoute, padCell } from '@myelin/privacy'
 import { type Contender, defineBench } from './harness.ts'
-import { openMixing } from './privacy/mixing.ts'
+import { busyRelayContest } from './privacy/busy-relay.ts'
+import { mixingContests } from './privacy/mixing.ts'
+import { routeContests } from './privacy/routes.ts'
 
 const random = (bytes: number) => systemRandom.fill(new Uint8Array(bytes))
 
@@ -20,18 +22,18 @@ function newAgent(): Agent {
 
 export const bench = defineBench({
   name: 'privacy',
-  summary: 'Packets that an agent mixes in a second, and the cells and keys of onion routes.',
+  summary: 'Packets that an agent mixes in a second, and the time and memory of onion routes.',
   open: async ({ isQuick = false }) => {
     const count = isQuick ? 200 : 5000
     const agents = [newAgent(), newAgent(), newAgent(), newAgent()]
-    const mixing = await openMixing(isQuick ? 100 : 1000)
+    const opened = new AsyncDisposableStack()
     const route = routeOver(agents.slice(0, 3))
     const contest = (metric: string, unit: string, contenders: readonly Contender[]) => {
       return { title: metric, metrics: [{ metric, unit }], contenders }
     }
     return {
       contests: [
-        ...mixing.contests,
+        ...mixingContests(opened, isQuick ? 1000 : 32_000),
         contest('cells forwarded by one agent on an onion route', '/s', [
           {
             name: 'myelin',
@@ -56,8 +58,10 @@ export const bench = defineBench({
             },
           },
         ]),
+        ...routeContests(opened, isQuick ? 3 : 7),
+        busyRelayContest(isQuick ? 50 : 1000),
       ],
-      [Symbol.asyncDispose]: () => mixing[Symbol.asyncDispose](),
+      [Symbol.asyncDispose]: () => opened.disposeAsync(),
     }
   },
 })

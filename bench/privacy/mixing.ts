@@ -1,70 +1,124 @@
-// How many packets the mixes of one machine pass in a second, with a thread for each of two cores, beside the
-// cryptography in them alone.
+// How many packets the mix of one agent passes in a second on all cores, beside the cryptography in them alone. Each
+// packet has a key agreement of its own, goes to a thread and back, is checked for a repetition, and leaves by a timer.
+// Only the sessions that would bring and take it are left out.
 
 import { once } from 'node:events'
+import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { Worker } from 'node:worker_threads'
+import { err } from '@myelin/base'
+import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
+import { XWingKeyPair } from '@myelin/crypto'
+import { createMixPacket, curveMixFormat, hybridMixFormat, MixNode } from '@myelin/privacy'
+import { MixThreads } from '../../packages/node/src/privacy/mix/mix-threads.ts'
 import type { Contest } from '../harness.ts'
-import type { MixingAnswer, MixingKind, MixingOrder } from './mixing-worker.ts'
 
-const threads = 2
+const cores = availableParallelism()
 const primitives = 'its cryptography alone'
 const kinds = [
-  { kind: 'x25519', name: 'X25519', atLeast: 28_750 },
-  { kind: 'hybrid', name: 'X25519 and ML-KEM-768', atLeast: 12_000 },
+  { kind: 'x25519', name: 'X25519', format: curveMixFormat, atLeast: 28_750 },
+  { kind: 'hybrid', name: 'X25519 and ML-KEM-768', format: hybridMixFormat, atLeast: 12_000 },
 ] as const
 const shareMin = 0.8
+/** Packets that are in the mix at once, for each core. */
+const flyingEach = 256
+/** Making a packet takes longer than mixing it, so a turn has each several times. */
+const passes = 4
 
-export async function openMixing(
-  forMs: number,
-): Promise<AsyncDisposable & { readonly contests: readonly Contest[] }> {
-  const opened = await Promise.all(
-    kinds.map(async ({ kind, name, atLeast }) => {
-      const title = `packets mixed on two cores, ${name}`
-      const workers = await Promise.all(Array.from({ length: threads }, () => startThread(kind)))
-      const sample = (isWhole: boolean) => async () => {
-        const answers = await Promise.all(workers.map((one) => ask(one, { isWhole, forMs })))
-        const sum = (of: (answer: MixingAnswer) => number) =>
-          answers.reduce((total, answer) => total + of(answer), 0)
-        return [
-          sum(({ perSecond }) => perSecond),
-          sum(({ microseconds }) => microseconds) / threads,
-        ]
-      }
-      const goals = [{ atLeast }, { peer: primitives, atLeast: shareMin }]
-      const contest: Contest = {
-        title,
-        metrics: [
-          { metric: title, unit: '/s', goals },
-          { metric: `processor time of each, ${name}`, unit: 'µs' },
-        ],
-        contenders: [
-          { name: 'myelin', sample: sample(true) },
-          { name: primitives, sample: sample(false) },
-        ],
-      }
-      return { workers, contest }
-    }),
-  )
-  return {
-    contests: opened.map(({ contest }) => contest),
-    [Symbol.asyncDispose]: async () => {
-      await Promise.all(opened.flatMap(({ workers }) => workers).map((one) => one.terminate()))
+type Kind = (typeof kinds)[number]
+
+export function mixingContests(opened: AsyncDisposableStack, count: number): readonly Contest[] {
+  return kinds.map((kind) => {
+    const { name, atLeast } = kind
+    const title = `packets mixed on all cores, ${name}`
+    let ours: ReturnType<typeof openMix> | undefined
+    let theirs: ReturnType<typeof openPrimitives> | undefined
+    const goals = [{ atLeast }, { peer: primitives, atLeast: shareMin }]
+    return {
+      title,
+      metrics: [
+        { metric: title, unit: '/s', goals },
+        { metric: `processor time of each, ${name}`, unit: 'µs', goals: [{ atMost: 1000 }] },
+      ],
+      contenders: [
+        {
+          name: 'myelin',
+          sample: async () => {
+            ours ??= openMix(opened, kind, count)
+            return await timed(count, await ours)
+          },
+        },
+        {
+          name: primitives,
+          sample: async () => {
+            theirs ??= openPrimitives(opened, kind)
+            return await timed(count, await theirs)
+          },
+        },
+      ],
+    }
+  })
+}
+
+/** Packets a second, and the processor time of all threads for each. */
+async function timed(count: number, work: (count: number) => Promise<unknown>): Promise<number[]> {
+  const [startMs, before] = [performance.now(), process.cpuUsage()]
+  await work(count)
+  const { user, system } = process.cpuUsage(before)
+  return [(count * 1000) / (performance.now() - startMs), (user + system) / count]
+}
+
+async function openMix(opened: AsyncDisposableStack, { format }: Kind, count: number) {
+  const seed = random.fill(new Uint8Array(32))
+  using pair = XWingKeyPair.fromSeed(seed)
+  const { publicKey } = pair
+  const hop = { agent: new Uint8Array(32), sealKey: publicKey, delayMs: 0 }
+  const packets = Array.from({ length: count / passes }, () => {
+    const options = { random, nowMs: clock.wallMs(), format }
+    return createMixPacket(random.fill(new Uint8Array(1000)), [hop, hop], options) as Uint8Array
+  })
+  let [node, ended] = [undefined as MixNode | undefined, Promise.withResolvers<void>()]
+  const threads = new MixThreads({
+    ...{ count: cores, publicKey, seed },
+    opened: (opening, from) => {
+      const processed = node?.processOpened(opening, from)
+      if (processed?.ok === false) ended.reject(new Error(processed.fault))
     },
+    failed: (error) => ended.reject(error),
+  })
+  opened.use(threads)
+  // Each pass has a new filter, as the last one would refuse the packets.
+  const pass = () => {
+    let [fed, left] = [0, 0]
+    const feed = () => {
+      if (fed < packets.length) threads.open(packets[fed] as Uint8Array, 'peer')
+      fed += 1
+    }
+    const send = () => {
+      left += 1
+      if (left === packets.length) ended.resolve()
+      else feed()
+    }
+    ended = Promise.withResolvers()
+    node = new MixNode({ clock, send, open: () => err('mix_length'), receive: () => {} })
+    node.start()
+    for (let i = 0; i < flyingEach * cores; i += 1) feed()
+    return ended.promise
+  }
+  return async () => {
+    for (let i = 0; i < passes; i += 1) await pass()
   }
 }
 
-async function startThread(kind: MixingKind): Promise<Worker> {
-  const worker = new Worker(join(import.meta.dirname, 'mixing-worker.ts'), {
-    workerData: kind,
-    execArgv: ['--conditions=@myelin/source'],
-  })
-  await once(worker, 'message')
-  return worker
-}
-
-async function ask(worker: Worker, order: MixingOrder): Promise<MixingAnswer> {
-  const answered = once(worker, 'message')
-  worker.postMessage(order)
-  return (await answered)[0] as MixingAnswer
+async function openPrimitives(opened: AsyncDisposableStack, { kind }: Kind) {
+  const file = join(import.meta.dirname, 'primitives-thread.ts')
+  const options = { workerData: kind, execArgv: ['--conditions=@myelin/source'] }
+  const workers = Array.from({ length: cores }, () => new Worker(file, options))
+  for (const worker of workers) opened.defer(async () => void (await worker.terminate()))
+  const answers = () => Promise.all(workers.map((worker) => once(worker, 'message')))
+  await answers()
+  return (count: number) => {
+    for (const worker of workers) worker.postMessage(count / cores)
+    return answers()
+  }
 }

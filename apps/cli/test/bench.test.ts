@@ -191,6 +191,7 @@ test('the repository has its benches, and a part of micro runs', async () => {
     'mesh',
     'micro',
     'model',
+    'onion-floods',
     'overhead',
     'privacy',
     'reach',
