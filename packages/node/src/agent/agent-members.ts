@@ -79,7 +79,7 @@ export interface AgentNetwork {
   readonly onion: AgentOnion
   /** Dark domains: agents that are reached by name, without anyone knowing where they are (docs/dark.md). */
   readonly dark: DarkDomains<AgentMembers>
-  /** Mixes, which hide whose mail arrives where (docs/onion.md#mixes). */
+  /** Mixes, which hide whose mail arrives where (docs/mixes.md). */
   readonly mix: AgentMix | undefined
   /** Peers that speak only the neural network protocol (docs/nnp.md). Throws `NODE_CERTIFICATE` without a certificate for it. */
   readonly nnp: NnpDoor

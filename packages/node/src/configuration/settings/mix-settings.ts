@@ -5,7 +5,7 @@ import { choice, flag, group, integer } from '../config-schema.ts'
 const hour = 3_600_000
 
 export const mixSettings = group(
-  'Mixes, which hide whose mail arrives where; see docs/onion.md#mixes.',
+  'Mixes, which hide whose mail arrives where; see docs/mixes.md.',
   {
     isOn: flag('Mix the packets of other members of the mesh.', { default: true }),
     delayMs: integer('How long each agent holds back a packet on average.', {
