@@ -24,6 +24,7 @@ const shareMin = 0.8
 const flyingEach = 256
 /** Making a packet takes longer than mixing it, so a turn has each several times. */
 const passes = 4
+const run = { number: 1, isFirst: true }
 
 type Kind = (typeof kinds)[number]
 
@@ -72,7 +73,7 @@ async function openMix(opened: AsyncDisposableStack, { format }: Kind, count: nu
   const seed = random.fill(new Uint8Array(32))
   using pair = XWingKeyPair.fromSeed(seed)
   const { publicKey } = pair
-  const hop = { agent: new Uint8Array(32), sealKey: publicKey, delayMs: 0 }
+  const hop = { agent: new Uint8Array(32), sealKey: publicKey, delayMs: 0, run: run.number }
   const packets = Array.from({ length: count / passes }, () => {
     const options = { random, nowMs: clock.wallMs(), format }
     return createMixPacket(random.fill(new Uint8Array(1000)), [hop, hop], options) as Uint8Array
@@ -100,7 +101,7 @@ async function openMix(opened: AsyncDisposableStack, { format }: Kind, count: nu
       else feed()
     }
     ended = Promise.withResolvers()
-    node = new MixNode({ clock, send, open: () => err('mix_length'), receive: () => {} })
+    node = new MixNode({ clock, run, send, open: () => err('mix_length'), receive: () => {} })
     node.start()
     for (let i = 0; i < flyingEach * cores; i += 1) feed()
     return ended.promise
