@@ -92,7 +92,8 @@ async function openMix(opened: AsyncDisposableStack, { format }: Kind, count: nu
   const pass = () => {
     let [fed, left] = [0, 0]
     const feed = () => {
-      if (fed < packets.length) threads.open(packets[fed] as Uint8Array, 'peer')
+      if (fed < packets.length && !threads.open(packets[fed] as Uint8Array, 'peer'))
+        ended.reject(new Error('the threads have refused a packet'))
       fed += 1
     }
     const send = () => {

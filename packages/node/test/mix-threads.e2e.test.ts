@@ -2,9 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { setTimeout as pause } from 'node:timers/promises'
+import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises'
 import { silentLogger } from '@myelin/base'
 import { systemClock as clock, memoryStore, systemRandom as random } from '@myelin/base/system'
+import { XWingKeyPair } from '@myelin/crypto'
 import { AgentKeys, MailKeys } from '@myelin/identity'
 import {
   createMixPacket,
@@ -16,6 +17,7 @@ import {
 } from '@myelin/privacy'
 import { verifies } from '@myelin/testkit'
 import { MixIntake } from '../src/privacy/mix/mix-intake.ts'
+import { MixThreads } from '../src/privacy/mix/mix-threads.ts'
 
 test('threads open packets as the agent does, and a packet passes once whichever gets it', {
   timeout: 60_000,
@@ -55,4 +57,27 @@ test('threads open packets as the agent does, and a packet passes once whichever
     found.map((data) => [...data]).sort(([a = 0], [b = 0]) => a - b),
     packets.map((_, i) => [i]),
   )
+})
+
+test('packets that come one by one while the threads are busy are not refused', {
+  timeout: 60_000,
+}, async () => {
+  const seed = random.fill(new Uint8Array(32))
+  const { publicKey } = XWingKeyPair.fromSeed(seed)
+  let opened = 0
+  const count = () => {
+    opened += 1
+  }
+  using threads = new MixThreads({
+    count: 1,
+    publicKey,
+    seed,
+    opened: count,
+    failed: assert.ifError,
+  })
+  for (let i = 0; i < 200; i += 1) {
+    assert.ok(threads.open(new Uint8Array(9), 'peer'))
+    await nextTurn()
+  }
+  while (opened < 200) await pause(10)
 })

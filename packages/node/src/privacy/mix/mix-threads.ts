@@ -12,6 +12,8 @@ import { batchPacketsMax, type Opening, PacketBatch } from './packet-batch.ts'
 
 /** Batches that wait for one thread: at most 8 MB, and a tenth of a second of its work. */
 const waitingMax = 32
+/** A thread with so many has work enough, and further batches leave only when they are full. */
+const busyFrom = 2
 
 export interface MixThreadsParts {
   readonly count: number
@@ -59,7 +61,7 @@ export class MixThreads implements Disposable {
   open(packet: Uint8Array, from: string): boolean {
     if (this.#from.length === 0) {
       if (this.#idlest().batches.length >= waitingMax) return false
-      setImmediate(() => this.#flush())
+      setImmediate(() => this.#feed())
     }
     this.#filling.add(packet)
     if (this.#from.push(from) === batchPacketsMax) this.#flush()
@@ -82,9 +84,14 @@ export class MixThreads implements Disposable {
     worker.on('message', (memory: ArrayBuffer) => {
       const batch = new PacketBatch(memory)
       for (const from of batches.shift() ?? []) opened(batch.takeNext(), from)
+      this.#feed()
     })
     worker.on('error', failed)
     return { worker, batches }
+  }
+
+  #feed(): void {
+    if (this.#idlest().batches.length < busyFrom) this.#flush()
   }
 
   #flush(): void {
