@@ -1,7 +1,6 @@
 // A member of the mesh that floods the others with routes, or a dark domain with announcements, at a steady rate. It
 // enters at every relay, and does not wait for answers.
 
-import { constants, setPriority } from 'node:os'
 import { silentLogger as logger } from '@myelin/base'
 import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
 import { agentIdOf } from '@myelin/identity'
@@ -20,8 +19,6 @@ export async function startFlood(
   agent: NodeAgent,
   { kind, address, perSecond }: { kind: FloodKind; address: string; perSecond: number },
 ): Promise<{ stop(): number }> {
-  // It stands for another machine, so its own work should not take the processor from the others.
-  setPriority(constants.priority.PRIORITY_LOW)
   const relays = await relayAgents(hostOf(agent), { service: 'onion' }, random)
   const points = await pointsOf(agent, address)
   const attack = async (turn: number) => {
