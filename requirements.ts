@@ -1232,7 +1232,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'mixnode',
     feature:
       'Max packet 2048 B; 28,750+ pkt/s sustained; < 1 ms avg processing; exponential cover schedule',
-    status: 'planned',
+    status: 'measured',
   },
   R222: {
     document: '003',
