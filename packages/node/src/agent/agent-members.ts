@@ -28,9 +28,9 @@ import type { AgentBundles } from '../dtn/agent-bundles.ts'
 import type { AgentGroups } from '../groups/agent-groups.ts'
 import type { AgentHtx } from '../htx/htx-keys.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
-import type { AgentMix } from '../privacy/agent-mix.ts'
 import type { AgentOnion } from '../privacy/agent-onion.ts'
 import type { DarkDomains } from '../privacy/dark/dark-domains.ts'
+import type { AgentMix } from '../privacy/mix/agent-mix.ts'
 import type { AgentRelay } from '../relay/agent-relay.ts'
 import type { AgentResources } from '../resources/agent-resources.ts'
 import type { AgentVaults } from '../vault/agent-vaults.ts'
@@ -85,7 +85,7 @@ export interface AgentNetwork {
   readonly onion: AgentOnion
   /** Dark domains: agents that are reached by name, without anyone knowing where they are (docs/dark.md). */
   readonly dark: DarkDomains<AgentMembers>
-  /** Mixes, which hide whose mail arrives where (docs/onion.md#mixes). */
+  /** Mixes, which hide whose mail arrives where (docs/mixes.md). */
   readonly mix: AgentMix | undefined
   /** Peers that speak only the neural network protocol (docs/nnp.md). Throws `NODE_CERTIFICATE` without a certificate for it. */
   readonly nnp: NnpDoor
