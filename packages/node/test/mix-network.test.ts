@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
 import { Simulation, verifies } from '@myelin/testkit'
+import type { RelayHost } from '../src/privacy/relay-agents.ts'
 import { type Name, patienceMs, privateSwarm } from './private-swarm.ts'
 
 const one = Uint8Array.of(1)
@@ -138,4 +139,23 @@ test('a mix that starts again is used at once, and refuses the packets of its la
   const startMs = simulation.nowMs
   assert.deepEqual(await complete(mix('ann').request(id, 'echo', one)), one)
   assert.ok(simulation.nowMs - startMs < 3000)
+})
+
+test('mail for mixes makes no other path call its recipient', async () => {
+  verifies('R284')
+  const { agent, complete, write } = await swarm(7)
+  let calls = 0
+  ;(agent('ann') as unknown as RelayHost).fabric.mailbox.addPath({
+    name: 'bundle',
+    reaches: () => ({ isOpen: false, reason: 'it only counts' }),
+    carry: () => Promise.reject(new Error('it is closed')),
+    need: () => {
+      calls += 1
+      return new DisposableStack()
+    },
+  })
+  await write()
+  assert.equal(calls, 0)
+  await complete(agent('ann').mail.send(agent('fay').id, 'data', one))
+  assert.equal(calls, 1)
 })

@@ -135,9 +135,10 @@ export class MailCarrier {
       const mails = this.#liveMails(lane)
       if (mails.length === 0) continue
       isAny = true
-      recipient.needs ??= paths.need(agent)
       // Mail that waits for one path does not hold up other priorities.
       const wish = lane.wishes.get(mails[0]?.sequence ?? 0)
+      // A call to the recipient or its relays would show what the mixes hide.
+      if (wish !== 'mix') recipient.needs ??= paths.need(agent)
       const path = paths.choose(agent, wish)
       if (typeof path !== 'object') continue
       const fitting = this.#fitting(recipient, lane, mails, path)

@@ -48,10 +48,11 @@ export class MixMail implements Disposable {
       const reason = this.#obstacleTo(to)
       return { open: reason === '' ? [keeper] : [], reason }
     }
+    const seekRecord = (to: AgentId) => void this.#seek(to).catch(() => {})
     const receiptMs = () => 2 * growth ** attemptsMax * outlet.answerMs
     const common = { signer, recordOf, clock, random, receiptMs }
     this.#path = agent.fabric.mailbox.addPath(
-      sealedPath({ ...common, name: 'mix', keepers: { of } }),
+      sealedPath({ ...common, name: 'mix', keepers: { of, seekRecord } }),
     )
   }
 
@@ -71,6 +72,15 @@ export class MixMail implements Disposable {
 
   [Symbol.dispose](): void {
     this.#path[Symbol.dispose]()
+  }
+
+  async #seek(to: AgentId): Promise<void> {
+    const { agent, recordOf, paths } = this.#parts
+    const { mailbox } = agent.fabric
+    if (recordOf(to) !== undefined || !mailbox.hasWrittenTo(to) || !paths.present().includes(to))
+      return
+    await paths.all()
+    if (recordOf(to) !== undefined) mailbox.pathsChanged(to)
   }
 
   #obstacleTo(to: AgentId): string {
