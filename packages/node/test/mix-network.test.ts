@@ -159,3 +159,22 @@ test('mail for mixes makes no other path call its recipient', async () => {
   await complete(agent('ann').mail.send(agent('fay').id, 'data', one))
   assert.equal(calls, 1)
 })
+
+test('the mode of the sender, or a strict recipient, decides which mail takes mixes', async () => {
+  const modes: Partial<Record<Name, 'strict' | 'balanced'>> = { ben: 'strict', cem: 'balanced' }
+  const { simulation, agent, mix, complete } = await swarm(8, (name) => {
+    return { mix: { mode: modes[name] ?? 'performance' } }
+  })
+  const isMixed = async (from: Name, to: Name) => {
+    const { received } = mix(to).status
+    await complete(agent(from).mail.send(agent(to).id, 'data', one))
+    await simulation.advance(3000)
+    return mix(to).status.received > received
+  }
+  assert.deepEqual([await isMixed('ann', 'fay'), await isMixed('cem', 'fay')], [false, false])
+  assert.deepEqual([await isMixed('ben', 'fay'), await isMixed('ann', 'ben')], [true, true])
+  const introduced = { roles: ['member'], source: 'token', addedMs: 0 } as const
+  const [{ id }, introducedBy] = [agent('dia'), agent('ann').id]
+  await complete(agent('cem').trust.add({ ...introduced, agent: id, introducedBy }))
+  assert.equal(await isMixed('cem', 'dia'), true)
+})

@@ -47,6 +47,7 @@ export class Mailbox {
   readonly #counts: MailCounts = { accepted: 0, duplicates: 0, refused: 0 }
   /** Readers that wait for mail without a handler. */
   readonly #waiting = new Set<() => void>()
+  #usualPath: ((to: AgentId) => MailPathName | undefined) | undefined
   #contents: Contents
   #epoch: Uint8Array
   /** True if no mail will be delivered any more. */
@@ -87,7 +88,9 @@ export class Mailbox {
     payload: Uint8Array,
     options: MailOptions,
   ): Promise<Receipt | undefined> {
-    return this.#contents.outgoing.send(to, type, payload, options)
+    const path =
+      options.path === undefined || options.path === 'auto' ? this.#usualPath?.(to) : undefined
+    return this.#contents.outgoing.send(to, type, payload, path ? { ...options, path } : options)
   }
 
   /**
@@ -203,7 +206,7 @@ export class Mailbox {
 
   /** Sends signed receipts back as mail, over any path unless `answerBy` has named one. */
   returnReceipts(to: AgentId, receipts: Uint8Array): void {
-    const path = this.#answerPaths.peek(to)
+    const path = this.#answerPaths.peek(to) ?? this.#usualPath?.(to)
     this.#contents.outgoing.postReceipts(to, { type: mailReceiptsTypeName, path }, receipts)
   }
 
@@ -216,6 +219,11 @@ export class Mailbox {
     this.#answerPaths.delete(agent)
     keepAnswerPath(this.#parts.store, agent, path)
     this.#answerPaths.take(agent, () => path)
+  }
+
+  /** From now on, mail that names no path takes the one that `choose` returns, if there is one. */
+  prefer(choose: (to: AgentId) => MailPathName | undefined): void {
+    this.#usualPath = choose
   }
 
   /** Call this when a path to the agent, or to any agent, has opened or closed. */

@@ -53,7 +53,14 @@ export async function openFeatures(parts: FeatureParts): Promise<void> {
     if (configuration.mix.isOn && agent.onion !== undefined) {
       const { openAgentMix } = await import('../privacy/mix/agent-mix.ts')
       const { recordOf, take } = agent.relay
-      const parts = { agent, signer: home.keys, recordOf, take, ...configuration.mix }
+      const parts = {
+        agent,
+        signer: home.keys,
+        trust: home.trust,
+        recordOf,
+        take,
+        ...configuration.mix,
+      }
       const run = { number: agent.mesh.offer.run, isFirst: home.isNew }
       agent.mix = agent.use(await openAgentMix({ ...state, ...parts, run, draw: agent.onion.draw }))
     }

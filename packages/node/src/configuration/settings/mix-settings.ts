@@ -16,6 +16,10 @@ export const mixSettings = group('Mixes, which hide whose mail arrives where; se
     'Send a packet this often on average, whether there is mail or not, so that others cannot tell; 0 for mail only.',
     { default: 0, min: 0, max: hour, unit: 'ms' },
   ),
+  mode: choice(
+    'Which mail goes through mixes without naming that path: `strict` for all, `balanced` for all but that to agents that you have trusted yourself, `performance` for that to strict agents.',
+    { choices: ['performance', 'balanced', 'strict'], default: 'performance' },
+  ),
   keyExchange: choice(
     'The packets that this agent sends: `hybrid` is post-quantum and has 7,944 bytes, `x25519` has 2,048. Use one kind in the whole mesh, as a packet hides only among those of its length.',
     { choices: ['hybrid', 'x25519'], default: 'hybrid' },
