@@ -14,7 +14,9 @@ const subjects = {
 for (const [name, make] of Object.entries(subjects)) {
   streamTransportCompliance(
     async () => ({
-      transport: make({ handshakeTimeoutMs: 3_000 }),
+      // QUIC does not repeat the end of a connection. A peer that misses it has to notice the silence
+      // before a test gives up.
+      transport: make({ handshakeTimeoutMs: 3_000, idleTimeoutMs: 8_000 }),
       address: () => '/ip4/127.0.0.1/udp/0/quic-v1',
       dispose: async () => {},
     }),
