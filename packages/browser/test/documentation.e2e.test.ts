@@ -26,10 +26,9 @@ test(
       (kind) => text.split(`\`\`\`${kind}\n`)[1]?.split('```')[0],
     )
     await bundleBrowser(join(folder, 'browser.mjs'))
-    const ports = { 8080: await freePort(), 4682: await freePort() }
+    const ports = { '8080': await freePort(), '4682': await freePort() }
     const tried = program
-      .replaceAll('8080', String(ports[8080]))
-      .replaceAll('4682', String(ports[4682]))
+      .replace(/\b(?:8080|4682)\b/g, (port) => String(ports[port as '8080' | '4682']))
       .replace("import.meta.resolve('myelin/browser')", "import.meta.resolve('./browser.mjs')")
     writeFileSync(join(folder, 'desk.mjs'), tried)
     writeFileSync(join(folder, 'page.html'), page)
@@ -38,11 +37,16 @@ test(
       cwd: folder,
       stdio: ['ignore', 'pipe', 'inherit'],
     })
+    const closed = once(desk, 'close')
     t.after(async () => {
       desk.kill('SIGKILL')
-      await once(desk, 'close')
+      await closed
     })
-    const [link] = await once(createInterface({ input: desk.stdout }), 'line')
+    const [link] = await Promise.race([
+      once(createInterface({ input: desk.stdout }), 'line'),
+      closed,
+    ])
+    assert.equal(typeof link, 'string', 'the program has ended without a link')
     const tab = await (await openBrowser(t)).newPage()
     await tab.goto(link)
     await tab.getByText('A good morning to you too').waitFor()
