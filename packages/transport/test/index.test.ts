@@ -36,6 +36,7 @@ test('the package exports these values and no others', () => {
     'tcp',
     'tcpAddress',
     'tcpEndpoint',
+    'tcpListener',
     'tls',
     'tlsEndpoint',
     'tlsGroups',
