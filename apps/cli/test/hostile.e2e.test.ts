@@ -280,7 +280,7 @@ for (const [name, records] of Object.entries(floods)) {
   test(`a trusted peer that keeps the rules without measure is held to its share: ${name}`, async () => {
     const { addedBytes } = await besiege(name, {
       until: ({ sent, opened }) => sent >= records && opened > 0,
-      meanwhile: () => joinAtLast(40),
+      meanwhile: () => joinAtLast(100),
     })
     const bound = boundOf({ place: 'within' }, limits)
     assert.ok(addedBytes < bound, `${addedBytes} bytes more, ${bound} at most`)
