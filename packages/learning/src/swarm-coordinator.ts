@@ -150,7 +150,8 @@ class SwarmTraining implements Disposable {
     await this.#options.onNetwork?.(this.#network)
     await dropCheckpoint(store)
     // The second server serves other trainings, too.
-    if (plan.hasSecondServer !== true) dismissWorkers(this.#coordinator, this.#rounds.length)
+    if (plan.hasSecondServer !== true)
+      await dismissWorkers(this.#coordinator, this.#rounds.length, this.#options)
     const accuracy = this.#rounds.at(-1)?.accuracy ?? 0
     return {
       accuracy,

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type Store, silentLogger } from '@myelin/base'
+import { type Store, silentLogger, sleep } from '@myelin/base'
 import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
-import { workLoop } from '@myelin/fabric'
+import { type WorkerAgent, workLoop } from '@myelin/fabric'
 import {
   type Model,
   type ModelEvent,
@@ -29,7 +29,7 @@ type Change = (update: NeuralUpdate) => NeuralUpdate
 
 /** Moves all weights half of the way to `goal`, and measures how far they are from it. */
 async function work(
-  agent: NodeAgent,
+  agent: WorkerAgent,
   goal: number,
   examples: number,
   signal: AbortSignal,
@@ -95,6 +95,30 @@ test('the weights of a round are the mean by examples, and the workers measure t
   assert.deepEqual(before?.metrics, { distance: (8 + 0) / 4 })
   assert.deepEqual(after?.metrics, { distance: (7 + 3 * 1) / 4 })
   assert.equal(after?.updates, 2)
+})
+
+test('a worker that asks late for its next task still hears that the training has ended', async () => {
+  await using chief = await createAgent({ name: 'chief', listen: [`/memory/own-${Math.random()}`] })
+  await using agent = await createAgent({ name: 'slow' })
+  await agent.join(await chief.invite({ roles: ['worker'] }), { roles: ['coordinator'] })
+  const stop = new AbortController()
+  const slow = {
+    connect: agent.connect.bind(agent),
+    request: agent.request.bind(agent),
+    send: async (...all: Parameters<NodeAgent['send']>) => {
+      await agent.send(...all)
+      await sleep(systemClock, 100)
+    },
+  }
+  const working = work(slow, 8, 1, stop.signal).then(() => 'ended')
+  await runModelCoordinator({
+    ...{ ...ports, agent: chief, store: memoryStore(), model: first, signal: stop.signal },
+    plan: { workers: 1, rounds: 1 },
+  })
+  await chief.close()
+  const heard = await Promise.race([working, sleep(systemClock, 10_000, stop.signal)])
+  stop.abort()
+  assert.equal(heard, 'ended')
 })
 
 test('a training goes on after its last finished round', async () => {

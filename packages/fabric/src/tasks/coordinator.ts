@@ -49,6 +49,12 @@ interface WaitingWorker {
   readonly timer: Timer
 }
 
+interface Dismissal {
+  readonly task: TaskAssignment
+  readonly told: Set<AgentId>
+  readonly resolve: () => void
+}
+
 /** Distributes tasks to workers and keeps track of them. */
 export class Coordinator implements Disposable {
   readonly #options: CoordinatorOptions
@@ -58,6 +64,7 @@ export class Coordinator implements Disposable {
   readonly #resources = new DisposableStack()
   #settled = Promise.withResolvers<void>()
   #expiry: Timer | undefined
+  #dismissal: Dismissal | undefined
 
   constructor(options: CoordinatorOptions) {
     this.#options = options
@@ -121,6 +128,18 @@ export class Coordinator implements Disposable {
     this.#check()
   }
 
+  /**
+   * From now on, gives each worker this task once, and no other. Resolves when every registered worker has it. A
+   * worker gets it only when it asks, so wait for this before you dispose of the coordinator.
+   */
+  dismiss(task: TaskAssignment): Promise<void> {
+    return new Promise((resolve) => {
+      this.#dismissal = { task, told: new Set(), resolve }
+      this.#distribute()
+      this.#check()
+    })
+  }
+
   /** Removes finished tasks from the board. */
   clear(): void {
     this.#board.clear()
@@ -167,10 +186,18 @@ export class Coordinator implements Disposable {
   }
 
   #assign(worker: AgentId): TaskAssignment | undefined {
+    if (this.#dismissal !== undefined) return this.#tell(worker, this.#dismissal)
     const task = this.#board.assign(worker, this.#options.clock.monotonicMs())
     if (task === undefined) return undefined
     this.#options.onEvent?.({ kind: 'task-assigned', worker, taskId: task.taskId })
     this.#armExpiry()
+    return task
+  }
+
+  #tell(worker: AgentId, { task, told }: Dismissal): TaskAssignment | undefined {
+    if (told.has(worker)) return undefined
+    told.add(worker)
+    this.#check()
     return task
   }
 
@@ -226,5 +253,8 @@ export class Coordinator implements Disposable {
 
   #check(): void {
     if (this.#board.isSettled) this.#settled.resolve()
+    const dismissal = this.#dismissal
+    if (dismissal === undefined || dismissal.told.size < this.#workers.size) return
+    if (this.#workers.keys().every((worker) => dismissal.told.has(worker))) dismissal.resolve()
   }
 }

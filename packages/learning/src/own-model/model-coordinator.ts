@@ -75,7 +75,7 @@ class ModelTraining implements Disposable {
       signal.throwIfAborted()
       await this.#runRound(this.#done + 1)
     }
-    dismissWorkers(this.#coordinator, this.#done)
+    await dismissWorkers(this.#coordinator, this.#done, this.#options)
     return { model: this.#model, rounds: this.#rounds, rejected: this.#results.rejected }
   }
 

@@ -112,9 +112,9 @@ async def work(
     hides_examples: bool = False,
     on_verdict: Callable[[str], None] = log.info,
 ) -> None:
-    """Joins the coordinator that has issued the token, and works until it is cancelled or the
-    coordinator has gone for good. A training of your own model also ends it. ``train`` and ``evaluate``
-    run in a thread unless they are coroutine functions.
+    """Joins the coordinator that has issued the token, and works until the training ends or this is
+    cancelled. It waits for a coordinator that is away. ``train`` and ``evaluate`` run in a thread unless
+    they are coroutine functions.
 
     With ``hides_examples``, you say that ``train`` does what ``Task.privacy`` asks for. Without it, a
     training with a privacy budget is refused."""
