@@ -242,3 +242,21 @@ test('a founder that was restored from a backup signs again what others know to 
   await new Promise((resolve) => setImmediate(resolve))
   assert.equal(gaps.isSplit, false)
 })
+
+test('a branch that is dated in the future and begins in a gap makes no second end', async () => {
+  const copies = new Copies()
+  const [keys, store] = [AgentKeys.generate(copies.random), new MemoryVaultStore()]
+  const [alice, bobKeys] = [copies.open({ keys, store }), AgentKeys.generate(copies.random)]
+  const bob = copies.open({ keys: bobKeys })
+  await alice.permit(bobKeys.agent, [{ may: ['read', 'write'] }])
+  const backup = backupOf(store)
+  for (let i = 0; i < 5; i += 1) await alice.set('a', i)
+  copies.clock.nowMs += 60_000
+  await alice.clean(1000)
+  meet(alice, bob)
+  await copies.open({ keys, store: backup, offsetMs: 365 * 24 * 3_600_000 }).set('b', 'early')
+  const restored = copies.open({ keys, store: backup })
+  meet(restored, bob)
+  assert.equal(restored.get('a'), 4)
+  assert.deepEqual(restored.replica.lackedBy(bob.replica.logs.heads(), { limit: 10 }), [])
+})

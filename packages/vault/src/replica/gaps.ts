@@ -20,7 +20,7 @@ import { ed25519SignatureBytes, sha256, verifyEd25519 } from '@myelin/crypto'
 import { type AgentId, agentIdOf } from '@myelin/identity'
 import { type BatchPlace, instanceBytes, shortIdBytes, vaultIdBytes } from '../batches/batch.ts'
 import { gapsMax } from '../limits.ts'
-import type { VaultSigner, VaultStore } from '../ports.ts'
+import type { LogEnd, VaultSigner, VaultStore } from '../ports.ts'
 
 const version = 1
 const publicKeyBytes = 32
@@ -108,6 +108,15 @@ export class Gaps {
     }
     const found = gaps[low]
     return found !== undefined && found.first <= place.seq ? found : undefined
+  }
+
+  /** Whether a batch comes after an end of its log, with nothing but a gap between them. */
+  isAfter({ writer, instance, seq }: BatchPlace, end: LogEnd): boolean {
+    const place = { writer, instance }
+    if (end.seq >= seq) return false
+    const gap = this.at({ ...place, seq: seq - 1 })
+    const isBeforeGap = gap !== undefined && equalBytes(end.id.subarray(0, shortIdBytes), gap.after)
+    return isBeforeGap || this.isGone({ ...place, seq: end.seq, stamp: end.stamp })
   }
 
   /**

@@ -12,6 +12,7 @@ import {
 } from '../batches/batch.ts'
 import type { LogEnd, LogNumber, StoredLog, VaultStore } from '../ports.ts'
 import type { Cut } from '../rights/permits.ts'
+import type { Gaps } from './gaps.ts'
 
 export interface KnownBatch {
   readonly id: Uint8Array
@@ -34,6 +35,7 @@ const agentsRemembered = 1024
 
 export class Logs {
   readonly #store: VaultStore
+  readonly #gaps: Gaps
   readonly #isAhead: StampTest
   readonly #logs = new Map<string, StoredLog>()
   readonly #byNumber = new Map<LogNumber, StoredLog>()
@@ -46,8 +48,9 @@ export class Logs {
   readonly #withdrawn = new Map<LogNumber, Set<string>>()
 
   /** `isAhead` tells stamps in the future. */
-  constructor(store: VaultStore, isAhead: StampTest) {
+  constructor(store: VaultStore, gaps: Gaps, isAhead: StampTest) {
     this.#store = store
+    this.#gaps = gaps
     this.#isAhead = isAhead
     for (const log of store.logs()) this.#know(log)
     for (const end of store.ends())
@@ -200,9 +203,15 @@ export class Logs {
     return { last: undefined, nextStamp }
   }
 
-  #isFollowed(log: LogNumber, { seq, id }: LogEnd, isAhead: StampTest): boolean {
-    const next = this.#headsAt(log, seq + 1)
-    return next.some((one) => equalBytes(one.prev, id) && !isAhead(one.stamp))
+  /** Whether another branch goes on after a batch, at once or after a gap. */
+  #isFollowed(log: LogNumber, last: LogEnd, isAhead: StampTest): boolean {
+    const shownAt = (seq: number) => this.#headsAt(log, seq).filter(({ stamp }) => !isAhead(stamp))
+    if (shownAt(last.seq + 1).some(({ prev }) => equalBytes(prev, last.id))) return true
+    const place = this.byNumber(log)
+    const gap = this.#gaps.at({ ...place, seq: last.seq + 1 })
+    if (gap === undefined) return false
+    const seq = gap.last + 1
+    return this.#gaps.isAfter({ ...place, seq }, last) && shownAt(seq).length > 0
   }
 
   #headsAt(log: LogNumber, seq: number): readonly (LogEnd & { readonly prev: Uint8Array })[] {

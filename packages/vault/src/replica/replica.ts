@@ -28,7 +28,7 @@ import { decodePermits, type Permit } from '../rights/permits.ts'
 import { type HybridClock, isAheadOf } from '../stamp.ts'
 import { currentCells, Entries, type PlacedChange } from './entries.ts'
 import { Gaps } from './gaps.ts'
-import { keyOf, Logs, noBatch, predecessorOf, type StampTest, shortened } from './logs.ts'
+import { keyOf, Logs, noBatch, predecessorOf, type StampTest } from './logs.ts'
 
 /** Why a batch was not taken. The first four are no faults of the writer. */
 export type TakeFault =
@@ -84,8 +84,8 @@ export class Replica {
 
   constructor(parts: ReplicaParts) {
     this.#parts = parts
-    this.logs = new Logs(parts.store, (stamp) => parts.clock.isAhead(stamp))
     this.gaps = new Gaps({ ...parts, founder: parts.permissions.founder })
+    this.logs = new Logs(parts.store, this.gaps, (stamp) => parts.clock.isAhead(stamp))
     this.entries = new Entries(parts.store, parts.keys)
     this.#restore()
   }
@@ -109,7 +109,7 @@ export class Replica {
     const isFounder = writer === permissions.founder
     if (content.value.kind === 'permits' && !isFounder) return err('batch_forbidden')
     clock.observe(batch.head.stamp)
-    const isPassed = (end: LogEnd) => this.#isAfter(batch.head, end)
+    const isPassed = (end: LogEnd) => this.gaps.isAfter(batch.head, end)
     const { isFork, ...appended } = this.logs.append(batch, isPassed)
     const { place, log } = appended
     const before = predecessorOf(batch.head)
@@ -257,15 +257,6 @@ export class Replica {
     if (gap === undefined) return false
     const { first, after } = gap
     return first === 1 || this.logs.known({ ...place, seq: first - 1, id: after }) !== undefined
-  }
-
-  /** Whether a batch comes after an end of its log, with nothing but a gap between them. */
-  #isAfter({ writer, instance, seq }: BatchPlace, end: LogEnd): boolean {
-    const place = { writer, instance }
-    if (end.seq >= seq) return false
-    const gap = this.gaps.at({ ...place, seq: seq - 1 })
-    const isBeforeGap = gap !== undefined && equalBytes(shortened(end.id), gap.after)
-    return isBeforeGap || this.gaps.isGone({ ...place, seq: end.seq, stamp: end.stamp })
   }
 
   /** Whether the writer of a change had permission for it, and it is neither withdrawn nor gone. */
