@@ -13,7 +13,7 @@ import {
   modelToFile,
   runModelCoordinator,
 } from '@myelin/learning'
-import { createAgent, type NodeAgent } from '@myelin/node'
+import { createAgent } from '@myelin/node'
 import type { NeuralUpdate } from '@myelin/wire'
 
 const ports = { clock: systemClock, random: systemRandom, logger: silentLogger }
@@ -102,12 +102,12 @@ test('a worker that asks late for its next task still hears that the training ha
   await using agent = await createAgent({ name: 'slow' })
   await agent.join(await chief.invite({ roles: ['worker'] }), { roles: ['coordinator'] })
   const stop = new AbortController()
-  const slow = {
+  const slow: WorkerAgent = {
     connect: agent.connect.bind(agent),
-    request: agent.request.bind(agent),
-    send: async (...all: Parameters<NodeAgent['send']>) => {
-      await agent.send(...all)
+    send: agent.send.bind(agent),
+    request: async (...all) => {
       await sleep(systemClock, 100)
+      return await agent.request(...all)
     },
   }
   const working = work(slow, 8, 1, stop.signal).then(() => 'ended')
