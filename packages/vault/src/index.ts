@@ -50,6 +50,7 @@ export {
   encodeQuestion,
   type Question,
 } from './sync/question.ts'
+export type { VaultSuspect } from './sync/suspects.ts'
 export {
   Vault,
   type VaultChange,

@@ -26,6 +26,11 @@ export const gapsBytesMax: number = 2 * mib
 export const headsMax = 65_536
 /** Batches that travel in one message. */
 export const parcelBytesMax: number = 4 * mib
+/** Agents whose faults are remembered. */
+export const suspectsMax = 1024
+/** After so many things that no sound copy sends, an agent is not heard for so long. */
+export const wrongSendingsMax = 16
+export const ignoredMs = 600_000
 /** Decrypted batches that stay in memory. */
 export const openBatchesMax = 64
 /** Encrypted names of keys that stay in memory. */

@@ -19,7 +19,7 @@ export interface StoredBatch {
   readonly id: Uint8Array
   readonly head: Uint8Array
   readonly signature: Uint8Array
-  /** Empty if it was deleted because newer changes have replaced all of it. */
+  /** Without its values if newer changes have replaced all of them. */
   readonly content: Uint8Array
 }
 
@@ -29,6 +29,8 @@ export interface DamagedBatch {
   readonly seq: number
   /** Undefined if it was cut off at the end. */
   readonly place: number | undefined
+  /** Its id, if only its values are missing. */
+  readonly valuesOf?: Uint8Array
 }
 
 /** Where the newest change of an entry is. */

@@ -250,7 +250,7 @@ export class Vault implements AsyncDisposable {
     this.#tree ??= new BatchTree(this.#parts.store)
     const parts = { replica: this.replica, store: this.#parts.store, tree: this.#tree }
     const check = await checkReplica(parts, signal)
-    if (!check.areEntriesWhole && check.damaged.length === 0) this.replica.mergeAgain()
+    if (!check.areEntriesWhole && check.damaged.length === 0) this.mergeAgain()
     return check
   }
 
@@ -315,7 +315,7 @@ export class Vault implements AsyncDisposable {
    * whether that was so.
    */
   noticeHeads(heads: readonly SeenBatch[]): boolean {
-    const isOlder = heads.some((head) => this.#writer.isOwn(head) && this.replica.lacks(head))
+    const isOlder = heads.some((head) => this.#writer.mayLack(head) && this.replica.lacks(head))
     if (isOlder) this.#writer.renew()
     return isOlder
   }
@@ -334,6 +334,12 @@ export class Vault implements AsyncDisposable {
   keysArrived(): void {
     this.#keys = undefined
     this.replica.keysArrived()
+  }
+
+  /** Computes all entries anew, after batches were repaired. */
+  mergeAgain(): void {
+    this.#keys = undefined
+    this.replica.mergeAgain()
   }
 
   /** Calls `watcher` for each batch that this copy takes. */

@@ -14,14 +14,14 @@ const startMs = Date.UTC(2026, 0, 1)
 export class Copies {
   readonly random: SeededRandom
   readonly clock = { nowMs: startMs, wallMs: () => this.clock.nowMs }
-  readonly #id: Uint8Array
-  readonly #key: Uint8Array
+  readonly id: Uint8Array
+  readonly key: Uint8Array
   #founder: AgentId | undefined
 
   constructor(seed = 'copies') {
     this.random = new SeededRandom(seed)
-    this.#id = this.random.fill(new Uint8Array(16))
-    this.#key = this.random.fill(new Uint8Array(32))
+    this.id = this.random.fill(new Uint8Array(16))
+    this.key = this.random.fill(new Uint8Array(32))
   }
 
   /** The first copy is that of the founder. */
@@ -33,10 +33,10 @@ export class Copies {
     const publicKey = keys.publicKey
     this.#founder ??= keys.agent
     return new Vault({
-      id: this.#id,
+      id: this.id,
       founder: this.#founder,
       store,
-      keys: new DataKeys([[1, this.#key]]),
+      keys: new DataKeys([[1, this.key]]),
       signer: { agent: keys.agent, publicKey, sign: (message) => keys.sign(message) },
       clock: { wallMs: () => this.clock.nowMs + offsetMs },
       random: this.random,

@@ -1,6 +1,6 @@
 // A batch: changes that one writer has made together, with one signature. Its id is the SHA-256 of
-// its head, and the head has the hash of the content. So the content can be deleted when newer
-// changes have replaced it, and the chain of the writer can still be verified.
+// its head, and the head has the hash of the content. So the values can be deleted when newer
+// changes have replaced them, and the chain of the writer can still be verified.
 //
 // head = version(1) · vault(16) · writer(32) · instance(8) · seq(u53) · prev(32) · stamp(u53) ·
 //   permits(u32) · epoch(u32) · salt(16) · contentHash(32) · count(u16) ·
@@ -58,7 +58,7 @@ export interface Batch {
   readonly head: BatchHead
   readonly headBytes: Uint8Array
   readonly signature: Uint8Array
-  /** Empty if it was deleted because newer changes have replaced all of it. */
+  /** Without its values if newer changes have replaced all of them. */
   readonly content: Uint8Array
 }
 
@@ -144,6 +144,6 @@ export function batchOf(parts: Omit<Batch, 'id' | 'head'>): Result<Batch, BatchF
   const head = decodeHead(parts.headBytes)
   if (!head.ok) return head
   const { content, headBytes } = parts
-  const isWhole = content.length === 0 || equalBytes(hashContent(content), head.value.contentHash)
+  const isWhole = equalBytes(hashContent(content), head.value.contentHash)
   return isWhole ? ok({ ...parts, id: sha256(headBytes), head: head.value }) : err('batch_content')
 }

@@ -132,7 +132,7 @@ export function hashContent(content: Uint8Array): Uint8Array {
   return hashIndex(index, isCleaned(content) ? content.subarray(1, 33) : sha256(sealed))
 }
 
-function isCleaned(content: Uint8Array): boolean {
+export function isCleaned(content: Uint8Array): boolean {
   return content[0] === contentKinds.cleaned
 }
 

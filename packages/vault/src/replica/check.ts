@@ -4,10 +4,10 @@
 import { equalBytes } from '@myelin/base'
 import { verifyEd25519Apart } from '@myelin/crypto'
 import { batchOf, signedBytes } from '../batches/batch.ts'
-import { readMarks } from '../batches/content.ts'
+import { isCleaned, readMarks } from '../batches/content.ts'
 import type { Cell, DamagedBatch, LogNumber, StoredBatch, VaultStore } from '../ports.ts'
 import type { BatchTree } from '../receipts/batch-tree.ts'
-import { cellsByName, currentCells, slotOf } from './entries.ts'
+import { cellsByName, currentCells, isCurrent, slotOf } from './entries.ts'
 import type { Replica } from './replica.ts'
 
 export interface ReplicaCheck {
@@ -54,7 +54,7 @@ export async function checkReplica(
       seen.set(log, (seen.get(log) ?? new Set()).add(seq))
       const found = countCells(replica, store, batch)
       // An entry needs its value, so one without is damaged, too.
-      if (found === 'valueless') damaged.push({ log, seq, place })
+      if (found === 'valueless') damaged.push({ log, seq, place, valuesOf: batch.id })
       else if (found === undefined) areEntriesWhole = false
       else cells += found
     }
@@ -84,8 +84,8 @@ function countCells(
 ): number | 'valueless' | undefined {
   const marked = readMarks(batch.content)
   if (!marked.ok) return 0
-  const hasValues = marked.value.sealed.length > 0
   const { log, place } = batch
+  if (isCleaned(batch.content)) return isCurrent(store, batch) ? 'valueless' : 0
   let count = 0
   for (const [at, mark] of marked.value.marks.entries()) {
     if (!replica.isMerged(batch, at)) continue
@@ -98,7 +98,7 @@ function countCells(
     if (cell === undefined || isOlder(cell, stamp)) return undefined
     if (cell.place === place && cell.at === at) count += 1
   }
-  return count > 0 && !hasValues ? 'valueless' : count
+  return count
 }
 
 function countCurrent(store: VaultStore): number {

@@ -6,7 +6,7 @@ import { type Batch, decodeHead } from '../batches/batch.ts'
 import { readMarks, withoutValues } from '../batches/content.ts'
 import type { Cell, LogNumber, StoredBatch, VaultStore } from '../ports.ts'
 import type { BatchTree } from '../receipts/batch-tree.ts'
-import { currentCells, slotOf } from './entries.ts'
+import { currentCells, isCurrent, slotOf } from './entries.ts'
 import { type Gap, joinGaps, type LogGaps, largestGaps } from './gaps.ts'
 import { shortened } from './logs.ts'
 import { PastEntries } from './past-entries.ts'
@@ -119,14 +119,6 @@ function removeBatch(store: VaultStore, { place, content }: StoredBatch): void {
   for (const { name } of marked.ok ? marked.value.marks : [])
     for (const cell of store.cells(name)) if (cell.place === place) store.removeCell(cell)
   store.removeBatch(place)
-}
-
-function isCurrent(store: VaultStore, { place, content }: StoredBatch): boolean {
-  const marked = readMarks(content)
-  const { marks } = marked.ok ? marked.value : { marks: [] }
-  return marks.some(({ name }) =>
-    currentCells(store.cells(name)).some((cell) => cell.place === place),
-  )
 }
 
 /** Calls `each` within changes of the store, one for each tile, and `endStep` at the end of them. */

@@ -35,6 +35,8 @@ export interface PlacedChange extends Change {
   readonly cell: Cell
 }
 
+type KeyTest = (key: string) => boolean
+
 const noSalts = new Uint8Array(0)
 
 export class Entries {
@@ -55,19 +57,31 @@ export class Entries {
     batch: Pick<Batch, 'head'>,
     { marks }: MarkedContent,
     { log, place }: { readonly log: LogNumber; readonly place: number },
-    mayChange?: (key: string) => boolean,
+    mayChange?: KeyTest,
   ): readonly Cell[] {
     const { stamp } = batch.head
     const kept: Cell[] = []
     for (const [at, mark] of marks.entries()) {
-      if (mayChange !== undefined) {
-        const change = this.#changeAt(place, at)
-        if (change !== undefined && !mayChange(change.key)) continue
-      }
+      if (mayChange !== undefined && !this.isPermitted({ place, at }, mayChange)) continue
       const cell = { name: mark.name, slot: slotOf(mark, log, place, at), stamp, place, at }
       if (this.#keep(cell)) kept.push(cell)
     }
     return kept
+  }
+
+  /**
+   * For a writer that may change only some keys. What a reader cannot open does not count, or any entry
+   * could be erased with it. An agent without keys cannot tell.
+   */
+  isPermitted({ place, at }: Pick<Cell, 'place' | 'at'>, mayChange: KeyTest): boolean {
+    const change = this.#changeAt(place, at)
+    return change === undefined ? this.#keys.isEmpty : mayChange(change.key)
+  }
+
+  /** Whether a batch that can be read has changes that are not permitted. */
+  oversteps(place: number, mayChange: KeyTest): boolean {
+    const { marks, plain } = this.#open.take(place, () => this.#openBatch(place))
+    return plain !== undefined && marks.some((_, at) => !this.isPermitted({ place, at }, mayChange))
   }
 
   /** The changes that make up an entry at present, the value first. */
@@ -145,7 +159,10 @@ export class Entries {
   #changeAt(place: number, at: number): Change | undefined {
     const piece = this.pieceOf({ place, at })
     const { marks } = this.#open.take(place, () => this.#openBatch(place))
-    return piece && openChange(marks[at] as ChangeMark, piece.bytes, piece.salt)
+    const mark = marks[at] as ChangeMark
+    const change = piece && openChange(mark, piece.bytes, piece.salt)
+    // Permissions are about the key, and entries are found by the name.
+    return change && equalBytes(this.#keys.nameOf(change.key), mark.name) ? change : undefined
   }
 
   #openBatch(place: number): OpenBatch {
@@ -154,7 +171,8 @@ export class Entries {
     if (!decoded.ok || !marked.ok) return { marks: [], plain: undefined, salts: noSalts }
     const { marks } = marked.value
     const batchKey = this.#keys.batchKey(decoded.value.epoch, decoded.value.salt)
-    if (batchKey === undefined) return { marks, plain: undefined, salts: noSalts }
+    if (batchKey === undefined || this.#keys.isEmpty)
+      return { marks, plain: undefined, salts: noSalts }
     const plain = openContent(marked.value, batchKey)
     return { marks, plain, salts: changeSalts(batchKey, marks.length) }
   }
@@ -175,6 +193,15 @@ export function currentCells(cells: readonly Cell[]): readonly Cell[] {
   return value === undefined
     ? cells
     : cells.filter(({ slot, stamp }) => slot === 0 || stamp > value.stamp)
+}
+
+/** Whether some entry consists of a change of this batch at present. */
+export function isCurrent(store: VaultStore, { place, content }: StoredBatch): boolean {
+  const marked = readMarks(content)
+  const { marks } = marked.ok ? marked.value : { marks: [] }
+  return marks.some(({ name }) =>
+    currentCells(store.cells(name)).some((cell) => cell.place === place),
+  )
 }
 
 export function* cellsByName(store: VaultStore): Generator<readonly Cell[]> {

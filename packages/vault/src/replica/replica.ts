@@ -7,6 +7,7 @@ import type { AgentId } from '@myelin/identity'
 import { type Batch, type BatchPlace, decodeHead, type SeenBatch } from '../batches/batch.ts'
 import {
   decodeWithdrawal,
+  isCleaned,
   isPermits,
   isWithdrawal,
   type MarkedContent,
@@ -29,6 +30,7 @@ import { type HybridClock, isAheadOf } from '../stamp.ts'
 import { currentCells, Entries, type PlacedChange } from './entries.ts'
 import { Gaps } from './gaps.ts'
 import { keyOf, Logs, noBatch, predecessorOf, type StampTest } from './logs.ts'
+import { Valueless } from './valueless.ts'
 
 /** Why a batch was not taken. The first four are no faults of the writer. */
 export type TakeFault =
@@ -58,6 +60,8 @@ export interface Taken {
   readonly permits: readonly Permit[]
   /** Whether the writer has signed two batches with this number. */
   readonly isFork: boolean
+  /** Whether some of it does not count, because its writer had no permission. */
+  readonly isUnpermitted: boolean
 }
 
 export interface LackedOptions {
@@ -70,13 +74,13 @@ type Content =
   | { readonly kind: 'changes'; readonly marked: MarkedContent }
   | { readonly kind: 'permits'; readonly permits: readonly Permit[] }
   | { readonly kind: 'withdrawal'; readonly withdrawal: Withdrawal }
-  | { readonly kind: 'deleted' }
 
 export class Replica {
   readonly #parts: ReplicaParts
   readonly logs: Logs
   readonly entries: Entries
   readonly gaps: Gaps
+  readonly #valueless: Valueless
   /** Logs that went on after a gap, with batches here that may be in that gap. */
   readonly #unsettled = new Set<LogNumber>()
   /** Heads by log. The same ones are compared several times. */
@@ -87,6 +91,7 @@ export class Replica {
     this.gaps = new Gaps({ ...parts, founder: parts.permissions.founder })
     this.logs = new Logs(parts.store, this.gaps, (stamp) => parts.clock.isAhead(stamp))
     this.entries = new Entries(parts.store, parts.keys)
+    this.#valueless = new Valueless(parts.store)
     this.#restore()
   }
 
@@ -117,7 +122,7 @@ export class Replica {
     if (content.value.kind === 'permits') {
       const { permits } = content.value
       this.#permit(permits)
-      return ok({ place, cells: [], permits, isFork })
+      return ok({ place, cells: [], permits, isFork, isUnpermitted: false })
     }
     if (content.value.kind === 'withdrawal') {
       const { instance, batches } = content.value.withdrawal
@@ -127,7 +132,11 @@ export class Replica {
     }
     const isWithdrawn = this.logs.isWithdrawn(appended.log, batch.id)
     const cells = isWithdrawn ? [] : this.#merge(batch, content.value, appended, verdict)
-    return ok({ place, cells, permits: [], isFork })
+    if (isCleaned(batch.content)) this.#valueless.add(place)
+    const isUnpermitted =
+      verdict.kind === 'refused' ||
+      (!verdict.isWhole && this.entries.oversteps(place, verdict.mayChange))
+    return ok({ place, cells, permits: [], isFork, isUnpermitted })
   }
 
   /**
@@ -261,24 +270,29 @@ export class Replica {
 
   /** Whether the writer of a change had permission for it, and it is neither withdrawn nor gone. */
   counts({ key, cell }: PlacedChange): boolean {
-    const { store, permissions } = this.#parts
-    const batch = store.batch(cell.place) as StoredBatch
-    const head = decodeHead(batch.head)
-    if (!head.ok || this.logs.isWithdrawn(batch.log, batch.id)) return false
-    if (this.gaps.isGone(head.value)) return false
-    const verdict = permissions.judge(this.logs.agentOf(head.value.writer), head.value)
+    const verdict = this.#verdictOf(this.#parts.store.batch(cell.place) as StoredBatch)
     return verdict.kind === 'accepted' && verdict.mayChange(key)
   }
 
   /** Whether a change of a batch is merged into the entries. */
   isMerged(batch: StoredBatch, at: number): boolean {
-    const head = decodeHead(batch.head)
-    if (!head.ok || this.logs.isWithdrawn(batch.log, batch.id)) return false
-    if (this.gaps.isGone(head.value)) return false
-    const verdict = this.#parts.permissions.judge(this.logs.agentOf(head.value.writer), head.value)
+    const verdict = this.#verdictOf(batch)
     if (verdict.kind !== 'accepted' || verdict.isWhole) return verdict.kind === 'accepted'
-    const [change] = this.entries.changesIn(batch.place, batch.place, (_mark, i) => i === at)
-    return change === undefined || verdict.mayChange(change.key)
+    return this.entries.isPermitted({ place: batch.place, at }, verdict.mayChange)
+  }
+
+  /** Batches whose values are needed and were left out. Ask when this copy has all that another one has. */
+  valueless(): readonly Required<DamagedBatch>[] {
+    const needed = this.#valueless.needed((batch) => this.#verdictOf(batch).kind === 'accepted')
+    return needed.map(({ log, seq, place, id }) => ({ log, seq, place, valuesOf: id }))
+  }
+
+  /** What is withdrawn or gone counts as refused. */
+  #verdictOf({ head: bytes, log, id }: StoredBatch): Verdict {
+    const head = decodeHead(bytes)
+    if (!head.ok || this.logs.isWithdrawn(log, id) || this.gaps.isGone(head.value))
+      return { kind: 'refused' }
+    return this.#parts.permissions.judge(this.logs.agentOf(head.value.writer), head.value)
   }
 
   stampOf({ head }: StoredBatch): number {
@@ -294,6 +308,7 @@ export class Replica {
     // What was cut off at the end is appended.
     if (place === undefined) store.append({ ...stored, place: store.size + 1 })
     else store.replaceBatch({ ...stored, place })
+    if (isCleaned(content)) this.#valueless.add(place ?? store.size)
   }
 
   /** Whether a batch belongs where one is damaged. */
@@ -367,17 +382,16 @@ export class Replica {
 
   /** Which batches count has changed, so all entries are computed anew. */
   #mergeAgain(): void {
-    const { store, permissions } = this.#parts
+    const { store } = this.#parts
     store.clearCells()
     for (let place = 1; place <= store.size; place += 1) {
       const batch = store.batch(place)
       if (batch === undefined) continue
       const head = decodeHead(batch.head)
       const content = readContent(batch.content)
-      if (!head.ok || !content.ok || this.logs.isWithdrawn(batch.log, batch.id)) continue
-      if (this.gaps.isGone(head.value)) continue
-      const verdict = permissions.judge(this.logs.agentOf(head.value.writer), head.value)
-      this.#merge({ head: head.value }, content.value, { log: batch.log, place }, verdict)
+      if (!head.ok || !content.ok) continue
+      const at = { log: batch.log, place }
+      this.#merge({ head: head.value }, content.value, at, this.#verdictOf(batch))
     }
   }
 
@@ -402,7 +416,6 @@ function isAt({ seq, id }: SeenBatch, end: LogEnd): boolean {
 function readContent(
   content: Uint8Array,
 ): Result<Content, 'content_malformed' | 'permit_malformed'> {
-  if (content.length === 0) return ok({ kind: 'deleted' })
   if (isPermits(content)) {
     const permits = decodePermits(content)
     return permits.ok ? ok({ kind: 'permits', permits: permits.value }) : permits

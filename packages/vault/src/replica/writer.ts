@@ -58,6 +58,8 @@ export class Writer {
   #waiting: Waiting[] = []
   #running: Promise<void> | undefined
   #instance: Uint8Array
+  /** Whether the present log was begun before this opening, so that a backup may have cut it. */
+  #isResumed: boolean
   /** The ends of the other logs that the last own batch names, or that came before it. */
   #seen: LogEnds = new Map()
 
@@ -65,6 +67,7 @@ export class Writer {
     this.#parts = parts
     const { store } = parts
     const known = store.isCopy === true ? undefined : store.record(instanceRecord)
+    this.#isResumed = known !== undefined
     this.#instance = known ?? this.#newInstance()
   }
 
@@ -89,9 +92,14 @@ export class Writer {
     this.#instance = this.#newInstance()
   }
 
-  /** Whether a place belongs to the present log of this agent. */
-  isOwn({ writer, instance }: Pick<SeenBatch, 'writer' | 'instance'>): boolean {
-    return equalBytes(writer, this.#parts.signer.publicKey) && equalBytes(instance, this.#instance)
+  /**
+   * Whether others can have more of this log than this agent has. Of one that it has begun since the
+   * opening, only a liar says so.
+   */
+  mayLack({ writer, instance }: Pick<SeenBatch, 'writer' | 'instance'>): boolean {
+    const isOwn =
+      equalBytes(writer, this.#parts.signer.publicKey) && equalBytes(instance, this.#instance)
+    return isOwn && this.#isResumed
   }
 
   async close(): Promise<void> {
@@ -277,6 +285,7 @@ export class Writer {
     const { store, random } = this.#parts
     const instance = random.fill(new Uint8Array(instanceBytes))
     store.write(() => store.keepRecord(instanceRecord, instance))
+    this.#isResumed = false
     return instance
   }
 }

@@ -11,13 +11,17 @@ import {
   type Timer,
 } from '@myelin/base'
 import { verifyEd25519Apart } from '@myelin/crypto'
-import { type AgentId, agentIdOf } from '@myelin/identity'
+import type { AgentId } from '@myelin/identity'
 import { type Batch, type SeenBatch, signedBytes } from '../batches/batch.ts'
+import { isCleaned } from '../batches/content.ts'
 import type { DataKeys } from '../batches/data-keys.ts'
 import type { DamagedBatch, StoredBatch, VaultStore } from '../ports.ts'
 import type { TakeFault, Taken } from '../replica/replica.ts'
+import { isAheadOf } from '../stamp.ts'
 import type { Vault } from '../vault.ts'
 import { decodeParcel, encodeParcel, type Parcel } from './parcel.ts'
+import { repairFrom } from './repair.ts'
+import { Suspects, type VaultSuspect, type WrongSending } from './suspects.ts'
 
 /** How members reach each other. */
 export interface VaultNetwork {
@@ -68,14 +72,8 @@ const compareMs = 10_000
 const compareMsMax = 20 * 60_000
 /** How long batches are collected for members that are away. */
 const mailDelayMs = 1000
-
-/** Faults that are no fault of the writer, or not known to be. */
-const passing: ReadonlySet<TakeFault> = new Set([
-  'batch_known',
-  'batch_gone',
-  'batch_missing',
-  'batch_early',
-])
+/** A member that had no values for this copy may get them from others meanwhile. */
+const askAgainMs = 3_600_000
 
 export class Exchange implements AsyncDisposable {
   readonly #parts: ExchangeParts
@@ -84,6 +82,9 @@ export class Exchange implements AsyncDisposable {
   readonly #known = new Map<AgentId, KnownPeer>()
   readonly #comparing = new Map<AgentId, Promise<void>>()
   readonly #posting = new Set<AgentId>()
+  readonly #suspects: Suspects
+  /** When members were last asked for values that are missing. */
+  readonly #askedMs = new Map<AgentId, number>()
   #news: StoredBatch[] = []
   #timer: Timer | undefined
   #pauseMs = compareMs
@@ -92,6 +93,10 @@ export class Exchange implements AsyncDisposable {
 
   constructor(parts: ExchangeParts) {
     this.#parts = parts
+    this.#suspects = new Suspects(parts.clock)
+    const { logs } = parts.vault.replica
+    for (const { number, writer } of logs.all())
+      if (logs.endsOf(number).length > 1) this.#suspects.note(logs.agentOf(writer), 'log_forked')
     this.#watch = parts.vault.watch(({ taken }) => {
       this.#spread(taken.place)
       for (const { agent } of taken.permits) if (!this.#mayHave(agent)) this.#dismiss(agent, taken)
@@ -108,15 +113,11 @@ export class Exchange implements AsyncDisposable {
 
   /** Takes what a member has told or posted. Resolves with its contents if they are sound. */
   async hear(from: AgentId, bytes: Uint8Array): Promise<Parcel | undefined> {
-    const { vault, logger } = this.#parts
-    const decoded = decodeParcel(bytes)
-    if (!decoded.ok) {
-      logger.log('warn', 'vault-parcel-refused', { from, vault: vault.id, fault: decoded.fault })
-      return undefined
-    }
-    const { isBehind } = await this.#take(from, decoded.value)
+    const parcel = this.#decode(from, bytes)
+    if (parcel === undefined) return undefined
+    const { isBehind } = await this.#take(from, parcel)
     if (isBehind) void this.compare(from)
-    return decoded.value
+    return parcel
   }
 
   /** Makes this copy and that of a connected member equal. */
@@ -133,47 +134,46 @@ export class Exchange implements AsyncDisposable {
     return comparing
   }
 
-  /**
-   * Gets damaged batches from connected members. Returns those that nobody had.
-   */
-  async repair(damaged: readonly DamagedBatch[]): Promise<readonly DamagedBatch[]> {
-    const { network, vault, store } = this.#parts
-    let left = damaged
+  /** Gets damaged batches from connected members. Returns those that nobody had. */
+  repair(damaged: readonly DamagedBatch[]): Promise<readonly DamagedBatch[]> {
     // Permits may be damaged, so it is not certain who is a member.
-    for (const member of network.connected()) {
-      if (left.length === 0) break
-      const answer = await network.request(member, this.#requestFor(left)).catch(() => undefined)
-      const parcel = answer && decodeParcel(answer)
-      if (!parcel?.ok) continue
-      const { batches } = parcel.value
-      const areGenuine = await this.#areGenuine(batches)
-      const found = (one: DamagedBatch) =>
-        batches.find((batch, i) => areGenuine[i] && vault.replica.isAt(batch.head, one))
-      store.write(() => {
-        for (const one of left) {
-          const batch = found(one)
-          if (batch !== undefined) vault.replica.repair(one, batch)
-        }
-      })
-      left = left.filter((one) => found(one) === undefined)
-    }
-    if (left.length < damaged.length) vault.replica.mergeAgain()
-    return left
+    return this.#repairFrom(this.#parts.network.connected(), damaged)
   }
 
-  /** Asks as if the logs ended before the damage. */
-  #requestFor(damaged: readonly DamagedBatch[]): Uint8Array {
-    const { vault, store } = this.#parts
-    const { logs } = vault.replica
-    const heads = logs.heads().flatMap((head) => {
-      const number = logs.find(head)?.number
-      const numbers = damaged.filter(({ log }) => log === number).map(({ seq }) => seq)
-      if (numbers.length === 0) return [head]
-      const seq = Math.min(...numbers) - 1
-      const [last] = number === undefined ? [] : store.find(number, seq)
-      return last === undefined ? [] : [{ ...head, seq, id: last.id }]
-    })
-    return this.#encode({ heads })
+  /** Agents that have sent or signed something wrong. */
+  suspects(): readonly VaultSuspect[] {
+    return this.#suspects.all()
+  }
+
+  #repairFrom(members: readonly AgentId[], damaged: readonly DamagedBatch[]) {
+    const { network, vault, store } = this.#parts
+    const ask = async (member: AgentId, heads: readonly SeenBatch[]) => {
+      const answer = await network.request(member, this.#encode({ heads })).catch(() => undefined)
+      const batches = (answer && this.#decode(member, answer)?.batches) ?? []
+      const areGenuine = await this.#areGenuine(batches)
+      return batches.filter((_, i) => areGenuine[i])
+    }
+    return repairFrom(members, damaged, { vault, store, ask })
+  }
+
+  /** Asks a member for values that another one has left out. */
+  async #askForValues(peer: AgentId): Promise<void> {
+    const { vault, clock } = this.#parts
+    const valueless = vault.replica.valueless()
+    if (valueless.length === 0) return this.#askedMs.clear()
+    const askedMs = this.#askedMs.get(peer) ?? Number.NEGATIVE_INFINITY
+    if (clock.monotonicMs() - askedMs < askAgainMs) return
+    this.#askedMs.set(peer, clock.monotonicMs())
+    await this.#repairFrom([peer], valueless)
+  }
+
+  /** Undefined if it is empty or malformed, or if its sender is not heard at present. */
+  #decode(from: AgentId, bytes: Uint8Array): Parcel | undefined {
+    if (bytes.length === 0 || this.#suspects.isIgnored(from)) return undefined
+    const decoded = decodeParcel(bytes)
+    if (decoded.ok) return decoded.value
+    this.#refuse(from, 'vault-parcel-refused', decoded.fault)
+    return undefined
   }
 
   /** What is not given stays empty. */
@@ -206,13 +206,13 @@ export class Exchange implements AsyncDisposable {
     let sent = 0
     for (let forkDepth = forkDepthFirst; forkDepth <= forkDepthMax && !this.#isClosed; ) {
       const parcel = this.#parcelFor(peer, theirs, forkDepth)
-      const answer = decodeParcel(await network.request(peer, parcel))
-      if (!answer.ok) return
-      const { taken } = await this.#take(peer, answer.value)
-      theirs = answer.value
+      const answer = this.#decode(peer, await network.request(peer, parcel))
+      if (answer === undefined) return
+      const { taken } = await this.#take(peer, answer)
+      theirs = answer
       const lacked = this.#lackedBy(theirs, forkDepth).length
       const isForked = vault.replica.isForked(theirs.heads, theirs.wallMs)
-      if (taken === 0 && lacked === 0 && !isForked) return
+      if (taken === 0 && lacked === 0 && !isForked) return await this.#askForValues(peer)
       const isStuck = taken === 0 && lacked === sent
       sent = lacked
       if (!isStuck) continue
@@ -250,10 +250,13 @@ export class Exchange implements AsyncDisposable {
     const { heads, keys, batches, gaps, isInOrder } = parcel
     this.#known.set(from, { heads, aheadMs: parcel.wallMs - clock.wallMs() })
     if (gaps !== undefined && !vault.replica.takeGaps(gaps))
-      logger.log('warn', 'vault-gaps-refused', { from, vault: vault.id })
+      this.#refuse(from, 'vault-gaps-refused', 'gaps_signature')
     if (vault.noticeHeads(heads)) logger.log('warn', 'vault-was-restored', { vault: vault.id })
     // Only those who can read the vault have keys.
     if (vault.may(from, 'read')) this.takeKeys(keys)
+    // Its signature is not checked, so only the sender can be named.
+    if (batches.some(({ head }) => isAheadOf(head.stamp, clock.wallMs())))
+      this.#suspects.note(from, 'batch_early')
     const news = batches.filter((batch) => !vault.replica.isFutile(batch))
     const areGenuine = await this.#areGenuine(news)
     let [taken, isBehind] = [0, false]
@@ -265,10 +268,22 @@ export class Exchange implements AsyncDisposable {
       if (fault === 'batch_missing') missing.add(hexEncode(batch.id))
       if (fault === undefined) taken += 1
       else if (fault === 'batch_missing') isBehind = true
-      else if (!passing.has(fault as TakeFault)) this.#refused(from, batch, fault)
+      else if (fault !== 'batch_known' && fault !== 'batch_gone' && fault !== 'batch_early')
+        this.#refuse(from, 'vault-batch-refused', fault, { seq: batch.head.seq })
     }
     vault.replica.settle(heads)
+    this.#noteValueless(from, heads, news)
     return { taken, isBehind }
+  }
+
+  /** Whether values are needed shows only when this copy has all that the sender has. */
+  #noteValueless(from: AgentId, heads: readonly SeenBatch[], news: readonly Batch[]): void {
+    const { replica } = this.#parts.vault
+    const cleaned = news.filter(({ content }) => isCleaned(content))
+    if (cleaned.length === 0 || heads.some((head) => replica.lacks(head))) return
+    const needed = new Set(replica.valueless().map(({ valuesOf }) => hexEncode(valuesOf)))
+    for (const { id } of cleaned)
+      if (needed.has(hexEncode(id))) this.#suspects.note(from, 'batch_valueless')
   }
 
   #takeOne(batch: Batch, isInOrder: boolean): TakeFault | undefined {
@@ -278,9 +293,12 @@ export class Exchange implements AsyncDisposable {
       taken = vault.replica.take(batch, { isInOrder })
     })
     if (taken?.ok !== true) return taken?.fault
-    if (taken.value.isFork) {
-      const { writer, seq } = batch.head
-      logger.log('warn', 'vault-log-forked', { vault: vault.id, writer: agentIdOf(writer), seq })
+    const { isFork, isUnpermitted } = taken.value
+    const writer = vault.replica.logs.agentOf(batch.head.writer)
+    if (isUnpermitted) this.#suspects.note(writer, 'batch_unpermitted')
+    if (isFork) {
+      this.#suspects.note(writer, 'log_forked')
+      logger.log('warn', 'vault-log-forked', { vault: vault.id, writer, seq: batch.head.seq })
     }
     vault.took(batch, taken.value)
     return undefined
@@ -295,10 +313,12 @@ export class Exchange implements AsyncDisposable {
     vault.keysArrived()
   }
 
-  #refused(from: AgentId, { head: { seq } }: Batch, fault: string): void {
-    this.#parts.logger.log('warn', 'vault-batch-refused', {
-      ...{ from, vault: this.#parts.vault.id, seq, fault },
-    })
+  #refuse(from: AgentId, event: string, fault: WrongSending, more?: { seq: number }): void {
+    const { logger, vault } = this.#parts
+    // The log is not for a liar to fill.
+    if (!this.#suspects.isIgnored(from))
+      logger.log('warn', event, { from, vault: vault.id, ...more, fault })
+    this.#suspects.blame(from, fault)
   }
 
   /** Tells connected members about a new batch, together with others of this turn. */
