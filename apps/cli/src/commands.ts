@@ -221,6 +221,10 @@ export const commands: readonly CommandEntry[] = [
     load: async () => (await import('./commands/vault/history.ts')).vaultHistory,
   },
   {
+    name: 'vault export',
+    load: async () => (await import('./commands/vault/export.ts')).vaultExport,
+  },
+  {
     name: 'vault revoke',
     load: async () => (await import('./commands/vault/revoke.ts')).vaultRevoke,
   },

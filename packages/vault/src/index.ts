@@ -34,6 +34,7 @@ export {
   signReceipt,
   verifyReceipt,
 } from './receipts/receipt.ts'
+export type { ConsentEvent, ConsentRecord } from './rights/consents.ts'
 export { encodePermits, type VaultRight, type VaultRule, vaultRights } from './rights/permits.ts'
 export { Exchange, type ExchangeParts, type VaultNetwork } from './sync/exchange.ts'
 export {

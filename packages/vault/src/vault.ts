@@ -21,6 +21,7 @@ import type { Piece, PlacedChange } from './replica/entries.ts'
 import { encodeSum } from './replica/fold.ts'
 import { Replica, type Taken } from './replica/replica.ts'
 import { Writer } from './replica/writer.ts'
+import { type ConsentRecord, consentRecords } from './rights/consents.ts'
 import { Permissions } from './rights/permissions.ts'
 import { encodePermits, type VaultRight, type VaultRule } from './rights/permits.ts'
 import { HybridClock, stampAt, wallMsOf } from './stamp.ts'
@@ -277,6 +278,16 @@ export class Vault implements AsyncDisposable {
   /** What other agents may do. The founder may do everything. */
   members(): ReadonlyMap<AgentId, readonly VaultRule[]> {
     return this.#permissions.members(this.#parts.clock.wallMs())
+  }
+
+  /** What the founder has ever permitted, and what has become of it. */
+  consents(): readonly ConsentRecord[] {
+    const { id: vault, founder } = this
+    return consentRecords(this.replica.permits(), {
+      vault,
+      founder,
+      nowMs: this.#parts.clock.wallMs(),
+    })
   }
 
   may(agent: AgentId, right: VaultRight, key?: string): boolean {

@@ -40,8 +40,12 @@ export const vaultCalls: {
     return {}
   },
   'vault-get': async ({ vault: name, key }, { agent }) => {
-    const value = (await agent.vault.get(name)).get(key)
-    return value === undefined ? {} : { value: encode(value) }
+    const vault = await agent.vault.get(name)
+    const [value, updates] = [vault.get(key), vault.updates(key)]
+    return {
+      ...(value !== undefined && { value: encode(value) }),
+      ...(updates.length > 0 && { updates: updates.map((update) => base64urlEncode(update)) }),
+    }
   },
   'vault-keys': async ({ vault: name, prefix }, { agent }) => ({
     keys: (await agent.vault.get(name)).keys(prefix),
@@ -68,18 +72,25 @@ export const vaultCalls: {
     return { ...next, changes: next.changes.map((change) => describeChange(change, agent)) }
   },
   'vault-permit': async (params, { agent }) => {
-    const { vault: name, agent: written, rights, prefix, purpose, forMs } = params
+    const { vault: name, agent: written, rights, prefix, except, purpose, forMs } = params
     const vault = await agent.vault.get(name)
     const member = [...vault.members().keys()].find((id) => id === written)
     const id = member ?? targetOf(agent, written)
     const untilMs = forMs === undefined ? undefined : Date.now() + forMs
-    const rule = { may: rights as VaultRight[], prefix, purpose, untilMs }
+    const rule = { may: rights as VaultRight[], prefix, except, purpose, untilMs }
     await vault.permit(id, rights.length === 0 ? [] : [rule])
     return { agent: id }
   },
   'vault-clean': async ({ vault, olderThanMs }, { agent }) =>
     await (await agent.vault.get(vault)).clean(olderThanMs),
-  'vault-check': async ({ vault }, { agent, signal }) => await agent.vault.check(vault, { signal }),
+  'vault-consents': async ({ vault }, { agent }) => ({
+    records: (await agent.vault.get(vault)).consents(),
+  }),
+  'vault-check': async ({ vault }, { agent, signal }) => {
+    const check = await agent.vault.check(vault, { signal })
+    const suspects = check.suspects.map((one) => ({ ...one, name: nameOf(one.agent, agent) }))
+    return { ...check, suspects }
+  },
   'vault-prove': async ({ vault: name, key }, { agent }) =>
     await (await agent.vault.get(name)).prove(key),
 }

@@ -1,7 +1,7 @@
 // The control protocol for vaults. Values are MessagePack in base64url. Pure.
 
 import type { AgentId } from '@myelin/identity'
-import type { VaultProof, VaultRule } from '@myelin/vault'
+import type { ConsentRecord, VaultProof, VaultRule, VaultSuspect } from '@myelin/vault'
 import { type Check, checks, type Schema } from '@myelin/wire'
 import type { VaultCheck } from '../vault/agent-vaults.ts'
 import { controlTextBytesMax, controlTimeoutMsMax } from './limits.ts'
@@ -60,7 +60,8 @@ export interface VaultMethods {
   'vault-forget': { params: Named; result: Nothing }
   'vault-get': {
     params: Named & { readonly key: string }
-    result: { readonly value?: string }
+    /** `updates`, in base64url, are those of a document. */
+    result: { readonly value?: string; readonly updates?: readonly string[] }
   }
   'vault-keys': {
     params: Named & { readonly prefix?: string }
@@ -90,6 +91,7 @@ export interface VaultMethods {
       readonly agent: string
       readonly rights: readonly string[]
       readonly prefix?: string
+      readonly except?: readonly string[]
       readonly purpose?: string
       readonly forMs?: number
     }
@@ -100,7 +102,13 @@ export interface VaultMethods {
     params: Named & { readonly olderThanMs: number }
     result: { readonly batches: number; readonly removed: number }
   }
-  'vault-check': { params: Named; result: VaultCheck }
+  'vault-consents': { params: Named; result: { readonly records: readonly ConsentRecord[] } }
+  'vault-check': {
+    params: Named
+    result: Omit<VaultCheck, 'suspects'> & {
+      readonly suspects: readonly (VaultSuspect & { readonly name: string })[]
+    }
+  }
   'vault-prove': { params: Named & { readonly key: string }; result: VaultProof }
 }
 
@@ -128,12 +136,14 @@ export const vaultSchemas = (
   'vault-permit': {
     vault: text,
     agent: text,
-    rights: listOf(text, 3),
+    rights: listOf(text, 4),
     prefix: optional(text),
+    except: optional(listOf(text, 64)),
     purpose: optional(text),
     forMs: optional(count),
   },
   'vault-clean': { vault: text, olderThanMs: count },
+  'vault-consents': { vault: text },
   'vault-check': { vault: text },
   'vault-prove': { vault: text, key: text },
 })

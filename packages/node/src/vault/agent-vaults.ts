@@ -14,7 +14,14 @@ import {
 import { wipe } from '@myelin/crypto'
 import type { Agent, Received } from '@myelin/fabric'
 import { type AgentId, openHomeKey } from '@myelin/identity'
-import type { Exchange, ProvenEntry, Vault, VaultNews, VaultStore } from '@myelin/vault'
+import type {
+  Exchange,
+  ProvenEntry,
+  Vault,
+  VaultNews,
+  VaultStore,
+  VaultSuspect,
+} from '@myelin/vault'
 import { registerBytes } from '../control/byte-types.ts'
 import { NodeError } from '../errors.ts'
 import type { Home } from '../home/home.ts'
@@ -49,6 +56,8 @@ export interface VaultCheck {
   /** Whether the copy was as this agent had written it. */
   readonly isWhole: boolean
   readonly isRepaired: boolean
+  /** Agents that have sent or signed something wrong. */
+  readonly suspects: readonly VaultSuspect[]
 }
 
 interface OpenVault {
@@ -200,7 +209,9 @@ export class AgentVaults {
     const { batches, damaged, areEntriesWhole } = await vault.check(signal)
     const left = damaged.length === 0 ? [] : ((await running?.exchange.repair(damaged)) ?? damaged)
     const isWhole = damaged.length === 0 && areEntriesWhole
-    return { batches, damaged: damaged.length, isWhole, isRepaired: !isWhole && left.length === 0 }
+    const isRepaired = !isWhole && left.length === 0
+    const suspects = running?.exchange.suspects() ?? []
+    return { batches, damaged: damaged.length, isWhole, isRepaired, suspects }
   }
 
   /** Deletes the copy of this agent. Others keep theirs. */

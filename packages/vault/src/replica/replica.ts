@@ -24,6 +24,7 @@ import type {
   StoredLog,
   VaultStore,
 } from '../ports.ts'
+import type { DatedPermit } from '../rights/consents.ts'
 import type { Permissions, Verdict } from '../rights/permissions.ts'
 import { decodePermits, type Permit } from '../rights/permits.ts'
 import { type HybridClock, isAheadOf } from '../stamp.ts'
@@ -395,17 +396,26 @@ export class Replica {
     }
   }
 
-  /** Reads the permits again, which are all in the logs of the founder. */
+  /** All permits, which are in the logs of the founder. */
+  permits(): readonly DatedPermit[] {
+    const { store, permissions } = this.#parts
+    const logs = this.logs
+      .all()
+      .filter(({ writer }) => this.logs.agentOf(writer) === permissions.founder)
+    return logs
+      .flatMap(({ number }) => store.permitPlaces(number))
+      .flatMap((place) => {
+        const batch = store.batch(place) as StoredBatch
+        const [permits, stamp] = [decodePermits(batch.content), this.stampOf(batch)]
+        return permits.ok ? permits.value.map((permit) => ({ ...permit, stamp })) : []
+      })
+  }
+
   #restore(): void {
-    const { store, permissions, clock } = this.#parts
-    for (const { number, writer } of this.logs.all()) {
+    const { permissions, clock } = this.#parts
+    for (const { number } of this.logs.all())
       for (const { stamp } of this.logs.endsOf(number)) clock.observe(stamp)
-      if (this.logs.agentOf(writer) !== permissions.founder) continue
-      for (const place of store.permitPlaces(number)) {
-        const permits = decodePermits((store.batch(place) as StoredBatch).content)
-        if (permits.ok) for (const permit of permits.value) permissions.add(permit)
-      }
-    }
+    for (const permit of this.permits()) permissions.add(permit)
   }
 }
 

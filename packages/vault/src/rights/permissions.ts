@@ -42,7 +42,7 @@ export class Permissions {
   /** Whether some agent may, or could once, change only entries with a prefix. */
   get dependOnKeys(): boolean {
     return [...this.#permits.values()].some((permits) =>
-      permits.some(({ rules }) => rules.some(({ prefix = '' }) => prefix !== '')),
+      permits.some(({ rules }) => rules.some((rule) => !isForAll(rule))),
     )
   }
 
@@ -76,10 +76,9 @@ export class Permissions {
   may(agent: AgentId, right: VaultRight, nowMs: number, key?: string): boolean {
     if (agent === this.#founder) return true
     const rules = this.members(nowMs).get(agent) ?? []
-    return rules.some(
-      ({ may, prefix = '' }) =>
-        may.includes(right) && (key === undefined || key.startsWith(prefix)),
-    )
+    const granting = rules.filter(({ may }) => may.includes(right))
+    if (key === undefined) return granting.length > 0
+    return granting.some((rule) => covers(rule, key)) && !isBlocked(rules, key)
   }
 
   /** Whether an agent may get an entry for a purpose. A rule without a purpose permits all of them. */
@@ -89,12 +88,11 @@ export class Permissions {
     nowMs: number,
   ): boolean {
     const rules = this.members(nowMs).get(agent) ?? []
-    return rules.some(
-      (rule) =>
-        (rule.may.includes('ask') || rule.may.includes('read')) &&
-        key.startsWith(rule.prefix ?? '') &&
-        (rule.purpose === undefined || rule.purpose === purpose),
-    )
+    const permits = (rule: VaultRule) =>
+      (rule.may.includes('ask') || rule.may.includes('read')) &&
+      covers(rule, key) &&
+      (rule.purpose === undefined || rule.purpose === purpose)
+    return rules.some(permits) && !isBlocked(rules, key)
   }
 
   judge(writer: AgentId, head: BatchHead): Verdict {
@@ -105,15 +103,29 @@ export class Permissions {
     const later = permits.filter(
       (permit) => permit.version > head.permits && !isBeforeCut(permit, head),
     )
-    const judges = [known?.rules ?? [], ...later.map(({ rules }) => rules)].map((rules) =>
-      rules.filter((rule) => rule.may.includes('write') && isCurrent(rule, wallMsOf(head.stamp))),
+    const current = [known?.rules ?? [], ...later.map(({ rules }) => rules)].map((rules) =>
+      rules.filter((rule) => isCurrent(rule, wallMsOf(head.stamp))),
     )
+    const judges = current.map((rules) => rules.filter(({ may }) => may.includes('write')))
     if (judges.some((rules) => rules.length === 0)) return refused
-    if (judges.every((rules) => rules.some(({ prefix = '' }) => prefix === ''))) return accepted
+    const blocking = current.flat().filter(({ except = [] }) => except.length > 0)
+    if (blocking.length === 0 && judges.every((rules) => rules.some(isForAll))) return accepted
     const mayChange = (key: string) =>
-      judges.every((rules) => rules.some(({ prefix = '' }) => key.startsWith(prefix)))
+      judges.every((rules) => rules.some((rule) => covers(rule, key))) && !isBlocked(blocking, key)
     return { kind: 'accepted', mayChange, isWhole: false }
   }
+}
+
+function isForAll({ prefix = '', except = [] }: VaultRule): boolean {
+  return prefix === '' && except.length === 0
+}
+
+function covers({ prefix = '' }: VaultRule, key: string): boolean {
+  return key.startsWith(prefix)
+}
+
+function isBlocked(rules: readonly VaultRule[], key: string): boolean {
+  return rules.some(({ except = [] }) => except.some((prefix) => key.startsWith(prefix)))
 }
 
 function isCurrent({ untilMs }: VaultRule, nowMs: number): boolean {

@@ -9,7 +9,7 @@ import { permitsContent } from '../batches/content.ts'
 import { keyBytesMax, permitsMax, rulesMax } from '../limits.ts'
 
 /**
- * - `read`: gets the keys, so it can read everything below the prefix.
+ * - `read`: gets the keys, so it can read everything.
  * - `write`: changes entries below the prefix.
  * - `carry`: keeps and forwards the vault without reading it.
  * - `ask`: gets single entries below the prefix from an agent that can read them.
@@ -21,6 +21,8 @@ export interface VaultRule {
   readonly may: readonly VaultRight[]
   /** Only for entries whose key begins like this. Without it, for all. */
   readonly prefix?: string | undefined
+  /** Entries below these prefixes are blocked for `write` and `ask`, whatever another rule permits. */
+  readonly except?: readonly string[] | undefined
   /** What the data may be used for. */
   readonly purpose?: string | undefined
   readonly untilMs?: number | undefined
@@ -73,13 +75,16 @@ function readPermit(value: unknown): Permit | undefined {
 
 function isRule(value: unknown): value is VaultRule {
   if (typeof value !== 'object' || value === null) return false
-  const { may, prefix, purpose, untilMs } = value as Record<string, unknown>
+  const { may, prefix, except = [], purpose, untilMs } = value as Record<string, unknown>
   const isText = (text: unknown) =>
     text === undefined || (typeof text === 'string' && text.length <= keyBytesMax)
   return (
     Array.isArray(may) &&
     may.every((right) => vaultRights.includes(right)) &&
     isText(prefix) &&
+    Array.isArray(except) &&
+    except.length <= rulesMax &&
+    except.every((one) => typeof one === 'string' && isText(one)) &&
     isText(purpose) &&
     (untilMs === undefined || isCount(untilMs))
   )

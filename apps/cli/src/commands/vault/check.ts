@@ -3,12 +3,14 @@
 import { openAgentControl } from '../../agent/agent-control.ts'
 import { agentOptions, loadAgentSettings } from '../../agent/agent-home.ts'
 import { defineCommand } from '../../command.ts'
+import { printable } from '../../terminal/output.ts'
 
 export const vaultCheck = defineCommand({
   name: 'vault check',
   summary: 'Look whether the copy of this agent was changed from outside, and repair it.',
   details: [
     'Every change in a vault is signed by its writer. Damaged ones are fetched from connected agents that have a copy. The exit code is 1 if some are still missing.',
+    'Also names agents that have sent or signed something wrong.',
   ],
   options: { ...agentOptions },
   operands: { vault: { describes: 'Name or id of the vault.' } },
@@ -17,13 +19,18 @@ export const vaultCheck = defineCommand({
     const settings = await loadAgentSettings({ options, environment })
     await using control = await openAgentControl(settings)
     const check = await control.call('vault-check', operands, signal)
-    const { batches, damaged, isWhole, isRepaired } = check
+    const { batches, damaged, isWhole, isRepaired, suspects } = check
     output.result(check, () => [
       isWhole
         ? `intact: ${batches} batches`
         : isRepaired
           ? `repaired: ${damaged} of ${batches} batches were damaged`
           : `DAMAGED: ${damaged} of ${batches} batches; connect to an agent that has a copy and try again`,
+      ...suspects.flatMap(({ agent, name, faults, isIgnored }) => {
+        const who = printable(name || agent)
+        const lines = Object.entries(faults).map(([fault, count]) => `${who}: ${count} × ${fault}`)
+        return isIgnored ? [...lines, `${who} is not heard at present`] : lines
+      }),
     ])
     return isWhole || isRepaired ? 0 : 1
   },

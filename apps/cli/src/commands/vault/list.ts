@@ -20,12 +20,13 @@ export const vaultList = defineCommand({
       const rows = found.vaults.flatMap(({ name, id, members }) => [
         [printable(name), id, '', ''],
         ...members.flatMap((member) =>
-          member.rules.map(({ may, prefix = '' }) => {
+          member.rules.map(({ may, prefix = '', except = [] }) => {
+            const where = [prefix, ...except.map((one) => `except ${one}`)].join(' ').trim()
             return [
               '',
               '',
               printable(member.name || member.agent),
-              `${may.join(', ')} ${printable(prefix)}`.trim(),
+              `${may.join(', ')} ${printable(where)}`.trim(),
             ]
           }),
         ),

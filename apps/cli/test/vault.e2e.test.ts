@@ -1,0 +1,59 @@
+// `myelin vault` with two agents, each a process of its own.
+
+import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, test } from 'node:test'
+import { verifies } from '@myelin/testkit'
+import { type Member, startMembers } from './member.ts'
+
+const root = mkdtempSync(join(tmpdir(), 'myelin-vault-'))
+after(() => rmSync(root, { recursive: true }))
+
+const linesOf = (text: string) =>
+  text
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line))
+
+test('a vault is shared with exceptions, changed, exported and revoked', async () => {
+  verifies('R235', 'R236')
+  await using open = new AsyncDisposableStack()
+  const [alice, bob] = (await startMembers(root, ['alice', 'bob'], open)) as [Member, Member]
+  await bob.ok('join', (await alice.json('invite')).token)
+  await alice.ok('vault', 'create', 'project')
+  await alice.ok('vault', 'set', 'project', 'task/1', '{"title":"write"}')
+  const rights = ['--may', 'read', '--may', 'write', '--may', 'ask']
+  await alice.ok(
+    'vault',
+    'share',
+    'project',
+    'bob',
+    ...rights,
+    '--except',
+    'pay/',
+    '--purpose',
+    'work',
+  )
+  assert.match(await alice.ok('vault', 'list'), /bob +read, write, ask except pay\//)
+  await bob.ok('vault', 'join', 'project')
+  await bob.until(
+    async () => (await bob.run('vault', 'get', 'project', 'task/1')).code === 0 || undefined,
+  )
+  await bob.ok('vault', 'add', 'project', 'done', '2')
+  assert.match((await bob.run('vault', 'set', 'project', 'pay/bob', '1')).stderr, /may not change/)
+
+  assert.deepEqual(
+    linesOf(await bob.ok('vault', 'export', 'project')).map(({ key, payload }) => [key, payload]),
+    [
+      ['done', 2],
+      ['task/1', { title: 'write' }],
+    ],
+  )
+  await alice.ok('vault', 'revoke', 'project', 'bob')
+  const [record, ...others] = linesOf(await alice.ok('vault', 'export', 'project', '--consents'))
+  const states = record.events.map(({ state }: { state: string }) => state)
+  assert.deepEqual([record.purpose, states, others], ['work', ['given', 'withdrawn'], []])
+  assert.match(await alice.ok('vault', 'check', 'project'), /^intact: \d+ batches$/)
+})
