@@ -4,7 +4,14 @@
 import { type Clock, silentLogger } from '@myelin/base'
 import { AgentKeys } from '@myelin/identity'
 import type { SeededRandom, Simulation } from '@myelin/testkit'
-import { DataKeys, Exchange, entryValue, Vault, type VaultStore } from '@myelin/vault'
+import {
+  DataKeys,
+  Exchange,
+  entryValue,
+  type StoredBatch,
+  Vault,
+  type VaultStore,
+} from '@myelin/vault'
 import { must } from '../scenario.ts'
 import { VaultDisk } from './disk.ts'
 import { expectedEntries } from './model.ts'
@@ -160,8 +167,18 @@ export class Copies {
     const disk = this.#disks[at] as VaultDisk
     disk.restore(disk.backup(part))
     this.#open(at, isCopy)
-    const there = new Set(this.#copies.flatMap((copy) => this.#numbersAt(copy)))
+    const there = new Set(this.#copies.flatMap((copy) => this.#numbersAt(copy, this.#isWithdrawn)))
     this.#confirmed = this.#confirmed.filter((one) => there.has(one) || this.#replaced.has(one))
+  }
+
+  /** By what any copy knows. What its writer has written again in its place may be lost with a disk. */
+  readonly #isWithdrawn = ({ vault, store }: Copy, place: number): boolean => {
+    const { log, id } = store.batch(place) as StoredBatch
+    const named = vault.replica.logs.byNumber(log)
+    return this.#copies.some(({ vault: { replica } }) => {
+      const there = replica.logs.find(named)
+      return there !== undefined && replica.logs.isWithdrawn(there.number, id)
+    })
   }
 
   async #clean(at: number, ageMs: number): Promise<void> {
@@ -181,9 +198,12 @@ export class Copies {
     return changes.some(({ atMs }) => atMs > this.#simulation.wallMs + 60_000)
   }
 
-  #numbersAt({ vault, store }: Copy): readonly unknown[] {
-    const changes = vault.replica.entries.changesIn(1, store.size)
-    const counting = changes.filter((one) => one.kind === 'set' && vault.replica.counts(one))
+  #numbersAt(copy: Copy, isLeftOut?: (copy: Copy, place: number) => boolean): readonly unknown[] {
+    const { replica } = copy.vault
+    const counting = replica.entries
+      .changesIn(1, copy.store.size)
+      .filter((one) => one.kind === 'set' && replica.counts(one))
+      .filter(({ cell }) => isLeftOut?.(copy, cell.place) !== true)
     return counting.map((one) => entryValue([one]))
   }
 
