@@ -32,6 +32,19 @@ export const plantedVaultBugs = [
     },
   },
   {
+    name: 'vault-false-name',
+    what: 'a writer changes an entry outside its prefix by giving its name to a permitted key',
+    edits: edit(
+      `${vault}/replica/entries.ts`,
+      'equalBytes(this.#keys.nameOf(change.key), mark.name) ? change : undefined',
+      'change',
+    ),
+    by: {
+      test: 'packages/vault/test/liars.test.ts',
+      title: 'a member that may write below a prefix cannot touch other entries',
+    },
+  },
+  {
     name: 'vault-sums-anew',
     what: 'what an agent adds replaces what it has added before',
     edits: edit(
