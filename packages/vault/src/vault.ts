@@ -118,9 +118,7 @@ export class Vault implements AsyncDisposable {
   /** The keys with a prefix, sorted. */
   keys(prefix = ''): readonly string[] {
     this.#requireKeys()
-    this.#keys ??= new Set(
-      [...this.replica.entries.all()].filter(isThere).map(([first]) => (first as Change).key),
-    )
+    this.#keys ??= this.replica.entries.keys()
     const found =
       prefix === '' ? [...this.#keys] : [...this.#keys].filter((key) => key.startsWith(prefix))
     return found.sort()

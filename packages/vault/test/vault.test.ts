@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { mock, test } from 'node:test'
 import { AgentKeys } from '@myelin/identity'
 import { verifies } from '@myelin/testkit'
+import { MemoryVaultStore } from '@myelin/vault'
+import { openBatchesMax } from '../src/limits.ts'
 import { Copies, meet, pull } from './copies.ts'
 
 async function pair() {
@@ -147,4 +149,17 @@ test('a copy without replaced values still merges, and a new one gets the curren
   meet(alice, bob)
   assert.deepEqual([bob.get('a'), bob.get('b')], [4, 'stays'])
   assert.deepEqual((await alice.check()).damaged, [])
+})
+
+test('listing the keys reads each batch once', async () => {
+  const store = new MemoryVaultStore()
+  const alice = new Copies().open({ store })
+  const batches = 2 * openBatchesMax
+  for (let i = 0; i < batches; i += 1)
+    await alice.transaction((changes) => {
+      for (let j = 0; j < 10; j += 1) changes.set(`${i}/${j}`, j)
+    })
+  const reads = mock.method(store, 'batch')
+  assert.equal(alice.keys().length, 10 * batches)
+  assert.ok(reads.mock.callCount() <= batches, `${reads.mock.callCount()} reads`)
 })

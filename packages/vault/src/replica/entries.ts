@@ -89,9 +89,22 @@ export class Entries {
     return this.#changes(this.#store.cells(this.#keys.nameOf(key)))
   }
 
-  /** Every entry with its changes. */
-  *all(): Generator<readonly PlacedChange[]> {
-    for (const cells of cellsByName(this.#store)) yield this.#changes(cells)
+  /** The keys of the entries that exist. Reads batch by batch, so that each is decrypted once. */
+  keys(): Set<string> {
+    const byPlace = new Map<number, number[]>()
+    for (const cells of cellsByName(this.#store))
+      for (const { place, at } of currentCells(cells)) {
+        const known = byPlace.get(place)
+        if (known === undefined) byPlace.set(place, [at])
+        else known.push(at)
+      }
+    const keys = new Set<string>()
+    for (const [place, numbers] of byPlace)
+      for (const at of numbers) {
+        const change = this.#changeAt(place, at)
+        if (change !== undefined && change.kind !== 'delete') keys.add(change.key)
+      }
+    return keys
   }
 
   /** All changes of an entry that are still there, the oldest first. */
