@@ -1,5 +1,6 @@
 // myelin vault export: all entries, or who has been permitted what, for other programs.
 
+import { setImmediate } from 'node:timers/promises'
 import { openAgentControl } from '../../agent/agent-control.ts'
 import { agentOptions, loadAgentSettings } from '../../agent/agent-home.ts'
 import { defineCommand } from '../../command.ts'
@@ -37,6 +38,8 @@ export const vaultExport = defineCommand({
       signal,
     )
     for (let from = 0; from < keys.length; from += stepEntries) {
+      // Without a daemon nothing here waits, so Ctrl-C and a closed pipe would go unnoticed.
+      await setImmediate(undefined, { signal })
       const read = keys.slice(from, from + stepEntries).map(async (key) => {
         return { key, ...(await control.call('vault-get', { vault, key }, signal)) }
       })
