@@ -72,6 +72,8 @@ interface Loaded {
   readonly files: VaultFiles
   /** By id. */
   readonly vaults: Map<string, OpenVault>
+  /** Why files could not be opened. Their names are inside. */
+  readonly failures: string[]
 }
 
 const offersMax = 100
@@ -129,7 +131,7 @@ export class AgentVaults {
     if (found?.running !== undefined) return found.running.vault
     const mend =
       found === undefined
-        ? 'list them with: myelin vault list'
+        ? (loaded.failures[0] ?? 'list them with: myelin vault list')
         : `join it: myelin vault join ${name}`
     throw unknownVault(name, mend)
   }
@@ -264,6 +266,7 @@ export class AgentVaults {
       package: loadedPackage,
       files: new VaultFiles(key, random),
       vaults: new Map(),
+      failures: [],
     }
     const folder = this.#folder
     const files = folder === undefined || !existsSync(folder) ? [] : await readdir(folder)
@@ -278,6 +281,7 @@ export class AgentVaults {
         if (file.state === 'open') this.#start(loaded, one)
       } catch (error) {
         // The others can still be used.
+        loaded.failures.push(describeError(error))
         logger.log('error', 'vault-unavailable', { vault: id, reason: describeError(error) })
       }
     }
