@@ -238,6 +238,7 @@ test('a founder that was restored from a backup signs again what others know to 
   const { gaps } = restored.replica
   assert.ok(gaps.take(before))
   assert.equal(gaps.isSplit, true)
+  assert.deepEqual(gaps.listFor(gaps.number), before, 'for a copy that has only the newest')
   restored.checkClock()
   await new Promise((resolve) => setImmediate(resolve))
   assert.equal(gaps.isSplit, false)
@@ -259,4 +260,16 @@ test('a branch that is dated in the future and begins in a gap makes no second e
   meet(restored, bob)
   assert.equal(restored.get('a'), 4)
   assert.deepEqual(restored.replica.lackedBy(bob.replica.logs.heads(), { limit: 10 }), [])
+})
+
+test('a founder that cleans again after a restored backup gives another list another number', async () => {
+  const copies = new Copies()
+  const [keys, store] = [AgentKeys.generate(copies.random), new MemoryVaultStore()]
+  const alice = copies.open({ keys, store })
+  for (let i = 0; i < 5; i += 1) await alice.set('a', i)
+  const restored = copies.open({ keys, store: backupOf(store) })
+  for (let i = 0; i < 5; i += 1) await alice.set('a', i)
+  copies.clock.nowMs += 60_000
+  for (const copy of [alice, restored]) await copy.clean(1000)
+  assert.notEqual(alice.replica.gaps.number, restored.replica.gaps.number)
 })

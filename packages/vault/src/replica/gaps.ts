@@ -24,7 +24,9 @@ import type { LogEnd, VaultSigner, VaultStore } from '../ports.ts'
 
 const version = 1
 const publicKeyBytes = 32
-/** The newest list, and the one that was taken before. */
+/** The lowest bits of the number of a list come from its content. */
+const turnNumbers = 1024
+/** The newest list, and the last one that had something which the newest lacks. */
 const records = ['gaps', 'gaps/before'] as const
 const signatureContext = utf8Encode('myelin vault gaps v1\0')
 
@@ -89,6 +91,12 @@ export class Gaps {
     return this.#newest?.bytes
   }
 
+  /** What a copy may lack whose newest list has this number. */
+  listFor(number: number): Uint8Array | undefined {
+    if (number !== this.number) return this.bytes
+    return this.isSplit ? this.#parts.store.record(records[1]) : undefined
+  }
+
   of(log: Omit<BatchPlace, 'seq'>): LogGaps | undefined {
     return this.#logs.get(keyOf(log))
   }
@@ -124,19 +132,19 @@ export class Gaps {
    * restored backup. Some copies may know nothing of it.
    */
   get isSplit(): boolean {
-    this.#isSplit ??= this.#hasMoreThanNewest()
+    this.#isSplit ??= this.#hasMoreThanNewest(this.all())
     return this.#isSplit
   }
 
-  #hasMoreThanNewest(): boolean {
-    const newest =
-      this.#newest && decodeGaps(this.#newest.bytes.subarray(0, -ed25519SignatureBytes))
-    const listed = new Map(newest?.logs.map((log) => [keyOf(log), log]))
-    return [...this.#logs].some(([key, { before, gaps }]) => {
-      const there = listed.get(key)
+  #hasMoreThanNewest(logs: readonly LogGaps[]): boolean {
+    const listed = new Map(logsIn(this.#newest?.bytes).map((log) => [keyOf(log), log]))
+    return logs.some((log) => {
+      const there = listed.get(keyOf(log))
+      if (there === undefined || there.before < log.before) return true
+      const both = joinGaps([...there.gaps, ...log.gaps])
       const isEqual = (gap: Gap, i: number) =>
-        there?.gaps[i]?.first === gap.first && there.gaps[i].last === gap.last
-      return there?.before !== before || there.gaps.length !== gaps.length || !gaps.every(isEqual)
+        there.gaps[i]?.first === gap.first && there.gaps[i].last === gap.last
+      return !both.every(isEqual)
     })
   }
 
@@ -155,17 +163,22 @@ export class Gaps {
     const old = this.#newest === before ? bytes : before?.bytes
     store.write(() => {
       if (this.#newest !== before) store.keepRecord(name, this.#newest?.bytes as Uint8Array)
-      if (old !== undefined) store.keepRecord(oldName, old.slice())
+      if (old !== undefined && this.#hasMoreThanNewest(logsIn(old)))
+        store.keepRecord(oldName, old.slice())
     })
     return true
   }
 
   /** Signs a new list, which replaces the one before. */
   async sign(logs: readonly LogGaps[], nowMs: number, signer: VaultSigner): Promise<void> {
-    const number = Math.max(this.number + 1, this.#signed + 1, nowMs)
-    this.#signed = number
     const { vault } = this.#parts
-    const body = encodeGaps({ vault, founder: signer.publicKey, number, logs })
+    const list = { vault, founder: signer.publicKey, logs }
+    const turn = Math.max(Math.floor(Math.max(this.number, this.#signed) / turnNumbers) + 1, nowMs)
+    // Copies compare lists by their numbers, and after a restored backup, a turn may come again.
+    const mark = new ByteReader(sha256(encodeGaps({ ...list, number: 0 }))).u16() % turnNumbers
+    const number = Math.floor(turn) * turnNumbers + mark
+    this.#signed = number
+    const body = encodeGaps({ ...list, number })
     this.take(concatBytes(body, await signer.sign(signedBytes(body))))
   }
 
@@ -254,6 +267,10 @@ function decodeGaps(bytes: Uint8Array): SignedGaps | undefined {
     logs.push({ writer, instance, before, gaps })
   }
   return reader.isComplete ? { vault, founder, number, logs } : undefined
+}
+
+function logsIn(signed: Uint8Array | undefined): readonly LogGaps[] {
+  return (signed && decodeGaps(signed.subarray(0, -ed25519SignatureBytes))?.logs) ?? []
 }
 
 function signedBytes(body: Uint8Array): Uint8Array {

@@ -232,8 +232,8 @@ export class Exchange implements AsyncDisposable {
     const batches = mayHave && theirs ? this.#lackedBy(theirs, forkDepth) : []
     const lacksKeys = theirs !== undefined && theirs.epoch < keys.epoch && vault.may(peer, 'read')
     const sent = lacksKeys ? keys.entries().filter(([epoch]) => epoch > theirs.epoch) : []
-    const { number: gapsNumber, bytes } = vault.replica.gaps
-    const gaps = mayHave && theirs && theirs.gapsNumber !== gapsNumber ? bytes : undefined
+    const gapsNumber = vault.replica.gaps.number
+    const gaps = mayHave && theirs ? vault.replica.gaps.listFor(theirs.gapsNumber) : undefined
     const parcel = { forkDepth, gapsNumber, gaps, heads, keys: sent, batches }
     return this.#encode({ isInOrder: true, ...parcel })
   }
