@@ -7,7 +7,7 @@ import { type AgentId, agentIdOf } from '@myelin/identity'
 import { encodeMsgpack } from '@myelin/wire'
 import { type Batch, decodeHead, type SeenBatch } from './batches/batch.ts'
 import { type Change, type ChangeKind, splitContent } from './batches/content.ts'
-import { type DataKeys, dataKeyBytes } from './batches/data-keys.ts'
+import { type DataKeys, dataKeyBytes, keyMark } from './batches/data-keys.ts'
 import { decodeValue, entryValue, isThere, updatesOf } from './entry-value.ts'
 import { VaultError } from './errors.ts'
 import { batchChangesMax, keyBytesMax, valueBytesMax } from './limits.ts'
@@ -88,6 +88,8 @@ export class Vault implements AsyncDisposable {
   readonly #watchers = new Set<(news: VaultNews) => void>()
   readonly #queues = new Set<AsyncQueue<VaultChange>>()
   #tree: BatchTree | undefined
+  /** The number of the last data key that was made here. It is used when its permit is written. */
+  #epochMade = 0
   /** The keys that exist, from the first call that lists them on. */
   #keys: Set<string> | undefined
 
@@ -309,13 +311,23 @@ export class Vault implements AsyncDisposable {
     const { signer, founder, keys, random, keepKeys } = this.#parts
     if (signer.agent !== founder)
       throw new VaultError('VAULT_FORBIDDEN', 'only the founder of a vault can share it')
-    const couldRead = this.may(agent, 'read')
+    const stopsReading = this.may(agent, 'read') && !rules.some(({ may }) => may.includes('read'))
+    const fresh = stopsReading ? random.fill(new Uint8Array(dataKeyBytes)) : undefined
+    const epoch = Math.max(keys.epoch, this.#epochMade) + 1
+    if (fresh !== undefined) this.#epochMade = epoch
+    const named = fresh === undefined ? keys.entries().slice(0, 1) : [[epoch, fresh] as const]
     const cuts = this.replica.logs.endsOfWriter(agent)
     const version = this.#permissions.version + 1
-    await this.#writer.write(encodePermits([{ version, agent, rules, cuts }]))
-    if (!couldRead || this.may(agent, 'read')) return
-    keys.add(keys.epoch + 1, random.fill(new Uint8Array(dataKeyBytes)))
+    const marks = named.map((one) => keyMark(...one))
+    await this.#writer.write(encodePermits([{ version, agent, rules, cuts, keys: marks }]))
+    if (fresh === undefined) return
+    keys.add(epoch, fresh)
     keepKeys(keys)
+  }
+
+  /** Whether a permit of the founder names this data key. */
+  isNamedKey(epoch: number, key: Uint8Array): boolean {
+    return this.#permissions.namesKey(keyMark(epoch, key))
   }
 
   /**

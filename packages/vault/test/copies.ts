@@ -29,6 +29,7 @@ export class Copies {
     offsetMs = 0,
     store = new MemoryVaultStore(),
     keys = AgentKeys.generate(this.random),
+    dataKeys = new DataKeys([[1, this.key]]),
   } = {}) {
     const publicKey = keys.publicKey
     this.#founder ??= keys.agent
@@ -36,7 +37,7 @@ export class Copies {
       id: this.id,
       founder: this.#founder,
       store,
-      keys: new DataKeys([[1, this.key]]),
+      keys: dataKeys,
       signer: { agent: keys.agent, publicKey, sign: (message) => keys.sign(message) },
       clock: { wallMs: () => this.clock.nowMs + offsetMs },
       random: this.random,

@@ -30,10 +30,11 @@ async function members(seed = 'liars', rule: VaultRule = { may: ['read', 'write'
   const all = new Map<AgentId, Member>()
   const dataKeys = new DataKeys([[1, copies.key]])
   const open = (keys = AgentKeys.generate(copies.random), store = new MemoryVaultStore()) => {
-    const vault = copies.open({ keys, store })
+    const own = new DataKeys(dataKeys.entries())
+    const vault = copies.open({ keys, store, dataKeys: own })
     const { wallMs } = copies.clock
     const exchange = new Exchange({
-      ...{ vault, store, vaultId: copies.id, keys: dataKeys, self: keys.agent },
+      ...{ vault, store, vaultId: copies.id, keys: own, self: keys.agent },
       ...{ random: copies.random, logger: silentLogger, keepKeys: () => {} },
       clock: {
         wallMs,
@@ -227,6 +228,16 @@ test('a member that may write below a prefix cannot touch other entries', async 
   assert.equal(faultsAt(bob)?.batch_unpermitted, 1)
   await send(bob, [signed(sealed('mine/1', 'permitted'))])
   assert.equal(bob.vault.get('mine/1'), 'permitted')
+})
+
+test('a member can pass on a new data key, and cannot make one up', async () => {
+  const { alice, bob, carol, liar, send } = await members()
+  await alice.vault.permit(liar.keys.agent, [])
+  await send(bob, [lastOf(alice)], { keys: [[2, new Uint8Array(32)]] })
+  await alice.vault.set('plan', 'under the second key')
+  await carol.exchange.compare(alice.keys.agent)
+  await bob.exchange.compare(carol.keys.agent)
+  assert.equal(bob.vault.get('plan'), 'under the second key')
 })
 
 test('a member cannot make another one begin a log for each change', async () => {

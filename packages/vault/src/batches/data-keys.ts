@@ -1,7 +1,7 @@
 // The data keys of a vault: those who may read it have them. A new one replaces the last when someone
 // may no longer read. Names of entries are hidden with the first key, so that they stay the same.
 
-import { RecentMap, utf8Encode } from '@myelin/base'
+import { ByteWriter, RecentMap, utf8Encode } from '@myelin/base'
 import { hmac, sha256 } from '@myelin/crypto'
 import { nameIdsMax } from '../limits.ts'
 import { nameIdBytes } from './content.ts'
@@ -9,6 +9,12 @@ import { nameIdBytes } from './content.ts'
 export const dataKeyBytes = 32
 const nameContext = utf8Encode('myelin vault names')
 const batchContext = utf8Encode('myelin vault batch')
+const markContext = utf8Encode('myelin vault key')
+
+/** Names a key in a permit, so that members can pass it on, and cannot make one up. */
+export function keyMark(epoch: number, key: Uint8Array): Uint8Array {
+  return sha256(markContext, new ByteWriter(4 + key.length).u32(epoch).put(key).finish())
+}
 
 export class DataKeys {
   readonly #keys: Map<number, Uint8Array>

@@ -62,6 +62,11 @@ export class Permissions {
     return this.#permits.get(agent) ?? []
   }
 
+  namesKey(mark: Uint8Array): boolean {
+    const permits = [...this.#permits.values()].flat()
+    return permits.some(({ keys = [] }) => keys.some((one) => equalBytes(one, mark)))
+  }
+
   /** Everyone who may do something now, except the founder. */
   members(nowMs: number): ReadonlyMap<AgentId, readonly VaultRule[]> {
     const members = new Map<AgentId, readonly VaultRule[]>()

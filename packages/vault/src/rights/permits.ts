@@ -40,16 +40,19 @@ export interface Permit {
   /** Empty if the agent may do nothing any more. */
   readonly rules: readonly VaultRule[]
   readonly cuts: readonly Cut[]
+  /** The marks of data keys that the founder has made. */
+  readonly keys?: readonly Uint8Array[]
 }
 
 export function encodePermits(permits: readonly Permit[]): Uint8Array {
-  const plain = permits.map(({ version, agent, rules, cuts }) => ({
+  const plain = permits.map(({ version, agent, rules, cuts, keys = [] }) => ({
     version,
     agent,
     rules: rules.map((rule) =>
       Object.fromEntries(Object.entries(rule).filter(([, value]) => value !== undefined)),
     ),
     cuts: cuts.map(({ instance, seq, id }) => [instance, seq, id.subarray(0, shortIdBytes)]),
+    keys,
   }))
   return permitsContent(encodeMsgpack(plain))
 }
@@ -64,13 +67,14 @@ export function decodePermits(content: Uint8Array): Result<readonly Permit[], 'p
 
 function readPermit(value: unknown): Permit | undefined {
   if (typeof value !== 'object' || value === null) return undefined
-  const { version, agent, rules, cuts } = value as Record<string, unknown>
+  const { version, agent, rules, cuts, keys = [] } = value as Record<string, unknown>
   if (!isCount(version) || version === 0 || typeof agent !== 'string') return undefined
   if (!Array.isArray(rules) || !Array.isArray(cuts) || rules.length > rulesMax) return undefined
   if (!rules.every(isRule) || !parseAgentId(agent).ok) return undefined
+  if (!Array.isArray(keys) || !keys.every((mark) => mark instanceof Uint8Array)) return undefined
   const read = cuts.map(readCut)
   if (read.includes(undefined)) return undefined
-  return { version, agent: agent as AgentId, rules, cuts: read as Cut[] }
+  return { version, agent: agent as AgentId, rules, cuts: read as Cut[], keys }
 }
 
 function isRule(value: unknown): value is VaultRule {

@@ -1,27 +1,15 @@
 // Keeps the copies of a vault equal. Members that are connected tell each other about new batches at
 // once, and compare their logs when they meet and from time to time. Members that are away get mail.
 
-import {
-  type Clock,
-  describeError,
-  hexEncode,
-  type Logger,
-  type Random,
-  type Result,
-  type Timer,
-} from '@myelin/base'
-import { verifyEd25519Apart } from '@myelin/crypto'
+import { describeError, type Random, type Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { type Batch, type SeenBatch, signedBytes } from '../batches/batch.ts'
-import { isCleaned } from '../batches/content.ts'
-import type { DataKeys } from '../batches/data-keys.ts'
-import type { DamagedBatch, StoredBatch, VaultStore } from '../ports.ts'
-import type { TakeFault, Taken } from '../replica/replica.ts'
-import { isAheadOf } from '../stamp.ts'
-import type { Vault } from '../vault.ts'
-import { decodeParcel, encodeParcel, type Parcel } from './parcel.ts'
+import type { SeenBatch } from '../batches/batch.ts'
+import type { DamagedBatch, StoredBatch } from '../ports.ts'
+import type { Taken } from '../replica/replica.ts'
+import { Intake, type IntakeParts, type ParcelOutcome } from './intake.ts'
+import { encodeParcel, type Parcel } from './parcel.ts'
 import { repairFrom } from './repair.ts'
-import { Suspects, type VaultSuspect, type WrongSending } from './suspects.ts'
+import type { VaultSuspect } from './suspects.ts'
 
 /** How members reach each other. */
 export interface VaultNetwork {
@@ -35,19 +23,11 @@ export interface VaultNetwork {
   connected(): readonly AgentId[]
 }
 
-export interface ExchangeParts {
-  readonly vault: Vault
+export interface ExchangeParts extends IntakeParts {
   readonly vaultId: Uint8Array
-  readonly store: VaultStore
-  readonly keys: DataKeys
   readonly self: AgentId
   readonly network: VaultNetwork
-  readonly clock: Clock
   readonly random: Random
-  readonly logger: Logger
-  /** Checks a signature of Ed25519. By default, this happens in other threads. */
-  readonly verify?: typeof verifyEd25519Apart | undefined
-  keepKeys(keys: DataKeys): void
 }
 
 /** What a member has said of its copy. */
@@ -57,11 +37,6 @@ interface KnownPeer {
   readonly heads: readonly SeenBatch[]
   /** How much its clock is ahead of this agent's. */
   readonly aheadMs: number
-}
-
-interface Intake {
-  readonly taken: number
-  readonly isBehind: boolean
 }
 
 const batchesMax = 10_000
@@ -82,7 +57,7 @@ export class Exchange implements AsyncDisposable {
   readonly #known = new Map<AgentId, KnownPeer>()
   readonly #comparing = new Map<AgentId, Promise<void>>()
   readonly #posting = new Set<AgentId>()
-  readonly #suspects: Suspects
+  readonly #intake: Intake
   /** When members were last asked for values that are missing. */
   readonly #askedMs = new Map<AgentId, number>()
   #news: StoredBatch[] = []
@@ -93,10 +68,7 @@ export class Exchange implements AsyncDisposable {
 
   constructor(parts: ExchangeParts) {
     this.#parts = parts
-    this.#suspects = new Suspects(parts.clock)
-    const { logs } = parts.vault.replica
-    for (const { number, writer } of logs.all())
-      if (logs.endsOf(number).length > 1) this.#suspects.note(logs.agentOf(writer), 'log_forked')
+    this.#intake = new Intake(parts)
     this.#watch = parts.vault.watch(({ taken }) => {
       this.#spread(taken.place)
       for (const { agent } of taken.permits) if (!this.#mayHave(agent)) this.#dismiss(agent, taken)
@@ -113,7 +85,7 @@ export class Exchange implements AsyncDisposable {
 
   /** Takes what a member has told or posted. Resolves with its contents if they are sound. */
   async hear(from: AgentId, bytes: Uint8Array): Promise<Parcel | undefined> {
-    const parcel = this.#decode(from, bytes)
+    const parcel = this.#intake.decode(from, bytes)
     if (parcel === undefined) return undefined
     const { isBehind } = await this.#take(from, parcel)
     if (isBehind) void this.compare(from)
@@ -142,15 +114,15 @@ export class Exchange implements AsyncDisposable {
 
   /** Agents that have sent or signed something wrong. */
   suspects(): readonly VaultSuspect[] {
-    return this.#suspects.all()
+    return this.#intake.suspects.all()
   }
 
   #repairFrom(members: readonly AgentId[], damaged: readonly DamagedBatch[]) {
     const { network, vault, store } = this.#parts
     const ask = async (member: AgentId, heads: readonly SeenBatch[]) => {
       const answer = await network.request(member, this.#encode({ heads })).catch(() => undefined)
-      const batches = (answer && this.#decode(member, answer)?.batches) ?? []
-      const areGenuine = await this.#areGenuine(batches)
+      const batches = (answer && this.#intake.decode(member, answer)?.batches) ?? []
+      const areGenuine = await this.#intake.areGenuine(batches)
       return batches.filter((_, i) => areGenuine[i])
     }
     return repairFrom(members, damaged, { vault, store, ask })
@@ -165,15 +137,6 @@ export class Exchange implements AsyncDisposable {
     if (clock.monotonicMs() - askedMs < askAgainMs) return
     this.#askedMs.set(peer, clock.monotonicMs())
     await this.#repairFrom([peer], valueless)
-  }
-
-  /** Undefined if it is empty or malformed, or if its sender is not heard at present. */
-  #decode(from: AgentId, bytes: Uint8Array): Parcel | undefined {
-    if (bytes.length === 0 || this.#suspects.isIgnored(from)) return undefined
-    const decoded = decodeParcel(bytes)
-    if (decoded.ok) return decoded.value
-    this.#refuse(from, 'vault-parcel-refused', decoded.fault)
-    return undefined
   }
 
   /** What is not given stays empty. */
@@ -206,7 +169,7 @@ export class Exchange implements AsyncDisposable {
     let sent = 0
     for (let forkDepth = forkDepthFirst; forkDepth <= forkDepthMax && !this.#isClosed; ) {
       const parcel = this.#parcelFor(peer, theirs, forkDepth)
-      const answer = this.#decode(peer, await network.request(peer, parcel))
+      const answer = this.#intake.decode(peer, await network.request(peer, parcel))
       if (answer === undefined) return
       const { taken } = await this.#take(peer, answer)
       theirs = answer
@@ -245,80 +208,15 @@ export class Exchange implements AsyncDisposable {
     return this.#parts.vault.replica.lackedBy(heads, { limit: batchesMax, forkDepth, wallMs })
   }
 
-  async #take(from: AgentId, parcel: Parcel): Promise<Intake> {
-    const { vault, logger, clock } = this.#parts
-    const { heads, keys, batches, gaps, isInOrder } = parcel
-    this.#known.set(from, { heads, aheadMs: parcel.wallMs - clock.wallMs() })
-    if (gaps !== undefined && !vault.replica.takeGaps(gaps))
-      this.#refuse(from, 'vault-gaps-refused', 'gaps_signature')
-    if (vault.noticeHeads(heads)) logger.log('warn', 'vault-was-restored', { vault: vault.id })
-    // Only those who can read the vault have keys.
-    if (vault.may(from, 'read')) this.takeKeys(keys)
-    // Its signature is not checked, so only the sender can be named.
-    if (batches.some(({ head }) => isAheadOf(head.stamp, clock.wallMs())))
-      this.#suspects.note(from, 'batch_early')
-    const news = batches.filter((batch) => !vault.replica.isFutile(batch))
-    const areGenuine = await this.#areGenuine(news)
-    let [taken, isBehind] = [0, false]
-    const missing = new Set<string>()
-    for (const [i, batch] of news.entries()) {
-      const isAfterMissing = missing.has(hexEncode(batch.head.prev))
-      const taking = () => (isAfterMissing ? 'batch_missing' : this.#takeOne(batch, isInOrder))
-      const fault = areGenuine[i] ? taking() : 'batch_signature'
-      if (fault === 'batch_missing') missing.add(hexEncode(batch.id))
-      if (fault === undefined) taken += 1
-      else if (fault === 'batch_missing') isBehind = true
-      else if (fault !== 'batch_known' && fault !== 'batch_gone' && fault !== 'batch_early')
-        this.#refuse(from, 'vault-batch-refused', fault, { seq: batch.head.seq })
-    }
-    vault.replica.settle(heads)
-    this.#noteValueless(from, heads, news)
-    return { taken, isBehind }
+  #take(from: AgentId, parcel: Parcel): Promise<ParcelOutcome> {
+    const aheadMs = parcel.wallMs - this.#parts.clock.wallMs()
+    this.#known.set(from, { heads: parcel.heads, aheadMs })
+    return this.#intake.take(from, parcel)
   }
 
-  /** Whether values are needed shows only when this copy has all that the sender has. */
-  #noteValueless(from: AgentId, heads: readonly SeenBatch[], news: readonly Batch[]): void {
-    const { replica } = this.#parts.vault
-    const cleaned = news.filter(({ content }) => isCleaned(content))
-    if (cleaned.length === 0 || heads.some((head) => replica.lacks(head))) return
-    const needed = new Set(replica.valueless().map(({ valuesOf }) => hexEncode(valuesOf)))
-    for (const { id } of cleaned)
-      if (needed.has(hexEncode(id))) this.#suspects.note(from, 'batch_valueless')
-  }
-
-  #takeOne(batch: Batch, isInOrder: boolean): TakeFault | undefined {
-    const { store, vault, logger } = this.#parts
-    let taken: Result<Taken, TakeFault> | undefined
-    store.write(() => {
-      taken = vault.replica.take(batch, { isInOrder })
-    })
-    if (taken?.ok !== true) return taken?.fault
-    const { isFork, isUnpermitted } = taken.value
-    const writer = vault.replica.logs.agentOf(batch.head.writer)
-    if (isUnpermitted) this.#suspects.note(writer, 'batch_unpermitted')
-    if (isFork) {
-      this.#suspects.note(writer, 'log_forked')
-      logger.log('warn', 'vault-log-forked', { vault: vault.id, writer, seq: batch.head.seq })
-    }
-    vault.took(batch, taken.value)
-    return undefined
-  }
-
-  /** Takes data keys from someone who may have them. */
+  /** Takes data keys from the founder. */
   takeKeys(received: Parcel['keys']): void {
-    const { keys, keepKeys, vault } = this.#parts
-    const fresh = received.filter(([epoch, key]) => keys.add(epoch, key.slice()))
-    if (fresh.length === 0) return
-    keepKeys(keys)
-    vault.keysArrived()
-  }
-
-  #refuse(from: AgentId, event: string, fault: WrongSending, more?: { seq: number }): void {
-    const { logger, vault } = this.#parts
-    // The log is not for a liar to fill.
-    if (!this.#suspects.isIgnored(from))
-      logger.log('warn', event, { from, vault: vault.id, ...more, fault })
-    this.#suspects.blame(from, fault)
+    this.#intake.takeKeys(received)
   }
 
   /** Tells connected members about a new batch, together with others of this turn. */
@@ -406,13 +304,6 @@ export class Exchange implements AsyncDisposable {
       if (chosen !== undefined) void this.compare(chosen)
       this.#compareLater()
     })
-  }
-
-  #areGenuine(batches: readonly Batch[]): Promise<readonly boolean[]> {
-    const { verify = verifyEd25519Apart } = this.#parts
-    return Promise.all(
-      batches.map(({ id, head, signature }) => verify(head.writer, signedBytes(id), signature)),
-    )
   }
 
   #mayHave(agent: AgentId): boolean {
