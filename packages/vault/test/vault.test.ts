@@ -3,6 +3,7 @@ import { mock, test } from 'node:test'
 import { AgentKeys } from '@myelin/identity'
 import { verifies } from '@myelin/testkit'
 import { MemoryVaultStore } from '@myelin/vault'
+import { batchOf } from '../src/batches/batch.ts'
 import { openBatchesMax } from '../src/limits.ts'
 import { Copies, meet, pull } from './copies.ts'
 
@@ -162,4 +163,16 @@ test('listing the keys reads each batch once', async () => {
   const reads = mock.method(store, 'batch')
   assert.equal(alice.keys().length, 10 * batches)
   assert.ok(reads.mock.callCount() <= batches, `${reads.mock.callCount()} reads`)
+})
+
+test('a batch that is missing in a damaged copy is no fork when it comes again', async () => {
+  const store = new MemoryVaultStore()
+  const alice = new Copies().open({ store })
+  for (const key of ['a', 'b', 'c']) await alice.set(key, 1)
+  const { head: headBytes, signature, content } = store.batch(2) ?? assert.fail()
+  store.removeBatch(2)
+  const again = batchOf({ headBytes, signature, content })
+  assert.ok(again.ok)
+  assert.deepEqual(alice.replica.take(again.value), { ok: false, fault: 'batch_known' })
+  assert.deepEqual((await alice.check()).damaged, [{ log: 1, seq: 2, place: 2 }])
 })

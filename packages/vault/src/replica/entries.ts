@@ -37,7 +37,7 @@ export interface PlacedChange extends Change {
 
 type KeyTest = (key: string) => boolean
 
-const noSalts = new Uint8Array(0)
+const noBytes = new Uint8Array(0)
 
 export class Entries {
   readonly #store: VaultStore
@@ -155,7 +155,8 @@ export class Entries {
     const stays = this.#store.keepCell(cell)
     if (stays.place === cell.place) return stays.at === cell.at
     if (stays.stamp !== cell.stamp) return false
-    const [ours, theirs] = [cell, stays].map(({ place }) => this.#batch(place).id)
+    // The other one is missing in a damaged store.
+    const [ours, theirs] = [cell, stays].map(({ place }) => this.#store.batch(place)?.id ?? noBytes)
     if (compareBytes(ours as Uint8Array, theirs as Uint8Array) < 0) return false
     this.#store.replaceCell(cell)
     return true
@@ -181,11 +182,11 @@ export class Entries {
   #openBatch(place: number): OpenBatch {
     const { head, content } = this.#batch(place)
     const [decoded, marked] = [decodeHead(head), readMarks(content)]
-    if (!decoded.ok || !marked.ok) return { marks: [], plain: undefined, salts: noSalts }
+    if (!decoded.ok || !marked.ok) return { marks: [], plain: undefined, salts: noBytes }
     const { marks } = marked.value
     const batchKey = this.#keys.batchKey(decoded.value.epoch, decoded.value.salt)
     if (batchKey === undefined || this.#keys.isEmpty)
-      return { marks, plain: undefined, salts: noSalts }
+      return { marks, plain: undefined, salts: noBytes }
     const plain = openContent(marked.value, batchKey)
     return { marks, plain, salts: changeSalts(batchKey, marks.length) }
   }

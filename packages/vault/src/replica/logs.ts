@@ -141,6 +141,13 @@ export class Logs {
     return found && head?.ok ? { id: found.id, stamp: head.value.stamp } : undefined
   }
 
+  /** Whether the store has lost the batch with this number. */
+  hasHole(place: BatchPlace): boolean {
+    const log = this.find(place)?.number
+    if (log === undefined || this.endsOf(log).every(({ seq }) => seq < place.seq)) return false
+    return this.#gaps.at(place) === undefined && this.#store.find(log, place.seq).length === 0
+  }
+
   /** Whether the writer has withdrawn a batch. */
   isWithdrawn(log: LogNumber, id: Uint8Array): boolean {
     return this.#withdrawn.get(log)?.has(hexEncode(shortened(id))) ?? false

@@ -343,6 +343,8 @@ export class Replica {
     if (!equalBytes(head.vault, vault)) return 'batch_of_other_vault'
     if (this.logs.known({ ...head, id }) !== undefined) return 'batch_known'
     if (this.gaps.isGone(head)) return 'batch_gone'
+    // It belongs into its old place, where a repair puts it.
+    if (this.logs.hasHole(head)) return 'batch_known'
     const before = predecessorOf(head)
     if (before === undefined && !equalBytes(head.prev, noBatch)) return 'batch_missing'
     const causes = before === undefined ? head.seen : [before, ...head.seen]
