@@ -1461,7 +1461,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'transport',
     feature:
       'QUIC endpoint; TransportConfig(bind, idle timeout, keepalive, max streams, 0-RTT flag)',
-    status: 'planned',
+    status: 'done',
   },
   R265: {
     document: '004',
@@ -1473,7 +1473,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     document: '004',
     component: 'transport',
     feature: 'Stream multiplexing, connection migration, 0-RTT',
-    status: 'planned',
+    status: 'done',
   },
   R267: {
     document: '004',

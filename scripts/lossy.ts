@@ -1,15 +1,17 @@
 // Transports over UDP on a bad link: a round trip of 20 ms through the proxy of `npm run impair`,
 // which loses, reorders and repeats packets. Everything but the foreign stacks runs in this process.
 //
-//   npm run lossy              both parts
+//   npm run lossy              all parts
 //   npm run lossy -- rates     the rate of one stream, for QUIC and for a stream through a hole
 //   npm run lossy -- foreign   handshake and echo between our QUIC and aioquic and quic-go
+//   npm run lossy -- trips     round trips until an agent that dials over QUIC has an answer
 
 import assert from 'node:assert/strict'
 import { kib, sleep } from '@myelin/base'
 import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
 import { HolePorts } from '@myelin/fabric'
-import { type ByteStream, udp, udpAddress } from '@myelin/transport'
+import { createAgent } from '@myelin/node'
+import { type ByteStream, quic, udp, udpAddress } from '@myelin/transport'
 import { median } from '../bench/harness.ts'
 import { Hole } from '../packages/fabric/src/holes/hole.ts'
 import { holeStream } from '../packages/fabric/src/holes/hole-stream.ts'
@@ -35,8 +37,8 @@ const contenders: Readonly<Record<string, Connect>> = {
 }
 
 const [part] = process.argv.slice(2)
-if (part !== 'foreign') await compareRates()
-if (part !== 'rates') await meetForeign()
+const parts = { rates: compareRates, foreign: meetForeign, trips: countTrips }
+for (const [name, run] of Object.entries(parts)) if ((part ?? name) === name) await run()
 
 async function compareRates(): Promise<void> {
   const table: Record<string, Record<string, number>> = {}
@@ -115,4 +117,24 @@ async function echoBothWays(stack: foreign.ForeignStack, loss: number): Promise<
   await using toThem = await datagramProxyTo(server.port, link)
   assert.ok(await foreign.isEchoed(await opensslQuic(patient).dial(quicAt(toThem.port))))
   console.log(`${stack.name}, ${100 * loss} % loss, reordered and repeated: echoed in both roles`)
+}
+
+/** The delay is so long that the work of the agents does not count. */
+async function countTrips(): Promise<void> {
+  const delayMs = 200
+  const session = { earlyData: true }
+  await using alice = await createAgent({ listen: [quicAt(0)], session })
+  await using proxy = await datagramProxyTo(portOf(alice.addresses), { delayMs })
+  const direct = quic()
+  const delayed = { ...direct, dial: () => direct.dial(quicAt(proxy.port)) }
+  await using bob = await createAgent({ session, transports: [delayed] })
+  alice.handle('echo', ({ payload }) => payload)
+  await bob.join(await alice.issueJoinToken())
+  for (const isRepeatable of [false, true, false, true]) {
+    await bob.disconnect(alice.id)
+    const startMs = performance.now()
+    await bob.request(alice.id, 'echo', Uint8Array.of(1), { isRepeatable })
+    const trips = (performance.now() - startMs) / (2 * delayMs)
+    console.log(`${isRepeatable ? 'with' : 'without'} early data: ${trips.toFixed(1)} round trips`)
+  }
 }

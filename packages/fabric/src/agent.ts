@@ -21,6 +21,7 @@ import type {
   DeliveryOptions,
   Handler,
   MailSendOptions,
+  MessageOptions,
   PayloadOf,
   Received,
   SendOptions,
@@ -138,7 +139,7 @@ export interface Agent extends AsyncDisposable {
     to: PeerTarget,
     type: Type,
     payload: PayloadOf<Type>,
-    options?: DeliveryOptions & RequestOptions,
+    options?: MessageOptions & RequestOptions,
   ): Promise<Received<AnswerOf<Type>>>
 
   /** Opens a stream to the peer's stream handler for the type. */

@@ -3,7 +3,7 @@
 // `DeliveryReceiver` handle acknowledged messages.
 
 import { type Clock, describeError, withDeadline } from '@myelin/base'
-import type { Gate } from '@myelin/guard'
+import type { Gate, Guard } from '@myelin/guard'
 import { type AgentId, parseAgentId } from '@myelin/identity'
 import type { RequestOptions, Session, SessionErrorCode, SessionStream } from '@myelin/session'
 import { accessTypeName, introductionsTypeName, type MessageTypes } from '@myelin/wire'
@@ -11,7 +11,7 @@ import type { Agent, BroadcastOutcome, PeerTarget } from './agent.ts'
 import type { KnownPeer } from './connections/address-book.ts'
 import type { CircuitState } from './connections/circuit-breaker.ts'
 import type { Connections } from './connections/connections.ts'
-import type { ConnectOptions } from './connections/dialer.ts'
+import type { ConnectOptions, LinkOptions } from './connections/dialer.ts'
 import type { DoorwayCounts } from './connections/doorway.ts'
 import type { KeepOptions } from './connections/keeper.ts'
 import type { Link } from './connections/links.ts'
@@ -35,14 +35,24 @@ import type { PathExplanation } from './mailbox/path-choice.ts'
 import type { MailReader, ReaderOptions } from './mailbox/reader.ts'
 import type { Receipt } from './mailbox/receipt.ts'
 import type { Deliverable, DispatchCounts, Dispatcher } from './messages/dispatcher.ts'
+import { offerEarly } from './messages/early.ts'
 import type {
   DeliveryOptions,
   Handler,
   MailSendOptions,
+  MessageOptions,
   Received,
   SendOptions,
 } from './messages/message.ts'
-import { ask, askUnguarded, batchesOf, post, postMany, requireAllowed } from './messages/posting.ts'
+import {
+  answerOf,
+  ask,
+  askUnguarded,
+  batchesOf,
+  post,
+  postMany,
+  requireAllowed,
+} from './messages/posting.ts'
 import { passedOver, roomOf } from './messages/room.ts'
 import type { Shedding } from './messages/shedding.ts'
 import type {
@@ -84,6 +94,7 @@ export class Fabric implements Agent {
   /** What the agent refuses while its process is short of memory. */
   readonly shedding: Shedding
   readonly #clock: Clock
+  readonly #guard: Guard
   readonly #connections: Connections
   readonly #reception: Reception
   readonly #dispatcher: Dispatcher
@@ -101,6 +112,7 @@ export class Fabric implements Agent {
   constructor(parts: FabricParts) {
     const { environment, name, types } = parts
     this.#clock = environment.clock
+    this.#guard = parts.guard
     this.id = environment.keys.agent
     this.name = name
     this.types = types
@@ -323,7 +335,7 @@ export class Fabric implements Agent {
     to: PeerTarget,
     type: string,
     payload: unknown,
-    options: DeliveryOptions & RequestOptions = {},
+    options: MessageOptions & RequestOptions = {},
   ): Promise<Received<never>> {
     // There is no `async` here because it would cost more than everything else in this function.
     try {
@@ -333,7 +345,7 @@ export class Fabric implements Agent {
       // The codec of the type ensures that the payload fits.
       return (
         link === undefined
-          ? this.#through(to, options, (opened) => ask(opened, type, bytes, options, this.types))
+          ? this.#askLater(to, type, bytes, options)
           : ask(link, type, bytes, options, this.types)
       ) as Promise<Received<never>>
     } catch (error) {
@@ -525,12 +537,34 @@ export class Fabric implements Agent {
     to: PeerTarget,
     type: string,
     bytes: Uint8Array,
-    options: DeliveryOptions,
+    options: MessageOptions,
   ): Promise<void> {
-    const full = await this.#through(to, options, (link) =>
-      post(link, type, bytes, options) ? undefined : link,
+    const { signal, priority, isRepeatable } = options
+    const message = { type, payload: bytes, isRequest: false, priority }
+    const early = isRepeatable ? offerEarly(this.#guard, this.#other(to), message) : undefined
+    const full = await this.#through(to, { signal, early: early?.offer }, (link) =>
+      early?.takenIn(link) !== undefined || post(link, type, bytes, options) ? undefined : link,
     )
-    if (full !== undefined) await this.#room(full, options.signal)
+    if (full !== undefined) await this.#room(full, signal)
+  }
+
+  #askLater(
+    to: PeerTarget,
+    type: string,
+    bytes: Uint8Array,
+    options: MessageOptions & RequestOptions,
+  ): Promise<Received> {
+    const { signal, priority, isRepeatable } = options
+    const message = { type, payload: bytes, isRequest: true, priority }
+    const early = isRepeatable
+      ? offerEarly(this.#guard, this.#other(to), message, options)
+      : undefined
+    return this.#through(to, { signal, early: early?.offer }, (link) => {
+      const response = early?.takenIn(link)?.response
+      return response === undefined
+        ? ask(link, type, bytes, options, this.types)
+        : answerOf(link, type, response, this.types)
+    })
   }
 
   async #sendAcknowledged(
@@ -553,12 +587,11 @@ export class Fabric implements Agent {
 
   async #through<Value>(
     to: PeerTarget,
-    options: ConnectOptions,
-    use: (link: Link) => Value,
+    { signal, early }: LinkOptions,
+    use: (link: Link) => Value | Promise<Value>,
   ): Promise<Value> {
     this.#requireOpen()
-    const { signal } = options
-    return await this.#connections.through(this.#other(to), { signal }, use)
+    return await this.#connections.through(this.#other(to), { signal, early }, use)
   }
 
   /** Returns the agent id that a target stands for, which must not be this agent. */

@@ -132,6 +132,7 @@ export type {
   DeliveryOptions,
   Handler,
   MailSendOptions,
+  MessageOptions,
   PayloadOf,
   Received,
   SendOptions,

@@ -21,6 +21,27 @@ test('agents talk over QUIC without any configuration of it', async () => {
   assert.deepEqual((await bob.request(alice.id, 'echo', large)).payload, large)
 })
 
+test('a session that begins with early data has streams in both directions', async () => {
+  verifies('R266')
+  const session = { earlyData: true }
+  await using alice = await createAgent({ listen, session })
+  await using bob = await createAgent({ session })
+  const streamed = Promise.withResolvers<unknown>()
+  bob.handleStream('data', async (stream) => streamed.resolve(await Array.fromAsync(stream)))
+  alice.handle('echo', async ({ payload, from }) => {
+    const stream = await alice.stream(from, 'data')
+    stream.write(payload)
+    stream.finish()
+    return payload
+  })
+  await bob.join(await alice.issueJoinToken())
+  await bob.disconnect(alice.id)
+  const payload = Uint8Array.of(1, 2, 3)
+  const answer = await bob.request(alice.id, 'echo', payload, { isRepeatable: true })
+  assert.deepEqual(answer.payload, payload)
+  assert.deepEqual(await streamed.promise, [payload])
+})
+
 test('settings of QUIC that cannot work are faults of the configuration', async () => {
   const fault = { code: 'NODE_CONFIGURATION', message: /quic\.idleTimeoutMs/ }
   await assert.rejects(createAgent({ quic: { idleTimeoutMs: 1_000, keepAliveMs: 1_000 } }), fault)

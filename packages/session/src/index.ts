@@ -62,6 +62,7 @@ export {
   credentialsOf,
   decodeCredentials,
 } from './handshake/credentials.ts'
+export type { EarlyData, EarlyMessage } from './handshake/early-data.ts'
 export { acceptSession, dialSession, refuseStream } from './handshake/establish.ts'
 export {
   type AwaitingAccept,
@@ -89,6 +90,7 @@ export {
   type Abilities,
   type Agreement,
   defaultAbilities,
+  type Extension,
   type HandshakePattern,
   handshakePatterns,
   type PlainSuite,
@@ -115,6 +117,7 @@ export {
   type Admitted,
   type Candidate,
   type DialSessionOptions,
+  type EarlyOffer,
   type SessionEnvironment,
   type SessionHandlers,
   sessionEnvironment,

@@ -12,6 +12,7 @@ import type { PacketFault } from '@myelin/wire'
 import type { Connection, Phase } from './connection.ts'
 import type { SessionError, SessionErrorCode } from './errors.ts'
 import type { Credentials } from './handshake/credentials.ts'
+import type { EarlyData, EarlyMessage } from './handshake/early-data.ts'
 import type { Established } from './handshake/handshake-steps.ts'
 import type { Agreement, HandshakePattern } from './handshake/negotiation.ts'
 import type { Beating } from './idle/heartbeat.ts'
@@ -231,6 +232,14 @@ export class LastingSession implements SessionOwner, Phase, Beating {
     this.#awake.accept()
   }
 
+  takeEarly(early: EarlyData): void {
+    this.#awake.takeEarly(early)
+  }
+
+  sentEarly(message: EarlyMessage, options: RequestOptions): Promise<IncomingMessage> | undefined {
+    return this.#awake.sentEarly(message, options)
+  }
+
   /** Ends a session that was never accepted, and tells the peer the reason. */
   refuse(error: SessionError): void {
     this.expel(error.code)
@@ -375,8 +384,8 @@ function restingStats(packed: string, bytesReceived: number): SessionStats {
 const allTerms = new Map<string, Terms>()
 
 function termsOf({ agreement, pattern }: Established, isInitiator: boolean): Terms {
-  const { version, suite, compression, isForward } = agreement
-  const key = [version, suite, compression, isForward, pattern, isInitiator].join()
+  const { version, suite, compression, isForward, extensions } = agreement
+  const key = [version, suite, compression, isForward, pattern, isInitiator, extensions].join()
   let terms = allTerms.get(key)
   if (terms === undefined) {
     terms = { agreement, pattern, isInitiator }

@@ -12,6 +12,8 @@ export const handshakeBytesMax = 65_535
  * a hello of 76 bytes.
  */
 export const helloBytesMax = 2048
+/** Largest payload of a message that travels in that first message (0-RTT), in bytes. */
+export const earlyBytesMax = 1536
 /**
  * Largest token in the last handshake message: the secret of a join token, or an access token with
  * some blocks.
@@ -204,6 +206,10 @@ export const droppedBytesMax = 256 * kib
 assert(
   Number.isInteger(Math.log2(replayWindowCounters)),
   'a counter is reduced to a position in the ring',
+)
+assert(
+  earlyBytesMax + typeNameBytesMax + 256 <= helloBytesMax,
+  'a first message holds early data, its type, and the hello with ticket, key and tag',
 )
 assert(replayWindowCounters % 32 === 0, 'the ring consists of whole words')
 assert(datagramEpochsAheadMax < 128, 'one byte distinguishes later epochs from earlier ones')

@@ -27,6 +27,7 @@ import {
 import type { Connection, Phase } from './connection.ts'
 import { closeCodes, codeOfNumber, refusal, SessionError, type SessionErrorCode } from './errors.ts'
 import { decodeAlert } from './handshake/alert.ts'
+import type { EarlyData, EarlyMessage } from './handshake/early-data.ts'
 import type { Agreement } from './handshake/negotiation.ts'
 import { Pings } from './idle/pings.ts'
 import { packNumbers, type RestingNumbers } from './idle/resting-numbers.ts'
@@ -43,7 +44,6 @@ import {
   retainedWindowsMax,
   roundTripBytesMax,
   roundTripSpanMs,
-  streamsMax,
   streamWindowBytes,
   typeNameBytesMax,
   windowDrainMs,
@@ -64,6 +64,7 @@ import { release } from './records/release.ts'
 import type { TrafficSecrets } from './records/traffic-secrets.ts'
 import type { SendOptions, Session, SessionStats } from './session.ts'
 import type { SessionEnvironment, SessionHandlers } from './session-options.ts'
+import { firstSettings } from './session-settings.ts'
 import type { Lane } from './streams/lane.ts'
 import { type LaneSession, Lanes } from './streams/lanes.ts'
 import type { SessionStream } from './streams/session-stream.ts'
@@ -131,6 +132,8 @@ export class SessionCore implements Phase, FrameSink, StreamSession, LaneSession
   #state: 'open' | 'closing' | 'closed' = 'open'
   #error: SessionError | undefined
   #isConfirmed = false
+  /** Runs from early data until the initiator's first record, which shows that it is there. */
+  #proofDue: Timer | undefined
   #nextId = 0
   #stamp = 0
   /**
@@ -288,6 +291,7 @@ export class SessionCore implements Phase, FrameSink, StreamSession, LaneSession
       this.#isConfirmed &&
       this.#lanes === undefined &&
       this.#firstPing === undefined &&
+      this.#proofDue === undefined &&
       this.#pings.waitingCount === 0 &&
       this.#requests.pendingCount === 0 &&
       this.#streams.openCount === 0 &&
@@ -452,18 +456,37 @@ export class SessionCore implements Phase, FrameSink, StreamSession, LaneSession
 
   /** Sends the responder's first record: the peer is accepted, and may send this much. */
   accept(): void {
-    const { messageBytesMax } = this.#environment
-    const streamDataMax = streamWindowBytes
-    this.control(
-      encodeFrame.settings({
-        dataMax: this.#window.bytes,
-        streamDataMax,
-        streamsMax,
-        messageBytesMax,
-      }),
-    )
+    this.control(encodeFrame.settings(firstSettings(this.#environment)))
     this.#settingsMs = this.#environment.clock.monotonicMs()
     this.#writer.flush()
+  }
+
+  /** Opens the responder's side with what came in the first packet. The message costs no credit. */
+  takeEarly({ settings, message }: EarlyData): void {
+    const { clock, handshakeTimeoutMs, messageBytesMax } = this.#environment
+    const { type, payload, isRequest, priority = 'normal' } = message
+    if (payload.length > messageBytesMax) this.#fail('SESSION_MESSAGE_TOO_LARGE')
+    if (!this.isOpen) return
+    this.#proofDue = clock.setTimer(handshakeTimeoutMs, () =>
+      this.#fail('SESSION_HANDSHAKE_TIMEOUT'),
+    )
+    this.#confirm(settings)
+    if (!this.isOpen) return
+    this.#receiver.messagesReceived += 1
+    const [owner, kind] = [this.#owner, isRequest ? 'request' : 'message'] as const
+    this.#handlers.message(
+      new IncomingMessage(owner, kind, type, 0, priority, this.#epochMs, payload, 0, undefined),
+      owner,
+    )
+  }
+
+  /** Counts the message of the first packet. Returns its response if it is a request. */
+  sentEarly(message: EarlyMessage, options: RequestOptions): Promise<IncomingMessage> | undefined {
+    const id = this.#takeId()
+    this.#sender.messagesSent += 1
+    if (!message.isRequest) return undefined
+    const { signal } = options
+    return signal?.aborted ? Promise.reject(signal.reason) : this.#requests.wait(id, options)
   }
 
   /** Ends a session that was never accepted, and tells the peer the reason. */
@@ -602,7 +625,8 @@ export class SessionCore implements Phase, FrameSink, StreamSession, LaneSession
     }
     const record = (flags & packetFlags.compressed) === 0 ? opened : this.#decompress(opened)
     if (record === undefined) return
-    if (!this.#isConfirmed && !beginsSession(record[0])) {
+    const isFirst = !this.#isConfirmed || this.#proofDue !== undefined
+    if (isFirst && !beginsSession(record[0])) {
       this.#fail('SESSION_PROTOCOL', 'the first frame is not the settings')
       return
     }
@@ -752,15 +776,21 @@ export class SessionCore implements Phase, FrameSink, StreamSession, LaneSession
 
   settingsReceived(settings: SettingsFrame): void {
     if (this.#state === 'closed') return
-    if (this.#isConfirmed) {
+    if (this.#isConfirmed && this.#proofDue === undefined) {
       this.#fail('SESSION_PROTOCOL', 'settings twice')
       return
     }
+    this.#proofDue?.cancel()
+    this.#proofDue = undefined
+    this.#measureHandshake()
+    if (!this.#isConfirmed) this.#confirm(settings)
+  }
+
+  #confirm(settings: SettingsFrame): void {
     this.#isConfirmed = true
     this.#peerMessageBytesMax = settings.messageBytesMax
     this.#streams.configure(settings.streamsMax, settings.streamDataMax)
     this.#sender.raise(settings.dataMax)
-    this.#measureHandshake()
     if (this.#isInitiator) this.accept()
     this.#confirmation?.resolve()
     this.#confirmation = undefined
@@ -919,6 +949,7 @@ export class SessionCore implements Phase, FrameSink, StreamSession, LaneSession
     this.#error = reason
     this.#owner.over()
     this.#firstPing?.cancel()
+    this.#proofDue?.cancel()
     this.#writer.close()
     this.#opener[Symbol.dispose]()
     this.#lanes?.end()

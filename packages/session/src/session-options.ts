@@ -7,6 +7,7 @@ import type { AgentId, AgentIdentity, CapabilityMask, PeerRecord } from '@myelin
 import { builtInTypes, internalTypes } from '@myelin/wire'
 import type { SessionError, SessionErrorCode } from './errors.ts'
 import type { Credentials } from './handshake/credentials.ts'
+import type { EarlyMessage } from './handshake/early-data.ts'
 import { type Abilities, defaultAbilities } from './handshake/negotiation.ts'
 import { NewestRecords } from './handshake/newest-records.ts'
 import { NonceCache } from './handshake/nonce-cache.ts'
@@ -16,6 +17,7 @@ import * as limits from './limits.ts'
 import { Lingering } from './lingering.ts'
 import type { Bandwidth } from './messages/bandwidth.ts'
 import type { IncomingMessage } from './messages/incoming.ts'
+import type { RequestOptions } from './messages/requests.ts'
 import { RecordBuffers } from './records/record-buffers.ts'
 import type { RekeyLimits } from './records/record-writer.ts'
 import type { Session } from './session.ts'
@@ -182,6 +184,25 @@ export interface DialSessionOptions {
   readonly signal?: AbortSignal | undefined
   /** False runs the handshake without the post-quantum part, for peers that do not support it. */
   readonly hybrid?: boolean
+  /**
+   * A message for the first packet (0-RTT). It leaves there only if the session is resumed, both
+   * sides have the extension `early-data`, and its payload has at most 1,536 bytes.
+   */
+  readonly early?: EarlyOffer | undefined
+}
+
+/** A message that may leave before its session is open, and may be handled twice. */
+export interface EarlyOffer {
+  readonly message: EarlyMessage
+  /** Timeout and signal, if it is a request. */
+  readonly request?: RequestOptions | undefined
+  /** Whether a peer with these rights may receive the message. */
+  isAllowed(admission: Admitted): boolean
+  /**
+   * Called if the message has travelled in the handshake of this session, with the response if it
+   * is a request. Otherwise it is for the caller to send it in the session.
+   */
+  taken(session: Session, response: Promise<IncomingMessage> | undefined): void
 }
 
 /** Options of `acceptSession`. */

@@ -26,7 +26,7 @@ import { endAbandoned } from './abandoned.ts'
 import { AddressBook } from './address-book.ts'
 import type { CircuitOptions, CircuitState } from './circuit-breaker.ts'
 import { holeTransportName, isIndirect } from './detours.ts'
-import { type ConnectOptions, Dialer } from './dialer.ts'
+import { Dialer, type LinkOptions } from './dialer.ts'
 import type { HealthFault } from './health.ts'
 import { Keeper, type KeepOptions } from './keeper.ts'
 import { Link, Links } from './links.ts'
@@ -137,7 +137,7 @@ export class Connections {
   /** Uses a session as soon as there is one, in the order of the calls. */
   async through<Value>(
     agent: AgentId,
-    options: ConnectOptions,
+    options: LinkOptions,
     use: (link: Link) => Value,
   ): Promise<Value> {
     this.#waiting.set(agent, (this.#waiting.get(agent) ?? 0) + 1)
@@ -154,7 +154,7 @@ export class Connections {
    * Returns a session with the agent. An open circuit stops messages but not explicit calls of
    * `connect`.
    */
-  async link(agent: AgentId, options: ConnectOptions, isAsked = false): Promise<Link> {
+  async link(agent: AgentId, options: LinkOptions, isAsked = false): Promise<Link> {
     this.#parts.closing.throwIfAborted()
     for (;;) {
       const open = this.links.get(agent)
@@ -170,7 +170,7 @@ export class Connections {
    * A caller that stops waiting leaves the attempt to the others. The attempt is cancelled when no
    * caller is left.
    */
-  async #dial(agent: AgentId, options: ConnectOptions, isAsked: boolean): Promise<Link> {
+  async #dial(agent: AgentId, options: LinkOptions, isAsked: boolean): Promise<Link> {
     const { clock } = this.#parts.environment
     const { signal } = options
     const what = 'the session'
@@ -193,7 +193,7 @@ export class Connections {
     }
   }
 
-  #attempt(agent: AgentId, options: ConnectOptions, isAsked: boolean): Attempt {
+  #attempt(agent: AgentId, options: LinkOptions, isAsked: boolean): Attempt {
     const stop = new AbortController()
     const link = this.#dialer.link(agent, { ...options, signal: stop.signal }, isAsked)
     const attempt = { link, stop, waiting: 0 }

@@ -5,6 +5,7 @@ import { describeError, MyelinError } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import {
   dialSession,
+  type EarlyOffer,
   type SessionEnvironment,
   type SessionError,
   type SessionHandlers,
@@ -26,7 +27,12 @@ export interface ConnectOptions {
   readonly token?: Uint8Array | undefined
 }
 
-interface AttemptOptions extends ConnectOptions {
+export interface LinkOptions extends ConnectOptions {
+  /** The message that causes the attempt, if it may leave with the first packet. */
+  readonly early?: EarlyOffer | undefined
+}
+
+interface AttemptOptions extends LinkOptions {
   /** Addresses to dial instead of the known ones. */
   readonly addresses?: readonly string[] | undefined
 }
@@ -67,7 +73,7 @@ export class Dialer {
    * One attempt serves all callers that wait. If the peer calls first, its session serves them too,
    * in order. While the circuit is open, messages are refused but calls of `connect` are not.
    */
-  async link(agent: AgentId, options: ConnectOptions, isAsked: boolean): Promise<Link> {
+  async link(agent: AgentId, options: LinkOptions, isAsked: boolean): Promise<Link> {
     const dialing = this.#dialing.get(agent)
     if (dialing === undefined && !isAsked) this.#circuits.require(agent)
     return await (dialing ?? this.#start(agent, options)).promise
@@ -138,7 +144,7 @@ export class Dialer {
       const answer = await firstAnswer([...left], calling)
       if (answer === undefined) break
       try {
-        return await this.#enter(agent, answer, { signal, token: options.token })
+        return await this.#enter(agent, answer, { ...options, signal })
       } catch (error) {
         if (signal.aborted) throw signal.reason
         refusal ??= error
@@ -157,7 +163,7 @@ export class Dialer {
   async #enter(
     agent: AgentId,
     { address, stream }: Answer,
-    options: ConnectOptions & { readonly signal: AbortSignal },
+    options: LinkOptions & { readonly signal: AbortSignal },
   ): Promise<Link> {
     const { book, transport } = this.#parts
     const staticKey = book.get(agent)?.staticKey
@@ -183,7 +189,7 @@ export class Dialer {
     agent: AgentId,
     stream: ByteStream,
     staticKey: Uint8Array | undefined,
-    { signal, token }: ConnectOptions,
+    { signal, token, early }: LinkOptions,
   ): Promise<Link> {
     const { environment, adoption } = this.#parts
     const { promise, adopt } = adoption(environment.clock.monotonicMs())
@@ -193,6 +199,7 @@ export class Dialer {
       staticKey,
       token,
       signal,
+      early,
     })
     return await promise
   }

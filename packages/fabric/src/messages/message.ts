@@ -67,8 +67,18 @@ export interface DeliveryOptions {
   readonly signal?: AbortSignal | undefined
 }
 
+/** Options of a single message or request. */
+export interface MessageOptions extends DeliveryOptions {
+  /**
+   * Set this if it does no harm when the peer handles the message twice. With the setting
+   * `session.earlyData`, it can then leave with the first packet of a resumed session (0-RTT). It
+   * has no effect on `at-least-once`.
+   */
+  readonly isRepeatable?: boolean | undefined
+}
+
 /** Options for `send`, with the delivery guarantee (docs/connections.md). */
-export interface SendOptions extends DeliveryOptions {
+export interface SendOptions extends MessageOptions {
   /**
    * `at-most-once`, the default, resolves when the session has accepted the message. The message is
    * lost if the session breaks. `at-least-once` resolves when the peer has handled the message.

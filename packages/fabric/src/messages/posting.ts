@@ -90,7 +90,17 @@ export function askUnguarded(
   options: DeliveryOptions & RequestOptions,
   types: MessageTypes,
 ): Promise<Received> {
-  return link.session.request(type, bytes, options).then(
+  return answerOf(link, type, link.session.request(type, bytes, options), types)
+}
+
+/** Decodes the response to a request of this type. */
+export function answerOf(
+  link: Link,
+  type: string,
+  awaited: Promise<IncomingMessage>,
+  types: MessageTypes,
+): Promise<Received> {
+  return awaited.then(
     (response) => readAnswer(link, response, types),
     (error: unknown) => {
       throw failureOf(type, error)

@@ -47,6 +47,7 @@ export function environmentOf(parts: EnvironmentParts): SessionEnvironment {
       versionMax: 1,
       suites: suitesOf(session, clock),
       compressions: compression.algorithms,
+      extensions: session.earlyData ? ['early-data'] : [],
     },
     requireHybrid: session.requireHybrid,
     isMemoryPlain: !session.encryptMemory,

@@ -2,7 +2,7 @@
 // tells a refused peer the reason, and gives up when the time is over. Each attempt has exactly one
 // outcome.
 
-import { describeError, type Timer } from '@myelin/base'
+import { describeError, type Timer, withDeadline } from '@myelin/base'
 import { concealFields, wipe } from '@myelin/crypto'
 import type { ByteStream } from '@myelin/transport'
 import { encodePacket, type PacketFault } from '@myelin/wire'
@@ -16,16 +16,20 @@ import type {
   Admission,
   Admitted,
   DialSessionOptions,
+  EarlyOffer,
   SessionEnvironment,
   SessionHandlers,
 } from '../session-options.ts'
+import { firstSettings } from '../session-settings.ts'
 import { decodeAlert, encodeAlert } from './alert.ts'
+import { fitsEarly } from './early-data.ts'
 import {
   type AwaitingAccept,
   type AwaitingFinish,
   type AwaitingHello,
   awaitHandshake,
   beginHandshake,
+  type InitiatorContext,
   resumeHandshake,
 } from './handshake.ts'
 import {
@@ -40,6 +44,7 @@ import {
   type AwaitingResumption,
   ticketFor,
 } from './resumed-handshake.ts'
+import type { Ticket } from './resumptions.ts'
 
 /**
  * Opens a session as the initiator. Rejects with a `SessionError`, after which the byte stream is
@@ -50,12 +55,14 @@ export function dialSession(
   environment: SessionEnvironment,
   options: DialSessionOptions,
 ): Promise<Session> {
-  const { expected, staticKey, token, hybrid = true } = options
+  const { expected, staticKey, token, hybrid = true, early } = options
   let start: Start
   try {
     const context = { ...contextOf(environment, stream), expected, staticKey, token, hybrid }
     const nowMs = environment.clock.wallMs()
     const ticket = ticketFor(context, nowMs)
+    if (early !== undefined && ticket?.takesEarlyData === true && fitsEarly(early.message))
+      return dialEarly(stream, environment, { ...options, early }, { context, ticket })
     const { send, next } =
       ticket === undefined
         ? beginHandshake(context, nowMs)
@@ -69,6 +76,35 @@ export function dialSession(
     return Promise.reject(new SessionError('SESSION_OPTION', message, { cause, kind: 'usage' }))
   }
   return new Establishment(stream, environment, options, start).outcome
+}
+
+/** The decision about the peer comes before the handshake here, because the message does, too. */
+async function dialEarly(
+  stream: ByteStream,
+  environment: SessionEnvironment,
+  options: DialSessionOptions & { readonly early: EarlyOffer },
+  { context, ticket }: { readonly context: InitiatorContext; readonly ticket: Ticket },
+): Promise<Session> {
+  const { clock, handshakeTimeoutMs: timeoutMs } = environment
+  const { early, signal } = options
+  const { peer, credentials } = ticket
+  const { remoteAddress } = stream
+  const decide = async () => {
+    const candidate = { peer, credentials, token: undefined, isInitiator: true, remoteAddress }
+    const admission = await environment.authorize(candidate)
+    return admission.isAdmitted && early.isAllowed(admission) ? admission : undefined
+  }
+  // Without a decision in favour, the usual handshake follows, which reports the reason.
+  const admitted = await withDeadline(decide(), {
+    clock,
+    timeoutMs,
+    signal,
+    what: 'the decision',
+  }).catch(() => undefined)
+  const data = admitted && { settings: firstSettings(environment), message: early.message }
+  const { send, next } = resumeHandshake(context, ticket, clock.wallMs(), data)
+  const start = { isInitiator: true, state: next, send, early: admitted && { ...early, admitted } }
+  return await new Establishment(stream, environment, options, start).outcome
 }
 
 /**
@@ -122,6 +158,8 @@ interface Start {
   readonly isInitiator: boolean
   readonly state: State
   readonly send?: Uint8Array
+  /** Set if `send` has early data. */
+  readonly early?: (EarlyOffer & { readonly admitted: Admitted }) | undefined
 }
 
 /** Refuses a peer before any handshake. It gets the number of the reason unencrypted. */
@@ -158,6 +196,7 @@ class Establishment implements Phase {
   readonly #timer: Timer
   readonly #signal: AbortSignal | undefined
   readonly #accepting: Partial<AcceptSessionOptions>
+  readonly #early: Start['early']
   readonly #onAbort = () => {
     const cause: unknown = this.#signal?.reason
     if (cause instanceof SessionError) this.#refuse(cause)
@@ -183,6 +222,7 @@ class Establishment implements Phase {
     this.#handlers = options.handlers
     this.#isInitiator = start.isInitiator
     this.#state = start.state
+    this.#early = start.early
     this.#signal = options.signal
     this.#accepting = start.isInitiator ? {} : options
     this.outcome = new Promise((resolve, reject) => {
@@ -260,9 +300,31 @@ class Establishment implements Phase {
       this.#connection.stream.write(encodePacket(0, step.send))
     } else {
       this.#state = undefined
-      if (this.#isInitiator) this.#admitAsInitiator(step.established, step.send as Uint8Array)
-      else this.#admit(step.established, (session) => this.#accept(session))
+      const { established, send } = step
+      if (!this.#isInitiator) this.#admitAsResponder(established, send)
+      else if (established.early === undefined)
+        this.#admitAsInitiator(established, send as Uint8Array)
+      else this.#openEarly(established, this.#early as NonNullable<Start['early']>)
     }
+  }
+
+  /** `accept` is left to send if the first packet had early data. */
+  #admitAsResponder(established: Established, accept: Uint8Array | undefined): void {
+    if (accept !== undefined) this.#connection.stream.write(encodePacket(0, accept))
+    this.#admit(established, (session) => {
+      this.#accept(session)
+      if (established.early !== undefined) session.takeEarly(established.early)
+    })
+  }
+
+  /** The responder has the message, and its answer may follow in the same chunk. */
+  #openEarly(established: Established, early: NonNullable<Start['early']>): void {
+    const session = this.#open(established, early.admitted)
+    this.#awaitConfirmation(session)
+    const answer = session.sentEarly(early.message, early.request ?? {})
+    // A caller whose dial fails never looks at the answer.
+    answer?.catch(() => {})
+    early.taken(session, answer)
   }
 
   /** The initiator decides about the responder before it reveals its own identity. */

@@ -8,10 +8,12 @@ import { refusal, type SessionError, type SessionErrorCode } from '../errors.ts'
 import { handshakeBytesMax } from '../limits.ts'
 import { type TrafficSecrets, trafficSecrets } from '../records/traffic-secrets.ts'
 import type { Credentials } from './credentials.ts'
+import type { EarlyData } from './early-data.ts'
 import { type Accept, decodeHello, type Hello } from './handshake-payload.ts'
 import {
   type Abilities,
   type Agreement,
+  choiceOfNumber,
   chooseFrom,
   compressionNumbers,
   compressionOfNumber,
@@ -19,7 +21,6 @@ import {
   handshakePatterns,
   isOffered,
   suiteNumberOf,
-  suiteOfNumber,
 } from './negotiation.ts'
 import type { NewestRecords } from './newest-records.ts'
 import type { NonceCache } from './nonce-cache.ts'
@@ -70,6 +71,8 @@ export interface Established {
    * What the next session between the two agents can begin with, if this agent resumes sessions.
    */
   readonly resumption?: Resumption | undefined
+  /** What has travelled in the first packet, if the responder has taken it. */
+  readonly early?: EarlyData | undefined
 }
 
 /** The outcome of a step. `error` is for this side; the peer may be told the number of its code. */
@@ -170,11 +173,12 @@ export function outcomeOf(
     tickets &&
     resumptionOf(tickets, transcript, {
       isHybrid,
+      takesEarlyData: outcome.agreement.extensions?.includes('early-data') === true,
       shown: shownBy(context),
       expiresMs: inherited?.expiresMs,
     })
   const established = { ...outcome, transcript, secrets, resumption }
-  return concealFields(established, 'secrets', 'token', 'resumption')
+  return concealFields(established, 'secrets', 'token', 'resumption', 'early')
 }
 
 /**
@@ -210,7 +214,7 @@ export function failed(code: SessionErrorCode, detail?: string): FailedStep {
 }
 
 function agreementOf(accept: Accept): Agreement | undefined {
-  const suite = suiteOfNumber(accept.suite)
+  const suite = choiceOfNumber(accept.suite)
   const compression = compressionOfNumber(accept.compression)
   if (suite === undefined || compression === undefined) return undefined
   return { version: accept.version, ...suite, compression }

@@ -18,6 +18,7 @@ import { equalConstantTime, HandshakeState } from '@myelin/crypto'
 import { type AgentId, decodePeerRecord, type PeerRecord } from '@myelin/identity'
 import type { SessionErrorCode } from '../errors.ts'
 import { decodeCredentials } from './credentials.ts'
+import type { EarlyData } from './early-data.ts'
 import {
   decodeAccept,
   decodeFinish,
@@ -98,8 +99,10 @@ export function resumeHandshake(
   context: InitiatorContext,
   ticket: Ticket,
   nowMs: number,
+  early?: EarlyData,
 ): { send: Uint8Array; next: AwaitingResumption<AwaitingAccept> } {
-  return beginResumption(context, ticket, (laterMs) => beginHandshake(context, laterMs), nowMs)
+  const full = (laterMs: number) => beginHandshake(context, laterMs)
+  return beginResumption(context, ticket, full, { nowMs, early })
 }
 
 /** Starts a handshake as the responder. */

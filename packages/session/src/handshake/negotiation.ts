@@ -41,6 +41,16 @@ export const suiteNumbers: Readonly<Record<SuiteName, number>> = {
 export const forwardSuites = 0x10
 
 /**
+ * What a session can do if both sides want it. The initiator lists these numbers after its suites,
+ * where a peer that does not know them passes over them. The responder adds those that it accepts
+ * to the number of the suite.
+ */
+export const extensionNumbers = { 'early-data': 0x20 } as const
+/** One of `extensionNumbers`. */
+export type Extension = keyof typeof extensionNumbers
+const allExtensions = Object.keys(extensionNumbers) as Extension[]
+
+/**
  * The ciphers of a suite, for short records and for long ones. Datagrams do not pass through shared
  * memory, so they are encrypted with the suite `none`, too.
  */
@@ -91,6 +101,8 @@ export interface Agreement {
   readonly compression: CompressionName
   /** Whether its number was one of `forwardSuites`. */
   readonly isForward?: boolean
+  /** Undefined if there are none. */
+  readonly extensions?: readonly Extension[]
 }
 
 /** What one side supports, in order of preference. */
@@ -99,6 +111,7 @@ export interface Abilities {
   readonly versionMax: number
   readonly suites: readonly SuiteName[]
   readonly compressions: readonly CompressionName[]
+  readonly extensions?: readonly Extension[]
 }
 
 /** What an agent supports by default. */
@@ -121,10 +134,11 @@ export function abilitiesOver(
 
 export function offerOf(abilities: Abilities): Offer {
   const suites = abilities.suites.map((name) => suiteNumbers[name])
+  const extensions = (abilities.extensions ?? []).map((name) => extensionNumbers[name])
   return {
     versionMin: abilities.versionMin,
     versionMax: abilities.versionMax,
-    suites: [...suites.map((number) => number + forwardSuites), ...suites],
+    suites: [...suites.map((number) => number + forwardSuites), ...suites, ...extensions],
     compressions: abilities.compressions.map((name) => compressionNumbers[name]),
   }
 }
@@ -145,7 +159,10 @@ export function chooseFrom(
   if (suite === undefined) return 'SESSION_SUITE'
   const compression =
     firstCommon(offer.compressions, ours.compressions, compressionNumbers) ?? 'none'
-  return { version, ...suite, compression }
+  const extensions = ours.extensions?.filter((name) =>
+    offer.suites.includes(extensionNumbers[name]),
+  )
+  return { version, ...suite, compression, ...(extensions?.length ? { extensions } : {}) }
 }
 
 /** Whether the responder's choice was among the offers. */
@@ -154,6 +171,7 @@ export function isOffered(agreement: Agreement, ours: Abilities): boolean {
     agreement.version >= ours.versionMin &&
     agreement.version <= ours.versionMax &&
     ours.suites.includes(agreement.suite) &&
+    (agreement.extensions ?? []).every((name) => ours.extensions?.includes(name)) &&
     (agreement.compression === 'none' || ours.compressions.includes(agreement.compression))
   )
 }
@@ -166,8 +184,21 @@ export function suiteOfNumber(
   return suite && { suite, isForward }
 }
 
-export function suiteNumberOf({ suite, isForward }: Agreement): number {
-  return suiteNumbers[suite] + (isForward === true ? forwardSuites : 0)
+/** Returns the number in an accept, which includes the extensions. */
+export function suiteNumberOf({ suite, isForward, extensions = [] }: Agreement): number {
+  const number = suiteNumbers[suite] + (isForward === true ? forwardSuites : 0)
+  return extensions.reduce((sum, name) => sum | extensionNumbers[name], number)
+}
+
+/** The inverse of `suiteNumberOf`. */
+export function choiceOfNumber(
+  number: number,
+): Pick<Agreement, 'suite' | 'isForward' | 'extensions'> | undefined {
+  const extensions = allExtensions.filter((name) => (number & extensionNumbers[name]) !== 0)
+  const suite = suiteOfNumber(
+    extensions.reduce((rest, name) => rest - extensionNumbers[name], number),
+  )
+  return suite && extensions.length > 0 ? { ...suite, extensions } : suite
 }
 
 export function compressionOfNumber(number: number): CompressionName | undefined {

@@ -8,12 +8,16 @@
 //              <-              noise(accept)          or `declined`: go on with a full handshake
 //   confirmation                         ->           the caller holds the keys, here and now
 //
+// With early data (early-data.ts) the first byte is 6, and there is no confirmation: the initiator's
+// first record takes its place.
+//
 // A ticket replaces only the proof of identity. Time, nonce, negotiation and the validity of the
 // peer's record are checked as usual, and `Established` goes to the same decision about the peer.
 
-import { concatBytes } from '@myelin/base'
+import { concatBytes, ok } from '@myelin/base'
 import { equalConstantTime, HandshakeState, wipe } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
+import { decodeEarlyHello, type EarlyData, encodeEarlyHello } from './early-data.ts'
 import {
   decodeAccept,
   encodeAccept,
@@ -43,6 +47,8 @@ import type { Ticket } from './resumptions.ts'
 
 const pattern = 'NNpsk0'
 const { number, protocol } = handshakePatterns[pattern]
+/** Takes the place of that number if the hello comes with early data. */
+const earlyNumber = 6
 
 /**
  * The answer if the ticket is unknown or has been used, or if the hello cannot be decrypted with
@@ -52,7 +58,7 @@ export const declined: Uint8Array = Uint8Array.of(0)
 
 /** Whether a first message asks for this handshake. */
 export function asksToResume(bytes: Uint8Array): boolean {
-  return bytes[0] === number
+  return bytes[0] === number || bytes[0] === earlyNumber
 }
 
 /**
@@ -84,17 +90,25 @@ export function beginResumption<Next>(
   context: HandshakeContext,
   ticket: Ticket,
   full: (nowMs: number) => { readonly send: Uint8Array; readonly next: Next },
-  nowMs: number,
+  { nowMs, early }: { readonly nowMs: number; readonly early: EarlyData | undefined },
 ): { send: Uint8Array; next: AwaitingResumption<Next> } {
-  const noise = noiseFor(context, ticket, true)
+  const isEarly = early !== undefined
+  const noise = noiseFor(context, ticket, { initiator: true, isEarly })
   const nonce = context.random.fill(new Uint8Array(nonceBytes))
   context.nonces.accept(nonce)
   const hello: Hello = { timestampMs: Math.floor(nowMs), nonce, ...offerOf(context.abilities) }
-  const message = noise.writeMessage(encodeHello(hello))
+  const encoded = encodeHello(hello)
+  const message = noise.writeMessage(isEarly ? encodeEarlyHello(encoded, early) : encoded)
   // Noise has mixed in the secret, and no later token needs it.
   wipe(ticket.secret)
-  const send = concatBytes(Uint8Array.of(number), ticket.id, message)
-  return { send, next: new AwaitingResumption(context, noise, ticket, hello, full) }
+  const send = concatBytes(Uint8Array.of(isEarly ? earlyNumber : number), ticket.id, message)
+  return { send, next: new AwaitingResumption(context, noise, ticket, { hello, early }, full) }
+}
+
+/** The content of the first packet. */
+interface Sent {
+  readonly hello: Hello
+  readonly early: EarlyData | undefined
 }
 
 /** The initiator's state between its hello and the responder's accept. */
@@ -102,20 +116,20 @@ export class AwaitingResumption<Next> {
   readonly #context: HandshakeContext
   readonly #noise: HandshakeState
   readonly #ticket: Ticket
-  readonly #hello: Hello
+  readonly #sent: Sent
   readonly #full: (nowMs: number) => { readonly send: Uint8Array; readonly next: Next }
 
   constructor(
     context: HandshakeContext,
     noise: HandshakeState,
     ticket: Ticket,
-    hello: Hello,
+    sent: Sent,
     full: (nowMs: number) => { readonly send: Uint8Array; readonly next: Next },
   ) {
     this.#context = context
     this.#noise = noise
     this.#ticket = ticket
-    this.#hello = hello
+    this.#sent = sent
     this.#full = full
   }
 
@@ -138,9 +152,11 @@ export class AwaitingResumption<Next> {
     const agreement = judgeAccept(context, accept, nowMs)
     if ('kind' in agreement) return agreement
     if (!isRecordValid(peer, context, nowMs)) return failed('SESSION_PEER_RECORD_EXPIRED')
-    const { timestampMs: epochMs } = this.#hello
+    const { hello, early } = this.#sent
+    const epochMs = hello.timestampMs
     const outcome = { pattern, agreement, peer, credentials, token: undefined, epochMs } as const
-    const established = outcomeOf(this.#noise, context, outcome, this.#ticket)
+    const established = outcomeOf(this.#noise, context, { ...outcome, early }, this.#ticket)
+    if (early !== undefined) return { kind: 'established', established }
     const { secrets, transcript } = established
     const send = confirmationOf(secrets.exporter, transcript, accept.challenge)
     return { kind: 'established', send, established }
@@ -168,12 +184,19 @@ export function answerResumption<Next>(
   const ticket = resumptions?.find(bytes.subarray(1, messageAt), shownBy(context))
   if (resumptions === undefined || ticket === undefined || !isUsable(ticket, context, nowMs))
     return decline()
-  const noise = noiseFor(context, ticket, false)
+  const isEarly = bytes[0] === earlyNumber
+  if (isEarly && ticket.takesEarlyData !== true) return decline()
+  const noise = noiseFor(context, ticket, { initiator: false, isEarly })
   const opened = openMessage(noise, bytes.subarray(messageAt))
   // Anyone who has seen the id can send it, so the owner must not lose the ticket because of that.
   if (!(opened instanceof Uint8Array)) return decline()
   resumptions.spend(ticket)
-  const judged = judgeHello(context, opened, nowMs)
+  const parts = isEarly ? decodeEarlyHello(opened) : ok({ hello: opened, early: undefined })
+  if (!parts.ok) {
+    noise[Symbol.dispose]()
+    return failed('SESSION_HANDSHAKE_MALFORMED', parts.fault)
+  }
+  const judged = judgeHello(context, parts.value.hello, nowMs)
   if ('kind' in judged) {
     noise[Symbol.dispose]()
     return judged
@@ -196,8 +219,10 @@ export function answerResumption<Next>(
     credentials,
     token: undefined,
     epochMs: hello.timestampMs,
+    early: parts.value.early,
   } as const
   const established = outcomeOf(noise, context, outcome, ticket)
+  if (isEarly) return { kind: 'established', send, established }
   return { kind: 'continue', send, next: new AwaitingConfirmation(context, established, challenge) }
 }
 
@@ -235,12 +260,21 @@ export class AwaitingConfirmation {
   }
 }
 
-function noiseFor(context: HandshakeContext, ticket: Ticket, initiator: boolean): HandshakeState {
+function noiseFor(
+  context: HandshakeContext,
+  ticket: Ticket,
+  { initiator, isEarly }: { readonly initiator: boolean; readonly isEarly: boolean },
+): HandshakeState {
   const { channelBinding = noCertificates, random } = context
   return new HandshakeState({
     protocolName: protocol,
     initiator,
-    prologue: prologue(pattern, ticket.id, channelBinding),
+    prologue: prologue(
+      pattern,
+      ticket.id,
+      channelBinding,
+      Uint8Array.from(isEarly ? [earlyNumber] : []),
+    ),
     psks: [ticket.secret],
     random,
   })

@@ -26,6 +26,8 @@ export interface Resumption {
   readonly secret: Uint8Array
   /** Whether the original handshake had the post-quantum part. */
   readonly isHybrid: boolean
+  /** Whether both sides have agreed that the next session may begin with early data. */
+  readonly takesEarlyData?: boolean
   /** This agent's own peer record and certificates, as the peer knows them. */
   readonly shown: Uint8Array
   /**

@@ -5,7 +5,7 @@
 // TLS is only an outer layer here and authenticates no agent: each transport has a new key of its
 // own. The session inside authenticates the agents end to end and is post-quantum. It includes what
 // both ends know of the outer layer in its handshake (`channelBinding`), so an attacker that
-// terminates QUIC on the way is detected. 0-RTT is not offered, because it could be replayed.
+// terminates QUIC on the way is detected. 0-RTT is left to the session.
 
 import { silentLogger } from '@myelin/base'
 import { quicEndpoint } from '../address.ts'
