@@ -210,6 +210,9 @@ class Mirror implements FrameSink {
   maxStreamDataReceived(streamId: number, limit: number): void {
     this.frames.push(encodeFrame.maxStreamData(streamId, Math.min(limit, Number.MAX_SAFE_INTEGER)))
   }
+  acknowledgeReceived(bytes: number): void {
+    this.frames.push(encodeFrame.acknowledge(Math.min(bytes, Number.MAX_SAFE_INTEGER)))
+  }
   maxStreamsReceived(limit: number): void {
     this.frames.push(encodeFrame.maxStreams(limit))
   }

@@ -23,5 +23,6 @@ export function frameReader({ any, close }: FrameCounts): FrameSink {
     maxDataReceived: any,
     maxStreamDataReceived: any,
     maxStreamsReceived: any,
+    acknowledgeReceived: any,
   }
 }

@@ -110,6 +110,7 @@ export { type Priority, priorities } from './messages/outbox.ts'
 export { RequestFailure } from './messages/request-failure.ts'
 export type { RequestOptions } from './messages/requests.ts'
 export { RecordBuffers } from './records/record-buffers.ts'
+export type { Redial } from './roaming/mover.ts'
 export type { SendOptions, Session, SessionStats } from './session.ts'
 export {
   type AcceptSessionOptions,

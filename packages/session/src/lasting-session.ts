@@ -232,6 +232,10 @@ export class LastingSession implements SessionOwner, Phase, Beating {
     this.#awake.accept()
   }
 
+  acknowledge(bytes: number): void {
+    this.#awake.acknowledge(bytes)
+  }
+
   takeEarly(early: EarlyData): void {
     this.#awake.takeEarly(early)
   }

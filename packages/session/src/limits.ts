@@ -14,6 +14,19 @@ export const handshakeBytesMax = 65_535
 export const helloBytesMax = 2048
 /** Largest payload of a message that travels in that first message (0-RTT), in bytes. */
 export const earlyBytesMax = 1536
+
+/**
+ * Bytes that a session keeps in order to send them again after a change of networks. This is more
+ * than the buffers of two TCP sockets hold with the defaults of Linux.
+ */
+export const unacknowledgedBytesMax = 16 * mib
+/** Such a session acknowledges this many bytes at once, and fewer after that time in ms. */
+export const acknowledgeBytes = 256 * kib
+export const acknowledgeMs = 1_000
+/** Fewer bytes than this are not worth an acknowledgement, which takes 35 itself. */
+export const acknowledgeBytesMin = 256
+/** How long a session may take to move to a new connection, in ms. Messages wait meanwhile. */
+export const moveTimeoutMs = 3_000
 /**
  * Largest token in the last handshake message: the secret of a join token, or an access token with
  * some blocks.
@@ -210,6 +223,10 @@ assert(
 assert(
   earlyBytesMax + typeNameBytesMax + 256 <= helloBytesMax,
   'a first message holds early data, its type, and the hello with ticket, key and tag',
+)
+assert(
+  4 * acknowledgeBytes <= unacknowledgedBytesMax,
+  'acknowledgements come long before the bound',
 )
 assert(replayWindowCounters % 32 === 0, 'the ring consists of whole words')
 assert(datagramEpochsAheadMax < 128, 'one byte distinguishes later epochs from earlier ones')

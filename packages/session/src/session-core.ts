@@ -62,6 +62,7 @@ import { RecordOpener, RecordSealer } from './records/record-cipher.ts'
 import { RecordWriter } from './records/record-writer.ts'
 import { release } from './records/release.ts'
 import type { TrafficSecrets } from './records/traffic-secrets.ts'
+import { RoamingStream } from './roaming/roaming-stream.ts'
 import type { SendOptions, Session, SessionStats } from './session.ts'
 import type { SessionEnvironment, SessionHandlers } from './session-options.ts'
 import { firstSettings } from './session-settings.ts'
@@ -489,6 +490,12 @@ export class SessionCore implements Phase, FrameSink, StreamSession, LaneSession
     return signal?.aborted ? Promise.reject(signal.reason) : this.#requests.wait(id, options)
   }
 
+  /** Tells the peer how many bytes it need not keep for a move. */
+  acknowledge(bytes: number): void {
+    this.control(encodeFrame.acknowledge(bytes))
+    this.#napOn()
+  }
+
   /** Ends a session that was never accepted, and tells the peer the reason. */
   refuse(error: SessionError): void {
     this.#fail(error.code)
@@ -772,6 +779,14 @@ export class SessionCore implements Phase, FrameSink, StreamSession, LaneSession
 
   maxStreamsReceived(limit: number): void {
     this.#streams.raiseOpenLimit(limit)
+  }
+
+  acknowledgeReceived(bytes: number): void {
+    const { stream } = this.#connection
+    if (stream instanceof RoamingStream && this.#agreement.extensions?.includes('roaming'))
+      stream.acknowledged(bytes)
+    else this.#fail('SESSION_PROTOCOL', 'an acknowledgement although the session cannot move')
+    this.#napOn()
   }
 
   settingsReceived(settings: SettingsFrame): void {

@@ -20,6 +20,7 @@ import type { IncomingMessage } from './messages/incoming.ts'
 import type { RequestOptions } from './messages/requests.ts'
 import { RecordBuffers } from './records/record-buffers.ts'
 import type { RekeyLimits } from './records/record-writer.ts'
+import type { Movers, Redial } from './roaming/mover.ts'
 import type { Session } from './session.ts'
 import type { SessionStream } from './streams/session-stream.ts'
 
@@ -82,6 +83,8 @@ export interface SessionEnvironment {
   readonly newest: NewestRecords
   /** Tickets for resuming sessions; undefined if every handshake has to be a full one. */
   readonly resumptions?: Resumptions | undefined
+  /** The accepted sessions that can move to another connection. */
+  readonly movers: Movers
   readonly buffers: RecordBuffers
   /** The message types with fixed numbers below 64, by name. */
   readonly builtInTypes: ReadonlyMap<string, number>
@@ -134,6 +137,7 @@ export function sessionEnvironment(
     requireHybrid: true,
     nonces: new NonceCache(limits.noncesRemembered),
     newest: new NewestRecords(),
+    movers: new Map(),
     buffers: new RecordBuffers(clock),
     builtInTypes: builtInTypeNumbers,
     timestampWindowMs: limits.timestampWindowMs,
@@ -189,6 +193,11 @@ export interface DialSessionOptions {
    * sides have the extension `early-data`, and its payload has at most 1,536 bytes.
    */
   readonly early?: EarlyOffer | undefined
+  /**
+   * Opens another connection to the peer if this one breaks. The session then goes on there without
+   * a loss, if both sides have the extension `roaming`. Not for streams with lanes.
+   */
+  readonly redial?: Redial | undefined
 }
 
 /** A message that may leave before its session is open, and may be handled twice. */
@@ -217,4 +226,9 @@ export interface AcceptSessionOptions {
   readonly greeted?: (() => SessionErrorCode | undefined) | undefined
   /** Called when the caller has proved its identity and was admitted. */
   readonly admitted?: (() => void) | undefined
+  /**
+   * Whether sessions may move from this connection or to it, with the extension `roaming`. If one
+   * moves here, `acceptSession` resolves with that session, which keeps its handlers.
+   */
+  readonly isRoaming?: boolean | undefined
 }

@@ -1,6 +1,8 @@
 // A machine in a network of its own, on which a client can lose its address and get another one.
 
-import { execFileSync } from 'node:child_process'
+import assert from 'node:assert/strict'
+import { execFileSync, spawnSync } from 'node:child_process'
+import { runTool } from '@myelin/testkit'
 
 export const server = '10.9.0.1'
 const [before, after] = ['10.9.0.2', '10.9.0.3'] as const
@@ -19,4 +21,22 @@ export function arrive(): void {
 export function move(): void {
   leaveWith(after)
   ip('address', 'delete', `${before}/32`, 'dev', 'lo')
+}
+
+/** A network of its own, with the right to change it. */
+const namespace = ['--user', '--map-root-user', '--net']
+
+/** Why no such machine can be made here, for the option `skip` of a test. */
+export function noNamespaces(): string | false {
+  const isPossible = spawnSync('unshare', [...namespace, 'ip', 'link']).status === 0
+  return !isPossible && 'this system permits no network namespaces'
+}
+
+/** Runs a program on such a machine. */
+export async function outputOf(file: string): Promise<string> {
+  const conditions = process.execArgv.filter((word) => /condition/.test(word))
+  const words = [...namespace, process.execPath, ...conditions, file]
+  const { code, stdout, stderr } = await runTool('unshare', words, { timeoutMs: 60_000 })
+  assert.equal(code, 0, stderr)
+  return stdout
 }

@@ -21,6 +21,7 @@ function recorder(): { sink: FrameSink; calls: Call[] } {
   const names = [
     ...['ping', 'pong', 'settings', 'close', 'keyUpdate', 'defineType', 'message', 'messagePart'],
     ...['stream', 'streamReset', 'streamStop', 'maxData', 'maxStreamData', 'maxStreams'],
+    'acknowledge',
   ]
   const note = (name: string) => [
     `${name}Received`,
@@ -84,6 +85,7 @@ const frames: fc.Arbitrary<{ bytes: Uint8Array; call: Call }> = fc.oneof(
     .tuple(u32, u16)
     .map(([i, c]) => ({ bytes: encodeFrame.streamStop(i, c), call: ['streamStop', i, c] as Call })),
   u53.map((l) => ({ bytes: encodeFrame.maxData(l), call: ['maxData', l] as Call })),
+  u53.map((l) => ({ bytes: encodeFrame.acknowledge(l), call: ['acknowledge', l] as Call })),
   fc.tuple(u32, u53).map(([i, l]) => ({
     bytes: encodeFrame.maxStreamData(i, l),
     call: ['maxStreamData', i, l] as Call,

@@ -5,10 +5,8 @@ import type { Clock } from '@myelin/base'
 import type { Session } from '@myelin/session'
 import { placeOf } from '../holes/places.ts'
 import { abandonedMs, abandonedTrips } from '../limits.ts'
+import { isFixed } from './fixed-connections.ts'
 import type { Link } from './links.ts'
-
-/** Transports whose connections cannot follow a peer to another address. */
-const fixedTransports: ReadonlySet<string> = new Set(['tcp', 'tls', 'websocket'])
 
 /**
  * Ends older sessions with the peer of `next` that are silent. Only the process that had an earlier
@@ -31,6 +29,6 @@ export function endAbandoned(next: Link, links: readonly Link[], clock: Clock): 
   }
 }
 
-function hostOf({ transport, remoteAddress }: Session): string | undefined {
-  return fixedTransports.has(transport) ? placeOf(remoteAddress)?.host : undefined
+function hostOf(session: Session): string | undefined {
+  return isFixed(session) ? placeOf(session.remoteAddress)?.host : undefined
 }

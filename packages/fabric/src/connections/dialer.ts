@@ -6,16 +6,18 @@ import type { AgentId } from '@myelin/identity'
 import {
   dialSession,
   type EarlyOffer,
+  type Redial,
   type SessionEnvironment,
   type SessionError,
   type SessionHandlers,
 } from '@myelin/session'
-import { type ByteStream, type StreamTransport, tunnelTarget } from '@myelin/transport'
+import { type StreamTransport, tunnelTarget } from '@myelin/transport'
 import { FabricError } from '../errors.ts'
 import type { AddressBook } from './address-book.ts'
 import type { CircuitOptions, CircuitState } from './circuit-breaker.ts'
 import { Circuits } from './circuits.ts'
 import { type Answer, type CallOptions, firstAnswer } from './first-answer.ts'
+import { needsRoaming } from './fixed-connections.ts'
 import type { Link } from './links.ts'
 import type { PeerEvent } from './peer-info.ts'
 import type { Pool } from './pool.ts'
@@ -168,7 +170,7 @@ export class Dialer {
     const { book, transport } = this.#parts
     const staticKey = book.get(agent)?.staticKey
     try {
-      return await this.#handshake(agent, stream, staticKey, options)
+      return await this.#handshake(agent, { address, stream }, staticKey, options)
     } catch (error) {
       // The peer's static key has changed since its record was made: try once more without it.
       const isStale =
@@ -178,7 +180,7 @@ export class Dialer {
       const { signal } = options
       return await this.#handshake(
         agent,
-        await transport.dial(address, { signal }),
+        { address, stream: await transport.dial(address, { signal }) },
         undefined,
         options,
       )
@@ -187,7 +189,7 @@ export class Dialer {
 
   async #handshake(
     agent: AgentId,
-    stream: ByteStream,
+    { address, stream }: Answer,
     staticKey: Uint8Array | undefined,
     { signal, token, early }: LinkOptions,
   ): Promise<Link> {
@@ -200,9 +202,15 @@ export class Dialer {
       token,
       signal,
       early,
+      redial: needsRoaming(stream) ? redialOf(this.#parts, address) : undefined,
     })
     return await promise
   }
+}
+
+/** It lives as long as the session, so it is made where it keeps nothing else in memory. */
+function redialOf({ transport }: DialerParts, address: string): Redial {
+  return (signal) => transport.dial(address, { signal })
 }
 
 /** Addresses that lead through other agents come last. */

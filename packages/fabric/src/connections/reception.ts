@@ -13,6 +13,7 @@ import {
 import type { ByteStream, Listener, StreamTransport } from '@myelin/transport'
 import * as limits from '../limits.ts'
 import { Doorway, type DoorwayCounts } from './doorway.ts'
+import { needsRoaming } from './fixed-connections.ts'
 import type { Links } from './links.ts'
 
 export interface ReceptionParts {
@@ -89,6 +90,7 @@ export class Reception {
         signal: caller.signal,
         greeted: caller.greet,
         admitted: caller.admit,
+        isRoaming: needsRoaming(stream),
       })
     } catch (error) {
       const reason = (error as SessionError).code

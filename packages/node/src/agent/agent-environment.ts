@@ -47,7 +47,10 @@ export function environmentOf(parts: EnvironmentParts): SessionEnvironment {
       versionMax: 1,
       suites: suitesOf(session, clock),
       compressions: compression.algorithms,
-      extensions: session.earlyData ? ['early-data'] : [],
+      extensions: [
+        ...(session.earlyData ? (['early-data'] as const) : []),
+        ...(session.roaming ? (['roaming'] as const) : []),
+      ],
     },
     requireHybrid: session.requireHybrid,
     isMemoryPlain: !session.encryptMemory,

@@ -2,7 +2,7 @@
 // tells a refused peer the reason, and gives up when the time is over. Each attempt has exactly one
 // outcome.
 
-import { describeError, type Timer, withDeadline } from '@myelin/base'
+import { describeError, hexEncode, type Timer, withDeadline } from '@myelin/base'
 import { concealFields, wipe } from '@myelin/crypto'
 import type { ByteStream } from '@myelin/transport'
 import { encodePacket, type PacketFault } from '@myelin/wire'
@@ -10,6 +10,9 @@ import { Connection, type Phase } from '../connection.ts'
 import { refusal, SessionError, type SessionErrorCode } from '../errors.ts'
 import { LastingSession } from '../lasting-session.ts'
 import { handshakeBytesMax, helloBytesMax } from '../limits.ts'
+import { moveIdOf } from '../roaming/move-secret.ts'
+import { Mover, type Redial } from '../roaming/mover.ts'
+import { RoamingStream } from '../roaming/roaming-stream.ts'
 import type { Session } from '../session.ts'
 import type {
   AcceptSessionOptions,
@@ -58,7 +61,13 @@ export function dialSession(
   const { expected, staticKey, token, hybrid = true, early } = options
   let start: Start
   try {
-    const context = { ...contextOf(environment, stream), expected, staticKey, token, hybrid }
+    const context = {
+      ...contextOf(environment, stream, options),
+      expected,
+      staticKey,
+      token,
+      hybrid,
+    }
     const nowMs = environment.clock.wallMs()
     const ticket = ticketFor(context, nowMs)
     if (early !== undefined && ticket?.takesEarlyData === true && fitsEarly(early.message))
@@ -116,11 +125,23 @@ export function acceptSession(
   environment: SessionEnvironment,
   options: AcceptSessionOptions,
 ): Promise<Session> {
-  const state = awaitHandshake(contextOf(environment, stream))
+  const state = awaitHandshake(contextOf(environment, stream, options))
   return new Establishment(stream, environment, options, { isInitiator: false, state }).outcome
 }
 
-function contextOf(environment: SessionEnvironment, stream: ByteStream): HandshakeContext {
+type Options = DialSessionOptions | AcceptSessionOptions
+
+function mayRoam({ abilities }: SessionEnvironment, options: Options): boolean {
+  const { redial, isRoaming }: Partial<DialSessionOptions & AcceptSessionOptions> = options
+  const isWanted = redial !== undefined || isRoaming === true
+  return isWanted && abilities.extensions?.includes('roaming') === true
+}
+
+function contextOf(
+  environment: SessionEnvironment,
+  stream: ByteStream,
+  options: Options,
+): HandshakeContext {
   const {
     keys,
     isMemoryPlain = false,
@@ -132,11 +153,15 @@ function contextOf(environment: SessionEnvironment, stream: ByteStream): Handsha
     resumptions,
   } = environment
   const { channelBinding, transport } = stream
+  const abilities = abilitiesOver(transport, environment.abilities, isMemoryPlain)
+  const extensions = (abilities.extensions ?? []).filter(
+    (name) => name !== 'roaming' || mayRoam(environment, options),
+  )
   return {
     keys,
     record: environment.record(),
     certificates: environment.credentials?.()?.encoded,
-    abilities: abilitiesOver(transport, environment.abilities, isMemoryPlain),
+    abilities: { ...abilities, extensions },
     requireHybrid,
     timestampWindowMs,
     nonces,
@@ -197,6 +222,8 @@ class Establishment implements Phase {
   readonly #signal: AbortSignal | undefined
   readonly #accepting: Partial<AcceptSessionOptions>
   readonly #early: Start['early']
+  readonly #redial: Redial | undefined
+  readonly #channelBinding: Uint8Array | undefined
   readonly #onAbort = () => {
     const cause: unknown = this.#signal?.reason
     if (cause instanceof SessionError) this.#refuse(cause)
@@ -212,17 +239,14 @@ class Establishment implements Phase {
   #isSettled = false
   #isGreeted = false
 
-  constructor(
-    stream: ByteStream,
-    environment: SessionEnvironment,
-    options: DialSessionOptions | AcceptSessionOptions,
-    start: Start,
-  ) {
+  constructor(stream: ByteStream, environment: SessionEnvironment, options: Options, start: Start) {
     this.#environment = environment
     this.#handlers = options.handlers
     this.#isInitiator = start.isInitiator
     this.#state = start.state
     this.#early = start.early
+    this.#redial = 'redial' in options ? options.redial : undefined
+    this.#channelBinding = stream.channelBinding
     this.#signal = options.signal
     this.#accepting = start.isInitiator ? {} : options
     this.outcome = new Promise((resolve, reject) => {
@@ -233,8 +257,11 @@ class Establishment implements Phase {
       this.#refuse(refusal('SESSION_HANDSHAKE_TIMEOUT', { kind: 'recoverable' }))
     })
     const payloadBytesMax = start.isInitiator ? handshakeBytesMax : helloBytesMax
-    this.#connection = new Connection(stream, payloadBytesMax, () => this)
-    if (start.send !== undefined) stream.write(encodePacket(0, start.send))
+    const used = mayRoam(environment, options)
+      ? new RoamingStream(stream, environment.clock)
+      : stream
+    this.#connection = new Connection(used, payloadBytesMax, () => this)
+    if (start.send !== undefined) used.write(encodePacket(0, start.send))
     options.signal?.addEventListener('abort', this.#onAbort, { once: true })
     if (options.signal?.aborted) this.#onAbort()
   }
@@ -255,9 +282,39 @@ class Establishment implements Phase {
       this.#refuse(refusal('SESSION_HANDSHAKE_MALFORMED', { detail: 'unexpected packet flags' }))
       return
     }
+    const moveId = this.#isGreeted || this.#isInitiator ? undefined : moveIdOf(payload)
     const code = this.#isGreeted ? undefined : this.#greet()
     if (code !== undefined) this.#refuse(refusal(code, { kind: 'recoverable' }))
+    else if (moveId !== undefined) void this.#move(moveId, payload)
     else this.#take(state.receive(payload, this.#environment.clock.wallMs()))
+  }
+
+  /** The peer of an open session comes from another address, so it is judged again. */
+  async #move(id: Uint8Array, request: Uint8Array): Promise<void> {
+    this.#state = undefined
+    const { stream } = this.#connection
+    const mover = this.#environment.movers.get(hexEncode(id))
+    const continueOn = stream instanceof RoamingStream && mover?.take(request, this.#channelBinding)
+    if (!continueOn || mover === undefined) {
+      this.#refuse(refusal('SESSION_HANDSHAKE_DECRYPT', { detail: 'no such session can move' }))
+      return
+    }
+    const { session } = mover
+    const { peer, credentials } = session
+    const { remoteAddress } = stream
+    const candidate = { peer, credentials, token: undefined, isInitiator: false, remoteAddress }
+    const decide = async () => await this.#environment.authorize(candidate)
+    const admission = await decide().catch(() => undefined)
+    const isWanted = admission?.isAdmitted === true && !this.#isSettled
+    if (isWanted && continueOn(stream.line)) {
+      this.#settle()
+      this.#resolve(session)
+      return
+    }
+    const code = admission?.isAdmitted === false ? admission.code : 'SESSION_GOING_AWAY'
+    // The peer has left the old connection, and makes no second attempt.
+    session.expel(code, 'it could not move to another connection')
+    this.#refuse(refusal(code))
   }
 
   /** Called when the first message has arrived. The following ones may be longer. */
@@ -441,8 +498,15 @@ class Establishment implements Phase {
     this.#environment.refused.add(this.#connection.stream)
   }
 
-  #finish(session: Session): void {
+  #finish(session: LastingSession): void {
     if (!this.#settle()) return
+    const { stream } = this.#connection
+    if (stream instanceof RoamingStream) {
+      const { clock, logger, movers } = this.#environment
+      const parts = { clock, logger, movers, session, stream, redial: this.#redial }
+      const canMove = session.isOpen && session.agreement.extensions?.includes('roaming')
+      stream.begin(canMove ? new Mover(parts) : undefined)
+    }
     const established = this.#established as Established
     if (established.resumption !== undefined)
       this.#environment.resumptions?.keep(established, established.resumption, this.#isInitiator)

@@ -305,6 +305,10 @@ export class Lane implements ByteStreamHandlers, PacketSink, FrameSink {
     this.#refuse(frameKinds.maxData)
   }
 
+  acknowledgeReceived(): void {
+    this.#refuse(frameKinds.acknowledge)
+  }
+
   maxStreamsReceived(): void {
     this.#refuse(frameKinds.maxStreams)
   }

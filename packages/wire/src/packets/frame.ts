@@ -28,6 +28,7 @@ export const frameKinds = {
   close: 0x04,
   keyUpdate: 0x05,
   defineType: 0x06,
+  acknowledge: 0x07,
   message: 0x08,
   messagePart: 0x09,
   stream: 0x0a,
@@ -96,6 +97,7 @@ export interface FrameSink {
   maxDataReceived(limit: number): void
   maxStreamDataReceived(streamId: number, limit: number): void
   maxStreamsReceived(limit: number): void
+  acknowledgeReceived(bytes: number): void
 }
 
 /** What a peer allows at the start of a session, in bytes and counts. */
@@ -123,6 +125,7 @@ const fixedBytes: Readonly<Record<number, number>> = {
   [frameKinds.maxData]: 9,
   [frameKinds.maxStreamData]: 13,
   [frameKinds.maxStreams]: 5,
+  [frameKinds.acknowledge]: 9,
 }
 
 const headBytes = new Uint8Array(256)
@@ -197,6 +200,9 @@ function readFrame(
       return body
     case frameKinds.maxData:
       sink.maxDataReceived(readU64(record, at + 1))
+      return body
+    case frameKinds.acknowledge:
+      sink.acknowledgeReceived(readU64(record, at + 1))
       return body
     case frameKinds.maxStreamData:
       sink.maxStreamDataReceived(readU32(record, at + 1), readU64(record, at + 5))
@@ -352,12 +358,8 @@ export const encodeFrame = {
     streamCodeFrame(frameKinds.streamReset, streamId, code),
   streamStop: (streamId: number, code: number) =>
     streamCodeFrame(frameKinds.streamStop, streamId, code),
-  maxData: (limit: number) => {
-    const frame = new Uint8Array(9)
-    frame[0] = frameKinds.maxData
-    writeU64(frame, 1, limit)
-    return frame
-  },
+  maxData: (limit: number) => countFrame(frameKinds.maxData, limit),
+  acknowledge: (bytes: number) => countFrame(frameKinds.acknowledge, bytes),
   maxStreamData: (streamId: number, limit: number) => {
     const frame = new Uint8Array(13)
     frame[0] = frameKinds.maxStreamData
@@ -395,6 +397,13 @@ function cutUtf8(text: string): Uint8Array {
   const target = new Uint8Array(frameTextBytesMax)
   const { written } = new TextEncoder().encodeInto(text, target)
   return target.subarray(0, written)
+}
+
+function countFrame(kind: number, count: number): Uint8Array {
+  const frame = new Uint8Array(9)
+  frame[0] = kind
+  writeU64(frame, 1, count)
+  return frame
 }
 
 function streamCodeFrame(kind: number, streamId: number, code: number): Uint8Array {

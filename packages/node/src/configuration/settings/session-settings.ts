@@ -95,6 +95,10 @@ export const sessionSettings = group('The encrypted session between two agents.'
     'Resume sessions with agents that were connected in the last hour, without a new key exchange and signatures.',
     { default: true },
   ),
+  roaming: flag(
+    'Continue sessions over TCP, TLS and WebSocket without a loss when the agent that dialled changes networks. Both agents need it.',
+    { default: true },
+  ),
   earlyData: flag(
     'Let a message with isRepeatable travel in the first packet of a resumed session (0-RTT). Both agents need it.',
     { default: false },

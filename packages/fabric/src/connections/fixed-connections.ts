@@ -1,0 +1,17 @@
+// Recognises connections that cannot follow a machine to another network, unlike those of QUIC.
+
+import type { ByteStream } from '@myelin/transport'
+import { isNearAddress } from './near-address.ts'
+
+type Ends = Pick<ByteStream, 'transport' | 'remoteAddress'>
+
+const fixedTransports: ReadonlySet<string> = new Set(['tcp', 'tls', 'websocket'])
+
+export function isFixed({ transport }: Ends): boolean {
+  return fixedTransports.has(transport)
+}
+
+/** Whether its session should be ready to move. Within one machine, that would be work in vain. */
+export function needsRoaming(ends: Ends): boolean {
+  return isFixed(ends) && !isNearAddress(ends.remoteAddress)
+}

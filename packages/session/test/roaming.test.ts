@@ -1,0 +1,183 @@
+// Sessions whose connection dies at any byte, and that go on over another one.
+
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import { test } from 'node:test'
+import {
+  type Admission,
+  acceptSession,
+  defaultAbilities,
+  dialSession,
+  type Session,
+} from '@myelin/session'
+import { VirtualClock, verifies } from '@myelin/testkit'
+import type { ByteStream } from '@myelin/transport'
+import fc from 'fast-check'
+import { moveTimeoutMs, unacknowledgedBytesMax } from '../src/limits.ts'
+import { SentBytes } from '../src/roaming/sent-bytes.ts'
+import { type Party, party, until, wire } from './pair.ts'
+import { bytes, codeOf, type Outcome, outcomeOf } from './scene.ts'
+
+/** A connection through a network that passes on so many more bytes, and then swallows the rest. */
+interface Path {
+  readonly near: ByteStream
+  readonly accepted: Promise<Outcome>
+  readonly left: { toBob: number; toAlice: number }
+  readonly toBob: Uint8Array[]
+}
+
+async function pathTo(bob: Party): Promise<Path> {
+  const [[near, first], [second, far]] = [await wire(), await wire()]
+  const left = { toBob: Number.POSITIVE_INFINITY, toAlice: Number.POSITIVE_INFINITY }
+  const toBob: Uint8Array[] = []
+  const carry = (from: ByteStream, to: ByteStream, direction: keyof Path['left']) =>
+    from.attach({
+      data: (chunk) => {
+        const passed = chunk.subarray(0, Math.min(chunk.length, left[direction]))
+        left[direction] -= passed.length
+        if (direction === 'toBob') toBob.push(passed.slice())
+        if (passed.length > 0) to.write(passed)
+      },
+      drain: () => {},
+      end: () => to.end(),
+      closed: () => {},
+    })
+  carry(first, second, 'toBob')
+  carry(second, first, 'toAlice')
+  const options = { handlers: bob.handlers, isRoaming: true }
+  return { near, left, toBob, accepted: outcomeOf(acceptSession(far, bob.environment, options)) }
+}
+
+async function travellers({ isBobRoaming = true } = {}) {
+  const clock = new VirtualClock()
+  const abilities = { ...defaultAbilities, extensions: ['roaming'] } as const
+  const state = { isRefusing: false, prepare: (_path: Path) => {} }
+  const authorize = async (): Promise<Admission> =>
+    state.isRefusing
+      ? { isAdmitted: false, code: 'SESSION_NOT_TRUSTED' }
+      : { isAdmitted: true, roles: [] }
+  const alice = party({ clock, abilities })
+  const bob = party({ clock, authorize, ...(isBobRoaming && { abilities }) })
+  const paths: Path[] = []
+  const redial = async () => {
+    const path = await pathTo(bob)
+    state.prepare(path)
+    paths.push(path)
+    return path.near
+  }
+  const options = { handlers: alice.handlers, redial }
+  const near = await dialSession(await redial(), alice.environment, options)
+  const path = () => paths.at(-1) as Path
+  const far = (await path().accepted) as Session
+  await near.ping()
+  const leave = () => path().near.destroy(new Error('the address is gone'))
+  return { clock, alice, bob, near, far, state, paths, path, leave }
+}
+
+test('messages, requests and streams survive connections that die at any byte', async () => {
+  verifies('R266')
+  const cut = fc.record({ toBob: fc.nat(60_000), toAlice: fc.nat(60_000) })
+  const cuts = fc.array(cut, { minLength: 1, maxLength: 3 })
+  const survives = async (all: readonly Path['left'][]) => {
+    const { alice, bob, near, far, paths, path, leave } = await travellers()
+    bob.onMessage = (message) => message.kind === 'request' && message.reply(message.payload)
+    const stream = near.openStream('data')
+    const sent: Uint8Array[] = []
+    for (const left of all) {
+      Object.assign(path().left, left)
+      const payloads = [10, 70_000, 300, 5_000].map((length) => new Uint8Array(randomBytes(length)))
+      for (const payload of payloads) {
+        for (const session of [near, far]) session.post('data', payload.slice())
+        stream.write(payload.slice())
+      }
+      sent.push(...payloads)
+      const answer = near.request('echo', bytes('open'))
+      await until(() => path().left.toBob === 0 && path().left.toAlice === 0)
+      leave()
+      assert.deepEqual((await answer).payload, bytes('open'))
+      assert.equal(await path().accepted, far)
+    }
+    stream.finish()
+    const chunks = await Array.fromAsync(bob.streams[0] ?? [])
+    assert.ok(Buffer.concat(chunks).equals(Buffer.concat(sent)))
+    for (const { messages } of [alice, bob]) {
+      const data = () => messages.filter(({ type }) => type === 'data')
+      await until(() => data().length >= sent.length)
+      assert.ok(Buffer.concat(data().map(({ payload }) => payload)).equals(Buffer.concat(sent)))
+    }
+    assert.equal(paths.length, all.length + 1)
+    await near.close()
+    await until(() => bob.environment.movers.size === 0)
+  }
+  await fc.assert(fc.asyncProperty(cuts, survives), { numRuns: 15 })
+})
+
+test('a request that was recorded or changed moves nothing', async () => {
+  const { bob, near, path, leave } = await travellers()
+  leave()
+  await near.ping()
+  const request = Buffer.concat(path().toBob).subarray(0, 10 + 57)
+  const [next = ''] = bob.environment.movers.keys()
+  const forged = Buffer.from(request)
+  forged.write(next, 11, 'hex')
+  for (const packet of [request, forged]) {
+    const stranger = await pathTo(bob)
+    stranger.near.write(packet)
+    assert.equal(codeOf(await stranger.accepted), 'SESSION_HANDSHAKE_DECRYPT')
+  }
+  leave()
+  await near.ping()
+})
+
+test('a peer that is not admitted at its new address loses its session', async () => {
+  const { alice, bob, state, leave } = await travellers()
+  state.isRefusing = true
+  leave()
+  await until(() => alice.ended.length > 0 && bob.ended.length > 0)
+  assert.deepEqual(
+    [alice.ended[0]?.code, bob.ended[0]?.code],
+    ['SESSION_LOST', 'SESSION_NOT_TRUSTED'],
+  )
+})
+
+test('a move that gets no answer ends the session with the first error', async () => {
+  const { clock, alice, near, state, paths, leave } = await travellers()
+  state.prepare = ({ left }) => Object.assign(left, { toBob: 0 })
+  leave()
+  await until(() => paths.length === 2)
+  assert.ok(near.isOpen)
+  await clock.advance(moveTimeoutMs)
+  await until(() => !near.isOpen)
+  assert.match(String(alice.ended[0]), /the address is gone/)
+})
+
+test('a session with a peer that does not roam ends at once', async () => {
+  const { near, paths, leave } = await travellers({ isBobRoaming: false })
+  leave()
+  await until(() => !near.isOpen)
+  assert.equal(paths.length, 1)
+})
+
+test('a session moves after it has carried more than it may keep, and after a rest', async () => {
+  const { clock, bob, near, far, leave } = await travellers()
+  const payload = new Uint8Array(randomBytes(1_000_000))
+  bob.onMessage = (message) => message.reply(new Uint8Array())
+  for (let sent = 0; sent < unacknowledgedBytesMax; sent += payload.length)
+    await near.request('data', payload.slice())
+  while (!near.isResting || !far.isResting) await clock.advance(1_000)
+  leave()
+  await near.request('data', bytes('again'))
+})
+
+test('what is acknowledged is forgotten, and so is the oldest if nothing is', () => {
+  const sent = new SentBytes()
+  for (const text of ['ab', 'cde', 'f']) sent.add(bytes(text))
+  sent.forget(3, true)
+  assert.deepEqual(
+    [1, 2, 6, 7].map((position) => sent.has(position)),
+    [false, true, true, false],
+  )
+  assert.deepEqual(sent.from(3), [bytes('de'), bytes('f')])
+  sent.add(new Uint8Array(unacknowledgedBytesMax - 128))
+  assert.deepEqual([sent.has(5), sent.has(6)], [false, true])
+})
