@@ -56,3 +56,15 @@ test('a dialler does not believe a server whose certificate is of another author
     code: 'TRANSPORT_UNTRUSTED',
   })
 })
+
+test('agents of a hybrid issuer meet over mutual TLS, and refuse those of another', async () => {
+  const open = () => CertifiedSwarm.open(undefined, undefined, 'ml-dsa-65-ed25519')
+  await using swarm = await open()
+  await using others = await open()
+  const alice = await swarm.agent('alice', { listen, hasKey: true, tls: { requestCert: true } })
+  const address = alice.agent.addresses[0] as string
+  const bob = await swarm.agent('bob', { hasKey: true })
+  assert.equal((await bob.agent.connect(address)).transport, 'tls')
+  const carol = await others.agent('carol', { hasKey: true })
+  await assert.rejects(carol.agent.connect(address), { code: 'TRANSPORT_UNTRUSTED' })
+})

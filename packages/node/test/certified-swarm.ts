@@ -3,7 +3,7 @@
 import { CertificateAuthority, type IssuedCertificate } from '@myelin/authority'
 import type { Clock } from '@myelin/base'
 import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
-import { AgentKeys, fileKeys, MemoryKey, saveAgentKeys } from '@myelin/identity'
+import { AgentKeys, fileKeys, type KeyAlgorithm, MemoryKey, saveAgentKeys } from '@myelin/identity'
 import {
   type CertificateVerifier,
   certificateProfiles,
@@ -54,10 +54,14 @@ export class CertifiedSwarm implements AsyncDisposable {
   }
 
   /** `url`: where its lists would be. */
-  static async open(clock: Clock = systemClock, url?: string): Promise<CertifiedSwarm> {
+  static async open(
+    clock: Clock = systemClock,
+    url?: string,
+    algorithm: KeyAlgorithm = 'ecdsa-p256',
+  ): Promise<CertifiedSwarm> {
     const keys = fileKeys({ store: memoryStore(), passphrase: undefined, random: systemRandom })
     const authority = await CertificateAuthority.open({ path: ':memory:', keys, clock, url })
-    const common = { algorithm: 'ecdsa-p256', capabilities: 0xff, policy: {} } as const
+    const common = { algorithm, capabilities: 0xff, policy: {} } as const
     await authority.createIssuer('root', {
       ...common,
       profile: 'root',

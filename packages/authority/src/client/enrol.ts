@@ -2,24 +2,30 @@
 // previous one. The answer is checked before it is used: it has to be a chain to the known root,
 // for the requested key.
 
-import { type Clock, equalBytes, hexEncode } from '@myelin/base'
+import { checkServerIdentity, type TLSSocket } from 'node:tls'
+import { type Clock, equalBytes, hexEncode, utf8Decode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import type { MemoryKey, SigningKey } from '@myelin/identity'
 import {
   type AgentBindingSigner,
   type Certificate,
   CertificateVerifier,
+  chainForTls,
+  decodePem,
   decodePemChain,
   encodeAgentBinding,
   encodeCertificateRequest,
   encodeName,
   encodePem,
   extension,
+  hasHybridKey,
   myelinOids,
 } from '@myelin/identity/x509'
 import { AuthorityError } from '../errors.ts'
+import { isHybridPeer } from '../hybrid-peers.ts'
 import { decodeEnrolmentToken } from '../issuing/enrolment-token.ts'
 import { pemOf } from '../issuing/issuer-table.ts'
+import { issuersMax } from '../limits.ts'
 import { askHttp, fieldsOf, type HttpAnswer, type HttpRequestOptions } from './http-client.ts'
 
 /** An enrolled agent's certificate. */
@@ -57,9 +63,8 @@ export async function enrol({ token, key, agent, clock, signal }: EnrolOptions):
   const root = await fetchRoot(url, fingerprint, signal)
   const request = await requestFor(key, agent)
   const body = JSON.stringify({ token: Buffer.from(secret).toString('base64url'), request })
-  const tls = { ca: encodePem('CERTIFICATE', root) }
-  const answer = await post(`${url}/enrol`, { body, tls, signal })
-  return accept(answer, { key, clock, url, roots: [root] })
+  const expected = { key, clock, url, roots: [root] }
+  return accept(await post('/enrol', { body, signal }, expected), expected)
 }
 
 /** Options of `renewEnrolled`. */
@@ -80,9 +85,9 @@ export interface RenewOptions {
 export async function renewEnrolled(options: RenewOptions): Promise<Enrolled> {
   const { current, currentKey, key, agent, clock, signal } = options
   const body = JSON.stringify({ request: await requestFor(key, agent) })
-  const tls = { ca: pemOf(current.roots), cert: pemOf(current.chain), key: currentKey.exportPem() }
-  const answer = await post(`${current.url}/renew`, { body, tls, signal })
-  return accept(answer, { key, clock, url: current.url, roots: current.roots })
+  const tls = { cert: pemOf(chainForTls(current.chain)), key: currentKey.exportPem() }
+  const expected = { key, clock, url: current.url, roots: current.roots }
+  return accept(await post('/renew', { body, tls, signal }, expected), expected)
 }
 
 /**
@@ -114,12 +119,33 @@ async function requestFor(key: SigningKey, agent: AgentBindingSigner | undefined
   )
 }
 
-function post(url: string, options: HttpRequestOptions): Promise<HttpAnswer> {
-  return askHttp(url, {
+function post(path: string, options: HttpRequestOptions, expected: Expected): Promise<HttpAnswer> {
+  const readable = expected.roots.filter((root) => !hasHybridKey(root))
+  return askHttp(`${expected.url}${path}`, {
     ...options,
     method: 'POST',
     headers: { 'content-type': 'application/json' },
+    tls: { ...options.tls, ca: pemOf(readable), rejectUnauthorized: false },
+    // Without a root of ours, Node.js has used the public ones, which count for nothing here.
+    isTrusted: async (socket) =>
+      (readable.length > 0 && socket.authorized) ||
+      (await isHybridServer(socket, expected, options.signal)),
   })
+}
+
+/** The list of issuers may come from anybody: only a chain to a known root makes one count. */
+async function isHybridServer(
+  socket: TLSSocket,
+  { url, clock, roots }: Expected,
+  signal: AbortSignal | undefined,
+): Promise<boolean> {
+  const certificate = socket.getPeerCertificate()
+  const host = new URL(url).hostname.replace(/^\[|\]$/g, '')
+  if (checkServerIdentity(host, certificate) !== undefined) return false
+  const { body } = await askHttp(`${url}/issuers`, { tls: { rejectUnauthorized: false }, signal })
+  const listed = decodePem('CERTIFICATE', utf8Decode(body) ?? '', issuersMax)
+  const issuers = listed.ok ? listed.value : []
+  return isHybridPeer(certificate.raw, 'server', { clock, roots, issuers })
 }
 
 interface Expected {

@@ -2,6 +2,7 @@
 // servers that the caller trusts.
 
 import { request as httpsRequest, type RequestOptions } from 'node:https'
+import type { TLSSocket } from 'node:tls'
 import { concatBytes, utf8Decode } from '@myelin/base'
 import { nodeHttp } from '@myelin/base/system'
 import { AuthorityError } from '../errors.ts'
@@ -21,6 +22,8 @@ export interface HttpRequestOptions {
   readonly signal?: AbortSignal | undefined
   /** For HTTPS: `ca`, and `key` and `cert` of the client. */
   readonly tls?: Pick<RequestOptions, 'ca' | 'key' | 'cert' | 'rejectUnauthorized'>
+  /** Decides about the server instead of Node.js. Nothing is sent before it has said yes. */
+  readonly isTrusted?: (socket: TLSSocket) => Promise<boolean>
 }
 
 /** Throws `AUTHORITY_REMOTE` if there is no answer. Redirects are returned like other answers. */
@@ -52,7 +55,17 @@ export function askHttp(url: string, options: HttpRequestOptions = {}): Promise<
       })
     })
     request.on('error', fail)
-    request.end(body)
+    const { isTrusted } = options
+    if (isTrusted === undefined) request.end(body)
+    else
+      request.once('socket', (socket) =>
+        socket.once('secureConnect', () => void judge(socket as TLSSocket)),
+      )
+    const judge = async (socket: TLSSocket) => {
+      if (await isTrusted?.(socket).catch(() => false)) request.end(body)
+      else
+        request.destroy(new Error(`its certificate is not trusted: ${socket.authorizationError}`))
+    }
   })
 }
 

@@ -2,6 +2,7 @@
 // and each later one with the previous certificate:
 //
 //   GET  /roots/<SHA-256>   the root certificate with that fingerprint, which a new agent checks first
+//   GET  /issuers           the certificates of all issuers in PEM, because TLS cannot carry hybrid ones
 //   POST /enrol             { "token": "<base64url>", "request": "<PEM>" }
 //   POST /renew             { "request": "<PEM>" }, over TLS with the certificate that is to be replaced
 //
@@ -16,8 +17,10 @@ import {
   myelinOids,
 } from '@myelin/identity/x509'
 import type { CertificateAuthority } from '../certificate-authority.ts'
+import { type HybridTrust, isHybridPeer } from '../hybrid-peers.ts'
 import type { EnrolmentFault } from '../issuing/enrolment-tokens.ts'
 import type { IssuedCertificate, RenewalFault } from '../issuing/issuance.ts'
+import type { Issuer } from '../issuing/issuer.ts'
 import { pemOf } from '../issuing/issuer-table.ts'
 import { certificateFingerprint } from '../revocation/trust-bundle.ts'
 import type { Door, DoorAnswer, DoorRequest } from './http-door.ts'
@@ -49,6 +52,8 @@ export function enrolmentDoor(authority: CertificateAuthority): Door {
     const { method, path } = request
     const [, fingerprint] = /^\/roots\/([0-9a-f]{64})$/.exec(path) ?? []
     if (method === 'GET' && fingerprint !== undefined) return answerRoot(authority, fingerprint)
+    if (method === 'GET' && path === '/issuers')
+      return { status: 200, body: pemOf(trustOf(authority).issuers) }
     const route = method === 'POST' ? routes.get(path) : undefined
     return route === undefined ? { status: 404, body: 'unknown path\n' } : route(authority, request)
   }
@@ -86,19 +91,35 @@ async function renew(
 }
 
 /**
- * TLS has verified the chain and the possession of the key. The register tells whether this
- * authority has signed this certificate.
+ * TLS has verified the possession of the key, and the chain unless it is hybrid. The register tells
+ * whether this authority has signed this certificate.
  */
 function clientSerialNumber(
   authority: CertificateAuthority,
   socket: TLSSocket,
 ): Uint8Array | undefined {
-  const raw = socket.authorized ? socket.getPeerX509Certificate()?.raw : undefined
+  const raw = socket.getPeerX509Certificate()?.raw
   const certificate = decodeCertificate(raw ?? emptyBytes)
   if (!certificate.ok) return undefined
   const { serialNumber, encoded } = certificate.value
   const entry = authority.certificate(serialNumber)
-  return entry !== undefined && equalBytes(entry.certificate, encoded) ? serialNumber : undefined
+  if (entry === undefined || !equalBytes(entry.certificate, encoded)) return undefined
+  const isTrusted = socket.authorized || isHybridPeer(encoded, 'client', trustOf(authority))
+  return isTrusted ? serialNumber : undefined
+}
+
+function trustOf({ issuers, parts: { clock } }: CertificateAuthority): HybridTrust {
+  const trusted = issuers
+    .all()
+    .filter(
+      ({ distrustedMs, certificate }) =>
+        distrustedMs === undefined && clock.wallMs() < certificate.notAfterMs,
+    )
+  const { roots = [], others = [] } = Object.groupBy(trusted, ({ isRoot }) =>
+    isRoot ? 'roots' : 'others',
+  )
+  const encoded = ({ certificate }: Issuer) => certificate.encoded
+  return { clock, roots: roots.map(encoded), issuers: others.map(encoded) }
 }
 
 function answerRoot({ issuers }: CertificateAuthority, fingerprint: string): DoorAnswer {

@@ -1,9 +1,8 @@
 // The certificate of the authority's own HTTPS server. The authority signs it, and its key is only
 // in this process.
 
-import { createSecureContext } from 'node:tls'
 import { MemoryKey } from '@myelin/identity'
-import type { GeneralName } from '@myelin/identity/x509'
+import { chainForTls, type GeneralName, hasHybridKey } from '@myelin/identity/x509'
 import type { CertificateAuthority } from '../certificate-authority.ts'
 import { issuerError, pemOf } from '../issuing/issuer-table.ts'
 
@@ -40,21 +39,12 @@ export async function makeServerContext(
     }
     const { chain, certificate } = issued.value
     const roots = issuers.filter(({ isRoot, distrustedMs }) => isRoot && distrustedMs === undefined)
-    const ca = pemOf(roots.map((root) => root.certificate.encoded))
+    const ca = pemOf(
+      roots.map((root) => root.certificate.encoded).filter((root) => !hasHybridKey(root)),
+    )
     const renewMs = (certificate.notBeforeMs + certificate.notAfterMs) / 2
-    const context = { key: key.exportPem(), cert: pemOf(chain), ca }
-    if (isUsable(context)) return { context, renewMs, issuer: issued.value.issuer }
-    faults.push(`${issuer}: TLS does not know the algorithm of its key`)
+    const context = { key: key.exportPem(), cert: pemOf(chainForTls(chain)), ca }
+    return { context, renewMs, issuer: issued.value.issuer }
   }
   throw issuerError(`no issuer can sign the certificate of the HTTPS server (${faults.join(', ')})`)
-}
-
-/** OpenSSL cannot read hybrid keys. */
-function isUsable(context: ServerContext): boolean {
-  try {
-    createSecureContext(context)
-    return true
-  } catch {
-    return false
-  }
 }

@@ -86,6 +86,7 @@ export {
   type SubjectFault,
   type SubjectIdentity,
 } from './certificate/subject-identity.ts'
+export { chainForTls, hasHybridKey } from './certificate/tls-chain.ts'
 export { type DerBits, DerReader, derTags, explicitTag, implicitTag } from './der/der-reader.ts'
 export { der } from './der/der-writer.ts'
 export {

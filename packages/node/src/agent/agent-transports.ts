@@ -111,7 +111,7 @@ function withCertificates(options: TlsOptions, certificates: AgentCertificates):
     ...(hasOwnKey ? {} : { identity: () => certificates.identity ?? identity }),
     ...(hasOwnJudge
       ? {}
-      : { verifyPeer: (peer) => peers.judgeTls(peer, isRequired), requestCert: true }),
+      : { verifyPeer: (peer) => certificates.judgeTls(peer, isRequired), requestCert: true }),
   }
 }
 

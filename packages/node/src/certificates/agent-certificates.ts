@@ -6,9 +6,14 @@
 import { CertificateKeeper, type HeldCertificate, listUrlsOf } from '@myelin/authority'
 import { type Clock, describeError, type Logger, type Random } from '@myelin/base'
 import type { SecurityLog } from '@myelin/guard'
-import { CertificateVerifier, encodePem, type VerifiedCertificate } from '@myelin/identity/x509'
+import {
+  CertificateVerifier,
+  chainForTls,
+  encodePem,
+  type VerifiedCertificate,
+} from '@myelin/identity/x509'
 import { type Credentials, credentialsOf } from '@myelin/session'
-import type { TlsIdentity } from '@myelin/transport'
+import type { TlsIdentity, TlsPeer } from '@myelin/transport'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { Home } from '../home/home.ts'
 import {
@@ -55,6 +60,7 @@ export class AgentCertificates implements AsyncDisposable {
   #shown: OwnCertificate | undefined
   #credentials: Credentials | undefined
   #identity: TlsIdentity | undefined
+  #hybridIssuers: readonly Uint8Array[] = []
 
   private constructor(parts: CertificateParts) {
     const { settings, clock, logger } = parts
@@ -123,6 +129,15 @@ export class AgentCertificates implements AsyncDisposable {
   }
 
   /**
+   * Returns why a peer of TLS is refused, or undefined. TLS cannot carry hybrid issuers, so those of
+   * this agent's own chain may stand above the peer's certificate.
+   */
+  judgeTls(peer: TlsPeer, isRequired: boolean): string | undefined {
+    const chain = peer.chain.length === 0 ? [] : [...peer.chain, ...this.#hybridIssuers]
+    return this.peers?.judgeTls({ ...peer, chain }, isRequired)
+  }
+
+  /**
    * Gets a certificate from an authority with a token of `myelin ca token`. The agent shows it at
    * once, renews it at half of its validity, and trusts the roots of the authority. Throws
    * `AUTHORITY_REMOTE`.
@@ -173,8 +188,12 @@ export class AgentCertificates implements AsyncDisposable {
     if (this.#shown === undefined) return
     const { chain, key } = this.#shown
     const ocsp = this.#staple.response
-    this.#credentials = credentialsOf(certificatesIn(chain, 'the chain'), ocsp)
-    this.#identity = key === undefined ? undefined : { key, cert: chain, ocsp }
+    const certificates = certificatesIn(chain, 'the chain')
+    this.#credentials = credentialsOf(certificates, ocsp)
+    const shown = chainForTls(certificates)
+    this.#hybridIssuers = certificates.slice(shown.length)
+    const cert = shown.map((certificate) => encodePem('CERTIFICATE', certificate)).join('')
+    this.#identity = key === undefined ? undefined : { key, cert, ocsp }
   }
 
   /** Applies the current material of program and files, which `checkMaterial` has accepted. */
