@@ -7,6 +7,9 @@
 //   · length(u16) · key} · mesh pass, where there is one: length(u8, not 0) · pass
 //   · signature(64) over "myelin peer record 1" ‖ all before
 //
+// A hybrid record has the version 2, and before that signature: ML-DSA-65 key(1,952) · its
+// signature(3,309) over the same label and all before. It is valid only if both signatures are.
+//
 // Each record has exactly one encoding: a decoded record encodes to the same bytes.
 
 import {
@@ -19,10 +22,11 @@ import {
   utf8Decode,
   utf8Encode,
 } from '@myelin/base'
-import { verifyEd25519 } from '@myelin/crypto'
+import { verifyEd25519, verifyMlDsa65 } from '@myelin/crypto'
 import { type AgentId, agentIdOf, publicKeyOf } from './agent-id.ts'
-import type { AgentSigner, ProvidedAgentKeys } from './agent-key.ts'
+import type { AgentKeys, AgentSigner, ProvidedAgentKeys } from './agent-key.ts'
 import { IdentityError } from './errors.ts'
+import type { SigningKey } from './keys/signing-key.ts'
 import {
   addressBytesMax,
   nameBytesMax,
@@ -37,7 +41,10 @@ import {
 import { VerifiedRecords } from './verified-records.ts'
 
 const recordVersion = 1
+const hybridVersion = 2
 const signatureBytes = 64
+/** FIPS 204, table 2. */
+const [hybridKeyBytes, hybridSignatureBytes] = [1_952, 3_309] as const
 const domain = utf8Encode('myelin peer record 1')
 const verified = new VerifiedRecords(verifiedRecordsMax)
 
@@ -70,6 +77,11 @@ export interface PeerRecord {
   readonly keys: readonly RecordKey[]
   /** Proves to other members of a mesh that the agent belongs to it. */
   readonly pass: Uint8Array | undefined
+  /**
+   * The ML-DSA-65 key that has signed a hybrid record, too. This proves nothing unless you know that
+   * key from an earlier record.
+   */
+  readonly hybridKey?: Uint8Array
   /** The whole record with its signature, as it is sent. */
   readonly encoded: Uint8Array
 }
@@ -107,15 +119,19 @@ export function createPeerRecord(signer: AgentSigner, fields: PeerRecordFields):
 }
 
 /**
- * Does the same with a key in a key provider. Also throws the errors of the provider, and
- * `IDENTITY_KEY` if its signature is wrong.
+ * Does the same with a key in a key provider. With `hybridSigner`, an ML-DSA-65 key, the record is
+ * signed by both. Also throws the errors of the provider, and `IDENTITY_KEY` if its signature is
+ * wrong.
  */
 export async function signPeerRecord(
-  signer: ProvidedAgentKeys,
+  signer: AgentKeys | ProvidedAgentKeys,
   fields: PeerRecordFields,
+  hybridSigner?: SigningKey,
 ): Promise<PeerRecord> {
-  const record = recordOf(signer.agent, fields)
-  const body = encodeBody(record)
+  const plain = recordOf(signer.agent, fields)
+  const { body, ...hybrid } =
+    hybridSigner === undefined ? { body: encodeBody(plain) } : await signHybrid(plain, hybridSigner)
+  const record = { ...plain, ...hybrid }
   const signed = concatBytes(domain, body)
   const signature = await signer.sign(signed)
   if (!verifyEd25519(signer.publicKey, signed, signature)) {
@@ -124,6 +140,17 @@ export async function signPeerRecord(
     throw new IdentityError('IDENTITY_KEY', message, { kind: 'fatal' })
   }
   return { ...record, encoded: concatBytes(body, signature) }
+}
+
+/** Returns all that the Ed25519 key has to sign. */
+async function signHybrid(record: RecordBody, signer: SigningKey) {
+  check(signer.algorithm === 'ml-dsa-65', 'the second key must be one of ML-DSA-65')
+  // The key is the end of its SubjectPublicKeyInfo (RFC 9881 §4).
+  const hybridKey = signer.publicKey.slice(-hybridKeyBytes)
+  const signed = concatBytes(encodeBody(record, hybridVersion), hybridKey)
+  const body = concatBytes(signed, await signer.sign(concatBytes(domain, signed)))
+  check(body.length + signatureBytes <= recordBytesMax, 'it has too many addresses and keys')
+  return { body, hybridKey }
 }
 
 function recordOf(agent: AgentId, fields: PeerRecordFields): RecordBody {
@@ -144,16 +171,28 @@ function recordOf(agent: AgentId, fields: PeerRecordFields): RecordBody {
 /** Decodes a record and verifies its signature. Check the time with `checkPeerRecordTime`. */
 export function decodePeerRecord(bytes: Uint8Array): Result<PeerRecord, PeerRecordFault> {
   if (bytes.length > recordBytesMax) return err('record_bounds')
-  if (bytes.length < signatureBytes + 1) return err('record_truncated')
+  const isHybrid = bytes[0] === hybridVersion
+  const keyAt =
+    bytes.length - signatureBytes - (isHybrid ? hybridKeyBytes + hybridSignatureBytes : 0)
+  if (keyAt < 1) return err('record_truncated')
   const body = bytes.subarray(0, bytes.length - signatureBytes)
-  const fields = decodeBody(new ByteReader(body))
+  const hybridKey = isHybrid
+    ? new Uint8Array(bytes.subarray(keyAt, keyAt + hybridKeyBytes))
+    : undefined
+  const fields = decodeBody(new ByteReader(bytes.subarray(0, keyAt)))
   if (!fields.ok) return fields
   const isGenuine = verified.check(bytes, () => {
     const signature = bytes.subarray(body.length)
-    return verifyEd25519(publicKeyOf(fields.value.agent), concatBytes(domain, body), signature)
+    const signed = concatBytes(domain, body)
+    const at = -hybridSignatureBytes
+    return (
+      verifyEd25519(publicKeyOf(fields.value.agent), signed, signature) &&
+      (hybridKey === undefined ||
+        verifyMlDsa65(hybridKey, signed.subarray(0, at), signed.subarray(at)))
+    )
   })
   if (!isGenuine) return err('record_signature')
-  return ok({ ...fields.value, encoded: new Uint8Array(bytes) })
+  return ok({ ...fields.value, ...(hybridKey && { hybridKey }), encoded: new Uint8Array(bytes) })
 }
 
 /**
@@ -172,7 +211,7 @@ export function checkPeerRecordTime(
 
 type RecordBody = Omit<PeerRecord, 'encoded'>
 
-function encodeBody(record: RecordBody): Uint8Array {
+function encodeBody(record: RecordBody, version = recordVersion): Uint8Array {
   const name = utf8Encode(record.name)
   const addresses = record.addresses.map(utf8Encode)
   const numbers = [record.sequence, record.issuedMs, record.expiresMs]
@@ -201,7 +240,7 @@ function encodeBody(record: RecordBody): Uint8Array {
     `a mesh pass must have 1 to ${passBytesMax} bytes`,
   )
   const writer = new ByteWriter(256, recordBytesMax)
-  writer.u8(recordVersion).put(publicKeyOf(record.agent)).u53(record.sequence)
+  writer.u8(version).put(publicKeyOf(record.agent)).u53(record.sequence)
   writer.u53(record.issuedMs).u53(record.expiresMs).put(record.staticKey)
   writer.u8(name.length).put(name)
   writer.u8(addresses.length)
@@ -214,7 +253,8 @@ function encodeBody(record: RecordBody): Uint8Array {
 }
 
 function decodeBody(reader: ByteReader): Result<RecordBody, PeerRecordFault> {
-  if (reader.u8() !== recordVersion) return err('record_version')
+  const version = reader.u8()
+  if (version !== recordVersion && version !== hybridVersion) return err('record_version')
   const publicKey = reader.take(32)
   const sequence = reader.u53()
   const issuedMs = reader.u53()

@@ -19,9 +19,16 @@ const prefix = 'record/'
 export class RecordBook {
   readonly #store: Pick<MailStore, 'note' | 'notes'>
   readonly #clock: Clock
+  readonly #accepts: (record: PeerRecord) => boolean
   readonly #records = new Map<AgentId, PeerRecord>()
 
-  constructor(store: Pick<MailStore, 'note' | 'notes'>, clock: Clock) {
+  /** `accepts` can refuse records whose signature is not enough. */
+  constructor(
+    store: Pick<MailStore, 'note' | 'notes'>,
+    clock: Clock,
+    accepts: (record: PeerRecord) => boolean = () => true,
+  ) {
+    this.#accepts = accepts
     this.#store = store
     this.#clock = clock
     for (const [key, text] of store.notes(prefix)) {
@@ -42,7 +49,8 @@ export class RecordBook {
   learn(record: PeerRecord): boolean {
     const { agent, sequence, encoded } = record
     const known = this.#records.get(agent)
-    if (!this.#isValid(record) || (known !== undefined && known.sequence >= sequence)) return false
+    const isOlder = known !== undefined && known.sequence >= sequence && this.#accepts(known)
+    if (isOlder || !this.#isValid(record) || !this.#accepts(record)) return false
     this.#records.delete(agent)
     const [oldest] = this.#records.keys()
     if (this.#records.size >= recordsKeptMax && oldest !== undefined) {

@@ -31,6 +31,7 @@ import type { Configuration } from '../configuration/config-settings.ts'
 import type { MeshTrust } from '../discovery/mesh-trust.ts'
 import { NodeError } from '../errors.ts'
 import type { Home } from '../home/home.ts'
+import { HybridPins } from './hybrid-pins.ts'
 import { KnownCertificates } from './known-certificates.ts'
 import type { CertificateRule } from './peer-facts.ts'
 import { PeerJudge } from './peer-judge.ts'
@@ -85,7 +86,9 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
   // A relay passes on the certificates of agents whose mail it keeps, even if it does not check certificates itself.
   const isKept = certificates !== undefined || configuration.relay.isOn
   const known = isKept ? await KnownCertificates.open(home.store, logger) : undefined
+  const pins = await HybridPins.open(home.store, logger)
   const judge = new PeerJudge({
+    pins,
     self: home.keys.agent,
     guard,
     trust: home.trust,
@@ -121,6 +124,7 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
   const settled = async () => {
     await revoked.settled()
     await known?.settled()
+    await pins.settled()
   }
   const refresh = () => revoked.refresh()
   const access = new AgentAccess(parts, { guard, judge }, { end, rebase, settled, refresh })

@@ -17,6 +17,7 @@ import {
 } from '@myelin/guard'
 import type { AgentId, CapabilityMask, JoinTokenBook, PeerRecord, Redeemed } from '@myelin/identity'
 import type { Admission, Candidate, Credentials, Session } from '@myelin/session'
+import type { HybridPins } from './hybrid-pins.ts'
 import { explainPeer, type PeerExplanation } from './peer-explanation.ts'
 import { blockOf, certificateOf, type FactParts, factsOf, isRevoked } from './peer-facts.ts'
 import { expulsionOf, refusalKind, refusalOf } from './refusals.ts'
@@ -24,6 +25,7 @@ import { expulsionOf, refusalKind, refusalOf } from './refusals.ts'
 export interface PeerJudgeParts extends FactParts {
   readonly guard: Guard
   readonly tokens: JoinTokenBook
+  readonly pins: Pick<HybridPins, 'accepts' | 'remember'>
   readonly log: SecurityLog
   readonly clock: Clock
   /** Returns the newest known record of an agent. */
@@ -80,6 +82,14 @@ export class PeerJudge {
     if (guard.isBlocked(agent)) await redeemed.value.durable
     else await this.#enter(agent, redeemed.value)
     return redeemed
+  }
+
+  /** False, with an alert, for a record that lacks the hybrid signature by which its agent is known. */
+  accepts(record: PeerRecord): boolean {
+    const { pins, log } = this.#parts
+    if (pins.accepts(record)) return true
+    log.record({ kind: 'record-not-hybrid', severity: 'alert', agent: record.agent })
+    return false
   }
 
   /** Judges an agent by what is known of it, for messages that others bring from it. */
@@ -221,6 +231,7 @@ export class PeerJudge {
     const { guard, tokens, clock } = this.#parts
     const { peer, credentials, token, remoteAddress, isInitiator } = candidate
     const { agent, name } = peer
+    if (!this.accepts(peer)) return { isAdmitted: false, code: 'SESSION_PEER_RECORD' }
     const secret = token !== undefined && token.length <= joinSecretBytesMax ? token : undefined
     const lent = token === undefined || secret ? undefined : guard.present(agent, token)
     const ticket = secret && tokens.look(secret, clock.wallMs())
@@ -231,6 +242,7 @@ export class PeerJudge {
     const judgement = judgePeer(facts, (grant) =>
       guard.admits({ peer: agent, name, remoteAddress, isInitiator, ...rightsOf(grant) }),
     )
+    if (judgement.isAdmitted) this.#parts.pins.remember(peer)
     if (judgement.isAdmitted && credentials !== undefined) this.#remember(agent, credentials)
     // A peer that shows a valid token has used it, even if something else admits the peer or keeps it out for good.
     const isSpent = judgement.isAdmitted || judgement.step === 'block'

@@ -4,7 +4,7 @@
 import type { Clock, Logger, Random } from '@myelin/base'
 import type { MailStore } from '@myelin/fabric'
 import type { SecurityLog } from '@myelin/guard'
-import { MailKeys } from '@myelin/identity'
+import { MailKeys, type SigningKey } from '@myelin/identity'
 import { builtInMessageTypes, type MessageTypes } from '@myelin/wire'
 import { type AgentAccess, openAgentAccess } from '../admission/agent-access.ts'
 import { openAgentAudit } from '../audit/agent-audit.ts'
@@ -14,6 +14,7 @@ import { type MeshTrust, openMeshTrust } from '../discovery/mesh-trust.ts'
 import { NodeError } from '../errors.ts'
 import { type Home, openHome } from '../home/home.ts'
 import { claimHome } from '../home/home-claim.ts'
+import { openHybridKey } from '../home/hybrid-key.ts'
 import { PeerMemory } from '../home/peer-memory.ts'
 import { openMailStore } from '../mailbox/agent-mail-store.ts'
 import { domainFileName } from '../privacy/dark/dark-address.ts'
@@ -84,7 +85,9 @@ export async function openBelongings(creation: Creation): Promise<Belongings> {
   await addTrust({ trust: home.trust, guard, clock, logger }, trust, configuration.peers)
   const mailKeys = opened.use(await MailKeys.open(keys, { store, random }, clock.wallMs()))
   const mailStore = options.mailStore ?? openMailStore({ configuration, random, logger, clock })
-  const record = recordOf(creation, { home, mailKeys, meshTrust })
+  const place = { store, random, passphrase: options.passphrase }
+  const hybridKey = await openHybridKey(place, configuration.keys.hybridRecords)
+  const record = recordOf(creation, { home, mailKeys, meshTrust }, hybridKey)
   return {
     ...{ home, certificates, memory, meshTrust, audit, access, types, mailKeys, mailStore, record },
   }
@@ -115,9 +118,11 @@ async function requireIsolation({ store }: Home, isIsolated: boolean): Promise<v
 function recordOf(
   { configuration, clock, logger, agent }: Creation,
   { home, mailKeys, meshTrust }: Pick<Belongings, 'home' | 'mailKeys' | 'meshTrust'>,
+  hybridKey: SigningKey | undefined,
 ): OwnRecord {
   return new OwnRecord({
     keys: home.keys,
+    hybridKey,
     clock,
     logger,
     name: configuration.name,

@@ -1,6 +1,6 @@
 // The record that an agent shows of itself. It is signed again when the agent's addresses have
 // changed, or when half of its validity is over. A key in memory signs at once. A key in a provider
-// takes longer, and the last valid record is shown in the meantime.
+// and a hybrid key take longer, and the last valid record is shown in the meantime.
 
 import { type Clock, describeError, type Logger } from '@myelin/base'
 import {
@@ -9,6 +9,7 @@ import {
   type MailKeys,
   type PeerRecord,
   type ProvidedAgentKeys,
+  type SigningKey,
   signPeerRecord,
 } from '@myelin/identity'
 import { splitPeer } from '@myelin/transport'
@@ -16,6 +17,8 @@ import { NodeError } from '../errors.ts'
 
 export interface OwnRecordParts {
   readonly keys: AgentKeys | ProvidedAgentKeys
+  /** Signs the record, too. */
+  readonly hybridKey?: SigningKey | undefined
   readonly clock: Clock
   readonly logger: Logger
   readonly name: string
@@ -70,7 +73,7 @@ export class OwnRecord {
   }
 
   #refresh(): void {
-    const { keys, clock, name } = this.#parts
+    const { keys, hybridKey, clock, name } = this.#parts
     const nowMs = clock.wallMs()
     const addresses = this.#parts
       .addresses()
@@ -85,8 +88,9 @@ export class OwnRecord {
     const sequence = Math.floor(nowMs)
     const pass = this.#parts.pass?.(nowMs + passLifetimeMs)
     const fields = { sequence, nowMs, staticKey, name, addresses, keys: mailKeys, pass }
-    if (keys instanceof AgentKeys) this.#current = createPeerRecord(keys, fields)
-    else this.#signing = this.#sign(signPeerRecord(keys, fields))
+    if (keys instanceof AgentKeys && hybridKey === undefined)
+      this.#current = createPeerRecord(keys, fields)
+    else this.#signing = this.#sign(signPeerRecord(keys, fields, hybridKey))
   }
 
   /** The new key is on disk before a record names it. */

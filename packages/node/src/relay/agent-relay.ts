@@ -107,7 +107,9 @@ export function limitInRecord({ limits }: Configuration): readonly string[] {
 
 export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay> {
   const { agent, configuration, home, clock, random } = parts
-  const records = new RecordBook(parts.mailStore, clock)
+  const records = new RecordBook(parts.mailStore, clock, (record) =>
+    agent.access.judge.accepts(record),
+  )
   await using opened = new AsyncDisposableStack()
   registerRelayTypes(agent.fabric)
   opened.use(learnRecords(agent.fabric, records))

@@ -14,12 +14,14 @@ import { type Timer, utf8Encode } from '@myelin/base'
 import { startThread, systemClock, systemRandom } from '@myelin/base/system'
 import type { PeerInfo, Traffic } from '@myelin/fabric'
 import { type AgentId, MailKeys, type TrustStore } from '@myelin/identity'
+import { hybridPinsFolder } from '../admission/hybrid-pins.ts'
 import type { CreateAgentOptions } from '../agent/create-options.ts'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { NodeError } from '../errors.ts'
 import { keyFileName, staticKeyFileName } from '../home/agent-keys.ts'
 import { type Home, openHome } from '../home/home.ts'
 import { homeLookMs } from '../home/home-watch.ts'
+import { hybridKeyPrefix, openHybridKey } from '../home/hybrid-key.ts'
 import type { FromWorker, ToWorker, WorkerStart, WorkerStatus } from './worker-messages.ts'
 
 /** The exports of a worker module. */
@@ -97,7 +99,11 @@ export async function startAgentWorkers(options: AgentWorkersOptions): Promise<A
   const documents = new Map<string, Uint8Array>()
   // Each worker gets the secret that a TPM has sealed.
   const sealed = await home.store.list('tpm/')
-  for (const key of [...sharedDocuments, ...sealed]) {
+  await openHybridKey({ ...mailKeys, passphrase }, configuration.keys?.hybridRecords)
+  const hybrid = await Promise.all(
+    [hybridKeyPrefix, hybridPinsFolder].map((prefix) => home.store.list(prefix)),
+  )
+  for (const key of [...sharedDocuments, ...sealed, ...hybrid.flat()]) {
     const bytes = await home.store.get(key)
     if (bytes !== undefined) documents.set(key, bytes)
   }

@@ -1,6 +1,6 @@
 // Settings for the identity of an agent, and for the identities that it accepts.
 
-import { choice, group, integer, text, texts } from '../config-schema.ts'
+import { choice, flag, group, integer, text, texts } from '../config-schema.ts'
 import {
   hour,
   lineForm,
@@ -48,6 +48,10 @@ export const keysSettings = group(
       default: undefined,
       form: secretPathForm,
     }),
+    hybridRecords: flag(
+      'Create an ML-DSA-65 key in the home that signs the records of this agent, too. Peers remember it, so this cannot be undone.',
+      { default: false },
+    ),
   },
 )
 
