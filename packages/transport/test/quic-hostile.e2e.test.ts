@@ -14,7 +14,7 @@ import {
   portMessageByte,
 } from '../src/quic/openssl/port-messages.ts'
 import type { QuicPort } from '../src/quic/openssl/quic-port.ts'
-import { noOpenssl } from './quic-engines.ts'
+import { noOpenssl, packageQuic } from './quic-engines.ts'
 import { host, ports } from './quic-ports.ts'
 
 async function bound(): Promise<Socket> {
@@ -89,6 +89,24 @@ test('a client that asks for a cookie takes no memory, and gets less than it sen
   const { sent, received } = await flood(server, packets, () => counts.cookies === packets.length)
   assert.equal(server.connections, 0)
   assert.ok(received < sent / 10, `${received} bytes for ${sent}`)
+})
+
+test('with requireCookie, nothing begins for a client without one', {
+  skip: noOpenssl,
+}, async () => {
+  await using pair = await ports(undefined, { requireCookie: true })
+  const { server, client } = pair
+  const packets = await firstPackets(client, 5)
+  const { counts } = server
+  const isDone = () => counts.strangers === packets.length || server.connections > 0
+  const { received } = await flood(server, packets, isDone)
+  assert.deepEqual([server.connections, received], [0, 0])
+  await client.dial(host, server.udp.port).facts
+  const listening = packageQuic({ requireCookie: true }).listen(
+    `/ip4/${host}/udp/0/quic-v1`,
+    () => {},
+  )
+  await assert.rejects(listening, { code: 'TRANSPORT_OPTION' })
 })
 
 test('damaged and invented packets end no connection and begin none', {

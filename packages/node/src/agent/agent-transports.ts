@@ -60,6 +60,7 @@ export async function agentTransports(parts: TransportParts): Promise<StreamTran
     keepAliveMs: quicSettings.keepAliveMs,
     lanesMax: quicSettings.lanesMax,
     engine: quicSettings.engine,
+    requireCookie: quicSettings.requireCookie,
     ...(quicSettings.opensslFile === undefined ? {} : { opensslFile: quicSettings.opensslFile }),
     ...handshakes,
     logger,

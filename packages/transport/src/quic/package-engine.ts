@@ -1,5 +1,6 @@
 // QUIC by the package @chainsafe/libp2p-quic.
 
+import { optionError } from '../errors.ts'
 import { quicShutdownMs, quicSocketBufferBytes } from '../limits.ts'
 import type {
   EngineClient,
@@ -36,8 +37,13 @@ export async function packageEngine(settings: EngineSettings): Promise<QuicEngin
     sendBufferSize: quicSocketBufferBytes,
   })
   return {
-    listen: async (host, port) =>
-      new PackageServer(new native.Server(identity.config, host, port), identity),
+    listen: async (host, port) => {
+      if (settings.requireCookie === true)
+        throw optionError(
+          'the package for QUIC has no cookies; use OpenSSL, or unset requireCookie',
+        )
+      return new PackageServer(new native.Server(identity.config, host, port), identity)
+    },
     client: async (family) =>
       new PackageClient(new native.Client(identity.config, family === 4 ? 0 : 1), identity),
   }

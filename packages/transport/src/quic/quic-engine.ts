@@ -79,4 +79,5 @@ export interface EngineSettings {
   readonly keepAliveMs: number
   readonly lanesMax: number
   readonly windowBytes: number
+  readonly requireCookie?: boolean
 }

@@ -54,6 +54,11 @@ export interface QuicOptions extends Omit<ListenerOptions, 'backlog'>, Handshake
   readonly engine?: QuicEngineName
   /** The file of the OpenSSL library to use (libssl), instead of searching for one. */
   readonly opensslFile?: string
+  /**
+   * Whether a listener ignores clients that do not prove their address with a cookie, which only
+   * Myelin with OpenSSL does. Then OpenSSL sees no byte from a false address. The default is false.
+   */
+  readonly requireCookie?: boolean
 }
 
 /** Makes a transport for /ip4|ip6/…/udp/…/quic-v1. */
@@ -121,5 +126,6 @@ function engineSettings(options: QuicOptions): EngineSettings {
     idleTimeoutMs,
     keepAliveMs,
     windowBytes,
+    requireCookie: options.requireCookie ?? false,
   }
 }

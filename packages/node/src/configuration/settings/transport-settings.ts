@@ -82,6 +82,10 @@ export const quicSettings = group(
       'The library of OpenSSL for QUIC, such as /usr/lib/libssl.so.3 (default: that of Node.js or of the system).',
       { default: undefined, form: pathForm },
     ),
+    requireCookie: flag(
+      'Ignore clients that do not prove their address first. That excludes agents with the package, and other implementations of QUIC.',
+      { default: false },
+    ),
     idleTimeoutMs: integer(
       'Time without traffic after which a connection is closed.',
       milliseconds(30 * second, 100, hour),

@@ -1,6 +1,8 @@
 // Decides about packets that belong to no connection. A client proves its address with a cookie
 // before anything is stored for it and before OpenSSL sees a byte. Clients that know no cookies,
-// such as other implementations of QUIC, have a few places of their own.
+// such as other implementations of QUIC, have a few places of their own, unless
+// `requireCookie` is set. A Retry of ours cannot take the place of their cookie: the server has to
+// confirm it inside the handshake (RFC 9000 §7.3), and OpenSSL confirms only its own.
 
 import { TokenBucket } from '@myelin/base'
 import { quicUnprovenMax, quicUnprovenRate } from '../../limits.ts'
@@ -13,6 +15,7 @@ import type { QuicRoute } from './quic-route.ts'
 export interface DoorwayBounds {
   readonly handshakesPendingMax: number
   readonly handshakeTimeoutMs: number
+  readonly requireCookie?: boolean
 }
 
 /** What happened at the door. */
@@ -63,6 +66,10 @@ export class QuicDoorway {
     if (cookie !== undefined && !isProven) {
       this.#counts.cookies += 1
       answer(encodeCookie(destinationOf(packet), this.#cookies.of(from, noPurpose)))
+      return undefined
+    }
+    if (!isProven && this.#bounds.requireCookie === true) {
+      this.#counts.strangers += 1
       return undefined
     }
     if (this.#hasPlace(isProven)) return { isProven }
