@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict'
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
 import { test } from 'node:test'
 import { loadNodeFfi } from '@myelin/base/system'
-import { batchCalls } from '../src/udp/batch-calls.ts'
+import { BatchCalls, batchCalls } from '../src/udp/batch-calls.ts'
+import { bindDescriptor } from '../src/udp/descriptor.ts'
 import { PacketRing } from '../src/udp/packet-ring.ts'
 import { decodeSocketName, encodeSocketName } from '../src/udp/socket-name.ts'
 import { openUdpPort } from '../src/udp/udp-port.ts'
@@ -66,4 +69,32 @@ test('a port that is taken is reported by the system', { skip }, async () => {
   const options = { host: hosts[4], port: port.port, family: 4, bufferBytes: 1_000_000 } as const
   await assert.rejects(openUdpPort({ ...options, ring, owner }), { code: 'EADDRINUSE' })
   await port.close()
+})
+
+test('empty and long packets are sent once each, and do not turn off segments for all others', {
+  skip: batchCalls() === undefined && 'not on this system',
+}, async () => {
+  const system = batchCalls() as BatchCalls
+  const calls = new BatchCalls(system.ffi, {
+    ...system.libc,
+    sendmsg: (...given) => {
+      const sent = system.libc.sendmsg(...given)
+      runs.push(Number(sent))
+      return sent
+    },
+  })
+  const runs: number[] = []
+  const ring = new PacketRing(system.ffi, { slots: 64, slotBytes: 2_048 })
+  const fd = bindDescriptor(calls, { host: hosts[4], port: 0, family: 4 }) as number
+  const sink = createSocket('udp4').bind(0, hosts[4])
+  await once(sink, 'listening')
+  const to = encodeSocketName(hosts[4], sink.address().port)
+  for (const sizes of [[0, 0], [5, 0], Array(40).fill(2_000), [7, 7]]) {
+    for (const [slot, size] of sizes.entries()) ring.address(slot, size, to)
+    calls.sendTo(fd, ring, sizes.length)
+  }
+  system.libc.close(fd)
+  sink.close()
+  // An empty packet cannot be a segment, and one call takes less than 64 KiB.
+  assert.deepEqual(runs, [64_000, 16_000, 14])
 })

@@ -25,7 +25,7 @@ type Libc = ReturnType<typeof bindLibc>
 const dontWait = 0x40
 const [solUdp, udpSegment] = [17, 103] as const
 /** The kernel accepts 64 segments and 65,507 bytes (UDP_MAX_SEGMENTS). */
-const segmentsMax = 50
+const [segmentsMax, runBytesMax] = [64, 65_507] as const
 const littleEndian64 = ['x64', 'arm64', 'riscv64', 'loong64']
 
 let loaded: BatchCalls | undefined | null = null
@@ -119,13 +119,14 @@ export class BatchCalls {
   }
 }
 
-/** Segments have one size, and only the last of them may be shorter. */
+/** Segments have one size, and only the last of them may be shorter. None may be empty. */
 function endOfRun(ring: PacketRing, first: number, count: number): number {
   const size = ring.outgoingLengthOf(first)
+  const most = Math.min(segmentsMax, Math.floor(runBytesMax / size))
   let end = first + 1
-  while (end < count && end - first < segmentsMax) {
+  while (end < count && end - first < most) {
     const next = ring.outgoingLengthOf(end)
-    if (next > size) break
+    if (next > size || next === 0) break
     end += 1
     if (next < size) break
   }
