@@ -61,6 +61,26 @@ async function flood(server: QuicPort, packets: readonly Uint8Array[], isDone: (
   return { sent, received }
 }
 
+/** A relay at an address, which brings cookies to its clients, and nothing of the handshake. */
+async function cookieRelay(server: QuicPort, address: string) {
+  const [near, far] = [await bound(), createSocket('udp4')]
+  far.bind(0, address)
+  await once(far, 'listening')
+  let caller = 0
+  near.on('message', (packet, from) => {
+    caller = from.port
+    far.send(packet, server.udp.port, host)
+  })
+  far.on('message', (packet) => {
+    if (packet[0] === portMessageByte) near.send(packet, caller, host)
+  })
+  const close = () => {
+    near.close()
+    far.close()
+  }
+  return { port: near.address().port, close }
+}
+
 test('clients that do not prove their address are few, and keep out none that does', {
   skip: noOpenssl,
 }, async () => {
@@ -148,23 +168,36 @@ test('who fills all places with handshakes that stall keeps out nobody else', {
 }, async () => {
   await using pair = await ports(undefined, { handshakesPendingMax: 4, handshakeTimeoutMs: 10_000 })
   const { server, client } = pair
-  // A relay at another address, which brings cookies to its clients, and nothing of the handshake.
-  const [near, far] = [await bound(), createSocket('udp4')]
-  far.bind(0, '127.0.0.2')
-  await once(far, 'listening')
-  let caller = 0
-  near.on('message', (packet, from) => {
-    caller = from.port
-    far.send(packet, server.udp.port, host)
-  })
-  far.on('message', (packet) => {
-    if (packet[0] === portMessageByte) near.send(packet, caller, host)
-  })
-  const stalled = Array.from({ length: 12 }, () => client.dial(host, near.address().port))
+  const relay = await cookieRelay(server, '127.0.0.2')
+  const stalled = Array.from({ length: 12 }, () => client.dial(host, relay.port))
   while (server.counts.refused === 0) await new Promise((resolve) => setImmediate(resolve))
   assert.ok(server.connections <= 4)
   await client.dial(host, server.udp.port).facts
   for (const { route } of stalled) route.connection.end('closed')
-  near.close()
-  far.close()
+  relay.close()
+})
+
+test('a denied address takes no place of a handshake away, although it has a cookie', {
+  skip: noOpenssl,
+}, async () => {
+  let denials = 0
+  const admits = (from: string) => {
+    if (from !== host) denials += 1
+    return from === host
+  }
+  const changes = { handshakesPendingMax: 1, handshakeTimeoutMs: 600_000 }
+  await using pair = await ports(undefined, changes, admits)
+  const { server, client } = pair
+  const [stalling, denied] = [
+    await cookieRelay(server, host),
+    await cookieRelay(server, '127.0.0.2'),
+  ]
+  const dials = [client.dial(host, stalling.port)]
+  while (server.connections === 0) await new Promise((resolve) => setImmediate(resolve))
+  dials.push(client.dial(host, denied.port))
+  while (denials === 0) await new Promise((resolve) => setImmediate(resolve))
+  const { connections } = server
+  for (const { route } of dials) route.connection.end('closed')
+  for (const relay of [stalling, denied]) relay.close()
+  assert.equal(connections, 1)
 })

@@ -23,6 +23,7 @@ const settings = {
 export async function ports(
   accepted: (facts: ConnectionFacts) => void = () => {},
   changes: Partial<EngineSettings> = {},
+  admits: (host: string) => boolean = () => true,
 ) {
   const own = ownOpenssl()
   assert.ok(own !== undefined)
@@ -37,7 +38,7 @@ export async function ports(
   } as const
   const server = await QuicPort.open({
     ...parts,
-    events: { accepted: (_route, facts) => accepted(facts) },
+    events: { accepted: (_route, facts) => accepted(facts), door: { admits, refused: () => {} } },
   })
   const client = await QuicPort.open(parts)
   const dispose = async () => {

@@ -43,8 +43,10 @@ async function relayTo(port: number, lost = 0) {
     far.send(packet, port, '127.0.0.1')
   })
   const move = async () => {
+    // The old port is in use until there is a new one, so that they differ.
+    const next = await bound()
     far.close()
-    far = await bound()
+    far = next
     listen(far)
   }
   const close = async () => {
@@ -158,4 +160,28 @@ test('a client repeats its first packets until they arrive', { skip: noOpenssl }
   client.destroy()
   ;(await arrival.promise).destroy()
   assert.ok(relay.sent.length > 4)
+})
+
+test('a connection ends when its client moves to an address that is not allowed', {
+  skip: noOpenssl,
+}, async () => {
+  const arrival = Promise.withResolvers<ByteStream>()
+  let first: string | undefined
+  const admits = (from: string) => {
+    first ??= from
+    return from === first
+  }
+  await using listener = await opensslQuic({ admits }).listen(address, arrival.resolve)
+  await using relay = await relayTo(portOf(listener.addresses[0]))
+  const client = await opensslQuic().dial(`/ip4/127.0.0.1/udp/${relay.port}/quic-v1`)
+  const server = await arrival.promise
+  const outcome = Promise.withResolvers<string>()
+  server.attach({ ...nothing, closed: () => outcome.resolve('ended') })
+  client.attach({ ...nothing, data: () => outcome.resolve('followed') })
+  await relay.move()
+  client.write(Uint8Array.of(1))
+  server.write(Uint8Array.of(1))
+  const result = await outcome.promise
+  for (const stream of [client, server]) stream.destroy()
+  assert.equal(result, 'ended')
 })

@@ -48,12 +48,12 @@ export class QuicDoorway {
   /**
    * Returns whether the sender has proved its address, if the packet may begin a connection, and
    * `refused` if it could at another time. A client gets a cookie or other versions
-   * through `answer`.
+   * through `answer`. `isAllowed` is asked before a place is taken from others.
    */
   judge(
     packet: Uint8Array,
     from: SocketName,
-    answer: (packet: Uint8Array) => void,
+    { answer, isAllowed }: { answer(packet: Uint8Array): void; isAllowed(): boolean },
   ): { readonly isProven: boolean } | 'refused' | undefined {
     if (!isFirstInitial(packet)) {
       this.#counts.strangers += 1
@@ -72,6 +72,7 @@ export class QuicDoorway {
       this.#counts.strangers += 1
       return undefined
     }
+    if (!isAllowed()) return undefined
     if (this.#hasPlace(isProven)) return { isProven }
     this.#counts.refused += 1
     return 'refused'

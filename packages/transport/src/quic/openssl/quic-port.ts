@@ -199,12 +199,12 @@ export class QuicPort implements PortOwner, RoutePort {
       this.counts.strangers += 1
       return undefined
     }
-    const admitted = this.#doorway.judge(packet, from, (answer) => this.udp.send(answer, from))
-    const { door } = this.#events
-    if (admitted === 'refused') door?.refused()
+    const admitted = this.#doorway.judge(packet, from, {
+      answer: (answer) => this.udp.send(answer, from),
+      isAllowed: () => this.admits(from),
+    })
+    if (admitted === 'refused') this.#events.door?.refused()
     if (admitted === undefined || admitted === 'refused') return undefined
-    const { host, port } = decodeSocketName(from)
-    if (door?.admits(host, port) === false) return undefined
     let route: QuicRoute
     try {
       route = new QuicRoute(this, { peer: from, isServer: true, firstKey: key, ...admitted })
@@ -255,6 +255,11 @@ export class QuicPort implements PortOwner, RoutePort {
     this.#dialling.get(route)?.reject(new Error(reason))
     this.#dialling.delete(route)
     if (this.#routes.isEmpty && this.#users === 0) this.#idle.resolve()
+  }
+
+  admits(peer: SocketName): boolean {
+    const { host, port } = decodeSocketName(peer)
+    return this.#events?.door?.admits(host, port) !== false
   }
 
   moved(): void {

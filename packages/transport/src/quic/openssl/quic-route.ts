@@ -36,6 +36,8 @@ export interface RoutePort {
   awaitCookie(key: RouteKey, route: QuicRoute): void
   opened(route: QuicRoute, facts: ConnectionFacts): void
   ended(route: QuicRoute, reason: string): void
+  /** Whether a client may be at this address. */
+  admits(peer: SocketName): boolean
   /** The peer was followed to another address. */
   moved(): void
 }
@@ -162,11 +164,17 @@ export class QuicRoute implements ConnectionPlace {
       !isSameSocketName(from, this.#peer) &&
       this.#port.questions.isValid(message.nonce, from, this.#purpose(key))
     ) {
-      this.#peer = from.slice()
-      this.#moves += 1
-      this.#port.moved()
-      this.connection.soon()
+      this.#follow(from)
     }
+  }
+
+  /** A client that has proved a denied address is only told there that its connection has ended. */
+  #follow(to: SocketName): void {
+    this.#peer = to.slice()
+    this.#moves += 1
+    this.#port.moved()
+    if (this.isServer && !this.#port.admits(to)) this.connection.abort()
+    else this.connection.soon()
   }
 
   #question(to: SocketName): void {
