@@ -7,24 +7,19 @@
 //   npm run lossy -- trips     round trips until an agent that dials over QUIC has an answer
 
 import assert from 'node:assert/strict'
-import { kib, sleep } from '@myelin/base'
-import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
-import { HolePorts } from '@myelin/fabric'
 import { createAgent } from '@myelin/node'
-import { type ByteStream, quic, udp, udpAddress } from '@myelin/transport'
+import { type ByteStream, quic, udpAddress } from '@myelin/transport'
 import { median } from '../bench/harness.ts'
-import { Hole } from '../packages/fabric/src/holes/hole.ts'
-import { holeStream } from '../packages/fabric/src/holes/hole-stream.ts'
 import { type MakeQuic, opensslQuic, packageQuic } from '../packages/transport/test/quic-engines.ts'
 import * as foreign from '../packages/transport/test/quic-foreign.ts'
+import { holePair, rateThrough } from './lossy/streams.ts'
 import { datagramProxyTo } from './wire.ts'
 
 type Link = Parameters<typeof datagramProxyTo>[1]
 type Connect = (link: Link, open: AsyncDisposableStack) => Promise<[ByteStream, ByteStream]>
 
 const rounds = 3
-const warmUpMs = 1_000
-const measuredMs = 2_000
+const times = { warmUpMs: 1_000, measuredMs: 2_000 }
 const losses = [0, 0.01, 0.05, 0.1]
 const quicAt = (port: number) => `/ip4/127.0.0.1/udp/${port}/quic-v1`
 const portOf = ([address = '']: readonly string[]) => Number(address.split('/')[4])
@@ -56,24 +51,7 @@ async function compareRates(): Promise<void> {
 
 async function rateOf(connect: Connect, link: Link): Promise<number> {
   await using open = new AsyncDisposableStack()
-  const [writer, reader] = await connect(link, open)
-  const nothing = { data: () => {}, drain: () => {}, end: () => {}, closed: () => {} }
-  const chunk = random.fill(new Uint8Array(64 * kib))
-  const fill = () => {
-    while (writer.write(chunk.slice())) {}
-  }
-  let bytes = 0
-  const data = ({ length }: Uint8Array) => {
-    bytes += length
-  }
-  reader.attach({ ...nothing, data })
-  writer.attach({ ...nothing, drain: fill })
-  fill()
-  await sleep(clock, warmUpMs)
-  const [before, startMs] = [bytes, performance.now()]
-  await sleep(clock, measuredMs)
-  for (const stream of [writer, reader]) stream.destroy()
-  return (bytes - before) / (performance.now() - startMs) / 1_000
+  return await rateThrough(await connect(link, open), times)
 }
 
 async function overQuic(make: MakeQuic, ...[link, open]: Parameters<Connect>): ReturnType<Connect> {
@@ -83,22 +61,10 @@ async function overQuic(make: MakeQuic, ...[link, open]: Parameters<Connect>): R
   return await Promise.all([make(patient).dial(quicAt(proxy.port)), promise])
 }
 
-async function throughHole(...[link, open]: Parameters<Connect>): ReturnType<Connect> {
-  const ports = open.use(new HolePorts(udp(), () => []))
-  const [secret, ...ends] = [new Uint8Array(32), await ports.spare(4), await ports.spare(4)]
-  random.fill(secret)
-  const [near, far] = ends.map(
-    (port, index) =>
-      new Hole({ secret: secret.slice(), isInitiator: index === 0, port, clock, random }),
-  ) as [Hole, Hole]
-  const proxy = open.use(await datagramProxyTo(ends[1].number, link))
-  while (near.path === undefined) {
-    near.probe(udpAddress('127.0.0.1', proxy.port))
-    await sleep(clock, 50)
-  }
-  const writer = holeStream(near, clock)
-  await far.opened
-  return [writer, holeStream(far, clock)]
+function throughHole(...[link, open]: Parameters<Connect>): ReturnType<Connect> {
+  return holePair(open, async (port) =>
+    udpAddress('127.0.0.1', open.use(await datagramProxyTo(port, link)).port),
+  )
 }
 
 async function meetForeign(): Promise<void> {
