@@ -36,7 +36,7 @@ async function costOf(roaming: boolean): Promise<number[]> {
     const stream = await bob.stream(alice.id, 'data')
     for (let i = 0; i < chunks; i += 1) if (!stream.write(chunk)) await stream.drained()
     stream.finish()
-    await Array.fromAsync(stream)
+    for await (const _ of stream);
   })
   const requestsUs = await microsecondsOf(async () => {
     for (let i = 0; i < requests; i += 1) await bob.request(alice.id, 'echo', chunk.slice(0, 64))

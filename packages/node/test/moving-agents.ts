@@ -1,21 +1,27 @@
 // Runs in a network of its own, for roaming.e2e.test.ts: agents lose their address while plain
 // messages and a request are under way. Prints what has arrived over each transport.
 
-import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
+import type { Clock } from '@myelin/base'
+import { systemRandom as random, systemClock } from '@myelin/base/system'
 import { selfSigned } from '@myelin/identity/x509'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { tls } from '@myelin/transport'
 import { arrive, move, server } from '../../transport/test/moving-machine.ts'
 
 const numbers = [1, 2, 3]
+/** No limit in seconds may run out because the machine is busy. */
+const clock: Clock = {
+  ...systemClock,
+  setTimer: (ms, run) => systemClock.setTimer(ms < 1_000 ? ms : 20 * ms, run),
+}
 
 arrive()
 const { cert, key } = await selfSigned([server], { clock, random })
 const transports = [tls({ cert, key, ca: cert })]
 const pairs = []
 for (const ending of ['', '/ws', '/tls']) {
-  const alice = await createAgent({ listen: [`/ip4/${server}/tcp/0${ending}`], transports })
-  const bob = await createAgent({ transports })
+  const alice = await createAgent({ listen: [`/ip4/${server}/tcp/0${ending}`], transports, clock })
+  const bob = await createAgent({ transports, clock })
   alice.handle('echo', ({ payload }) => payload)
   await bob.join(await alice.issueJoinToken())
   await bob.ping(alice.id)

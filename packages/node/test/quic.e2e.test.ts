@@ -27,7 +27,9 @@ test('a session that begins with early data has streams in both directions', asy
   await using alice = await createAgent({ listen, session })
   await using bob = await createAgent({ session })
   const streamed = Promise.withResolvers<unknown>()
-  bob.handleStream('data', async (stream) => streamed.resolve(await Array.fromAsync(stream)))
+  bob.handleStream('data', async (stream) => {
+    for await (const chunk of stream) streamed.resolve(chunk)
+  })
   alice.handle('echo', async ({ payload, from }) => {
     const stream = await alice.stream(from, 'data')
     stream.write(payload)
@@ -39,7 +41,7 @@ test('a session that begins with early data has streams in both directions', asy
   const payload = Uint8Array.of(1, 2, 3)
   const answer = await bob.request(alice.id, 'echo', payload, { isRepeatable: true })
   assert.deepEqual(answer.payload, payload)
-  assert.deepEqual(await streamed.promise, [payload])
+  assert.deepEqual(await streamed.promise, payload)
 })
 
 test('settings of QUIC that cannot work are faults of the configuration', async () => {

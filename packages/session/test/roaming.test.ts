@@ -14,6 +14,7 @@ import { VirtualClock, verifies } from '@myelin/testkit'
 import type { ByteStream } from '@myelin/transport'
 import fc from 'fast-check'
 import { moveTimeoutMs, unacknowledgedBytesMax } from '../src/limits.ts'
+import { RoamingStream } from '../src/roaming/roaming-stream.ts'
 import { SentBytes } from '../src/roaming/sent-bytes.ts'
 import { type Party, party, until, wire } from './pair.ts'
 import { bytes, codeOf, type Outcome, outcomeOf } from './scene.ts'
@@ -98,7 +99,8 @@ test('messages, requests and streams survive connections that die at any byte', 
       assert.equal(await path().accepted, far)
     }
     stream.finish()
-    const chunks = await Array.fromAsync(bob.streams[0] ?? [])
+    const chunks: Uint8Array[] = []
+    for await (const chunk of bob.streams[0] ?? []) chunks.push(chunk)
     assert.ok(Buffer.concat(chunks).equals(Buffer.concat(sent)))
     for (const { messages } of [alice, bob]) {
       const data = () => messages.filter(({ type }) => type === 'data')
@@ -158,12 +160,14 @@ test('a session with a peer that does not roam ends at once', async () => {
   assert.equal(paths.length, 1)
 })
 
-test('a session moves after it has carried more than it may keep, and after a rest', async () => {
+test('a session moves after it has carried more than it may keep, and after a rest', async (t) => {
+  const { mock } = t.mock.method(RoamingStream.prototype, 'acknowledged')
   const { clock, bob, near, far, leave } = await travellers()
   const payload = new Uint8Array(randomBytes(1_000_000))
   bob.onMessage = (message) => message.reply(new Uint8Array())
   for (let sent = 0; sent < unacknowledgedBytesMax; sent += payload.length)
     await near.request('data', payload.slice())
+  assert.ok(mock.calls.some(({ arguments: [bytes = 0] }) => bytes > unacknowledgedBytesMax / 2))
   while (!near.isResting || !far.isResting) await clock.advance(1_000)
   leave()
   await near.request('data', bytes('again'))

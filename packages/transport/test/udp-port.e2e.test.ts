@@ -75,15 +75,14 @@ test('empty and long packets are sent once each, and do not turn off segments fo
   skip: batchCalls() === undefined && 'not on this system',
 }, async () => {
   const system = batchCalls() as BatchCalls
-  const calls = new BatchCalls(system.ffi, {
-    ...system.libc,
-    sendmsg: (...given) => {
-      const sent = system.libc.sendmsg(...given)
-      runs.push(Number(sent))
-      return sent
-    },
-  })
   const runs: number[] = []
+  const watched = (...given: Parameters<typeof system.libc.sendmsg>) => {
+    const sent = system.libc.sendmsg(...given)
+    runs.push(Number(sent))
+    return sent
+  }
+  const sendmsg = Object.assign(watched, { pointer: system.libc.sendmsg.pointer })
+  const calls = new BatchCalls(system.ffi, { ...system.libc, sendmsg })
   const ring = new PacketRing(system.ffi, { slots: 64, slotBytes: 2_048 })
   const fd = bindDescriptor(calls, { host: hosts[4], port: 0, family: 4 }) as number
   const sink = createSocket('udp4').bind(0, hosts[4])
