@@ -106,6 +106,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'packages/libp2p/src/agent-key.ts': 'public keys',
   'packages/libp2p/src/hybrid-noise.ts': 'peer ids',
   'packages/libp2p/src/peer-key.ts': 'public keys',
+  'packages/node/src/admission/hybrid-pins.ts': 'the hash of a public key',
   'packages/node/src/claims/claim-register.ts': 'claims, which all members get',
   'packages/node/src/dtn/bundle-tls.ts': 'the name of a node in its certificate',
   'packages/node/src/htx/inlet.ts': 'the answer to a ticket, which a site can try only once',
