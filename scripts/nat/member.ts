@@ -37,7 +37,12 @@ const commands: Readonly<Record<string, (text: string) => Promise<unknown>>> = {
     await agent.connect(address)
     agent.mesh?.join([address])
   },
-  nat: async () => await agent.network.nat?.report(),
+  /** Only members of the mesh are asked to observe, and joining takes a moment. */
+  nat: async () => {
+    const isMember = (peer: { agent: AgentId }) => agent.mesh?.member(peer.agent) !== undefined
+    await until(() => agent.peers().every(isMember) || undefined)
+    return await agent.network.nat?.report()
+  },
   /** Sends numbers without end, as soon as the peer can be reached. */
   count: async (peer) => {
     await until(() => agent.connect(peer).catch(() => undefined))
