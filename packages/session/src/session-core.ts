@@ -24,6 +24,7 @@ import {
   type SettingsFrame,
   streamCreditBytes,
 } from '@myelin/wire'
+import { Lanes, RoamingStream } from '#platform'
 import type { Connection, Phase } from './connection.ts'
 import { closeCodes, codeOfNumber, refusal, SessionError, type SessionErrorCode } from './errors.ts'
 import { decodeAlert } from './handshake/alert.ts'
@@ -62,12 +63,11 @@ import { RecordOpener, RecordSealer } from './records/record-cipher.ts'
 import { RecordWriter } from './records/record-writer.ts'
 import { release } from './records/release.ts'
 import type { TrafficSecrets } from './records/traffic-secrets.ts'
-import { RoamingStream } from './roaming/roaming-stream.ts'
 import type { SendOptions, Session, SessionStats } from './session.ts'
 import type { SessionEnvironment, SessionHandlers } from './session-options.ts'
 import { firstSettings } from './session-settings.ts'
 import type { Lane } from './streams/lane.ts'
-import { type LaneSession, Lanes } from './streams/lanes.ts'
+import type { LaneSession } from './streams/lanes.ts'
 import type { SessionStream } from './streams/session-stream.ts'
 import { type StreamSession, StreamTable } from './streams/stream-table.ts'
 

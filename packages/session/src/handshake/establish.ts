@@ -6,13 +6,13 @@ import { describeError, hexEncode, type Timer, withDeadline } from '@myelin/base
 import { concealFields, wipe } from '@myelin/crypto'
 import type { ByteStream } from '@myelin/transport'
 import { encodePacket, type PacketFault } from '@myelin/wire'
+import { Mover, RoamingStream } from '#platform'
 import { Connection, type Phase } from '../connection.ts'
 import { refusal, SessionError, type SessionErrorCode } from '../errors.ts'
 import { LastingSession } from '../lasting-session.ts'
 import { handshakeBytesMax, helloBytesMax } from '../limits.ts'
 import { moveIdOf } from '../roaming/move-secret.ts'
-import { Mover, type Redial } from '../roaming/mover.ts'
-import { RoamingStream } from '../roaming/roaming-stream.ts'
+import type { Redial } from '../roaming/mover.ts'
 import type { Session } from '../session.ts'
 import type {
   AcceptSessionOptions,
