@@ -62,6 +62,7 @@ export {
   credentialsOf,
   decodeCredentials,
 } from './handshake/credentials.ts'
+export type { EarlyData, EarlyMessage } from './handshake/early-data.ts'
 export { acceptSession, dialSession, refuseStream } from './handshake/establish.ts'
 export {
   type AwaitingAccept,
@@ -89,6 +90,7 @@ export {
   type Abilities,
   type Agreement,
   defaultAbilities,
+  type Extension,
   type HandshakePattern,
   handshakePatterns,
   type PlainSuite,
@@ -108,6 +110,7 @@ export { type Priority, priorities } from './messages/outbox.ts'
 export { RequestFailure } from './messages/request-failure.ts'
 export type { RequestOptions } from './messages/requests.ts'
 export { RecordBuffers } from './records/record-buffers.ts'
+export type { Redial } from './roaming/mover.ts'
 export type { SendOptions, Session, SessionStats } from './session.ts'
 export {
   type AcceptSessionOptions,
@@ -115,6 +118,7 @@ export {
   type Admitted,
   type Candidate,
   type DialSessionOptions,
+  type EarlyOffer,
   type SessionEnvironment,
   type SessionHandlers,
   sessionEnvironment,

@@ -5,16 +5,19 @@ import { describeError, MyelinError } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import {
   dialSession,
+  type EarlyOffer,
+  type Redial,
   type SessionEnvironment,
   type SessionError,
   type SessionHandlers,
 } from '@myelin/session'
-import { type ByteStream, type StreamTransport, tunnelTarget } from '@myelin/transport'
+import { type StreamTransport, tunnelTarget } from '@myelin/transport'
 import { FabricError } from '../errors.ts'
 import type { AddressBook } from './address-book.ts'
 import type { CircuitOptions, CircuitState } from './circuit-breaker.ts'
 import { Circuits } from './circuits.ts'
 import { type Answer, type CallOptions, firstAnswer } from './first-answer.ts'
+import { needsRoaming } from './fixed-connections.ts'
 import type { Link } from './links.ts'
 import type { PeerEvent } from './peer-info.ts'
 import type { Pool } from './pool.ts'
@@ -26,7 +29,12 @@ export interface ConnectOptions {
   readonly token?: Uint8Array | undefined
 }
 
-interface AttemptOptions extends ConnectOptions {
+export interface LinkOptions extends ConnectOptions {
+  /** The message that causes the attempt, if it may leave with the first packet. */
+  readonly early?: EarlyOffer | undefined
+}
+
+interface AttemptOptions extends LinkOptions {
   /** Addresses to dial instead of the known ones. */
   readonly addresses?: readonly string[] | undefined
 }
@@ -67,7 +75,7 @@ export class Dialer {
    * One attempt serves all callers that wait. If the peer calls first, its session serves them too,
    * in order. While the circuit is open, messages are refused but calls of `connect` are not.
    */
-  async link(agent: AgentId, options: ConnectOptions, isAsked: boolean): Promise<Link> {
+  async link(agent: AgentId, options: LinkOptions, isAsked: boolean): Promise<Link> {
     const dialing = this.#dialing.get(agent)
     if (dialing === undefined && !isAsked) this.#circuits.require(agent)
     return await (dialing ?? this.#start(agent, options)).promise
@@ -138,7 +146,7 @@ export class Dialer {
       const answer = await firstAnswer([...left], calling)
       if (answer === undefined) break
       try {
-        return await this.#enter(agent, answer, { signal, token: options.token })
+        return await this.#enter(agent, answer, { ...options, signal })
       } catch (error) {
         if (signal.aborted) throw signal.reason
         refusal ??= error
@@ -157,12 +165,12 @@ export class Dialer {
   async #enter(
     agent: AgentId,
     { address, stream }: Answer,
-    options: ConnectOptions & { readonly signal: AbortSignal },
+    options: LinkOptions & { readonly signal: AbortSignal },
   ): Promise<Link> {
     const { book, transport } = this.#parts
     const staticKey = book.get(agent)?.staticKey
     try {
-      return await this.#handshake(agent, stream, staticKey, options)
+      return await this.#handshake(agent, { address, stream }, staticKey, options)
     } catch (error) {
       // The peer's static key has changed since its record was made: try once more without it.
       const isStale =
@@ -172,7 +180,7 @@ export class Dialer {
       const { signal } = options
       return await this.#handshake(
         agent,
-        await transport.dial(address, { signal }),
+        { address, stream: await transport.dial(address, { signal }) },
         undefined,
         options,
       )
@@ -181,9 +189,9 @@ export class Dialer {
 
   async #handshake(
     agent: AgentId,
-    stream: ByteStream,
+    { address, stream }: Answer,
     staticKey: Uint8Array | undefined,
-    { signal, token }: ConnectOptions,
+    { signal, token, early }: LinkOptions,
   ): Promise<Link> {
     const { environment, adoption } = this.#parts
     const { promise, adopt } = adoption(environment.clock.monotonicMs())
@@ -193,9 +201,16 @@ export class Dialer {
       staticKey,
       token,
       signal,
+      early,
+      redial: needsRoaming(stream) ? redialOf(this.#parts, address) : undefined,
     })
     return await promise
   }
+}
+
+/** It lives as long as the session, so it is made where it keeps nothing else in memory. */
+function redialOf({ transport }: DialerParts, address: string): Redial {
+  return (signal) => transport.dial(address, { signal })
 }
 
 /** Addresses that lead through other agents come last. */

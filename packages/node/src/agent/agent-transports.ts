@@ -60,6 +60,7 @@ export async function agentTransports(parts: TransportParts): Promise<StreamTran
     keepAliveMs: quicSettings.keepAliveMs,
     lanesMax: quicSettings.lanesMax,
     engine: quicSettings.engine,
+    requireCookie: quicSettings.requireCookie,
     ...(quicSettings.opensslFile === undefined ? {} : { opensslFile: quicSettings.opensslFile }),
     ...handshakes,
     logger,
@@ -111,7 +112,7 @@ function withCertificates(options: TlsOptions, certificates: AgentCertificates):
     ...(hasOwnKey ? {} : { identity: () => certificates.identity ?? identity }),
     ...(hasOwnJudge
       ? {}
-      : { verifyPeer: (peer) => peers.judgeTls(peer, isRequired), requestCert: true }),
+      : { verifyPeer: (peer) => certificates.judgeTls(peer, isRequired), requestCert: true }),
   }
 }
 

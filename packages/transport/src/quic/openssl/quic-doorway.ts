@@ -1,6 +1,8 @@
 // Decides about packets that belong to no connection. A client proves its address with a cookie
 // before anything is stored for it and before OpenSSL sees a byte. Clients that know no cookies,
-// such as other implementations of QUIC, have a few places of their own.
+// such as other implementations of QUIC, have a few places of their own, unless
+// `requireCookie` is set. A Retry of ours cannot take the place of their cookie: the server has to
+// confirm it inside the handshake (RFC 9000 §7.3), and OpenSSL confirms only its own.
 
 import { TokenBucket } from '@myelin/base'
 import { quicUnprovenMax, quicUnprovenRate } from '../../limits.ts'
@@ -13,6 +15,7 @@ import type { QuicRoute } from './quic-route.ts'
 export interface DoorwayBounds {
   readonly handshakesPendingMax: number
   readonly handshakeTimeoutMs: number
+  readonly requireCookie?: boolean
 }
 
 /** What happened at the door. */
@@ -45,12 +48,12 @@ export class QuicDoorway {
   /**
    * Returns whether the sender has proved its address, if the packet may begin a connection, and
    * `refused` if it could at another time. A client gets a cookie or other versions
-   * through `answer`.
+   * through `answer`. `isAllowed` is asked before a place is taken from others.
    */
   judge(
     packet: Uint8Array,
     from: SocketName,
-    answer: (packet: Uint8Array) => void,
+    { answer, isAllowed }: { answer(packet: Uint8Array): void; isAllowed(): boolean },
   ): { readonly isProven: boolean } | 'refused' | undefined {
     if (!isFirstInitial(packet)) {
       this.#counts.strangers += 1
@@ -65,6 +68,11 @@ export class QuicDoorway {
       answer(encodeCookie(destinationOf(packet), this.#cookies.of(from, noPurpose)))
       return undefined
     }
+    if (!isProven && this.#bounds.requireCookie === true) {
+      this.#counts.strangers += 1
+      return undefined
+    }
+    if (!isAllowed()) return undefined
     if (this.#hasPlace(isProven)) return { isProven }
     this.#counts.refused += 1
     return 'refused'
