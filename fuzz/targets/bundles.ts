@@ -21,6 +21,9 @@ import {
   reassembleBundle,
 } from '@myelin/dtn'
 import type { FuzzTarget } from '@myelin/testkit'
+import { decodeFrame, encodeFrame, everyone } from '../../packages/dtn/src/bitchat/frame.ts'
+import { verifyMessage } from '../../packages/dtn/src/bitchat/message.ts'
+import { Assemblies } from '../../packages/dtn/src/bitchat/shards.ts'
 import {
   decodeTcpclMessage,
   encodeTcpclMessage,
@@ -183,4 +186,23 @@ const mtcp: FuzzTarget = {
   },
 }
 
-export const bundleTargets: readonly FuzzTarget[] = [bundle, cbor, parts, tcpcl, mtcp]
+const radioHead = { source: '0102030405', destination: everyone, id: 1, hopsLeft: 6, hopsMade: 1 }
+
+const radioFrame: FuzzTarget = {
+  name: 'bitchat-frame',
+  bounds: boundsWith(),
+  samples: () =>
+    [0, 200].map((index) =>
+      encodeFrame({ ...radioHead, length: 40, block: 0, index, shard: new Uint8Array(40) }),
+    ),
+  decode: (input) => {
+    const frame = decodeFrame(input)
+    if (!frame.ok) return undefined
+    assert.ok(equalBytes(encodeFrame(frame.value), input))
+    const whole = new Assemblies().add(frame.value)
+    assert.ok(whole === undefined || !verifyMessage(frame.value, whole.bytes).ok)
+    return input.length
+  },
+}
+
+export const bundleTargets: readonly FuzzTarget[] = [bundle, cbor, parts, tcpcl, mtcp, radioFrame]

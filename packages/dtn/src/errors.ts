@@ -10,6 +10,8 @@ export type DtnErrorCode =
   | 'DTN_SECURITY'
   /** The node or contact is closed, or the node has too many contacts. */
   | 'DTN_NODE'
+  /** A message is too long for BitChat, or its recipient does not answer. */
+  | 'DTN_RADIO'
   /** The store has failed, so no more bundles are kept. */
   | 'DTN_STORE'
   /** CBOR, or this codec, cannot express a value. */

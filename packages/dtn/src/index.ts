@@ -18,6 +18,11 @@
  * ```
  */
 
+export { BitChatMesh, type BitChatOptions, type RadioPeer } from './bitchat/bitchat-mesh.ts'
+export type { RadioAnswer } from './bitchat/exchange.ts'
+export { payloadBytesMax as radioPayloadBytesMax } from './bitchat/limits.ts'
+export type { RadioSigner } from './bitchat/message.ts'
+export type { Radio } from './bitchat/radio.ts'
 export {
   addConfidentiality,
   type ConfidentialityOptions,
