@@ -199,9 +199,13 @@ export class BundleNode implements AsyncDisposable {
       link,
       table: this.#table,
       isOurs: (endpoint) => nodeOf(endpoint) === this.node,
+      isOutdone: (held) => this.#isOutdone(held, link),
       pass: (held, share) => this.#pass(held, share, link),
       passed: (held, share, outcome) => this.#passed(held, share, outcome),
-      lost: (held) => this.#offer(held),
+      lost: (held) => {
+        this.#offer(held)
+        this.#takeOver()
+      },
     })
     this.#contacts.set(link, contact)
     const endpoint = router.isTalkative ? noticeEndpoint(link.neighbour) : undefined
@@ -211,6 +215,7 @@ export class BundleNode implements AsyncDisposable {
       [Symbol.dispose]: () => {
         contact.close()
         this.#contacts.delete(link)
+        this.#takeOver()
       },
     }
   }
@@ -284,6 +289,23 @@ export class BundleNode implements AsyncDisposable {
     for (const contact of this.#contacts.values()) contact.offer(held)
   }
 
+  #takeOver(): void {
+    for (const contact of this.#contacts.values()) contact.takeOver()
+  }
+
+  /** Other neighbours still get their copies over wide links, in case the best link fails. */
+  #isOutdone(held: HeldBundle, link: BundleLink): boolean {
+    const destination = nodeOf(held.primary.destination)
+    const isDirect = link.neighbour === destination
+    if (!isDirect && link.narrow === undefined) return false
+    const scoreOf = (one: BundleLink) => one.score?.(held.bytes) ?? 0
+    for (const [other, contact] of this.#contacts) {
+      if (other === link || other.neighbour !== destination || !contact.mayCarry(held)) continue
+      if (!isDirect || scoreOf(other) < scoreOf(link)) return true
+    }
+    return false
+  }
+
   async #pass(held: HeldBundle, share: Share, link: BundleLink): Promise<LinkOutcome | undefined> {
     const { clock, store } = this.#options
     const parts = onwardBundles(held, store.read(held.id), {
@@ -307,7 +329,11 @@ export class BundleNode implements AsyncDisposable {
   }
 
   #passed(held: HeldBundle, { keep }: Share, outcome: LinkOutcome): void {
-    if (outcome === 'refused' || this.#table.get(held.id) !== held) return
+    if (this.#table.get(held.id) !== held) return
+    if (outcome === 'refused') {
+      this.#offer(held)
+      return
+    }
     // If no one confirms the arrival, the copy is kept for the next contact.
     if (keep === 0 && outcome === 'taken') {
       this.#end(held, 'forwarded')
@@ -384,7 +410,8 @@ export class BundleNode implements AsyncDisposable {
   /** Tells a neighbour which bundles this node has and which nodes it can reach. */
   #notify(link: BundleLink, destination: Endpoint): void {
     const { clock, router } = this.#options
-    const marks = Array.from(this.#table.ids()).slice(-summaryBundlesMax).map(bundleMark)
+    const marksMax = link.narrow?.summaryBundlesMax ?? summaryBundlesMax
+    const marks = Array.from(this.#table.ids()).slice(-marksMax).map(bundleMark)
     const payload = encodeNotice(marks, router.tell(clock.monotonicMs()))
     const created = this.#timestamps.next()
     const notice = noticeBundle({ source: this.node, destination, created, payload })

@@ -17,6 +17,8 @@ export interface ContactParts {
   readonly table: BundleTable
   readonly link: BundleLink
   readonly isOurs: (endpoint: Endpoint) => boolean
+  /** Whether the bundle is left to another contact, which leads to its destination. */
+  readonly isOutdone: (bundle: HeldBundle) => boolean
   /**
    * Sends the bundle in the form for the next node. Resolves with undefined if it ends here.
    * Rejects if the contact has ended.
@@ -45,6 +47,8 @@ export class Contact {
   /** Bundles that were sent with an unknown outcome. They are not sent again in this contact. */
   readonly #unsure = new Set<HeldBundle>()
   readonly #refused = new Set<HeldBundle>()
+  /** Whether a bundle was left to another contact since all were last examined. */
+  #hasYielded = false
   #waiting: Timer | undefined
   #hasHeard = false
   #isOpen = true
@@ -88,6 +92,17 @@ export class Contact {
     }
   }
 
+  /** Call this when another contact has ended, to which this one may have left bundles. */
+  takeOver(): void {
+    if (this.#hasYielded && this.#isOpen) this.#start()
+  }
+
+  /** Whether the link takes bundles of this size, and has not failed with this one. */
+  mayCarry(bundle: HeldBundle): boolean {
+    const { wholeBytesMax = bundle.bytes } = this.link.narrow ?? {}
+    return this.#isOpen && bundle.bytes <= wholeBytesMax && !this.#refused.has(bundle)
+  }
+
   close(): void {
     this.#isOpen = false
     this.#waiting?.cancel()
@@ -102,12 +117,14 @@ export class Contact {
     this.#waiting = undefined
     this.#queue = Array.from(this.#parts.table.held(), ({ id }) => id)
     this.#next = 0
+    this.#hasYielded = false
     this.#pump()
   }
 
   #pump(): void {
+    const inFlightMax = this.link.narrow === undefined ? bundlesInFlightMax : 1
     while (this.#isOpen && this.#next < this.#queue.length) {
-      if (this.#inFlight >= bundlesInFlightMax || this.#bytesInFlight >= bytesInFlightMax) return
+      if (this.#inFlight >= inFlightMax || this.#bytesInFlight >= bytesInFlightMax) return
       const bundle = this.#parts.table.get(this.#queue[this.#next] as BundleId)
       this.#next += 1
       const share = bundle && this.#shareOf(bundle)
@@ -129,6 +146,11 @@ export class Contact {
     if (this.#theirs.size > 0 && this.#theirs.has(bundleMark(bundle.id))) {
       // The neighbour is the destination and has the bundle, so this copy is not needed any more.
       if (nodeOf(destination) === neighbour) this.#parts.passed(bundle, moved, 'taken')
+      return undefined
+    }
+    if (!this.mayCarry(bundle)) return undefined
+    if (this.#parts.isOutdone(bundle)) {
+      this.#hasYielded = true
       return undefined
     }
     return router.share(routedOf(bundle), neighbour, clock.monotonicMs())

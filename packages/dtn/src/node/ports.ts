@@ -68,6 +68,21 @@ export interface BundleLink {
   readonly neighbour: Endpoint
   /** Longer bundles are fragmented. */
   readonly bundleBytesMax: number
+  /**
+   * Set for a slow link that many share, such as a radio. It takes one bundle at a time, and none
+   * whose destination a better link reaches.
+   */
+  readonly narrow?: {
+    /** Longer bundles wait for another link. */
+    readonly wholeBytesMax: number
+    /** How many of its bundles the node tells the neighbour about. */
+    readonly summaryBundlesMax: number
+  }
+  /**
+   * What a bundle of this size costs on the link; 0 by default. Of the links to its destination, a
+   * bundle takes one with the lowest score.
+   */
+  score?(bytes: number): number
   /** Rejects when the contact has ended. The bytes belong to the link. */
   send(bundle: Uint8Array): Promise<LinkOutcome>
 }
