@@ -78,6 +78,13 @@ export type { MailEntry, MailJournal, MailKey } from './mailbox/mail-journal.ts'
 export { decodeMails, MailPack } from './mailbox/mail-pack.ts'
 export { Mailbox, type MailboxParts } from './mailbox/mailbox.ts'
 export { MemoryMailStore } from './mailbox/memory-store.ts'
+export {
+  joinCosts,
+  type RouteCost,
+  type RoutePreference,
+  routePreferences,
+  scoreOf,
+} from './mailbox/navigator.ts'
 export type { MailOptions } from './mailbox/outgoing.ts'
 export type { PathExplanation, PathWish } from './mailbox/path-choice.ts'
 export {
@@ -114,6 +121,7 @@ export {
   receiptReasons,
   signReceipts,
 } from './mailbox/receipts.ts'
+export { usualCostOf } from './mailbox/usual-costs.ts'
 export {
   type AgentMail,
   type AgentSessions,

@@ -9,7 +9,7 @@ import { backoffMs } from '../connections/backoff.ts'
 import { FabricError } from '../errors.ts'
 import * as limits from './limits.ts'
 import { batchHeadBytes, mailBytesOf } from './mail-codec.ts'
-import { isBetterPath, type PathChoice } from './path-choice.ts'
+import type { PathChoice } from './path-choice.ts'
 import {
   isUrgentPriority,
   type Mail,
@@ -56,8 +56,7 @@ export class MailCarrier {
   pathsChanged(recipient: Recipient): void {
     recipient.pause?.cancel()
     recipient.pause = undefined
-    const path = this.#parts.paths.choose(recipient.agent)
-    if (typeof path === 'object') this.attempt(() => this.#changesPath(recipient, path))
+    this.attempt(() => this.#changesPath(recipient))
     this.pump(recipient)
   }
 
@@ -81,7 +80,7 @@ export class MailCarrier {
       const { lane, mails, path, isWished } = next
       // A requested path does not tell which one is best. If it counted, two alternating paths
       // would repeat all mail forever.
-      if (!isWished && this.#changesPath(recipient, path)) continue
+      if (!isWished && this.#changesPath(recipient)) continue
       lane.cursor = (mails.at(-1) as Mail).sequence + 1
       lane.left = Math.max(lane.left, lane.cursor - 1)
       recipient.flying += 1
@@ -95,11 +94,15 @@ export class MailCarrier {
 
   /**
    * An intermediary may have the mail while its recipient has not, so a better path sends it again.
+   * The size of the mail does not count here, or small and large mail would repeat each other forever.
    */
-  #changesPath(recipient: Recipient, { name }: MailPath): boolean {
-    const { path } = recipient
-    recipient.path = name
-    return path !== undefined && isBetterPath(name, path) && this.#rewind(recipient)
+  #changesPath(recipient: Recipient): boolean {
+    const { paths } = this.#parts
+    const { agent, path } = recipient
+    const best = paths.choose(agent)
+    if (typeof best !== 'object') return false
+    recipient.path = best.name
+    return path !== undefined && paths.isBetter(agent, best.name, path) && this.#rewind(recipient)
   }
 
   /** Lets all unconfirmed mail leave again. Returns false if there is none. */
@@ -139,7 +142,8 @@ export class MailCarrier {
       const wish = lane.wishes.get(mails[0]?.sequence ?? 0)
       // A call to the recipient or its relays would show what the mixes hide.
       if (wish !== 'mix') recipient.needs ??= paths.need(agent)
-      const path = paths.choose(agent, wish)
+      const bytes = mails.reduce((sum, { payload }) => sum + payload.length, 0)
+      const path = paths.choose(agent, wish, bytes)
       if (typeof path !== 'object') continue
       const fitting = this.#fitting(recipient, lane, mails, path)
       // The first mail was given up, so there is more to look at.

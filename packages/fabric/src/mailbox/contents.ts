@@ -7,6 +7,7 @@ import { DeadLetters } from './dead-letters.ts'
 import { type GivenMail, Handout, type HandoutOptions } from './handout.ts'
 import { InboxQuota, type QuotaOptions } from './inbox-quota.ts'
 import { IncomingMail, type MailCounts } from './incoming.ts'
+import type { RoutePreference } from './navigator.ts'
 import { OutgoingMail, type OutgoingOptions } from './outgoing.ts'
 import { OwedReceipts } from './owed-receipts.ts'
 import type { PathChoice } from './path-choice.ts'
@@ -14,7 +15,10 @@ import type { InboxMail, MailStore } from './ports.ts'
 import type { ReceiptFault, ReceiptSigner } from './receipts.ts'
 
 /** Limits of one mailbox. The defaults are in `limits.ts`. */
-export interface MailboxOptions extends OutgoingOptions, QuotaOptions, HandoutOptions {}
+export interface MailboxOptions extends OutgoingOptions, QuotaOptions, HandoutOptions {
+  /** What matters most when a path for mail is chosen; `balanced` by default. */
+  readonly prefer?: RoutePreference | undefined
+}
 
 /** The parts of a mailbox. */
 export interface MailboxParts {

@@ -43,7 +43,7 @@ export class Mailbox {
   /** The paths that receipts for agents have to take. */
   readonly #answerPaths = new RecentMap<AgentId, MailPathName>(answerPathsMax)
   readonly #parts: MailboxParts
-  readonly #paths = new PathChoice()
+  readonly #paths: PathChoice
   readonly #counts: MailCounts = { accepted: 0, duplicates: 0, refused: 0 }
   /** Readers that wait for mail without a handler. */
   readonly #waiting = new Set<() => void>()
@@ -55,6 +55,7 @@ export class Mailbox {
 
   constructor(parts: MailboxParts) {
     this.#parts = parts
+    this.#paths = new PathChoice(parts.options?.prefer)
     const { store } = parts
     this.#contents = this.#read()
     this.#epoch = store.epoch

@@ -1,16 +1,21 @@
-// Chooses the path for mail: the best one that reaches the recipient now. The choice is made for
+// Chooses the path for mail: the cheapest one that reaches the recipient now. The choice is made for
 // every batch, so mail returns to a better path as soon as that works again.
 
 import type { AgentId } from '@myelin/identity'
+import { type RouteCost, type RoutePreference, scoreOf } from './navigator.ts'
 import type { MailPath, MailPathName, PathState } from './ports.ts'
+import { usualCostOf } from './usual-costs.ts'
 
 /** The name of a path, or `auto` for the best one that is open. */
 export type PathWish = MailPathName | 'auto'
 
 /**
- * The paths that `auto` uses, the best first. Slow paths are used only if a message asks for them.
+ * The paths that `auto` uses, the usually best first. Slow paths are used only if a message asks for
+ * them.
  */
 const automatic: readonly MailPathName[] = ['direct', 'relay', 'bundle']
+/** The size of the mail for which a path is chosen if there is no particular one. */
+const usualMailBytes = 1024
 
 /** Which path mail to an agent takes, and why. */
 export interface PathExplanation {
@@ -19,12 +24,20 @@ export interface PathExplanation {
   readonly path: MailPathName | undefined
   /** Why this path is used, or why the mail waits. */
   readonly reason: string
-  /** The state of each path to the agent. */
-  readonly paths: readonly (PathState & { readonly name: MailPathName })[]
+  /** The state of each path to the agent. Open ones that `auto` uses have the cost of 1 KiB. */
+  readonly paths: readonly (PathState & {
+    readonly name: MailPathName
+    readonly cost?: RouteCost
+  })[]
 }
 
 export class PathChoice {
   readonly #paths: MailPath[] = []
+  readonly #preference: RoutePreference
+
+  constructor(preference: RoutePreference = 'balanced') {
+    this.#preference = preference
+  }
 
   /**
    * Adds a path until disposed. Among several with the same name, the first that reaches the agent
@@ -37,14 +50,26 @@ export class PathChoice {
   }
 
   /** Returns `wait` if a path is about to open that is better than all open ones. */
-  choose(agent: AgentId, wish: PathWish = 'auto'): MailPath | 'wait' | undefined {
-    for (const path of this.#paths) {
-      if (wish === 'auto' ? !automatic.includes(path.name) : path.name !== wish) continue
+  choose(
+    agent: AgentId,
+    wish: PathWish = 'auto',
+    bytes = usualMailBytes,
+  ): MailPath | 'wait' | undefined {
+    const paths =
+      wish === 'auto' ? this.#ranked(agent, bytes) : this.#paths.filter(({ name }) => name === wish)
+    for (const path of paths) {
       const { isOpen, isOpening } = path.reaches(agent)
       if (isOpen) return path
       if (isOpening === true) return 'wait'
     }
     return undefined
+  }
+
+  /** Whether mail that has left on the path `before` should leave again on the one chosen now. */
+  isBetter(agent: AgentId, now: MailPathName, before: MailPathName): boolean {
+    if (now === before) return false
+    const names = this.#ranked(agent, usualMailBytes).map(({ name }) => name)
+    return names.indexOf(now) < names.indexOf(before) || !names.includes(before)
   }
 
   /** Tells all paths that there is mail for the agent, until disposed. */
@@ -58,7 +83,12 @@ export class PathChoice {
   }
 
   explain(agent: AgentId): PathExplanation {
-    const paths = this.#paths.map((path) => ({ name: path.name, ...path.reaches(agent) }))
+    const ranked = this.#ranked(agent, usualMailBytes)
+    const paths = [...new Set([...ranked, ...this.#paths])].map((path) => {
+      const state = { name: path.name, ...path.reaches(agent) }
+      const hasCost = state.isOpen && ranked.includes(path)
+      return hasCost ? { ...state, cost: costOf(path, agent, usualMailBytes) } : state
+    })
     const chosen = this.choose(agent)
     if (chosen === undefined) {
       const reason = 'no path reaches the agent now; mail waits in the outbox'
@@ -69,7 +99,7 @@ export class PathChoice {
       return { agent, path: undefined, reason, paths }
     }
     const { name } = chosen
-    const better = paths.filter((path) => rankOf(path.name) < rankOf(name))
+    const better = ranked.slice(0, ranked.indexOf(chosen)).filter((path) => path.name !== name)
     const names = [...new Set(better.map((path) => path.name))].join(' and ')
     const reason =
       names === ''
@@ -77,10 +107,19 @@ export class PathChoice {
         : `it is the best open path; the reasons against ${names} are listed`
     return { agent, path: name, reason, paths }
   }
+
+  /** The paths that `auto` uses, the cheapest first. */
+  #ranked(agent: AgentId, bytes: number): MailPath[] {
+    return this.#paths
+      .filter(({ name }) => automatic.includes(name))
+      .map((path) => ({ path, score: scoreOf(costOf(path, agent, bytes), this.#preference) }))
+      .sort((a, b) => a.score - b.score)
+      .map(({ path }) => path)
+  }
 }
 
-export function isBetterPath(one: MailPathName, other: MailPathName): boolean {
-  return rankOf(one) < rankOf(other)
+function costOf(path: MailPath, agent: AgentId, bytes: number): RouteCost {
+  return path.cost?.(agent, bytes) ?? usualCostOf(path.name, bytes)
 }
 
 function rankOf(name: MailPathName): number {

@@ -5,6 +5,7 @@
 
 import type { AgentId } from '@myelin/identity'
 import type { Priority } from '@myelin/session'
+import type { RouteCost } from './navigator.ts'
 
 /**
  * The priorities in the order in which mail is sent and handled. The index is the priority's number
@@ -97,6 +98,11 @@ export interface MailPath {
    * from memory.
    */
   reaches(agent: AgentId): PathState
+  /**
+   * What mail of this size to the agent would cost now, from memory. Without an answer, the path
+   * costs what is usual for its name.
+   */
+  cost?(agent: AgentId, bytes: number): RouteCost | undefined
   /**
    * Size of the largest message that the recipient accepts, encrypted or not; undefined if the path
    * does not know.
