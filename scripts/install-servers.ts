@@ -81,6 +81,7 @@ const fromPython: readonly (Server & { readonly module?: string })[] = [
   },
   { package: 'cwt', program: 'python3', module: 'cwt', for: 'receipts' },
   { package: 'aioquic', program: 'python3', module: 'aioquic', for: 'QUIC as others speak it' },
+  { package: 'bumble', program: 'python3', module: 'bumble', for: 'Bluetooth controllers' },
   { package: 'ruff', program: 'ruff', for: 'the style of the Python package' },
   { package: 'mypy', program: 'mypy', for: 'the types of the Python package' },
   { package: 'safetensors[numpy]', program: 'python3', module: 'safetensors.numpy', for: 'arrays' },

@@ -9,6 +9,8 @@ export type NodeErrorCode =
   | 'NODE_BACKUP'
   /** The bundle store cannot be opened, read or written. */
   | 'NODE_BUNDLES'
+  /** A radio for BitChat cannot be opened. */
+  | 'NODE_RADIO'
   | 'NODE_CERTIFICATE'
   /** The log of a cluster is damaged, or was written by a later version. */
   | 'NODE_CLUSTER'

@@ -74,7 +74,7 @@ export async function openFeatures(parts: FeatureParts): Promise<void> {
   void agent.claims.resume()
   void agent.vault.resume()
   void agent.assistants.resume()
-  if (configuration.dtn.isOn) {
+  if (configuration.dtn.isOn || configuration.bitchat.radios.length > 0) {
     const { openAgentBundles } = await import('../dtn/agent-bundles.ts')
     agent.bundles = agent.use(await openAgentBundles({ agent, relay: agent.relay, ...state }))
   }

@@ -9,7 +9,12 @@ import { discoverySettings } from './settings/discovery-settings.ts'
 import { htxSettings } from './settings/htx-settings.ts'
 import { auditSettings, certificatesSettings, keysSettings } from './settings/identity-settings.ts'
 import { libp2pSettings } from './settings/libp2p-settings.ts'
-import { dtnSettings, mailboxSettings, relaySettings } from './settings/mail-settings.ts'
+import {
+  bitchatSettings,
+  dtnSettings,
+  mailboxSettings,
+  relaySettings,
+} from './settings/mail-settings.ts'
 import { meshSettings } from './settings/mesh-settings.ts'
 import { mixSettings } from './settings/mix-settings.ts'
 import { natSettings } from './settings/nat-settings.ts'
@@ -74,6 +79,7 @@ export const settings = group('The configuration of one agent.', {
   quic: quicSettings,
   udp: udpSettings,
   dtn: dtnSettings,
+  bitchat: bitchatSettings,
   mesh: meshSettings,
   nat: natSettings,
   onion: onionSettings,

@@ -24,9 +24,12 @@ export function bundlesOf({ network: { bundles } }: NodeAgent): AgentBundles {
 export function listBundles({
   node,
   addresses,
+  bitchat,
 }: AgentBundles): ControlMethods['bundles']['result'] {
   const { neighbours, counts } = node
-  return { node: node.node, addresses, neighbours, counts, bundles: [...described(node)] }
+  const radio = bitchat && { radio: { heard: bitchat.heard(), counts: bitchat.counts } }
+  const bundles = [...described(node)]
+  return { node: node.node, addresses, neighbours, counts, bundles, ...radio }
 }
 
 export async function sendBundle(

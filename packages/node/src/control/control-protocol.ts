@@ -18,6 +18,7 @@ import type { Restraint } from '@myelin/guard'
 import type { AgentId, TrustEntry } from '@myelin/identity'
 import { type Check, checks, type Schema } from '@myelin/wire'
 import type { PeerExplanation } from '../admission/peer-explanation.ts'
+import type { HeardAgent } from '../bitchat/agent-radio.ts'
 import type { SignedEvidence } from '../compliance/evidence.ts'
 import type { NetworkEvent } from '../daemon/network-events.ts'
 import type { ReloadOutcome } from '../daemon/reload.ts'
@@ -237,6 +238,11 @@ export interface ControlMethods
       readonly neighbours: readonly string[]
       readonly counts: Readonly<Record<string, number>>
       readonly bundles: readonly ControlBundle[]
+      /** Only if the agent has a radio. */
+      readonly radio?: {
+        readonly heard: readonly HeardAgent[]
+        readonly counts: Readonly<Record<string, number>>
+      }
     }
   }
   'bundle-send': {

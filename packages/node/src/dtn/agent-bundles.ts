@@ -17,6 +17,7 @@ import {
   staticRouter,
 } from '@myelin/dtn'
 import type { AgentCore } from '../agent/core.ts'
+import { type AgentRadio, openAgentRadio } from '../bitchat/agent-radio.ts'
 import { openTlsFiles } from '../certificates/tls-files.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { NodeError } from '../errors.ts'
@@ -45,18 +46,17 @@ export interface AgentBundles extends AsyncDisposable {
   readonly node: BundleNode
   /** The addresses at which neighbours deliver bundles, in addition to sessions. */
   readonly addresses: readonly string[]
+  /** Undefined if the agent has no radio. */
+  readonly bitchat: AgentRadio | undefined
 }
 
 /**
- * Returns undefined if the settings ask for none. Throws `NODE_BUNDLES` if the store or a listener
- * cannot be opened.
+ * Throws `NODE_BUNDLES` if the store or a listener cannot be opened, and `NODE_RADIO` if a radio
+ * cannot.
  */
-export async function openAgentBundles(
-  parts: AgentBundlesParts,
-): Promise<AgentBundles | undefined> {
+export async function openAgentBundles(parts: AgentBundlesParts): Promise<AgentBundles> {
   const { agent, relay, configuration, clock, random, logger } = parts
-  const { dtn, home, limits } = configuration
-  if (!dtn.isOn) return undefined
+  const { dtn, home, limits, mailbox } = configuration
   await using opened = new AsyncDisposableStack()
   const store: BundleStore =
     home === undefined
@@ -79,15 +79,23 @@ export async function openAgentBundles(
   const network = opened.use(new BundleNetwork({ node, clock, logger, tls }))
   const { recordOf, take } = relay
   const signer = parts.home.keys
-  opened.use(mailByBundles({ agent: agent.fabric, node, signer, recordOf, clock, random, take }))
+  let bitchat: AgentRadio | undefined
+  const cost: AgentRadio['costOf'] = (to, bytes) => bitchat?.costOf(to, bytes)
+  const mail = { node, signer, recordOf, clock, random, take, cost }
+  opened.use(mailByBundles({ agent: agent.fabric, ...mail }))
   const bundleBytesMax = limits.messageBytesMax - headroomBytes
-  opened.use(contactsOverSessions(agent.fabric, node, { clock, bundleBytesMax }))
+  opened.use(
+    contactsOverSessions(agent.fabric, node, { clock, bundleBytesMax, prefer: mailbox.prefer }),
+  )
+  if (configuration.bitchat.radios.length > 0)
+    bitchat = opened.use(await openAgentRadio({ ...parts, node, signer }))
   for (const address of dtn.listen) await network.listen(address)
   for (const address of dtn.neighbours) network.keep(address)
   const stack = opened.move()
   return {
     node,
     addresses: network.addresses,
+    bitchat,
     [Symbol.asyncDispose]: () => stack.disposeAsync(),
   }
 }

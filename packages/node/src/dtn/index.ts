@@ -17,6 +17,7 @@
  * console.log(node.usage.bundles)
  * ```
  */
+export type { AgentRadio, HeardAgent } from '../bitchat/agent-radio.ts'
 export type { AgentBundles } from './agent-bundles.ts'
 export { BundleDatabase } from './bundle-database.ts'
 export { BundleNetwork, type BundleNetworkOptions } from './bundle-network.ts'

@@ -5,9 +5,9 @@
 
 import type { Clock, Random } from '@myelin/base'
 import type { BundleNode, Endpoint } from '@myelin/dtn'
-import type { Fabric } from '@myelin/fabric'
+import type { Fabric, RouteCost } from '@myelin/fabric'
 import { type MailKeeper, type SealedPathParts, sealedPath } from '@myelin/fabric'
-import { inspectSealedMail } from '@myelin/identity'
+import { type AgentId, inspectSealedMail } from '@myelin/identity'
 import { nodeOfAgent } from './session-contacts.ts'
 
 export interface MailBundlesParts {
@@ -15,6 +15,8 @@ export interface MailBundlesParts {
   readonly node: BundleNode
   readonly signer: SealedPathParts['signer']
   readonly recordOf: SealedPathParts['recordOf']
+  /** The cost of a bundle for an agent that the radios reach now. */
+  readonly cost?: (agent: AgentId, bytes: number) => RouteCost | undefined
   readonly clock: Clock
   readonly random: Random
   /**
@@ -26,7 +28,7 @@ export interface MailBundlesParts {
 
 /** Adds the path `bundle` to the mailbox and accepts the mail that arrives on it, until disposed. */
 export function mailByBundles(parts: MailBundlesParts): Disposable {
-  const { agent, node, signer, recordOf, clock, random, take } = parts
+  const { agent, node, signer, recordOf, clock, random, take, cost } = parts
   const keeper: MailKeeper = {
     name: 'the bundle network',
     async keep(to, { sealed }) {
@@ -38,8 +40,9 @@ export function mailByBundles(parts: MailBundlesParts): Disposable {
       return undefined
     },
   }
-  const path = agent.mailbox.addPath(
-    sealedPath({
+  const path = agent.mailbox.addPath({
+    ...(cost && { cost }),
+    ...sealedPath({
       name: 'bundle',
       signer,
       clock,
@@ -47,7 +50,7 @@ export function mailByBundles(parts: MailBundlesParts): Disposable {
       keepers: { of: () => ({ open: [keeper], reason: '' }) },
       recordOf,
     }),
-  )
+  })
   const served = node.serve(mailEndpoint(node.node), async ({ payload }) => {
     // Any other fault would still be there tomorrow.
     if ((await take(payload)) === 'mail_no_room') throw new Error('the mailbox has no room now')

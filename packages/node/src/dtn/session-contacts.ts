@@ -4,7 +4,7 @@
 
 import { type Clock, ok } from '@myelin/base'
 import type { BundleLink, BundleNode, Endpoint } from '@myelin/dtn'
-import type { Agent } from '@myelin/fabric'
+import { type Agent, type RoutePreference, scoreOf, usualCostOf } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 
 export const bundleTypeName = 'bundle'
@@ -21,6 +21,12 @@ const finalCodes: ReadonlySet<unknown> = new Set([
   'FABRIC_INCAPABLE',
 ])
 
+export interface SessionContactOptions {
+  readonly clock: Clock
+  readonly bundleBytesMax: number
+  readonly prefer?: RoutePreference
+}
+
 /** The node that belongs to an agent. */
 export function nodeOfAgent(agent: AgentId): Endpoint {
   return `dtn://${agent}/`
@@ -30,7 +36,7 @@ export function nodeOfAgent(agent: AgentId): Endpoint {
 export function contactsOverSessions(
   agent: Pick<Agent, 'types' | 'handle' | 'request' | 'peers' | 'watchPeers'>,
   node: BundleNode,
-  { clock, bundleBytesMax }: { readonly clock: Clock; readonly bundleBytesMax: number },
+  { clock, bundleBytesMax, prefer }: SessionContactOptions,
 ): Disposable {
   agent.types.register<Uint8Array>({ name: bundleTypeName, encode: (bytes) => bytes, decode: ok })
   const contacts = new Map<AgentId, Disposable>()
@@ -57,6 +63,7 @@ export function contactsOverSessions(
         const peer = agent.peers().find((one) => one.agent === id)
         return Math.min(bundleBytesMax, peer?.messageBytesMax ?? bundleBytesMax)
       },
+      score: (bytes) => scoreOf(usualCostOf('direct', bytes), prefer),
       async send(bundle) {
         const { payload } = await agent.request(id, bundleTypeName, bundle).catch((error) => {
           failed(id, error)

@@ -1,4 +1,4 @@
-// Settings for mail, relays and bundles.
+// Settings for mail, relays, bundles and radios.
 
 import { kib, mib } from '@myelin/base'
 import { choice, flag, group, integer, text, texts } from '../config-schema.ts'
@@ -10,6 +10,7 @@ import {
   milliseconds,
   pathForm,
   peerAddressForm,
+  radioForm,
   routeForm,
   secretPathForm,
 } from './setting-forms.ts'
@@ -25,6 +26,10 @@ export const mailboxSettings = group(
       'How long the agent tries to deliver a mail.',
       milliseconds(24 * hour, 1, 720 * hour),
     ),
+    prefer: choice('What matters most when a path for mail or a link for a bundle is chosen.', {
+      choices: ['balanced', 'latency', 'energy', 'reliability', 'privacy'],
+      default: 'balanced',
+    }),
     outboxMessagesMax: integer('Maximum number of mails to one peer that it has not confirmed.', {
       default: 2_000_000,
       min: 1,
@@ -171,6 +176,25 @@ export const dtnSettings = group(
       {
         default: true,
       },
+    ),
+  },
+)
+
+export const bitchatSettings = group(
+  'BitChat, a mesh of radios that carries bundles and mail; see docs/bitchat.md.',
+  {
+    radios: texts('Radios to use. With one, bundles are on whatever dtn.isOn says.', {
+      default: [],
+      form: radioForm,
+      itemsMax: 8,
+    }),
+    interface: text('IPv4 address of the interface for multicast (default: the system chooses).', {
+      default: undefined,
+      form: { pattern: /^\d{1,3}(?:\.\d{1,3}){3}$/, says: 'an IPv4 address such as 127.0.0.1' },
+    }),
+    sleepMs: integer(
+      'How long the receivers stay off while a neighbour keeps messages; 0 keeps them on.',
+      milliseconds(0, 0, hour / 4),
     ),
   },
 )

@@ -6,6 +6,7 @@ import { utf8Encode } from '@myelin/base'
 import { networkProblem } from '@myelin/guard'
 import { readAgentName } from '@myelin/identity'
 import { readAddress } from '@myelin/transport'
+import { radioPattern } from '../../bitchat/radio-address.ts'
 import { layerAddressPattern } from '../../dtn/layer-address.ts'
 import { quote } from '../config-faults.ts'
 import type { TextForm } from '../config-schema.ts'
@@ -160,6 +161,11 @@ export const tlsAddressForm: TextForm = {
 export const layerForm: TextForm = {
   pattern: layerAddressPattern,
   says: 'an address such as /ip4/192.0.2.1/tcp/4556/tcpcl',
+}
+
+export const radioForm: TextForm = {
+  pattern: radioPattern,
+  says: 'a radio: lan, a group such as /ip4/239.255.66.67/udp/4557, or a Bluetooth controller such as /dev/ttyACM0 or /ip4/127.0.0.1/tcp/6402/hci',
 }
 
 export const routeForm: TextForm = {
