@@ -53,6 +53,7 @@ export const commands: readonly CommandEntry[] = [
   { name: 'metrics', load: async () => (await import('./commands/metrics.ts')).metrics },
   { name: 'doctor', load: async () => (await import('./commands/doctor.ts')).doctor },
   { name: 'firewall', load: async () => (await import('./commands/firewall.ts')).firewall },
+  { name: 'bitchat', load: async () => (await import('./commands/bitchat.ts')).bitchat },
   { name: 'bundle send', load: async () => (await import('./commands/bundle/send.ts')).bundleSend },
   { name: 'bundle list', load: async () => (await import('./commands/bundle/list.ts')).bundleList },
   { name: 'bundle show', load: async () => (await import('./commands/bundle/show.ts')).bundleShow },

@@ -42,10 +42,12 @@ export async function openHome(
   const { systemClock: clock } = await import('@myelin/base/system')
   // This agent lives for one call, so it accepts no connections.
   const nnp = { ...configuration.nnp, listen: [] }
-  const dtn = { ...configuration.dtn, listen: [], neighbours: [] }
+  const isOn = configuration.dtn.isOn || configuration.bitchat.radios.length > 0
+  const dtn = { ...configuration.dtn, isOn, listen: [], neighbours: [] }
+  const bitchat = { ...configuration.bitchat, radios: [] }
   // Several commands may run at the same time, and none of them needs a warning about the others.
   const logger = silentLogger
-  const only = { listen: [], nnp, dtn, home, passphrase, logger }
+  const only = { listen: [], nnp, dtn, bitchat, home, passphrase, logger }
   const agent = await createAgent({ ...configuration, ...only })
   const close = async () => {
     await agent.close()

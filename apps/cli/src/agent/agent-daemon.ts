@@ -26,30 +26,39 @@ export const daemonOptions = {
     repeats: true,
     describes: 'Peer to connect to; the address ends in /p2p/<agent id> (setting peers).',
   },
+  bitchat: {
+    kind: 'text',
+    value: 'RADIO',
+    repeats: true,
+    describes:
+      'Join a radio mesh that carries mail: lan, or a Bluetooth controller such as /dev/ttyACM0 (setting bitchat.radios).',
+  },
 } as const satisfies OptionSpecs
 
 export interface DaemonOptionValues {
   readonly name: string | undefined
   readonly listen: readonly string[]
   readonly peer: readonly string[]
+  readonly bitchat: readonly string[]
 }
 
 /** The settings that the options stand for. With `--json`, a log on the standard output is JSON too. */
 export function settingFlags(
-  { name, listen, peer }: DaemonOptionValues,
+  { name, listen, peer, bitchat }: DaemonOptionValues,
   isJson: boolean,
 ): Record<string, string | readonly string[] | undefined> {
   return {
     name,
     listen: listen.length > 0 ? listen : undefined,
     peers: peer.length > 0 ? peer : undefined,
+    'bitchat.radios': bitchat.length > 0 ? bitchat : undefined,
     'log.format': isJson ? 'json' : undefined,
   }
 }
 
 /** These options are for an agent that is about to start. A running agent keeps its settings. */
-export function isConfigured({ name, listen, peer }: DaemonOptionValues): boolean {
-  return name !== undefined || listen.length > 0 || peer.length > 0
+export function isConfigured({ name, listen, peer, bitchat }: DaemonOptionValues): boolean {
+  return name !== undefined || listen.length > 0 || peer.length > 0 || bitchat.length > 0
 }
 
 export interface DaemonRun {

@@ -1,6 +1,6 @@
 // myelin explain: shows how mail and sessions reach a peer, or what a peer may send to this agent, and why.
 
-import type { PunchOutcome, PunchWay } from '@myelin/fabric'
+import type { PunchOutcome, PunchWay, RouteCost } from '@myelin/fabric'
 import { type AgentControl, openAgentControl } from '../agent/agent-control.ts'
 import { agentOptions, loadAgentSettings } from '../agent/agent-home.ts'
 import { agentNaming } from '../agent/agent-names.ts'
@@ -76,7 +76,7 @@ async function explainWay(
     const rows = paths.map((one) => [
       one.name,
       one.isOpen ? 'open' : 'closed',
-      printableReason(one.reason),
+      printableReason(one.reason) + (one.cost === undefined ? '' : describeCost(one.cost)),
     ])
     yield* output.table([['MAIL', 'STATE', 'WHY'], ...rows], { wrap: 'WHY' })
     if (ways.length === 0) return
@@ -94,6 +94,13 @@ async function explainWay(
     yield* wrapText(`NAT of this agent: ${nat.type}: ${printableReason(nat.reason)}`, width)
     if (hole !== undefined) yield* wrapText(`Hole punching: ${describeHole(hole)}`, width)
   })
+}
+
+function describeCost({ latencyMs, energyMah, attempts, exposure }: RouteCost): string {
+  const [seconds, charge, tries] = [latencyMs / 1000, energyMah, attempts].map((value) =>
+    Number(value.toPrecision(2)),
+  )
+  return `; estimated: ${seconds} s, ${charge} mAh, attempts ${tries}, observers ${exposure}`
 }
 
 const holeWays: Readonly<Record<PunchWay, string>> = {

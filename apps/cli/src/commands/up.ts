@@ -23,6 +23,7 @@ export const up = defineCommand({
   examples: [
     'myelin up',
     'myelin up --mesh',
+    'myelin up --bitchat lan',
     'myelin up --home ./alice --listen /ip4/127.0.0.1/tcp/0 --set log.level=debug',
   ],
   run: async (context) => {

@@ -1,0 +1,45 @@
+// myelin bitchat: lists the agents that are heard by radio.
+
+import { openDaemonControl } from '../agent/agent-control.ts'
+import { agentOptions, loadAgentSettings } from '../agent/agent-home.ts'
+import { agentNaming } from '../agent/agent-names.ts'
+import { defineCommand } from '../command.ts'
+
+export const bitchat = defineCommand({
+  name: 'bitchat',
+  summary: 'List the agents that the radios of this agent reach.',
+  details: [
+    'Start the agent with "myelin up --bitchat RADIO" first. Agents that trust each other then exchange mail and bundles by radio, over up to seven hops. The exit code is 1 if the agent has no radio.',
+  ],
+  options: agentOptions,
+  examples: ['myelin bitchat', 'myelin bitchat --json'],
+  run: async ({ options, environment, output, signal }) => {
+    const settings = await loadAgentSettings({ options, environment })
+    await using control = await openDaemonControl(settings)
+    const { radio } = await control.call('bundles', {}, signal).catch((error) => {
+      if (error?.code === 'NODE_BUNDLES') return { radio: undefined }
+      throw error
+    })
+    if (radio === undefined) {
+      output.result({ heard: [], counts: {} }, () => [noRadio])
+      return 1
+    }
+    const nameOf = await agentNaming(control, output)
+    const { heard, counts } = radio
+    output.result(radio, function* () {
+      yield `frames: ${counts.heard} heard, ${counts.sent} sent, ${counts.repeated} of them for others`
+      if (heard.length === 0) return yield 'no agent is in range'
+      const rows = heard.map(({ agent, hops, isAdmitted, sleeps }) => [
+        isAdmitted ? nameOf(agent) : agent,
+        String(hops),
+        `${isAdmitted ? 'trusted' : 'not trusted'}${sleeps ? ', sleeps' : ''}`,
+      ])
+      yield* output.table([['AGENT', 'HOPS', 'STATE'], ...rows], { whole: 'AGENT' })
+      if (heard.some(({ isAdmitted }) => !isAdmitted))
+        yield 'to exchange mail with an agent, run on both sides: myelin trust add AGENT'
+    })
+    return 0
+  },
+})
+
+const noRadio = 'this agent has no radio; start it with: myelin up --bitchat lan'
