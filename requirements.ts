@@ -1150,7 +1150,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'layers',
     feature:
       'Transport TCP, QUIC, Bluetooth LE, WebSocket; Networking mixnode, DTN, uTLS, FFI, CLA; Security HTX, Noise XK, camouflage, receipts; App fabric, vault, federated, navigator, BitChat',
-    status: 'planned',
+    status: 'done',
   },
   R206: {
     document: '003',
@@ -1365,7 +1365,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     document: '003',
     component: 'dataflow',
     feature: 'Agent → Fabric → HTX → Network; Vault/MLS/Mixnode/BLE branches; sync flow of 5 steps',
-    status: 'planned',
+    status: 'done',
   },
   R249: {
     document: '003',
@@ -1422,14 +1422,14 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     document: '003',
     component: 'navigator',
     feature: 'Path/route navigator',
-    status: 'planned',
+    status: 'done',
   },
-  R258: { document: '003', component: 'bitchat', feature: 'BLE mesh P2P', status: 'planned' },
+  R258: { document: '003', component: 'bitchat', feature: 'BLE mesh P2P', status: 'done' },
   R259: {
     document: '003',
     component: 'CLA',
     feature: 'Convergence layer adapters',
-    status: 'planned',
+    status: 'done',
   },
   R260: {
     document: '004',
