@@ -19,12 +19,20 @@ import { type ClassicRequest, readClassicRequest, textsOf } from './classic-requ
 import { agentType, bindingOf, classicAnswer, welcomeOf } from './greeting.ts'
 import { type HtxWay, waySuffixes } from './htx-address.ts'
 import type { Passage } from './htx-stream.ts'
-import { agentWindowBytes, silenceMsMax, visitMsMax, visitorStreamsMax } from './limits.ts'
+import {
+  agentWindowBytes,
+  farewellMsMax,
+  silenceMsMax,
+  visitMsMax,
+  visitorStreamsMax,
+} from './limits.ts'
 import { nodeConnection } from './site-connection.ts'
 import type { WebSite } from './web-site.ts'
 
 export interface VisitorParts {
   readonly site: WebSite
+  /** How long a connection of HTTP/2 may be idle, in ms. */
+  readonly idleMsMax?: number
   /** Whether the text may have a ticket. Strangers cause no other work. */
   isNamedIn(text: string): boolean
   /** Returns the key of the ticket, if it is valid. `address` is where it comes from. */
@@ -47,6 +55,7 @@ const requestBytesMax = 8_192
 export class Visitors {
   readonly #parts: VisitorParts
   readonly #modern = createServer({ settings: { maxConcurrentStreams: visitorStreamsMax } })
+  /** Those whose sessions carry no agent yet. */
   readonly #sockets = new WeakMap<Http2Session, Socket>()
   /** Those that belong to the site, and end with it. */
   readonly #visits = new Set<Socket | Http2Session>()
@@ -73,11 +82,17 @@ export class Visitors {
   }
 
   #takeModern(socket: Socket): void {
+    const { idleMsMax = visitMsMax } = this.#parts
     const meet = (session: Http2Session) => {
       this.#sockets.set(session, socket)
       this.#visits.add(session)
       session.on('error', () => {}).on('close', () => this.#visits.delete(session))
-      session.setTimeout(visitMsMax, () => session.close())
+      session.setTimeout(idleMsMax)
+      session.on('timeout', () => {
+        session.close()
+        // That waits for open requests, whose answers a visitor may never read.
+        setTimeout(() => socket.destroy(), Math.min(idleMsMax, farewellMsMax)).unref()
+      })
       // The socket stays half open, and HTTP/2 would wait on it for ever.
       socket.on('end', () => session.destroy())
     }
@@ -90,24 +105,30 @@ export class Visitors {
   #takeRequest(asked: Http2ServerRequest, answer: Http2ServerResponse): void {
     const { stream, url, headers } = asked
     const { session } = stream
-    const socket = session && this.#sockets.get(session)
-    if (session === undefined || socket === undefined || stream.closed) return
+    if (session === undefined || stream.closed) return
+    const socket = this.#sockets.get(session)
     const form = asked.method === 'POST' ? (stream.read() as Buffer | null) : null
     const body = form?.toString('latin1', 0, formBytesMax) ?? ''
     const isNamed = this.#parts.isNamedIn(`${url} ${headers.cookie} ${body}`)
-    const admission = isNamed ? this.#admit(textsOf(url, headers.cookie, body), socket) : undefined
+    const admission =
+      isNamed && socket ? this.#admit(textsOf(url, headers.cookie, body), socket) : undefined
     if (admission === undefined) {
       if (form !== null) stream.unshift(form)
       this.#parts.site.answer(asked, answer)
       return
     }
-    // From here on, it does not belong to the site.
+    // From here on, it does not belong to the site. It takes no second agent, because Node.js ends a session
+    // whose settings change too often.
+    this.#sockets.delete(session)
     session.setTimeout(0)
     session.settings({ initialWindowSize: agentWindowBytes, maxFrameSize: htxSentBytesMax })
     session.setLocalWindowSize(agentWindowBytes)
     this.#visits.delete(session)
     stream.respond({ ':status': 200, 'content-type': agentType })
-    stream.on('close', () => session.close())
+    stream.on('close', () => {
+      session.setTimeout(this.#parts.idleMsMax ?? visitMsMax)
+      session.close()
+    })
     this.#welcome(duplexCarrier(stream), admission, 'tls')
   }
 

@@ -41,12 +41,14 @@ const hops: ReadonlySet<string> = new Set([
   ...['connection', 'keep-alive', 'proxy-connection', 'transfer-encoding', 'upgrade'],
 ])
 
-/** `place` is a folder, or the http address of another server. */
-export function webSite(place: string | undefined): WebSite {
-  if (place?.startsWith('http://')) return otherServer(urlToHttpOptions(new URL(place)))
+/** `place` is a folder, or the http address of another server. Connections end after `idleMsMax` of silence. */
+export function webSite(place: string | undefined, idleMsMax = visitMsMax): WebSite {
+  if (place?.startsWith('http://')) return otherServer(urlToHttpOptions(new URL(place)), idleMsMax)
   const server = createServer((asked, answer) =>
     place === undefined ? notFound(answer) : serve(place, asked, answer),
   )
+  // A visitor who does not read would otherwise keep a file open for ever.
+  server.timeout = idleMsMax
   // Only a server that listens ends the connections of visitors who never finish a request.
   server.emit('listening')
   return {
@@ -57,12 +59,12 @@ export function webSite(place: string | undefined): WebSite {
 }
 
 /** HTTP/1.1 passes as it is in both directions, so that even the answers to nonsense are those of the server. */
-function otherServer(server: RequestOptions): WebSite {
+function otherServer(server: RequestOptions, idleMsMax: number): WebSite {
   const target = { host: server.hostname ?? '', port: Number(server.port ?? 80) }
   return {
     take: (socket) => {
       const onward = connect({ ...target, noDelay: true })
-      socket.setTimeout(visitMsMax, () => socket.destroy())
+      socket.setTimeout(idleMsMax, () => socket.destroy())
       socket.on('close', () => onward.destroy())
       onward.on('error', () => {}).on('close', () => socket.destroySoon())
       socket.pipe(onward).pipe(socket)
