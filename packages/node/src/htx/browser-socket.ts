@@ -10,6 +10,12 @@ import {
 } from '@myelin/privacy/tls'
 import { giveRoom, takeRoom } from './rooms.ts'
 
+/**
+ * From this size on, the writes of one turn share a system call. Shorter ones leave at once, so that a handshake
+ * has the packets of a browser.
+ */
+const bulkBytes = 16_384
+
 type Done = (error?: Error | null) => void
 
 export interface BrowserSocketOptions extends HandshakeConfig {
@@ -113,12 +119,19 @@ export class BrowserSocket extends Duplex {
   #write(records: Uint8Array): void {
     const done = this.#sent
     this.#sent = undefined
-    if (!this.#socket.writable) done?.(resetError())
-    else
-      this.#socket.write(records, (error) => {
-        if (!error) giveRoom(records)
-        done?.(error)
-      })
+    const socket = this.#socket
+    if (!socket.writable) {
+      done?.(resetError())
+      return
+    }
+    if (records.length >= bulkBytes && socket.writableCorked === 0) {
+      socket.cork()
+      process.nextTick(() => socket.uncork())
+    }
+    socket.write(records, (error) => {
+      if (!error) giveRoom(records)
+      done?.(error)
+    })
   }
 }
 

@@ -1,6 +1,6 @@
 // Frames of HTTP/2 (RFC 9113 §4.1): length(u24) · type · flags · stream(u32) · payload.
 
-import { ByteWriter, concatBytes, emptyBytes } from '@myelin/base'
+import { concatBytes, emptyBytes } from '@myelin/base'
 
 export const http2Types = {
   data: 0,
@@ -24,13 +24,9 @@ export interface Http2Head {
 }
 
 export function http2Head({ type, flags, stream }: Http2Head, length: number): Uint8Array {
-  return new ByteWriter(headBytes)
-    .u8(length >> 16)
-    .u16(length & 0xffff)
-    .u8(type)
-    .u8(flags)
-    .u32(stream)
-    .finish()
+  // A writer would allocate a buffer of its own for each frame.
+  const id = [stream >>> 24, stream >>> 16, stream >>> 8, stream]
+  return Uint8Array.of(length >>> 16, length >>> 8, length, type, flags, ...id)
 }
 
 export function http2Frame(head: Http2Head, payload: Uint8Array = emptyBytes): Uint8Array {
