@@ -2,9 +2,16 @@
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { mkdtempDisposableSync, truncateSync, writeFileSync } from 'node:fs'
+import {
+  mkdtempDisposableSync,
+  readdirSync,
+  readlinkSync,
+  realpathSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
 import { connect as connectHttp2 } from 'node:http2'
-import type { Socket } from 'node:net'
+import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -15,7 +22,7 @@ import { createTicket, type GateKey } from '@myelin/privacy'
 import { type ByteStream, tlsListener } from '@myelin/transport'
 import { siteProtocols, Visitors } from '../src/htx/visitors.ts'
 import { webSite } from '../src/htx/web-site.ts'
-import { anyPort, identity, newKeys, openHtx, portOf, skip } from './htx-scene.ts'
+import { anyPort, echo, echoed, identity, newKeys, openHtx, portOf, skip } from './htx-scene.ts'
 
 const anyCertificate = { rejectUnauthorized: false }
 
@@ -64,7 +71,7 @@ async function impatient() {
   const listener = opened.use(
     await tlsListener(identity)({ ...place, protocols: siteProtocols, onSocket }),
   )
-  return { opened, port: portOf(listener), left: left.promise }
+  return { opened, folder, port: portOf(listener), left: left.promise }
 }
 
 test('a visitor who never reads a file loses the connection', {
@@ -84,4 +91,41 @@ test('a visitor who never reads a file loses the connection', {
   await Promise.all([modern.left, classic.left])
   session.destroy()
   socket.destroy()
+})
+
+test('requests that wait behind another one open no file yet', {
+  skip: skip || process.platform !== 'linux',
+  timeout: 60_000,
+}, async () => {
+  const { opened, folder, port } = await impatient()
+  await using _ = opened
+  const socket = connect({ host: '127.0.0.1', port, ...anyCertificate })
+  socket.on('error', () => {}).write('GET /large HTTP/1.1\r\nHost: localhost\r\n\r\n'.repeat(20))
+  await once(socket, 'readable')
+  const isLarge = (file: string) => {
+    try {
+      return readlinkSync(`/proc/self/fd/${file}`) === join(realpathSync(folder), 'large')
+    } catch {
+      // It was closed in the meantime.
+      return false
+    }
+  }
+  const open = readdirSync('/proc/self/fd').filter(isLarge)
+  socket.destroy()
+  assert.ok(open.length <= 1, `${open.length} files are open`)
+})
+
+test('a silent visitor is left when the server of the site leaves, and an agent needs no server', {
+  skip,
+  timeout: 60_000,
+}, async () => {
+  const server = createServer((socket) => socket.end('bye'))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const site = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  await using listener = await openHtx({ site }).listen(anyPort, echo)
+  const socket = connect({ host: '127.0.0.1', port: portOf(listener), ...anyCertificate })
+  assert.equal(`${Buffer.concat(await socket.toArray())}`, 'bye')
+  await once(server.close(), 'close')
+  const stream = await openHtx({ browser: 'none' }).dial(listener.addresses[0] as string)
+  assert.deepEqual([...(await echoed(stream, Uint8Array.of(7)))], [7])
 })

@@ -1,7 +1,9 @@
 // The first request of HTTP/1.1 in the first bytes of a connection. An agent sends it in one piece, so nothing
 // is waited for here: whatever else comes belongs to the site, which answers it as it always would.
 
+import type { Readable } from 'node:stream'
 import type { CarrierTexts } from '@myelin/privacy'
+import { formBytesMax } from './limits.ts'
 
 export interface ClassicRequest {
   readonly method: string
@@ -21,6 +23,13 @@ export function readClassicRequest(text: string): ClassicRequest | undefined {
     return [line.slice(0, colon).toLowerCase(), line.slice(colon + 1).trim()]
   })
   return { method, url, headers: Object.fromEntries(fields), body }
+}
+
+/** The start of what has arrived of the body of a POST, which can still be read afterwards. */
+export function peekForm(asked: Readable & { readonly method?: string | undefined }): string {
+  const form = asked.method === 'POST' ? (asked.read() as Buffer | null) : null
+  if (form !== null) asked.unshift(form)
+  return form?.toString('latin1', 0, formBytesMax) ?? ''
 }
 
 /** The places of a request where a ticket may be. */

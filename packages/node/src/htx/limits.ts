@@ -26,8 +26,9 @@ export const unreadBytesMax: number = 2 ** 23
 export const spareRoomsMax = 48
 /** Requests of one visitor at once. Each may have the usual 64 KiB under way. */
 export const visitorStreamsMax = 100
-/** A visitor who is silent for this long is no agent, and is left to the site, in ms. */
-export const silenceMsMax = 10_000
+/** An agent's request and its form are shorter, with all that proxies add, in bytes. */
+export const requestBytesMax = 8_192
+export const formBytesMax = 1_024
 /** A connection of a visitor that is idle for this long ends, in ms. */
 export const visitMsMax = 120_000
 /** Ticket keys of one agent. */

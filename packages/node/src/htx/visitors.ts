@@ -15,14 +15,14 @@ import { type CarrierTexts, findTicket, type GateKey, htxSentBytesMax } from '@m
 import { endsOf } from '@myelin/transport'
 import type { WebSocketServer } from 'ws'
 import { type Carrier, duplexCarrier, webSocketCarrier, webSocketOptions } from './carriers.ts'
-import { type ClassicRequest, readClassicRequest, textsOf } from './classic-request.ts'
+import { type ClassicRequest, textsOf } from './classic-request.ts'
 import { agentType, bindingOf, classicAnswer, welcomeOf } from './greeting.ts'
 import { type HtxWay, waySuffixes } from './htx-address.ts'
 import type { Passage } from './htx-stream.ts'
 import {
   agentWindowBytes,
   farewellMsMax,
-  silenceMsMax,
+  formBytesMax,
   visitMsMax,
   visitorStreamsMax,
 } from './limits.ts'
@@ -48,9 +48,6 @@ interface Admission {
 
 /** Protocols of the site, the preferred one first. */
 export const siteProtocols: readonly string[] = ['h2', 'http/1.1']
-const formBytesMax = 1_024
-/** An agent's request is shorter, with all that proxies add. */
-const requestBytesMax = 8_192
 
 export class Visitors {
   readonly #parts: VisitorParts
@@ -133,26 +130,13 @@ export class Visitors {
   }
 
   #takeClassic(socket: Socket): void {
-    const decide = (chunk?: Buffer) => {
-      clearTimeout(silence)
-      socket.off('data', decide).off('end', decide)
-      const text = chunk?.toString('latin1', 0, requestBytesMax) ?? ''
-      const request = this.#parts.isNamedIn(text) ? readClassicRequest(text) : undefined
+    this.#visits.add(socket)
+    socket.on('close', () => this.#visits.delete(socket))
+    this.#parts.site.take(socket, (text, read) => {
+      const request = this.#parts.isNamedIn(text) ? read() : undefined
       const texts = request && textsOf(request.url, request.headers.cookie, request.body)
       const admission = texts && this.#admit(texts, socket)
-      if (request !== undefined && admission !== undefined) this.#takeAgent(request, admission)
-      else if (socket.readableEnded) socket.end()
-      else {
-        this.#parts.site.take(socket)
-        if (chunk !== undefined) socket.emit('data', chunk)
-      }
-    }
-    const silence = setTimeout(decide, silenceMsMax).unref()
-    this.#visits.add(socket)
-    socket.on('data', decide).on('end', decide)
-    socket.on('close', () => {
-      clearTimeout(silence)
-      this.#visits.delete(socket)
+      return request && admission && (() => this.#takeAgent(request, admission))
     })
   }
 

@@ -15,11 +15,21 @@ import { connect, type Socket } from 'node:net'
 import { extname, join, normalize } from 'node:path'
 import { pipeline } from 'node:stream'
 import { urlToHttpOptions } from 'node:url'
-import { visitMsMax } from './limits.ts'
+import { type ClassicRequest, peekForm, readClassicRequest } from './classic-request.ts'
+import { requestBytesMax, visitMsMax } from './limits.ts'
+
+/**
+ * Looks at the first request of a connection, before the site answers it. `text` has all places of a ticket. If it
+ * returns a function, the site lets go of the connection and calls that.
+ */
+export type FirstLook = (
+  text: string,
+  read: () => ClassicRequest | undefined,
+) => (() => void) | undefined
 
 export interface WebSite extends Disposable {
   /** Takes over a connection of HTTP/1.1. */
-  take(socket: Socket): void
+  take(socket: Socket, look?: FirstLook): void
   /** Answers a request of HTTP/2. */
   answer(asked: Http2ServerRequest, answer: Http2ServerResponse): void
 }
@@ -44,34 +54,89 @@ const hops: ReadonlySet<string> = new Set([
 /** `place` is a folder, or the http address of another server. Connections end after `idleMsMax` of silence. */
 export function webSite(place: string | undefined, idleMsMax = visitMsMax): WebSite {
   if (place?.startsWith('http://')) return otherServer(urlToHttpOptions(new URL(place)), idleMsMax)
-  const server = createServer((asked, answer) =>
-    place === undefined ? notFound(answer) : serve(place, asked, answer),
-  )
+  const respond = (asked: IncomingMessage, answer: ServerResponse) =>
+    place === undefined ? notFound(answer) : serve(place, asked, answer)
+  const looks = new WeakMap<Socket, FirstLook>()
+  const server = createServer((asked, answer) => {
+    const look = looks.get(asked.socket)
+    looks.delete(asked.socket)
+    const decide = () => {
+      if (look === undefined || !isClaimed(asked, look)) respond(asked, answer)
+    }
+    // The body that has come with the headers is parsed right after this call.
+    if (asked.method === 'POST') process.nextTick(decide)
+    else decide()
+  })
   // A visitor who does not read would otherwise keep a file open for ever.
   server.timeout = idleMsMax
   // Only a server that listens ends the connections of visitors who never finish a request.
   server.emit('listening')
   return {
-    take: (socket) => void server.emit('connection', socket),
-    answer: (asked, answer) => void server.emit('request', asked, answer),
+    take: (socket, look) => {
+      if (look !== undefined) looks.set(socket, look)
+      server.emit('connection', socket)
+    },
+    // The interfaces for HTTP/2 imitate those for HTTP/1.1.
+    answer: (asked, answer) =>
+      respond(asked as unknown as IncomingMessage, answer as unknown as ServerResponse),
     [Symbol.dispose]: () => void server.close(),
   }
 }
 
+function isClaimed(asked: IncomingMessage, look: FirstLook): boolean {
+  const { method = '', url = '', socket } = asked
+  const headers = asked.headers as ClassicRequest['headers']
+  const body = peekForm(asked)
+  const isUsual = asked.httpVersion === '1.1' && (method === 'GET' || method === 'POST')
+  const read = () => (isUsual ? { method, url, headers, body } : undefined)
+  const claim = look(`${url} ${headers.cookie} ${body}`, read)
+  if (claim === undefined) return false
+  // The parser is still at work now.
+  process.nextTick(() => {
+    // It reads past the stream, until that gets another reader. The socket must not be paused before.
+    socket.on('data', () => {}).removeAllListeners('data')
+    socket.setTimeout(0)
+    if (!socket.destroyed) claim()
+  })
+  return true
+}
+
 /** HTTP/1.1 passes as it is in both directions, so that even the answers to nonsense are those of the server. */
 function otherServer(server: RequestOptions, idleMsMax: number): WebSite {
-  const target = { host: server.hostname ?? '', port: Number(server.port ?? 80) }
+  const target = { host: server.hostname ?? '', port: Number(server.port ?? 80), noDelay: true }
   return {
-    take: (socket) => {
-      const onward = connect({ ...target, noDelay: true })
-      socket.setTimeout(idleMsMax, () => socket.destroy())
-      socket.on('close', () => onward.destroy())
-      onward.on('error', () => {}).on('close', () => socket.destroySoon())
-      socket.pipe(onward).pipe(socket)
-    },
+    take: (socket, look) => relay(socket.setTimeout(idleMsMax), connect(target), look),
     answer: (asked, answer) => passOn(server, asked, answer),
     [Symbol.dispose]: () => {},
   }
+}
+
+/** The server has its connection at once, so its patience with a silent visitor is the same as without an agent. */
+function relay(socket: Socket, onward: Socket, look: FirstLook | undefined): void {
+  let state: 'silent' | 'visitor' | 'agent' = 'silent'
+  const begin = (chunk?: Buffer) => {
+    socket.off('data', begin).off('end', begin)
+    const text = chunk?.toString('latin1', 0, requestBytesMax) ?? ''
+    const claim = look?.(text, () => readClassicRequest(text))
+    state = claim === undefined ? 'visitor' : 'agent'
+    if (claim !== undefined) {
+      onward.unpipe(socket).destroy()
+      socket.setTimeout(0)
+      claim()
+    } else if (onward.destroyed) socket.destroySoon()
+    else {
+      if (chunk !== undefined) onward.write(chunk)
+      socket.pipe(onward)
+    }
+  }
+  socket.on('data', begin).on('end', begin)
+  socket.on('timeout', () => socket.destroy()).on('close', () => onward.destroy())
+  onward.on('error', () => {})
+  onward.on('close', (isFailed) => {
+    // An agent gets through also while the server is down.
+    if (state === 'visitor' || (state === 'silent' && !isFailed)) socket.destroySoon()
+  })
+  onward.pipe(socket)
 }
 
 function serve(folder: string, asked: IncomingMessage, answer: ServerResponse): void {
@@ -85,9 +150,12 @@ function serve(folder: string, asked: IncomingMessage, answer: ServerResponse): 
   }
   const type = types[extname(found.path)] ?? 'application/octet-stream'
   answer.writeHead(200, { 'content-type': type, 'content-length': found.size })
-  if (method === 'HEAD') answer.end()
   // This closes the file also if the visitor leaves early.
-  else pipeline(createReadStream(found.path), answer, () => {})
+  const send = () => pipeline(createReadStream(found.path), answer, () => {})
+  if (method === 'HEAD') answer.end()
+  // An answer that waits behind another one is not told when the visitor leaves, so it opens no file yet.
+  else if (answer.socket === null) answer.once('socket', send)
+  else send()
 }
 
 /** Visitors send what they like: whatever is no file within the folder is not found. */
