@@ -6,6 +6,7 @@ One is behind a TCP port of loopback and one behind a terminal. Prints both, and
 import asyncio
 import os
 import socket
+import subprocess
 import sys
 
 from bumble.controller import Controller
@@ -22,6 +23,9 @@ async def main() -> None:
         await open_tcp_server_transport_with_socket(server),
         await open_pty_transport(terminal),
     ]
+    # As after plugging it in: the agent has to make the line raw itself.
+    line = os.open(terminal, os.O_RDWR | os.O_NOCTTY)
+    subprocess.run(["stty", "sane"], stdin=line, check=True)
     for number, transport in enumerate(transports):
         Controller(f"C{number}", transport.source, transport.sink, link)
     port = server.getsockname()[1]
