@@ -1,6 +1,5 @@
 // Tries to tell agents behind a web site from a browser and from a plain site, on loopback. It fails if a test
-// rejects "both are alike" at 0.001, or if it does not notice a difference that was put there on purpose. Beside
-// a twin on the same machine, the look for a ticket can be measured; that counts as a failure from 100 µs on.
+// rejects "both are alike" at 0.001, or if it does not notice a difference that was put there on purpose.
 //
 //   npm run probe -- hellos [COUNT]    ClientHellos of an agent beside those of the installed Chromium
 //   npm run probe -- times [COUNT]     how long a site takes to answer, with and without an agent
@@ -97,9 +96,9 @@ async function compareTimes(): Promise<void> {
     const [one, other] = await sample([() => probe(own), () => probe(plain)])
     const { distance, p } = sameMeasures(one, other)
     const medians = [one, other].map((times) => Math.round(1000 * median(times)))
-    const [slower = 0, faster = 0] = medians
-    const details = `D = ${distance.toFixed(3)}; median ${slower} µs with the agent, ${faster} µs without`
-    report(name, p, details, { isTolerated: Math.abs(slower - faster) < 100 })
+    const [withAgent, without] = medians
+    const details = `D = ${distance.toFixed(3)}; median ${withAgent} µs with the agent, ${without} µs without`
+    report(name, p, details)
   }
   // A prober has no second site, but can compare two requests to one.
   const withCookie = (name: string) =>
@@ -126,13 +125,8 @@ async function sample(probes: readonly (() => Promise<Probe>)[]): Promise<[numbe
   return times
 }
 
-function report(
-  name: string,
-  p: number,
-  details: string,
-  { isAlike = true, isTolerated = false } = {},
-): void {
-  const isAsExpected = isTolerated || p >= level === isAlike
+function report(name: string, p: number, details: string, { isAlike = true } = {}): void {
+  const isAsExpected = p >= level === isAlike
   if (!isAsExpected) process.exitCode = 1
   const verdict = p >= level ? 'alike    ' : 'different'
   console.log(
