@@ -49,6 +49,24 @@ describe('BitChat', { concurrency: true }, () => {
     assert.deepEqual([from?.usage.bundles, to?.counts.received], [1, 0])
   })
 
+  test('an agent that is removed is no neighbour any more, and its bundles are refused', async () => {
+    const { radio } = await freeArea()
+    await using ann = await radioAgent('ann', [radio])
+    await using ben = await radioAgent('ben', [radio])
+    await Promise.all([trust(ann, ben), trust(ben, ann)])
+    const [from, to] = [ann.network.bundles?.node, ben.network.bundles?.node]
+    await until(() => from?.neighbours.length === 1 && to?.neighbours.length === 1)
+    await ben.trust.remove(ann.id)
+    await until(() => to?.neighbours.length === 0)
+    await from?.send({
+      destination: `dtn://${ben.id}/box`,
+      payload: utf8Encode('hello'),
+      lifetimeMs: 600_000,
+    })
+    await until(() => from?.counts.sent === 1)
+    assert.deepEqual([from?.usage.bundles, to?.usage.bundles], [1, 0])
+  })
+
   test('mail reaches an agent that sleeps, through its friend', async () => {
     const [west, east] = [await freeArea(), await freeArea()]
     await using ann = await radioAgent('ann', [west.radio])

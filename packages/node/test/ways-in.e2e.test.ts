@@ -44,11 +44,14 @@ const common = [
   'node/src/admission/peer-judge.ts',
 ]
 
+/** It takes bundles, whose mail then comes by the way of all bundles. bitchat.e2e.test.ts tries who may bring them. */
+const radio = 'node/src/bitchat/agent-radio.ts'
+
 test('whatever hands messages to the program belongs to a way that is tried', () => {
   const folder = join(root, 'packages')
   const found = globSync('*/src/**/*.ts', { cwd: folder }).filter(
     (path) => !path.startsWith('guard/') && door.test(readFileSync(join(folder, path), 'utf8')),
   )
-  const known = new Set([...common, ...ways.flatMap(({ doors }) => doors)])
+  const known = new Set([...common, radio, ...ways.flatMap(({ doors }) => doors)])
   assert.deepEqual(found.toSorted(), [...known].toSorted())
 })
