@@ -44,7 +44,7 @@ test('mail and its receipt cross three radio hops, two of them at strangers', as
   assert.deepEqual([receipt.level, receipt.signer], ['read', dia.agent])
   await reader.line(/all well/)
   const [{ heard }, { path }] = await Promise.all([
-    run('ann', 'bitchat'),
+    run('ann', 'bundle', 'radio'),
     run('ann', 'explain', 'dia'),
   ])
   assert.deepEqual(heard[0], { agent: dia.agent, hops: 3, isAdmitted: true, sleeps: false })

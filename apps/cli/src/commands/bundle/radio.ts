@@ -1,18 +1,18 @@
-// myelin bitchat: lists the agents that are heard by radio.
+// myelin bundle radio: lists the agents that are heard by radio.
 
-import { openDaemonControl } from '../agent/agent-control.ts'
-import { agentOptions, loadAgentSettings } from '../agent/agent-home.ts'
-import { agentNaming } from '../agent/agent-names.ts'
-import { defineCommand } from '../command.ts'
+import { openDaemonControl } from '../../agent/agent-control.ts'
+import { agentOptions, loadAgentSettings } from '../../agent/agent-home.ts'
+import { agentNaming } from '../../agent/agent-names.ts'
+import { defineCommand } from '../../command.ts'
 
-export const bitchat = defineCommand({
-  name: 'bitchat',
+export const bundleRadio = defineCommand({
+  name: 'bundle radio',
   summary: 'List the agents that the radios of this agent reach.',
   details: [
     'Start the agent with "myelin up --bitchat RADIO" first. Agents that trust each other then exchange mail and bundles by radio, over up to seven hops. The exit code is 1 if the agent has no radio.',
   ],
   options: agentOptions,
-  examples: ['myelin bitchat', 'myelin bitchat --json'],
+  examples: ['myelin bundle radio', 'myelin bundle radio --json'],
   run: async ({ options, environment, output, signal }) => {
     const settings = await loadAgentSettings({ options, environment })
     await using control = await openDaemonControl(settings)
