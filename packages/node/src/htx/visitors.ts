@@ -15,16 +15,24 @@ import { type CarrierTexts, findTicket, type GateKey, htxSentBytesMax } from '@m
 import { endsOf } from '@myelin/transport'
 import type { WebSocketServer } from 'ws'
 import { type Carrier, duplexCarrier, webSocketCarrier, webSocketOptions } from './carriers.ts'
-import { type ClassicRequest, readClassicRequest, textsOf } from './classic-request.ts'
+import { type ClassicRequest, textsOf } from './classic-request.ts'
 import { agentType, bindingOf, classicAnswer, welcomeOf } from './greeting.ts'
 import { type HtxWay, waySuffixes } from './htx-address.ts'
 import type { Passage } from './htx-stream.ts'
-import { agentWindowBytes, silenceMsMax, visitMsMax, visitorStreamsMax } from './limits.ts'
+import {
+  agentWindowBytes,
+  farewellMsMax,
+  formBytesMax,
+  visitMsMax,
+  visitorStreamsMax,
+} from './limits.ts'
 import { nodeConnection } from './site-connection.ts'
 import type { WebSite } from './web-site.ts'
 
 export interface VisitorParts {
   readonly site: WebSite
+  /** How long a connection of HTTP/2 may be idle, in ms. */
+  readonly idleMsMax?: number
   /** Whether the text may have a ticket. Strangers cause no other work. */
   isNamedIn(text: string): boolean
   /** Returns the key of the ticket, if it is valid. `address` is where it comes from. */
@@ -40,13 +48,11 @@ interface Admission {
 
 /** Protocols of the site, the preferred one first. */
 export const siteProtocols: readonly string[] = ['h2', 'http/1.1']
-const formBytesMax = 1_024
-/** An agent's request is shorter, with all that proxies add. */
-const requestBytesMax = 8_192
 
 export class Visitors {
   readonly #parts: VisitorParts
   readonly #modern = createServer({ settings: { maxConcurrentStreams: visitorStreamsMax } })
+  /** Those whose sessions carry no agent yet. */
   readonly #sockets = new WeakMap<Http2Session, Socket>()
   /** Those that belong to the site, and end with it. */
   readonly #visits = new Set<Socket | Http2Session>()
@@ -73,11 +79,17 @@ export class Visitors {
   }
 
   #takeModern(socket: Socket): void {
+    const { idleMsMax = visitMsMax } = this.#parts
     const meet = (session: Http2Session) => {
       this.#sockets.set(session, socket)
       this.#visits.add(session)
       session.on('error', () => {}).on('close', () => this.#visits.delete(session))
-      session.setTimeout(visitMsMax, () => session.close())
+      session.setTimeout(idleMsMax)
+      session.on('timeout', () => {
+        session.close()
+        // That waits for open requests, whose answers a visitor may never read.
+        setTimeout(() => socket.destroy(), Math.min(idleMsMax, farewellMsMax)).unref()
+      })
       // The socket stays half open, and HTTP/2 would wait on it for ever.
       socket.on('end', () => session.destroy())
     }
@@ -90,48 +102,41 @@ export class Visitors {
   #takeRequest(asked: Http2ServerRequest, answer: Http2ServerResponse): void {
     const { stream, url, headers } = asked
     const { session } = stream
-    const socket = session && this.#sockets.get(session)
-    if (session === undefined || socket === undefined || stream.closed) return
+    if (session === undefined || stream.closed) return
+    const socket = this.#sockets.get(session)
     const form = asked.method === 'POST' ? (stream.read() as Buffer | null) : null
     const body = form?.toString('latin1', 0, formBytesMax) ?? ''
     const isNamed = this.#parts.isNamedIn(`${url} ${headers.cookie} ${body}`)
-    const admission = isNamed ? this.#admit(textsOf(url, headers.cookie, body), socket) : undefined
+    const admission =
+      isNamed && socket ? this.#admit(textsOf(url, headers.cookie, body), socket) : undefined
     if (admission === undefined) {
       if (form !== null) stream.unshift(form)
       this.#parts.site.answer(asked, answer)
       return
     }
-    // From here on, it does not belong to the site.
+    // From here on, it does not belong to the site. It takes no second agent, because Node.js ends a session
+    // whose settings change too often.
+    this.#sockets.delete(session)
     session.setTimeout(0)
     session.settings({ initialWindowSize: agentWindowBytes, maxFrameSize: htxSentBytesMax })
     session.setLocalWindowSize(agentWindowBytes)
     this.#visits.delete(session)
     stream.respond({ ':status': 200, 'content-type': agentType })
-    stream.on('close', () => session.close())
+    stream.on('close', () => {
+      session.setTimeout(this.#parts.idleMsMax ?? visitMsMax)
+      session.close()
+    })
     this.#welcome(duplexCarrier(stream), admission, 'tls')
   }
 
   #takeClassic(socket: Socket): void {
-    const decide = (chunk?: Buffer) => {
-      clearTimeout(silence)
-      socket.off('data', decide).off('end', decide)
-      const text = chunk?.toString('latin1', 0, requestBytesMax) ?? ''
-      const request = this.#parts.isNamedIn(text) ? readClassicRequest(text) : undefined
+    this.#visits.add(socket)
+    socket.on('close', () => this.#visits.delete(socket))
+    this.#parts.site.take(socket, (text, read) => {
+      const request = this.#parts.isNamedIn(text) ? read() : undefined
       const texts = request && textsOf(request.url, request.headers.cookie, request.body)
       const admission = texts && this.#admit(texts, socket)
-      if (request !== undefined && admission !== undefined) this.#takeAgent(request, admission)
-      else if (socket.readableEnded) socket.end()
-      else {
-        this.#parts.site.take(socket)
-        if (chunk !== undefined) socket.emit('data', chunk)
-      }
-    }
-    const silence = setTimeout(decide, silenceMsMax).unref()
-    this.#visits.add(socket)
-    socket.on('data', decide).on('end', decide)
-    socket.on('close', () => {
-      clearTimeout(silence)
-      this.#visits.delete(socket)
+      return request && admission && (() => this.#takeAgent(request, admission))
     })
   }
 
