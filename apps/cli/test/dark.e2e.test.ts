@@ -70,6 +70,16 @@ test('a domain is called by name, survives a lost agent, and only its caller kno
     [true, true, true, true],
   )
 
+  // The mesh has five members, so a route takes all but its two ends.
+  assert.match(await run('ben', 'request', 'dia', 'echo', 'unseen', '--path', 'circuit'), /unseen/)
+  assert.match(await run('ben', 'send', 'dia', 'data', 'hi', '--path', 'circuit'), /sent 2 bytes/)
+  const { peers } = await tell<{ peers: { name: string }[] }>('dia', 'onion', 'status')
+  assert.deepEqual(
+    peers.map(({ name }) => name),
+    ['ben'],
+  )
+  await run('ben', 'onion', 'unhide', 'dia')
+
   const lost = running.get('cem')?.agent
   lost?.kill('SIGKILL')
   await lost?.exit

@@ -21,6 +21,7 @@ import type {
   DeliveryOptions,
   Handler,
   MailSendOptions,
+  PathOptions,
   PayloadOf,
   Received,
   SendOptions,
@@ -130,7 +131,7 @@ export interface Agent extends AsyncDisposable {
     to: PeerTarget,
     type: Type,
     payloads: readonly PayloadOf<Type>[],
-    options?: DeliveryOptions,
+    options?: DeliveryOptions & PathOptions,
   ): Promise<void>
 
   /** Sends a request and resolves with the answer. The default timeout is 60 s. */
@@ -138,11 +139,11 @@ export interface Agent extends AsyncDisposable {
     to: PeerTarget,
     type: Type,
     payload: PayloadOf<Type>,
-    options?: DeliveryOptions & RequestOptions,
+    options?: DeliveryOptions & PathOptions & RequestOptions,
   ): Promise<Received<AnswerOf<Type>>>
 
   /** Opens a stream to the peer's stream handler for the type. */
-  stream(to: PeerTarget, type: string): Promise<SessionStream>
+  stream(to: PeerTarget, type: string, options?: PathOptions): Promise<SessionStream>
 
   /** The UDP addresses on which this agent receives datagrams. */
   readonly datagramAddresses: readonly string[]

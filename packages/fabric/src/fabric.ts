@@ -34,11 +34,13 @@ import type { Mailbox } from './mailbox/mailbox.ts'
 import type { PathExplanation } from './mailbox/path-choice.ts'
 import type { MailReader, ReaderOptions } from './mailbox/reader.ts'
 import type { Receipt } from './mailbox/receipt.ts'
+import { CircuitPath, type HiddenRoutes } from './messages/circuit-path.ts'
 import type { Deliverable, DispatchCounts, Dispatcher } from './messages/dispatcher.ts'
 import type {
   DeliveryOptions,
   Handler,
   MailSendOptions,
+  PathOptions,
   Received,
   SendOptions,
 } from './messages/message.ts'
@@ -92,6 +94,7 @@ export class Fabric implements Agent {
   readonly #datagrams: Datagrams
   readonly #publisher: Publisher
   readonly #subscriptions: Subscriptions
+  readonly #circuitPath: CircuitPath
   readonly #closing = new AbortController()
   #closed: Promise<void> | undefined
   #learnName: ((name: string) => void) | undefined
@@ -115,6 +118,12 @@ export class Fabric implements Agent {
     this.#datagrams = works.datagrams
     this.#publisher = works.publisher
     this.#subscriptions = works.subscriptions
+    this.#circuitPath = new CircuitPath({
+      clock: this.#clock,
+      link: (agent) => this.#connections.links.get(agent),
+      opened: (agent) => this.mailbox.pathsChanged(agent),
+    })
+    this.mailbox.addPath(this.#circuitPath.mail)
   }
 
   get addresses(): readonly string[] {
@@ -239,6 +248,11 @@ export class Fabric implements Agent {
     this.#findOtherwise = find
   }
 
+  /** Gives this agent the routes that the path `circuit` takes. */
+  hideBy(routes: HiddenRoutes): void {
+    this.#circuitPath.routes = routes
+  }
+
   handle(type: string, handler: Handler<never>): Disposable {
     const handling = this.#dispatcher.handle(type, handler as Handler<unknown>)
     this.mailbox.handlersChanged()
@@ -259,14 +273,24 @@ export class Fabric implements Agent {
   }
 
   send(to: PeerTarget, type: string, payload: unknown, options: MailSendOptions): Promise<Receipt>
-  send(to: PeerTarget, type: string, payload: unknown, options?: SendOptions): Promise<void>
+  send(
+    to: PeerTarget,
+    type: string,
+    payload: unknown,
+    options?: SendOptions | MailSendOptions,
+  ): Promise<void>
   send(
     to: PeerTarget,
     type: string,
     payload: unknown,
     options: SendOptions | MailSendOptions = {},
   ): Promise<unknown> {
-    if (!('receipt' in options)) return this.#send(to, type, payload, options)
+    if (!('receipt' in options)) {
+      if (options.path !== 'mix') return this.#send(to, type, payload, options)
+      const { delivery, ...mail } = options
+      const receipt = delivery === 'at-least-once' ? 'read' : 'none'
+      return this.send(to, type, payload, { ...mail, receipt }).then(() => undefined)
+    }
     // The mailbox returns a promise already, so `async` is not needed.
     try {
       return this.mailbox.send(this.#other(to), type, this.#encode(type, payload), options)
@@ -283,6 +307,7 @@ export class Fabric implements Agent {
   ): Promise<undefined> {
     this.#requireMemory(to, options)
     const bytes = this.#encode(type, payload)
+    if (isHidden(options)) await this.#hide(to, options)
     if (options.delivery === 'at-least-once') {
       await this.#sendAcknowledged(to, type, bytes, options)
       return undefined
@@ -305,9 +330,10 @@ export class Fabric implements Agent {
     to: PeerTarget,
     type: string,
     payloads: readonly unknown[],
-    options: DeliveryOptions = {},
+    options: DeliveryOptions & PathOptions = {},
   ): Promise<void> {
     this.#requireMemory(to, options)
+    if (isHidden(options)) await this.#hide(to, options)
     for (const batch of batchesOf(payloads.map((payload) => this.#encode(type, payload)))) {
       options.signal?.throwIfAborted()
       const open = this.#connections.openLink(to)
@@ -323,8 +349,12 @@ export class Fabric implements Agent {
     to: PeerTarget,
     type: string,
     payload: unknown,
-    options: DeliveryOptions & RequestOptions = {},
+    options: DeliveryOptions & PathOptions & RequestOptions = {},
   ): Promise<Received<never>> {
+    if (isHidden(options)) {
+      const ask = () => this.request(to, type, payload, { ...options, path: undefined })
+      return this.#hide(to, options).then(ask)
+    }
     // There is no `async` here because it would cost more than everything else in this function.
     try {
       this.#requireMemory(to, options)
@@ -341,7 +371,8 @@ export class Fabric implements Agent {
     }
   }
 
-  async stream(to: PeerTarget, type: string): Promise<SessionStream> {
+  async stream(to: PeerTarget, type: string, options: PathOptions = {}): Promise<SessionStream> {
+    if (isHidden(options)) await this.#hide(to, options)
     return await this.#through(to, {}, (link) => {
       requireAllowed(link, type)
       return link.session.openStream(type)
@@ -551,6 +582,16 @@ export class Fabric implements Agent {
     await this.#deliverySender.send(agent, type, bytes, { ttlMs, signal })
   }
 
+  async #hide(
+    to: PeerTarget,
+    { path, signal }: Pick<SendOptions, 'path' | 'signal'>,
+  ): Promise<void> {
+    if (path === 'circuit') return await this.#circuitPath.open(this.#other(to), signal)
+    const message =
+      'only send takes the path "mix"; use the path "circuit", or agent.network.mix.request'
+    throw new FabricError('FABRIC_OPTION', message, { kind: 'usage' })
+  }
+
   async #through<Value>(
     to: PeerTarget,
     options: ConnectOptions,
@@ -599,4 +640,9 @@ export class Fabric implements Agent {
   #requireOpen(): void {
     this.#closing.signal.throwIfAborted()
   }
+}
+
+/** What asks for one of these paths must never leave on another. */
+function isHidden({ path }: Pick<SendOptions, 'path'>): boolean {
+  return path === 'circuit' || path === 'mix'
 }

@@ -126,12 +126,14 @@ export {
   topicsOf,
   udpOf,
 } from './member-groups.ts'
+export type { HiddenRoutes } from './messages/circuit-path.ts'
 export type { Deliverable, DispatchCounts } from './messages/dispatcher.ts'
 export type {
   AnswerOf,
   DeliveryOptions,
   Handler,
   MailSendOptions,
+  PathOptions,
   PayloadOf,
   Received,
   SendOptions,

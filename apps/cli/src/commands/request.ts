@@ -1,6 +1,7 @@
 // myelin request: sends one request and prints its answer.
 
 import { base64urlDecode, emptyBytes } from '@myelin/base'
+import type { PathOptions } from '@myelin/fabric'
 import { agentOptions } from '../agent/agent-home.ts'
 import { timeoutOf, timeoutOption } from '../arguments.ts'
 import { defineCommand } from '../command.ts'
@@ -23,7 +24,17 @@ export const request = defineCommand({
     ...payloadDetails,
     'In a pipe, an answer of bytes is written as it is. With --json, the answer is an object with from, type, payload and encoding (text, base64 or json).',
   ],
-  options: { ...timeoutOption, ...customOption, ...agentOptions },
+  options: {
+    path: {
+      kind: 'text',
+      value: 'PATH',
+      values: ['auto', 'circuit'],
+      describes: 'circuit moves the session with the peer to an onion route first.',
+    },
+    ...timeoutOption,
+    ...customOption,
+    ...agentOptions,
+  },
   operands: {
     to: { describes: 'Agent id, name or address with /p2p/.' },
     type: { describes: 'Message type.', values: readableNames },
@@ -40,7 +51,9 @@ export const request = defineCommand({
     const about = { request: { options, environment }, to, output, signal }
     await using control = await openSenderControl(settings, about)
     const message = { to, type, payload, isCustom: options.custom }
-    const params = { ...message, ...(timeoutMs && { timeoutMs }) }
+    // The daemon checks the path.
+    const path = options.path as PathOptions['path']
+    const params = { ...message, ...(timeoutMs && { timeoutMs }), ...(path && { path }) }
     const answer = await output.waiting(
       control.call('request', params, signal),
       `waiting for the answer of ${printable(to)}; press Ctrl-C to stop`,

@@ -18,6 +18,7 @@ export const send = defineCommand({
   details: [
     'TO is an agent id, a name or an address that ends in /p2p/<agent id>. The peer must be trusted. The command ends when the peer has the message. If no program handles the message there, it waits in the inbox of the peer. With --delivery at-least-once, it is sent again until it is handled or fails.',
     'With --receipt, the message is sent as mail: it is stored on disk until the peer has it, however long that takes. The command prints a receipt that the peer has signed; check it with "myelin receipt verify".',
+    'With --path circuit, the session with the peer moves to an onion route first, and stays there until "myelin onion unhide". With --path mix, the message goes as mail through mixes.',
     ...payloadDetails,
   ],
   options: {
@@ -42,8 +43,8 @@ export const send = defineCommand({
     path: {
       kind: 'text',
       value: 'PATH',
-      values: ['auto', 'direct', 'relay', 'bundle', 'mix'],
-      describes: 'For mail: auto (default), direct, relay, bundle or mix.',
+      values: ['auto', 'direct', 'relay', 'bundle', 'mix', 'circuit'],
+      describes: 'circuit or mix hide who talks to whom. For mail also direct, relay or bundle.',
     },
     ttl: { kind: 'text', value: 'TIME', describes: 'For mail: how long to try, such as 12h.' },
     key: {
@@ -68,6 +69,7 @@ export const send = defineCommand({
     'myelin send bob data hello',
     'myelin send bob data hello --delivery at-least-once',
     'myelin send bob data hello --receipt read --ttl 2d',
+    'myelin send bob data hello --path circuit',
     'myelin send bob status-update \'{"state":"ready"}\'',
     'myelin send /ip4/127.0.0.1/tcp/4001/p2p/12D3KooW… data - < file',
   ],
@@ -85,7 +87,8 @@ export const send = defineCommand({
     await using control = await openSenderControl(settings, about)
     const message = { to, type, payload, isCustom: options.custom }
     const params = { ...message, ...(timeoutMs && { timeoutMs }), ...(delivery && { delivery }) }
-    const sending = control.call('send', { ...params, ...mail }, signal)
+    const way = options.path === 'circuit' ? ({ path: 'circuit' } as const) : {}
+    const sending = control.call('send', { ...params, ...way, ...mail }, signal)
     const who = printable(to)
     const sent = await output
       .waiting(
@@ -135,9 +138,14 @@ interface MailFlags {
 }
 
 /** Returns undefined if the message is not mail. The daemon checks the values. */
-function mailOptions({ receipt, priority, path, ttl, key }: MailFlags): object | undefined {
+function mailOptions(flags: MailFlags): object | undefined {
+  const { priority, path, ttl, key, receipt = path === 'mix' ? 'stored' : undefined } = flags
   if (receipt === undefined) {
-    if ([priority, path, ttl, key].some((option) => option !== undefined))
+    if (
+      [priority, path === 'circuit' ? undefined : path, ttl, key].some(
+        (option) => option !== undefined,
+      )
+    )
       throw usageError(
         '--priority, --path, --ttl and --key are for mail; add --receipt, such as --receipt stored',
       )

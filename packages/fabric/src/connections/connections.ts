@@ -204,15 +204,16 @@ export class Connections {
   }
 
   /**
-   * Opens a session over one of the addresses, which then replaces the one in use. If that fails,
-   * the old session stays in use.
+   * Opens a session over one of the addresses, which then replaces all others with the peer. If that
+   * fails, the old session stays in use.
    */
   async move(agent: AgentId, addresses: readonly string[]): Promise<Link> {
     this.#parts.closing.throwIfAborted()
-    const old = this.links.get(agent)
     const next = await this.#dialer.succeed(agent, addresses)
-    if (old !== undefined && old !== next && old.session.isOpen && !old.isRetiring)
-      this.#handOver(old)
+    const all = this.links.all(agent)
+    // The one in use is the oldest, and goes last, so that new messages wait for it.
+    for (const old of all.slice(0, Math.max(0, all.indexOf(next))).reverse())
+      if (old.session.isOpen && !old.isRetiring) this.#handOver(old)
     return next
   }
 

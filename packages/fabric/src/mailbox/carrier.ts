@@ -20,6 +20,7 @@ import {
 import type { ReceiptIntake } from './receipt-intake.ts'
 import { entryOf, mailDigest, type ReceiptSigner, signReceipts } from './receipts.ts'
 import { forgetMail, type Lane, type Recipient } from './recipient.ts'
+import { hides } from './wishes.ts'
 
 export interface CarrierParts {
   readonly signer: ReceiptSigner
@@ -137,9 +138,10 @@ export class MailCarrier {
       isAny = true
       // Mail that waits for one path does not hold up other priorities.
       const wish = lane.wishes.get(mails[0]?.sequence ?? 0)
-      // A call to the recipient or its relays would show what the mixes hide.
-      if (wish !== 'mix') recipient.needs ??= paths.need(agent)
+      // A call to the recipient or its relays would show what the path hides.
+      if (!hides(wish)) recipient.needs ??= paths.need(agent)
       const path = paths.choose(agent, wish)
+      if (path === undefined && wish !== undefined) paths.seek(agent, wish)
       if (typeof path !== 'object') continue
       const fitting = this.#fitting(recipient, lane, mails, path)
       // The first mail was given up, so there is more to look at.
@@ -163,14 +165,15 @@ export class MailCarrier {
     const { batchBytesMax: bytesMax = Number.POSITIVE_INFINITY } = recipient
     const [first] = mails as [Mail]
     let bytes = batchHeadBytes + mailBytesOf(first)
-    const message = path.name === 'direct' ? bytes : sealedMailBytesMax(bytes)
+    const message = isSession(path) ? bytes : sealedMailBytesMax(bytes)
     if (message > bytesMax) {
       this.#parts.giveUp(lane, first.sequence, tooLarge(message, bytesMax))
       return []
     }
     // Sealed mail is longer, and an intermediary hands it over as one message.
-    const together =
-      path.name === 'direct' ? bytesMax : Math.min(bytesMax / 2, limits.mailBatchBytesCautious)
+    const together = isSession(path)
+      ? bytesMax
+      : Math.min(bytesMax / 2, limits.mailBatchBytesCautious)
     let length = 1
     for (const mail of mails.slice(1)) {
       bytes += mailBytesOf(mail)
@@ -229,7 +232,7 @@ export class MailCarrier {
       await this.#left(lane, batch)
       if (receipts === undefined || this.#takeAnswer(receipts)) recipient.failures = 0
       else this.#pause(recipient, 'the recipient has no room')
-      if (path.name !== 'direct') {
+      if (!isSession(path)) {
         this.#forgetReceipts(recipient, lane, mails)
         this.#expectReceipts(recipient, path.receiptMs?.() ?? limits.mailAgainMs)
       }
@@ -321,6 +324,11 @@ export class MailCarrier {
       this.#parts.logger.log('warn', 'mail-not-kept', { reason: describeError(error) })
     }
   }
+}
+
+/** Whether a path leads to the recipient itself, which answers each batch. */
+function isSession({ name }: MailPath): boolean {
+  return name === 'direct' || name === 'circuit'
 }
 
 export function expired(): FabricError {

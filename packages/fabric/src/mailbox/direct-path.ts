@@ -43,7 +43,7 @@ export function directPath(parts: DirectPathParts): MailPath {
         reason: 'no session is open; the agent is trying to connect',
       }
     },
-    batchBytesMax: (agent) => parts.link(agent)?.session.peerMessageBytesMax || undefined,
+    ...sessionCarriage(parts.link),
     need(agent) {
       const need = { sinceMs: parts.clock.monotonicMs() }
       needed.set(agent, need)
@@ -55,8 +55,17 @@ export function directPath(parts: DirectPathParts): MailPath {
         },
       }
     },
+  }
+}
+
+/** How mail travels in the session that `linkOf` returns. */
+export function sessionCarriage(
+  linkOf: DirectPathParts['link'],
+): Pick<MailPath, 'batchBytesMax' | 'carry'> {
+  return {
+    batchBytesMax: (agent) => linkOf(agent)?.session.peerMessageBytesMax || undefined,
     async carry(batch: MailBatch, signal: AbortSignal) {
-      const link = parts.link(batch.to)
+      const link = linkOf(batch.to)
       if (link === undefined) throw new Error('the session has ended')
       const priority = batch.mails[0]?.priority
       // A single mail may be compressed like any message. Several may put a secret beside text that

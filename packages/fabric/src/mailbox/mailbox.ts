@@ -47,7 +47,7 @@ export class Mailbox {
   readonly #counts: MailCounts = { accepted: 0, duplicates: 0, refused: 0 }
   /** Readers that wait for mail without a handler. */
   readonly #waiting = new Set<() => void>()
-  #usualPath: ((to: AgentId) => MailPathName | undefined) | undefined
+  readonly #preferences: ((to: AgentId) => MailPathName | undefined)[] = []
   #contents: Contents
   #epoch: Uint8Array
   /** True if no mail will be delivered any more. */
@@ -89,7 +89,7 @@ export class Mailbox {
     options: MailOptions,
   ): Promise<Receipt | undefined> {
     const path =
-      options.path === undefined || options.path === 'auto' ? this.#usualPath?.(to) : undefined
+      options.path === undefined || options.path === 'auto' ? this.#usualPath(to) : undefined
     return this.#contents.outgoing.send(to, type, payload, path ? { ...options, path } : options)
   }
 
@@ -206,7 +206,7 @@ export class Mailbox {
 
   /** Sends signed receipts back as mail, over any path unless `answerBy` has named one. */
   returnReceipts(to: AgentId, receipts: Uint8Array): void {
-    const path = this.#answerPaths.peek(to) ?? this.#usualPath?.(to)
+    const path = this.#answerPaths.peek(to) ?? this.#usualPath(to)
     this.#contents.outgoing.postReceipts(to, { type: mailReceiptsTypeName, path }, receipts)
   }
 
@@ -221,9 +221,12 @@ export class Mailbox {
     this.#answerPaths.take(agent, () => path)
   }
 
-  /** From now on, mail that names no path takes the one that `choose` returns, if there is one. */
+  /**
+   * From now on, mail that names no path takes the one that `choose` returns, if there is one. The function that was
+   * given last is asked first.
+   */
   prefer(choose: (to: AgentId) => MailPathName | undefined): void {
-    this.#usualPath = choose
+    this.#preferences.unshift(choose)
   }
 
   /** Call this when a path to the agent, or to any agent, has opened or closed. */
@@ -251,6 +254,14 @@ export class Mailbox {
     this.#contents.handout.close()
     this.#contents.receipts.close()
     await this.#parts.store.close()
+  }
+
+  #usualPath(to: AgentId): MailPathName | undefined {
+    for (const choose of this.#preferences) {
+      const path = choose(to)
+      if (path !== undefined) return path
+    }
+    return undefined
   }
 
   #read(): Contents {

@@ -47,6 +47,11 @@ export class PathChoice {
     return undefined
   }
 
+  /** Tells the paths of a name that mail waits for them. */
+  seek(agent: AgentId, wish: PathWish): void {
+    for (const path of this.#paths) if (path.name === wish) path.seek?.(agent)
+  }
+
   /** Tells all paths that there is mail for the agent, until disposed. */
   need(agent: AgentId): Disposable {
     const needs = this.#paths.map((path) => path.need?.(agent))

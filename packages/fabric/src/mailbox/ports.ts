@@ -70,7 +70,7 @@ export interface MailBatch {
 // ── Paths ────────────────────────────────────────────────────────────────────────────────────────────────
 
 /** The names of all paths. */
-export const mailPathNames = ['direct', 'relay', 'bundle', 'group', 'mix', 'onion'] as const
+export const mailPathNames = ['direct', 'relay', 'bundle', 'group', 'mix', 'circuit'] as const
 /** One of `mailPathNames`. */
 export type MailPathName = (typeof mailPathNames)[number]
 
@@ -117,6 +117,8 @@ export interface MailPath {
    * connections for it.
    */
   need?(agent: AgentId): Disposable
+  /** Called each time that mail asks for this path by its name and finds it closed. */
+  seek?(agent: AgentId): void
   /** Calls `changed` when `reaches` may return something else for an agent, or for all agents. */
   watch?(changed: (agent?: AgentId) => void): Disposable
 }

@@ -8,8 +8,9 @@ import { type LaneName, type MailPathName, type MailStore, mailPathNames } from 
 const prefix = 'way/'
 const answerPrefix = 'answer/'
 
-function hides(path: PathWish): path is MailPathName {
-  return path === 'mix' || path === 'onion'
+/** Whether a path hides who writes to whom. */
+export function hides(path: PathWish | undefined): path is MailPathName {
+  return path === 'mix' || path === 'circuit'
 }
 
 export class Wishes {
@@ -87,5 +88,7 @@ export function* keptAnswerPaths(
 }
 
 function pathOf(text: string): MailPathName | undefined {
+  // Stores may have `circuit` under this name.
+  if (text === 'onion') return 'circuit'
   return mailPathNames.find((name) => name === text)
 }

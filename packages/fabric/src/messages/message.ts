@@ -67,8 +67,22 @@ export interface DeliveryOptions {
   readonly signal?: AbortSignal | undefined
 }
 
+/** The way that a message, a request or a stream takes. */
+export interface PathOptions {
+  /**
+   * `circuit` hides from others with whom you talk: the session with the peer moves to an onion route first, and stays
+   * there (docs/onion.md). If there is no route, nothing is sent.
+   */
+  readonly path?: 'auto' | 'circuit' | undefined
+}
+
 /** Options for `send`, with the delivery guarantee (docs/connections.md). */
 export interface SendOptions extends DeliveryOptions {
+  /**
+   * `circuit` is that of `PathOptions`. `mix` sends the message as mail through mixes (docs/mixes.md), and resolves
+   * when it is in the outbox, or with `at-least-once` when the peer has handled it.
+   */
+  readonly path?: PathOptions['path'] | 'mix'
   /**
    * `at-most-once`, the default, resolves when the session has accepted the message. The message is
    * lost if the session breaks. `at-least-once` resolves when the peer has handled the message.

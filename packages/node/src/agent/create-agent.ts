@@ -100,6 +100,7 @@ export async function createAgent(options: CreateAgentOptions = {}): Promise<Nod
   agent.libp2p = libp2p
   agent.htx = htxKeys
   agent.onion = onion
+  onion.start()
   agent.dark = agent.use(dark)
   dark.start()
   belongings.access.watch(agent.fabric)

@@ -49,7 +49,7 @@ export async function openFeatures(parts: FeatureParts): Promise<void> {
     await agent.listen(tunnelAddress(agent.id))
     agent.mesh = agent.use(new AgentMesh({ agent, ...state }))
     tellLinks(named)
-    if (configuration.onion.isOn) agent.onion?.serve()
+    agent.onion?.serve(configuration.onion.isOn)
     if (configuration.mix.isOn && agent.onion !== undefined) {
       const { openAgentMix } = await import('../privacy/mix/agent-mix.ts')
       const { recordOf, take } = agent.relay

@@ -28,7 +28,7 @@ import type {
   ControlMethods,
   ControlPeer,
 } from './control-protocol.ts'
-import { payloadOf, send } from './control-send.ts'
+import { connectBy, payloadOf, send } from './control-send.ts'
 import {
   anyAgent,
   areLocal,
@@ -328,16 +328,16 @@ async function request(
   parts: CallParts,
 ): Promise<ControlMethods['request']['result']> {
   const { agent, clock } = parts
-  const { type, timeoutMs = agent.configuration.request.timeoutMs } = message
+  const { type, path, timeoutMs = agent.configuration.request.timeoutMs } = message
   const target = targetOf(agent, message.to)
   const { value } = payloadOf(agent, message)
   const startMs = clock.monotonicMs()
   await within(parts, { timeoutMs, what: `the connection to ${target}` }, (signal) =>
-    agent.connect(target, { signal }),
+    connectBy(agent, target, { path, signal }),
   )
   const leftMs = Math.max(1, Math.ceil(timeoutMs - (clock.monotonicMs() - startMs)))
   const { signal } = parts
-  const answer = await agent.request(target, type, value, { timeoutMs: leftMs, signal })
+  const answer = await agent.request(target, type, value, { timeoutMs: leftMs, path, signal })
   const bytes = agent.types.get(answer.type)?.encode(answer.payload) ?? emptyBytes
   return { from: answer.from, type: answer.type, payload: base64urlEncode(bytes) }
 }

@@ -9,6 +9,7 @@ import {
   mailPathNames,
   mailPriorities,
   mailTtlMsMax,
+  type PathOptions,
   type PoolStats,
   type PublishOutcome,
   type SendOptions,
@@ -226,7 +227,7 @@ export interface ControlMethods
     result: PublishOutcome
   }
   request: {
-    params: ControlMessage
+    params: ControlMessage & PathOptions
     result: { readonly from: AgentId; readonly type: string; readonly payload: string }
   }
   bundles: {
@@ -341,7 +342,7 @@ const schemas: { readonly [Method in ControlMethod]: Schema<ControlMethods[Metho
     waitMs: optional(milliseconds(controlTimeoutMsMax)),
   },
   hear: { topic: text, waitMs: optional(milliseconds(controlTimeoutMsMax)) },
-  request: message,
+  request: { ...message, path: optional(checks.oneOf('auto', 'circuit')) },
   bundles: {},
   'bundle-send': {
     to: text,

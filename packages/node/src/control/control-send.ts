@@ -3,6 +3,7 @@
 // once nothing, because only calls of the control endpoint ask what happened.
 
 import { base64urlDecode, MyelinError, ok, sleep } from '@myelin/base'
+import type { PeerInfo } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { registerBytes } from './byte-types.ts'
@@ -21,15 +22,17 @@ export interface Payload {
 }
 
 export async function send(
-  { delivery, receipt, ...message }: ControlMethods['send']['params'],
+  { delivery, receipt: wanted, ...message }: ControlMethods['send']['params'],
   parts: CallParts,
 ): Promise<ControlMethods['send']['result']> {
   const { agent } = parts
-  const { type, timeoutMs } = message
+  const { type, path, timeoutMs } = message
   const target = targetOf(agent, message.to)
   const payload = payloadOf(agent, message)
+  // Mixes carry only mail.
+  const receipt = wanted ?? (path === 'mix' ? 'stored' : undefined)
   if (receipt !== undefined) {
-    const { priority, path, ttlMs, idempotencyKey } = message
+    const { priority, ttlMs, idempotencyKey } = message
     const options = { receipt, priority, path, ttlMs, idempotencyKey }
     const name = knownName(agent, target)
     const sent = { agent: target, name, bytes: payload.bytes.length }
@@ -41,7 +44,7 @@ export async function send(
     return answer === undefined ? sent : { ...sent, receipt: describeReceipt(answer) }
   }
   return await within(parts, { timeoutMs, what: `the connection to ${target}` }, async (signal) => {
-    const { name } = await agent.connect(target, { signal })
+    const { name } = await connectBy(agent, target, { path, signal })
     const sent = { agent: target, name, bytes: payload.bytes.length }
     if (delivery === undefined) {
       const isTaken = await hand({ ...parts, signal }, target, type, payload.value)
@@ -54,6 +57,17 @@ export async function send(
     if (delivery === 'at-most-once') await agent.sessions.ping(target)
     return sent
   })
+}
+
+/** With the path `circuit`, everything that follows takes an onion route. */
+export async function connectBy(
+  agent: NodeAgent,
+  target: AgentId,
+  { path, signal }: { readonly path: string | undefined; readonly signal: AbortSignal },
+): Promise<PeerInfo> {
+  // An empty list only opens the route.
+  if (path === 'circuit') await agent.sendMany(target, 'data', [], { path, signal })
+  return await agent.connect(target, { signal })
 }
 
 /** Returns false if no program handles the message there. A slow handler counts as handling it. */

@@ -1,17 +1,17 @@
 // Hides from others with whom this agent talks: sessions with the peers that it names run over onion
 // routes, and nowhere else. Routes are replaced from time to time, without losing a message.
 
-import { type Clock, describeError, type Logger, type Random } from '@myelin/base'
+import type { Clock, Logger, Random } from '@myelin/base'
 import type { PeerInfo } from '@myelin/fabric'
 import type { AgentId, MailKeys } from '@myelin/identity'
 import type { PlaceCounts } from '@myelin/privacy/dark'
 import type { AgentCore } from '../agent/core.ts'
-import { registerBytes } from '../control/byte-types.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import { type CircuitOptions, Circuits } from './circuits.ts'
+import { HiddenPeers } from './hidden-peers.ts'
 import { HopDraw } from './hop-draw.ts'
 import { OnionRelay } from './onion-relay.ts'
-import { OnionTransport, onionAddress } from './onion-transport.ts'
+import { OnionTransport } from './onion-transport.ts'
 import { groupOf, relayAgents } from './relay-agents.ts'
 
 export interface AgentOnionParts {
@@ -23,10 +23,6 @@ export interface AgentOnionParts {
   agent(): AgentCore & { readonly mesh: AgentMesh | undefined }
 }
 
-/** Asks a peer to hide the connection on its side, too. */
-const wishType = 'onion-peer'
-const wishes = { unhide: 0, hide: 1 } as const
-
 export class AgentOnion implements Disposable {
   readonly transport: OnionTransport
   /** The onion routes of this agent. */
@@ -34,7 +30,7 @@ export class AgentOnion implements Disposable {
   /** Chooses the agents of routes, and of paths through mixes. */
   readonly draw: HopDraw
   readonly #parts: AgentOnionParts
-  readonly #hidden = new Set<AgentId>()
+  readonly #hidden: HiddenPeers
   #relay: OnionRelay | undefined
   #beacons: { readonly hour: number; readonly values: readonly Uint8Array[] } = {
     hour: 0,
@@ -46,16 +42,22 @@ export class AgentOnion implements Disposable {
     const { clock, random, options } = parts
     const agent = () => parts.agent().fabric
     const relays = () => relayAgents(parts.agent(), { service: 'onion' }, random)
+    const hidden = new HiddenPeers({ agent, logger: parts.logger })
+    this.#hidden = hidden
     this.draw = new HopDraw({
       ...{ clock, random, agent },
       groupOf: (id) => groupOf(parts.agent(), id),
       beacons: (hour) => (this.#beacons.hour === hour ? this.#beacons.values : []),
       fellBack: (hour) => parts.logger.log('debug', 'onion-beacon-missing', { hour }),
     })
-    this.circuits = new Circuits({ ...options, clock, random, agent, relays, draw: this.draw })
+    this.circuits = new Circuits({
+      ...options,
+      ...{ clock, random, agent, relays, draw: this.draw },
+      isHidden: (peer) => hidden.has(peer),
+    })
     this.transport = new OnionTransport({
       ...{ clock, circuits: this.circuits, agent },
-      worn: (peer) => this.#renew(peer),
+      worn: (peer) => hidden.renew(peer),
     })
   }
 
@@ -79,23 +81,23 @@ export class AgentOnion implements Disposable {
     this.#beacons = { hour, values: [...values, value.slice()].slice(-8) }
   }
 
-  /** Lets others use this agent for their routes. */
-  serve(): void {
+  /** Call this when the agent exists. From then on it has the path `circuit`. */
+  start(): void {
     const { fabric } = this.#parts.agent()
-    if (this.#relay !== undefined) return
-    this.#relay = new OnionRelay({ ...this.#parts, agent: fabric })
-    registerBytes(fabric, wishType)
-    // A direct call of the peer would show what this agent's peer hides.
-    fabric.handle(wishType, ({ from, payload }) => {
-      if ((payload as Uint8Array)[0] === wishes.hide) this.#keepHidden(from)
-      else this.#forget(from)
-      return payload
-    })
+    fabric.hideBy(this.#hidden)
+    fabric.mailbox.prefer((to) => (this.#hidden.has(to) ? 'circuit' : undefined))
+  }
+
+  /** Lets members of the mesh hide their sessions with this agent, and with `isRelay` use it for their routes. */
+  serve(isRelay = true): void {
+    this.#hidden.listen()
+    if (isRelay)
+      this.#relay ??= new OnionRelay({ ...this.#parts, agent: this.#parts.agent().fabric })
   }
 
   /** Peers with which this agent talks over onion routes only. */
   get peers(): readonly AgentId[] {
-    return [...this.#hidden]
+    return this.#hidden.peers
   }
 
   /**
@@ -103,46 +105,17 @@ export class AgentOnion implements Disposable {
    * moves there.
    */
   async hide(peer: AgentId): Promise<PeerInfo> {
-    const info = await this.#parts.agent().fabric.move(peer, [onionAddress(peer)])
-    this.#keepHidden(peer)
-    await this.#tell(peer, wishes.hide)
-    return info
+    return await this.#hidden.open(peer)
   }
 
-  /** Allows direct sessions with a peer again. */
+  /** Allows direct sessions with a peer again, and moves the one that is open. */
   async unhide(peer: AgentId): Promise<void> {
-    await this.#tell(peer, wishes.unhide).catch(() => {})
-    this.#forget(peer)
+    await this.#hidden.close(peer)
   }
 
   [Symbol.dispose](): void {
+    this.#hidden[Symbol.dispose]()
     this.#relay?.[Symbol.dispose]()
     this.circuits[Symbol.dispose]()
-  }
-
-  async #tell(peer: AgentId, wish: number): Promise<void> {
-    const { fabric } = this.#parts.agent()
-    registerBytes(fabric, wishType)
-    await fabric.request(peer, wishType, Uint8Array.of(wish))
-  }
-
-  #keepHidden(peer: AgentId): void {
-    this.#parts.agent().fabric.pin(peer, [onionAddress(peer)])
-    this.#hidden.add(peer)
-  }
-
-  #forget(peer: AgentId): void {
-    this.#hidden.delete(peer)
-    this.#parts.agent().fabric.pin(peer)
-  }
-
-  /** Moves the session to another route, without losing a message. */
-  #renew(peer: AgentId): void {
-    const { fabric } = this.#parts.agent()
-    if (!fabric.isConnected(peer)) return
-    fabric.move(peer, [onionAddress(peer)]).catch((error) => {
-      const reason = describeError(error)
-      this.#parts.logger.log('debug', 'onion-route-stays', { peer, reason })
-    })
   }
 }

@@ -14,6 +14,8 @@ import {
 import type { Circuits } from './circuits.ts'
 import { OnionStream } from './onion-stream.ts'
 
+/** The name of the transport, as `PeerInfo.transport` shows it. */
+export const onionTransportName = 'onion'
 const prefix = '/onion/p2p/'
 
 export interface OnionTransportParts {
@@ -30,7 +32,7 @@ export function onionAddress(agent: AgentId): string {
 
 export class OnionTransport implements StreamTransport {
   readonly kind = 'stream'
-  readonly name = 'onion'
+  readonly name = onionTransportName
   readonly #parts: OnionTransportParts
 
   constructor(parts: OnionTransportParts) {

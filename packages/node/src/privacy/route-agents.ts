@@ -3,13 +3,15 @@
 
 import type { AgentId } from '@myelin/identity'
 import { TransportError } from '@myelin/transport'
-import type { HopDraw } from './hop-draw.ts'
+import type { DrawWish, HopDraw } from './hop-draw.ts'
 import type { RelayAgent } from './relay-agents.ts'
 
 export interface RouteAgentParts {
   readonly draw: Pick<HopDraw, 'among'>
   /** The agents that are there, without this one. */
   relays(): Promise<readonly RelayAgent[]>
+  /** Whether the session with an agent needs a route itself, so that no route can begin there. */
+  isHidden?(agent: AgentId): boolean
 }
 
 export interface AgentWish {
@@ -43,23 +45,27 @@ export class RouteAgents {
     for (const avoided of failed.toReversed())
       if (relays.length > wanted) relays = relays.filter(({ agent }) => agent !== avoided)
     const end = last === undefined ? [] : [last]
-    const guard = this.#guardAmong(relays)
-    const start = guard === undefined || wanted === 0 ? [] : [guard]
+    const to = without ?? last?.agent
+    const start = wanted === 0 ? [] : [await this.#guardAmong(relays, { fixed: end, to })]
     const chosen = await this.#parts.draw.among(
-      relays.filter((one) => one !== guard),
-      { count: wanted - start.length, fixed: [...start, ...end], to: without ?? last?.agent },
+      relays.filter((one) => one !== start[0]),
+      { count: wanted - start.length, fixed: [...start, ...end], to },
     )
-    const route = [...start, ...chosen, ...end]
-    if (guard === undefined && wanted > 0 && route[0] !== undefined)
-      this.#guards.push(route[0].agent)
-    return route
+    return [...start, ...chosen, ...end]
   }
 
-  #guardAmong(relays: readonly RelayAgent[]): RelayAgent | undefined {
-    for (const guard of this.#guards) {
-      const found = relays.find(({ agent }) => agent === guard)
-      if (found !== undefined) return found
+  async #guardAmong(relays: readonly RelayAgent[], wish: Omit<DrawWish, 'count'>) {
+    const open = relays.filter(({ agent }) => this.#parts.isHidden?.(agent) !== true)
+    const kept = () => this.#guards.flatMap((id) => open.filter(({ agent }) => agent === id))[0]
+    if (kept() === undefined && open.length > 0) {
+      const [drawn] = await this.#parts.draw.among(open, { ...wish, count: 1 })
+      // Routes that are chosen at the same time all take the guard that was drawn first.
+      if (drawn !== undefined && kept() === undefined) this.#guards.push(drawn.agent)
     }
-    return undefined
+    const guard = kept()
+    if (guard !== undefined) return guard
+    const message =
+      'an onion route has to begin at a member whose session is not hidden; free one with: myelin onion unhide AGENT'
+    throw new TransportError('TRANSPORT_UNREACHABLE', message, { kind: 'recoverable' })
   }
 }
