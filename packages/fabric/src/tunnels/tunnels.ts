@@ -38,15 +38,11 @@ export interface TunnelParts {
    */
   agent(): Pick<Agent, 'id' | 'stream' | 'handleStream'>
   /**
-   * Returns the neighbour through which an agent is reached, other than `from`; undefined if no
-   * route is known.
+   * Returns the neighbour through which an agent is reached, other than `from` and `refusers`; undefined if no route
+   * is known. A route says nothing about whether the agents on it accept each other, so a tunnel that was refused is
+   * tried again without that neighbour.
    */
-  route(to: AgentId, from?: AgentId): AgentId | undefined
-  /**
-   * Returns the best neighbour for an agent among those that are not `avoided`. A route says nothing
-   * about whether the agents on it accept each other, so a refused tunnel is tried this way.
-   */
-  detour?(to: AgentId, avoided: ReadonlySet<AgentId>): AgentId | undefined
+  route(to: AgentId, from?: AgentId, refusers?: ReadonlySet<AgentId>): AgentId | undefined
 }
 
 /** Counters of tunnels. */
@@ -78,15 +74,14 @@ export class Tunnels implements StreamTransport {
   }
 
   async dial(address: string, { signal }: DialOptions = {}): Promise<ByteStream> {
-    const { route, detour } = this.#parts
+    const { route } = this.#parts
     const to = this.#target(address)
     const refusers = this.#refusers.take(to, () => new Set())
-    const usual = route(to)
-    let next = usual !== undefined && refusers.has(usual) ? detour?.(to, refusers) : usual
-    if (next === undefined) {
+    let next = route(to, undefined, refusers)
+    if (next === undefined && refusers.size > 0) {
       // All have refused, but that may have changed.
       refusers.clear()
-      next = usual
+      next = route(to)
     }
     for (let tries = 1; ; tries += 1) {
       try {
@@ -94,8 +89,8 @@ export class Tunnels implements StreamTransport {
       } catch (error) {
         if (next === undefined || !isRefusal((error as Error).cause)) throw error
         refusers.add(next)
-        next = tries < limits.tunnelTriesMax ? detour?.(to, refusers) : undefined
-        if (next === undefined) throw error
+        next = tries < limits.tunnelTriesMax ? route(to, undefined, refusers) : undefined
+        if (next === undefined || refusers.has(next)) throw error
       }
     }
   }

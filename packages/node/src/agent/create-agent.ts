@@ -82,8 +82,7 @@ export async function createAgent(options: CreateAgentOptions = {}): Promise<Nod
       clock,
       logger,
       agent: () => agent.fabric,
-      route: (to, from) => agent.mesh?.topology.next(to, from),
-      detour: (to, avoided) => agent.mesh?.topology.detour(to, avoided),
+      route: (to, from, refusers) => agent.mesh?.topology.next(to, from, refusers),
     }),
   ]
   const parts: FabricParts = {

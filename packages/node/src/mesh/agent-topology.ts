@@ -40,10 +40,11 @@ export interface AgentTopology extends Disposable {
   routes(): ReadonlyMap<AgentId, Route>
   /** Returns the same by hierarchical names. */
   table(): readonly PrefixRoute[]
-  /** Returns the neighbour, other than `from`, to which the table sends a tunnel to an agent. */
-  next(to: AgentId, from?: AgentId): AgentId | undefined
-  /** Returns the best neighbour for a tunnel to an agent among those that are not `avoided`. */
-  detour(to: AgentId, avoided: ReadonlySet<AgentId>): AgentId | undefined
+  /**
+   * Returns the neighbour to which the table sends a tunnel to an agent. If that is `from` or one of `avoided`, it
+   * returns the best of the others.
+   */
+  next(to: AgentId, from?: AgentId, avoided?: ReadonlySet<AgentId>): AgentId | undefined
 }
 
 export interface AgentTopologyParts {
@@ -116,13 +117,13 @@ export function keepTopology(parts: AgentTopologyParts): AgentTopology {
     route: (to, from) => routes(from).get(to),
     routes: () => routes(),
     table: () => current().table,
-    next: (to, from) => {
+    next: (to, from, avoided) => {
       // A member that the table does not know yet would take its default route.
       const member = timer === undefined ? mesh.member(to) : undefined
       const by = isThere(member) ? current().next(member) : undefined
-      return by === undefined || by === from ? routes(from).get(to)?.by : by
+      const isUsable = by !== undefined && by !== from && !avoided?.has(by)
+      return isUsable ? by : routes(from, avoided).get(to)?.by
     },
-    detour: (to, avoided) => routes(undefined, avoided).get(to)?.by,
     [Symbol.dispose]: () => {
       watching[Symbol.dispose]()
       sessions[Symbol.dispose]()
