@@ -7,6 +7,7 @@ import { type AgentId, parseAgentId, type TrustStore } from '@myelin/identity'
 import { splitPeer } from '@myelin/transport'
 import { blockOf } from '../admission/peer-facts.ts'
 import { NodeError } from '../errors.ts'
+import { withoutOnions } from '../privacy/onion-transport.ts'
 import type { AgentCore } from './core.ts'
 import type { TrustedPeer } from './create-options.ts'
 
@@ -49,9 +50,12 @@ export function rememberPeers(agent: AgentCore, logger: Logger): void {
     const { agent: id, name } = event.peer
     const known = agent.fabric.known(id)
     if (known === undefined || agent.trust.get(id) === undefined) return
-    agent.memory.remember({ ...known, name: name === '' ? known.name : name }).catch((error) => {
-      logger.log('warn', 'peer-memory-failed', { agent: id, reason: describeError(error) })
-    })
+    const addresses = withoutOnions(known.addresses)
+    agent.memory
+      .remember({ ...known, addresses, name: name === '' ? known.name : name })
+      .catch((error) => {
+        logger.log('warn', 'peer-memory-failed', { agent: id, reason: describeError(error) })
+      })
   })
 }
 

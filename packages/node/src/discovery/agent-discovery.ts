@@ -25,6 +25,7 @@ import { splitPeer, tunnelTarget } from '@myelin/transport'
 import type { AgentCore } from '../agent/core.ts'
 import { peerFault } from '../control/control-faults.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
+import { withoutOnions } from '../privacy/onion-transport.ts'
 import type { MeshTrust } from './mesh-trust.ts'
 
 export interface AgentDiscoveryParts {
@@ -71,7 +72,8 @@ export class AgentDiscovery implements AsyncDisposable {
     this.#sessions = agent.fabric.watchPeers((event) => {
       if (event.kind === 'connected') {
         const { agent: id } = event.peer
-        const { addresses = [], record } = agent.fabric.known(id) ?? {}
+        const { addresses: known = [], record } = agent.fabric.known(id) ?? {}
+        const addresses = withoutOnions(known)
         const lifetimeMs = Number.POSITIVE_INFINITY
         this.#directory.seen('session', { agent: id, addresses, record, lifetimeMs })
       } else if (event.kind === 'disconnected' && !agent.fabric.isConnected(event.agent)) {

@@ -30,6 +30,11 @@ export function onionAddress(agent: AgentId): string {
   return `${prefix}${agent}`
 }
 
+/** The address of a hidden peer says nothing about where it is, and must not replace those that do. */
+export function withoutOnions(addresses: readonly string[]): readonly string[] {
+  return addresses.filter((address) => !address.startsWith(prefix))
+}
+
 export class OnionTransport implements StreamTransport {
   readonly kind = 'stream'
   readonly name = onionTransportName
