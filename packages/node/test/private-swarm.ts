@@ -11,8 +11,8 @@ export type Name = (typeof names)[number]
 
 export interface SwarmOptions {
   readonly names?: readonly Name[]
-  /** Further settings of an agent. */
-  options?(name: Name, clock: Clock): CreateAgentOptions
+  /** Further settings of an agent. `before` has the agents that exist by then. */
+  options?(name: Name, clock: Clock, before: ReadonlyMap<Name, NodeAgent>): CreateAgentOptions
 }
 
 export async function privateSwarm(
@@ -24,7 +24,7 @@ export async function privateSwarm(
     const { clock, random, store, transports } = simulation.host(name).ports
     const common = { name, listen: [`/memory/${name}.1`], mesh: { isOn: true } }
     const ports = { clock, random, store, transports }
-    const created = createAgent({ ...common, ...ports, ...options(name, clock) })
+    const created = createAgent({ ...common, ...ports, ...options(name, clock, agents) })
     agents.set(name, await simulation.complete(created, patienceMs, 'the boot'))
   }
   for (const agent of agents.values())

@@ -52,13 +52,14 @@ export async function openFeatures(parts: FeatureParts): Promise<void> {
     agent.onion?.serve(configuration.onion.isOn)
     if (configuration.mix.isOn && agent.onion !== undefined) {
       const { openAgentMix } = await import('../privacy/mix/agent-mix.ts')
-      const { recordOf, take } = agent.relay
+      const { recordOf, takeMixed: take, service: relay } = agent.relay
       const parts = {
         agent,
         signer: home.keys,
         trust: home.trust,
         recordOf,
         take,
+        relay,
         ...configuration.mix,
       }
       const run = { number: agent.mesh.offer.run, isFirst: home.isNew }

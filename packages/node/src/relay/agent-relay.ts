@@ -27,7 +27,13 @@ import {
   serveAsRelay,
   takeSealedMail,
 } from '@myelin/fabric'
-import { type AgentId, type MailKeys, type PeerRecord, parseAgentId } from '@myelin/identity'
+import {
+  type AgentId,
+  type MailKeys,
+  type PeerRecord,
+  parseAgentId,
+  publicKeyOf,
+} from '@myelin/identity'
 import { splitPeer } from '@myelin/transport'
 import { askForCertificate, serveCertificates } from '../admission/certificate-question.ts'
 import type { AgentCore } from '../agent/core.ts'
@@ -35,6 +41,7 @@ import type { Configuration } from '../configuration/config-settings.ts'
 import type { Home } from '../home/home.ts'
 import { LastingMailStore } from '../mailbox/lasting-mail-store.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
+import { unwrapMail } from '../privacy/mix/wrapped-mail.ts'
 import { openAgentEngine } from './agent-engine.ts'
 
 /** Faults that no relay can solve. */
@@ -79,6 +86,8 @@ export interface AgentRelay extends AsyncDisposable {
    * fault if it does not.
    */
   take(sealed: Uint8Array, bringer?: AgentId): Promise<string | undefined>
+  /** Does the same with mail that has come through mixes. Its receipts take them, too. */
+  takeMixed(sealed: Uint8Array): Promise<string | undefined>
 }
 
 /** The relays in the settings. */
@@ -111,7 +120,7 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
   await using opened = new AsyncDisposableStack()
   registerRelayTypes(agent.fabric)
   opened.use(learnRecords(agent.fabric, records))
-  opened.use(fetchFromRelays(agent.fabric, (sealed, relay) => take(sealed, relay, parts)))
+  opened.use(fetchFromRelays(agent.fabric, (sealed, relay) => takeKept(sealed, relay, parts)))
   const relays = ownRelays(configuration)
   for (const { agent: relay, address } of relays) {
     await trustRelay(agent, relay, clock)
@@ -134,7 +143,7 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
     records,
     signer: home.keys,
     recordOf,
-    take: (sealed) => take(sealed, undefined, parts),
+    take: (sealed) => take(sealed, {}, parts),
   })
   opened.use(engine)
   const service = configuration.relay.isOn ? openService(parts) : undefined
@@ -149,7 +158,8 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
     service,
     records,
     recordOf,
-    take: (sealed, bringer) => take(sealed, bringer, parts),
+    take: (sealed, bringer) => take(sealed, { bringer }, parts),
+    takeMixed: (sealed) => take(sealed, { isMixed: true }, parts),
     [Symbol.asyncDispose]: () => stack.disposeAsync(),
   }
 }
@@ -224,9 +234,20 @@ async function askRelay(agent: RelayHost, peer: AgentId, about: AgentId): Promis
   if (credentials !== undefined) judge.learnCredentials(about, credentials)
 }
 
+function takeKept(sealed: Uint8Array, relay: AgentId, parts: AgentRelayParts) {
+  const { agent, mailKeys: keys, clock } = parts
+  const self = publicKeyOf(agent.fabric.id)
+  const inner = unwrapMail(sealed, { self, keys, nowMs: clock.wallMs() })
+  // The relay must not be asked about the sender of mail that has come through mixes.
+  return take(inner ?? sealed, inner === undefined ? { bringer: relay } : { isMixed: true }, parts)
+}
+
 async function take(
   sealed: Uint8Array,
-  bringer: AgentId | undefined,
+  {
+    bringer,
+    isMixed = false,
+  }: { readonly bringer?: AgentId | undefined; readonly isMixed?: boolean },
   { agent, mailKeys: keys, clock }: AgentRelayParts,
 ): Promise<string | undefined> {
   const { securityLog } = agent
@@ -253,6 +274,8 @@ async function take(
       mailbox,
       judgeOf: (from, isAnswer) => {
         const gate = gateOf(from, isAnswer, isLast)
+        // A receipt that took another path would show whose mail it was.
+        if (gate !== undefined && isMixed) mailbox.answerBy(from, 'mix')
         return gate && judgeOf(gate)
       },
     })

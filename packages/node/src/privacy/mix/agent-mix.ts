@@ -13,6 +13,7 @@ import { type MixCounts, MixIntake, type MixIntakeParts } from './mix-intake.ts'
 import { answerBytes, MixMail, type MixMailParts } from './mix-mail.ts'
 import { MixOutlet } from './mix-outlet.ts'
 import { MixPaths, type MixPathsParts, type MixState } from './mix-paths.ts'
+import { MixProviders, type MixProvidersParts } from './mix-providers.ts'
 import {
   type AnonymousHandler,
   type AnonymousRequestOptions,
@@ -23,7 +24,8 @@ import {
 const packetType = 'mix-packet'
 
 export interface AgentMixParts
-  extends Omit<MixMailParts, 'arrivals' | 'outlet' | 'paths'>,
+  extends Omit<MixMailParts, 'arrivals' | 'outlet' | 'paths' | 'providers'>,
+    Pick<MixProvidersParts, 'relay'>,
     Pick<MixIntakeParts, 'peerRate' | 'threads'>,
     Pick<MixPathsParts, 'draw' | 'keyExchange'> {
   readonly mailKeys: MailKeys
@@ -81,8 +83,9 @@ export class AgentMix implements Disposable {
     this.#arrivals = arrivals
     this.#paths = paths
     this.#outlet = outlet
-    this.#mail = open.use(new MixMail({ ...parts, paths, outlet, arrivals }))
     this.#requests = open.use(new MixRequests({ ...parts, paths, outlet }))
+    const providers = new MixProviders({ ...parts, paths, requests: this.#requests })
+    this.#mail = open.use(new MixMail({ ...parts, paths, outlet, arrivals, providers }))
     this.#requests.handle('echo', (payload) => payload)
     this.#audit = new MixAudit({ ...parts, arrivals, self: () => paths.self, post: forward })
     const lost = (error: unknown) =>

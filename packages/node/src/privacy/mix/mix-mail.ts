@@ -8,6 +8,7 @@ import { offerBy, type RelayHost } from '../relay-agents.ts'
 import type { MixArrivals } from './mix-arrivals.ts'
 import type { MixOutlet } from './mix-outlet.ts'
 import { type MixPaths, mixesOnPath, tooFewMixes } from './mix-paths.ts'
+import type { MixProviders } from './mix-providers.ts'
 
 /** How often a message is sent until its recipient answers. */
 export const attemptsMax = 5
@@ -29,6 +30,7 @@ export interface MixMailParts {
   readonly paths: MixPaths
   readonly outlet: MixOutlet
   readonly arrivals: MixArrivals
+  readonly providers: Pick<MixProviders, 'of'>
   /** Takes encrypted mail into the mailbox. */
   take(sealed: Uint8Array): Promise<string | undefined>
 }
@@ -39,7 +41,7 @@ export class MixMail implements Disposable {
 
   constructor(parts: MixMailParts) {
     this.#parts = parts
-    const { agent, signer, recordOf, clock, random, outlet } = parts
+    const { agent, signer, recordOf, clock, random, outlet, providers } = parts
     const keeper: MailKeeper = {
       name: 'the mixes',
       keep: async (to, { sealed }) => {
@@ -49,7 +51,9 @@ export class MixMail implements Disposable {
     }
     const of = (to: AgentId) => {
       const reason = this.#obstacleTo(to)
-      return { open: reason === '' ? [keeper] : [], reason }
+      if (reason !== '') return { open: [], reason }
+      const relays = providers.of(to)
+      return { open: relays.length > 0 ? relays : [keeper], reason }
     }
     const seekRecord = (to: AgentId) => void this.#seek(to).catch(() => {})
     agent.fabric.mailbox.prefer((to) => (this.#isHidden(to) ? 'mix' : undefined))
@@ -61,11 +65,9 @@ export class MixMail implements Disposable {
   }
 
   async receive({ id, message }: MixMessage): Promise<void> {
-    const { agent, clock, take, logger, outlet, paths } = this.#parts
+    const { clock, take, logger, outlet, paths } = this.#parts
     const head = inspectSealedMail(message, clock.wallMs())
     const from = head.ok ? agentIdOf(head.value.from) : undefined
-    // A receipt that took another path would show whose mail it was.
-    if (from !== undefined) agent.fabric.mailbox.answerBy(from, 'mix')
     const fault = await take(message)
     if (fault !== undefined) return logger.log('debug', 'mix-mail-refused', { fault })
     const sender = from && (await paths.endAt(from))
@@ -103,7 +105,7 @@ export class MixMail implements Disposable {
 
   /** Resolves when the recipient has the message. An agent that fails takes the packets with it that it holds. */
   async #post(to: AgentId, sealed: Uint8Array): Promise<void> {
-    const { random, paths, outlet, arrivals } = this.#parts
+    const { random, paths, outlet, arrivals, providers } = this.#parts
     const first = await paths.endAt(to)
     const split = first && splitMessage(sealed, random, paths.formatFor(first).dataBytes)
     if (first === undefined || split === undefined)
@@ -115,6 +117,7 @@ export class MixMail implements Disposable {
       for (const part of split.parts) passed.push(...(await outlet.send(recipient, part)))
       const answeredMs = await arrivals.wait(split.id, outlet.answerMs * growth ** attempt)
       if (answeredMs !== undefined) return
+      if (providers.of(to).length > 0) throw new Error('the recipient has gone away')
       outlet.suspect(passed)
     }
     throw new Error('the recipient did not answer through the mixes')

@@ -70,6 +70,12 @@ export interface MixRequestsParts {
   readonly outlet: MixOutlet
 }
 
+interface Wish {
+  readonly peer: AgentId
+  readonly service: string
+  readonly payload: Uint8Array
+}
+
 interface Question {
   readonly id: Uint8Array
   readonly to: MixEnd
@@ -85,6 +91,8 @@ interface Question {
 export class MixRequests implements Disposable {
   readonly #parts: MixRequestsParts
   readonly #handlers = new Map<string, AnonymousHandler>()
+  /** Services whose requests may be as long as mail. */
+  readonly #depots = new Set<string>()
   readonly #answers = new RecentMap<string, Promise<readonly Uint8Array[]>>(answersMax)
   /** By tag, the blocks that are out. */
   readonly #blocks = new Map<string, (arrived: Uint8Array) => void>()
@@ -103,17 +111,35 @@ export class MixRequests implements Disposable {
     }
   }
 
-  async request(
-    { peer, service, payload }: { peer: AgentId; service: string; payload: Uint8Array },
-    { answerBytesMax = answerBytesDefault, signal }: AnonymousRequestOptions,
-  ): Promise<Uint8Array> {
-    const { paths, random } = this.#parts
+  /** Does the same for requests that may be as long as mail, for as long as the agent lives. */
+  handleDeposits(service: string, handler: AnonymousHandler): void {
+    this.#depots.add(service)
+    this.handle(service, handler)
+  }
+
+  /** Asks a service of `handleDeposits`. */
+  async deposit(wish: Wish, signal: AbortSignal): Promise<Uint8Array> {
+    return await this.#ask(wish, { signal })
+  }
+
+  async request(wish: Wish, options: AnonymousRequestOptions): Promise<Uint8Array> {
+    const { payload, service } = wish
+    const { answerBytesMax = 0 } = options
     const name = utf8Encode(service)
     const isInRange = (bytes: number) => bytes >= 0 && bytes <= payloadBytesMax
     if (name.length > serviceBytesMax || !isInRange(payload.length) || !isInRange(answerBytesMax)) {
       const message = `a request through mixes and its answer have at most ${payloadBytesMax} bytes, and the name of its service ${serviceBytesMax}`
       throw new NodeError('NODE_PEER', message, { kind: 'usage' })
     }
+    return await this.#ask(wish, options)
+  }
+
+  async #ask(
+    { peer, service, payload }: Wish,
+    { answerBytesMax = answerBytesDefault, signal }: AnonymousRequestOptions,
+  ): Promise<Uint8Array> {
+    const { paths, random } = this.#parts
+    const name = utf8Encode(service)
     const to = await paths.endAt(peer)
     if (to === undefined || !paths.present().includes(peer))
       throw new NodeError('NODE_PEER', `${peer} is no member of the mesh that is there and mixes`)
@@ -155,7 +181,7 @@ export class MixRequests implements Disposable {
     if (format === undefined || service === undefined || outlet.waiting >= waitingMax) return
     const blocks = Array.from({ length: reader.u8() }, () => reader.take(replyBlockBytes(format)))
     const payload = reader.rest()
-    if (!reader.isValid || payload.length > payloadBytesMax) return
+    if (!reader.isValid || (payload.length > payloadBytesMax && !this.#depots.has(service))) return
     const partsOf = (answer: Uint8Array) =>
       splitMessage(answer, random, format.dataBytes)?.parts ?? []
     const kept = await this.#answers.take(id, () => this.#run(service, payload).then(partsOf))
@@ -192,7 +218,9 @@ export class MixRequests implements Disposable {
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
       const passed: AgentId[] = []
       const encoded = await this.#encode(question, format, passed)
-      for (const part of splitMessage(encoded, random, format.dataBytes)?.parts ?? [])
+      const split = splitMessage(encoded, random, format.dataBytes)
+      if (split === undefined) throw new NodeError('NODE_PEER', 'the mail is too long for mixes')
+      for (const part of split.parts)
         passed.push(...(await outlet.send(paths.renewed(question.to), part)))
       const limit = { clock, signal, timeoutMs: outlet.answerMs * growth ** attempt, what: 'mixes' }
       const found = await withDeadline(answer, limit).catch(() => signal.throwIfAborted())
