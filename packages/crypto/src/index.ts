@@ -41,6 +41,7 @@ export {
   xchacha20Poly1305,
 } from './ciphers/aead.ts'
 export { type AeadRaceOptions, fasterAead } from './ciphers/aead-choice.ts'
+export { addChaCha20 } from './ciphers/chacha-stream.ts'
 export { CryptoError, type CryptoErrorCode } from './errors.ts'
 export { blake3, blake3DeriveKey, blake3Keyed } from './hashes/blake3.ts'
 export {
@@ -113,6 +114,7 @@ export {
   type NoiseProtocol,
   parseProtocolName,
 } from './noise/protocol-name.ts'
+export { busyXWingKey, type XWingOpener } from './public-keys/busy-xwing.ts'
 export {
   Ed25519KeyPair,
   isAcceptableEd25519,

@@ -69,6 +69,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'packages/consensus/src/pbft/view-changes.ts': 'signatures of members',
   'packages/crypto/src/ciphers/aead.ts':
     'the constants with which two engines are compared at the start',
+  'packages/crypto/src/ciphers/chacha-stream.ts': 'two engines, with constants',
   'packages/crypto/src/hashes/kdf.ts': 'MACs under constant keys, when engines are compared',
   'packages/crypto/src/hashes/merkle.ts': 'the hashes of a public log',
   'packages/crypto/src/public-keys/key-encoding.ts': 'the DER prefix of an algorithm',
@@ -110,6 +111,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'packages/node/src/dtn/bundle-tls.ts': 'the name of a node in its certificate',
   'packages/node/src/htx/inlet.ts': 'the answer to a ticket, which a site can try only once',
   'packages/node/src/privacy/mix/mix-threads.ts': 'the id of a public key',
+  'packages/node/src/privacy/mix/wrapped-mail.ts': 'a public key',
   'packages/node/src/vault/agent-vaults.ts': 'no bytes: copies of a vault, with other agents',
   'packages/privacy/src/betanet/vouchers.ts': 'the ids of public keys',
   'packages/privacy/src/dark/address.ts': 'checksums of public keys',

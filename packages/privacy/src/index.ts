@@ -67,17 +67,17 @@ export {
   type MixKeyPair,
 } from './mix/format.ts'
 export { type MixHop, type MixPacketOptions, mixRuns } from './mix/header.ts'
+export type { MixFault, OpenedPacket } from './mix/layer-opener.ts'
 export { type LoopCounts, LoopRecord } from './mix/loop-record.ts'
 export { MixNode, type MixNodeParts, type MixRefusal, type MixRun } from './mix/mix-node.ts'
 export {
   createMixPacket,
   createTaggedPacket,
-  type MixFault,
   mixDataBytes,
   mixPacketBytes,
-  type OpenedPacket,
   openAnyMixPacket,
   openMixPacket,
+  peekMixPacket,
   type TaggedPacket,
 } from './mix/packet.ts'
 export {

@@ -16,7 +16,7 @@ export type HashEngine = (
 ) => Uint8Array<ArrayBuffer> | undefined
 
 /** For longer data, hashing takes more time than node:crypto adds. */
-export const engineDataBytesMax = 4096
+export const engineDataBytesMax = 8192
 const hashBytes = 32
 const blockBytes = 64
 /** One bit and the length of the message. */

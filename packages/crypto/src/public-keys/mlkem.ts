@@ -39,7 +39,7 @@ const expandedKeyPrefix = hexDecode(
  * The same with only the seed, up to its 64 bytes. OpenSSL reads this in half the time that the
  * bare seed takes.
  */
-const seedKeyPrefix = hexDecode(
+export const seedKeyPrefix: Uint8Array = hexDecode(
   '3054020100300b0609608648016503040402' + '0442' + '8040',
 ) as Uint8Array
 

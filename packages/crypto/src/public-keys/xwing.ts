@@ -39,9 +39,7 @@ export class XWingKeyPair {
 
   /** Reads the 32 bytes that are the whole private key (§5.2). They still belong to the caller. */
   static fromSeed(seed: Uint8Array): XWingKeyPair {
-    requireLength(seed, xWingSeedBytes, 'an X-Wing seed')
-    const outputLength = mlKem768SeedBytes + x25519Bytes
-    const expanded = hash('shake256', seed, { outputEncoding: 'buffer', outputLength })
+    const expanded = expandSeed(seed)
     try {
       const kem = MlKem768KeyPair.fromSeed(expanded.subarray(0, mlKem768SeedBytes))
       return new XWingKeyPair(kem, X25519KeyPair.fromSecret(expanded.subarray(mlKem768SeedBytes)))
@@ -99,8 +97,15 @@ export function encapsulateXWing(publicKey: Uint8Array, random: Random): Encapsu
   }
 }
 
+/** §5.2: the seed of ML-KEM and the secret of X25519, which the caller wipes. */
+export function expandSeed(seed: Uint8Array): Uint8Array {
+  requireLength(seed, xWingSeedBytes, 'an X-Wing seed')
+  const outputLength = mlKem768SeedBytes + x25519Bytes
+  return hash('shake256', seed, { outputEncoding: 'buffer', outputLength })
+}
+
 /** §5.3. Wipes the two secrets. */
-function combine(
+export function combine(
   kemSecret: Uint8Array,
   curveSecret: Uint8Array,
   curveCiphertext: Uint8Array,

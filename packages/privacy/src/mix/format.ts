@@ -1,11 +1,17 @@
 // The two formats of mix packets. They differ in how the sender shares a secret with each agent.
 
 import { concatBytes, type Random } from '@myelin/base'
-import { encapsulateXWing, X25519KeyPair, xWingCiphertextBytes } from '@myelin/crypto'
+import {
+  encapsulateXWing,
+  X25519KeyPair,
+  type XWingOpener,
+  xWingCiphertextBytes,
+} from '@myelin/crypto'
 import { mailKeyIdBytes } from '@myelin/identity'
 import { mixHopsMax, mixPayloadBytes } from '../limits.ts'
 
 const curveBytes = 32
+export const curveSecretBytes: number = 3 * curveBytes
 const curvePacketBytes = 2048
 export const mixMacBytes = 16
 /** The part of a slot that says where the packet goes. */
@@ -33,7 +39,7 @@ export interface MixFormat {
 
 /** The private key of an agent. */
 export interface MixKeyPair {
-  /** Returns undefined if the ciphertext is not acceptable. */
+  /** Returns a secret that the caller wipes; undefined if the ciphertext is not acceptable. */
   decapsulate(ciphertext: Uint8Array): Uint8Array | undefined
 }
 
@@ -61,9 +67,9 @@ export const curveMixFormat: MixFormat = formatOf(
 )
 
 export class CurveMixKeyPair implements MixKeyPair {
-  readonly #pair: X25519KeyPair
+  readonly #pair: XWingOpener['curve']
 
-  constructor(pair: X25519KeyPair) {
+  constructor(pair: XWingOpener['curve']) {
     this.#pair = pair
   }
 
@@ -72,9 +78,23 @@ export class CurveMixKeyPair implements MixKeyPair {
   }
 
   decapsulate(ciphertext: Uint8Array): Uint8Array | undefined {
-    const shared = this.#pair.agree(ciphertext)
-    return shared && concatBytes(shared, ciphertext, this.#pair.publicKey)
+    return curveSecret(this.#pair, ciphertext, new Uint8Array(curveSecretBytes))
   }
+}
+
+/** Writes the secret of `curveMixFormat` to `target`, and returns that. Undefined if the ciphertext is not acceptable. */
+export function curveSecret(
+  pair: XWingOpener['curve'],
+  ciphertext: Uint8Array,
+  target: Uint8Array,
+): Uint8Array | undefined {
+  const shared = pair.agree(ciphertext)
+  if (shared === undefined) return undefined
+  target.set(shared)
+  target.set(ciphertext, curveBytes)
+  target.set(pair.publicKey, 2 * curveBytes)
+  shared.fill(0)
+  return target
 }
 
 function formatOf(

@@ -14,6 +14,7 @@ import { authenticate, blockKeyBytes, crypt } from './wide-block.ts'
 const keysContext = utf8Encode('myelin 2026 mix packet')
 /** The numbers that a run can have. */
 export const mixRuns: number = 2 ** 24
+export const layerKeysBytes: number = 80 + blockKeyBytes
 export const slotKinds = { onward: 0, here: 1, reply: 2 } as const
 
 export interface MixHop {
@@ -89,7 +90,15 @@ export function createHeader(
 }
 
 export function keysOf(secret: Uint8Array): LayerKeys {
-  const derived = crypt(sha256(keysContext, secret), new Uint8Array(80 + blockKeyBytes))
+  return layerKeysIn(deriveKeys(secret, new Uint8Array(layerKeysBytes)))
+}
+
+/** Writes the keys for a secret to `zeros`, and returns that. */
+export function deriveKeys(secret: Uint8Array, zeros: Uint8Array): Uint8Array {
+  return crypt(sha256(keysContext, secret), zeros)
+}
+
+export function layerKeysIn(derived: Uint8Array): LayerKeys {
   return {
     mac: derived.subarray(0, 32),
     routes: derived.subarray(32, 64),

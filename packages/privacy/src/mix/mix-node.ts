@@ -3,7 +3,7 @@
 
 import { type Clock, err, ok, type Result } from '@myelin/base'
 import { mixDelayMsMax, mixHeldMax, mixHeldOfPeerMax, mixPacketAgeMsMax } from '../limits.ts'
-import type { MixFault, OpenedPacket } from './packet.ts'
+import type { MixFault, OpenedPacket } from './layer-opener.ts'
 import { SeenTags } from './seen-tags.ts'
 
 export interface MixNodeParts {

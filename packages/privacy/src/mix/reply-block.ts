@@ -7,7 +7,7 @@ import { concatBytes, utf8Encode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import { hybridMixFormat, type MixFormat } from './format.ts'
 import { createHeader, type MixHop, type MixPacketOptions } from './header.ts'
-import { decodePayload, encodePayload } from './packet.ts'
+import { decodePayload, encodePayload } from './payload.ts'
 import { blockKeyBytes, crypt, openBlock, sealBlock } from './wide-block.ts'
 
 const [agentBytes, secretBytes] = [32, 32]

@@ -3,25 +3,22 @@
 //
 // Everything works in place: new memory for each step would cost as much as the ciphers.
 
-import { chacha20Poly1305, hmac, sha256 } from '@myelin/crypto'
+import { addChaCha20, sha256 } from '@myelin/crypto'
 
 /** A key for each of four rounds. */
 export const blockKeyBytes = 128
 const leftBytes = 32
-/** Shorter pieces are encrypted in WebAssembly, which takes half of the time. */
+/** The keystream begins anew after so many bytes. */
 const pieceBytes = 4096
-const tagBytes = 16
 const hashBlockBytes = 64
 const [innerPad, outerPad] = [0x36, 0x5c]
 const nonce = new Uint8Array(12)
-const noData = new Uint8Array(0)
 const [sealing, opening] = [
   [0, 1, 2, 3],
   [3, 2, 1, 0],
 ] as const
 
 /** Temporary memory, which holds no key between two calls. */
-const piece = new Uint8Array(pieceBytes + tagBytes)
 const streamKey = new Uint8Array(leftBytes)
 const padded = new Uint8Array(hashBlockBytes)
 
@@ -40,19 +37,14 @@ export function openBlock(key: Uint8Array, sealed: Uint8Array): void {
  */
 export function crypt(key: Uint8Array, bytes: Uint8Array): Uint8Array {
   for (let at = 0; at < bytes.length; at += pieceBytes) {
-    const part = bytes.subarray(at, at + pieceBytes)
     nonce[0] = at / pieceBytes
-    chacha20Poly1305.sealInto(key, nonce, part, noData, piece, 0)
-    const done = piece.subarray(0, part.length)
-    part.set(done)
-    done.fill(0)
+    addChaCha20(key, nonce, bytes.length > pieceBytes ? bytes.subarray(at, at + pieceBytes) : bytes)
   }
   return bytes
 }
 
-/** HMAC-SHA-256 (RFC 2104) with a key of 32 bytes. Up to a piece, two hashes take a third of the time of `hmac`. */
+/** HMAC-SHA-256 (RFC 2104) with a key of 32 bytes. Two hashes take a third of the time of `hmac`. */
 export function authenticate(key: Uint8Array, bytes: Uint8Array): Uint8Array {
-  if (hashBlockBytes + bytes.length > pieceBytes) return hmac('sha256', key, bytes)
   const inner = sha256(paddedWith(key, innerPad), bytes)
   const outer = sha256(paddedWith(key, outerPad), inner)
   padded.fill(0)

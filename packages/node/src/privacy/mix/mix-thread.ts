@@ -1,24 +1,32 @@
 // A thread that opens mix packets with one key, which it gets when it starts. It ends when it is sent null.
 
 import { parentPort, workerData } from 'node:worker_threads'
-import { wipe, XWingKeyPair } from '@myelin/crypto'
-import { openAnyMixPacket } from '@myelin/privacy'
+import { systemRandom } from '@myelin/base/system'
+import { busyXWingKey, wipe } from '@myelin/crypto'
+import { peekMixPacket } from '@myelin/privacy'
 import { PacketBatch } from './packet-batch.ts'
 
-export interface MixThreadOrder {
-  readonly memory: ArrayBuffer
-  readonly count: number
+export interface MixThreadStart {
+  readonly seed: Uint8Array
+  readonly memory: SharedArrayBuffer
 }
 
-const pair = XWingKeyPair.fromSeed(workerData as Uint8Array)
-wipe(workerData as Uint8Array)
-const findKey = () => pair
-const open = (packet: Uint8Array) => openAnyMixPacket(packet, findKey)
+/** The thread answers each order with null, when it has opened the packets. */
+export type MixThreadOrder = readonly [place: number, count: number]
+
+const { seed, memory } = workerData as MixThreadStart
+const key = busyXWingKey(seed, systemRandom)
+wipe(seed)
+const findKey = () => key
+const open = (packet: Uint8Array) => peekMixPacket(packet, findKey)
 
 parentPort?.on('message', (order: MixThreadOrder | null) => {
-  if (order === null) return parentPort?.close()
-  const { memory, count } = order
-  const batch = new PacketBatch(memory)
+  if (order === null) {
+    key[Symbol.dispose]()
+    return parentPort?.close()
+  }
+  const [place, count] = order
+  const batch = new PacketBatch(memory, place)
   for (let i = 0; i < count; i += 1) batch.openNext(open)
-  parentPort?.postMessage(memory)
+  parentPort?.postMessage(null)
 })

@@ -7,8 +7,8 @@ import { startThread } from '@myelin/base/system'
 import { wipe } from '@myelin/crypto'
 import { mailKeyId, mailKeyIdBytes } from '@myelin/identity'
 import { mixPacketBytes } from '@myelin/privacy'
-import type { MixThreadOrder } from './mix-thread.ts'
-import { batchPacketsMax, type Opening, PacketBatch } from './packet-batch.ts'
+import type { MixThreadOrder, MixThreadStart } from './mix-thread.ts'
+import { batchBytes, batchPacketsMax, type Opening, PacketBatch } from './packet-batch.ts'
 
 /** Batches that wait for one thread: at most 8 MB, and a tenth of a second of its work. */
 const waitingMax = 32
@@ -26,23 +26,32 @@ export interface MixThreadsParts {
   failed(error: unknown): void
 }
 
+interface Batch {
+  readonly place: number
+  /** Who has brought each packet. */
+  readonly from: string[]
+}
+
 interface Thread {
   readonly worker: Worker
-  /** For each batch that it has, who has brought the packets. */
-  readonly batches: string[][]
+  readonly batches: Batch[]
 }
 
 export class MixThreads implements Disposable {
   readonly #parts: MixThreadsParts
   readonly #keyId: Uint8Array
   readonly #threads: readonly Thread[]
-  readonly #filling = new PacketBatch()
-  /** Who has brought the packets in it. */
-  #from: string[] = []
+  readonly #memory: SharedArrayBuffer
+  /** Places in it. The one that was used last is used next, so the system has to provide few of them. */
+  readonly #free: number[]
+  #filling: (Batch & { readonly packets: PacketBatch }) | undefined
 
   constructor(parts: MixThreadsParts) {
     this.#parts = parts
     this.#keyId = mailKeyId(parts.publicKey)
+    const places = parts.count * waitingMax
+    this.#memory = new SharedArrayBuffer(places * batchBytes)
+    this.#free = Array.from({ length: places }, (_, place) => place)
     this.#threads = Array.from({ length: parts.count }, () => this.#start())
     wipe(parts.seed)
   }
@@ -59,12 +68,14 @@ export class MixThreads implements Disposable {
 
   /** Copies a packet for which `canOpen` is true. Returns false if all threads have too many. */
   open(packet: Uint8Array, from: string): boolean {
-    if (this.#from.length === 0) {
-      if (this.#idlest().batches.length >= waitingMax) return false
+    if (this.#filling === undefined) {
+      const place = this.#free.pop()
+      if (place === undefined) return false
+      this.#filling = { place, from: [], packets: new PacketBatch(this.#memory, place) }
       setImmediate(() => this.#feed())
     }
-    this.#filling.add(packet)
-    if (this.#from.push(from) === batchPacketsMax) this.#flush()
+    this.#filling.packets.add(packet)
+    if (this.#filling.from.push(from) === batchPacketsMax) this.#flush()
     return true
   }
 
@@ -77,13 +88,15 @@ export class MixThreads implements Disposable {
   #start(): Thread {
     const { seed, opened, failed } = this.#parts
     const worker = startThread('mix-thread', import.meta.url, {
-      workerData: seed,
+      workerData: { seed, memory: this.#memory } satisfies MixThreadStart,
       name: 'myelin-mix',
     })
-    const batches: string[][] = []
-    worker.on('message', (memory: ArrayBuffer) => {
-      const batch = new PacketBatch(memory)
-      for (const from of batches.shift() ?? []) opened(batch.takeNext(), from)
+    const batches: Batch[] = []
+    worker.on('message', () => {
+      const { place, from } = batches.shift() as Batch
+      const packets = new PacketBatch(this.#memory, place)
+      for (const peer of from) opened(packets.takeNext(), peer)
+      this.#free.push(place)
       this.#feed()
     })
     worker.on('error', failed)
@@ -95,11 +108,11 @@ export class MixThreads implements Disposable {
   }
 
   #flush(): void {
-    if (this.#from.length === 0) return
+    if (this.#filling === undefined) return
     const { worker, batches } = this.#idlest()
-    const order: MixThreadOrder = { memory: this.#filling.finish(), count: this.#from.length }
-    batches.push(this.#from)
-    this.#from = []
+    const order: MixThreadOrder = [this.#filling.place, this.#filling.from.length]
+    batches.push(this.#filling)
+    this.#filling = undefined
     worker.postMessage(order)
   }
 

@@ -1,5 +1,6 @@
-// Packets on their way to a thread and back, many in one piece of memory. The thread writes what it has found over each
-// packet. The memory is copied: handing it over was measured to be slower.
+// Packets on their way to a thread and back, in memory that all threads share. It has places for many batches, of which
+// each belongs to one thread at a time: the message that names a place hands it over. The thread writes what it has
+// found over each packet.
 //
 // entry = length of the packet(u16) · outcome(u8) · padding(1) · length of the content(u32) · made in ms(f64)
 //         · run(u32) · delay in ms(u32) · tag(16) · next agent(32) · packet
@@ -12,24 +13,19 @@ export type Opening = Result<OpenedPacket, MixFault>
 /** More would keep one thread busy for milliseconds while others have nothing to do. */
 export const batchPacketsMax = 32
 const at = { outcome: 2, content: 4, made: 8, run: 16, delay: 20, tag: 24, to: 40, packet: 72 }
+export const batchBytes: number = batchPacketsMax * (at.packet + mixPacketBytes)
 const kinds = ['onward', 'here', 'reply'] as const
 const faults = ['mix_length', 'mix_key_unknown', 'mix_mac', 'mix_payload'] as const
 
 export class PacketBatch {
-  readonly #bytes: Uint8Array<ArrayBuffer>
+  readonly #bytes: Uint8Array
   readonly #view: DataView
   #end = 0
 
-  constructor(memory = new ArrayBuffer(batchPacketsMax * (at.packet + mixPacketBytes))) {
-    this.#bytes = new Uint8Array(memory)
-    this.#view = new DataView(memory)
-  }
-
-  /** Returns a copy of the packets that were added, and begins anew. */
-  finish(): ArrayBuffer {
-    const memory = this.#bytes.buffer.slice(0, this.#end)
-    this.#end = 0
-    return memory
+  /** Begins at the first entry of a place. */
+  constructor(memory: SharedArrayBuffer, place: number) {
+    this.#bytes = new Uint8Array(memory, place * batchBytes, batchBytes)
+    this.#view = new DataView(memory, place * batchBytes, batchBytes)
   }
 
   /** Copies a packet, which is not longer than `mixPacketBytes`. */
