@@ -202,7 +202,8 @@ export class Circuits implements Disposable {
     const reader = new TunnelReader(stream)
     const used = () => this.#used(circuit)
     const route = new OnionRoute(random)
-    const circuit = new OnionCircuit({ stream, reader, route, used }, first.agent)
+    const inTime = <Value>(answer: Promise<Value>) => this.#inTime(answer, route.length)
+    const circuit = new OnionCircuit({ stream, reader, route, used, inTime }, first.agent)
     try {
       const call = this.#call(first, 0)
       stream.write(padCell(call.request, random))
@@ -219,8 +220,8 @@ export class Circuits implements Disposable {
     const { route } = circuit
     const call = this.#call(relay, route.length)
     const data = concatBytes(publicKeyOf(relay.agent), call.request)
-    const answer = circuit.ask({ kind: 'extend', data }, 'extended')
-    route.add(keysOf(call.finish(await this.#inTime(answer, route.length))))
+    const answer = await circuit.ask({ kind: 'extend', data }, 'extended')
+    route.add(keysOf(call.finish(answer)))
     circuit.last = relay.agent
   }
 

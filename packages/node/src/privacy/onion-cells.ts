@@ -37,12 +37,18 @@ export class CellWriter {
     const waitMs = this.#delays.next(clock.monotonicMs())
     const leaving = sleep(clock, waitMs)
     this.#waiting += 1
-    this.#last = Promise.all([this.#last, leaving]).then(() => {
+    this.#last = Promise.all([this.#last, leaving]).then(async () => {
+      // A cell counts until the stream has room again, so a side that does not read holds up the other.
+      if (!stream.write(padded)) await stream.drained()
       this.#waiting -= 1
-      stream.write(padded)
     })
     // The failure is reported with the next cell, or by the stream.
     this.#last.catch(() => {})
     if (this.#waiting >= waitingMax) await this.#last
+  }
+
+  /** Ends the stream behind the cells that are still held back. */
+  finish(): void {
+    this.#last.then(() => this.#parts.stream.finish()).catch(() => {})
   }
 }

@@ -12,6 +12,8 @@ export interface OnionCircuitParts {
   readonly route: OnionRoute
   /** Called with each cell, in both directions. */
   readonly used: () => void
+  /** Rejects if the answer of the last agent takes too long. */
+  inTime<Value>(answer: Promise<Value>): Promise<Value>
 }
 
 export class OnionCircuit implements Disposable {
@@ -53,11 +55,18 @@ export class OnionCircuit implements Disposable {
     return await this.expect(wanted)
   }
 
+  /** Resolves with the data of the next answer. A route that stays silent is ended. */
   async expect(wanted: CommandKind): Promise<Uint8Array> {
-    const answer = await this.receive()
-    if (answer?.kind === wanted) return answer.data
-    const reason = 'an agent on the route cannot do what was asked'
-    throw new Error(answer === undefined ? 'the onion route broke' : reason)
+    const answer = await this.#parts.inTime(this.receive()).catch((error) => {
+      this.cut()
+      throw error
+    })
+    return dataOf(answer, wanted)
+  }
+
+  /** Does the same for as long as it takes. */
+  async wait(wanted: CommandKind): Promise<Uint8Array> {
+    return dataOf(await this.receive(), wanted)
   }
 
   /** Ends the route at once. */
@@ -69,4 +78,10 @@ export class OnionCircuit implements Disposable {
   [Symbol.dispose](): void {
     this.cut()
   }
+}
+
+function dataOf(answer: Command | undefined, wanted: CommandKind): Uint8Array {
+  if (answer?.kind === wanted) return answer.data
+  const reason = 'an agent on the route cannot do what was asked'
+  throw new Error(answer === undefined ? 'the onion route broke' : reason)
 }

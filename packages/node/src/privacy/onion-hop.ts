@@ -77,7 +77,7 @@ export class OnionHop implements RouteEnd {
   }
 
   async run(): Promise<void> {
-    const { reader, stream } = this.#before
+    const { reader } = this.#before
     try {
       for (;;) {
         const cell = await reader.take(cellBytes)
@@ -89,7 +89,7 @@ export class OnionHop implements RouteEnd {
       }
       this.#next?.finish()
       this.#tunnel?.finish()
-      stream.finish()
+      this.#back.finish()
     } catch (error) {
       this.#next?.cut()
       if (this.#tunnel !== undefined) cut(this.#tunnel)
@@ -108,7 +108,7 @@ export class OnionHop implements RouteEnd {
     if (!(other instanceof OnionHop)) throw new Error('only routes of one agent can be joined')
     this.#next = {
       pass: (cell) => other.#bring(cell),
-      finish: () => other.#before.stream.finish(),
+      finish: () => other.#back.finish(),
       cut: () => other.cut(),
     }
   }
@@ -149,12 +149,16 @@ export class OnionHop implements RouteEnd {
     const stream = await agent.stream(to, onionStreamType)
     stream.write(padCell(request, random))
     const reader = new TunnelReader(stream)
-    const answer = (await reader.take(cellBytes)).slice(0, hopAnswerBytes)
-    if (answer.length < hopAnswerBytes) throw new Error('no answer')
+    const cell = await this.#answerOf(
+      stream,
+      reader.take(cellBytes),
+      (cell) => cell.length === cellBytes,
+    )
+    const answer = cell.slice(0, hopAnswerBytes)
     const cells = this.#writerFor(stream)
     this.#next = {
       pass: (cell) => cells.write(cell),
-      finish: () => stream.finish(),
+      finish: () => cells.finish(),
       cut: () => cut(stream),
     }
     await this.answer({ kind: 'extended', data: answer })
@@ -165,10 +169,23 @@ export class OnionHop implements RouteEnd {
     const stream = await this.#parts.agent.stream(to, tunnelType)
     stream.write(encodeTunnelHead({ to, hops: 0 }))
     const reader = new TunnelReader(stream)
-    if (!(await reader.isAccepted())) throw new Error('refused')
+    await this.#answerOf(stream, reader.isAccepted(), (isAccepted) => isAccepted)
     this.#tunnel = stream
     await this.answer({ kind: 'connected', data: new Uint8Array(0) })
     void this.#bringData(reader)
+  }
+
+  /** Ends `stream` unless its answer is good. A next agent that is silent must not keep a route that its caller has left. */
+  async #answerOf<Answer>(
+    stream: SessionStream,
+    coming: Promise<Answer>,
+    isGood: (answer: Answer) => boolean,
+  ): Promise<Answer> {
+    const left = this.#before.stream.closed().then(() => undefined)
+    const answer = await Promise.race([coming, left]).catch(() => undefined)
+    if (answer !== undefined && isGood(answer)) return answer
+    cut(stream)
+    throw new Error('the next agent has not answered')
   }
 
   /** Adds a layer to a cell that is on its way to the caller. */
@@ -184,7 +201,7 @@ export class OnionHop implements RouteEnd {
         if (cell.length < cellBytes) break
         await this.#bring(cell)
       }
-      this.#before.stream.finish()
+      this.#back.finish()
     } catch {
       this.cut()
     }

@@ -103,7 +103,7 @@ export class DarkCaller {
     const { clock, random, delayMs } = this.#parts
     const { waiting, cookie, signal } = meeting
     const timeoutMs = Math.min(meetingMs, answerMs + agentsBetween * delayMs)
-    const joined = waiting.expect('join')
+    const joined = waiting.wait('join')
     joined.catch(() => {
       meeting.isLost = true
     })
