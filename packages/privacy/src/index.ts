@@ -57,6 +57,14 @@ export {
   type TicketCarrier,
 } from './htx/ticket-carriers.ts'
 export { cellBytes, hopDelayMsMax, mixHopsMax, onionHopsMax, ticketWorkBitsMax } from './limits.ts'
+export {
+  isCurrentMixList,
+  type MixList,
+  type MixListFault,
+  mixLayers,
+  openMixList,
+  signMixList,
+} from './mix/directory.ts'
 export { delayInput, drawnDelay } from './mix/drawn-delay.ts'
 export { exponential } from './mix/exponential.ts'
 export {

@@ -32,6 +32,9 @@ export const mixMessagesMax = 64
 /** The latest loops, by which an agent judges mixes, and how long a loop counts. */
 export const mixLoopsMax = 512
 export const mixLoopAgeMsMax = 1_800_000
+/** Mixes in the list of one authority, which then fits in a message of 64 KiB, and how long a list counts. */
+export const mixListedMax = 1024
+export const mixListAgeMsMax = 86_400_000
 /** Tickets that a service remembers, to recognise them. */
 export const ticketsSeenMax = 100_000
 /** The content of one HTX frame. */

@@ -28,9 +28,10 @@ export const mixStatus = defineCommand({
       yield `packets: ${forwarded} passed on, ${held} held back now, ${received} for this agent`
       const reasons = Object.entries(refused).map(([fault, count]) => `${count} ${fault}`)
       if (reasons.length > 0) yield `refused: ${reasons.join(', ')}`
-      for (const { agent, name, loops, lost, isAvoided } of mixes)
-        yield `${printable(name || agent)}: ${lost} of ${loops} loops lost${isAvoided ? '; mail avoids it' : ''}`
-      if (mixes.length === 0) yield 'no other member of the mesh mixes packets'
+      for (const { agent, name, loops, lost, isAvoided, layer } of mixes)
+        yield `${printable(name || agent)}${layer ? `, layer ${layer}` : ''}: ${lost} of ${loops} loops lost${isAvoided ? '; mail avoids it' : ''}`
+      if (mixes.length === 0)
+        yield 'no other member of the mesh mixes packets, or mix.authorities have signed none'
     })
     return 0
   },

@@ -1,6 +1,7 @@
 // Settings for mixes, which hide whose mail arrives where.
 
-import { choice, flag, group, integer } from '../config-schema.ts'
+import { choice, flag, group, integer, texts } from '../config-schema.ts'
+import { agentIdForm } from './setting-forms.ts'
 
 const hour = 3_600_000
 
@@ -24,6 +25,15 @@ export const mixSettings = group('Mixes, which hide whose mail arrives where; se
     'The packets that this agent sends: `hybrid` is post-quantum and has 7,944 bytes, `x25519` has 2,048. Use one kind in the whole mesh, as a packet hides only among those of its length.',
     { choices: ['hybrid', 'x25519'], default: 'hybrid' },
   ),
+  authorities: texts(
+    'Ids of agents that sign lists of mixes. Only mixes that most of them name are used; without any, every member is.',
+    { default: [], form: agentIdForm, itemsMax: 16 },
+  ),
+  listed: texts('Ids of the mixes that this agent signs as an authority.', {
+    default: [],
+    form: agentIdForm,
+    itemsMax: 1024,
+  }),
   peerRate: integer('How many packets one peer may bring in a second.', {
     default: 200,
     min: 1,

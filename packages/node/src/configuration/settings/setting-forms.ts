@@ -4,7 +4,7 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { utf8Encode } from '@myelin/base'
 import { networkProblem } from '@myelin/guard'
-import { readAgentName } from '@myelin/identity'
+import { parseAgentId, readAgentName } from '@myelin/identity'
 import { readAddress } from '@myelin/transport'
 import { layerAddressPattern } from '../../dtn/layer-address.ts'
 import { quote } from '../config-faults.ts'
@@ -33,6 +33,17 @@ export const agentNameForm: TextForm = {
       ? { problem: `${quote(written)} is not allowed`, expected: agentNameSays }
       : name
   },
+}
+
+const agentIdSays = 'an agent id, which begins with 12D3KooW'
+
+export const agentIdForm: TextForm = {
+  pattern: /^\w+$/,
+  says: agentIdSays,
+  read: (written) =>
+    parseAgentId(written).ok
+      ? written
+      : { problem: `${quote(written)} is no agent id`, expected: agentIdSays },
 }
 
 export const positionForm: TextForm = {

@@ -9,6 +9,7 @@ import { registerBytes } from '../../control/byte-types.ts'
 import { MixArrivals } from './mix-arrivals.ts'
 import { MixAudit, type MixAuditResult, probeBytes } from './mix-audit.ts'
 import { delaysType, MixDelays } from './mix-delays.ts'
+import { MixDirectory, type MixDirectoryParts } from './mix-directory.ts'
 import { type MixCounts, MixIntake, type MixIntakeParts } from './mix-intake.ts'
 import { answerBytes, MixMail, type MixMailParts } from './mix-mail.ts'
 import { MixOutlet } from './mix-outlet.ts'
@@ -25,6 +26,7 @@ const packetType = 'mix-packet'
 
 export interface AgentMixParts
   extends Omit<MixMailParts, 'arrivals' | 'outlet' | 'paths' | 'providers'>,
+    Pick<MixDirectoryParts, 'authorities' | 'listed'>,
     Pick<MixProvidersParts, 'relay'>,
     Pick<MixIntakeParts, 'peerRate' | 'threads'>,
     Pick<MixPathsParts, 'draw' | 'keyExchange'> {
@@ -78,7 +80,8 @@ export class AgentMix implements Disposable {
     const forward = (to: AgentId, packet: Uint8Array) => this.#forward(to, packet)
     const meanMs = mixDelayMs(parts)
     const arrivals = open.use(new MixArrivals(clock))
-    const paths = new MixPaths({ ...parts, meanMs })
+    const directory = open.use(new MixDirectory(parts))
+    const paths = new MixPaths({ ...parts, directory, meanMs })
     const outlet = open.use(new MixOutlet({ ...parts, paths, arrivals, meanMs, forward }))
     this.#arrivals = arrivals
     this.#paths = paths
@@ -139,8 +142,7 @@ export class AgentMix implements Disposable {
 
   /** Sends loops through the mixes, to find those that drop packets. Resolves when all are back or lost. */
   async probe(): Promise<MixStatus> {
-    const mixes = await this.#paths.all()
-    await this.#outlet.probe(mixes.map(({ agent }) => agent))
+    await this.#outlet.probe(this.#paths.usable())
     return this.status
   }
 

@@ -7,7 +7,7 @@ import { type MixMessage, mixMessageIdBytes, splitMessage } from '@myelin/privac
 import { offerBy, type RelayHost } from '../relay-agents.ts'
 import type { MixArrivals } from './mix-arrivals.ts'
 import type { MixOutlet } from './mix-outlet.ts'
-import { type MixPaths, mixesOnPath, tooFewMixes } from './mix-paths.ts'
+import type { MixPaths } from './mix-paths.ts'
 import type { MixProviders } from './mix-providers.ts'
 
 /** How often a message is sent until its recipient answers. */
@@ -100,7 +100,7 @@ export class MixMail implements Disposable {
   #obstacleTo(to: AgentId): string {
     const { agent, paths } = this.#parts
     if (offerBy(agent, to)?.mix === false) return 'the recipient has switched off mix.isOn'
-    return paths.present(to).length < mixesOnPath ? tooFewMixes : ''
+    return paths.obstacleTo(to) ?? ''
   }
 
   /** Resolves when the recipient has the message. An agent that fails takes the packets with it that it holds. */

@@ -33,6 +33,7 @@ export interface MixPathsParts {
   readonly agent: RelayHost
   readonly mailKeys: Pick<MailKeys, 'current'>
   readonly draw: Pick<HopDraw, 'among'>
+  readonly directory: { readonly layers: readonly (readonly AgentId[])[] | undefined }
   readonly clock: Clock
   readonly random: Random
   readonly keyExchange: 'hybrid' | 'x25519'
@@ -47,6 +48,8 @@ export interface MixState extends LoopCounts {
   readonly agent: AgentId
   /** Whether mail takes other mixes, because loops through this one are lost. */
   readonly isAvoided: boolean
+  /** Its place on all paths, from 1. Only with the setting `mix.authorities`. */
+  readonly layer?: number
 }
 
 export class MixPaths {
@@ -67,8 +70,11 @@ export class MixPaths {
   get states(): readonly MixState[] {
     const nowMs = this.#parts.clock.monotonicMs()
     const avoided = this.#avoided()
-    return this.present().map((agent) => {
-      return { agent, ...this.#loops.countsOf(agent, nowMs), isAvoided: avoided.includes(agent) }
+    return this.usable().map((agent) => {
+      const layer =
+        1 + (this.#parts.directory.layers?.findIndex((one) => one.includes(agent)) ?? -1)
+      const state = { ...this.#loops.countsOf(agent, nowMs), isAvoided: avoided.includes(agent) }
+      return { agent, ...state, ...(layer > 0 && { layer }) }
     })
   }
 
@@ -78,7 +84,23 @@ export class MixPaths {
     return keyExchange === 'hybrid' ? all : all.filter((id) => offerBy(agent, id) !== undefined)
   }
 
-  /** The same agents with their keys. All that are missing are asked for at once, so that none stands out. */
+  /** Of these, the agents that paths may pass. */
+  usable(without?: AgentId): readonly AgentId[] {
+    const listed = this.#parts.directory.layers?.flat()
+    return this.present(without).filter((agent) => listed?.includes(agent) ?? true)
+  }
+
+  /** Returns why there is no path to another agent, or this one; undefined if there is one. */
+  obstacleTo(other?: AgentId): string | undefined {
+    const present = this.present(other)
+    if (present.length < mixesOnPath) return tooFewMixes
+    const { layers = [] } = this.#parts.directory
+    const empty = layers.findIndex((layer) => !layer.some((agent) => present.includes(agent)))
+    if (empty === -1) return undefined
+    return `layer ${empty + 1} has no other mix that is there and that most of mix.authorities have signed`
+  }
+
+  /** The agents that are there, with their keys. All that are missing are asked for at once, so that none stands out. */
   async all(): Promise<readonly RelayAgent[]> {
     const found = await relayAgents(this.#parts.agent, { service: 'mix' }, this.#parts.random)
     const present = new Set(this.present())
@@ -106,11 +128,14 @@ export class MixPaths {
 
   /** The mixes between this agent and another, in either direction. Rejects if there are too few. */
   async between(other: AgentId): Promise<readonly RelayAgent[]> {
-    let mixes = (await this.all()).filter(({ agent }) => agent !== other)
-    for (const avoided of this.#avoided())
-      if (mixes.length > mixesOnPath) mixes = mixes.filter(({ agent }) => agent !== avoided)
-    if (mixes.length < mixesOnPath) throw new Error(tooFewMixes)
-    return await this.#parts.draw.among(mixes, { count: mixesOnPath, to: other })
+    const { draw, directory } = this.#parts
+    const mixes = (await this.all()).filter(({ agent }) => agent !== other)
+    const path =
+      directory.layers === undefined
+        ? await draw.among(this.#working(mixes, mixesOnPath), { count: mixesOnPath, to: other })
+        : await this.#byLayers(mixes, other, (layer) => this.#working(layer, 1))
+    if (path.length < mixesOnPath) throw new Error(this.obstacleTo(other) ?? tooFewMixes)
+    return path
   }
 
   /** The mixes of a loop, with `through` among them. Undefined if there are too few. */
@@ -118,6 +143,13 @@ export class MixPaths {
     const { draw, random } = this.#parts
     const all = await this.all()
     if (all.length < mixesOnPath) return undefined
+    if (this.#parts.directory.layers !== undefined) {
+      const path = await this.#byLayers(all, undefined, (layer) => {
+        const wanted = layer.filter(({ agent }) => agent === through)
+        return wanted.length > 0 ? wanted : layer
+      })
+      return path.length < mixesOnPath ? undefined : path
+    }
     const fixed = all.filter(({ agent }) => agent === through)
     const others = all.filter(({ agent }) => agent !== through)
     const drawn = await draw.among(others, { count: mixesOnPath - fixed.length, fixed })
@@ -140,10 +172,33 @@ export class MixPaths {
     if (isLost) this.#verdict = undefined
   }
 
+  /** One mix of each layer that has any, from those that `narrow` leaves of it. */
+  async #byLayers(
+    mixes: readonly RelayAgent[],
+    to: AgentId | undefined,
+    narrow: (layer: readonly RelayAgent[]) => readonly RelayAgent[],
+  ): Promise<readonly RelayAgent[]> {
+    const { draw, directory } = this.#parts
+    const path: RelayAgent[] = []
+    for (const layer of directory.layers ?? []) {
+      const open = narrow(mixes.filter(({ agent }) => layer.includes(agent)))
+      path.push(...(await draw.among(open, { count: 1, fixed: path, to })))
+    }
+    return path
+  }
+
+  /** Leaves out the mixes that drop packets, as long as `count` remain. */
+  #working(all: readonly RelayAgent[], count: number): readonly RelayAgent[] {
+    let mixes = all
+    for (const avoided of this.#avoided())
+      if (mixes.length > count) mixes = mixes.filter(({ agent }) => agent !== avoided)
+    return mixes
+  }
+
   #avoided(): readonly AgentId[] {
     const atMs = this.#parts.clock.monotonicMs()
     if (this.#verdict === undefined || atMs - this.#verdict.atMs >= verdictMs) {
-      const present = this.present()
+      const present = this.usable()
       const most = Math.floor(present.length * avoidedShareMax)
       this.#verdict = { atMs, avoided: this.#loops.droppers(present, atMs).slice(0, most) }
     }
@@ -151,4 +206,4 @@ export class MixPaths {
   }
 }
 
-export const tooFewMixes: string = `mixes need ${mixesOnPath} other agents that are there`
+const tooFewMixes = `mixes need ${mixesOnPath} other agents that are there`

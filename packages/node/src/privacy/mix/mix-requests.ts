@@ -33,7 +33,7 @@ import {
 import { NodeError } from '../../errors.ts'
 import { attemptsMax, growth } from './mix-mail.ts'
 import type { MixOutlet } from './mix-outlet.ts'
-import { type MixEnd, type MixPaths, mixesOnPath, tooFewMixes } from './mix-paths.ts'
+import type { MixEnd, MixPaths } from './mix-paths.ts'
 
 /** Encrypted mail never begins with this. */
 export const requestMark = 255
@@ -143,7 +143,8 @@ export class MixRequests implements Disposable {
     const to = await paths.endAt(peer)
     if (to === undefined || !paths.present().includes(peer))
       throw new NodeError('NODE_PEER', `${peer} is no member of the mesh that is there and mixes`)
-    if (paths.present(peer).length < mixesOnPath) throw new NodeError('NODE_PEER', tooFewMixes)
+    const obstacle = paths.obstacleTo(peer)
+    if (obstacle !== undefined) throw new NodeError('NODE_PEER', obstacle)
     const [parts, answer] = [new MessageParts(), Promise.withResolvers<Uint8Array>()]
     const question: Question = {
       ...{ id: random.fill(new Uint8Array(idBytes)), to, service: name, payload, tags: [] },
