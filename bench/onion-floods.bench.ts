@@ -12,6 +12,8 @@ const relays = 5
 const calm = 'no flood'
 /** More than all relays together take from one peer. A route that is refused is tried four times. */
 const perSecond = 120
+/** A flooder that gets too little time from the system makes fewer, and the other figures say nothing then. */
+const attemptsMin = 100
 /** In this time, the flood has used up what the relays allow at once, or they allow it again. */
 const settleMs = 6000
 
@@ -48,7 +50,11 @@ export const bench: Bench = defineBench({
           { metric: `flood of ${kind}: request, 99th percentile`, unit: 'ms', goals },
           { metric: `flood of ${kind}: new call, median`, unit: 'ms', goals },
           { metric: `flood of ${kind}: new call, slowest of 12`, unit: 'ms', goals },
-          { metric: `flood of ${kind}: attempts of the flooder`, unit: '/s' },
+          {
+            metric: `flood of ${kind}: attempts of the flooder`,
+            unit: '/s',
+            goals: [{ atLeast: attemptsMin }],
+          },
         ],
         contenders: [
           { name: 'myelin', sample: sample(kind) },

@@ -1,6 +1,7 @@
 // A member of the mesh that floods the others with routes, or a dark domain with announcements, at a steady rate. It
 // enters at every relay, and does not wait for answers.
 
+import { constants, getPriority, setPriority } from 'node:os'
 import { silentLogger as logger } from '@myelin/base'
 import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
 import { agentIdOf } from '@myelin/identity'
@@ -13,12 +14,16 @@ import { circuitsAmong, hostOf } from './members.ts'
 export type FloodKind = 'extends' | 'introductions'
 
 const announcementBytes = 1280
+const { PRIORITY_LOW } = constants.priority
+const lowPriority = Math.min(PRIORITY_LOW, getPriority() + PRIORITY_LOW)
 
 /** `stop` returns how many attempts there were in a second. */
 export async function startFlood(
   agent: NodeAgent,
   { kind, address, perSecond }: { kind: FloodKind; address: string; perSecond: number },
 ): Promise<{ stop(): number }> {
+  // A flooder has a machine of its own. What it computes itself must not count as harm that it does to others.
+  setPriority(lowPriority)
   const relays = await relayAgents(hostOf(agent), { service: 'onion' }, random)
   const points = await pointsOf(agent, address)
   const attack = async (turn: number) => {
