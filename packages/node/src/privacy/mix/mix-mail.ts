@@ -6,14 +6,10 @@ import { type AgentId, agentIdOf, inspectSealedMail, type TrustStore } from '@my
 import { type MixMessage, mixMessageIdBytes, splitMessage } from '@myelin/privacy'
 import { offerBy, type RelayHost } from '../relay-agents.ts'
 import type { MixArrivals } from './mix-arrivals.ts'
-import type { MixOutlet } from './mix-outlet.ts'
+import { attemptsMax, growth, type MixOutlet } from './mix-outlet.ts'
 import type { MixPaths } from './mix-paths.ts'
 import type { MixProviders } from './mix-providers.ts'
 
-/** How often a message is sent until its recipient answers. */
-export const attemptsMax = 5
-/** How much longer each attempt waits than the one before: a slow network gets slower if all is sent again at once. */
-export const growth = 1.5
 /** The content of the packet with which a recipient answers. Parts of messages are longer. */
 export const answerBytes: number = mixMessageIdBytes + 1
 

@@ -8,6 +8,10 @@ import type { MixArrivals } from './mix-arrivals.ts'
 import { probeBytes } from './mix-audit.ts'
 import { type MixEnd, type MixPaths, mixesOnPath } from './mix-paths.ts'
 
+/** How often a message is sent until its recipient answers. */
+export const attemptsMax = 5
+/** How much longer each attempt waits than the one before: a slow network gets slower if all is sent again at once. */
+export const growth = 1.5
 const agentBytes = 32
 /** How long the way to another agent and back may take, apart from delays. */
 const wayMs = 5000

@@ -31,8 +31,7 @@ import {
   splitMessage,
 } from '@myelin/privacy'
 import { NodeError } from '../../errors.ts'
-import { attemptsMax, growth } from './mix-mail.ts'
-import type { MixOutlet } from './mix-outlet.ts'
+import { attemptsMax, growth, type MixOutlet } from './mix-outlet.ts'
 import type { MixEnd, MixPaths } from './mix-paths.ts'
 
 /** Encrypted mail never begins with this. */
