@@ -4,7 +4,8 @@ import assert from 'node:assert/strict'
 import { XWingKeyPair } from '@myelin/crypto'
 import { SeededRandom } from '@myelin/testkit'
 import type { MixHop } from '../src/mix/header.ts'
-import { type OpenedPacket, openAnyMixPacket } from '../src/mix/packet.ts'
+import type { OpenedPacket } from '../src/mix/layer-opener.ts'
+import { openAnyMixPacket } from '../src/mix/packet.ts'
 
 export const random: SeededRandom = new SeededRandom('mix')
 export const bytes = (length: number): Uint8Array => random.fill(new Uint8Array(length))
