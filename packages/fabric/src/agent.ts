@@ -22,6 +22,7 @@ import type {
   Handler,
   MailSendOptions,
   MessageOptions,
+  PathOptions,
   PayloadOf,
   Received,
   SendOptions,
@@ -131,7 +132,7 @@ export interface Agent extends AsyncDisposable {
     to: PeerTarget,
     type: Type,
     payloads: readonly PayloadOf<Type>[],
-    options?: DeliveryOptions,
+    options?: DeliveryOptions & PathOptions,
   ): Promise<void>
 
   /** Sends a request and resolves with the answer. The default timeout is 60 s. */
@@ -139,11 +140,11 @@ export interface Agent extends AsyncDisposable {
     to: PeerTarget,
     type: Type,
     payload: PayloadOf<Type>,
-    options?: MessageOptions & RequestOptions,
+    options?: MessageOptions & PathOptions & RequestOptions,
   ): Promise<Received<AnswerOf<Type>>>
 
   /** Opens a stream to the peer's stream handler for the type. */
-  stream(to: PeerTarget, type: string): Promise<SessionStream>
+  stream(to: PeerTarget, type: string, options?: PathOptions): Promise<SessionStream>
 
   /** The UDP addresses on which this agent receives datagrams. */
   readonly datagramAddresses: readonly string[]

@@ -134,6 +134,7 @@ export {
   topicsOf,
   udpOf,
 } from './member-groups.ts'
+export type { HiddenRoutes } from './messages/circuit-path.ts'
 export type { Deliverable, DispatchCounts } from './messages/dispatcher.ts'
 export type {
   AnswerOf,
@@ -141,6 +142,7 @@ export type {
   Handler,
   MailSendOptions,
   MessageOptions,
+  PathOptions,
   PayloadOf,
   Received,
   SendOptions,

@@ -57,6 +57,14 @@ export {
   type TicketCarrier,
 } from './htx/ticket-carriers.ts'
 export { cellBytes, hopDelayMsMax, mixHopsMax, onionHopsMax, ticketWorkBitsMax } from './limits.ts'
+export {
+  isCurrentMixList,
+  type MixList,
+  type MixListFault,
+  mixLayers,
+  openMixList,
+  signMixList,
+} from './mix/directory.ts'
 export { delayInput, drawnDelay } from './mix/drawn-delay.ts'
 export { exponential } from './mix/exponential.ts'
 export {
@@ -67,17 +75,17 @@ export {
   type MixKeyPair,
 } from './mix/format.ts'
 export { type MixHop, type MixPacketOptions, mixRuns } from './mix/header.ts'
+export type { MixFault, OpenedPacket } from './mix/layer-opener.ts'
 export { type LoopCounts, LoopRecord } from './mix/loop-record.ts'
 export { MixNode, type MixNodeParts, type MixRefusal, type MixRun } from './mix/mix-node.ts'
 export {
   createMixPacket,
   createTaggedPacket,
-  type MixFault,
   mixDataBytes,
   mixPacketBytes,
-  type OpenedPacket,
   openAnyMixPacket,
   openMixPacket,
+  peekMixPacket,
   type TaggedPacket,
 } from './mix/packet.ts'
 export {

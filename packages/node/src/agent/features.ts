@@ -49,16 +49,17 @@ export async function openFeatures(parts: FeatureParts): Promise<void> {
     await agent.listen(tunnelAddress(agent.id))
     agent.mesh = agent.use(new AgentMesh({ agent, ...state }))
     tellLinks(named)
-    if (configuration.onion.isOn) agent.onion?.serve()
+    agent.onion?.serve(configuration.onion.isOn)
     if (configuration.mix.isOn && agent.onion !== undefined) {
       const { openAgentMix } = await import('../privacy/mix/agent-mix.ts')
-      const { recordOf, take } = agent.relay
+      const { recordOf, takeMixed: take, service: relay } = agent.relay
       const parts = {
         agent,
         signer: home.keys,
         trust: home.trust,
         recordOf,
         take,
+        relay,
         ...configuration.mix,
       }
       const run = { number: agent.mesh.offer.run, isFirst: home.isNew }

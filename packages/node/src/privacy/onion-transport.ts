@@ -14,6 +14,8 @@ import {
 import type { Circuits } from './circuits.ts'
 import { OnionStream } from './onion-stream.ts'
 
+/** The name of the transport, as `PeerInfo.transport` shows it. */
+export const onionTransportName = 'onion'
 const prefix = '/onion/p2p/'
 
 export interface OnionTransportParts {
@@ -28,9 +30,14 @@ export function onionAddress(agent: AgentId): string {
   return `${prefix}${agent}`
 }
 
+/** The address of a hidden peer says nothing about where it is, and must not replace those that do. */
+export function withoutOnions(addresses: readonly string[]): readonly string[] {
+  return addresses.filter((address) => !address.startsWith(prefix))
+}
+
 export class OnionTransport implements StreamTransport {
   readonly kind = 'stream'
-  readonly name = 'onion'
+  readonly name = onionTransportName
   readonly #parts: OnionTransportParts
 
   constructor(parts: OnionTransportParts) {
