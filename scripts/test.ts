@@ -7,7 +7,7 @@
 //   … --slowest                     lists the files that took longest, too
 
 import { execFileSync } from 'node:child_process'
-import { globSync, mkdirSync, writeFileSync } from 'node:fs'
+import { existsSync, globSync, mkdirSync, writeFileSync } from 'node:fs'
 import { enableCompileCache } from 'node:module'
 import { dirname, join, relative, resolve } from 'node:path'
 import { run } from 'node:test'
@@ -41,6 +41,8 @@ const millisecondsOf = new Map<string, number>()
 const words = process.argv.slice(2).filter((word) => word !== '--slowest')
 const select = words.length === 1 ? selections[words[0] ?? ''] : undefined
 const files = select?.() ?? (words.length > 0 ? words : everything)
+const missing = files.filter((path) => !existsSync(path))
+if (missing.length > 0) throw new Error(`there is no file ${missing.join(', ')}`)
 const startedMs = performance.now()
 // What computes for long begins first, so that nothing waits for it in the end.
 const isLong = (path: string) => /\.(?:sim|fuzz)\.test\.ts$/.test(path)
