@@ -70,8 +70,16 @@ export interface MailBatch {
 
 // ── Paths ────────────────────────────────────────────────────────────────────────────────────────────────
 
-/** The names of all paths. */
-export const mailPathNames = ['direct', 'relay', 'bundle', 'group', 'mix', 'circuit'] as const
+/** The names of all paths. `onion` is for a path of your own that hides who writes. */
+export const mailPathNames = [
+  'direct',
+  'relay',
+  'bundle',
+  'group',
+  'mix',
+  'onion',
+  'circuit',
+] as const
 /** One of `mailPathNames`. */
 export type MailPathName = (typeof mailPathNames)[number]
 

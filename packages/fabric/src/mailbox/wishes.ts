@@ -10,7 +10,7 @@ const answerPrefix = 'answer/'
 
 /** Whether a path hides who writes to whom. */
 export function hides(path: PathWish | undefined): path is MailPathName {
-  return path === 'mix' || path === 'circuit'
+  return path === 'mix' || path === 'onion' || path === 'circuit'
 }
 
 export class Wishes {
@@ -88,7 +88,5 @@ export function* keptAnswerPaths(
 }
 
 function pathOf(text: string): MailPathName | undefined {
-  // Stores may have `circuit` under this name.
-  if (text === 'onion') return 'circuit'
   return mailPathNames.find((name) => name === text)
 }
