@@ -103,6 +103,15 @@ test('a stream follows either side to a new address within a second', async () =
   assert.ok((await transfer(100 * kib)) < 6_000)
 })
 
+test('a stream does not follow to an address that is denied', async () => {
+  const { world, simulation, east, west, client, server } = await connected(1, { delayMs: 10 })
+  west.denied = /203\.0\.113\./
+  east.host = '203.0.113.1'
+  client.stream.write(new Uint8Array(kib))
+  await simulation.advance(3_000)
+  assert.deepEqual([server.bytes, world.sent.filter(({ to }) => west.denied.test(to))], [0, []])
+})
+
 test('a packet with a false sender gets one probe that is no larger, and a recorded one nothing', async () => {
   const { world, simulation, east, west, client, server } = await connected(1, { delayMs: 10 })
   const victim = '/ip4/203.0.113.9/udp/5000'

@@ -59,6 +59,8 @@ export class Machine {
   readonly sockets = new Map<number, DatagramHandlers>()
   readonly system
   readonly guesses = new TokenBucket(guessRate, 0)
+  /** Addresses that its access rules deny. */
+  denied = /^$/
   readonly #world: HoleWorld
   #nextPort = 40_000
   #freeAtMs = 0
@@ -73,7 +75,8 @@ export class Machine {
   async hole(isInitiator: boolean): Promise<Hole> {
     const { clock, random } = this.system
     const [secret, port] = [new Uint8Array(32).fill(7), await this.ports.main(4)]
-    return new Hole({ secret, isInitiator, port, clock, random })
+    const admits = (address: string) => !this.denied.test(address)
+    return new Hole({ secret, isInitiator, port, clock, random, admits })
   }
 
   #transport(): DatagramTransport {

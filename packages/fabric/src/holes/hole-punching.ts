@@ -213,11 +213,11 @@ export class HolePunching implements AgentNat, Disposable {
 
   /** Resolves with the open hole, and rejects with the reason why there is none. */
   async #meet({ peer, port, own, theirs, isInitiator, startedMs }: Meeting): Promise<Hole> {
-    const { clock, random } = this.#parts
+    const { clock, random, admits } = this.#parts
     const [first, second] = isInitiator ? [own, theirs] : [theirs, own]
     const secret = hkdfExtract('sha256', second.secret, first.secret)
     wipe(own.secret)
-    const hole = new Hole({ secret, isInitiator, port, clock, random })
+    const hole = new Hole({ secret, isInitiator, port, clock, random, admits })
     try {
       const shared = { guesses: this.#guesses, signal: this.#closing.signal }
       const way = await punch({ ...this.#parts, ...shared, hole, own, peer: theirs, isInitiator })

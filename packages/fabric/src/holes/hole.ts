@@ -19,6 +19,8 @@ export interface HoleParts {
   readonly port: HolePort
   readonly clock: Clock
   readonly random: Random
+  /** Whether the access rules permit an address. By default, they permit all. */
+  readonly admits?: (address: string) => boolean
 }
 
 export interface HoleHandlers {
@@ -91,6 +93,7 @@ export class Hole implements Disposable {
   }
 
   readonly #take = (frame: HoleFrame, from: Path): void => {
+    if (!isSame(from, this.#path) && this.#parts.admits?.(from.address) === false) return
     switch (frame.kind) {
       case 'probe':
       case 'counterprobe':
