@@ -35,6 +35,29 @@ test('one peer cannot take the routes of others, and routes that lead nowhere en
   assert.equal((await simulation.complete(answered, patienceMs, 'an answer')).type, 'echo')
 })
 
+test('a few peers cannot take all routes of an agent', async () => {
+  const simulation = new Simulation({ seed: 23 })
+  const names = ['ann', 'ben', 'cem', 'dan', 'eve', 'fay']
+  const agents = [...(await privateSwarm(simulation, { names })).values()]
+  const [relay, late, ...greedy] = agents as [NodeAgent, NodeAgent, ...NodeAgent[]]
+  const ask = async (from: NodeAgent, count: number) => {
+    const opened = Array.from({ length: count }, () => from.stream(relay.id, 'onion'))
+    await simulation.complete(Promise.all(opened), patienceMs, 'streams')
+    await simulation.advance(50)
+  }
+  for (const [count, pauseMs] of [
+    [100, 4_500],
+    [85, 3_800],
+    [71, 0],
+  ] as const) {
+    for (const one of greedy) await ask(one, count)
+    await simulation.advance(pauseMs)
+  }
+  assert.equal(relay.network.onion.routes, 1024)
+  await ask(late, 10)
+  assert.equal(relay.network.onion.routes, 1024 + 4)
+})
+
 test('each peer has an allowance of its own, which fills up again', () => {
   const simulation = new Simulation({ seed: 22 })
   const { clock } = simulation.host('ann').ports

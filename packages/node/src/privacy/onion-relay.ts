@@ -11,6 +11,8 @@ import { cut, OnionHop, type OnionHopParts, onionStreamType } from './onion-hop.
 import { RouteShares } from './route-shares.ts'
 
 const routesMax = 1024
+/** Further routes, for peers that have few. Otherwise four peers could take all of them. */
+const reserve = { routes: 256, peerRoutesMax: 4 }
 /** The routes that may come from one peer. */
 const peerShare = { routesMax: 256, rate: { perSecond: 20, burst: 100 } }
 /**
@@ -58,7 +60,7 @@ export class OnionRelay implements Disposable {
 
   async #admit(stream: SessionStream, from: AgentId): Promise<void> {
     using shares = new DisposableStack()
-    if (this.routes >= routesMax || !shares.use(this.#incoming.take(from))) return cut(stream)
+    if (!this.#hasRoomFor(from) || !shares.use(this.#incoming.take(from))) return cut(stream)
     const mayExtend = (to: AgentId) => shares.use(this.#onward.take(`${from} ${to}`)) !== undefined
     this.routes += 1
     try {
@@ -66,6 +68,11 @@ export class OnionRelay implements Disposable {
     } finally {
       this.routes -= 1
     }
+  }
+
+  #hasRoomFor(peer: AgentId): boolean {
+    const hasFew = this.#incoming.routesOf(peer) < reserve.peerRoutesMax
+    return this.routes < routesMax + (hasFew ? reserve.routes : 0)
   }
 
   async #serve(stream: SessionStream, mayExtend: OnionHopParts['mayExtend']): Promise<void> {

@@ -18,16 +18,20 @@ export class RouteShares {
     this.#allowance = new PeerAllowance(clock, rate)
   }
 
+  routesOf(party: string): number {
+    return this.#routes.get(party) ?? 0
+  }
+
   /** Counts a route until disposed. Returns undefined if the party has had its share. */
   take(party: string): Disposable | undefined {
-    const isFull = (this.#routes.get(party) ?? 0) >= this.#routesMax
+    const isFull = this.routesOf(party) >= this.#routesMax
     if (isFull || !this.#allowance.take(party)) return undefined
     this.#count(party, 1)
     return { [Symbol.dispose]: () => this.#count(party, -1) }
   }
 
   #count(party: string, change: number): void {
-    const routes = (this.#routes.get(party) ?? 0) + change
+    const routes = this.routesOf(party) + change
     if (routes > 0) this.#routes.set(party, routes)
     else this.#routes.delete(party)
   }
