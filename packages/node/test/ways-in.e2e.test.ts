@@ -41,6 +41,8 @@ const common = [
   'browser/src/admission.ts',
   'fabric/src/connections/connections.ts',
   'fabric/src/fabric.ts',
+  // It asks only what may leave.
+  'fabric/src/messages/early.ts',
   'node/src/admission/peer-judge.ts',
 ]
 
