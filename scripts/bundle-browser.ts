@@ -3,13 +3,24 @@
 
 import assert from 'node:assert/strict'
 import { resolve } from 'node:path'
-import { rolldown } from 'rolldown'
+import { type Plugin, rolldown } from 'rolldown'
 
 const root = resolve(import.meta.dirname, '..')
 
 /** Older browsers lack the two symbols, by which `using` finds what it has to call. */
 const banner = `Symbol.dispose ??= Symbol('Symbol.dispose')
 Symbol.asyncDispose ??= Symbol('Symbol.asyncDispose')`
+
+/** Addresses load every encoding there is, for the hashes of certificates, which are written in one of these two. */
+const fewBases: Plugin = {
+  name: 'few-bases',
+  load: (path) =>
+    /multiformats.dist.src.basics\.js$/.test(path)
+      ? `import { base32 } from './bases/base32.js'
+        import { base64url } from './bases/base64.js'
+        export const bases = { base32, base64url }`
+      : undefined,
+}
 
 export interface BrowserBundle {
   readonly code: string
@@ -26,6 +37,7 @@ export async function bundleBrowser(
     input: resolve(root, entry),
     cwd: root,
     platform: 'browser',
+    plugins: [fewBases],
     resolve: { conditionNames: ['browser', '@myelin/source', 'import'] },
     transform: { target: 'es2023' },
     // Nothing of these modules may be left after what no page uses is dropped.

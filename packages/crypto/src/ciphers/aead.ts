@@ -14,7 +14,7 @@
 
 import { equalBytes, utf8Encode } from '@myelin/base'
 import { hchacha } from '@noble/ciphers/chacha.js'
-import { createCipheriv, createDecipheriv } from '#platform'
+import { createCipheriv, createDecipheriv, hasOpenssl } from '#platform'
 import { requireLength } from '../errors.ts'
 import { aeadTagBytes } from '../limits.ts'
 import { type ChaChaWasm, chachaWasmEngine } from './chacha-wasm.ts'
@@ -226,7 +226,7 @@ function chachaWasm(): ChaChaWasm | undefined {
 }
 
 function allEngines(): Engines {
-  engines ??= enginesThatAgree(opensslEngines() ?? {})
+  engines ??= hasOpenssl ? enginesThatAgree(opensslEngines() ?? {}) : {}
   return engines
 }
 

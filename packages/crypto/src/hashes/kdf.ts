@@ -3,7 +3,7 @@
 // directly if possible (openssl-sha256.ts, openssl-hmac.ts).
 
 import { concatBytes, equalBytes } from '@myelin/base'
-import { argon2Sync, createHmac, hash, hkdfSync } from '#platform'
+import { argon2Sync, createHmac, hash, hasOpenssl, hkdfSync } from '#platform'
 import { CryptoError } from '../errors.ts'
 import {
   argon2MemoryKibMax,
@@ -48,7 +48,7 @@ export function digest(name: HashName, data: Uint8Array): Uint8Array {
 
 /** Returns the SHA-256 of `data` and `more`, which need not be joined for this. */
 export function sha256(data: Uint8Array, more?: Uint8Array): Uint8Array {
-  hashEngine ??= hashThatAgrees(opensslSha256()) ?? null
+  hashEngine ??= (hasOpenssl ? hashThatAgrees(opensslSha256()) : null) ?? null
   const all = () => (more === undefined ? data : concatBytes(data, more))
   return hashEngine?.(data, more) ?? digest('sha256', all())
 }
@@ -105,7 +105,7 @@ function nodeHmac(name: HashName, key: Uint8Array, parts: readonly Uint8Array[])
 let engine: HmacEngine | null | undefined
 
 function sha256Engine(): HmacEngine | null {
-  engine ??= hmacThatAgrees(opensslHmac()) ?? null
+  engine ??= (hasOpenssl ? hmacThatAgrees(opensslHmac()) : null) ?? null
   return engine
 }
 

@@ -131,3 +131,5 @@ export function createECDH(): never {
 }
 
 export const ECDH = { convertKey: createECDH } as const
+
+export const hasOpenssl: boolean = false

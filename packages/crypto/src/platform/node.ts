@@ -26,3 +26,6 @@ export {
  * in OpenSSL (docs/decisions/0013).
  */
 export const wasmAeadBytesMax = 4096
+
+/** Whether it is worth looking for OpenSSL. If not, a bundler leaves out the code that calls it. */
+export const hasOpenssl: boolean = true
