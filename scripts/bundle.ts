@@ -2,9 +2,10 @@
 // one file of its own, so that a program has one copy of each class. They are called .mjs, which spares Node a look into
 // package.json for each of them.
 
+import assert from 'node:assert/strict'
 import { cpSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, relative, resolve, sep } from 'node:path'
-import { type OutputOptions, type Plugin, rolldown } from 'rolldown'
+import { type OutputChunk, type OutputOptions, type Plugin, rolldown } from 'rolldown'
 import { bundleBrowser } from './bundle-browser.ts'
 import { commandThreads, threads } from './release/contents.ts'
 
@@ -132,8 +133,19 @@ export async function write(
     ...output,
   })
   const chunks = written.output.filter((file) => file.type === 'chunk')
+  requireThreadsApart(chunks)
   for (const { fileName, code } of chunks) writeFileSync(join(folder, fileName), inAscii(code))
   return chunks.flatMap(({ moduleIds }) => moduleIds)
+}
+
+/** A thread starts to work when it is loaded, so nothing else may need a file that it is in. */
+function requireThreadsApart(chunks: readonly OutputChunk[]): void {
+  for (const [name, path] of Object.entries(threads)) {
+    const holder = chunks.find(({ moduleIds }) => moduleIds.includes(resolve(root, path)))
+    const users = chunks.filter(({ imports }) => holder && imports.includes(holder.fileName))
+    const other = users.find((chunk) => chunk.name !== name)
+    assert.ok(other === undefined, `${other?.fileName} would run the thread ${name}`)
+  }
 }
 
 /** What an error's stack names: the workspace and the last of the modules in there. */

@@ -114,7 +114,7 @@ export {
   type NoiseProtocol,
   parseProtocolName,
 } from './noise/protocol-name.ts'
-export { busyXWingKey, type XWingOpener } from './public-keys/busy-xwing.ts'
+export type { XWingOpener } from './public-keys/busy-xwing.ts'
 export {
   Ed25519KeyPair,
   isAcceptableEd25519,

@@ -4,7 +4,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { hexDecode } from '@myelin/base'
 import { loadNodeFfi, systemRandom as random } from '@myelin/base/system'
-import { busyXWingKey, encapsulateXWing, XWingKeyPair, xWingCiphertextBytes } from '@myelin/crypto'
+import { encapsulateXWing, XWingKeyPair, xWingCiphertextBytes } from '@myelin/crypto'
+import { busyXWingKey } from '@myelin/crypto/busy-xwing'
 
 const seed = new Uint8Array(32).fill(9)
 const pair = XWingKeyPair.fromSeed(seed)

@@ -2,7 +2,8 @@
 
 import { parentPort, workerData } from 'node:worker_threads'
 import { systemRandom } from '@myelin/base/system'
-import { busyXWingKey, wipe } from '@myelin/crypto'
+import { wipe } from '@myelin/crypto'
+import { busyXWingKey } from '@myelin/crypto/busy-xwing'
 import { peekMixPacket } from '@myelin/privacy'
 import { PacketBatch } from './packet-batch.ts'
 
