@@ -37,7 +37,7 @@ test('one peer cannot take the routes of others, and routes that lead nowhere en
 
 test('a few peers cannot take all routes of an agent', async () => {
   const simulation = new Simulation({ seed: 23 })
-  const names = ['ann', 'ben', 'cem', 'dan', 'eve', 'fay']
+  const names = ['ann', 'ben', 'cem', 'dia', 'eva', 'fay'] as const
   const agents = [...(await privateSwarm(simulation, { names })).values()]
   const [relay, late, ...greedy] = agents as [NodeAgent, NodeAgent, ...NodeAgent[]]
   const ask = async (from: NodeAgent, count: number) => {
