@@ -27,3 +27,15 @@ test('keys for which every value would be right, and proofs of other lengths, ar
   for (const changed of [proof.subarray(1), new Uint8Array(80), new Uint8Array(80).fill(255)])
     assert.equal(verifyVrf(suite, publicKey, input, changed), undefined)
 })
+
+test('a response beyond the order of the group is refused, though it stands for the same number', () => {
+  const input = new Uint8Array(0)
+  const { publicKey, proof } = proveVrf(suite, new Uint8Array(32).fill(5), input)
+  // RFC 8032 §5.1
+  const order = 2n ** 252n + 27742317777372353535851937790883648493n
+  const response = proof.subarray(48).reduceRight((sum, byte) => (sum << 8n) | BigInt(byte), 0n)
+  const larger = proof.map((byte, i) =>
+    i < 48 ? byte : Number(((response + order) >> BigInt(8 * (i - 48))) & 255n),
+  )
+  assert.equal(verifyVrf(suite, publicKey, input, larger), undefined)
+})
