@@ -39,8 +39,10 @@ export function compliance({ language, needs, folder, build, driver }: Complianc
     for (const { title, steps } of readCases()) {
       await t.test(title, async () => {
         try {
-          for (const { program, command, result } of steps)
-            matches(await drivers.run(program, command), place(result, scene.places), command)
+          for (const [i, step] of steps.entries()) {
+            const actual = await take(step, drivers, steps[i - 1])
+            matches(actual, place(step.result, scene.places), step.command)
+          }
           await drivers.close()
         } catch (error) {
           drivers.kill()
@@ -89,6 +91,21 @@ interface Step {
   readonly program: string
   readonly command: string
   readonly result: string
+}
+
+/** Nothing confirms that a program has left, so the agent may still count it as the handler of its type. */
+async function take(
+  { program, command, result }: Step,
+  drivers: Drivers,
+  before?: Step,
+): Promise<string> {
+  for (let tries = 0; ; tries += 1) {
+    const actual = await drivers.run(program, command)
+    const isTaken = actual === 'error FABRIC_HANDLER_EXISTS'
+    const isGivenToIt = before?.command === 'close' && actual.startsWith('ok call-back error')
+    if (actual === result || !(isTaken || isGivenToIt) || tries === 100) return actual
+    await setTimeout(50)
+  }
 }
 
 /** Reads cases.txt, whose head describes it. */
