@@ -9,6 +9,7 @@
  * ```
  */
 export { type AeadSubject, aeadCompliance } from './aead-compliance.ts'
+export { type EventuallyOptions, eventually, patientMs } from './eventually.ts'
 export {
   describeFailure,
   type FuzzOptions,

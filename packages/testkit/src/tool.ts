@@ -3,6 +3,7 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { homedir } from 'node:os'
 import { delimiter, join } from 'node:path'
+import { patientMs } from './eventually.ts'
 
 /** The result of a program. */
 export interface ToolRun {
@@ -24,7 +25,7 @@ export interface ToolOptions {
   readonly input?: string | Uint8Array
   /** Further environment variables. */
   readonly environment?: Readonly<Record<string, string>>
-  /** How long the program may run, in ms; one minute by default. */
+  /** How long the program may run, in ms; by default one minute, stretched by `patientMs`. */
   readonly timeoutMs?: number
 }
 
@@ -53,7 +54,7 @@ export function skipWithoutTool(name: string): string | false {
 export function runTool(
   name: string,
   words: readonly string[],
-  { cwd, input = '', environment, timeoutMs = 60_000 }: ToolOptions = {},
+  { cwd, input = '', environment, timeoutMs = patientMs(60_000) }: ToolOptions = {},
 ): Promise<ToolRun> {
   const env = { ...process.env, ...environment }
   const child = spawn(name, words, { cwd, env, timeout: timeoutMs, killSignal: 'SIGKILL' })
