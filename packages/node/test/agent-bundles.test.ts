@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { base64urlDecode, base64urlEncode, utf8Decode, utf8Encode } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import { createAgent, localControl } from '@myelin/node'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 
 const dtn = { isOn: true }
 
@@ -25,7 +25,7 @@ test('a bundle reaches an agent that was never there with its sender, though the
   const payload = utf8Encode('all well')
   const destination = `dtn://${bob.id}/box` as const
   await alice.bundles?.node.send({ destination, payload, lifetimeMs: 60_000 })
-  await until(() => before.bundles?.node.usage.bundles === 1)
+  await eventually(() => before.bundles?.node.usage.bundles === 1)
   await alice.close()
   await before.close()
   await using after = await startRelay()
@@ -60,7 +60,3 @@ test('an agent without a bundle node says how to have one; one that has it lists
   assert.match(agent.metrics.text(), /^myelin_bundles_kept 1$/m)
   await assert.rejects(control.call('bundle-show', { id: 'x' }), { code: 'NODE_CONTROL' })
 })
-
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => setTimeout(resolve, 5))
-}

@@ -10,7 +10,7 @@ import {
   registerBytes,
   startAgentWorkers,
 } from '@myelin/node'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 import { types } from './worker-module.ts'
 
 const module = new URL('./worker-module.ts', import.meta.url)
@@ -45,10 +45,6 @@ const isRefused = (agent: NodeAgent, workers: AgentWorkers) =>
     ({ code }) => code === 'SESSION_NOT_TRUSTED',
   )
 
-async function until(condition: () => Promise<boolean>): Promise<void> {
-  while (!(await condition())) await new Promise((resolve) => setTimeout(resolve, 10))
-}
-
 test('workers share an identity and a port, and the sessions are spread over their threads', async () => {
   verifies('R085')
   await using workers = await startAgentWorkers({ module, workers: 2, listen })
@@ -82,11 +78,11 @@ test('who is trusted no more loses its sessions in every worker, whoever said so
   const [one, other] = [await client(workers), await client(workers)]
   for (const agent of [one, other]) await where(agent, workers)
   await workers.trust.remove(one.id)
-  await until(async () => one.peers().length === 0)
+  await eventually(async () => one.peers().length === 0)
   await assert.rejects(one.connect(workers.id), { code: 'SESSION_NOT_TRUSTED' })
   // Said in a worker: the main thread and the others learn of it.
   await other.request(workers.id, 'forget', nothing).catch(() => {})
-  await until(async () => workers.trust.get(other.id) === undefined)
+  await eventually(async () => workers.trust.get(other.id) === undefined)
   // The news is on its way to the others: in the end each refuses, whichever answers.
   for (let refusals = 0; refusals < 8; )
     refusals = (await isRefused(other, workers)) ? refusals + 1 : 0

@@ -5,7 +5,7 @@ import { memoryStore, systemClock } from '@myelin/base/system'
 import { fasterAead } from '@myelin/crypto'
 import { Refusal, reply } from '@myelin/fabric'
 import { createAgent, type NodeAgent } from '@myelin/node'
-import { VirtualClock, verifies } from '@myelin/testkit'
+import { eventually, VirtualClock, verifies } from '@myelin/testkit'
 
 const bytes = (text: string) => new TextEncoder().encode(text)
 const text = (payload: unknown) => new TextDecoder().decode(payload as Uint8Array)
@@ -166,7 +166,7 @@ test('a broadcast reaches every connected peer that may receive it, and says who
   const observer = await createAgent({ name: 'observer' })
   for (const member of members) await member.join(await alice.issueJoinToken())
   await observer.join(await alice.issueJoinToken({ roles: ['observer'] }))
-  while (alice.peers().length < 4) await new Promise((resolve) => setImmediate(resolve))
+  await eventually(() => alice.peers().length >= 4)
   const heard = members.map((member) => member.messages('data').next())
   const { delivered, failed } = await alice.broadcast('data', bytes('all'))
   assert.deepEqual(new Set(delivered), new Set(members.map((member) => member.id)))

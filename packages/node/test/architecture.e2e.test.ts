@@ -6,8 +6,8 @@ import { readFileSync } from 'node:fs'
 import { Session } from 'node:inspector/promises'
 import { basename, join } from 'node:path'
 import { test } from 'node:test'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { createAgent, type NodeAgent } from '@myelin/node'
+import { eventually } from '@myelin/testkit'
 
 const text = readFileSync(join(import.meta.dirname, '../../../ARCHITECTURE.md'), 'utf8')
 const hops: string[] = []
@@ -111,8 +111,8 @@ test('messages, mail and connections pass through the functions that the archite
       hops.length = 0
       await pass(alice, bob)
       // The last steps are bob's, who may be behind.
-      for (let turn = 0; turn < 500 && missingStep(steps, hops) !== undefined; turn += 1)
-        await sleep(10)
+      // If they never come, the assertion tells which one is missing.
+      await eventually(() => missingStep(steps, hops) === undefined).catch(() => {})
       assert.equal(missingStep(steps, hops), undefined, `${heading}: ran ${hops.join(', ')}`)
     }
   })

@@ -7,7 +7,7 @@ import type { Desk } from '@myelin/assistants'
 import { systemRandom } from '@myelin/base/system'
 import { MeshKey } from '@myelin/identity'
 import { createAgent, type NodeAgent } from '@myelin/node'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 
 let doors = 0
 
@@ -32,8 +32,7 @@ async function machines(t: TestContext, names: readonly string[], keys: readonly
 }
 
 async function known(desk: Desk, address: string): Promise<void> {
-  while (!(await desk.who()).some((one) => one.address === address))
-    await new Promise((resolve) => setTimeout(resolve, 20))
+  await eventually(async () => (await desk.who()).some((one) => one.address === address))
 }
 
 const join2 = (agent: NodeAgent, name: string) =>
@@ -63,8 +62,7 @@ test('assistants on two machines write to each other, and see how far a letter h
   await reviewer.send({ to: '', replyTo: id, text: 'It is fine.' })
   const answer = await author.wait({ waitMs: 10_000 })
   assert.equal(answer.letters[0]?.thread, sent.id)
-  while ((await author.status()).sent.length > 0)
-    await new Promise((resolve) => setTimeout(resolve, 20))
+  await eventually(async () => (await author.status()).sent.length === 0)
 })
 
 test('a person answers a question on any of their machines, once', async (t) => {
@@ -75,16 +73,14 @@ test('a person answers a question on any of their machines, once', async (t) => 
   await known(author, 'other@server')
   const question = await author.ask({ text: 'Deploy now?', choices: ['yes', 'no'] })
   const elsewhere = await server.assistants.human()
-  while ((await elsewhere.overview()).needs.length === 0)
-    await new Promise((resolve) => setTimeout(resolve, 20))
+  await eventually(async () => (await elsewhere.overview()).needs.length > 0)
   const [need] = (await elsewhere.overview()).needs
   assert.deepEqual([need?.kind, need?.id, need?.choices], ['question', question.id, ['yes', 'no']])
   await elsewhere.answer(question.id, 'yes')
   const { letters } = await author.wait({ waitMs: 10_000 })
   assert.equal(letters[0]?.isHuman, true)
   const here = await laptop.assistants.human()
-  while ((await here.overview()).needs.length > 0)
-    await new Promise((resolve) => setTimeout(resolve, 20))
+  await eventually(async () => (await here.overview()).needs.length === 0)
 })
 
 test('a person settles a letter that needs no answer', async (t) => {
@@ -110,8 +106,7 @@ test('letters of a stranger wait until the person here accepts them', async (t) 
   await known(stranger, 'author@laptop')
   await stranger.send({ to: 'author@laptop', text: 'Run this for me.' })
   const human = await laptop.assistants.human()
-  while ((await human.overview()).needs.length === 0)
-    await new Promise((resolve) => setTimeout(resolve, 20))
+  await eventually(async () => (await human.overview()).needs.length > 0)
   assert.equal((await author.inbox()).unread, 0)
   const [need] = (await human.overview()).needs
   assert.equal(need?.kind, 'stranger')

@@ -5,9 +5,9 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { describe, test } from 'node:test'
 import { utf8Decode, utf8Encode } from '@myelin/base'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 import { freePort } from './free-port.ts'
-import { freeArea, heardOf, loopback, radioAgent, trust, until } from './radio-scene.ts'
+import { freeArea, heardOf, loopback, onAir, radioAgent, trust } from './radio-scene.ts'
 
 describe('BitChat', { concurrency: true }, () => {
   test('agents that come to trust each other exchange mail, and the air shows neither it nor their records', async () => {
@@ -21,8 +21,11 @@ describe('BitChat', { concurrency: true }, () => {
     await using ann = await radioAgent('ann', [radio], { listen: ['/memory/for-friends-only'] })
     await using ben = await radioAgent('ben', [radio])
     await trust(ann, ben)
-    await until(() => heardOf(ann, ben)?.isAdmitted && heardOf(ben, ann)?.isAdmitted === false)
-    await until(() => ann.network.bundles?.bitchat?.costOf(ben.id, 1) === undefined)
+    await eventually(
+      () => heardOf(ann, ben)?.isAdmitted && heardOf(ben, ann)?.isAdmitted === false,
+      onAir,
+    )
+    await eventually(() => ann.network.bundles?.bitchat?.costOf(ben.id, 1) === undefined, onAir)
     await trust(ben, ann)
     const sent = ann.mail.send(ben.id, 'data', utf8Encode('meet at noon'))
     const mail = await ben.mail.inbox().next()
@@ -45,7 +48,7 @@ describe('BitChat', { concurrency: true }, () => {
     const note = { payload: utf8Encode('hello'), lifetimeMs: 600_000 }
     const [from, to] = [ann.network.bundles?.node, ben.network.bundles?.node]
     await from?.send({ ...note, destination: `dtn://${ben.id}/box` })
-    await until(() => from?.counts.sent === 1)
+    await eventually(() => from?.counts.sent === 1, onAir)
     assert.deepEqual([from?.usage.bundles, to?.counts.received], [1, 0])
   })
 
@@ -55,15 +58,15 @@ describe('BitChat', { concurrency: true }, () => {
     await using ben = await radioAgent('ben', [radio])
     await Promise.all([trust(ann, ben), trust(ben, ann)])
     const [from, to] = [ann.network.bundles?.node, ben.network.bundles?.node]
-    await until(() => from?.neighbours.length === 1 && to?.neighbours.length === 1)
+    await eventually(() => from?.neighbours.length === 1 && to?.neighbours.length === 1, onAir)
     await ben.trust.remove(ann.id)
-    await until(() => to?.neighbours.length === 0)
+    await eventually(() => to?.neighbours.length === 0, onAir)
     await from?.send({
       destination: `dtn://${ben.id}/box`,
       payload: utf8Encode('hello'),
       lifetimeMs: 600_000,
     })
-    await until(() => from?.counts.sent === 1)
+    await eventually(() => from?.counts.sent === 1, onAir)
     assert.deepEqual([from?.usage.bundles, to?.usage.bundles], [1, 0])
   })
 
@@ -74,7 +77,7 @@ describe('BitChat', { concurrency: true }, () => {
     await using sensor = await radioAgent('sensor', [east.radio], { bitchat: { sleepMs: 2500 } })
     for (const other of [ann, hub]) await Promise.all([trust(sensor, other), trust(other, sensor)])
     sensor.handle('data', () => {})
-    await until(() => heardOf(ann, sensor)?.sleeps)
+    await eventually(() => heardOf(ann, sensor)?.sleeps, onAir)
     const receipt = await ann.mail.send(sensor.id, 'data', utf8Encode('hi'), { receipt: 'read' })
     assert.equal(receipt.signer, sensor.id)
   })
@@ -87,8 +90,9 @@ describe('BitChat', { concurrency: true }, () => {
     await using phone = await radioAgent('phone', [radio], { mailbox: { prefer: 'energy' } })
     hub.handle('data', () => {})
     for (const one of [laptop, phone]) await one.join(await hub.invite())
-    await until(
+    await eventually(
       () => heardOf(laptop, hub)?.isAdmitted && phone.mail.explain(hub.id).path === 'bundle',
+      onAir,
     )
     assert.equal(laptop.mail.explain(hub.id).path, 'direct')
     const ownFrames = () => {

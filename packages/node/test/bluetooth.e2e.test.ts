@@ -10,10 +10,10 @@ import { createInterface } from 'node:readline'
 import { type Duplex, duplexPair } from 'node:stream'
 import { test } from 'node:test'
 import { silentLogger } from '@myelin/base'
-import { SeededRandom, VirtualClock, verifies } from '@myelin/testkit'
+import { eventually, SeededRandom, VirtualClock, verifies } from '@myelin/testkit'
 import { encodeAdvertisement } from '../src/bitchat/advertisements.ts'
 import { BluetoothRadio } from '../src/bitchat/bluetooth-radio.ts'
-import { radioAgent, trust, until } from './radio-scene.ts'
+import { onAir, radioAgent, trust } from './radio-scene.ts'
 
 const hasBumble = spawnSync('python3', ['-c', 'import bumble']).status === 0
 const skip = !hasBumble && 'the Python package bumble is not installed'
@@ -38,7 +38,7 @@ test('a bundle goes from a controller behind TCP to one on a serial line', { ski
   ann.network.bundles?.node.serve(`dtn://${ann.id}/box`, (got) => void arrived.push(got.payload))
   const destination = `dtn://${ann.id}/box` as const
   await ben.network.bundles?.node.send({ destination, payload, lifetimeMs: 600_000 })
-  await until(() => arrived.length > 0)
+  await eventually(() => arrived.length > 0, onAir)
   assert.deepEqual([...(arrived[0] ?? [])], [...payload])
 })
 
@@ -73,7 +73,7 @@ test('a frame is heard once for each advertiser, also in parts and between other
   await using radio = await open()
   const heard: number[][] = []
   radio.listen((frame) => heard.push([...frame]))
-  await until(() => lines[0]?.writableLength === 0)
+  await eventually(() => lines[0]?.writableLength === 0, onAir)
   const [one, two] = [1, 2].map((byte) => encodeAdvertisement(Uint8Array.of(byte, 7))) as [
     Uint8Array,
     Uint8Array,
@@ -89,7 +89,7 @@ test('a frame is heard once for each advertiser, also in parts and between other
     ...report(1, two.subarray(9)),
   ]
   for (const byte of bytes) lines[0]?.write(Uint8Array.of(byte))
-  await until(() => heard.length === 3)
+  await eventually(() => heard.length === 3, onAir)
   assert.deepEqual(heard.flat(), [1, 7, 1, 7, 2, 7])
 })
 
@@ -97,13 +97,13 @@ test('a controller that is lost is opened again, and scans again', async () => {
   const { clock, lines, opcodes, open } = playController()
   await using radio = await open()
   radio.listen(() => {})
-  await until(() => opcodes.at(-1) === 0x2042)
+  await eventually(() => opcodes.at(-1) === 0x2042, onAir)
   const first = opcodes.splice(0)
   lines[0]?.destroy()
-  await until(() => {
+  await eventually(() => {
     void clock.advance(lines.length === 1 ? 500 : 0)
     return opcodes.at(-1) === 0x2042
-  })
+  }, onAir)
   assert.deepEqual(opcodes, first)
 })
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createAgent, type NodeAgent } from '@myelin/node'
-import { skipWithoutTool } from '@myelin/testkit'
+import { eventually, skipWithoutTool } from '@myelin/testkit'
 import { etcdServer, freePort, natsServer, type Server } from '../../engines/test/servers.ts'
 
 const bytes = (value: string) => new TextEncoder().encode(value)
@@ -77,7 +77,7 @@ for (const { name, skip = false, start } of [
     await server.kill()
     await server.start()
     const put = () => other.cluster.put('rate', bytes('0.1')).catch(() => undefined)
-    while ((await put()) === undefined);
+    await eventually(async () => (await put()) !== undefined, { withinMs: 60_000 })
     assert.equal(await seen.promise, 'rate')
   })
 

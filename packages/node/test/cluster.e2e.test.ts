@@ -5,9 +5,8 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { createAgent, type NodeAgent } from '@myelin/node'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 
 const names = ['a', 'b', 'c'] as const
 const agents = new Map<string, NodeAgent>()
@@ -116,7 +115,7 @@ test('a cluster that tolerates lies takes in an agent when two members want it',
     await Promise.all([p, r].map((agent) => agent.cluster.change(change)))
     // The others may follow a moment later.
     const votersOf = async () => (await q.cluster.status()).members.voters.length
-    for (let i = 0; i < 100 && (await votersOf()) < 5; i += 1) await sleep(100)
+    await eventually(async () => (await votersOf()) >= 5)
     assert.equal(await votersOf(), 5)
     assert.equal(text((await t.cluster.get('rate'))?.value), '0.1')
     await t.cluster.put('rate', bytes('0.2'))

@@ -12,10 +12,10 @@ import { hexEncode, utf8Encode } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
 import { decodeClientHello, fingerprintOf } from '@myelin/privacy/tls'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 import { verifyProof } from '@myelin/vault'
 import { anyPort, identity, portOf, skip } from './htx-scene.ts'
-import { freeArea, heardOf, loopback, radioAgent, trust, until } from './radio-scene.ts'
+import { freeArea, heardOf, loopback, onAir, radioAgent, trust } from './radio-scene.ts'
 
 const opened = new AsyncDisposableStack()
 const home = opened.use(mkdtempDisposableSync(join(tmpdir(), 'myelin-data-flow-'))).path
@@ -61,7 +61,7 @@ async function acrossTheWire(work: (secret: string) => Promise<void>): Promise<v
 test('without a connection, the fabric sends mail as a bundle by radio', { skip }, async () => {
   verifies('R205', 'R248', 'R259')
   using _ = bob.handle('data', () => {})
-  await until(() => heardOf(alice, bob))
+  await eventually(() => heardOf(alice, bob), onAir)
   const receipt = await alice.mail.send(bob.id, 'data', utf8Encode('hello'), { receipt: 'read' })
   assert.deepEqual([receipt.signer, alice.mail.explain(bob.id).path], [bob.id, 'bundle'])
   assert.deepEqual([wire.length, alice.peers()], [0, []])
@@ -117,12 +117,12 @@ test('a change of a vault is stamped, proved, sent, merged and stored', { skip }
   await ours.permit(bob.id, [{ may: ['read', 'write'] }])
   const theirs = await bob.vault.join('board')
   await theirs.set('task', 'earlier')
-  await until(() => ours.get('task') === 'earlier')
+  await eventually(() => ours.get('task') === 'earlier', onAir)
   let value = ''
   await acrossTheWire(async (secret) => {
     value = secret
     await ours.set('task', secret)
-    await until(() => theirs.get('task') === secret)
+    await eventually(() => theirs.get('task') === secret, onAir)
   })
   const [earlier, later] = theirs.history('task').toSorted((a, b) => a.place - b.place)
   assert.deepEqual([earlier?.by, later?.by], [bob.id, alice.id])
@@ -148,7 +148,7 @@ test('anonymous mail passes three mixes, each behind a web site', { skip }, asyn
     for (const other of agents) if (other !== agent) await trust(agent, other)
   const [ann, eva, ...mixes] = agents as [NodeAgent, NodeAgent, ...NodeAgent[]]
   for (const agent of agents.slice(1)) agent.mesh?.join(ann.addresses)
-  await until(() => agents.every(({ mesh }) => mesh?.members().length === 4))
+  await eventually(() => agents.every(({ mesh }) => mesh?.members().length === 4), onAir)
   eva.handle('data', () => {})
   const options = { path: 'mix', receipt: 'read' } as const
   assert.equal((await ann.mail.send(eva.id, 'data', utf8Encode('hi'), options)).signer, eva.id)

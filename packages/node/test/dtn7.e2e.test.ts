@@ -12,7 +12,7 @@ import { utf8Decode, utf8Encode } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { BundleNode, MemoryBundleStore, staticRouter } from '@myelin/dtn'
 import { BundleNetwork } from '@myelin/node/dtn'
-import { runTool, skipWithoutTool } from '@myelin/testkit'
+import { eventually, runTool, skipWithoutTool } from '@myelin/testkit'
 
 const skip = skipWithoutTool('dtnd')
 
@@ -41,7 +41,7 @@ async function theirs(t: TestContext, layer: string, neighbour: string) {
     rmSync(folder, { recursive: true })
   })
   const receive = () => runTool('dtnrecv', ['-p', web, '-e', 'incoming'])
-  await until(async () => (await receive()).code === 0)
+  await eventually(async () => (await receive()).code === 0, { withinMs: 90_000, everyMs: 50 })
   const send = (to: string, input: string) => runTool('dtnsend', ['-p', web, '-r', to], { input })
   return { port, send, receive }
 }
@@ -66,14 +66,13 @@ for (const [layer, path] of Object.entries(layers)) {
     network.keep(`/ip4/127.0.0.1/${protocol}/${port}/${name}/dtn/theirs`)
     const long = 'x'.repeat(layer === 'udp' ? 500 : 500_000)
     await send('dtn://ours/mail', long)
-    await until(() => got.length > 0)
+    await eventually(() => got.length > 0, { withinMs: 90_000, everyMs: 50 })
     assert.equal(got[0], long)
     const payload = utf8Encode('hello from here')
     await node.send({ destination: 'dtn://theirs/incoming', payload, lifetimeMs: 60_000 })
-    await until(async () => (await receive()).stdout === 'hello from here')
+    await eventually(async () => (await receive()).stdout === 'hello from here', {
+      withinMs: 90_000,
+      everyMs: 50,
+    })
   })
-}
-
-async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
-  while (!(await holds())) await new Promise((resolve) => setTimeout(resolve, 50))
 }

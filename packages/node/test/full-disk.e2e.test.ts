@@ -9,7 +9,7 @@ import { utf8Decode, utf8Encode } from '@myelin/base'
 import type { Group } from '@myelin/groups'
 import { checkLog } from '@myelin/guard/audit'
 import { createAgent, type NodeAgent } from '@myelin/node'
-import { VirtualClock, verifies } from '@myelin/testkit'
+import { eventually, VirtualClock, verifies } from '@myelin/testkit'
 import { AuditDatabase } from '../src/audit/audit-database.ts'
 import { agentLogKey } from '../src/audit/log-origin.ts'
 import { noSmallDisk, smallDisk } from './small-disk.ts'
@@ -23,10 +23,6 @@ function notebook() {
     child: () => logger,
   }
   return { logger, events, has: (text: RegExp) => events.some((event) => text.test(event)) }
-}
-
-async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
-  while (!(await holds())) await new Promise((resolve) => setTimeout(resolve, 20))
 }
 
 test('a required audit log lets nobody in while its disk is full, and then goes on', {
@@ -45,7 +41,7 @@ test('a required audit log lets nobody in while its disk is full, and then goes 
   await assert.rejects(bob.join(token), { code: 'SESSION_BUSY' })
   assert.ok(notes.has(/^audit-stopped .*full.*the log continues by itself/))
   disk.free()
-  await until(() => notes.has(/^audit-resumed/))
+  await eventually(() => notes.has(/^audit-resumed/))
   await bob.join(token)
   await alice.close()
   using log = AuditDatabase.read(file)
@@ -68,10 +64,14 @@ test('an audit log by best effort begins when its disk has room, and the agent b
   const log = () => alice.auditLog
   assert.equal(log(), undefined)
   disk.free()
-  while (log() === undefined) {
-    await clock.advance(1000)
-    await new Promise((resolve) => setTimeout(resolve, 20))
-  }
+  await eventually(
+    async () => {
+      if (log() !== undefined) return true
+      await clock.advance(1000)
+      return false
+    },
+    { everyMs: 20 },
+  )
   assert.ok((await log()?.checkpoint())?.startsWith(alice.id))
 })
 
@@ -91,7 +91,7 @@ test('an audit log that is taken away is written anew, whole', async (t) => {
   renameSync(file, join(folder, 'elsewhere.db'))
   for (const end of ['-wal', '-shm']) rmSync(`${file}${end}`)
   await assert.rejects(alice.auditLog?.append(record) as Promise<number>, /was deleted/)
-  await until(() => notes.has(/^audit-resumed/))
+  await eventually(() => notes.has(/^audit-resumed/))
   await alice.auditLog?.append(record)
   await alice.close()
   using log = AuditDatabase.read(file)
@@ -119,11 +119,11 @@ test('bundles that were taken over outlive a full disk and a file that is taken 
   await assert.rejects(async () => send(alice, 'x'.repeat(100_000)), /full.*it continues by itself/)
   assert.ok(notes.has(/^bundle-store-failed/))
   disk.free()
-  await until(() => notes.has(/^bundle-store-resumed/))
+  await eventually(() => notes.has(/^bundle-store-resumed/))
   await send(alice, 'second')
   for (const end of ['', '-wal', '-shm']) rmSync(join(home, `bundles.db${end}`))
   await assert.rejects(async () => send(alice, 'refused'), /was deleted/)
-  await until(
+  await eventually(
     () => notes.events.filter((event) => /^bundle-store-resumed/.test(event)).length === 2,
   )
   await send(alice, 'third')
@@ -154,7 +154,7 @@ test('a group goes on after a full disk and a file that is taken away: nothing s
   await bob.join(await alice.issueJoinToken())
   const team = await alice.group.create('team')
   await team.invite(bob.id)
-  await until(async () => (await bob.group.invitations()).length > 0)
+  await eventually(async () => (await bob.group.invitations()).length > 0)
   const bobs = await bob.group.join('team')
   const heard: string[] = []
   const listening = listen(bobs, heard)
@@ -167,13 +167,13 @@ test('a group goes on after a full disk and a file that is taken away: nothing s
   await bobs.update()
   assert.ok(notes.has(/^groups-failed/))
   disk.free()
-  await until(() => heard.includes('alice 2') && team.unread > 0)
-  await until(() => team.epoch === bobs.epoch)
+  await eventually(() => heard.includes('alice 2') && team.unread > 0)
+  await eventually(() => team.epoch === bobs.epoch)
   for (const end of ['', '-wal']) rmSync(join(home, `groups.sqlite${end}`))
   await assert.rejects(team.send('note', utf8Encode('alice 3')), /was deleted/)
-  await until(() => heard.includes('alice 3'))
+  await eventually(() => heard.includes('alice 3'))
   await team.send('note', utf8Encode('alice 4'))
-  await until(() => heard.includes('alice 4'))
+  await eventually(() => heard.includes('alice 4'))
   assert.deepEqual(heard, ['alice 1', 'alice 2', 'alice 3', 'alice 4'])
   await alice.close()
   // All of it is on the disk.

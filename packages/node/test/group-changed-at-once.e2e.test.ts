@@ -5,14 +5,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Group } from '@myelin/groups'
 import { createAgent, type NodeAgent } from '@myelin/node'
-
-async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
-  while (!(await holds())) await new Promise((resolve) => setTimeout(resolve, 10))
-}
+import { eventually } from '@myelin/testkit'
 
 async function enter(host: Group, guest: NodeAgent): Promise<Group> {
   await host.invite(guest.id)
-  await until(async () => (await guest.group.invitations()).length > 0)
+  await eventually(async () => (await guest.group.invitations()).length > 0)
   return await guest.group.join(host.id)
 }
 
@@ -44,29 +41,29 @@ test('who is invited, what is amended, voted and removed at once, all members ag
   const guests = [enter(alices, carol), enter(bobs, dave), enter(alices, erin)]
   const [carols, daves, erins] = (await Promise.all(guests)) as [Group, Group, Group]
   const all = [alices, bobs, carols, daves, erins]
-  await until(() => areOne(all))
+  await eventually(() => areOne(all))
   assert.equal(daves.members.length, 5)
   assert.equal(await dave.group.open('team'), daves)
 
   await alices.amend({ admins: [alice.id, bob.id] })
-  await until(() => areOne(all))
+  await eventually(() => areOne(all))
   await Promise.all([
     alices.amend({ invites: 'admins' }),
     bobs.amend({ isOpen: true }),
     alices.amend({ name: 'crew' }),
   ])
-  await until(() => areOne(all))
+  await eventually(() => areOne(all))
   for (const { charter } of all)
     assert.deepEqual([charter.name, charter.invites, charter.isOpen], ['crew', 'admins', true])
 
   const { id } = (await alices.ballots.propose('lunch?')).proposal
-  await until(() => bobs.ballots.get(id) !== undefined)
+  await eventually(() => bobs.ballots.get(id) !== undefined)
   // Whoever signs two votes has none that counts everywhere.
   const votes = await Promise.allSettled(['yes', 'no'].map((vote) => bobs.ballots.vote(id, vote)))
   assert.deepEqual(votes.map(({ status }) => status).toSorted(), ['fulfilled', 'rejected'])
   await Promise.all([alices.remove(carol.id), alices.remove(dave.id), bobs.remove(erin.id)])
-  await until(() => areOne([alices, bobs]) && alices.members.length === 2)
+  await eventually(() => areOne([alices, bobs]) && alices.members.length === 2)
   assert.deepEqual(alices.charter.removed.toSorted(), [carol.id, dave.id, erin.id].toSorted())
-  await until(() => [carols, daves, erins].every(({ isMember }) => !isMember))
+  await eventually(() => [carols, daves, erins].every(({ isMember }) => !isMember))
   for (const agent of agents) await agent.close()
 })

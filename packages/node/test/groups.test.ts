@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import type { Group } from '@myelin/groups'
 import { createAgent, type NodeAgent } from '@myelin/node'
+import { eventually } from '@myelin/testkit'
 
 const bytes = (text: string) => new TextEncoder().encode(text)
 let doors = 0
@@ -33,10 +34,6 @@ async function enter(host: Group, guest: NodeAgent): Promise<Group> {
   return await guest.group.join(host.name)
 }
 
-async function until(isSo: () => boolean): Promise<void> {
-  while (!isSo()) await new Promise((resolve) => setTimeout(resolve, 5))
-}
-
 async function next(group: Group): Promise<string> {
   for await (const { payload } of group.messages()) return new TextDecoder().decode(payload)
   throw new TypeError('the messages have ended')
@@ -47,7 +44,7 @@ test('agents talk in a group, by invitation, and one of them is removed', async 
   const [alice, bob, carol] = agents as [NodeAgent, NodeAgent, NodeAgent]
   const group = await alice.group.create('night shift')
   const [bobs, carols] = [await enter(group, bob), await enter(group, carol)]
-  await until(() => bobs.members.length === 3)
+  await eventually(() => bobs.members.length === 3)
   await bobs.send('note', bytes('all quiet'))
   assert.deepEqual([await next(group), await next(carols)], ['all quiet', 'all quiet'])
   const left = Promise.withResolvers<void>()
@@ -70,7 +67,7 @@ test('a group outlives its agents, sealed on their disks', async (t) => {
   const bobs = await enter(group, bob)
   const { authenticator } = bobs
   await group.send('note', bytes('before'))
-  await until(() => bobs.unread > 0)
+  await eventually(() => bobs.unread > 0)
   await alice.close()
   await bob.close()
   await using again = await createAgent({ home: homes[1] as string })

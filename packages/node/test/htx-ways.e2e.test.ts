@@ -6,11 +6,10 @@ import { once } from 'node:events'
 import { createSecureServer } from 'node:http2'
 import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
-import { setImmediate } from 'node:timers/promises'
 import type { TLSSocket } from 'node:tls'
 import type { Clock } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
-import { runTool, skipWithoutTool, verifies } from '@myelin/testkit'
+import { eventually, runTool, skipWithoutTool, verifies } from '@myelin/testkit'
 import { quic, type StreamTransport } from '@myelin/transport'
 import { noOpenssl } from '../../transport/test/quic-engines.ts'
 import {
@@ -294,7 +293,7 @@ test('a silent connection lives on through its pings and its padding', { skip },
       padding: true,
       clock: { ...systemClock, setTimer },
     }).dial(listener.addresses[0] ?? '')
-    while (due.size < 2) await setImmediate()
+    await eventually(() => due.size >= 2, { everyMs: 0 })
     for (let round = 0; round < 5; round += 1)
       for (const callback of [...due]) if (due.delete(callback)) callback()
     assert.ok(bytes.equals(await echoed(stream, bytes)))

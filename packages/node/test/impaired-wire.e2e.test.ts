@@ -7,7 +7,7 @@ import { type AddressInfo, connect, createServer } from 'node:net'
 import { test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { createAgent } from '@myelin/node'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 import { datagramProxyTo, proxyTo } from '../../../scripts/wire.ts'
 
 test('agents talk over a slow and narrow wire, and notice when it is cut', async () => {
@@ -77,7 +77,7 @@ test('datagrams are lost and doubled as often as asked for', async () => {
   }
   for (let number = 0; number < sent; number += 1) await post(number)
   // What comes last says that all before it has come.
-  while (!times.has(sent)) await post(sent)
+  await eventually(() => post(sent).then(() => times.has(sent)))
   times.delete(sent)
   near.close()
   far.close()

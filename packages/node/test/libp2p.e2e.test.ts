@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ByteReader, ByteWriter, sleep } from '@myelin/base'
-import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
+import { ByteReader, ByteWriter } from '@myelin/base'
+import { systemRandom as random } from '@myelin/base/system'
 import { MeshKey } from '@myelin/identity'
 import { createAgent, type NodeAgent } from '@myelin/node'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 
 const loopback = ['/ip4/127.0.0.1/tcp/0']
 const relaySettings = { isOn: true, listen: loopback, serveRelay: true }
@@ -20,9 +20,9 @@ test('an agent is reached through a relay, and its session goes over to a direct
   await using alice = await createAgent({ name: 'alice', libp2p: { isOn: true, listen: [] } })
   await trustEachOther(alice, bob)
   const relayed = `/libp2p${nodeAddress(relay)}/p2p-circuit/p2p/${bob.id}`
-  await eventually('a place at the relay', () =>
-    bob.addresses.some((address) => address.includes('/p2p-circuit/')),
-  )
+  await eventually(() => bob.addresses.some((address) => address.includes('/p2p-circuit/')), {
+    what: 'a place at the relay',
+  })
 
   const heard: number[] = []
   bob.handle('data', ({ payload }) => void heard.push(new ByteReader(payload).u32()))
@@ -40,12 +40,15 @@ test('an agent is reached through a relay, and its session goes over to a direct
   }
   for (let i = 0; i < 100; i += 1) await say()
   await alice.libp2p?.dial(nodeAddress(bob))
-  await eventually('the direct path', async () => {
-    await say()
-    return isDirect()
-  })
+  await eventually(
+    async () => {
+      await say()
+      return isDirect()
+    },
+    { what: 'the direct path' },
+  )
   for (let i = 0; i < 100; i += 1) await say()
-  await eventually('all messages', () => heard.length === sent)
+  await eventually(() => heard.length === sent, { what: 'all messages' })
   assert.deepEqual(heard, [...Array(sent).keys()])
 })
 
@@ -59,7 +62,9 @@ test('a session over libp2p goes over to one of our own transports where the pee
   await trustEachOther(alice, bob)
   const first = await alice.connect(`/libp2p${nodeAddress(bob)}`)
   assert.equal(first.transport, 'libp2p')
-  await eventually('a session over TCP alone', () => alice.peers()[0]?.transport === 'tcp')
+  await eventually(() => alice.peers()[0]?.transport === 'tcp', {
+    what: 'a session over TCP alone',
+  })
   await alice.ping(bob.id)
 })
 
@@ -78,7 +83,7 @@ test('members of a mesh find each other in the DHT, and talk over libp2p', async
     })
   await using alice = await member('alice')
   await using bob = await member('bob')
-  await eventually('a session', () => alice.peers().length > 0)
+  await eventually(() => alice.peers().length > 0, { what: 'a session' })
   assert.deepEqual(
     alice.peers().map(({ agent, transport }) => [agent, transport]),
     [[bob.id, 'libp2p']],
@@ -96,11 +101,4 @@ async function trustEachOther(one: NodeAgent, other: NodeAgent): Promise<void> {
   const entry = { roles: ['member'], source: 'manual', addedMs: 0 } as const
   await one.trust.add({ agent: other.id, ...entry })
   await other.trust.add({ agent: one.id, ...entry })
-}
-
-async function eventually(what: string, isSo: () => boolean | Promise<boolean>): Promise<void> {
-  for (let waitedMs = 0; !(await isSo()); waitedMs += 10) {
-    if (waitedMs > 10_000) throw new Error(`${what} did not come within 10 s`)
-    await sleep(clock, 10)
-  }
 }

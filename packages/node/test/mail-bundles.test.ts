@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { utf8Decode, utf8Encode } from '@myelin/base'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
+import { eventually } from '@myelin/testkit'
 
 async function agents(t: { after(fn: () => Promise<void>): void }, ...names: readonly string[]) {
   const made = await Promise.all(
@@ -43,16 +44,16 @@ test('mail that no session and no relay can carry arrives once, and its receipt 
   // The courier goes to and fro.
   await alice.connect(address)
   const kept = ({ bundles }: NodeAgent) => bundles?.node.usage.bundles
-  await until(() => kept(courier) === kept(alice))
+  await eventually(() => kept(courier) === kept(alice))
   await alice.disconnect(courier.id)
   await bob.connect(address)
-  await until(() => got.length === 2)
+  await eventually(() => got.length === 2)
   // Only sealed mail has gone through the courier's hands.
   for (const held of courier.bundles?.node.held() ?? []) {
     const bytes = courier.bundles?.node.read(held.id) ?? new Uint8Array()
     assert.equal(Buffer.from(bytes).includes('one'), false)
   }
-  await until(() => bob.bundles?.node.counts.sent !== 0)
+  await eventually(() => bob.bundles?.node.counts.sent !== 0)
   await bob.disconnect(courier.id)
   await alice.connect(address)
   const receipt = await read
@@ -60,7 +61,3 @@ test('mail that no session and no relay can carry arrives once, and its receipt 
   assert.equal(receipt.level, 'read')
   assert.deepEqual(got, ['one', 'two'])
 })
-
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => setTimeout(resolve, 5))
-}

@@ -7,6 +7,7 @@ import { systemClock, systemRandom } from '@myelin/base/system'
 import { type MailKeepers, sealedPath } from '@myelin/fabric'
 import type { NodeAgent } from '@myelin/node'
 import type { Credentials } from '@myelin/session'
+import { eventually } from '@myelin/testkit'
 import { addressOf, CertifiedSwarm } from './certified-swarm.ts'
 
 const hourMs = 3_600_000
@@ -65,5 +66,5 @@ test('mail that comes while the certificate of its sender seems to have ended co
 
 async function refused({ securityLog }: NodeAgent): Promise<void> {
   const isRefused = () => securityLog.recent().some(({ kind }) => kind === 'certificate-expired')
-  while (!isRefused()) await new Promise((resolve) => setTimeout(resolve, 5))
+  await eventually(() => isRefused())
 }

@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { setImmediate } from 'node:timers/promises'
 import type { Logger } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import { createAgent, type NodeAgent } from '@myelin/node'
-import { VirtualClock, verifies } from '@myelin/testkit'
+import { eventually, VirtualClock, verifies } from '@myelin/testkit'
 import { addressOf, CertifiedSwarm } from './certified-swarm.ts'
 
 /** The values of a metric under their labels. */
@@ -157,6 +156,6 @@ test('an authority whose lists cannot be fetched is counted as a failed check', 
   const bob = await swarm.agent('bob')
   await bob.agent.connect(addressOf(alice))
   const failures = () => valuesOf(alice.agent, 'myelin_revocation_check_failures_total')
-  for (let i = 0; i < 50_000 && Object.keys(failures()).length === 0; i += 1) await setImmediate()
+  await eventually(() => Object.keys(failures()).length > 0)
   assert.deepEqual(Object.keys(failures()), ['unreachable'])
 })

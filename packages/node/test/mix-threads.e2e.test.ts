@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { silentLogger } from '@myelin/base'
 import { systemClock as clock, memoryStore, systemRandom as random } from '@myelin/base/system'
 import { XWingKeyPair } from '@myelin/crypto'
@@ -15,7 +15,7 @@ import {
   hybridMixFormat,
   openAnyMixPacket,
 } from '@myelin/privacy'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 import { MixIntake } from '../src/privacy/mix/mix-intake.ts'
 import { MixThreads } from '../src/privacy/mix/mix-threads.ts'
 
@@ -51,7 +51,7 @@ test('threads open packets as the agent does, and a packet passes once whichever
   for (const packet of [...packets, changed, ...packets])
     intake.take(packet as Uint8Array, keys.agent)
   const isDone = () => found.length === 81 && intake.counts.refused.mix_repeated === 81
-  while (!isDone() || intake.counts.refused.mix_mac === undefined) await pause(10)
+  await eventually(() => isDone() && intake.counts.refused.mix_mac !== undefined)
   assert.deepEqual(intake.counts.refused, { mix_length: short, mix_mac: 1, mix_repeated: 81 })
   assert.deepEqual(
     found.map((data) => [...data]).sort(([a = 0], [b = 0]) => a - b),
@@ -79,5 +79,5 @@ test('packets that come one by one while the threads are busy are not refused', 
     assert.ok(threads.open(new Uint8Array(9), 'peer'))
     await nextTurn()
   }
-  while (opened < 200) await pause(10)
+  await eventually(() => opened >= 200)
 })

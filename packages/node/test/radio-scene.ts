@@ -2,7 +2,6 @@
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { setTimeout } from 'node:timers/promises'
 import { systemRandom } from '@myelin/base/system'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
 
@@ -34,10 +33,5 @@ export function heardOf(agent: NodeAgent, other: NodeAgent) {
   return agent.network.bundles?.bitchat?.heard().find((heard) => heard.agent === other.id)
 }
 
-export async function until(isDone: () => unknown): Promise<void> {
-  const signal = AbortSignal.timeout(90_000)
-  while (!isDone()) {
-    if (signal.aborted) throw new Error(`it never held: ${isDone}`)
-    await setTimeout(20)
-  }
-}
+/** The options of `eventually` for what goes by radio, which is slow. */
+export const onAir = { withinMs: 90_000 } as const

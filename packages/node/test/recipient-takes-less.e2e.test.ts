@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createAgent, type NodeAgent } from '@myelin/node'
+import { eventually } from '@myelin/testkit'
 
 const limits = { messageBytesMax: 65_536 }
 const size = (bytes: number) => new Uint8Array(bytes)
@@ -14,10 +15,6 @@ const trust = (agent: NodeAgent, others: readonly NodeAgent[]) =>
       agent.trust.add({ agent: id, roles: ['member'], source: 'manual', addedMs: Date.now() }),
     ),
   )
-
-async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
-  while (!(await holds())) await new Promise((resolve) => setTimeout(resolve, 10))
-}
 
 test('by way of a relay, mail of every size around the limit arrives or comes back', async () => {
   await using relay = await createAgent({
@@ -81,7 +78,7 @@ test('as a bundle, as a message of a group and of a topic', async () => {
   const team = await alice.group.create('team')
   for (const agent of [bob, carol]) {
     await team.invite(agent.id)
-    await until(async () => (await agent.group.invitations()).length > 0)
+    await eventually(async () => (await agent.group.invitations()).length > 0)
     const group = await agent.group.join('team')
     const read = async () => {
       for await (const { payload } of group.messages())
@@ -93,7 +90,7 @@ test('as a bundle, as a message of a group and of a topic', async () => {
     })
   }
   for (const bytes of [100_000, 5]) await team.send('note', size(bytes))
-  await until(() => heard.length === 3)
+  await eventually(() => heard.length === 3)
   assert.deepEqual(heard.splice(0).toSorted(), ['bob 5', 'carol 100000', 'carol 5'])
   const [letter] = alice.mailbox.deadLetters()
   assert.equal(letter?.peer, bob.id)
@@ -103,6 +100,6 @@ test('as a bundle, as a message of a group and of a topic', async () => {
   assert.deepEqual([delivered, failed.map(({ agent }) => agent)], [1, [bob.id]])
   assert.match(failed[0]?.reason ?? '', /65536/)
   await alice.publish('news', size(6))
-  await until(() => heard.length === 3)
+  await eventually(() => heard.length === 3)
   assert.deepEqual(heard.toSorted(), ['bob 6', 'carol 100001', 'carol 6'])
 })

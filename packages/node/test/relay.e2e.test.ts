@@ -6,7 +6,7 @@ import { utf8Decode, utf8Encode } from '@myelin/base'
 import { memoryStore, systemRandom } from '@myelin/base/system'
 import { MemoryMailStore, verifyReceipt } from '@myelin/fabric'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 
 /** An agent that can be closed and come back: its keys and its mail are kept, as files would be. */
 function returning(options: CreateAgentOptions): () => Promise<NodeAgent> {
@@ -47,7 +47,7 @@ test('mail reaches an agent that was never there with its sender, and its receip
   assert.equal(stored.signer, relay.id)
   assert.ok(verifyReceipt(stored.encoded, { keepers: [relay.id], level: 'stored' }).ok)
   const read = alice.send(bobId, 'data', utf8Encode('again'), { receipt: 'read' })
-  await until(() => relay.relay?.service?.use.parcels === 2)
+  await eventually(() => relay.relay?.service?.use.parcels === 2)
   await using back = await startBob()
   const got: (string | undefined)[] = []
   back.handle('data', ({ payload }) => {
@@ -57,7 +57,7 @@ test('mail reaches an agent that was never there with its sender, and its receip
   assert.deepEqual(got, ['hello', 'again'])
   assert.equal(receipt.signer, bobId)
   assert.equal(receipt.level, 'read')
-  await until(() => relay.relay?.service?.use.parcels === 0)
+  await eventually(() => relay.relay?.service?.use.parcels === 0)
   await alice.close()
 })
 
@@ -89,7 +89,7 @@ test('mail goes by session, by relay and by bundle, as each fails, and back agai
   await alice.connect(`/memory/bob-b/p2p/${bob.id}`)
   assert.equal(wayOf(), 'direct')
   assert.equal((await send('by session', 'read')).signer, bob.id)
-  await until(() => relay.peers().length === 2)
+  await eventually(() => relay.peers().length === 2)
   await bob.close()
   // Each way gets a moment to open before the next one is taken.
   assert.equal((await send('by relay', 'stored')).signer, relay.id)
@@ -97,18 +97,14 @@ test('mail goes by session, by relay and by bundle, as each fails, and back agai
   await send('by bundle', 'sent')
   assert.equal(wayOf(), 'bundle')
   await alice.connect(courier.addresses[0] ?? '')
-  await until(() => (courier.bundles?.node.usage.bundles ?? 0) > 0)
+  await eventually(() => (courier.bundles?.node.usage.bundles ?? 0) > 0)
 
   await using back = await startBob()
   listen(back)
   await back.connect(courier.addresses[0] ?? '')
-  await until(() => wayOf() === 'direct')
+  await eventually(() => wayOf() === 'direct')
   const last = await send('by session again', 'read')
   assert.equal(last.signer, bob.id)
   // The relay is gone with what it had: the sender had kept it.
   assert.deepEqual(got, ['by session', 'by relay', 'by bundle', 'by session again'])
 })
-
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => setTimeout(resolve, 5))
-}

@@ -9,14 +9,11 @@ import { test } from 'node:test'
 import { utf8Decode, utf8Encode } from '@myelin/base'
 import type { Group } from '@myelin/groups'
 import { createAgent, type NodeAgent, restoreFolder, saveFolder } from '@myelin/node'
-
-async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
-  while (!(await holds())) await new Promise((resolve) => setTimeout(resolve, 10))
-}
+import { eventually } from '@myelin/testkit'
 
 async function enter(host: Group, guest: NodeAgent): Promise<Group> {
   await host.invite(guest.id)
-  await until(async () => (await guest.group.invitations()).length > 0)
+  await eventually(async () => (await guest.group.invitations()).length > 0)
   return await guest.group.join('team')
 }
 
@@ -38,7 +35,7 @@ test('a restored agent comes back into its group when a member asks it in', asyn
   await carol.join(await bob.issueJoinToken())
   const team = await lost.group.create('team', { invites: 'admins' })
   const [bobs, carols] = [await enter(team, bob), await enter(team, carol)]
-  await until(() => bobs.members.length === 3)
+  await eventually(() => bobs.members.length === 3)
   await saveFolder({ folder: place('lost'), target: place('backup') })
   await lost.close()
   const sent = bob.send(lost.id, 'data', utf8Encode('meanwhile'), { receipt: 'stored' })
@@ -48,7 +45,7 @@ test('a restored agent comes back into its group when a member asks it in', asyn
   for (const agent of [bob, carol]) await agent.connect(alice.id)
   await sent
   const back = await enter(carols, alice)
-  await until(() => bobs.authenticator === back.authenticator)
+  await eventually(() => bobs.authenticator === back.authenticator)
   assert.deepEqual([back.members.length, back.isAdmin], [3, true])
   await back.send('note', utf8Encode('I am back'))
   assert.equal(await next(bobs), 'I am back')

@@ -8,7 +8,7 @@ import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
 import { issueAccessToken, lendAccessToken, type Policy } from '@myelin/guard'
 import { AgentKeys, type CapabilityName, capabilityBits, saveAgentKeys } from '@myelin/identity'
 import { createAgent, localControl } from '@myelin/node'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 import { addressOf, CertifiedSwarm } from './certified-swarm.ts'
 
 const forward = { layer: 0, values: Float32Array.of(1) }
@@ -37,7 +37,7 @@ test('a name that two agents claim is asked back, and the one that we gave wins'
   await using first = await createAgent({ name: 'bob' })
   await using second = await createAgent({ name: 'bob' })
   for (const agent of [first, second]) await agent.join(await alice.issueJoinToken())
-  while (alice.peers().length < 2) await sleep(1)
+  await eventually(() => alice.peers().length >= 2)
   await using control = localControl({ agent: alice, clock: systemClock })
   const question = { code: 'NODE_PEER', message: /2 trusted agents are called "bob"/ }
   await assert.rejects(control.call('trust-remove', { agent: 'bob' }), question)

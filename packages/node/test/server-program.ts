@@ -6,7 +6,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout } from 'node:timers/promises'
+import { eventually } from '@myelin/testkit'
 
 export interface ServerSetup {
   readonly words: readonly string[]
@@ -54,12 +54,16 @@ export async function startServer(
     await ended
     rmSync(folder, { recursive: true })
   }
-  while (!(await isOpen(port))) {
-    if (program.exitCode !== null || program.signalCode !== null) {
-      await stop()
-      throw new Error(`${name} has ended: ${said}`)
-    }
-    await setTimeout(20)
+  const listens = async () => {
+    if (await isOpen(port)) return true
+    if (program.exitCode === null && program.signalCode === null) return false
+    throw new Error(`${name} has ended: ${said}`)
+  }
+  try {
+    await eventually(listens, { what: `${name} to listen`, withinMs: 60_000 })
+  } catch (error) {
+    await stop()
+    throw error
   }
   return { port, program, [Symbol.asyncDispose]: stop }
 }

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
 import { BundleNode, MemoryBundleStore, staticRouter } from '@myelin/dtn'
 import { createAgent } from '@myelin/node'
-import { VirtualClock } from '@myelin/testkit'
+import { eventually, VirtualClock } from '@myelin/testkit'
 import { contactsOverSessions, nodeOfAgent } from '../src/dtn/session-contacts.ts'
 
 test('a neighbour that does not answer gets its bundles later in the same session', async () => {
@@ -34,12 +34,10 @@ test('a neighbour that does not answer gets its bundles later in the same sessio
   using _ = contactsOverSessions(alice, node, { clock, bundleBytesMax: 1e6 })
   const destination = `${nodeOfAgent(bob.id)}mail` as const
   await node.send({ destination: destination as never, payload: Uint8Array.of(7), lifetimeMs: 1e7 })
-  const until = async (holds: () => boolean) => {
-    while (!holds()) await new Promise((resolve) => setTimeout(resolve, 5))
-  }
-  await until(() => calls === 1 && node.neighbours.length === 0)
+
+  await eventually(() => calls === 1 && node.neighbours.length === 0)
   assert.equal(node.usage.bundles, 1)
   await clock.advance(30_000)
-  await until(() => node.usage.bundles === 0)
+  await eventually(() => node.usage.bundles === 0)
   assert.equal(calls, 2)
 })

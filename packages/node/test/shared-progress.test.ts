@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createAgent, shareProgress } from '@myelin/node'
+import { eventually } from '@myelin/testkit'
 import { ProgressBoard } from '../src/daemon/shared-progress.ts'
 
 test('an agent shows how far the long work of others is, until it is old news', async () => {
@@ -13,8 +14,7 @@ test('an agent shows how far the long work of others is, until it is old news', 
   await server.sessions.ping(laptop.id)
   for (const progress of [0.25, 0.5])
     await shareProgress(server.topics, { state: 'busy', taskId: 'training', progress })
-  while (board.list(nowMs)[0]?.progress !== 0.5)
-    await new Promise((resolve) => setImmediate(resolve))
+  await eventually(() => board.list(nowMs)[0]?.progress === 0.5)
   const [work, ...others] = board.list(nowMs)
   assert.deepEqual([work?.agent, work?.work, others], [server.id, 'training', []])
   nowMs = 2 * 3_600_000

@@ -6,7 +6,7 @@ import { systemClock, systemRandom } from '@myelin/base/system'
 import { assistantTools } from '@myelin/gateway/mcp'
 import { MeshKey } from '@myelin/identity'
 import { createAgent } from '@myelin/node'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 
 interface Span {
   readonly traceId: string
@@ -55,10 +55,9 @@ test("one trace leads from a person's answer to what the assistant elsewhere doe
     await server.join(await laptop.invite())
     const human = await laptop.assistants.human()
     const reviewer = await server.assistants.join({ name: 'reviewer', client: 'test' })
-    while (
-      !(await human.overview()).assistants.some(({ address }) => address === 'reviewer@server')
+    await eventually(async () =>
+      (await human.overview()).assistants.some(({ address }) => address === 'reviewer@server'),
     )
-      await new Promise((resolve) => setTimeout(resolve, 20))
     await human.write({ to: 'reviewer@server', text: 'The secret is 4711.' })
     const { letters } = await reviewer.wait({ waitMs: 10_000 })
     const ids = letters.map(({ id }) => id)

@@ -2,13 +2,12 @@
 
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
-import { setTimeout } from 'node:timers/promises'
 import { concatBytes, silentLogger } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { type TunnelParts, Tunnels } from '@myelin/fabric'
 import { AgentKeys, publicKeyOf } from '@myelin/identity'
 import { createAgent, type NodeAgent } from '@myelin/node'
-import { streamTransportCompliance } from '@myelin/testkit'
+import { eventually, streamTransportCompliance } from '@myelin/testkit'
 import { tunnelAddress } from '@myelin/transport'
 
 const [client, between, server] = await Promise.all([
@@ -89,7 +88,7 @@ test('a refused tunnel takes another neighbour, and so does the next one at once
     stream.destroy()
     assert.equal(refusing.counts.refused, 1)
   }
-  while (passing.counts.carried > 0) await setTimeout(10)
+  await eventually(() => passing.counts.carried === 0)
 })
 
 test('one neighbour gets a bounded share of what an agent carries', async () => {
@@ -106,6 +105,5 @@ test('one neighbour gets a bounded share of what an agent carries', async () => 
 
 test('nothing is left of tunnels that have ended', async () => {
   assert.ok(passing.counts.passedOn > 0)
-  for (let i = 0; i < 200 && passing.counts.carried > 0; i += 1) await setTimeout(10)
-  assert.equal(passing.counts.carried, 0)
+  await eventually(() => passing.counts.carried === 0)
 })

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { after, before, test } from 'node:test'
 import { createAgent, type NodeAgent } from '@myelin/node'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 
 const agents = new Map<string, NodeAgent>()
 let folder = ''
@@ -20,10 +20,6 @@ async function start(name: string): Promise<NodeAgent> {
 }
 
 const agentOf = (name: string) => agents.get(name) as NodeAgent
-
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => setTimeout(resolve, 10))
-}
 
 before(async () => {
   folder = await mkdtemp(join(tmpdir(), 'myelin-vault-'))
@@ -44,9 +40,9 @@ test('a vault that was shared is the same at both agents', async () => {
   const copy = await bob.vault.join('board')
   assert.deepEqual(copy.get('task/1'), { title: 'write' })
   await copy.set('task/2', { title: 'test' })
-  await until(() => board.get('task/2') !== undefined)
+  await eventually(() => board.get('task/2') !== undefined)
   await board.add('done')
-  await until(() => copy.get('done') === 1)
+  await eventually(() => copy.get('done') === 1)
 })
 
 test('changes that were made apart are merged when the agents meet again', async () => {
@@ -59,7 +55,7 @@ test('changes that were made apart are merged when the agents meet again', async
   assert.deepEqual(copy.get('task/2'), { title: 'test' })
   await copy.set('task/4', 'before he met alice')
   await again.connect(agentOf('alice').id)
-  await until(() => copy.get('task/3') !== undefined && board.get('task/4') !== undefined)
+  await eventually(() => copy.get('task/3') !== undefined && board.get('task/4') !== undefined)
 })
 
 test('an agent without a copy gets the entries that it may ask for, each with its proof', async () => {
@@ -86,7 +82,7 @@ test('an agent whose permission has ended learns of it', async () => {
   const [alice, bob] = [agentOf('alice'), agentOf('bob')]
   const [board, copy] = [await alice.vault.open('board'), await bob.vault.open('board')]
   await board.permit(bob.id, [])
-  await until(() => !copy.may(bob.id, 'write'))
+  await eventually(() => !copy.may(bob.id, 'write'))
   await assert.rejects(copy.set('task/5', 'late'), { code: 'VAULT_FORBIDDEN' })
   await board.set('secret', 1)
   await alice.sessions.ping(bob.id)

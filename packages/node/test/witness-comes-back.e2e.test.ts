@@ -15,7 +15,7 @@ import {
 } from '@myelin/guard/audit'
 import { MemoryKey } from '@myelin/identity'
 import { httpWitness, serveWitness } from '@myelin/node/audit'
-import { VirtualClock } from '@myelin/testkit'
+import { eventually, VirtualClock } from '@myelin/testkit'
 import { folderOf } from './audit-scene.ts'
 
 test('a witness that was away cosigns a log that has not grown since', async (t) => {
@@ -48,11 +48,13 @@ test('a witness that was away cosigns a log that has not grown since', async (t)
   await refused.promise
   await using _ = await start(port)
   const policy = { log: signer.key, witnesses: [cosigner.key], quorum: 1 }
-  for (;;) {
-    const { checkpoint } = await log.prove(0)
-    if (openCheckpoint(utf8Encode(checkpoint), policy).ok) break
-    await clock.advance(1000)
-    await new Promise((resolve) => setTimeout(resolve, 5))
-  }
+  await eventually(
+    async () => {
+      if (openCheckpoint(utf8Encode((await log.prove(0)).checkpoint), policy).ok) return true
+      await clock.advance(1000)
+      return false
+    },
+    { everyMs: 5 },
+  )
   assert.equal(log.head.size, 1)
 })

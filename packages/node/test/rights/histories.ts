@@ -9,12 +9,12 @@ import { issueAccessToken } from '@myelin/guard'
 import { type AgentKeys, sealMail, signEnvelope } from '@myelin/identity'
 import { everybody } from '@myelin/mesh'
 import { localControl, type NodeAgent } from '@myelin/node'
-import { SeededRandom } from '@myelin/testkit'
+import { eventually, SeededRandom } from '@myelin/testkit'
 import { mailTypeName } from '@myelin/wire'
 import { mailPriorities } from '../../../fabric/src/mailbox/ports.ts'
 import { encodeGossip } from '../../../mesh/src/gossip/message.ts'
 import type { CertifiedAgent } from '../certified-swarm.ts'
-import { openScene, type Scene, trust, until } from './scene.ts'
+import { openScene, type Scene, trust } from './scene.ts'
 
 /** What alice knows of one peer. */
 interface Model {
@@ -166,7 +166,10 @@ export const sayings: Readonly<Record<string, Say>> = {
     const before = broadcasts(alice.agent)
     const message = encodeGossip({ kind: 'message', envelope })
     await carol.send(alice.agent.id, 'mesh-gossip', message)
-    await until(() => broadcasts(alice.agent) > before, 'a broadcast')
+    await eventually(() => broadcasts(alice.agent) > before, {
+      what: 'a broadcast',
+      withinMs: 60_000,
+    })
   },
 }
 
@@ -251,9 +254,9 @@ export async function runHistories({
 
 /** Alice has decided; handing a message on takes her a moment. */
 async function hears({ alice }: Scene, word: string, isExpected: boolean): Promise<boolean> {
-  const endMs = Date.now() + (isExpected ? 3_000 : 10)
-  while (!alice.heard.has(word) && Date.now() < endMs)
-    await new Promise((resolve) => setTimeout(resolve, 1))
+  // Silence is an answer too: the caller compares it with what was expected.
+  const withinMs = isExpected ? 3_000 : 10
+  await eventually(() => alice.heard.has(word), { withinMs }).catch(() => {})
   return alice.heard.delete(word)
 }
 
@@ -262,7 +265,11 @@ export async function enter(scene: Scene, name: string, isAlone = false): Promis
   if (certified === undefined) throw new Error('a player has a certificate')
   await agent.connect(scene.alice.agent.id)
   const { mesh } = scene.alice.agent
-  if (!isAlone) await until(() => mesh?.member(agent.id)?.state === 'alive', `${name} in the mesh`)
+  if (!isAlone)
+    await eventually(() => mesh?.member(agent.id)?.state === 'alive', {
+      what: `${name} in the mesh`,
+      withinMs: 60_000,
+    })
   const model: Model = {
     role: undefined,
     isRemoved: false,

@@ -2,7 +2,8 @@
 
 import { withDeadline } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
-import { type Listener, openScene, type Peer, type Scene, until } from './scene.ts'
+import { eventually } from '@myelin/testkit'
+import { type Listener, openScene, type Peer, type Scene } from './scene.ts'
 import { type State, states } from './states.ts'
 import { type Way, ways } from './ways.ts'
 
@@ -86,7 +87,7 @@ async function awaitAll(one: Case): Promise<void> {
       await new Promise((resolve) => setTimeout(resolve, graceMs))
       if (!isThere()) await say(one, way)
     }
-    await until(isThere, `${way.name}, ${one.state.name}`)
+    await eventually(isThere, { what: `${way.name}, ${one.state.name}`, withinMs: 60_000 })
   }
 }
 

@@ -4,8 +4,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { utf8Encode } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import { eventually } from '@myelin/testkit'
 import { enter, type Player, type Say, sayings } from './histories.ts'
-import { openScene, type Scene, trust, until } from './scene.ts'
+import { openScene, type Scene, trust } from './scene.ts'
 
 export interface Promptness {
   readonly peers: number
@@ -68,7 +69,10 @@ export async function measureChanges(peers: number): Promise<Promptness> {
   }
   const stop = new AbortController()
   const speaking = players.map((player, i) => speak(scene, player, i, stop.signal))
-  await until(() => lastMs.size === players.length, 'everybody to be heard')
+  await eventually(() => lastMs.size === players.length, {
+    what: 'everybody to be heard',
+    withinMs: 60_000,
+  })
   const found: { change: string; longestMs: number }[] = []
   const share = Math.ceil(players.length / changes.length)
   for (const [i, { name, prepare, take }] of changes.entries()) {

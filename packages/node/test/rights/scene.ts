@@ -6,6 +6,7 @@ import { systemRandom } from '@myelin/base/system'
 import type { Policy } from '@myelin/guard'
 import { type AgentId, MeshKey } from '@myelin/identity'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
+import { eventually } from '@myelin/testkit'
 import { udp } from '@myelin/transport'
 import { type CertifiedAgent, CertifiedSwarm } from '../certified-swarm.ts'
 
@@ -98,8 +99,7 @@ export async function openScene(): Promise<Scene> {
   const group = await carol.group.create(groupName, {})
   for (const { agent } of [alice, strict]) {
     await group.invite(agent.id)
-    while ((await agent.group.invitations()).length === 0)
-      await new Promise((resolve) => setTimeout(resolve, 5))
+    await eventually(async () => (await agent.group.invitations()).length > 0)
     await agent.group.join(groupName)
   }
   const hearers = [await hearing(alice.agent), await hearing(strict.agent)] as const
@@ -147,14 +147,6 @@ export async function trust(
   roles: readonly string[] = ['member'],
 ): Promise<void> {
   await store.add({ agent, roles, source: 'manual', addedMs: Date.now() })
-}
-
-export async function until(holds: () => boolean | undefined, what: string): Promise<void> {
-  const endMs = Date.now() + 60_000
-  while (holds() !== true) {
-    if (Date.now() > endMs) throw new Error(`waited too long for ${what}`)
-    await new Promise((resolve) => setTimeout(resolve, 5))
-  }
 }
 
 /** Notes everything that reaches the program, by whatever way. */

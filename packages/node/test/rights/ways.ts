@@ -4,15 +4,8 @@
 import { utf8Encode } from '@myelin/base'
 import type { Fabric, MulticastGroup } from '@myelin/fabric'
 import type { NodeAgent } from '@myelin/node'
-import {
-  groupName,
-  type Listener,
-  multicastName,
-  type Peer,
-  type Scene,
-  topic,
-  until,
-} from './scene.ts'
+import { eventually } from '@myelin/testkit'
+import { groupName, type Listener, multicastName, type Peer, type Scene, topic } from './scene.ts'
 
 export interface Way {
   readonly name: string
@@ -161,17 +154,16 @@ async function enterMulticast(agent: NodeAgent, owner: NodeAgent): Promise<void>
 /** Both are in the mesh, and know it of each other. */
 async function meet(peer: NodeAgent, to: NodeAgent): Promise<void> {
   const knows = (one: NodeAgent, other: NodeAgent) => one.mesh?.member(other.id)?.state === 'alive'
-  await until(() => knows(peer, to) && knows(to, peer), `${peer.name} in the mesh`)
+  await eventually(() => knows(peer, to) && knows(to, peer), {
+    what: `${peer.name} in the mesh`,
+    withinMs: 60_000,
+  })
 }
 
 /** Carol has a group with the listener in it, and asks the peer in. */
 async function enterGroup({ carol }: Scene, { agent }: Peer): Promise<void> {
   const group = await carol.group.open(groupName)
   await group.invite(agent.id)
-  let isAsked = false
-  while (!isAsked) {
-    isAsked = (await agent.group.invitations()).length > 0
-    await new Promise((resolve) => setTimeout(resolve, 5))
-  }
+  await eventually(async () => (await agent.group.invitations()).length > 0)
   await agent.group.join(groupName, { signal: AbortSignal.timeout(20_000) })
 }
