@@ -3,8 +3,6 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { type TestContext, test } from 'node:test'
-import { withDeadline } from '@myelin/base'
-import { systemClock } from '@myelin/base/system'
 import {
   DatagramBatch,
   type DatagramFault,
@@ -12,7 +10,7 @@ import {
   DatagramSealer,
   readDatagramMessages,
 } from '@myelin/session'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 import { type DatagramSocket, TransportError, udp } from '@myelin/transport'
 
 verifies('R016', 'R001')
@@ -28,7 +26,6 @@ class Receiver {
   readonly senders = new Set<number | undefined>()
   readonly faults: DatagramFault[] = []
   readonly opener: DatagramOpener
-  #wake = () => {}
 
   constructor(socket: DatagramSocket, opener: DatagramOpener) {
     this.opener = opener
@@ -42,19 +39,13 @@ class Receiver {
           this.senders.add(opened.value.sender)
           for (const message of read.value) this.messages.push(Buffer.from(message).toString())
         } else this.faults.push(opened.fault)
-        this.#wake()
       },
       closed: () => {},
     })
   }
 
   async until(what: string, datagrams: number): Promise<void> {
-    while (this.wire.length < datagrams) {
-      const news = new Promise<void>((resolve) => {
-        this.#wake = resolve
-      })
-      await withDeadline(news, { clock: systemClock, timeoutMs: 10_000, what })
-    }
+    await eventually(() => this.wire.length >= datagrams, { what })
   }
 }
 

@@ -270,7 +270,7 @@ test('a large message of each priority at once is no fault', async () => {
   for (const [priority, size] of Object.entries(sizes)) {
     near.post('data', new Uint8Array(size), { priority: priority as keyof typeof sizes })
     // The less urgent ones are well under way when the next overtakes them.
-    while (near.stats.queuedBytes > 9_000_000) await turn()
+    await until(() => near.stats.queuedBytes <= 9_000_000)
   }
   await until(() => bob.messages.length === 4)
   for (const { priority, payload } of bob.messages) assert.equal(payload.length, sizes[priority])

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { acceptSession, dialSession, type Session, type SessionStream } from '@myelin/session'
-import { SeededRandom, verifies } from '@myelin/testkit'
+import { eventually, SeededRandom, verifies } from '@myelin/testkit'
 import { quic } from '@myelin/transport'
 import { type LanedEnd, lanedWire, type Tap } from './laned.ts'
 import { type Party, party, until } from './pair.ts'
@@ -146,12 +146,14 @@ test('whatever is held back and in which order, all streams get all their bytes'
     const all = Promise.all(echoes).finally(() => {
       isDone = true
     })
-    while (!isDone) {
+    const shuffle = () => {
+      if (isDone) return true
       for (const tap of [nearEnd.stream, farEnd.stream, ...nearEnd.opened, ...farEnd.given])
         if (isHeads()) tap.let()
         else tap.hold()
-      await new Promise((resolve) => setImmediate(resolve))
+      return false
     }
+    await eventually(shuffle, { what: `the echoes of seed ${seed}`, everyMs: 0 })
     assert.deepEqual(await all, sent, `seed ${seed}`)
     assert.ok(near.isOpen && far.isOpen)
   }

@@ -14,6 +14,7 @@ import {
   type SessionStream,
   sessionEnvironment,
 } from '@myelin/session'
+import { eventually } from '@myelin/testkit'
 import { type ByteStream, memory } from '@myelin/transport'
 
 export interface Party {
@@ -123,8 +124,5 @@ export async function connect(
 
 /** Resolves when `condition` holds, asked again after each turn of the event loop. */
 export async function until(condition: () => boolean): Promise<void> {
-  for (let turns = 0; !condition(); turns += 1) {
-    if (turns > 200_000) throw new Error('the condition never came true')
-    await new Promise((resolve) => setImmediate(resolve))
-  }
+  await eventually(condition, { everyMs: 0 })
 }

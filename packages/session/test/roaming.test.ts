@@ -168,7 +168,10 @@ test('a session moves after it has carried more than it may keep, and after a re
   for (let sent = 0; sent < unacknowledgedBytesMax; sent += payload.length)
     await near.request('data', payload.slice())
   assert.ok(mock.calls.some(({ arguments: [bytes = 0] }) => bytes > unacknowledgedBytesMax / 2))
-  while (!near.isResting || !far.isResting) await clock.advance(1_000)
+  for (let seconds = 0; !near.isResting || !far.isResting; seconds += 1) {
+    assert.ok(seconds < 3_600, 'the session does not come to rest')
+    await clock.advance(1_000)
+  }
   leave()
   await near.request('data', bytes('again'))
 })

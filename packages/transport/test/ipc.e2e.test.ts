@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { Worker } from 'node:worker_threads'
-import { streamTransportCompliance, verifies } from '@myelin/testkit'
+import { eventually, streamTransportCompliance, verifies } from '@myelin/testkit'
 import { ipc, ipcAddress, TransportError } from '@myelin/transport'
 import { PrivateFolder, publishSocket } from '../src/ipc/socket-file.ts'
 
@@ -299,7 +299,7 @@ test(
           })
           .then((listener) => closed.finally(() => listener.close()))
       })
-      while (!existsSync(path)) await new Promise((resolve) => setImmediate(resolve))
+      await eventually(() => existsSync(path), { everyMs: 0 })
       const script = `require('node:net').connect(${JSON.stringify(path)}).write('hello')`
       const child = spawn(process.execPath, ['-e', script], { stdio: 'ignore' })
       assert.ok(isCode('TRANSPORT_RESET')(await closed))

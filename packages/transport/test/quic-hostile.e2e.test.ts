@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { createSocket, type Socket } from 'node:dgram'
 import { once } from 'node:events'
 import { test } from 'node:test'
+import { eventually } from '@myelin/testkit'
 import fc from 'fast-check'
 import { quicUnprovenMax } from '../src/limits.ts'
 import {
@@ -56,7 +57,7 @@ async function flood(server: QuicPort, packets: readonly Uint8Array[], isDone: (
     // The system's buffers are small.
     if (index % 20 === 0) await new Promise((resolve) => setImmediate(resolve))
   }
-  while (!isDone()) await new Promise((resolve) => setImmediate(resolve))
+  await eventually(() => isDone(), { everyMs: 0 })
   socket.close()
   return { sent, received }
 }
@@ -93,7 +94,7 @@ test('clients that do not prove their address are few, and keep out none that do
   assert.ok(received <= 3 * sent, `${received} bytes for ${sent}`)
   await client.dial(host, server.udp.port).facts
   // Their time is limited, too.
-  while (server.connections > 1) await new Promise((resolve) => setImmediate(resolve))
+  await eventually(() => server.connections <= 1, { everyMs: 0 })
   assert.ok(counts.failed > 0)
 })
 
@@ -136,7 +137,7 @@ test('damaged and invented packets end no connection and begin none', {
   const { server, client } = pair
   const recorded = await firstPackets(client, 10)
   const { route } = client.dial(host, server.udp.port)
-  while (!route.connection.isOpen) await new Promise((resolve) => setImmediate(resolve))
+  await eventually(() => route.connection.isOpen, { everyMs: 0 })
   const stranger = await bound()
   const id = Buffer.alloc(8)
   const damaged = fc
@@ -170,7 +171,7 @@ test('who fills all places with handshakes that stall keeps out nobody else', {
   const { server, client } = pair
   const relay = await cookieRelay(server, '127.0.0.2')
   const stalled = Array.from({ length: 12 }, () => client.dial(host, relay.port))
-  while (server.counts.refused === 0) await new Promise((resolve) => setImmediate(resolve))
+  await eventually(() => server.counts.refused !== 0, { everyMs: 0 })
   assert.ok(server.connections <= 4)
   await client.dial(host, server.udp.port).facts
   for (const { route } of stalled) route.connection.end('closed')
@@ -193,9 +194,9 @@ test('a denied address takes no place of a handshake away, although it has a coo
     await cookieRelay(server, '127.0.0.2'),
   ]
   const dials = [client.dial(host, stalling.port)]
-  while (server.connections === 0) await new Promise((resolve) => setImmediate(resolve))
+  await eventually(() => server.connections !== 0, { everyMs: 0 })
   dials.push(client.dial(host, denied.port))
-  while (denials === 0) await new Promise((resolve) => setImmediate(resolve))
+  await eventually(() => denials !== 0, { everyMs: 0 })
   const { connections } = server
   for (const { route } of dials) route.connection.end('closed')
   for (const relay of [stalling, denied]) relay.close()

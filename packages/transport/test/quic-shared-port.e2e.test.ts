@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { eventually } from '@myelin/testkit'
 import { type ByteStream, udp } from '@myelin/transport'
 import { noOpenssl, opensslQuic } from './quic-engines.ts'
 
@@ -43,14 +44,12 @@ test('QUIC and datagrams share a port, and each gets its own packets', {
   await listener.close()
   await guest.close()
   await other.close()
-  for (;;) {
-    const again = await udp()
+  const again = await eventually(() =>
+    udp()
       .bind(address)
-      .catch(() => undefined)
-    if (again === undefined) continue
-    await again.close()
-    break
-  }
+      .catch(() => undefined),
+  )
+  await again.close()
 })
 
 test('an agent dials from the port on which it listens, and the connection outlives the listener', {

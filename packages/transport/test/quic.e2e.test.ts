@@ -3,7 +3,7 @@ import { type ChildProcess, fork } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { test as register } from 'node:test'
-import { streamTransportCompliance, verifies } from '@myelin/testkit'
+import { eventually, streamTransportCompliance, verifies } from '@myelin/testkit'
 import { type ByteStream, type Listener, type QuicOptions, TransportError } from '@myelin/transport'
 import { loadQuic, quicIdentity } from '../src/quic/quic-native.ts'
 import { type MakeQuic, noOpenssl, opensslQuic, packageQuic } from './quic-engines.ts'
@@ -257,13 +257,9 @@ function testQuic(engine: string, quic: MakeQuic, skip: string | false): void {
     const closed = whenClosed(one)
     one.end()
     await closed
-    for (;;) {
-      // The end takes a moment to arrive there.
-      const next = await transport.dial(first(listener)).catch(() => undefined)
-      if (next === undefined) continue
-      next.destroy()
-      break
-    }
+    // The end takes a moment to arrive there.
+    const next = await eventually(() => transport.dial(first(listener)).catch(() => undefined))
+    next.destroy()
   })
 
   test('connections from addresses that are not allowed reach nobody', async () => {
@@ -287,13 +283,8 @@ function testQuic(engine: string, quic: MakeQuic, skip: string | false): void {
     await assert.rejects(again(), isCode('TRANSPORT_IN_USE'), 'its stream is still there')
     client.destroy()
     server.destroy()
-    for (;;) {
-      await turns(1)
-      const next = await again().catch(() => undefined)
-      if (next === undefined) continue
-      await next.close()
-      break
-    }
+    const next = await eventually(() => again().catch(() => undefined))
+    await next.close()
   })
 
   test('both ends know the same binding, and another transport has another', async () => {

@@ -7,6 +7,7 @@ import { connect, createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { eventually } from '@myelin/testkit'
 import { type ByteStream, shm, shmAddress, TransportError } from '@myelin/transport'
 import {
   acceptMemory,
@@ -123,7 +124,7 @@ test('a peer that ended and left with our bytes unread has broken the stream', {
     stream.end()
     rings.outbound.finish()
     socket.destroy()
-    while (stream.isHandedOver) await new Promise((resolve) => setImmediate(resolve))
+    await eventually(() => !stream.isHandedOver, { everyMs: 0 })
     stream.resume()
     assert.ok(isCode('TRANSPORT_RESET')(await closed))
   }),

@@ -8,6 +8,7 @@ import { connect, createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { eventually } from '@myelin/testkit'
 import type { ByteStreamHandlers } from '@myelin/transport'
 import { RingReader, RingWriter, ringControlWords } from '../src/shm/shm-ring.ts'
 import { ShmStream } from '../src/shm/shm-stream.ts'
@@ -109,10 +110,14 @@ test('room that comes between the last look and the raised flag is used', { skip
     assert.equal(stream.isHandedOver, false)
     // A write above the mark makes `drain` due; the reader goes on reading meanwhile.
     assert.equal(stream.write(new Uint8Array(262_144)), false)
-    while (!isDrained) {
-      read()
-      await turn()
-    }
+    await eventually(
+      () => {
+        if (isDrained) return true
+        read()
+        return false
+      },
+      { everyMs: 0 },
+    )
     assert.deepEqual([stream.bufferedBytes, stream.isHandedOver], [0, true])
   }),
 )
@@ -121,10 +126,14 @@ test('a stream that only writes does not wait for an answer that never came befo
   onStage(2_000, async ({ stream, read }) => {
     stream.attach(handlers)
     stream.write(Uint8Array.of(1))
-    while (!stream.isAsleep) {
-      read()
-      await turn()
-    }
+    await eventually(
+      () => {
+        if (stream.isAsleep) return true
+        read()
+        return false
+      },
+      { everyMs: 0 },
+    )
     const { turns } = stream.counts
     for (let write = 0; write < 100; write += 1) {
       stream.write(Uint8Array.of(1))

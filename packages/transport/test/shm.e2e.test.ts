@@ -5,7 +5,7 @@ import { lstat, mkdtemp, readdir, readFile, readlink, rm } from 'node:fs/promise
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { streamTransportCompliance, verifies } from '@myelin/testkit'
+import { eventually, streamTransportCompliance, verifies } from '@myelin/testkit'
 import {
   type ByteStream,
   type ByteStreamHandlers,
@@ -114,7 +114,7 @@ test('a process killed before it answered leaves nothing either', { skip }, () =
     await once(child, 'message')
     assert.notDeepEqual(await ownSegments(), [], 'the memory waits for its dialler')
     child.kill('SIGKILL')
-    await until(async () => (await ownSegments()).length === 0)
+    await eventually(async () => (await ownSegments()).length === 0, { everyMs: 0 })
     await listener.close()
   }),
 )
@@ -182,7 +182,7 @@ test('idle, both sides sleep: nobody looks and nobody is woken', { skip }, () =>
       return side
     })
     assert.equal(sides.length, 2)
-    await until(() => sides.every((side) => side.isAsleep))
+    await eventually(() => sides.every((side) => side.isAsleep), { everyMs: 0 })
     const before = sides.map(({ counts }) => counts)
     await turns(2_000)
     assert.deepEqual(
@@ -208,7 +208,7 @@ test('the socket is for its owner alone, and the memory has no name', { skip }, 
     } finally {
       process.umask(umask)
     }
-    await until(async () => (await ownSegments()).length === 0)
+    await eventually(async () => (await ownSegments()).length === 0, { everyMs: 0 })
   }),
 )
 
@@ -255,10 +255,6 @@ function exchange(stream: ByteStream, count: number): Promise<void> {
 
 async function turns(count: number): Promise<void> {
   for (let turn = 0; turn < count; turn += 1) await new Promise((resolve) => setImmediate(resolve))
-}
-
-async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
-  while (!(await condition())) await turns(1)
 }
 
 /** Shared memory of this library that this process has mapped. */

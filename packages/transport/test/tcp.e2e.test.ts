@@ -3,7 +3,7 @@ import type { LookupFunction } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { test } from 'node:test'
 import { type Logger, silentLogger } from '@myelin/base'
-import { streamTransportCompliance, verifies } from '@myelin/testkit'
+import { eventually, streamTransportCompliance, verifies } from '@myelin/testkit'
 import { type ByteStream, type ByteStreamHandlers, TransportError, tcp } from '@myelin/transport'
 
 verifies('R011', 'R051', 'R208')
@@ -179,7 +179,7 @@ test('destroy resets the connection: the error on the other side says so', async
     servers.push(whenClosed(stream))
   })
   const stream = await tcp().dial(listener.addresses[0] ?? '')
-  while (servers.length === 0) await new Promise((resolve) => setImmediate(resolve))
+  await eventually(() => servers.length > 0, { everyMs: 0 })
   stream.destroy()
   const error = await servers[0]
   assert.ok(isCode('TRANSPORT_RESET')(error), String(error))

@@ -3,9 +3,7 @@
 import assert from 'node:assert/strict'
 import { networkInterfaces } from 'node:os'
 import { type TestContext, test } from 'node:test'
-import { withDeadline } from '@myelin/base'
-import { systemClock } from '@myelin/base/system'
-import { datagramTransportCompliance, verifies } from '@myelin/testkit'
+import { datagramTransportCompliance, eventually, verifies } from '@myelin/testkit'
 import { type DatagramSocket, TransportError, type UdpSocket, udp } from '@myelin/transport'
 
 verifies('R051')
@@ -25,22 +23,14 @@ for (const [name, address, options] of [
 /** Collects what a socket receives; `until` waits for a condition on it. */
 function inbox(socket: DatagramSocket) {
   const received: { text: string; from: string }[] = []
-  let wake = () => {}
+
   socket.attach({
     message: (bytes, from) => {
       received.push({ text: Buffer.from(bytes).toString(), from })
-      wake()
     },
     closed: () => {},
   })
-  const until = async (what: string, condition: () => boolean) => {
-    while (!condition()) {
-      const news = new Promise<void>((resolve) => {
-        wake = resolve
-      })
-      await withDeadline(news, { clock: systemClock, timeoutMs: 10_000, what })
-    }
-  }
+  const until = (what: string, condition: () => boolean) => eventually(condition, { what })
   return { received, until }
 }
 
