@@ -10,7 +10,7 @@ import {
 } from '@myelin/authority'
 import { memoryStore } from '@myelin/base/system'
 import { certificateProfiles } from '@myelin/identity/x509'
-import { SeededRandom, VirtualClock, verifies } from '@myelin/testkit'
+import { eventually, SeededRandom, VirtualClock, verifies } from '@myelin/testkit'
 import { agentRequest, europeSettings, testAuthority } from './test-authority.ts'
 
 const dayMs = 86_400_000
@@ -52,8 +52,8 @@ function keeperParts(clock: VirtualClock) {
 async function pass(clock: VirtualClock, ms: number, stepMs: number): Promise<void> {
   for (let passed = 0; passed < ms; passed += stepMs) {
     await clock.advance(stepMs)
-    do await new Promise((resolve) => setImmediate(resolve))
-    while (renewing > 0)
+    await new Promise((resolve) => setImmediate(resolve))
+    await eventually(() => renewing === 0, { everyMs: 0 })
   }
 }
 

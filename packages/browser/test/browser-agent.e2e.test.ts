@@ -153,7 +153,7 @@ test('a page that trusts an agent no longer ends their session', inChromium, asy
     `const agent = await myelin.createAgent()
     const peer = await agent.join(token)
     await agent.trust.remove(peer)
-    while (agent.peers().length > 0) await new Promise((resolve) => setTimeout(resolve, 20))
+    await eventually(() => agent.peers().length === 0)
     return await agent.request(peer, 'json', 'hello').then(() => 'answered', (error) => error.code)`,
   )
   assert.equal(outcome, 'SESSION_NOT_TRUSTED')

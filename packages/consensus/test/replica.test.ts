@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { silentLogger } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
+import { eventually } from '@myelin/testkit'
 import {
   lostReplica,
   memoryStorage,
@@ -102,7 +103,7 @@ test('a replica that has lost its log gets it again, and counts only then', asyn
   await assert.rejects(replicaOf('a').propose(Uint8Array.of(2)), { code: 'CONSENSUS_NO_QUORUM' })
   assert.equal(replicaOf('c').status.isRecovering, true)
   await cluster.start('b')
-  while (replicaOf('c').status.isRecovering) await new Promise((done) => setTimeout(done, 5))
+  await eventually(() => !replicaOf('c').status.isRecovering)
   await cluster.stop('b')
   await replicaOf('a').propose(Uint8Array.of(4))
   await replicaOf('c').read()

@@ -9,7 +9,7 @@ import { silentLogger, utf8Decode, utf8Encode } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { type MailEngine, openEngine } from '@myelin/engines'
 import { AgentKeys } from '@myelin/identity'
-import { skipWithoutTool } from '@myelin/testkit'
+import { eventually, skipWithoutTool } from '@myelin/testkit'
 import { natsServer, redisServer, type Server } from './servers.ts'
 
 const subjects = [
@@ -96,15 +96,15 @@ for (const { name, program, start } of subjects) {
     })
     for (let round = 1; round <= 4; round += 1) {
       const before = confirmed.size
-      await until(() => confirmed.size > before + 50)
+      await eventually(() => confirmed.size > before + 50)
       await server.kill()
       await server.start()
     }
     const before = confirmed.size
-    await until(() => confirmed.size > before)
+    await eventually(() => confirmed.size > before)
     isRunning = false
     await sending
-    await until(() => [...confirmed].every((id) => got.has(id)))
+    await eventually(() => [...confirmed].every((id) => got.has(id)))
     assert.ok(confirmed.size > 200)
   })
 
@@ -118,7 +118,7 @@ for (const { name, program, start } of subjects) {
     for (const text of ['old', 'new']) await engine.tellRecord(agent, utf8Encode(text))
     assert.equal(utf8Decode((await engine.findRecord(agent)) as Uint8Array), 'new')
     await server.kill()
-    await until(() => !engine.isOpen)
+    await eventually(() => !engine.isOpen)
     await assert.rejects(engine.keep(agent, 'a', utf8Encode('a')), { code: 'ENGINE_UNREACHABLE' })
     await assert.rejects(engineAt(server), { code: 'ENGINE_UNREACHABLE' })
   })
@@ -129,10 +129,6 @@ test('what is no engine is refused without showing its password', async () => {
   await assert.rejects(engineAt({ url: 'amqp://user:secret@host' }), refused)
   await assert.rejects(engineAt({ url: 'secret' }), refused)
 })
-
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => setTimeout(resolve, 10))
-}
 
 test('with tls:// and rediss:// no password leaves before TLS has begun', async () => {
   const heard: string[] = []

@@ -9,7 +9,7 @@ import { inspect } from 'node:util'
 import { utf8Decode, utf8Encode } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import { openKeyValues } from '@myelin/engines'
-import { runTool, skipWithoutTool, VirtualClock } from '@myelin/testkit'
+import { eventually, runTool, skipWithoutTool, VirtualClock } from '@myelin/testkit'
 import { jetstreamManager } from '@nats-io/jetstream'
 import { connect } from '@nats-io/transport-node'
 import { etcdServer, freePort, natsServer, type Server } from './servers.ts'
@@ -175,8 +175,7 @@ for (const { name, skip, start } of restarts)
       })
     const asked = get()
     await server.start()
-    let found = await asked
-    while (found === undefined) found = await get()
+    const found = (await asked) ?? (await eventually(get))
     assert.deepEqual([found.revision, utf8Decode(found.value)], [first, 'a'])
     const second = await values.put('values/b', utf8Encode('b'))
     assert.ok((second ?? 0) > (first ?? 0))

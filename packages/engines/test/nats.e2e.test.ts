@@ -8,7 +8,7 @@ import { silentLogger, utf8Decode, utf8Encode } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { type MailEngine, openEngine } from '@myelin/engines'
 import { type AgentId, AgentKeys } from '@myelin/identity'
-import { skipWithoutTool } from '@myelin/testkit'
+import { eventually, skipWithoutTool } from '@myelin/testkit'
 import { jetstreamManager } from '@nats-io/jetstream'
 import { connect } from '@nats-io/transport-node'
 import { natsServer, type Server } from './servers.ts'
@@ -48,7 +48,7 @@ test('a server that comes back without its store is used on', { skip }, async ()
   await server.kill()
   rmSync(join(server.folder, 'jetstream'), { recursive: true })
   await server.start()
-  while (!engine.isOpen) await new Promise((resolve) => setTimeout(resolve, 10))
+  await eventually(() => engine.isOpen)
   await engine.keep(agent, 'a', utf8Encode('a'))
   assert.equal(await fetchOne(engine, agent), 'a')
   assert.equal(await engine.findRecord(agent), undefined)

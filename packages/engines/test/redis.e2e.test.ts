@@ -9,7 +9,7 @@ import { type Clock, silentLogger, utf8Encode } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { openEngine } from '@myelin/engines'
 import { AgentKeys } from '@myelin/identity'
-import { skipWithoutTool } from '@myelin/testkit'
+import { eventually, skipWithoutTool } from '@myelin/testkit'
 import { freePort, redisServer, type Server, synced } from './servers.ts'
 
 const skip = skipWithoutTool('redis-server')
@@ -75,7 +75,7 @@ test('a Redis that comes back without its guarantees gets no mail until it has t
   await engine.keep(agent, 'a', utf8Encode('a'))
   await server.kill()
   await server.start(['--appendfsync', 'everysec'])
-  await until(() => engine.isOpen)
+  await eventually(() => engine.isOpen)
   await assert.rejects(engine.keep(agent, 'b', utf8Encode('b')), { code: 'ENGINE_NOT_DURABLE' })
   redisCli(server.url, 'CONFIG', 'SET', 'appendfsync', 'always')
   await engine.keep(agent, 'b', utf8Encode('b'))
@@ -92,7 +92,7 @@ test('a Redis that hangs is given up after a while, and used again when it answe
   assert.equal(engine.isOpen, false)
   await assert.rejects(engineAt(server, hurriedClock), { code: 'ENGINE_UNREACHABLE' })
   server.thaw()
-  await until(() => engine.isOpen)
+  await eventually(() => engine.isOpen)
   await engine.keep(agent, 'b', utf8Encode('b'))
 })
 
@@ -113,7 +113,7 @@ test('a cluster of Redis is refused by name', { skip }, async () => {
   redisCli(second.url, 'CLUSTER', 'ADDSLOTSRANGE', '8192', '16383')
   const [, bus = ''] = /@(\d+)/.exec(redisCli(second.url, 'CLUSTER', 'NODES')) ?? []
   redisCli(first.url, 'CLUSTER', 'MEET', '127.0.0.1', new URL(second.url).port, bus)
-  await until(() => redisCli(first.url, 'CLUSTER', 'INFO').includes('cluster_size:2'))
+  await eventually(() => redisCli(first.url, 'CLUSTER', 'INFO').includes('cluster_size:2'))
   await assert.rejects(engineAt(first), { code: 'ENGINE_OPTION', message: /cluster of 2 nodes/ })
 })
 
@@ -135,8 +135,4 @@ test('a Redis that dies while it is asked how it syncs is away, not unfit', asyn
 
 function redisCli(url: string, ...words: readonly string[]): string {
   return execFileSync('redis-cli', ['-u', url, ...words], { encoding: 'utf8', timeout: 10_000 })
-}
-
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => setTimeout(resolve, 10))
 }

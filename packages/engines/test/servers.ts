@@ -6,6 +6,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { eventually } from '@myelin/testkit'
 
 export interface Server extends AsyncDisposable {
   readonly url: string
@@ -87,7 +88,7 @@ async function server(
   }
   const start = async (more: readonly string[] = []) => {
     child = spawn(program, [...words(folder, port), ...more], { stdio: 'ignore' })
-    while (!(await answers(port))) await new Promise((resolve) => setTimeout(resolve, 10))
+    await eventually(() => answers(port))
   }
   // A test that is cut off leaves no server behind.
   const end = () => void child?.kill('SIGKILL')

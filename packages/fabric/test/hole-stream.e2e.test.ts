@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { sleep } from '@myelin/base'
 import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
 import { HolePorts } from '@myelin/fabric'
-import { streamTransportCompliance } from '@myelin/testkit'
+import { eventually, streamTransportCompliance } from '@myelin/testkit'
 import { type ByteStream, memory, splitPeer, udp, udpAddress } from '@myelin/transport'
 import { Hole } from '../src/holes/hole.ts'
 import { holeStream } from '../src/holes/hole-stream.ts'
@@ -33,10 +33,12 @@ async function subject() {
       const holeAt = (port: typeof nearPort) =>
         new Hole({ secret: secret.slice(), isInitiator: port === nearPort, port, clock, random })
       const [near, far] = [holeAt(nearPort), holeAt(farPort)]
-      while (near.path === undefined) {
+      const isOpen = async () => {
         near.probe(udpAddress('127.0.0.1', farPort.number))
         await Promise.race([near.opened, sleep(clock, 20)])
+        return near.path !== undefined
       }
+      await eventually(isOpen, { everyMs: 0 })
       void far.opened.then(() => takers.get(splitPeer(address).address)?.(holeStream(far, clock)))
       return holeStream(near, clock)
     },

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { before, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connect, type TLSSocket } from 'node:tls'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 import { builtInTypes, encodeNnp, NnpDecoder, type NnpMessage, type NnpPacket } from '@myelin/wire'
 import { Authority, type Network, type Place, placeOf } from './nnp-world.ts'
 
@@ -22,11 +22,6 @@ before(async () => {
   server = await authority.issue(lab, 0xff)
   client = await authority.issue(clinic, 0x03)
 })
-
-async function until(condition: () => boolean): Promise<void> {
-  for (let i = 0; i < 4000 && !condition(); i += 1) await sleep(5)
-  assert.ok(condition(), `${condition}`)
-}
 
 const addressOf = ({ door }: Place) => door.addresses[0] ?? ''
 
@@ -76,7 +71,7 @@ test('two networks introduce themselves and send each other data of layers', asy
   const peer = await from.door.connect(addressOf(at))
   assert.equal(peer.network, lab)
   await from.door.send(peer.agent, 'forward-data', data)
-  await until(() => at.taken.length === 1)
+  await eventually(() => at.taken.length === 1)
   const [guest] = at.door.peers()
   assert.deepEqual(
     [guest?.network, guest?.name, guest?.layers, guest?.capabilities],
@@ -87,7 +82,7 @@ test('two networks introduce themselves and send each other data of layers', asy
   assert.deepEqual(decoded, { ok: true, value: data })
   const gradients = new Float32Array([1])
   await at.door.send(guest?.agent as never, 'backward-data', { layer: 3, gradients })
-  await until(() => from.taken[0]?.type === 'backward-data')
+  await eventually(() => from.taken[0]?.type === 'backward-data')
 })
 
 test('a peer may do what its certificate grants, whatever it claims', async () => {
@@ -96,16 +91,16 @@ test('a peer may do what its certificate grants, whatever it claims', async () =
   await at.door.listen(address)
   const peer = await BarePeer.dial(at, client)
   peer.introduce(clinic, 0xffff_ffff)
-  await until(() => at.door.peers().length === 1)
+  await eventually(() => at.door.peers().length === 1)
   assert.equal(at.door.peers()[0]?.capabilities, 0x03)
   assert.equal(at.log.counts['capabilities-overclaimed'], 1)
   const weights = new Float32Array(1)
   const sync = { layer: 0, weights, biases: weights }
   peer.send({ type: 'weight-sync', payload: sync }, 2n)
   peer.send({ type: 'forward-data', payload: data }, 3n)
-  await until(() => at.taken.length === 1)
+  await eventually(() => at.taken.length === 1)
   assert.equal(at.taken[0]?.type, 'forward-data')
-  await until(() => peer.types.includes('error'))
+  await eventually(() => peer.types.includes('error'))
   assert.equal(at.log.counts['capabilities-insufficient'], 1)
   peer.socket.destroy()
 })
@@ -186,7 +181,7 @@ test('a peer whose certificate is trusted no more is out at once', async () => {
   await at.door.listen(address)
   const peer = await from.door.connect(addressOf(at))
   at.verifier.updateAnchors([])
-  await until(() => from.door.peers().length === 0)
+  await eventually(() => from.door.peers().length === 0)
   assert.deepEqual(at.door.peers(), [])
   await assert.rejects(from.door.send(peer.agent, 'forward-data', data), {
     code: 'GATEWAY_PEER_UNKNOWN',
@@ -206,12 +201,12 @@ test('who sends faster than handlers work is read no further', async () => {
     for (; sent < 64; sent += 1) await from.door.send(peer.agent, 'weight-sync', sync)
   })()
   // 16 MiB may wait for handlers, the rest stands in buffers of the sockets and at the sender.
-  await until(() => at.taken.length === 16)
+  await eventually(() => at.taken.length === 16)
   await sleep(50)
   assert.equal(at.taken.length, 16)
   assert.ok(sent < 64)
   for (let i = 0; i < 64; i += 1) {
-    await until(() => at.taken.length > i)
+    await eventually(() => at.taken.length > i)
     at.taken[i]?.message.release()
   }
   await sending

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { eventually } from '@myelin/testkit'
 import { groupOf, Room } from './room.ts'
 
 test('nobody is added without a yes', async () => {
@@ -28,10 +29,10 @@ test('an invitation ends: the yes comes too late on either side', async () => {
   const stop = new AbortController()
   const accepted = bob.groups.accept(group.id, { signal: stop.signal })
   await room.clock.advance(1_001)
-  while (alice.faults.length === 0) {
+  await eventually(async () => {
     await room.settle()
-    await new Promise((resolve) => setImmediate(resolve))
-  }
+    return alice.faults.length > 0
+  })
   assert.deepEqual(alice.faults, ['group_invitation_expired'])
   stop.abort()
   await assert.rejects(accepted, { name: 'AbortError' })
@@ -80,10 +81,10 @@ test('anybody may come into an open group by a commit of his own, and into no ot
   assert.equal(open.members.length, 3)
   const stop = new AbortController()
   const refused = bob.groups.enter(closed.id, alice.agent, { signal: stop.signal })
-  while (alice.faults.length === 0) {
+  await eventually(async () => {
     await room.settle()
-    await new Promise((resolve) => setImmediate(resolve))
-  }
+    return alice.faults.length > 0
+  })
   assert.deepEqual(alice.faults, ['group_not_a_member'])
   stop.abort()
   await assert.rejects(refused, { name: 'AbortError' })

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { eventually } from '@myelin/testkit'
 import { decodeCharter, encodeCharter } from '../src/epochs/charter.ts'
 import { removedMax } from '../src/limits.ts'
 import { bytes, type Guest, groupOf, Room, read } from './room.ts'
@@ -48,7 +49,10 @@ test('with the state of the group from elsewhere, who was removed is refused, an
   const asked = carol.groups.enter(id, bob.agent, { signal: AbortSignal.timeout(60_000) })
   asked.catch(() => {})
   const isState = ({ to }: { readonly to: string }) => to === carol.agent
-  while (!room.sent.some(isState)) await room.step()
+  await eventually(async () => {
+    if (!room.sent.some(isState)) await room.step()
+    return room.sent.some(isState)
+  })
   const state = room.sent.find(isState)?.frame ?? bytes('')
   carol.isOnline = false
   const entered = mallory.groups.enter(id, bob.agent)

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
 import { AgentKeys } from '@myelin/identity'
+import { eventually } from '@myelin/testkit'
 import { encodeKeyPackage, readMessage } from '../src/epochs/mls-message.ts'
 import { isCurrent, makeOwnKeys, ownKeysLifetimeMs } from '../src/joining/own-keys.ts'
 import { decodeFrame, encodeFrame, noEpoch } from '../src/messages/frame.ts'
@@ -20,13 +21,12 @@ test('who is added with keys of last month does not come in', async () => {
   await room.settle()
   const accepted = bob.groups.accept(group.id)
   const isIn = accepted.then(() => true)
-  while (group.members.length < 2) {
-    const count = room.sent.length
-    // Alice adds him; her Welcome does not reach him before he has gone through the month.
-    bob.isOnline = false
+  // Alice adds him; her Welcome does not reach him before he has gone through the month.
+  bob.isOnline = false
+  await eventually(async () => {
     await room.step()
-    if (room.sent.length === count) await new Promise((resolve) => setImmediate(resolve))
-  }
+    return group.members.length >= 2
+  })
   await room.clock.advance(ownKeysLifetimeMs + dayMs)
   await room.restart(bob)
   bob.isOnline = true

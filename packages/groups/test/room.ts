@@ -3,7 +3,7 @@
 import { silentLogger } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
 import { type AgentId, AgentKeys } from '@myelin/identity'
-import { VirtualClock } from '@myelin/testkit'
+import { eventually, VirtualClock } from '@myelin/testkit'
 import { type CommitOrder, Groups, type GroupsFault, memoryGroupStore } from '../src/index.ts'
 
 export interface Guest {
@@ -112,9 +112,11 @@ export class Room {
       isSettled = true
     }
     promise.then(mark, mark)
-    for (let turns = 0; !isSettled && turns < 10_000; turns += 1) {
-      if (!(await this.step())) await new Promise((resolve) => setImmediate(resolve))
+    const deliver = async () => {
+      while (!isSettled && (await this.step())) {}
+      return isSettled
     }
+    await eventually(deliver, { what: 'a promise to settle in the room', everyMs: 0 })
     return await promise
   }
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { eventually } from '@myelin/testkit'
 import { bytes, groupOf, Room, read } from './room.ts'
 
 test('a restarted agent goes on where it was, with what it had not read', async () => {
@@ -60,11 +61,11 @@ test('a message that waits for its epoch survives a restart', async () => {
   const [alice, bob, carol] = guests
   assert.ok(alice && bob && carol)
   await groupOf(alice, id).update()
-  while (groupOf(carol, id).epoch < groupOf(alice, id).epoch) {
-    const queue = room.flights.get(`${alice.agent} ${carol.agent}`)
-    const flight = queue?.shift()
+  await eventually(async () => {
+    const flight = room.flights.get(`${alice.agent} ${carol.agent}`)?.shift()
     if (flight) await carol.groups.receive(alice.agent, flight.frame)
-  }
+    return groupOf(carol, id).epoch >= groupOf(alice, id).epoch
+  })
   await groupOf(carol, id).send('note', bytes('early'))
   const early = room.flights.get(`${carol.agent} ${bob.agent}`)?.shift()
   assert.ok(early)
@@ -88,8 +89,7 @@ test('what was to leave when the agent was killed leaves when it is back', async
   void groupOf(alice, id).update()
   void groupOf(alice, id).send('note', bytes('last words'))
   const isLetter = (key: string) => key.includes('/outgoing/') && !known.has(key)
-  while ([...alice.records.keys()].filter(isLetter).length < 2)
-    await new Promise((resolve) => setImmediate(resolve))
+  await eventually(() => [...alice.records.keys()].filter(isLetter).length >= 2)
   assert.equal(groupOf(alice, id).epoch, epoch + 1n)
   room.silenced = undefined
   await room.restart(alice)

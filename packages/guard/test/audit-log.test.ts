@@ -16,7 +16,7 @@ import {
   verifyLogProof,
 } from '@myelin/guard/audit'
 import { AgentKeys } from '@myelin/identity'
-import { SeededRandom, verifies } from '@myelin/testkit'
+import { eventually, SeededRandom, verifies } from '@myelin/testkit'
 import { bytesOf, origin, refusalRecord, scene } from './audit-scene.ts'
 
 const peer = AgentKeys.generate(new SeededRandom(1n)).agent
@@ -90,11 +90,12 @@ test('a checkpoint comes after 256 entries or a second, and only where something
   await clock.advance(999)
   assert.deepEqual(store.checkpoints(), [])
   await clock.advance(1)
-  await settled(() => store.checkpoints().length === 1)
+  // Signing is done by another thread, for which virtual time does not wait.
+  await eventually(() => store.checkpoints().length === 1)
   await clock.advance(60_000)
   assert.deepEqual(store.checkpoints().map(sizeOf), [1])
   await Promise.all(Array.from({ length: 256 }, () => log.append(refusalRecord(clock, 'many'))))
-  await settled(() => store.checkpoints().length === 2)
+  await eventually(() => store.checkpoints().length === 2)
   assert.deepEqual(store.checkpoints().map(sizeOf), [1, 257])
 })
 
@@ -169,10 +170,10 @@ test('while the key cannot sign, the log goes on and tries once an interval', as
   }
   const { log, clock, store } = scene({ signer: { key, sign }, checkpointEntries: 1 })
   for (let i = 0; i < 20; i += 1) await log.append(refusalRecord(clock, `${i}`))
-  await settled(() => tries === 1)
+  await eventually(() => tries === 1)
   for (let second = 2; second <= 4; second += 1) {
     await clock.advance(1000)
-    await settled(() => tries === second)
+    await eventually(() => tries === second)
   }
   assert.equal(store.size, 20)
   await assert.rejects(log.checkpoint(), /unplugged/)
@@ -202,8 +203,3 @@ test('a closed log has a checkpoint over its last entry and takes no more', asyn
   await assert.rejects(log.append(refusalRecord(clock, 'late')), { code: 'GUARD_AUDIT_STOPPED' })
   assert.equal(clock.timersPending, 0)
 })
-
-/** Signing is done by another thread, for which virtual time does not wait. */
-async function settled(isSo: () => boolean): Promise<void> {
-  while (!isSo()) await new Promise((resolve) => setImmediate(resolve))
-}

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { after, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { vaultKeys } from '@myelin/keystore/vault'
-import { keyProviderCompliance, skipWithoutTool } from '@myelin/testkit'
+import { eventually, keyProviderCompliance, skipWithoutTool } from '@myelin/testkit'
 
 const skip = skipWithoutTool('vault')
 const address = skip === false ? await startVault() : ''
@@ -52,7 +52,7 @@ async function startVault(): Promise<string> {
       ({ ok }) => ok,
       () => false,
     )
-  while (!(await isReady())) await sleep(50)
+  await eventually(() => isReady())
   await call('sys/mounts/transit', { type: 'transit' }, url)
   return url
 }

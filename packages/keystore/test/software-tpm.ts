@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after } from 'node:test'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { eventually } from '@myelin/testkit'
 
 const programs = ['swtpm', 'tpm2']
 const missing = programs.filter((program) => !isThere(program))
@@ -57,7 +57,7 @@ export async function softwareTpm(): Promise<SoftwareTpm> {
     const flags = ['--flags', 'not-need-init,startup-clear']
     const args = ['socket', '--tpm2', '--tpmstate', `dir=${state}`, ...sockets, ...flags]
     const process = spawn('swtpm', args, { stdio: 'ignore' })
-    while (!existsSync(`${socket}.ctrl`) && process.exitCode === null) await sleep(10)
+    await eventually(() => existsSync(`${socket}.ctrl`) || process.exitCode !== null)
     return process
   }
 

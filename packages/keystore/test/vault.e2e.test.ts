@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { inspect } from 'node:util'
 import { vaultKeys } from '@myelin/keystore/vault'
-import { keyProviderCompliance, VirtualClock, verifies } from '@myelin/testkit'
+import { eventually, keyProviderCompliance, VirtualClock, verifies } from '@myelin/testkit'
 import { Authority, skipWithoutOpenssl } from '../../transport/test/certificates.ts'
 import { transitServer } from './transit-server.ts'
 
@@ -52,10 +52,14 @@ test('a token is renewed at half its life, and asked for anew when it is taken n
   assert.equal(renewals(), 0)
   // Nobody signs anything for longer than the token would live.
   await clock.advance(1)
-  while (renewals() < 3) {
-    await new Promise((resolve) => setImmediate(resolve))
-    await clock.advance(60_000)
-  }
+  await eventually(
+    async () => {
+      if (renewals() >= 3) return true
+      await clock.advance(60_000)
+      return false
+    },
+    { everyMs: 0 },
+  )
   own.tokens.delete('first')
   await key.sign(new Uint8Array(1))
   assert.match(own.requests.at(-1) ?? '', /sign\/k second$/)
@@ -125,8 +129,12 @@ async function advanceUntil(clock: VirtualClock, work: Promise<unknown>): Promis
     () => (isOver = true),
     () => (isOver = true),
   )
-  while (!isOver) {
-    await new Promise((resolve) => setImmediate(resolve))
-    await clock.advance(100)
-  }
+  await eventually(
+    async () => {
+      if (isOver) return true
+      await clock.advance(100)
+      return false
+    },
+    { everyMs: 0 },
+  )
 }

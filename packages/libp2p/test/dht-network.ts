@@ -3,7 +3,7 @@
 
 import { parentPort } from 'node:worker_threads'
 import type { SingleKadDHT } from '@libp2p/kad-dht'
-import { eventually } from './nodes.ts'
+import { eventually } from '@myelin/testkit'
 import { stockNode } from './stock-node.ts'
 
 type StockNode = Awaited<ReturnType<typeof stockNode>>
@@ -15,7 +15,7 @@ const [first, ...others] = nodes as [StockNode, ...StockNode[]]
 const [address] = first.getMultiaddrs()
 if (address !== undefined) for (const node of others) await node.dial(address)
 const { routingTable } = first.services.dht as SingleKadDHT
-await eventually('a full table', () => routingTable.size === others.length)
+await eventually(() => routingTable.size === others.length, { what: 'a full table' })
 parentPort?.on('message', async (count: number) => {
   await Promise.all(others.splice(0, count).map((node) => node.stop()))
   parentPort?.postMessage('stopped')

@@ -8,9 +8,9 @@ import type { SingleKadDHT } from '@libp2p/kad-dht'
 import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
 import { AgentKeys, createPeerRecord } from '@myelin/identity'
 import type { P2PNode } from '@myelin/libp2p'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 import { agentRecordKey } from '../src/agent-records.ts'
-import { eventually, openNode } from './nodes.ts'
+import { openNode } from './nodes.ts'
 
 verifies('R038', 'R273', 'R274')
 
@@ -34,7 +34,7 @@ const read = async ({ swarm }: P2PNode) => new Uint8Array(await swarm.contentRou
 
 test('whoever knows one node soon has a full table', async () => {
   assert.equal(writer.swarm.services.dht.k, 20)
-  await eventually('the table', () => tableOf(writer).size >= 20)
+  await eventually(() => tableOf(writer).size >= 20, { what: 'the table' })
 })
 
 test('a node is found by its id', async () => {
@@ -44,7 +44,7 @@ test('a node is found by its id', async () => {
 test('a newcomer enters the tables of others', async () => {
   const before = tableOf(reader).size
   await using _newcomer = await openNode({ ...config, bootstrap: reader.addresses })
-  await eventually('the newcomer', () => tableOf(reader).size > before)
+  await eventually(() => tableOf(reader).size > before, { what: 'the newcomer' })
 })
 
 test('a record that one node writes is read by another, and gives way to a newer one', async () => {

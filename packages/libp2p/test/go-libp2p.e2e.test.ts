@@ -5,10 +5,10 @@ import { test } from 'node:test'
 import { hexEncode, utf8Decode, utf8Encode } from '@myelin/base'
 import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
 import { AgentKeys, createPeerRecord } from '@myelin/identity'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 import { agentRecordKey } from '../src/agent-records.ts'
 import { GoPeer, skipWithoutGoPeer } from './go-peer.ts'
-import { addressOf, eventually, openNode } from './nodes.ts'
+import { addressOf, openNode } from './nodes.ts'
 
 verifies('R261')
 
@@ -20,8 +20,13 @@ test('go-libp2p and we identify and ping each other, over plain Noise', { skip }
   assert.equal((await node.dial(go.address)).encryption, '/noise')
   assert.equal(await go.ask('ping', addressOf(node)), 'ok')
   const answer = () => node.swarm.services.ping.ping(node.connection(go.id)?.remotePeer as never)
-  await eventually('an answer', () => answer().then(Number.isFinite, () => false))
-  await eventually('who we are', async () => /^myelin\//.test(await go.ask('agent', node.agent)))
+  await eventually(() => answer().then(Number.isFinite, () => false), {
+    what: 'an answer',
+    everyMs: 20,
+  })
+  await eventually(async () => /^myelin\//.test(await go.ask('agent', node.agent)), {
+    what: 'who we are',
+  })
 })
 
 test('records of agents go through the DHT of go-libp2p, both ways', { skip }, async () => {
@@ -50,20 +55,23 @@ test('gossipsub carries news to go-libp2p and back', { skip }, async () => {
   pubsub.addEventListener('message', ({ detail }) => heard.push(utf8Decode(detail.data) ?? ''))
   pubsub.subscribe('news')
   await node.dial(go.address)
-  await eventually('its subscription', () => pubsub.getSubscribers('news').length === 1)
+  await eventually(() => pubsub.getSubscribers('news').length === 1, { what: 'its subscription' })
   await pubsub.publish('news', utf8Encode('from-us'))
   assert.equal(await go.ask('hear'), 'from-us')
-  await eventually('its news', async () => {
-    await go.ask('publish', 'from-go')
-    return heard.includes('from-go')
-  })
+  await eventually(
+    async () => {
+      await go.ask('publish', 'from-go')
+      return heard.includes('from-go')
+    },
+    { what: 'its news', everyMs: 20 },
+  )
 })
 
 test('agents meet through a relay of go-libp2p', { skip }, async () => {
   await using go = await GoPeer.start()
   await using hidden = await openNode({ listenAddresses: [], bootstrap: [go.address] })
   await using caller = await openNode({ listenAddresses: [] })
-  await eventually('an address at the relay', () => hidden.addresses.length > 0)
+  await eventually(() => hidden.addresses.length > 0, { what: 'an address at the relay' })
   const peer = await caller.dial(addressOf(hidden))
   assert.deepEqual([peer.isRelayed, peer.encryption], [true, '/noise-mlkem768-hfs/0.1.0'])
 })

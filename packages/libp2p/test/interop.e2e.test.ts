@@ -6,10 +6,10 @@ import { utf8Decode, utf8Encode } from '@myelin/base'
 import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
 import { AgentKeys, createPeerRecord } from '@myelin/identity'
 import { openP2PNode } from '@myelin/libp2p'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 import { agentRecordKey } from '../src/agent-records.ts'
 import { hybridNoise } from '../src/hybrid-noise.ts'
-import { addressOf, eventually, openNode } from './nodes.ts'
+import { addressOf, openNode } from './nodes.ts'
 import { stockNode } from './stock-node.ts'
 
 verifies('R261')
@@ -31,12 +31,21 @@ test('a stock node is met with its own handshake, says who it is, and answers pi
   assert.equal(peer.peer, stock.peerId.toString())
   // libp2p pings by itself too, and only once at a time.
   const answers = (ping: Promise<number>) => ping.then(Number.isFinite, () => false)
-  await eventually('an answer', () => answers(node.swarm.services.ping.ping(stock.peerId)))
-  await eventually('an answer', () => answers(stock.services.ping.ping(node.swarm.peerId)))
-  await eventually('identify', async () => {
-    const known = await node.swarm.peerStore.get(stock.peerId)
-    return known.protocols.includes('/libp2p/circuit/relay/0.2.0/hop')
+  await eventually(() => answers(node.swarm.services.ping.ping(stock.peerId)), {
+    what: 'an answer',
+    everyMs: 20,
   })
+  await eventually(() => answers(stock.services.ping.ping(node.swarm.peerId)), {
+    what: 'an answer',
+    everyMs: 20,
+  })
+  await eventually(
+    async () => {
+      const known = await node.swarm.peerStore.get(stock.peerId)
+      return known.protocols.includes('/libp2p/circuit/relay/0.2.0/hop')
+    },
+    { what: 'identify' },
+  )
 })
 
 test('who must not fall back to plain Noise leaves it out', async () => {
@@ -76,12 +85,13 @@ test('topics reach a stock node and come from it', async () => {
   theirs.addEventListener('message', ({ detail }) => heard.stock.push(read(detail.data)))
   for (const pubsub of [ours, theirs]) pubsub.subscribe('news')
   await node.dial(String(stock.getMultiaddrs()[0]))
-  await eventually('subscriptions', () =>
-    [ours, theirs].every((pubsub) => pubsub.getSubscribers('news').length === 1),
+  await eventually(
+    () => [ours, theirs].every((pubsub) => pubsub.getSubscribers('news').length === 1),
+    { what: 'subscriptions' },
   )
   await ours.publish('news', utf8Encode('from us'))
   await theirs.publish('news', utf8Encode('from them'))
-  await eventually('the news', () => heard.node.length === 1 && heard.stock.length === 1)
+  await eventually(() => heard.node.length === 1 && heard.stock.length === 1, { what: 'the news' })
   assert.deepEqual(heard, { node: ['from them'], stock: ['from us'] })
 })
 
@@ -90,7 +100,7 @@ test('agents meet through a stock relay, with their own handshake end to end', a
   const bootstrap = [String(relay.getMultiaddrs()[0])]
   await using hidden = await openNode({ listenAddresses: [], bootstrap })
   await using caller = await openNode({ listenAddresses: [] })
-  await eventually('an address at the relay', () => hidden.addresses.length > 0)
+  await eventually(() => hidden.addresses.length > 0, { what: 'an address at the relay' })
   assert.match(addressOf(hidden), /\/p2p-circuit\/p2p\//)
   const peer = await caller.dial(addressOf(hidden))
   assert.deepEqual(

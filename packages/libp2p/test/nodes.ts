@@ -1,6 +1,5 @@
 // Nodes on the loopback interface, each with a key of its own, and gone with the test.
 
-import { sleep } from '@myelin/base'
 import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
 import { AgentKeys } from '@myelin/identity'
 import { openP2PNode, type P2PConfig, type P2PNode } from '@myelin/libp2p'
@@ -15,15 +14,4 @@ export function addressOf({ addresses }: Pick<P2PNode, 'addresses'>): string {
   const [first] = addresses
   if (first === undefined) throw new Error('the node has no address')
   return first
-}
-
-/** Waits for what libp2p tells by no event of ours. */
-export async function eventually(
-  what: string,
-  isSo: () => boolean | Promise<boolean>,
-): Promise<void> {
-  for (let waitedMs = 0; !(await isSo()); waitedMs += 20) {
-    if (waitedMs > 10_000) throw new Error(`${what} did not come within 10 s`)
-    await sleep(clock, 20)
-  }
 }

@@ -6,8 +6,8 @@ import { systemClock as clock, systemRandom as random } from '@myelin/base/syste
 import { X25519KeyPair } from '@myelin/crypto'
 import { AgentKeys, MemoryKey, ProvidedAgentKeys } from '@myelin/identity'
 import { openP2PNode, type P2PEvent } from '@myelin/libp2p'
-import { verifies } from '@myelin/testkit'
-import { addressOf, eventually, openNode } from './nodes.ts'
+import { eventually, verifies } from '@myelin/testkit'
+import { addressOf, openNode } from './nodes.ts'
 
 verifies('R260', 'R263')
 
@@ -18,7 +18,7 @@ test('agents connect under their own ids, with the hybrid handshake', async () =
   const { encryption, direction, isRelayed } = peer
   assert.equal(peer.peer, bob.agent)
   assert.deepEqual([encryption, direction, isRelayed], ['/noise-mlkem768-hfs/0.1.0', 'out', false])
-  await eventually('the other side', () => bob.peer(alice.agent)?.direction === 'in')
+  await eventually(() => bob.peer(alice.agent)?.direction === 'in', { what: 'the other side' })
 })
 
 test('a key that only signs serves as well as one in memory', async () => {
@@ -38,10 +38,10 @@ test('a node keeps account of several peers, and of those that leave', async () 
   const events: P2PEvent[] = []
   using _watch = hub.watch((event) => events.push(event))
   for (const node of [first, second]) await node.dial(addressOf(hub))
-  await eventually('both', () => hub.peers.length === 2)
+  await eventually(() => hub.peers.length === 2, { what: 'both' })
   assert.deepEqual(new Set(hub.peers.map(({ peer }) => peer)), new Set([first.agent, second.agent]))
   await hub.disconnect(first.agent)
-  await eventually('the end', () => first.peer(hub.agent) === undefined)
+  await eventually(() => first.peer(hub.agent) === undefined, { what: 'the end' })
   assert.equal(hub.peer(first.agent), undefined)
   assert.equal(hub.peer(second.agent)?.peer, second.agent)
   const told = events.flatMap((event) => {
@@ -72,7 +72,7 @@ test('whoever names the key of another and cannot sign with it is refused', asyn
   await assert.rejects(alice.dial(addressOf(mallory)), /signature/)
   // Whoever dials has said its last word before it is judged.
   await mallory.dial(addressOf(alice)).catch(() => {})
-  await eventually('the end', () => mallory.peer(alice.agent) === undefined)
+  await eventually(() => mallory.peer(alice.agent) === undefined, { what: 'the end' })
   assert.deepEqual(alice.peers, [])
 })
 

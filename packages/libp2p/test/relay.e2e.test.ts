@@ -5,11 +5,11 @@ import { test } from 'node:test'
 import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
 import { AgentKeys } from '@myelin/identity'
 import { openP2PNode, type P2PNode, type RelayLimits } from '@myelin/libp2p'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 import { relayDefaults } from '../src/p2p-config.ts'
 import { closingLate } from '../src/patient-dcutr.ts'
 import { sessionAddress } from '../src/session-transport.ts'
-import { addressOf, eventually, openNode } from './nodes.ts'
+import { addressOf, openNode } from './nodes.ts'
 
 verifies('R278', 'R279')
 
@@ -19,7 +19,7 @@ const openRelay = (limits: Partial<RelayLimits> = {}) =>
 /** A node that listens nowhere, and can be reached through the relay alone. */
 async function openHidden(relay: P2PNode): Promise<P2PNode> {
   const node = await openNode({ listenAddresses: [], bootstrap: [addressOf(relay)] })
-  await eventually('an address at the relay', () => node.addresses.length > 0)
+  await eventually(() => node.addresses.length > 0, { what: 'an address at the relay' })
   return node
 }
 
@@ -42,9 +42,9 @@ test('a circuit ends when its bytes are used up', async () => {
   const open = { runOnLimitedConnection: true }
   const stream = await caller.connection(hidden.agent)?.newStream('/sink', open)
   stream?.send(new Uint8Array(50_000))
-  await eventually('the first half', () => received === 50_000)
+  await eventually(() => received === 50_000, { what: 'the first half' })
   stream?.send(new Uint8Array(100_000))
-  await eventually('the end', () => caller.peer(hidden.agent) === undefined)
+  await eventually(() => caller.peer(hidden.agent) === undefined, { what: 'the end' })
   assert.ok(received < 100_000)
 })
 
@@ -55,7 +55,7 @@ test('a circuit ends when its time is up', async () => {
   await using caller = await openNode({ listenAddresses: [] })
   await caller.dial(addressOf(hidden))
   assert.equal(caller.peer(hidden.agent)?.isRelayed, true)
-  await eventually('the end', () => caller.peer(hidden.agent) === undefined)
+  await eventually(() => caller.peer(hidden.agent) === undefined, { what: 'the end' })
   assert.notEqual(caller.peer(relay.agent), undefined, 'the relay itself stays')
 })
 
@@ -64,11 +64,14 @@ test('a relay takes so many clients, and each opens so many circuits', async () 
   await using first = await openHidden(relay)
   await using second = await openHidden(relay)
   await using late = await openNode({ listenAddresses: [], bootstrap: [addressOf(relay)] })
-  await eventually('the relay', () => late.peer(relay.agent) !== undefined)
+  await eventually(() => late.peer(relay.agent) !== undefined, { what: 'the relay' })
   await late.dial(addressOf(first))
   await assert.rejects(late.dial(addressOf(second)), { code: 'LIBP2P_UNREACHABLE' })
   await late.disconnect(first.agent)
-  await eventually('room', async () => late.dial(addressOf(second)).then(Boolean, () => false))
+  await eventually(async () => late.dial(addressOf(second)).then(Boolean, () => false), {
+    what: 'room',
+    everyMs: 20,
+  })
   assert.deepEqual(late.addresses, [])
 })
 
@@ -80,9 +83,9 @@ test('a relay may choose whom it serves', async () => {
   await using relay = await openP2PNode(parts, { listenAddresses, relayServer: relayDefaults })
   const hidden = { listenAddresses: [], bootstrap: [addressOf(relay)] }
   await using stranger = await openNode(hidden)
-  await eventually('the relay', () => stranger.peer(relay.agent) !== undefined)
+  await eventually(() => stranger.peer(relay.agent) !== undefined, { what: 'the relay' })
   await using known = await openP2PNode({ keys: friend, clock, random }, hidden)
-  await eventually('an address at the relay', () => known.addresses.length > 0)
+  await eventually(() => known.addresses.length > 0, { what: 'an address at the relay' })
   assert.deepEqual(stranger.addresses, [])
 })
 
@@ -98,5 +101,5 @@ test('a relayed connection that has had its day stays until the sessions over it
   await caller.swarm.services.ping.ping(relay.swarm.peerId)
   assert.equal(connection.status, 'open')
   stream.destroy()
-  await eventually('the end', () => connection.status !== 'open')
+  await eventually(() => connection.status !== 'open', { what: 'the end' })
 })

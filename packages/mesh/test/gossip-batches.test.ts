@@ -13,7 +13,7 @@ import {
   tagOf,
   topicId,
 } from '@myelin/mesh'
-import { VirtualClock, verifies } from '@myelin/testkit'
+import { eventually, VirtualClock, verifies } from '@myelin/testkit'
 import type { Message } from '@myelin/wire'
 import { decodeGossip, encodeGossip, type GossipMessage } from '../src/gossip/message.ts'
 
@@ -92,7 +92,7 @@ test('a false message of a batch is refused, and does not stand in the way of th
     const fault = say(ben, forged)
     assert.equal(fault, verifyApart === undefined ? 'envelope_signature' : 'ok')
     assert.deepEqual([say(cem, genuine), say(cem, other)], ['ok', 'ok'])
-    while (heard.length < 122) await new Promise(setImmediate)
+    await eventually(() => heard.length >= 122)
     assert.equal(heard.length, 122)
     assert.deepEqual(refused, verifyApart === undefined ? [] : ['envelope_signature'])
   }

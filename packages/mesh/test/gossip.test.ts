@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
 import { type AgentId, AgentKeys, sealEnvelope, verifyEnvelopeApart } from '@myelin/identity'
 import { type Delivery, Gossip, type GossipParts, tagOf, topicId } from '@myelin/mesh'
-import { Simulation, VirtualClock, verifies } from '@myelin/testkit'
+import { eventually, Simulation, VirtualClock, verifies } from '@myelin/testkit'
 import { GossipCluster, keysFor } from '../../../sim/mesh/gossip-cluster.ts'
 import { RingDirectory } from '../../../sim/mesh/ring-directory.ts'
 import { decodeGossip, encodeGossip } from '../src/gossip/message.ts'
@@ -224,7 +224,7 @@ test('where many come at once, other threads verify them, and false ones are ref
   for (let i = 0; i < 300; i += 1) assert.equal(say(ben, envelope()), 'ok')
   assert.equal(heard.length, 100)
   assert.equal(say(cem, envelope({ by: ann, signer: cem })), 'ok')
-  while (heard.length < 300 || refused.length < 1) await new Promise(setImmediate)
+  await eventually(() => heard.length >= 300 && refused.length >= 1)
   assert.deepEqual(refused, [`${cem.agent} envelope_signature`])
   assert.ok(gossip.scoreOf(cem.agent) < 0)
 })

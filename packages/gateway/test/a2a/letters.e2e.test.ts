@@ -9,6 +9,7 @@ import type { Desk, LetterDraft, LetterLine, LetterState } from '@myelin/assista
 import { silentLogger } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
 import { LetterOffice, type OfferedAgent } from '@myelin/gateway/a2a'
+import { eventually } from '@myelin/testkit'
 import { card, clientsOf, type Json, meets, message, openWorld } from './a2a-world.ts'
 
 /** Keeps what was written, and hands over the answers of the test once. */
@@ -71,17 +72,13 @@ async function openOffice(desk: TestDesk, home?: string) {
 
 const later = { configuration: { returnImmediately: true } }
 
-async function until(check: () => boolean | Promise<boolean>): Promise<void> {
-  while (!(await check())) await new Promise((done) => setImmediate(done))
-}
-
 test('a message becomes a letter, and the answer the result', async () => {
   const desk = new TestDesk()
   await using office = await openOffice(desk)
   for (const { call } of office.clients) {
     const asked = call('SendMessage', message('Please review a.ts'))
     const count = desk.written.length
-    await until(() => desk.written.length > count)
+    await eventually(() => desk.written.length > count)
     assert.deepEqual(desk.written.at(-1)?.to, 'reviewer')
     assert.equal(desk.written.at(-1)?.text, 'Please review a.ts')
     desk.answer('Two nits.')
@@ -90,7 +87,7 @@ test('a message becomes a letter, and the answer the result', async () => {
     assert.equal(task.artifacts[0].parts[0].text, 'Two nits.')
     // The next message of the conversation answers the last letter.
     await call('SendMessage', { ...message('Thanks', { contextId: task.contextId }), ...later })
-    await until(() => desk.written.at(-1)?.text === 'Thanks')
+    await eventually(() => desk.written.at(-1)?.text === 'Thanks')
     assert.equal(desk.written.at(-1)?.replyTo, desk.done.at(-1))
   }
 })
@@ -100,13 +97,13 @@ test('a question of the assistant waits for the client', async () => {
   await using office = await openOffice(desk)
   const [client] = office.clients
   const asked = client?.call('SendMessage', message('Deploy it'))
-  await until(() => desk.written.length === 1)
+  await eventually(() => desk.written.length === 1)
   desk.answer('To which region?')
   const { id, status } = (await asked)?.result.task ?? {}
   assert.equal(status.state, 'TASK_STATE_INPUT_REQUIRED')
   assert.equal(status.message.parts[0].text, 'To which region?')
   const answered = client?.call('SendMessage', message('Europe', { taskId: id }))
-  await until(() => desk.written.length === 2)
+  await eventually(() => desk.written.length === 2)
   desk.answer('Done.')
   assert.equal((await answered)?.result.task.artifacts[0].parts[0].text, 'Done.')
 })
@@ -123,7 +120,7 @@ test('a letter that needs the consent of a person makes the task wait for it', a
     // The person agrees at the agent, not through this protocol, and then the letter is answered.
     desk.answer('Deleted.')
     const stateOf = async (): Promise<Json> => (await call('GetTask', { id })).result.status.state
-    await until(async () => (await stateOf()) === 'TASK_STATE_COMPLETED')
+    await eventually(async () => (await stateOf()) === 'TASK_STATE_COMPLETED')
   }
 })
 
@@ -136,12 +133,12 @@ test('an answer that comes after a restart still ends its task', async () => {
       await using office = await openOffice(desk, home)
       const sent = await office.clients[0]?.call('SendMessage', { ...message('Think'), ...later })
       id = sent?.result.task.id
-      await until(() => desk.written.length === 1)
+      await eventually(() => desk.written.length === 1)
     }
     desk.answer('42')
     await using office = await openOffice(desk, home)
     const read = async () => (await office.clients[0]?.call('GetTask', { id }))?.result
-    await until(async () => (await read()).status.state === 'TASK_STATE_COMPLETED')
+    await eventually(async () => (await read()).status.state === 'TASK_STATE_COMPLETED')
     assert.equal((await read()).artifacts[0].parts[0].text, '42')
   } finally {
     rmSync(home, { recursive: true })
