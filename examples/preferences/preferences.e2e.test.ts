@@ -1,11 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createAgent } from '@myelin/node'
+import { eventually } from '@myelin/testkit'
 import { Preferences } from './preferences.ts'
-
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => setTimeout(resolve, 10))
-}
 
 const start = (name: string) => createAgent({ name, listen: ['/ip4/127.0.0.1/tcp/0'] })
 
@@ -24,11 +21,11 @@ test('what three devices have seen apart adds up, and a shop learns only what it
   for (const device of [atLaptop, atLaptop, atLaptop]) await device.observe('drink', 'coffee')
   for (const device of [atPhone, atPhone, atWatch, atWatch]) await device.observe('drink', 'tea')
   for (const device of [phone, watch]) await device.connect(laptop.id)
-  await until(() => atLaptop.favourite('drink') === 'tea')
+  await eventually(() => atLaptop.favourite('drink') === 'tea')
 
   await atLaptop.state('drink', 'water')
   await atLaptop.state('health', 'no sugar')
-  await until(() => atWatch.favourite('drink') === 'water')
+  await eventually(() => atWatch.favourite('drink') === 'water')
   await atLaptop.letAsk(shop.id, 'orders')
   const ask = async (key: string, purpose: string) =>
     (await shop.vault.ask(laptop.id, { vault: 'me', key, purpose }))?.value

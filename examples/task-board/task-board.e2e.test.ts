@@ -1,11 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createAgent, type NodeAgent } from '@myelin/node'
+import { eventually } from '@myelin/testkit'
 import { TaskBoard } from './board.ts'
-
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => setTimeout(resolve, 10))
-}
 
 const listen = ['/ip4/127.0.0.1/tcp/0']
 
@@ -23,9 +20,9 @@ test('two agents share a board, and one goes on without the other', async () => 
   assert.equal(await theirs.take(), '1')
   await theirs.finish('1')
   await bob.connect(alice.id)
-  await until(() => ours.tasks().get('1')?.state === 'done')
+  await eventually(() => ours.tasks().get('1')?.state === 'done')
   assert.equal(ours.doneBy(bob.id), 1)
   assert.equal(await ours.take(), '2')
-  await until(() => theirs.tasks().get('2')?.by === alice.id)
+  await eventually(() => theirs.tasks().get('2')?.by === alice.id)
   await assert.rejects(theirs.finish('2'), /another agent/)
 })

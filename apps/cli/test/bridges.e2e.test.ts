@@ -11,7 +11,7 @@ import { after, before, test } from 'node:test'
 import { silentLogger } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
 import { serveA2a, textPart } from '@myelin/gateway/a2a'
-import { skipWithoutTool, verifies } from '@myelin/testkit'
+import { eventually, skipWithoutTool, verifies } from '@myelin/testkit'
 import { type RunningMyelin, runMyelin, startMyelin } from './run-myelin.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-bridges-'))
@@ -73,7 +73,7 @@ async function startBroker(command: string, words: readonly string[], port: numb
       const socket = connect(port, '127.0.0.1', () => done(true))
       socket.once('connect', () => socket.destroy()).once('error', () => done(false))
     })
-  while (!(await answers())) await new Promise((done) => setTimeout(done, 20))
+  await eventually(() => answers())
 }
 
 test('programs that speak HTTP send, ask and hear', async () => {

@@ -10,6 +10,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { callAgent, hostHome } from '@myelin/node/control/call'
+import { eventually } from '@myelin/testkit'
 import { commandProgram, commandWords } from './command-words.ts'
 import { McpProgram } from './mcp-program.ts'
 import { type ModelStub, modelStub } from './model-stub.ts'
@@ -29,7 +30,8 @@ const sessions: Readonly<Record<string, StartSession>> = {
   codex: startCodex,
   opencode: startOpencode,
 }
-const lookMs = 100
+/** Coding agents take long to start. */
+const starting = { withinMs: 180_000, everyMs: 100 }
 
 async function startClaude({ home, project, model, connect }: Trial): Promise<Disposable> {
   connect()
@@ -66,7 +68,7 @@ async function inTerminal(
   const tmux = (...words: string[]) =>
     execFileSync('tmux', ['-S', join(home, 'tmux'), ...words], options)
   tmux('new-session', '-d', '-x', '150', '-y', '50', command)
-  while (!/^\W*Done\.\W*$/m.test(tmux('capture-pane', '-p'))) await later()
+  await eventually(() => /^\W*Done\.\W*$/m.test(tmux('capture-pane', '-p')), starting)
   return { [Symbol.dispose]: () => void tmux('kill-server') }
 }
 
@@ -180,7 +182,7 @@ async function write(client: string): Promise<void> {
   const environment = process.env as Readonly<Record<string, string>>
   await using other = await McpProgram.start({ command, cwd: project, environment })
   const to = `${client}-shop`
-  while (!(await other.tool('who')).includes(to)) await later()
+  await eventually(async () => (await other.tool('who')).includes(to), starting)
   await other.tool('send', { to, text: 'The build is red.' })
 }
 
@@ -229,10 +231,6 @@ async function run(client: string): Promise<void> {
     const { pid } = await callAgent(hostHome(), 'status', {})
     process.kill(pid)
   }
-}
-
-function later(): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, lookMs))
 }
 
 if (import.meta.main) await run(process.argv[2] ?? '')

@@ -6,7 +6,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 import { freePort } from '../../../packages/engines/test/servers.ts'
 import { ClusterMember } from '../../../scripts/crash/cluster/member.ts'
 import { clusterRounds, found } from '../../../scripts/crash/cluster/rounds.ts'
@@ -46,8 +46,10 @@ test('a member whose log is damaged gets it again from the others, and counts th
     writeFileSync(join(cluster, log), bytes)
     await put(a, 'BBBB')
     await c.start()
-    while ((await c.control?.call('cluster-status', {}))?.isRecovering !== false)
-      await new Promise((resolve) => setTimeout(resolve, 50))
+    await eventually(
+      async () => (await c.control?.call('cluster-status', {}))?.isRecovering === false,
+      { withinMs: 60_000 },
+    )
     assert.deepEqual(readFileSync(join(cluster, `damaged-${log}`)), bytes)
     // The cluster needs it now.
     await b.kill()

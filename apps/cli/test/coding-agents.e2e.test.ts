@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { callAgent } from '@myelin/node/control/call'
+import { eventually } from '@myelin/testkit'
 import { McpProgram } from './mcp-program.ts'
 import { Machine, skipWithoutNamespaces } from './namespaces.ts'
 import { runMyelin } from './run-myelin.ts'
@@ -49,8 +50,7 @@ test('a hook tells its own session of a letter, once', async (t) => {
   assert.deepEqual([idle.code, idle.stdout], [0, ''], 'without an agent it says nothing')
   await using author = await start('codex')
   await using _reader = await start('claude')
-  while (!(await author.tool('who')).includes('claude-shop'))
-    await new Promise((later) => setTimeout(later, 50))
+  await eventually(async () => (await author.tool('who')).includes('claude-shop'))
   assert.equal((await hook('tool', 'claude')).stdout, '', 'no news costs no tokens')
 
   await author.tool('send', { to: 'claude-shop', text: 'The build is red.' })
@@ -69,8 +69,7 @@ test('a waiting hook wakes its session, and gives way to a later one', async (t)
   await using author = await start('codex')
   const reader = await start('claude')
   t.after(() => reader[Symbol.asyncDispose]())
-  while (!(await author.tool('who')).includes('claude-shop'))
-    await new Promise((later) => setTimeout(later, 50))
+  await eventually(async () => (await author.tool('who')).includes('claude-shop'))
   const first = hook('wake', 'claude')
   const second = hook('wake', 'claude')
   const earlier = await Promise.race([first, second])

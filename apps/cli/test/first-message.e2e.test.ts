@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
+import { eventually } from '@myelin/testkit'
 import { runCli } from '../src/cli.ts'
 import { runMyelin, type StartOptions, startMyelin } from './run-myelin.ts'
 
@@ -74,7 +75,7 @@ test('up prints what arrives: a line in a terminal, a document with --json', asy
     environment: { NO_COLOR: '1' },
     signal: () => stop.signal,
   })
-  while (!written.text.includes('ready:')) await new Promise((wake) => setTimeout(wake, 20))
+  await eventually(() => written.text.includes('ready:'))
   const [, id, address] = /^agent +alice (12D3\w+)\n.*\naddress +(\S+)$/m.exec(written.text) ?? []
   assert.match(written.text, /^ready: 1 agent here: alice$/m)
   await ok(bob.run('trust', 'add', `${address}/p2p/${id}`, '--name', 'alice'))

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { type Control, connectControl } from '@myelin/node'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 import { type RunningMyelin, runMyelin, startMyelin } from './run-myelin.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-groups-'))
@@ -42,10 +42,6 @@ class Place implements AsyncDisposable {
   }
 }
 
-async function until(isSo: () => Promise<boolean>): Promise<void> {
-  while (!(await isSo())) await new Promise((resolve) => setTimeout(resolve, 20))
-}
-
 const group = 'night'
 
 async function listen(control: Control): Promise<string> {
@@ -79,11 +75,11 @@ test('agents in three processes talk in a group; one is killed and catches up, o
     [carol, ids[2]],
   ] as const) {
     await alice.call('group-invite', { group, agent: id ?? '' })
-    await until(async () => (await guest.call('group-list', {})).invitations.length > 0)
+    await eventually(async () => (await guest.call('group-list', {})).invitations.length > 0)
     await guest.call('group-accept', { group })
   }
   const members = async () => (await bob.call('group-list', {})).groups[0]?.members.length
-  await until(async () => (await members()) === 3)
+  await eventually(async () => (await members()) === 3)
 
   b.running?.kill('SIGKILL')
   await b.running?.exit
@@ -96,7 +92,7 @@ test('agents in three processes talk in a group; one is killed and catches up, o
 
   await alice.call('group-remove', { group, agent: ids[2] ?? '' })
   const isOut = async () => (await carol.call('group-list', {})).groups[0]?.isMember === false
-  await until(isOut)
+  await eventually(isOut)
   await alice.call('group-send', { group, type: 'text', payload: payload('just us') })
   const heard = await b.run('group', 'listen', group, '--count', '1')
   assert.deepEqual([heard.payload, heard.from], ['just us', ids[0]])

@@ -7,7 +7,7 @@ import { resolve } from 'node:path'
 import { after, before, test } from 'node:test'
 import type { AgentId } from '@myelin/identity'
 import { createAgent, type NodeAgent, type PartialConfiguration } from '@myelin/node'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 import {
   connectionsSilentMax,
   outboxBytesMax,
@@ -118,13 +118,13 @@ async function besiege(
     failure = error
   })
   try {
-    for (;;) {
+    const isReached = async () => {
       const status = await daemon.ask<DaemonStatus>('status')
       if (failure !== undefined) throw failure
       requireWithin(name, status)
-      if (until(outcome, status)) break
-      await pause(20)
+      return until(outcome, status)
     }
+    await eventually(isReached, { what: `${name}: ${until}`, withinMs: 300_000, everyMs: 20 })
     await meanwhile()
     const status = await daemon.ask<DaemonStatus>('status')
     requireWithin(name, status)
@@ -168,11 +168,11 @@ async function joinAtLast(attemptsMax: number): Promise<void> {
 
 /** Resolves when nobody stands in the doorway any more. */
 async function emptied(): Promise<void> {
-  for (;;) {
+  const isEmpty = async () => {
     const { doorway } = await daemon.ask<DaemonStatus>('status')
-    if (doorway.silent + doorway.greeted + doorway.admitted === 0) return
-    await pause(20)
+    return doorway.silent + doorway.greeted + doorway.admitted === 0
   }
+  await eventually(isEmpty, { what: 'an empty doorway', withinMs: 120_000, everyMs: 20 })
 }
 
 const strangers: readonly (readonly [name: string, connections: number])[] = [

@@ -5,7 +5,7 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { tmpdir } from 'node:os'
 import { createInterface } from 'node:readline'
 import { test } from 'node:test'
-import { SeededRandom } from '@myelin/testkit'
+import { eventually, SeededRandom } from '@myelin/testkit'
 import { type Body, type MaelstromMessage, readMessage } from '../src/maelstrom/protocol.ts'
 import { commandProgram, commandWords } from './command-words.ts'
 
@@ -41,9 +41,10 @@ class Router implements AsyncDisposable {
     return answer
   }
 
-  /** Repeats a call until its answer is as wished. The limit of the test ends it otherwise. */
+  /** Repeats a call until its answer is as wished. */
   async until(node: string, body: Body, isWished: (answer: Body) => boolean): Promise<void> {
-    while (!isWished(await this.call(node, body)));
+    const what = `${node} to answer ${JSON.stringify(body)} with ${isWished}`
+    await eventually(async () => isWished(await this.call(node, body)), { what })
   }
 
   /** Ends the input of all nodes, and resolves to their exit codes. */

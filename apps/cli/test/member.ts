@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { eventually } from '@myelin/testkit'
 import { type RunningMyelin, runMyelin, startMyelin } from './run-myelin.ts'
 
 /** An agent in a folder of its own. */
@@ -32,10 +33,11 @@ export class Member {
 
   /** Asks again until the command succeeds. */
   async until<Value>(ask: () => Promise<Value>): Promise<Value> {
-    for (;;) {
+    const look = async () => {
       const found = await ask().catch(() => undefined)
-      if (found !== undefined) return found
+      return found !== undefined && { found }
     }
+    return (await eventually(look, { what: `${ask}`, withinMs: 60_000 })).found
   }
 
   // biome-ignore lint/suspicious/noExplicitAny: the shape of each document is what the test asserts.
