@@ -4,9 +4,10 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { systemRandom } from '@myelin/base/system'
 import { MeshKey } from '@myelin/identity'
+import { eventually } from '@myelin/testkit'
 import { type Bench, type Contest, defineBench, median, percentile } from './harness.ts'
 import type { FloodKind } from './privacy/flood.ts'
-import { type FarMember, startMember, until } from './privacy/members.ts'
+import { type FarMember, startMember } from './privacy/members.ts'
 
 const relays = 5
 const calm = 'no flood'
@@ -30,7 +31,10 @@ export const bench: Bench = defineBench({
     )
     const [ann, fay, mallory] = members as [FarMember, FarMember, FarMember]
     for (const { child } of members)
-      await until(async () => (await child.ask('members')) === members.length)
+      await eventually(async () => (await child.ask('members')) === members.length, {
+        withinMs: 120_000,
+        everyMs: 100,
+      })
     const address = await fay.child.ask<string>('domain')
     const timesOf = (name: string, count: number) =>
       ann.child.ask<number[]>(name, { address, count: isQuick ? 3 : count })

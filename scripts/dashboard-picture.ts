@@ -7,6 +7,7 @@ import os from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { systemRandom } from '@myelin/base/system'
 import { MeshKey } from '@myelin/identity'
+import { eventually } from '@myelin/testkit'
 import type { Machine } from '../packages/node/test/dashboard-scene.ts'
 
 // The owner of a machine is called like the user of the process, who is not to be in the picture.
@@ -42,7 +43,9 @@ const join = ({ agent }: Machine, name: string, client: string, project = 'shop'
 const author = await join(laptop, 'author', 'claude')
 const writer = await join(laptop, 'writer', 'gemini', 'website')
 const reviewer = await join(server, 'reviewer', 'codex')
-while (!(await author.who()).some(({ address }) => address === 'reviewer@server')) await sleep(50)
+await eventually(async () =>
+  (await author.who()).some(({ address }) => address === 'reviewer@server'),
+)
 await author.status({ task: 'Move prices to the new table' })
 await reviewer.status({ task: 'Review the parser' })
 await author.lease({ pattern: 'src/prices/**', forMs: 45 * 60_000 })

@@ -8,6 +8,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { callAgent } from '@myelin/node/control/call'
+import { eventually } from '@myelin/testkit'
 import { McpProgram } from '../apps/cli/test/mcp-program.ts'
 import { type Machine, Networks, skipWithoutNamespaces } from '../apps/cli/test/namespaces.ts'
 import { bundlePrograms } from './bundle.ts'
@@ -89,8 +90,9 @@ async function measure(): Promise<void> {
   const [author, reader] = await Promise.all([laptop.startClient(), server.startClient()])
   stack.use(author)
   stack.use(reader)
-  while (!(await author.tool('who')).includes('claude-shop@server'))
-    await new Promise((later) => setTimeout(later, 100))
+  await eventually(async () => (await author.tool('who')).includes('claude-shop@server'), {
+    withinMs: 60_000,
+  })
   tell('laptop: the agent sees the other one, and writes')
   await author.tool('send', { to: 'claude-shop@server', text: 'Please review the parser.' })
   const listed = await reader.tool('wait', { seconds: limitS })

@@ -5,9 +5,10 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { systemRandom } from '@myelin/base/system'
 import { MeshKey } from '@myelin/identity'
 import type { NodeAgent } from '@myelin/node'
+import { eventually } from '@myelin/testkit'
 import { type RelayAgent, relayOf } from '../../packages/node/src/privacy/relay-agents.ts'
 import type { Contest } from '../harness.ts'
-import { circuitsAmong, createMember, hostOf, startMember, until } from './members.ts'
+import { circuitsAmong, createMember, hostOf, startMember } from './members.ts'
 
 const callers = 10
 /** Within the rate at which a relay takes the routes of one peer. */
@@ -38,7 +39,10 @@ async function fillRelay(routes: number): Promise<number[]> {
   const agents: NodeAgent[] = []
   for (let i = 0; i < callers; i += 1)
     agents.push(opened.use(await createMember({ key, doors: relay.addresses })))
-  await until(() => agents.every(({ mesh }) => mesh?.members().length === callers))
+  await eventually(() => agents.every(({ mesh }) => mesh?.members().length === callers), {
+    withinMs: 120_000,
+    everyMs: 100,
+  })
   const before = await relay.child.ask<RelayState>('state')
   const building = agents.map(async (agent, i) => {
     const ids = [relay.id, (agents[(i + 1) % callers] as NodeAgent).id]

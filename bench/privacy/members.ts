@@ -1,7 +1,6 @@
 // Members of a mesh with a key, in this process or in one of their own.
 
 import { join } from 'node:path'
-import { setTimeout as pause } from 'node:timers/promises'
 import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { Circuits } from '../../packages/node/src/privacy/circuits.ts'
@@ -41,11 +40,6 @@ export async function startMember(
 ): Promise<FarMember> {
   const child = opened.use(await Child.start(join(import.meta.dirname, 'member.ts')))
   return { child, ...(await child.ask<Omit<FarMember, 'child'>>('start', options)) }
-}
-
-export async function until(isTrue: () => boolean | Promise<boolean>): Promise<void> {
-  const signal = AbortSignal.timeout(120_000)
-  while (!(await isTrue())) await pause(100, undefined, { signal })
 }
 
 /** What `createAgent` returns has more than its type shows. */

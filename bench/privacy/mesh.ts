@@ -1,7 +1,7 @@
 // Agents of one mesh in this process, over TCP on this machine.
 
-import { setTimeout as pause } from 'node:timers/promises'
 import { createAgent, type NodeAgent } from '@myelin/node'
+import { eventually } from '@myelin/testkit'
 import { proxyTo } from '../../scripts/wire.ts'
 
 const names = ['ann', 'ben', 'cem', 'dia', 'eva', 'fay'] as const
@@ -23,7 +23,10 @@ export async function meshOf(
   if (delayMs > 0) await connectSlowly(open, agents, delayMs)
   const [door, ...others] = agents as [NodeAgent, ...NodeAgent[]]
   for (const agent of others) agent.mesh?.join(door.addresses)
-  while (agents.some((agent) => agent.mesh?.members().length !== names.length - 1)) await pause(20)
+  await eventually(
+    () => agents.every((agent) => agent.mesh?.members().length === names.length - 1),
+    { withinMs: 120_000 },
+  )
   return agents
 }
 
