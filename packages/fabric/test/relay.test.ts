@@ -22,7 +22,7 @@ import {
 } from '@myelin/fabric'
 import { verifyEvidence } from '@myelin/guard'
 import { AgentKeys, createPeerRecord, MailKeys, type PeerRecord, sealMail } from '@myelin/identity'
-import { verifies } from '@myelin/testkit'
+import { patientMs, verifies } from '@myelin/testkit'
 import fc from 'fast-check'
 import { mailAgainMs } from '../src/mailbox/limits.ts'
 import { givenMs } from '../src/relay/limits.ts'
@@ -226,9 +226,9 @@ test('a relay that fails and is asked again holds no evidence against an honest 
   }
   world.join(alice, bob, [forgetful])
   const sent = alice.mailbox.send(bob.keys.agent, 'data', utf8Encode('x'), { receipt: 'stored' })
-  for (let i = 0; i < 1000 && given.length < 3; i += 1) {
+  // Signing takes turns of the real event loop, and more of them on a slow machine.
+  for (let i = 0; i < patientMs(1000) && given.length < 3; i += 1) {
     await clock.advance(1000)
-    // Signing takes turns of the real event loop.
     await new Promise((resolve) => setImmediate(resolve))
   }
   assert.equal(given.length, 3)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 import { countVotes, decodeAlert, decodeTally, encodeBallot } from '../src/index.ts'
 import { groupOf, Room } from './room.ts'
 
@@ -64,9 +64,10 @@ test('a vote that everybody has given is decided at once, also after a restart',
   await room.restart(bob)
   await groupOf(alice, id).ballots.vote(proposal.id, 'green')
   await groupOf(bob, id).ballots.vote(proposal.id, 'green')
-  await room.settle()
-  await new Promise((resolve) => setTimeout(resolve, 20))
-  await room.settle()
+  await eventually(async () => {
+    await room.settle()
+    return guests.every((guest) => groupOf(guest, id).ballots.get(proposal.id)?.isDecided)
+  })
   for (const guest of guests) {
     const ballot = groupOf(guest, id).ballots.get(proposal.id)
     assert.equal(ballot?.isDecided, true)

@@ -52,9 +52,8 @@ test('keys count only from the one who was asked', async () => {
   await room.settle()
   const start = room.sent.length
   carol.groups.accept(id).catch(() => {})
-  await new Promise((resolve) => setTimeout(resolve, 30))
-  const [acceptance] = room.sent.slice(start)
-  assert.ok(acceptance && alice && bob)
+  const acceptance = await eventually(() => room.sent[start])
+  assert.ok(alice && bob)
   assert.deepEqual(await alice.groups.receive(mallory.agent, acceptance.frame), {
     ok: false,
     fault: 'group_invitation_unknown',

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { patientMs } from '@myelin/testkit'
 import { bytes, type Guest, groupOf, Room, read } from './room.ts'
 
 /** Two halves that hear nothing of each other; what is sent across is lost. */
@@ -36,7 +37,7 @@ test('halves that were apart for hours find where they parted, and come together
     await groupOf(carol, id).send('note', bytes(`c${i}`))
     await room.settle()
     await room.clock.advance(31_000)
-    await new Promise((resolve) => setTimeout(resolve, 20))
+    await new Promise((resolve) => setTimeout(resolve, patientMs(20)))
     await room.settle()
   }
   const groups = guests.map((guest) => groupOf(guest, id))

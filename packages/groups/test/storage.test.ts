@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { eventually } from '@myelin/testkit'
+import { eventually, patientMs } from '@myelin/testkit'
 import { bytes, groupOf, Room, read } from './room.ts'
 
 test('a restarted agent goes on where it was, with what it had not read', async () => {
@@ -32,7 +32,7 @@ test('a stolen store opens nothing that was read before, and nothing after new k
   await read(bob, id)
   // Past epochs are over, too.
   await room.clock.advance(11 * 60_000)
-  await new Promise((resolve) => setTimeout(resolve, 20))
+  await new Promise((resolve) => setTimeout(resolve, patientMs(20)))
   const stolen = new Map([...bob.records].map(([key, value]) => [key, value.slice()]))
   await groupOf(alice, id).send('note', bytes('in between'))
   await room.settle()

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { after, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { vaultKeys } from '@myelin/keystore/vault'
-import { eventually, keyProviderCompliance, skipWithoutTool } from '@myelin/testkit'
+import { eventually, keyProviderCompliance, patientMs, skipWithoutTool } from '@myelin/testkit'
 
 const skip = skipWithoutTool('vault')
 const address = skip === false ? await startVault() : ''
@@ -23,7 +23,8 @@ if (skip === false)
   })
 
 test('a token that nobody uses for longer than it would live is valid on', { skip }, async () => {
-  const ttlMs = 2_000
+  // Vault counts in whole seconds.
+  const ttlMs = 1000 * patientMs(2)
   const wishes = { ttl: `${ttlMs / 1000}s`, renewable: true }
   const { auth } = (await call('auth/token/create', wishes)) as { auth: { client_token: string } }
   const given = [auth.client_token]

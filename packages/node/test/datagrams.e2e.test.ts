@@ -8,7 +8,7 @@ import { withDeadline } from '@myelin/base'
 import { memoryStore, systemClock } from '@myelin/base/system'
 import { type DatagramChannel, FabricError } from '@myelin/fabric'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
-import { verifies } from '@myelin/testkit'
+import { eventually, patientMs, verifies } from '@myelin/testkit'
 import { type DatagramTransport, TransportError, udp, udpEndpoint } from '@myelin/transport'
 
 verifies('R016', 'R001', 'R002')
@@ -17,7 +17,7 @@ const marker = 'MYELIN-PLAINTEXT-MARKER'
 const bytesOf = (text: string) => new TextEncoder().encode(text)
 const textOf = (bytes: Uint8Array) => new TextDecoder().decode(bytes)
 const soon = <Value>(work: Promise<Value>, what: string) =>
-  withDeadline(work, { clock: systemClock, timeoutMs: 15_000, what })
+  withDeadline(work, { clock: systemClock, timeoutMs: patientMs(15_000), what })
 
 interface Seen {
   readonly direction: 'in' | 'out'
@@ -89,10 +89,12 @@ async function take(channel: DatagramChannel<Uint8Array>, count: number): Promis
   return texts
 }
 
-/** Datagrams may be lost on the loopback interface too, so a test goes on without the last ones after a while. */
-async function until(condition: () => boolean): Promise<void> {
-  const signal = AbortSignal.timeout(2_000)
-  while (!condition() && !signal.aborted) await new Promise((resolve) => setImmediate(resolve))
+/**
+ * Datagrams may be lost on the loopback interface too, so a test goes on without the last ones
+ * after a while. It has to make sure by itself that enough have arrived.
+ */
+async function allowingLoss(haveAllArrived: () => boolean): Promise<void> {
+  await eventually(haveAllArrived, { withinMs: 2_000 }).catch(() => {})
 }
 
 /** Once now and then every 50 ms, as nobody promises that a datagram arrives. */
@@ -170,15 +172,15 @@ test('who is not in a session is not heard and gets no answer, whatever it sends
       junk[17] = 1 + round
       for (const bytes of [genuine, junk, Buffer.alloc(64, round)]) socket.send(bytes, port, host)
     }
-    await until(() => bobSees.length >= arrived)
+    await allowingLoss(() => bobSees.length >= arrived)
   }
+  await eventually(() => theirs.stats.replayed > 100 && theirs.stats.forged > 100)
   assert.equal(
     bobSees.filter(({ direction, peer }) => direction === 'out' && addresses.has(peer)).length,
     0,
   )
   assert.equal(answers, 0)
   assert.equal(theirs.stats.messagesReceived, 1)
-  assert.ok(theirs.stats.replayed > 100 && theirs.stats.forged > 100)
   assert.equal(theirs.remoteAddress, alice.datagramAddresses[0])
 })
 
@@ -239,7 +241,7 @@ test('an agent that gets another address is followed there once it has answered 
   const home = theirs.remoteAddress
   host.move()
   await repeat(t, () => channel.send(bytesOf('from elsewhere')))
-  await until(() => theirs.remoteAddress !== home)
+  await eventually(() => theirs.remoteAddress !== home)
   const away = theirs.remoteAddress ?? ''
   assert.notEqual(away, home)
   assert.equal(theirs.stats.migrations, 1)
@@ -280,7 +282,8 @@ test('after a restart nothing that was recorded opens, and nothing on the wire c
     const count = seen.length
     for (const { bytes } of recordedBefore)
       attacker.send(bytes, endpoint.value.port, endpoint.value.host)
-    await until(() => seen.length >= count + recordedBefore.length)
+    if (recordedBefore.length > 0) await eventually(() => seen.length > count)
+    await allowingLoss(() => seen.length >= count + recordedBefore.length)
     assert.equal(theirs.stats.messagesReceived, 1)
     await alice.close({ drainMs: 0 })
     await soon(theirs.closed, 'the end')
@@ -383,7 +386,7 @@ test('a multicast group over loopback: one datagram for all, nothing in the clea
   assert.equal(group.stats.datagramsSent, 1)
   assert.equal(group.remove(members[0]?.id ?? assert.fail()), true)
   assert.equal(await soon(joined[0]?.closed ?? assert.fail(), 'the removal'), 'the owner says so')
-  await until(() => joined[1]?.generation === 1 && joined[2]?.generation === 1)
+  await eventually(() => joined[1]?.generation === 1 && joined[2]?.generation === 1)
   group.send(bytesOf(`${marker} again`))
   for (const reader of readers.slice(1)) assert.equal(await nextOf(reader), `${marker} again`)
   assert.equal((await readers[0]?.next())?.done, true)

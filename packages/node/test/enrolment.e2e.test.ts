@@ -4,11 +4,12 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { AuthorityServer, CertificateAuthority } from '@myelin/authority'
-import { memoryStore, systemRandom } from '@myelin/base/system'
+import { withDeadline } from '@myelin/base'
+import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
 import { fileKeys } from '@myelin/identity'
 import { certificateProfiles, encodePem, networkUri } from '@myelin/identity/x509'
 import { createAgent, type NodeAgent } from '@myelin/node'
-import { verifies } from '@myelin/testkit'
+import { patientMs, verifies } from '@myelin/testkit'
 import { network, nextEnd } from './certified-swarm.ts'
 import { freePort } from './free-port.ts'
 
@@ -88,11 +89,12 @@ test('agents that enrolled at one authority talk, until it revokes one of them',
 
   const [atBob, atCarol] = [nextEnd(bob), nextEnd(carol)]
   const [certificate] = authority.certificates(10).filter(({ subject }) => subject.includes('bob'))
-  const startedMs = performance.now()
   await authority.revoke(certificate?.serialNumber as Uint8Array, 'keyCompromise')
-  assert.equal(await atBob, 'SESSION_CERTIFICATE_REVOKED')
   // Nobody told alice: she asks the authority, which holds the question until there is news.
-  assert.ok(performance.now() - startedMs < 5_000)
+  // Without news she would ask again after 55 s, so the limit stays below that on any machine.
+  const timeoutMs = Math.min(patientMs(5_000), 45_000)
+  const end = withDeadline(atBob, { clock: systemClock, timeoutMs, what: 'the revocation' })
+  assert.equal(await end, 'SESSION_CERTIFICATE_REVOKED')
   await assert.rejects(bob.connect(address), { code: 'SESSION_CERTIFICATE_REVOKED' })
   assert.equal(await Promise.race([atCarol, 'still there']), 'still there')
   assert.deepEqual((await carol.request(address, 'echo', hello)).payload, hello)

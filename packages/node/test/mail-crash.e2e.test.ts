@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import type { Agent } from '@myelin/fabric'
-import { verifies } from '@myelin/testkit'
+import { patientMs, verifies } from '@myelin/testkit'
 import { mailSubject } from '../../../scripts/crash/mail.ts'
 import { cutIsImpossible } from '../../../scripts/crash/power-cut.ts'
 import { crashRounds } from '../../../scripts/crash/rounds.ts'
@@ -57,7 +57,7 @@ const kib = new Uint8Array(1024)
 /** Sends until no receipt comes for a while; returns how many came. */
 async function sendUntilSilence(from: Agent, to: Agent): Promise<number> {
   for (let stored = 0; ; stored += 1) {
-    const signal = AbortSignal.timeout(1500)
+    const signal = AbortSignal.timeout(patientMs(1500))
     const sent = from.send(to.id, 'data', kib, { receipt: 'stored', signal })
     if (
       !(await sent.then(

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { base64urlEncode, utf8Decode, utf8Encode } from '@myelin/base'
 import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
 import { issueAccessToken, lendAccessToken, type Policy } from '@myelin/guard'
@@ -96,7 +95,7 @@ test('a removal ends what the agent was lent and what it has lent on, for good',
   await bob.request(server.id, 'data', utf8Encode('x'))
   await server.trust.remove(alice.id)
   for (const agent of [alice, bob]) {
-    await sleep(50)
+    await eventually(() => agent.peers().length === 0)
     await assert.rejects(agent.connect(server.id), { code: 'SESSION_NOT_TRUSTED' })
   }
   // Trusted again, she has what she is trusted with.

@@ -104,6 +104,16 @@ test('one neighbour gets a bounded share of what an agent carries', async () => 
 })
 
 test('nothing is left of tunnels that have ended', async () => {
-  assert.ok(passing.counts.passedOn > 0)
+  const { passedOn } = passing.counts
+  await using listener = await there.listen(tunnelAddress(server.id), (stream) =>
+    stream.attach({ data() {}, drain() {}, end() {}, closed() {} }),
+  )
+  // The tunnels of other tests would count against the share of this neighbour.
+  await eventually(() => passing.counts.carried === 0)
+  const stream = await here.dial(listener.addresses[0] ?? '')
+  assert.equal(passing.counts.carried, 1)
+  stream.write(Uint8Array.of(1))
+  await eventually(() => passing.counts.passedOn > passedOn)
+  stream.destroy()
   await eventually(() => passing.counts.carried === 0)
 })

@@ -9,7 +9,7 @@ import { issueAccessToken } from '@myelin/guard'
 import { type AgentKeys, sealMail, signEnvelope } from '@myelin/identity'
 import { everybody } from '@myelin/mesh'
 import { localControl, type NodeAgent } from '@myelin/node'
-import { eventually, SeededRandom } from '@myelin/testkit'
+import { eventually, patientMs, SeededRandom } from '@myelin/testkit'
 import { mailTypeName } from '@myelin/wire'
 import { mailPriorities } from '../../../fabric/src/mailbox/ports.ts'
 import { encodeGossip } from '../../../mesh/src/gossip/message.ts'
@@ -175,7 +175,7 @@ export const sayings: Readonly<Record<string, Say>> = {
 
 function ask(agent: NodeAgent, to: NodeAgent, word: string): Promise<unknown> {
   return inSession(agent, to, () =>
-    agent.request(to.id, 'data', utf8Encode(word), { timeoutMs: 5_000 }),
+    agent.request(to.id, 'data', utf8Encode(word), { timeoutMs: patientMs(5_000) }),
   )
 }
 

@@ -4,7 +4,7 @@
 import { utf8Encode } from '@myelin/base'
 import type { Fabric, MulticastGroup } from '@myelin/fabric'
 import type { NodeAgent } from '@myelin/node'
-import { eventually } from '@myelin/testkit'
+import { eventually, patientMs } from '@myelin/testkit'
 import { groupName, type Listener, multicastName, type Peer, type Scene, topic } from './scene.ts'
 
 export interface Way {
@@ -19,7 +19,7 @@ export interface Way {
   say(peer: Peer, to: Listener, word: string): Promise<unknown>
 }
 
-const timeoutMs = 5_000
+const timeoutMs = patientMs(5_000)
 /** Of those that were let in. */
 const multicastGroups = new Map<NodeAgent, MulticastGroup<Uint8Array>>()
 const mail = { receipt: 'none', ttlMs: 60_000 } as const
