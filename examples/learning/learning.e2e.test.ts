@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { runTool, sharedPath, skipWithout } from '@myelin/testkit'
+import { patientMs, runTool, sharedPath, skipWithout } from '@myelin/testkit'
 
 /** Returns the accuracy that an example prints at its end, and all that it prints. */
 async function run(file: string, ...words: string[]): Promise<readonly [number, string]> {
   const program = ['--conditions=@myelin/source', join(import.meta.dirname, file), ...words]
-  const { code, stdout, stderr } = await runTool(process.execPath, program, { timeoutMs: 170_000 })
+  const { code, stdout, stderr } = await runTool(process.execPath, program, {
+    timeoutMs: patientMs(170_000),
+  })
   assert.equal(code, 0, stderr)
   return [Number(/accuracy (\d+\.\d) %\n$/.exec(stdout)?.[1]), stdout]
 }

@@ -6,6 +6,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
+import { patientMs } from '@myelin/testkit'
 import { runCli } from '../src/cli.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-completion-'))
@@ -53,7 +54,7 @@ function run(shell: string, words: readonly string[], text: string): string {
   const file = join(folder, `script.${shell}`)
   writeFileSync(file, text)
   const env = { PATH: `${folder}:${process.env.PATH}`, HOME: folder, TERM: 'dumb' }
-  const options = { cwd: folder, env, encoding: 'utf8', timeout: 60_000 } as const
+  const options = { cwd: folder, env, encoding: 'utf8', timeout: patientMs(60_000) } as const
   const { stdout, stderr, status } = spawnSync(shell, [...words, file], options)
   assert.equal(status, 0, `${stderr}${stdout}`)
   assert.equal(stderr, '')

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
 import { type AgentId, MeshKey, publicKeyOf } from '@myelin/identity'
-import { verifies } from '@myelin/testkit'
+import { patientMs, verifies } from '@myelin/testkit'
 import { hasInMemory, skipWithoutMemory } from './process-memory.ts'
 import { type RunningMyelin, runMyelin, startMyelin } from './run-myelin.ts'
 
@@ -17,7 +17,7 @@ type Name = (typeof names)[number]
 
 test('a domain is called by name, survives a lost agent, and only its caller knows its key', {
   skip: skipWithoutMemory,
-  timeout: 120_000,
+  timeout: patientMs(120_000),
 }, async (t) => {
   verifies('R269', 'R271')
   const folder = await mkdtemp(join(tmpdir(), 'myelin-dark-'))

@@ -6,7 +6,7 @@ import { copyFileSync, cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } f
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { before, test } from 'node:test'
-import { runTool } from '@myelin/testkit'
+import { patientMs, runTool } from '@myelin/testkit'
 import {
   modulePath,
   pin,
@@ -49,7 +49,10 @@ async function runBare(...words: string[]) {
     '--mount-proc=/proc',
   ]
   const all = [...user, ...place, join('/opt', basename(command)), ...words]
-  return await runTool('unshare', all, { environment: { HOME: '/tmp' }, timeoutMs: 60_000 })
+  return await runTool('unshare', all, {
+    environment: { HOME: '/tmp' },
+    timeoutMs: patientMs(60_000),
+  })
 }
 
 test('the executable needs neither Node.js nor libatomic', { skip: skipElsewhere }, async () => {

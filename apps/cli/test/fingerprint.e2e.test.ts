@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { connect } from 'node:tls'
 import { decodeTemplate } from '@myelin/privacy/tls'
-import { sharedPath, skipWithout, verifies } from '@myelin/testkit'
+import { patientMs, sharedPath, skipWithout, verifies } from '@myelin/testkit'
 import { commandProgram, commandWords } from './command-words.ts'
 import { runMyelin } from './run-myelin.ts'
 
@@ -38,7 +38,9 @@ test('what is no ClientHello is refused', async () => {
   assert.match(stderr, /no ClientHello/)
 })
 
-test('a program that visits the printed address is described', { timeout: 60_000 }, async (t) => {
+test('a program that visits the printed address is described', {
+  timeout: patientMs(60_000),
+}, async (t) => {
   const child = spawn(commandProgram, [...commandWords, 'fingerprint'])
   t.after(() => child.kill())
   const said: Buffer[] = []

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { type Control, connectControl } from '@myelin/node'
-import { eventually, verifies } from '@myelin/testkit'
+import { eventually, patientMs, verifies } from '@myelin/testkit'
 import { type RunningMyelin, runMyelin, startMyelin } from './run-myelin.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-groups-'))
@@ -45,12 +45,12 @@ class Place implements AsyncDisposable {
 const group = 'night'
 
 async function listen(control: Control): Promise<string> {
-  const { message } = await control.call('group-next', { group, timeoutMs: 30_000 })
+  const { message } = await control.call('group-next', { group, timeoutMs: patientMs(30_000) })
   return Buffer.from(message?.payload ?? '', 'base64url').toString()
 }
 
 test('agents in three processes talk in a group; one is killed and catches up, one is locked out', {
-  timeout: 60_000,
+  timeout: patientMs(60_000),
 }, async () => {
   verifies('R229')
   await using a = new Place('alice')

@@ -5,13 +5,13 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { tmpdir } from 'node:os'
 import { createInterface } from 'node:readline'
 import { test } from 'node:test'
-import { eventually, SeededRandom } from '@myelin/testkit'
+import { eventually, patientMs, SeededRandom } from '@myelin/testkit'
 import { type Body, type MaelstromMessage, readMessage } from '../src/maelstrom/protocol.ts'
 import { commandProgram, commandWords } from './command-words.ts'
 
 const names = ['n0', 'n1', 'n2']
 /** No process outlives a test that fails to end it. */
-const lifetimeMsMax = 60_000
+const lifetimeMsMax = patientMs(60_000)
 
 class Router implements AsyncDisposable {
   readonly #nodes = new Map<string, ChildProcessWithoutNullStreams>()

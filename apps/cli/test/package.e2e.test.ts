@@ -5,14 +5,14 @@ import { existsSync, globSync, mkdtempSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { test } from 'node:test'
-import { runTool } from '@myelin/testkit'
+import { patientMs, runTool } from '@myelin/testkit'
 import { installNode, installPackage, packageEnvironment } from './package-folder.ts'
 import { tryPackage } from './package-trial.ts'
 
 const root = resolve(import.meta.dirname, '../../..')
 
 test('the package installs from its tarball, and program and command run', {
-  timeout: 120_000,
+  timeout: patientMs(120_000),
 }, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'myelin-package-'))
   t.after(() => rmSync(folder, { recursive: true, force: true }))

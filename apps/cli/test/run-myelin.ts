@@ -3,6 +3,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { tmpdir } from 'node:os'
 import { createInterface } from 'node:readline'
+import { patientMs } from '@myelin/testkit'
 import { commandProgram, commandWords } from './command-words.ts'
 
 export interface RunOptions {
@@ -58,7 +59,7 @@ export interface RunningMyelin extends AsyncDisposable {
 }
 
 /** A process that a failing test leaves behind ends by itself, and so does the wait for its next line. */
-const lifetimeMsMax = 180_000
+const lifetimeMsMax = patientMs(180_000)
 
 /** Starts a command that runs until it is told to stop. Disposing kills it. */
 export function startMyelin(words: readonly string[], options: StartOptions = {}): RunningMyelin {

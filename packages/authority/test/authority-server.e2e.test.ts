@@ -21,7 +21,7 @@ import {
 import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
 import { AgentKeys, type KeyAlgorithm, MemoryKey } from '@myelin/identity'
 import { agentOf, encodePem, type GeneralName } from '@myelin/identity/x509'
-import { runTool, skipWithoutTool, verifies } from '@myelin/testkit'
+import { patientMs, runTool, skipWithoutTool, verifies } from '@myelin/testkit'
 import { agentRequest, memoryKeys, testAuthority } from './test-authority.ts'
 
 const skip = skipWithoutTool('openssl')
@@ -286,7 +286,10 @@ test('a server of openssl asks for certificates of this authority, and lets its 
   const words =
     's_server -accept 127.0.0.1:0 -cert web.pem -cert_chain web.pem -key web.key -CAfile root.pem'
   const strict = '-Verify 2 -verify_return_error -x509_strict -www'
-  const server = spawn('openssl', `${words} ${strict}`.split(' '), { cwd: folder, timeout: 20_000 })
+  const server = spawn('openssl', `${words} ${strict}`.split(' '), {
+    cwd: folder,
+    timeout: patientMs(20_000),
+  })
   try {
     const port = await new Promise<number>((resolve) => {
       server.stdout.on('data', (text: Buffer) => {
@@ -317,7 +320,7 @@ test('a server of openssl asks for certificates of this authority, and lets its 
 
 /** s_client ends with its input, so the input stays open until the server has closed. */
 function talk(words: readonly string[], request: string): Promise<string> {
-  const child = spawn('openssl', words, { cwd: folder, timeout: 20_000 })
+  const child = spawn('openssl', words, { cwd: folder, timeout: patientMs(20_000) })
   let text = ''
   for (const stream of [child.stdout, child.stderr])
     stream.setEncoding('utf8').on('data', (part: string) => {

@@ -27,7 +27,7 @@ import {
   systemRandom,
   writeFileAtomic,
 } from '@myelin/base/system'
-import { verifies } from '@myelin/testkit'
+import { patientMs, verifies } from '@myelin/testkit'
 
 let root = ''
 let folders = 0
@@ -283,6 +283,6 @@ test('a timer does not keep a process alive', () => {
   execFileSync(
     process.execPath,
     ['--conditions=@myelin/source', '--input-type=module', '-e', script],
-    { timeout: 30_000 },
+    { timeout: patientMs(30_000) },
   )
 })

@@ -3,14 +3,14 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { runTool, verifies } from '@myelin/testkit'
+import { patientMs, runTool, verifies } from '@myelin/testkit'
 
 const root = join(import.meta.dirname, '../../..')
 
 /** In a process of its own, because the explorer changes how the code is loaded. */
 function explore(...words: string[]) {
   const program = ['--conditions=@myelin/source', 'scripts/explore.ts', ...words]
-  return runTool(process.execPath, program, { cwd: root, timeoutMs: 300_000 })
+  return runTool(process.execPath, program, { cwd: root, timeoutMs: patientMs(300_000) })
 }
 
 test('nothing that three honest nodes can do within bounds breaks their agreement', async () => {

@@ -9,7 +9,7 @@ import { silentLogger, utf8Decode, utf8Encode } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { type MailEngine, openEngine } from '@myelin/engines'
 import { AgentKeys } from '@myelin/identity'
-import { eventually, skipWithoutTool } from '@myelin/testkit'
+import { eventually, patientMs, skipWithoutTool } from '@myelin/testkit'
 import { natsServer, redisServer, type Server } from './servers.ts'
 
 const subjects = [
@@ -177,7 +177,7 @@ test('over tls:// an address is met by a certificate of that address, not of loc
       cwd: import.meta.dirname,
       env,
       encoding: 'utf8',
-      timeout: 30_000,
+      timeout: patientMs(30_000),
     })
     assert.equal(stdout.trim() === 'open', isMet, stderr)
   }

@@ -9,7 +9,7 @@ import { type Clock, silentLogger, utf8Encode } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { openEngine } from '@myelin/engines'
 import { AgentKeys } from '@myelin/identity'
-import { eventually, skipWithoutTool } from '@myelin/testkit'
+import { eventually, patientMs, skipWithoutTool } from '@myelin/testkit'
 import { freePort, redisServer, type Server, synced } from './servers.ts'
 
 const skip = skipWithoutTool('redis-server')
@@ -134,5 +134,8 @@ test('a Redis that dies while it is asked how it syncs is away, not unfit', asyn
 })
 
 function redisCli(url: string, ...words: readonly string[]): string {
-  return execFileSync('redis-cli', ['-u', url, ...words], { encoding: 'utf8', timeout: 10_000 })
+  return execFileSync('redis-cli', ['-u', url, ...words], {
+    encoding: 'utf8',
+    timeout: patientMs(10_000),
+  })
 }

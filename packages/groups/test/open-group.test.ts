@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { eventually } from '@myelin/testkit'
+import { eventually, patientMs } from '@myelin/testkit'
 import { decodeCharter, encodeCharter } from '../src/epochs/charter.ts'
 import { removedMax } from '../src/limits.ts'
 import { bytes, type Guest, groupOf, Room, read } from './room.ts'
@@ -46,7 +46,9 @@ test('with the state of the group from elsewhere, who was removed is refused, an
   await mallory.groups.forget(groupOf(mallory, id))
   // What Bob sends to a stranger, Mallory gets hold of, as from a member that does not know the list.
   const carol = await room.enter()
-  const asked = carol.groups.enter(id, bob.agent, { signal: AbortSignal.timeout(60_000) })
+  const asked = carol.groups.enter(id, bob.agent, {
+    signal: AbortSignal.timeout(patientMs(60_000)),
+  })
   asked.catch(() => {})
   const isState = ({ to }: { readonly to: string }) => to === carol.agent
   await eventually(async () => {

@@ -10,7 +10,7 @@ import { createInterface } from 'node:readline'
 import { type Duplex, duplexPair } from 'node:stream'
 import { test } from 'node:test'
 import { silentLogger } from '@myelin/base'
-import { eventually, SeededRandom, VirtualClock, verifies } from '@myelin/testkit'
+import { eventually, patientMs, SeededRandom, VirtualClock, verifies } from '@myelin/testkit'
 import { encodeAdvertisement } from '../src/bitchat/advertisements.ts'
 import { BluetoothRadio } from '../src/bitchat/bluetooth-radio.ts'
 import { onAir, radioAgent, trust } from './radio-scene.ts'
@@ -22,7 +22,7 @@ test('a bundle goes from a controller behind TCP to one on a serial line', { ski
   verifies('R205', 'R258')
   using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-bluetooth-'))
   const script = join(import.meta.dirname, 'bluetooth-air.py')
-  const air = spawn('python3', [script, join(folder.path, 'line')], { timeout: 180_000 })
+  const air = spawn('python3', [script, join(folder.path, 'line')], { timeout: patientMs(180_000) })
   t.after(() => air.kill())
   const [line] = await Promise.race([
     once(createInterface(air.stdout), 'line'),

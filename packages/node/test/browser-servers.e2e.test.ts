@@ -16,7 +16,7 @@ import {
   type HelloTemplate,
   type SessionTicket,
 } from '@myelin/privacy/tls'
-import { runTool, skipWithoutTool, verifies } from '@myelin/testkit'
+import { patientMs, runTool, skipWithoutTool, verifies } from '@myelin/testkit'
 import { BrowserSocket } from '../src/htx/browser-socket.ts'
 import { Http2Request } from '../src/htx/http2-request.ts'
 import { siteJudge } from '../src/htx/site-judge.ts'
@@ -70,7 +70,7 @@ ssl_ecdh_curve ${isPicky ? 'prime256v1' : 'X25519'}; return 200 "$server_protoco
       const [program, source] = [join(built, 'site'), join(import.meta.dirname, 'site-server.go')]
       building ??= runTool('go', ['build', '-o', program, source], {
         cwd: built,
-        timeoutMs: 300_000,
+        timeoutMs: patientMs(300_000),
       })
       const { code, stderr } = await building
       assert.equal(code, 0, stderr)
@@ -174,7 +174,7 @@ async function repeatAlone(name: string): Promise<void> {
 for (const { name, tool, isOpenToAll = false, start, pages } of servers)
   test(`${name} serves the client, and lets it resume`, {
     skip: skip || skipWithoutTool(tool) || (isOpenToAll && withoutNamespace),
-    timeout: 360_000,
+    timeout: patientMs(360_000),
   }, async () => {
     verifies('R206', 'R215')
     if (isOpenToAll && !isAlone) return await repeatAlone(name)

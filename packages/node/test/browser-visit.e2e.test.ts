@@ -18,7 +18,7 @@ import {
   decodeClientHello,
   fingerprintOf,
 } from '@myelin/privacy/tls'
-import { verifies } from '@myelin/testkit'
+import { patientMs, verifies } from '@myelin/testkit'
 import { profileOf } from '../../privacy/test/hello-profile.ts'
 import { Http2Reader, http2Types } from '../src/htx/http2-frames.ts'
 import { chromiumPath, withoutChromium } from './dashboard-scene.ts'
@@ -113,7 +113,7 @@ async function visitAsChromium({ port }: Site, seen: Promise<void>): Promise<voi
   const browser = spawn(
     chromiumPath as string,
     [...words.join(' ').split(' '), rules, '--dump-dom', page],
-    { stdio: 'ignore', timeout: 60_000, killSignal: 'SIGKILL' },
+    { stdio: 'ignore', timeout: patientMs(60_000), killSignal: 'SIGKILL' },
   )
   const ended = once(browser, 'exit')
   await Promise.race([seen, ended])
@@ -131,7 +131,7 @@ function skipWithoutThisVersion(): string | false {
 
 test('the Chromium of this machine looks the same to a site', {
   skip: skipWithoutThisVersion(),
-  timeout: 120_000,
+  timeout: patientMs(120_000),
 }, async () => {
   verifies('R222', 'R252')
   const [seen, blocks] = [[] as string[][], [] as Uint8Array[]]

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { createAgent, openDoor } from '@myelin/node'
+import { patientMs } from '@myelin/testkit'
 import { openPeer } from '../../../sdks/compliance/peer.ts'
 import { anyCharacter, readTranscript } from '../../../sdks/compliance/transcript.ts'
 
@@ -32,7 +33,7 @@ test('an agent answers the program of the transcript byte by byte', async () => 
     while (expected.length > 0) {
       const length = arrived.length < 4 ? Number.POSITIVE_INFINITY : arrived.readUInt32BE(0) + 4
       if (arrived.length < length) {
-        const waits = once(program, 'data', { signal: AbortSignal.timeout(20_000) })
+        const waits = once(program, 'data', { signal: AbortSignal.timeout(patientMs(20_000)) })
         await waits.catch(() => assert.fail(`the agent owes: ${expected[0]?.about}`))
         continue
       }
@@ -49,7 +50,7 @@ test('an agent answers the program of the transcript byte by byte', async () => 
     if (frames[at + 1]?.from !== 'agent') await settle()
   }
   program.end()
-  await once(program, 'close', { signal: AbortSignal.timeout(20_000) })
+  await once(program, 'close', { signal: AbortSignal.timeout(patientMs(20_000)) })
   assert.equal(arrived.length, 0, `after the transcript: ${describe(arrived)}`)
 })
 

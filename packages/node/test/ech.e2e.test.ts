@@ -12,7 +12,7 @@ import { ByteWriter, utf8Encode } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
 import { X25519KeyPair } from '@myelin/crypto'
 import { chromiumTemplates } from '@myelin/privacy/tls'
-import { runTool, skipWithoutTool, verifies } from '@myelin/testkit'
+import { patientMs, runTool, skipWithoutTool, verifies } from '@myelin/testkit'
 import { Authority, skipWithoutOpenssl } from '../../transport/test/certificates.ts'
 import { BrowserSocket } from '../src/htx/browser-socket.ts'
 import { code, openHtx } from './htx-scene.ts'
@@ -42,7 +42,9 @@ before(async () => {
   const [program, pem] = [join(folder, 'server'), join(folder, 'site.pem')]
   writeFileSync(pem, key + cert)
   const source = join(import.meta.dirname, 'ech-server/main.go')
-  const built = await runTool('go', ['build', '-o', program, source], { timeoutMs: 300_000 })
+  const built = await runTool('go', ['build', '-o', program, source], {
+    timeoutMs: patientMs(300_000),
+  })
   assert.equal(built.code, 0, built.stderr)
   const secrets = [pair.exportSecret(), configOf(pair)].map((one) =>
     Buffer.from(one).toString('hex'),
@@ -96,7 +98,10 @@ async function visit(port: number, keys: X25519KeyPair, template = chromiumTempl
   return { said: `${Buffer.concat(chunks)}`, shown, fault, outside }
 }
 
-test('a site reads its name, which others do not see', { skip, timeout: 300_000 }, async () => {
+test('a site reads its name, which others do not see', {
+  skip,
+  timeout: patientMs(300_000),
+}, async () => {
   verifies('R226')
   for (const port of ports)
     for (const template of chromiumTemplates) {

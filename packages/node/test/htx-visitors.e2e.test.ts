@@ -19,6 +19,7 @@ import { connect } from 'node:tls'
 import { base64urlEncode } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
 import { createTicket, type GateKey } from '@myelin/privacy'
+import { patientMs } from '@myelin/testkit'
 import { type ByteStream, tlsListener } from '@myelin/transport'
 import { siteProtocols, Visitors } from '../src/htx/visitors.ts'
 import { webSite } from '../src/htx/web-site.ts'
@@ -76,7 +77,7 @@ async function impatient() {
 
 test('a visitor who never reads a file loses the connection', {
   skip,
-  timeout: 60_000,
+  timeout: patientMs(60_000),
 }, async () => {
   const [modern, classic] = [await impatient(), await impatient()]
   await using _modern = modern.opened
@@ -95,7 +96,7 @@ test('a visitor who never reads a file loses the connection', {
 
 test('requests that wait behind another one open no file yet', {
   skip: skip || process.platform !== 'linux',
-  timeout: 60_000,
+  timeout: patientMs(60_000),
 }, async () => {
   const { opened, folder, port } = await impatient()
   await using _ = opened
@@ -117,7 +118,7 @@ test('requests that wait behind another one open no file yet', {
 
 test('a silent visitor is left when the server of the site leaves, and an agent needs no server', {
   skip,
-  timeout: 60_000,
+  timeout: patientMs(60_000),
 }, async () => {
   const server = createServer((socket) => socket.end('bye'))
   await once(server.listen(0, '127.0.0.1'), 'listening')

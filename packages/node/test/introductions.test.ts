@@ -6,8 +6,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { createAgent, type NodeAgent } from '@myelin/node'
+import { patientMs } from '@myelin/testkit'
 
-const bounded = { timeout: 30_000 }
+const bounded = { timeout: patientMs(30_000) }
 const listen = ['/ip4/127.0.0.1/tcp/0']
 
 async function swarmOf(t: { after(end: () => Promise<void>): void }, ...names: string[]) {

@@ -15,12 +15,12 @@ import {
   hybridMixFormat,
   openAnyMixPacket,
 } from '@myelin/privacy'
-import { eventually, verifies } from '@myelin/testkit'
+import { eventually, patientMs, verifies } from '@myelin/testkit'
 import { MixIntake } from '../src/privacy/mix/mix-intake.ts'
 import { MixThreads } from '../src/privacy/mix/mix-threads.ts'
 
 test('threads open packets as the agent does, and a packet passes once whichever gets it', {
-  timeout: 60_000,
+  timeout: patientMs(60_000),
 }, async () => {
   verifies('R220', 'R221')
   const keys = AgentKeys.generate(random)
@@ -60,7 +60,7 @@ test('threads open packets as the agent does, and a packet passes once whichever
 })
 
 test('packets that come one by one while the threads are busy are not refused', {
-  timeout: 60_000,
+  timeout: patientMs(60_000),
 }, async () => {
   const seed = random.fill(new Uint8Array(32))
   const { publicKey } = XWingKeyPair.fromSeed(seed)

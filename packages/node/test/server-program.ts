@@ -6,7 +6,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { eventually } from '@myelin/testkit'
+import { eventually, patientMs } from '@myelin/testkit'
 
 export interface ServerSetup {
   readonly words: readonly string[]
@@ -41,7 +41,7 @@ export async function startServer(
   const program = spawn(name, words, {
     cwd: folder,
     env: { ...process.env, ...environment },
-    timeout: 300_000,
+    timeout: patientMs(300_000),
   })
   const ended = once(program, 'exit')
   let said = ''

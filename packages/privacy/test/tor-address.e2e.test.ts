@@ -10,9 +10,9 @@ import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
 import { Ed25519KeyPair, sha512 } from '@myelin/crypto'
 import { encodeDarkName } from '@myelin/privacy'
-import { skipWithoutTool } from '@myelin/testkit'
+import { patientMs, skipWithoutTool } from '@myelin/testkit'
 
-const patienceMs = 20_000
+const patienceMs = patientMs(20_000)
 const onionForm = { label: '.onion checksum', version: 3, ending: '.onion' }
 
 test('Tor derives the same address from a key', {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
-import { runTool } from '@myelin/testkit'
+import { patientMs, runTool } from '@myelin/testkit'
 
 export const server = '10.9.0.1'
 const [before, after] = ['10.9.0.2', '10.9.0.3'] as const
@@ -36,7 +36,7 @@ export function noNamespaces(): string | false {
 export async function outputOf(file: string): Promise<string> {
   const conditions = process.execArgv.filter((word) => /condition/.test(word))
   const words = [...namespace, process.execPath, ...conditions, file]
-  const { code, stdout, stderr } = await runTool('unshare', words, { timeoutMs: 60_000 })
+  const { code, stdout, stderr } = await runTool('unshare', words, { timeoutMs: patientMs(60_000) })
   assert.equal(code, 0, stderr)
   return stdout
 }

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { after, test } from 'node:test'
 import { promisify } from 'node:util'
-import { verifies } from '@myelin/testkit'
+import { patientMs, verifies } from '@myelin/testkit'
 import { environment as command } from '../../compliance/environment.ts'
 
 const folder = resolve(import.meta.dirname, '..')
@@ -36,7 +36,11 @@ const skipWithoutPython = skipWithout(
 const skipWithoutArrays = skipWithout('python3', '-c', 'import numpy')
 
 async function python(words: readonly string[], cwd = folder): Promise<string> {
-  const run = promisify(execFile)('python3', words, { cwd, env: environment, timeout: 170_000 })
+  const run = promisify(execFile)('python3', words, {
+    cwd,
+    env: environment,
+    timeout: patientMs(170_000),
+  })
   const { stdout, stderr } = await run.catch((error: { stderr: string }) =>
     assert.fail(`python3 ${words.join(' ')}\n${error.stderr}`),
   )

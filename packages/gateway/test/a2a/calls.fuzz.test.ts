@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { silentLogger } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
+import { patientMs } from '@myelin/testkit'
 import fc from 'fast-check'
 import { agentCard } from '../../src/a2a/agent-card.ts'
 import { runRpc } from '../../src/a2a/json-rpc.ts'
@@ -30,7 +31,7 @@ test('any parameters get a response', async () => {
   const service = new A2aService({ name: '', card: own, worker, book, logger: silentLogger })
   const methods = [...Object.keys(answers), ...Object.keys(streams), 'toString']
   const property = fc.asyncProperty(fc.constantFrom(...methods), value, async (method, params) => {
-    const signal = AbortSignal.timeout(5000)
+    const signal = AbortSignal.timeout(patientMs(5000))
     const call = { caller: 'x', extensions: [], lastEvent: undefined, signal }
     const request = { jsonrpc: '2.0', id: 1, method, params }
     const outcome = await runRpc(request, service, () => call)

@@ -5,6 +5,7 @@ import { execFile, spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
+import { patientMs } from '@myelin/testkit'
 import { openWorld } from './a2a-world.ts'
 
 const isThere = spawnSync('python3', ['-c', 'import a2a.client']).status === 0
@@ -15,7 +16,7 @@ test('clients of the SDK for Python understand both bindings', { skip }, async (
   const script = join(import.meta.dirname, 'python_client.py')
   for (const binding of ['JSONRPC', 'HTTP+JSON']) {
     const words = [script, world.url, binding]
-    const { stdout } = await promisify(execFile)('python3', words, { timeout: 60_000 })
+    const { stdout } = await promisify(execFile)('python3', words, { timeout: patientMs(60_000) })
     assert.deepEqual(JSON.parse(stdout), {
       events: ['task', 'status_update', 'artifact_update', 'artifact_update', 'status_update'],
       state: 'TASK_STATE_COMPLETED',

@@ -16,7 +16,7 @@ import {
   SeededRandom,
   train,
 } from '@myelin/learning'
-import { runTool } from '@myelin/testkit'
+import { patientMs, runTool } from '@myelin/testkit'
 
 const { code } = await runTool('python3', ['-c', 'import torch, safetensors']).catch(() => ({
   code: 1,
@@ -72,7 +72,7 @@ for (const { name, model, inputs, outputs = 4, optimisers = allOptimisers } of t
       const input = JSON.stringify(task)
       const { stdout, stderr } = await runTool('python3', [program], {
         input,
-        timeoutMs: 180_000,
+        timeoutMs: patientMs(180_000),
       })
       assert.ok(stdout.startsWith('['), stderr)
       const losses = JSON.parse(stdout) as readonly number[]

@@ -15,7 +15,7 @@ import {
   SeededRandom,
   train,
 } from '@myelin/learning'
-import { runTool } from '@myelin/testkit'
+import { patientMs, runTool } from '@myelin/testkit'
 
 /** Prints the accuracy and the mean cross-entropy of a network on examples. */
 const program = `
@@ -68,7 +68,7 @@ for (const { name, model, shape = [784, 10], data } of trials)
     const files = ['network.onnx', 'inputs', 'labels'].map((file) => join(folder, file))
     const contents = [networkToOnnx(network), data.images, data.labels]
     for (const [at, bytes] of contents.entries()) await writeFile(files[at]!, bytes)
-    const options = { timeoutMs: 180_000 }
+    const options = { timeoutMs: patientMs(180_000) }
     const { stdout, stderr } = await runTool('python3', ['-c', program, ...files], options)
     const [accuracy, loss] = stdout.split(' ').map(Number)
     const ours = evaluate(network, data)

@@ -165,5 +165,5 @@ async function enterGroup({ carol }: Scene, { agent }: Peer): Promise<void> {
   const group = await carol.group.open(groupName)
   await group.invite(agent.id)
   await eventually(async () => (await agent.group.invitations()).length > 0)
-  await agent.group.join(groupName, { signal: AbortSignal.timeout(20_000) })
+  await agent.group.join(groupName, { signal: AbortSignal.timeout(patientMs(20_000)) })
 }
