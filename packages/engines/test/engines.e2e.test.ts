@@ -77,6 +77,12 @@ for (const { name, program, start } of subjects) {
     const confirmed = new Set<string>()
     const got = new Set<string>()
     let isRunning = true
+    // The senders stop when a wait fails, too.
+    using _running = {
+      [Symbol.dispose]: () => {
+        isRunning = false
+      },
+    }
     const sending = Promise.all(
       Array.from({ length: 8 }, async (_, sender) => {
         for (let i = 0; isRunning; i += 1) {

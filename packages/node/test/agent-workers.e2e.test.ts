@@ -94,6 +94,7 @@ test('a worker that dies is told of, the others go on, and closing ends them', a
   const agents: NodeAgent[] = []
   const indexes = new Set<number>()
   while (indexes.size < 2) {
+    assert.ok(agents.length < 100, 'one worker gets all sessions')
     const agent = await client(workers)
     agents.push(agent)
     indexes.add((await where(agent, workers)).index)

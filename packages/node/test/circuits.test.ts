@@ -113,7 +113,8 @@ test('a route that cannot be built is replaced by one through other agents', asy
 /** The name of the first agent on all routes, of which none is left open. */
 async function guardOf({ simulation, build, carriers }: Awaited<ReturnType<typeof swarm>>) {
   let common = names.map(String)
-  while (common.length > 1) {
+  for (let routes = 0; common.length > 1; routes += 1) {
+    assert.ok(routes < 200, `${common} are on all routes`)
     const circuit = await build()
     common = common.filter((name) => carriers().some((one) => one.name === name))
     circuit.cut()

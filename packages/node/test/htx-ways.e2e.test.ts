@@ -206,7 +206,7 @@ test('over QUIC, a wrong ticket ends the connection', { skip: skip || noOpenssl 
 
 /** An agent on TCP whose UDP port swallows everything. */
 async function withBlockedUdp() {
-  for (;;) {
+  for (let tries = 0; tries < 100; tries += 1) {
     const [listener, hole] = [await openHtx().listen(anyPort, echo), createSocket('udp4')]
     const close = async () => {
       hole.close()
@@ -219,6 +219,7 @@ async function withBlockedUdp() {
     if (isBound) return { hole, address: listener.addresses[0] ?? '', [Symbol.asyncDispose]: close }
     await close()
   }
+  throw new Error('no port is free for both TCP and UDP')
 }
 
 test('if UDP is blocked, TCP follows after a pause and with covers', {

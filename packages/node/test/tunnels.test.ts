@@ -112,7 +112,6 @@ test('nothing is left of tunnels that have ended', async () => {
   await eventually(() => passing.counts.carried === 0)
   const stream = await here.dial(listener.addresses[0] ?? '')
   assert.equal(passing.counts.carried, 1)
-  stream.write(Uint8Array.of(1))
   await eventually(() => passing.counts.passedOn > passedOn)
   stream.destroy()
   await eventually(() => passing.counts.carried === 0)

@@ -86,15 +86,19 @@ test(
         isOver = true
       })
       let noise = 1
-      for (let round = 0; !isOver; round += 1) {
+      let round = 0
+      const disturb = () => {
+        if (isOver) return true
         for (let at = 0; at < words.length; at += 1) {
           noise = (Math.imul(noise, 1_664_525) + 1_013_904_223) | 0
           words[at] = noise
         }
         stream.write(new Uint8Array(100))
         socket.write(Uint8Array.of(round))
-        await new Promise((resolve) => setImmediate(resolve))
+        round += 1
+        return false
       }
+      await eventually(disturb, { what: 'the end of the stream', everyMs: 0 })
       assert.ok(isCode('TRANSPORT_PROTOCOL')(await closed))
     }),
 )
