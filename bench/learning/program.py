@@ -2,6 +2,7 @@
 
 Processor time counts, since other programs run too."""
 
+import itertools
 import sys
 import time
 
@@ -49,13 +50,13 @@ def train(examples, batch):
     images = random.random((examples, 784), dtype=np.float32)
     images[random.random(images.shape) > 0.2] = 0
     labels = random.integers(0, 10, examples)
-    weights = [random.standard_normal(pair, dtype=np.float32) * 0.05 for pair in zip(sizes, sizes[1:])]
+    weights = [random.standard_normal(pair, dtype=np.float32) * 0.05 for pair in itertools.pairwise(sizes)]
     biases = [np.zeros(size, dtype=np.float32) for size in sizes[1:]]
     rate = np.float32(0.05)
     started = time.process_time()
     for at in range(0, examples, batch):
         inputs = [images[at : at + batch]]
-        for layer, (matrix, bias) in enumerate(zip(weights, biases)):
+        for layer, (matrix, bias) in enumerate(zip(weights, biases, strict=False)):
             output = inputs[-1] @ matrix + bias
             inputs.append(np.maximum(output, 0) if layer < len(weights) - 1 else output)
         scores = np.exp(inputs[-1] - inputs[-1].max(axis=1, keepdims=True))

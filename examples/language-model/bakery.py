@@ -10,12 +10,11 @@ import random
 import sys
 from pathlib import Path
 
+import myelin
 import torch
+from myelin.swarm import Measurement, Task, Update, work
 from transformers import AutoConfig, AutoModelForCausalLM, AutoTokenizer
 from transformers.utils import logging
-
-import myelin
-from myelin.swarm import Measurement, Task, Update, work
 
 MODEL = "distilbert/distilgpt2"
 RANK = 8

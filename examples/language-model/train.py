@@ -8,7 +8,6 @@ import sys
 from pathlib import Path
 
 from bakery import Writer, first_adapters
-
 from myelin.training import Training
 
 FOLDER = Path(__file__).parent

@@ -9,14 +9,13 @@ import asyncio
 import sys
 from pathlib import Path
 
-import torch
-from torch.func import functional_call, grad, vmap
-
 import myelin
 import myelin.swarm
+import torch
 from myelin import privacy
 from myelin.digits import describe_edges
 from myelin.swarm import Task, Update
+from torch.func import functional_call, grad, vmap
 
 
 def network(task: Task) -> torch.nn.Sequential:

@@ -1,6 +1,6 @@
 """Lets agents of two Python frameworks join, write to each other and read, without a model behind them.
 
-    python frameworks.py HOME COMMAND...
+python frameworks.py HOME COMMAND...
 """
 
 import asyncio

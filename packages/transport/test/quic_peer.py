@@ -1,7 +1,8 @@
 """The other side of quic-foreign.ts: QUIC as aioquic speaks it.
 
-`client PORT` sends bytes to a listener of Myelin and prints how many came back. `server CERTIFICATE KEY` prints its port and
-sends back what comes, until its input ends. `liar PORT` is a client with false acknowledgements.
+`client PORT` sends bytes to a listener of Myelin and prints how many came back. `server CERTIFICATE KEY`
+prints its port and sends back what comes, until its input ends. `liar PORT` is a client with false
+acknowledgements.
 """
 
 import asyncio
@@ -18,9 +19,7 @@ GREETING = bytes([1, 4, 127, 0, 0, 1, 0, 9])
 
 
 async def dial(port: int, is_lying: bool) -> None:
-    configuration = QuicConfiguration(
-        is_client=True, alpn_protocols=ALPN, verify_mode=ssl.CERT_NONE
-    )
+    configuration = QuicConfiguration(is_client=True, alpn_protocols=ALPN, verify_mode=ssl.CERT_NONE)
     async with connect("127.0.0.1", port, configuration=configuration) as peer:
         reader, writer = await peer.create_stream()
         writer.write(GREETING)
@@ -49,7 +48,10 @@ async def echo(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> No
 async def listen(certificate: str, key: str) -> None:
     configuration = QuicConfiguration(is_client=False, alpn_protocols=ALPN)
     configuration.load_cert_chain(certificate, key)
-    handle = lambda reader, writer: asyncio.ensure_future(echo(reader, writer))
+
+    def handle(reader, writer):
+        return asyncio.ensure_future(echo(reader, writer))
+
     server = await serve("127.0.0.1", 0, configuration=configuration, stream_handler=handle)
     print(server._transport.get_extra_info("sockname")[1], flush=True)
     await asyncio.get_running_loop().run_in_executor(None, sys.stdin.read)

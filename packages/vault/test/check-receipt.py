@@ -1,4 +1,6 @@
-"""Verifies a receipt with the COSE library `cwt`. Usage: check-receipt.py RECEIPT BATCH_ID PUBLIC_KEY, in hexadecimal."""
+"""Verifies a receipt with the COSE library `cwt`. Usage: check-receipt.py RECEIPT BATCH_ID PUBLIC_KEY, in
+hexadecimal.
+"""
 
 import hashlib
 import sys

@@ -38,7 +38,9 @@ assert library.myelin_set_callback(agent, b"question", answer, None) > 0
 got = Message()
 asked = b"question why"
 size = ctypes.c_size_t(len(asked))
-assert library.myelin_request(agent, sys.argv[3].encode(), b"call-back", asked, size, 0, ctypes.byref(got)) == 0
+assert (
+    library.myelin_request(agent, sys.argv[3].encode(), b"call-back", asked, size, 0, ctypes.byref(got)) == 0
+)
 print(ctypes.string_at(got.payload, got.size).decode())
 library.myelin_free(ctypes.byref(got))
 library.myelin_destroy(agent)

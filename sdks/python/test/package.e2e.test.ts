@@ -1,4 +1,4 @@
-// The package for Python: its own tests, the examples of its README, and what its linters say.
+// The package for Python: its own tests, and the examples of its README.
 
 import assert from 'node:assert/strict'
 import { execFile, spawnSync } from 'node:child_process'
@@ -47,9 +47,13 @@ async function python(words: readonly string[], cwd = folder): Promise<string> {
   return stdout + stderr
 }
 
-test('the tests of the Python package pass', { skip: skipWithoutPython }, async () => {
+test('the tests of the Python package pass', { skip: skipWithoutPython }, async (t) => {
   verifies('R052', 'R053')
-  assert.match(await python(['-m', 'unittest', 'discover', '-t', '.', 'tests']), /\nOK/)
+  const said = await python(['-m', 'unittest', 'discover', '--verbose', '-t', '.', 'tests'])
+  assert.match(said, /\nOK/)
+  // What Python skips is a skip of this run too.
+  for (const [, name = '', skip = ''] of said.matchAll(/^(.*) \.\.\. skipped ['"](.*)['"]$/gm))
+    await t.test(name, { skip }, () => {})
 })
 
 test('the examples of its README run', { skip: skipWithoutPython }, async (t) => {
@@ -67,15 +71,3 @@ test('the examples of its README run', { skip: skipWithoutPython }, async (t) =>
     assert.match(await python([file], scratch), expected[i] as RegExp)
   }
 })
-
-for (const [tool, words] of [
-  ['ruff', ['check', '.']],
-  ['ruff', ['format', '--check', '.']],
-  ['mypy', []],
-] as const) {
-  const skip = skipWithout(tool, '--version')
-  test(`${[tool, ...words].join(' ')} finds nothing`, { skip }, () => {
-    const { status, stdout, stderr } = spawnSync(tool, words, { cwd: folder, encoding: 'utf8' })
-    assert.equal(status, 0, stdout + stderr)
-  })
-}

@@ -18,22 +18,22 @@ async def use(url: str, binding: str) -> dict:
         message = new_text_message(text, role=a2a.Role.ROLE_USER)
         return [one async for one in client.send_message(a2a.SendMessageRequest(message=message))]
 
-    events = await send('chunks a b')
+    events = await send("chunks a b")
     task = await client.get_task(a2a.GetTaskRequest(id=events[0].task.id))
     listed = await client.list_tasks(a2a.ListTasksRequest(page_size=1))
-    (answer,) = await send('say hello')
+    (answer,) = await send("say hello")
     try:
         await client.cancel_task(a2a.CancelTaskRequest(id=task.id))
         error = None
     except Exception as fault:
         error = type(fault).__name__
     return {
-        'events': [one.WhichOneof('payload') for one in events],
-        'state': a2a.TaskState.Name(task.status.state),
-        'texts': [part.text for artifact in task.artifacts for part in artifact.parts],
-        'listed': len(listed.tasks),
-        'answer': answer.message.parts[0].text,
-        'error': error,
+        "events": [one.WhichOneof("payload") for one in events],
+        "state": a2a.TaskState.Name(task.status.state),
+        "texts": [part.text for artifact in task.artifacts for part in artifact.parts],
+        "listed": len(listed.tasks),
+        "answer": answer.message.parts[0].text,
+        "error": error,
     }
 
 

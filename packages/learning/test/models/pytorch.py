@@ -1,7 +1,7 @@
 """Trains a model in PyTorch as a training of ours does, and prints the loss of each step as JSON.
 
-Standard input has a JSON document with the examples, the steps, and the safetensors file of the first weights. The
-last weights take its place.
+Standard input has a JSON document with the examples, the steps, and the safetensors file of the first
+weights. The last weights take its place.
 """
 
 import json

@@ -1,7 +1,8 @@
-"""A peer that speaks the neural network protocol and nothing else, written from the byte layout in docs/nnp.md.
+"""A peer that speaks the neural network protocol and nothing else, written from the byte layout in
+docs/nnp.md.
 
-Arguments: port, network, file with key and certificate chain, file with the authority. Prints one line of JSON for
-each packet that it receives. Needs nothing but Python's own library.
+Arguments: port, network, file with key and certificate chain, file with the authority. Prints one line of
+JSON for each packet that it receives. Needs nothing but Python's own library.
 """
 
 import json
@@ -13,8 +14,15 @@ import uuid
 import zlib
 
 TYPES = {
-    1: "handshake", 2: "handshake-ack", 0x10: "forward-data", 0x11: "backward-data", 0x12: "hebbian-data",
-    0x13: "weight-sync", 0x20: "heartbeat", 0x21: "disconnect", 0xFF: "error",
+    1: "handshake",
+    2: "handshake-ack",
+    0x10: "forward-data",
+    0x11: "backward-data",
+    0x12: "hebbian-data",
+    0x13: "weight-sync",
+    0x20: "heartbeat",
+    0x21: "disconnect",
+    0xFF: "error",
 }
 
 

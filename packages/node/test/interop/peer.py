@@ -1,8 +1,9 @@
-"""A second implementation of the session protocol, written from docs/protocol.md: joins by token, asks, answers.
+"""A second implementation of the session protocol, written from docs/protocol.md: joins by token, asks,
+answers.
 
-Reads a join token from the standard input. Arguments: the number of the Noise pattern (1 XKhfs, 2 XXhfs) and of
-the cipher suite (1 ChaCha20-Poly1305, 2 AES-256-GCM). Prints one word for each thing that worked. Needs
-cryptography >= 47, which has ML-KEM.
+Reads a join token from the standard input. Arguments: the number of the Noise pattern (1 XKhfs, 2 XXhfs)
+and of the cipher suite (1 ChaCha20-Poly1305, 2 AES-256-GCM). Prints one word for each thing that worked.
+Needs cryptography >= 47, which has ML-KEM.
 """
 
 import base64
@@ -26,7 +27,23 @@ PATTERNS = {
     1: b"Noise_XKhfs_25519+MLKEM768_ChaChaPoly_SHA256",
     2: b"Noise_XXhfs_25519+MLKEM768_ChaChaPoly_SHA256",
 }
-HEAD_BYTES = {0: 1, 1: 9, 2: 9, 3: 17, 4: 4, 5: 1, 6: 4, 8: 16, 9: 12, 10: 12, 11: 7, 12: 7, 13: 9, 14: 13, 15: 5}
+HEAD_BYTES = {
+    0: 1,
+    1: 9,
+    2: 9,
+    3: 17,
+    4: 4,
+    5: 1,
+    6: 4,
+    8: 16,
+    9: 12,
+    10: 12,
+    11: 7,
+    12: 7,
+    13: 9,
+    14: 13,
+    15: 5,
+}
 WINDOW = 1 << 20
 
 
@@ -65,7 +82,9 @@ class Symmetric:
         return bytes(4) + struct.pack("<Q", self.counter - 1)
 
     def encrypt(self, plaintext):
-        sealed = ChaCha20Poly1305(self.key).encrypt(self._nonce(), plaintext, self.hash) if self.key else plaintext
+        sealed = (
+            ChaCha20Poly1305(self.key).encrypt(self._nonce(), plaintext, self.hash) if self.key else plaintext
+        )
         self.mix_hash(sealed)
         return sealed
 
@@ -97,7 +116,7 @@ class Direction:
 
     def nonce(self):
         self.counter += 1
-        return bytes(a ^ b for a, b in zip(self.iv, (self.counter - 1).to_bytes(12, "big")))
+        return bytes(a ^ b for a, b in zip(self.iv, (self.counter - 1).to_bytes(12, "big"), strict=False))
 
 
 class Wire:
@@ -159,9 +178,9 @@ class Session:
         self.wire.send_clear(bytes([self.pattern]) + message)
 
     def _accept(self):
-        header, payload = self.wire.packet()
+        _header, payload = self.wire.packet()
         if payload[0] == 0xFF and len(payload) == 3:
-            raise SystemExit("alert %d" % struct.unpack(">H", payload[1:]))
+            raise SystemExit(f"alert {struct.unpack('>H', payload[1:])[0]}")
         noise, rest = self.noise, payload
         self.peer_ephemeral, rest = X25519PublicKey.from_public_bytes(rest[:32]), rest[32:]
         noise.mix_hash(payload[:32])
@@ -184,18 +203,27 @@ class Session:
 
     def _finish(self, challenge):
         noise, now = self.noise, self.started_ms
-        record = b"\1" + public(self.identity) + struct.pack(">QQQ", 1, now, now + 60_000) + public(self.static)
+        record = (
+            b"\1" + public(self.identity) + struct.pack(">QQQ", 1, now, now + 60_000) + public(self.static)
+        )
         record += bytes([6]) + b"python" + b"\0\0"
         record += self.identity.sign(RECORD_DOMAIN + record)
-        finish = challenge + struct.pack(">H", len(record)) + record + struct.pack(">H", 32) + self.token.secret + b"\0\0"
+        finish = (
+            challenge
+            + struct.pack(">H", len(record))
+            + record
+            + struct.pack(">H", 32)
+            + self.token.secret
+            + b"\0\0"
+        )
         message = noise.encrypt(public(self.static))
         noise.mix_key(self.static.exchange(self.peer_ephemeral))
         self.wire.send_clear(message + noise.encrypt(finish))
         sending, receiving = noise.split()
         self.out, self.incoming = Direction(sending, self.agreement), Direction(receiving, self.agreement)
-        kind, head, body = self.frames()[0]
+        kind, head, _body = self.frames()[0]
         if kind == 4:
-            raise SystemExit("refused %d" % struct.unpack(">H", head[1:3]))
+            raise SystemExit(f"refused {struct.unpack('>H', head[1:3])[0]}")
         assert kind == 3, kind
         self.send(b"\3" + struct.pack(">IIII", WINDOW, 1 << 18, 16, 1 << 22))
 
@@ -271,7 +299,9 @@ def unknown_type(session):
     define = b"\6" + struct.pack(">H", 64) + b"\4nope"
     session.send(define + session.message(REQUEST, 64, 2, b""))
     failed = RESPONSE | FAILURE
-    answer = session.until(lambda kind, head, body: body if kind == 8 and head[1] & failed == failed else None)
+    answer = session.until(
+        lambda kind, head, body: body if kind == 8 and head[1] & failed == failed else None
+    )
     assert struct.unpack(">H", answer[:2])[0] == 6, answer
 
 
