@@ -183,7 +183,11 @@ test('a hundred thousand small messages wait at the sender, not in the memory of
   let queuedMost = 0
   let drained = Promise.withResolvers<void>()
   alice.onDrain = () => drained.resolve()
-  const payload = (i: number) => Uint8Array.of(i >>> 16, i >>> 8, i, ...new Uint8Array(97))
+  const payload = (i: number) => {
+    const bytes = new Uint8Array(100)
+    bytes.set([i >>> 16, i >>> 8, i])
+    return bytes
+  }
   const consume = async () => {
     let taken = 0
     for (; taken < 100_000; ) {

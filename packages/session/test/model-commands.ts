@@ -159,7 +159,8 @@ function withEnd(scene: Scene, at: Side, nth: number, act: (end: End) => void): 
 
 function write(scene: Scene, at: Side, nth: number, bytes: number): void {
   withEnd(scene, at, nth, ({ end, stream, out, isSessionOver }) => {
-    const chunk = Uint8Array.from({ length: bytes }, (_, i) => byteAt(stream.id, at, out.sent + i))
+    const chunk = new Uint8Array(bytes)
+    for (let i = 0; i < bytes; i += 1) chunk[i] = byteAt(stream.id, at, out.sent + i)
     let isBelowMark: boolean
     try {
       isBelowMark = stream.write(chunk)
@@ -200,7 +201,8 @@ function stop({ stream, end, into }: End): void {
 }
 
 function payloadOf(number: number, bytes: number): Uint8Array {
-  const payload = new Uint8Array(Math.max(4, bytes)).map((_, i) => (i * 7 + number) & 0xff)
+  const payload = new Uint8Array(Math.max(4, bytes))
+  for (let i = 0; i < payload.length; i += 1) payload[i] = i * 7 + number
   new DataView(payload.buffer).setUint32(0, number)
   return payload
 }

@@ -115,9 +115,7 @@ export const datagramTests: Readonly<Record<string, (subject: DatagramSubject) =
       assert.ok(recorderB.received.length <= accepted)
       recorderB.received.length = 0
       a.send(Uint8Array.of(2), b.localAddress)
-      await recorderB.until('the next', () =>
-        recorderB.received.some(({ bytes }) => bytes[0] === 2),
-      )
+      await recorderB.until('the next', () => recorderB.received.at(-1)?.bytes[0] === 2)
       await close()
     },
 
