@@ -153,7 +153,7 @@ test('a page that trusts an agent no longer ends their session', inChromium, asy
     `const agent = await myelin.createAgent()
     const peer = await agent.join(token)
     await agent.trust.remove(peer)
-    await eventually(() => agent.peers().length === 0)
+    for (let i = 0; i < 1500 && agent.peers().length > 0; i += 1) await new Promise((go) => setTimeout(go, 20))
     return await agent.request(peer, 'json', 'hello').then(() => 'answered', (error) => error.code)`,
   )
   assert.equal(outcome, 'SESSION_NOT_TRUSTED')
