@@ -1,11 +1,10 @@
-// Figures that the design documents ask for, beside those that were measured and are kept in bench/results. What is
-// missed is in docs/evidence/performance.md and cited by no test.
+// The kept runs in bench/results reach the figures that the design documents ask for, so that a renewed file cannot miss
+// one unnoticed. No product code runs here: these tests prove no row of requirements.ts, where such rows are `measured`.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { verifies } from '@myelin/testkit'
 import type { BenchRow } from '../../../bench/harness.ts'
 
 const results = join(import.meta.dirname, '../../../bench/results')
@@ -23,13 +22,11 @@ function kept(bench: string, metric: string): readonly BenchRow[] {
 const figureOf = (bench: string, metric: string) => kept(bench, metric)[0]?.value ?? Number.NaN
 
 test('an answer over TCP on one machine takes less than 100 µs, so less than 1 ms', () => {
-  verifies('R005')
   assert.ok(figureOf('speed', '1 KiB round trip over TCP, p50') < 100)
   assert.ok(figureOf('session', '1 KiB round trip, p50') < 100)
 })
 
 test('to the round trip of the path a session adds far less than 10 ms', () => {
-  verifies('R058', 'R059')
   const beside = kept('speed', '1 KiB round trip over TCP, p99')
   const { value, peerValue = Number.NaN } = beside.find(({ peer }) => peer === 'node:net') ?? {
     value: Number.NaN,
@@ -38,38 +35,32 @@ test('to the round trip of the path a session adds far less than 10 ms', () => {
 })
 
 test('one connection over TCP carries more than a million messages a second', () => {
-  verifies('R006', 'R060')
   assert.ok(figureOf('speed', '64 B messages, one way') > 1_000_000)
   assert.ok(figureOf('speed', '1 KiB messages, one way') > 100_000)
 })
 
 test('a Unix socket answers sooner than TCP', () => {
-  verifies('R128')
   const overIpc = figureOf('speed', '1 KiB round trip over IPC, p50')
   assert.ok(overIpc < figureOf('speed', '1 KiB round trip over TCP, p50'))
 })
 
 test('records are sealed with the AES instructions of the processor, in gigabytes a second', () => {
-  verifies('R007')
   const [row] = kept('micro', 'aes-256-gcm with the instructions of the processor')
   assert.equal(row?.unit, 'GB/s')
   assert.ok((row?.ratio ?? 0) > 3, 'as fast without them: something else seals')
 })
 
 test('an agent behind a web site carries 100 MB/s, and beginning like a browser costs it no time', () => {
-  verifies('R253')
   assert.ok(figureOf('htx', 'messages of 1 MiB') > 100)
   assert.ok(figureOf('htx', 'what that adds to TLS of Node.js') < 5)
 })
 
 test('a vault signs and stores far more than a thousand changes a second', () => {
-  verifies('R253')
   assert.ok(figureOf('vault', 'values written, 100 at a time') > 50_000)
   assert.ok(figureOf('vault', 'conflict merged, p99, 1,000,000 entries') < 1)
 })
 
 test('many messages together cost less than one by one, on several threads and with vectors', () => {
-  verifies('R085')
   const ratioOf = (bench: string, metric: string) => kept(bench, metric)[0]?.ratio ?? Number.NaN
   assert.ok(ratioOf('micro', '64 B messages by postMany of 64') > 1)
   assert.ok(ratioOf('speed', '8 sessions on one core and on two, 1 KiB messages in all') > 1.2)
@@ -77,7 +68,6 @@ test('many messages together cost less than one by one, on several threads and w
 })
 
 test('what needs other machines is reported as it was measured here', () => {
-  verifies('R056', 'R061', 'R062')
   const page = readFileSync(join(results, '../../docs/evidence/performance.md'), 'utf8')
   const metrics = [
     '64 B messages over 100 QUIC sessions',
@@ -92,7 +82,6 @@ test('what needs other machines is reported as it was measured here', () => {
 })
 
 test('a request, a mixed mail, a merged conflict and a bundle take as long as they may', () => {
-  verifies('R254')
   assert.ok(figureOf('fabric', 'one request at a time, 99 of 100 answered within') < 10)
   assert.ok(figureOf('dark', 'mail through three mixes') < 200)
   assert.ok(figureOf('vault', 'conflict merged, p99, 1,000,000 entries') < 1)
@@ -111,18 +100,15 @@ function areGoalsMet(...beginnings: readonly string[]): void {
 }
 
 test('connections, messages, circuits and a thousand peers of a mesh are within their goals', () => {
-  verifies('R281')
   areGoalsMet('connection latency', 'round trip', 'throughput', 'memory per peer of 1,000')
   areGoalsMet('circuit build: a session through three', 'gossip delay of a message to 1,000')
 })
 
 test('a DHT is joined within seconds, and searched in a few hops', () => {
-  verifies('R273', 'R281')
   areGoalsMet('lookup in a DHT of 100 nodes')
 })
 
 test('gossip to ten times as many members takes hardly longer', () => {
-  verifies('R282')
   const delayMs = (members: string) =>
     figureOf('mesh', `gossip delay of a message to ${members} members, p99`)
   assert.ok(delayMs('10,000') < 2 * delayMs('1,000'))
