@@ -1,6 +1,6 @@
 // Installs the programs of others that tests use as judges and peers: from Debian, PyPI, conda-forge or their makers'
 // source, whichever this machine can have. What is missing afterwards is said, and the tests that need it are skipped
-// aloud: this never fails.
+// aloud: this never fails, but `npm test -- --strict` does then.
 //
 //   npm run install:servers                what is ready to run
 //   npm run install:servers -- --build     what must be compiled, too: takes minutes, once for each user
@@ -85,6 +85,9 @@ const fromPython: readonly (Server & { readonly module?: string })[] = [
   { package: 'ruff', program: 'ruff', for: 'the style of the Python package' },
   { package: 'mypy', program: 'mypy', for: 'the types of the Python package' },
   { package: 'safetensors[numpy]', program: 'python3', module: 'safetensors.numpy', for: 'arrays' },
+  { package: 'onnxruntime', program: 'python3', module: 'onnxruntime', for: 'models as ONNX' },
+  { package: 'flwr', program: 'python3', module: 'flwr', for: 'clients of Flower' },
+  { package: 'dp-accounting', program: 'python3', module: 'dp_accounting', for: 'privacy budgets' },
 ]
 
 /** What Debian lacks or has too old, under a name that hides nothing of the system's. */
@@ -132,7 +135,7 @@ const toBuild: readonly (Server & {
 
 /** A network that is not there is given up soon; an installation that has begun gets its time. */
 const network = ['Acquire::Retries=0', 'Acquire::http::Timeout=10', 'Acquire::https::Timeout=10']
-const timeoutMs = 120_000
+const timeoutMs = 600_000
 const buildMs = 900_000
 
 const { values } = parseArgs({
