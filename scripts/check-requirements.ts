@@ -1,47 +1,57 @@
-// Fails on a requirement that is `done` and cited by no test, and on a citation of an unknown requirement.
+// Holds requirements.ts and the tests together. Fails on a citation of an unknown row, on a row that is `done` and cited by
+// no test that runs the product, and on a row that is `measured` by no kept run of a benchmark.
+//
+//   node scripts/check-requirements.ts             reads the sources of the tests
+//   node scripts/check-requirements.ts --json      lists the rows with their tests
+//   node scripts/check-requirements.ts --proved    after all tiers have run: each `done` row has a test that passed
 
-import { globSync, readFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
-import { type RequirementStatus, requirements } from '../requirements.ts'
+import { existsSync, readFileSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { parseArgs } from 'node:util'
+import { type Requirement, type RequirementStatus, requirements } from '../requirements.ts'
+import { citedRows, runsProduct } from './test/citations.ts'
+import { keptRuns, provedRows } from './test/proofs.ts'
+import { testFiles } from './test/tiers.ts'
 
-const root = resolve(import.meta.dirname, '..')
+process.chdir(resolve(import.meta.dirname, '..'))
+const { values } = parseArgs({
+  options: { json: { type: 'boolean' }, proved: { type: 'boolean' } },
+})
+const sources = new Map(testFiles().map((path) => [path, readFileSync(path, 'utf8')]))
 const citations = new Map<string, string[]>()
+for (const [path, source] of sources)
+  for (const id of citedRows(source)) citations.set(id, [...(citations.get(id) ?? []), path])
+const proved = values.proved ? provedRows(keptRuns()) : undefined
 
-for (const path of globSync(['{packages,apps,sdks}/*/test/**/*.test.ts', 'examples/*/*.test.ts'], {
-  cwd: root,
-})) {
-  const source = readFileSync(join(root, path), 'utf8')
-  for (const call of source.matchAll(/\bverifies\(([^)]*)\)/g)) {
-    for (const [, row] of (call[1] ?? '').matchAll(/'(R\d+)'/g)) {
-      if (row !== undefined) citations.set(row, [...(citations.get(row) ?? []), path])
-    }
+const faults = [...checkCitations(), ...Object.entries(requirements).flatMap(faultsOfRow)]
+for (const fault of faults) console.error(`requirements: ${fault}`)
+process.exitCode = faults.length > 0 ? 1 : 0
+if (values.json) {
+  const rows = Object.entries(requirements)
+  const listed = rows.map(([id, row]) => ({ id, ...row, tests: citations.get(id) ?? [] }))
+  console.log(JSON.stringify(listed, null, 2))
+} else if (faults.length === 0) {
+  const count = (status: RequirementStatus): string =>
+    `${Object.values(requirements).filter((row) => row.status === status).length} ${status}`
+  console.log(`requirements: ${count('done')}, ${count('measured')}, ${count('planned')}`)
+}
+
+function* checkCitations(): Generator<string> {
+  for (const [id, paths] of citations) {
+    const row = requirements[id]
+    if (row === undefined) yield `${paths[0]} cites ${id}, which does not exist`
+    else if (row.status !== 'done' || !row.isDocument)
+      for (const path of paths.filter((one) => !runsProduct(sources.get(one) ?? '')))
+        yield `${path} cites ${id}, but only reads files: it imports no code and starts no program`
   }
 }
 
-const faults: string[] = []
-for (const [row, paths] of citations) {
-  if (requirements[row] === undefined) faults.push(`${paths[0]} cites ${row}, which does not exist`)
-}
-for (const [row, requirement] of Object.entries(requirements)) {
-  if (requirement.status !== 'planned' && !citations.has(row))
-    faults.push(`${row} is ${requirement.status} but no test cites it`)
-}
-
-if (process.argv.includes('--json')) {
-  const rows = Object.entries(requirements).map(([id, row]) => ({
-    id,
-    ...row,
-    tests: citations.get(id) ?? [],
-  }))
-  console.log(JSON.stringify(rows, null, 2))
-}
-for (const fault of faults) console.error(`requirements: ${fault}`)
-if (faults.length > 0) process.exit(1)
-const count = (status: RequirementStatus) =>
-  Object.values(requirements).filter((row) => row.status === status).length
-if (!process.argv.includes('--json')) {
-  const all = Object.keys(requirements).length
-  console.log(
-    `requirements: ${count('done')} of ${all} done, ${count('measured')} measured, ${citations.size} cited`,
-  )
+function faultsOfRow([id, row]: readonly [string, Requirement]): readonly string[] {
+  if (row.status === 'measured' && !existsSync(`bench/results/${row.bench}.json`))
+    return [`${id} is measured, but there is no bench/results/${row.bench}.json`]
+  if (row.status !== 'done') return []
+  const paths = citations.get(id)
+  if (paths === undefined) return [`${id} is done, but no test cites it`]
+  if (proved === undefined || proved.has(id)) return []
+  return [`${id} is done, but its tests were skipped, failed or did not run: ${paths.join(', ')}`]
 }

@@ -1,144 +1,159 @@
-// Runs the tests with node:test and closes with one line of counts: `N passed, N failed, N skipped`.
-//
-//   node scripts/test.ts            everything
-//   node scripts/test.ts unit       what needs no process of its own
-//   node scripts/test.ts apart      real sockets and processes, simulations, long fuzzing: a process per file
-//   node scripts/test.ts FILE …     these files
-//   … --slowest                     lists the files that took longest, too
+// Runs the checks and the tests side by side. CONTRIBUTING.md describes the tiers.
 
-import { execFileSync } from 'node:child_process'
-import { existsSync, globSync, mkdirSync, writeFileSync } from 'node:fs'
-import { enableCompileCache } from 'node:module'
-import { dirname, join, relative, resolve } from 'node:path'
-import { run } from 'node:test'
-import { pathToFileURL } from 'node:url'
-import { bundleCommand } from './bundle.ts'
+import { availableParallelism } from 'node:os'
+import { basename, resolve } from 'node:path'
+import { parseArgs } from 'node:util'
+import { type Batch, limitsMs, runBatch } from './test/batch.ts'
+import { Child, stopChildren } from './test/child.ts'
+import { Pace, Watchdog } from './test/pace.ts'
+import { batchMs, type Plan, planTests, type Tier, UsageError } from './test/plan.ts'
+import { type Job, runJobs } from './test/pool.ts'
+import { forgetRuns, keepRun } from './test/proofs.ts'
+import { Report } from './test/report.ts'
+import { isAcceptedSkip } from './test/skips.ts'
+import { builds, buildsFor, builtPaths, checks, type Step } from './test/steps.ts'
+import { type FileTime, recordTimes } from './test/times.ts'
+
+const usage = `npm test [-- WORD|FILE …]            the checks and the quick tests, or the tests of a package or feature
+npm run test:full [-- WORD …]        the checks and the whole suite
+npm run test:lab [-- WORD …]         floods, benches, simulations, coverage
+  --rest         with test:full: only what npm test leaves out
+  --strict       a skip fails unless scripts/test/skips.ts lists it; TEST_STRICT=1 does the same
+  --seed N       another seed for the property tests
+  --workers N    how many processes run at once
+  --record       renews scripts/test/times.json`
 
 const root = resolve(import.meta.dirname, '..')
 process.chdir(root)
+const { values, tier, words, workers, plan } = readCommandLine()
 // Hundreds of processes load the same sources; compiled once, each starts in half the time.
 process.env.NODE_COMPILE_CACHE ??= resolve(root, 'node_modules/.cache/compiled')
-enableCompileCache(process.env.NODE_COMPILE_CACHE)
+Object.assign(process.env, builtPaths, { TEST_SEED: values.seed })
 
-const everything = [
-  ...globSync('{packages,apps,sdks}/*/test/**/*.test.ts'),
-  ...globSync('examples/*/*.test.ts'),
-].sort()
-/** Real processes, and long computations: a process per file. */
-const isApart = (path: string) => /\.(?:e2e|sim)\.test\.ts$|^apps\/.*\.fuzz\.test\.ts$/.test(path)
-/** Of a process: those with the unit tests take longest. */
-const lifetimeMsMax = 900_000
-const selections: Readonly<Record<string, () => string[]>> = {
-  unit: () => everything.filter((path) => !isApart(path)),
-  apart: () => everything.filter(isApart),
+const pace = new Pace()
+const report = new Report(plan.batches.flatMap(({ files }) => files).length)
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, interrupt)
+process.stdout.on('error', interrupt)
+
+const isWhole = words.length === 0 && !values.checks
+const hasChecks = words.length === 0 && (tier === 'quick' || tier === 'full')
+if (isWhole && hasChecks) forgetRuns()
+const notRun = await runJobs([...stepJobs(), ...plan.batches.map(batchJob)], workers)
+if (isWhole) keepRun(tier, { results: report.results, citations: report.citations })
+if (values.record) recordTimes(fileTimes())
+const faults = [...faultsOfRun()]
+report.close([...notes(), ...faults])
+process.exitCode = faults.length > 0 || report.with('failed').length > 0 ? 1 : 0
+
+function readCommandLine() {
+  const flag = { type: 'boolean', default: false } as const
+  const options = {
+    ...{ full: flag, rest: flag, lab: flag, checks: flag, record: flag, help: flag },
+    strict: { type: 'boolean', default: process.env.TEST_STRICT === '1' },
+    seed: { type: 'string', default: '1' },
+    workers: { type: 'string', default: String(availableParallelism()) },
+  } as const
+  try {
+    const { values, positionals: words } = parseArgs({ options, allowPositionals: true })
+    if (values.help) exit(usage, 0)
+    for (const name of ['seed', 'workers'] as const)
+      if (!/^[1-9]\d{0,8}$/.test(values[name]))
+        throw new UsageError(`--${name} takes a whole number from 1`)
+    const tier: Tier = (['lab', 'rest', 'full'] as const).find((name) => values[name]) ?? 'quick'
+    const plan: Plan = values.checks ? { batches: [], leftOut: [] } : planTests(tier, words)
+    return { values, tier, words, workers: Number(values.workers), plan }
+  } catch (error) {
+    if (error instanceof UsageError) exit(error.message, 2)
+    if (String(Reflect.get(Object(error), 'code')).startsWith('ERR_PARSE_ARGS'))
+      exit(`${(error as Error).message.split('. ')[0]}\n${usage}`, 2)
+    throw error
+  }
 }
 
-const counts = { passed: 0, failed: 0, skipped: 0 }
-const failures: string[] = []
-const skips: string[] = []
-const millisecondsOf = new Map<string, number>()
-
-const words = process.argv.slice(2).filter((word) => word !== '--slowest')
-const select = words.length === 1 ? selections[words[0] ?? ''] : undefined
-const files = select?.() ?? (words.length > 0 ? words : everything)
-const missing = files.filter((path) => !existsSync(path))
-if (missing.length > 0) throw new Error(`there is no file ${missing.join(', ')}`)
-const startedMs = performance.now()
-// What computes for long begins first, so that nothing waits for it in the end.
-const isLong = (path: string) => /\.(?:sim|fuzz)\.test\.ts$/.test(path)
-const waiting = files.filter(isApart).sort((one, other) => +isLong(other) - +isLong(one))
-const unit = files.filter((path) => !isApart(path))
-const folder = resolve(root, 'dist/command')
-if (waiting.length > 0) {
-  await bundleCommand(folder)
-  process.env.JOINED_COMMAND = join(folder, 'main.mjs')
-}
-if (waiting.some((path) => /(?:package|start-page)\.e2e/.test(path)))
-  process.env.PACKED_PACKAGE = pack()
-for (const [number, paths] of halvesOf(unit).entries())
-  if (paths.length > 0) waiting.unshift(joined(paths, `unit-${number + 1}`))
-// Two at a time.
-await Promise.all([runWaiting(), runWaiting()])
-
-if (process.argv.includes('--slowest')) {
-  const slowest = [...millisecondsOf].sort(([, one], [, other]) => other - one).slice(0, 30)
-  for (const [file, ms] of slowest)
-    console.log(`${(ms / 1000).toFixed(1)} s  ${relative(root, file)}`)
-}
-for (const skip of skips) console.log(`skipped: ${skip}`)
-for (const failure of failures) console.error(`\n${failure}`)
-console.log(`\ntests took ${((performance.now() - startedMs) / 1000).toFixed(1)} s`)
-console.log(`${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped`)
-if (counts.passed + counts.failed === 0) console.error('no test ran: check the file names')
-process.exit(counts.failed > 0 || counts.passed === 0 ? 1 : 0)
-
-/** Once, for the tests that install it. */
-function pack(): string {
-  const words = ['run', '-s', 'package', '--', '--pack-destination', 'dist']
-  const name = execFileSync('npm', words, { encoding: 'utf8', shell: process.platform === 'win32' })
-  return resolve(root, 'dist', name.trim().split('\n').at(-1) ?? '')
+function exit(message: string, code: number): never {
+  ;(code === 0 ? console.log : console.error)(message)
+  process.exit(code)
 }
 
-/** Each of two processes gets every other file. */
-function halvesOf(paths: readonly string[]): readonly (readonly string[])[] {
-  return [0, 1].map((half) => paths.filter((_, i) => i % 2 === half))
+function interrupt(): void {
+  stopChildren()
+  process.exit(130)
 }
 
-/**
- * One process runs many unit tests: starting it takes longer than most of them. None begins before all files are loaded.
- */
-function joined(paths: readonly string[], name: string): string {
-  const path = resolve(root, `dist/${name}.test.ts`)
-  mkdirSync(dirname(path), { recursive: true })
-  const lines = [
-    "import { test } from 'node:test'",
-    'const loaded = Promise.withResolvers()',
-    `test('${name}.test.ts', () => loaded.promise)`,
-    ...paths.map((one) => `await import(${JSON.stringify(pathToFileURL(resolve(one)))})`),
-    'loaded.resolve()',
-  ]
-  writeFileSync(path, `${lines.join('\n')}\n`)
-  return path
+function stepJobs(): readonly Job[] {
+  const needed = new Set(plan.batches.flatMap(needsOf))
+  const steps = Object.entries(builds).filter(([name]) => needed.has(name))
+  if (!hasChecks) return steps.map(stepJob)
+  // Two compilers must not write the same files.
+  const afterTypes = ([name, step]: readonly [string, Step]) =>
+    [name, name === 'package' ? { ...step, needs: ['types'] } : step] as const
+  return [...Object.entries(checks), ...steps.map(afterTypes)].map(stepJob)
 }
 
-async function runWaiting(): Promise<void> {
-  for (let path = waiting.shift(); path !== undefined; path = waiting.shift()) await runFile(path)
-}
-
-async function runFile(path: string): Promise<void> {
-  const stream = run({
-    files: [resolve(path)],
-    execArgv: ['--conditions=@myelin/source'],
-    timeout: lifetimeMsMax,
+function stepJob([name, { command, needs = [], expectedMs }]: readonly [string, Step]): Job {
+  return job({ name, needs, expectedMs }, async () => {
+    const child = new Child(command)
+    using watchdog = new Watchdog(pace, () => child.stop())
+    watchdog.allow(limitsMs.slowTest)
+    const code = await child.ended
+    if (code === 0) return true
+    const detail = child.takeOutput() || `It ended with ${code}.`
+    report.result({ file: name, title: '', outcome: 'failed', detail, ms: 0, isSlow: false })
+    return false
   })
-  stream.on('test:pass', (event) => {
-    if (event.nesting === 0 && event.file !== undefined && isRealTest(event)) {
-      const earlierMs = millisecondsOf.get(event.file) ?? 0
-      millisecondsOf.set(event.file, earlierMs + event.details.duration_ms)
-    }
-    if (event.details.type === 'suite') return
-    if (event.skip !== undefined) {
-      counts.skipped += 1
-      skips.push(`${event.name}${typeof event.skip === 'string' ? ` (${event.skip})` : ''}`)
-    } else if (isRealTest(event)) counts.passed += 1
-  })
-  stream.on('test:fail', (event) => {
-    if (event.details.type === 'suite') return
-    counts.failed += 1
-    failures.push(`FAILED ${event.file ?? ''}\n  ${event.name}\n${explain(event.details.error)}`)
-  })
-  stream.on('test:stderr', (event) => process.stderr.write(event.message))
-  stream.resume()
-  await new Promise<void>((done) => stream.on('end', done))
 }
 
-/** With process isolation node:test reports each file as one more test; it is not one of ours. */
-function isRealTest(event: { readonly name: string; readonly nesting: number }): boolean {
-  return !event.name.endsWith('.test.ts')
+function batchJob(batch: Batch): Job {
+  const [first = '', ...others] = batch.files
+  const name = basename(first, '.test.ts') + (others.length > 0 ? ` +${others.length}` : '')
+  const expectedMs = batchMs(batch)
+  return job({ name, needs: needsOf(batch), expectedMs }, async () => {
+    const beganMs = performance.now()
+    await runBatch(batch, { pace, listener: report })
+    pace.learn(expectedMs, performance.now() - beganMs)
+    return true
+  })
 }
 
-function explain(error: unknown): string {
-  const cause = error instanceof Error && error.cause !== undefined ? error.cause : error
-  const text = cause instanceof Error ? (cause.stack ?? cause.message) : String(cause)
-  return text.replace(/^/gm, '    ')
+function needsOf({ files }: Batch): readonly string[] {
+  return files.flatMap(buildsFor)
+}
+
+function job(about: Omit<Job, 'run'>, work: () => Promise<boolean>): Job {
+  const run = async (): Promise<boolean> => {
+    report.running.add(about)
+    return await work().finally(() => report.running.delete(about))
+  }
+  return { ...about, run }
+}
+
+function fileTimes(): ReadonlyMap<string, FileTime> {
+  const slow = Map.groupBy(
+    report.results.filter((result) => result.isSlow),
+    (result) => result.file,
+  )
+  const timeOf = (file: string, { part }: Batch): readonly [string, FileTime] => {
+    const tests = slow.get(file) ?? []
+    const outermost = tests.filter(
+      ({ title }) => !tests.some((one) => title.startsWith(`${one.title} > `)),
+    )
+    const slowMs = outermost.reduce((sum, { ms }) => sum + ms, 0)
+    return [file, { part, ms: report.fileMs.get(file) ?? slowMs, slowMs }]
+  }
+  return new Map(plan.batches.flatMap((batch) => batch.files.map((file) => timeOf(file, batch))))
+}
+
+function* notes(): Generator<string> {
+  if (plan.leftOut.length > 0)
+    yield `${plan.leftOut.length} files have more tests: npm run test:full -- ${words.join(' ')}`
+}
+
+function* faultsOfRun(): Generator<string> {
+  if (notRun.length > 0)
+    yield `not run, after a failure: ${notRun.map(({ name }) => name).join(', ')}`
+  if (!values.checks && report.with('passed').length + report.with('failed').length === 0)
+    yield 'no test ran'
+  if (!values.strict) return
+  for (const { file, title, detail } of report.with('skipped'))
+    if (!isAcceptedSkip(detail)) yield `must not be skipped here: ${file} › ${title} (${detail})`
 }

@@ -62,14 +62,14 @@ export async function eventually<Value>(
 
 /**
  * Stretches a time limit for a slow or busy machine: it multiplies `ms` by the number in the
- * environment variable `MYELIN_TEST_SLOWNESS`, which is 1 by default. The result is a whole number
+ * environment variable `TEST_SLOWNESS`, which is 1 by default. The result is a whole number
  * that a timer accepts.
  */
 export function patientMs(ms: number): number {
-  const text = process.env.MYELIN_TEST_SLOWNESS || '1'
+  const text = process.env.TEST_SLOWNESS || '1'
   const slowness = Number(text)
   if (!Number.isFinite(slowness) || slowness <= 0)
-    throw new RangeError(`MYELIN_TEST_SLOWNESS is "${text}": set it to a number above 0, such as 4`)
+    throw new RangeError(`TEST_SLOWNESS is "${text}": set it to a number above 0, such as 4`)
   return Math.min(Math.ceil(ms * slowness), timerMsMax)
 }
 

@@ -5,13 +5,13 @@ import { eventually, patientMs } from '@myelin/testkit'
 
 /** Runs `work` with another slowness. It is synchronous, so that no other test sees the variable. */
 function withSlowness<Value>(slowness: string, work: () => Value): Value {
-  const before = process.env.MYELIN_TEST_SLOWNESS
-  process.env.MYELIN_TEST_SLOWNESS = slowness
+  const before = process.env.TEST_SLOWNESS
+  process.env.TEST_SLOWNESS = slowness
   try {
     return work()
   } finally {
-    if (before === undefined) delete process.env.MYELIN_TEST_SLOWNESS
-    else process.env.MYELIN_TEST_SLOWNESS = before
+    if (before === undefined) delete process.env.TEST_SLOWNESS
+    else process.env.TEST_SLOWNESS = before
   }
 }
 
@@ -100,7 +100,7 @@ test('the slowness of the machine multiplies time limits', async () => {
   assert.equal(stretched('1.5', 5), 8)
   assert.equal(stretched('4', Number.POSITIVE_INFINITY), 2 ** 31 - 1)
   for (const wrong of ['slow', '0', '-1', 'Infinity'])
-    assert.throws(() => stretched(wrong, 100), /MYELIN_TEST_SLOWNESS is .* a number above 0/)
+    assert.throws(() => stretched(wrong, 100), /TEST_SLOWNESS is .* a number above 0/)
   const waiting = withSlowness('3', () => eventually(() => false, { withinMs: 2 }))
   await assert.rejects(waiting, /waited 6 ms/)
 })

@@ -1,0 +1,95 @@
+// A process that the runner starts. It leads a process group and has a temporary folder of its own, so that nothing of it
+// is left when it has ended, when it is stopped, or when the runner is interrupted.
+
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { chmodSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import type { Readable } from 'node:stream'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { eventsDescriptor } from './events.ts'
+
+const isWindows = process.platform === 'win32'
+const outputCharactersMax = 20_000
+/** A program in another process group may hold the pipes open for ever. */
+const drainMs = 1_000
+const running = new Set<Child>()
+
+export interface ChildOptions {
+  readonly environment?: Readonly<Record<string, string>>
+  readonly onEventLine?: (line: string) => void
+}
+
+export class Child {
+  /** Resolves to the exit code, or to the signal or error that ended it. */
+  readonly ended: Promise<number | string>
+  readonly #process: ChildProcess
+  // The name is short, because the path of a Unix socket is limited.
+  readonly #folder = mkdtempSync(join(tmpdir(), 't'))
+  #output = ''
+
+  constructor([program = '', ...words]: readonly string[], options: ChildOptions = {}) {
+    // Some tests run programs as other users.
+    chmodSync(this.#folder, 0o1777)
+    const temporary = { TMPDIR: this.#folder, TMP: this.#folder, TEMP: this.#folder }
+    this.#process = spawn(program, words, {
+      env: { ...process.env, ...temporary, ...options.environment },
+      stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
+      detached: !isWindows,
+    })
+    running.add(this)
+    for (const stream of [this.#process.stdout, this.#process.stderr])
+      stream?.setEncoding('utf8').on('data', (text: string) => {
+        this.#output = (this.#output + text).slice(-outputCharactersMax)
+      })
+    const input = this.#process.stdio[eventsDescriptor] as Readable
+    createInterface({ input }).on('line', (line) => options.onEventLine?.(line))
+    this.ended = this.#end()
+  }
+
+  /** What it has printed since the last call. */
+  takeOutput(): string {
+    const output = this.#output
+    this.#output = ''
+    return output.trim()
+  }
+
+  /** Kills it with all that it has started. */
+  stop(): void {
+    const { pid, exitCode } = this.#process
+    if (pid === undefined) return
+    try {
+      if (!isWindows) process.kill(-pid, 'SIGKILL')
+      else if (exitCode === null) spawnSync('taskkill', ['/pid', `${pid}`, '/t', '/f'])
+    } catch {
+      // The group is empty.
+    }
+  }
+
+  removeFolder(): void {
+    try {
+      rmSync(this.#folder, { recursive: true, force: true, maxRetries: 3 })
+    } catch {
+      // A test that was stopped may have left a file system mounted there.
+    }
+  }
+
+  async #end(): Promise<number | string> {
+    const closed = once(this.#process, 'close').catch(() => {})
+    const [code, signal] = await once(this.#process, 'exit').catch((error) => [String(error)])
+    this.stop()
+    await Promise.race([closed, sleep(drainMs, undefined, { ref: false })])
+    for (const stream of this.#process.stdio) stream?.destroy()
+    running.delete(this)
+    this.removeFolder()
+    return code ?? signal
+  }
+}
+
+/** For a runner that is about to exit. */
+export function stopChildren(): void {
+  for (const child of running) child.stop()
+  for (const child of running) child.removeFolder()
+}

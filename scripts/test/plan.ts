@@ -1,0 +1,116 @@
+// Turns a tier and the words of the command line into batches of test files.
+
+import { existsSync, readFileSync } from 'node:fs'
+import { relative } from 'node:path'
+import type { Batch, Part } from './batch.ts'
+import { featurePaths, isApart, isInLab, isQuick, lab, testFiles } from './tiers.ts'
+import { expectedMs } from './times.ts'
+
+/** `rest` is what `full` has more than `quick`. */
+export type Tier = 'quick' | 'full' | 'rest' | 'lab'
+
+export interface Plan {
+  readonly batches: readonly Batch[]
+  /** Files that the words name, and for which the quick tier has no time. */
+  readonly leftOut: readonly string[]
+}
+
+/** A mistake in the command line. */
+export class UsageError extends Error {}
+
+/** Of all workers together, for `npm test -- WORD`. */
+const wordMsMax = 50_000
+const batchMsMax = 10_000
+const processStartMs = 300
+
+export function planTests(tier: Tier, words: readonly string[]): Plan {
+  const named = words.filter((word) => word.endsWith('.ts')).map(namedFile)
+  const topics = words.filter((word) => !word.endsWith('.ts'))
+  const ofTier = testFiles().filter((file) => isInLab(file) === (tier === 'lab'))
+  const matching = new Set(
+    words.length === 0 ? ofTier : topics.flatMap((word) => filesOf(word, ofTier)),
+  )
+  for (const file of named) matching.delete(file)
+  const parts = new Map<string, Part>(named.map((file) => [file, 'all']))
+  for (const file of matching) {
+    if (tier === 'full' || tier === 'lab') parts.set(file, 'all')
+    else if (tier === 'rest' && !isQuick(file)) parts.set(file, 'all')
+    else if (tier === 'rest' && hasSlowTests(file)) parts.set(file, 'slow')
+    else if (tier === 'quick' && isQuick(file)) parts.set(file, 'quick')
+  }
+  if (tier !== 'quick' || topics.length === 0) return { batches: batchesOf(parts), leftOut: [] }
+  fillUp(parts, matching)
+  const leftOut = [...matching].filter((file) => parts.get(file) !== 'all')
+  return {
+    batches: batchesOf(parts),
+    leftOut: leftOut.filter((file) => !parts.has(file) || hasSlowTests(file)),
+  }
+}
+
+export function batchMs({ files, part }: Batch): number {
+  return files.reduce((sum, file) => sum + expectedMs(file, part), processStartMs)
+}
+
+function namedFile(word: string): string {
+  if (!existsSync(word)) throw new UsageError(`there is no file ${word}`)
+  return relative('.', word).replaceAll('\\', '/')
+}
+
+/** The files of a feature, of a group of the lab, and those with a folder or word of the name that begins so. */
+function filesOf(word: string, files: readonly string[]): readonly string[] {
+  const spaced = (text: string): string =>
+    ` ${text
+      .toLowerCase()
+      .replace(/[^a-z0-9]+/g, ' ')
+      .trim()}`
+  const found = files.filter(
+    (file) =>
+      spaced(file).includes(spaced(word)) ||
+      featurePaths[word] === file ||
+      lab[word]?.includes(file),
+  )
+  if (found.length > 0) return found
+  const elsewhere = testFiles().find((file) => spaced(file).includes(spaced(word)))
+  const command = elsewhere && (isInLab(elsewhere) ? 'test:lab' : 'test:full')
+  throw new UsageError(
+    command
+      ? `the tests of "${word}" are in another tier: npm run ${command} -- ${word}`
+      : `no test file has "${word}" in its path: name a package, a feature or a file`,
+  )
+}
+
+function hasSlowTests(file: string): boolean {
+  return /\btags: .*'slow'/.test(readFileSync(file, 'utf8'))
+}
+
+/** A word gets more than its quick tests while there is time: the rest of its files, the shortest first. */
+function fillUp(parts: Map<string, Part>, files: ReadonlySet<string>): void {
+  const moreMs = (file: string): number =>
+    parts.has(file) ? expectedMs(file, 'slow') : expectedMs(file, 'all') + processStartMs
+  let leftMs = [...parts].reduce((ms, [file, part]) => ms - expectedMs(file, part), wordMsMax)
+  for (const file of [...files].sort((one, other) => moreMs(one) - moreMs(other))) {
+    const ms = moreMs(file)
+    // One worker has to get through it.
+    if (ms > 0 && (ms > leftMs || expectedMs(file, 'all') > wordMsMax / 2)) continue
+    leftMs -= ms
+    parts.set(file, 'all')
+  }
+}
+
+/** Files in memory share a process with their neighbours, since loading their modules takes longer than most of them. */
+function batchesOf(parts: ReadonlyMap<string, Part>): readonly Batch[] {
+  const batches: Batch[] = []
+  const filling = new Map<Part, Batch & { readonly files: string[] }>()
+  for (const [file, part] of [...parts].sort()) {
+    const isAlone = isApart(file) || isInLab(file)
+    const open = isAlone ? undefined : filling.get(part)
+    if (open !== undefined && batchMs(open) + expectedMs(file, part) <= batchMsMax) {
+      open.files.push(file)
+      continue
+    }
+    const batch = { files: [file], part, isLong: isInLab(file) }
+    batches.push(batch)
+    if (!isAlone) filling.set(part, batch)
+  }
+  return batches
+}

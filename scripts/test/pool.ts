@@ -1,0 +1,34 @@
+// Runs jobs side by side, the longest first, each when those that it needs have succeeded.
+
+export interface Job {
+  readonly name: string
+  readonly expectedMs: number
+  /** Names of other jobs. */
+  readonly needs: readonly string[]
+  /** Resolves to whether the jobs that need it can run. */
+  run(): Promise<boolean>
+}
+
+/** Resolves to the jobs that could not run, because one that they need has failed. */
+export async function runJobs(jobs: readonly Job[], workers: number): Promise<readonly Job[]> {
+  /** A job is as long as the longest chain that it begins. */
+  const chainMs = (job: Job): number =>
+    job.expectedMs +
+    Math.max(0, ...jobs.filter(({ needs }) => needs.includes(job.name)).map(chainMs))
+  const lengths = new Map(jobs.map((job) => [job, chainMs(job)]))
+  const waiting = jobs.toSorted((one, other) => (lengths.get(other) ?? 0) - (lengths.get(one) ?? 0))
+  const succeeded = new Set<string>()
+  const running = new Set<Promise<void>>()
+  for (;;) {
+    const index = waiting.findIndex(({ needs }) => needs.every((name) => succeeded.has(name)))
+    const [job] = index >= 0 && running.size < workers ? waiting.splice(index, 1) : []
+    if (job !== undefined) {
+      const done: Promise<void> = job.run().then((isGood) => {
+        if (isGood) succeeded.add(job.name)
+        running.delete(done)
+      })
+      running.add(done)
+    } else if (running.size > 0) await Promise.race(running)
+    else return waiting
+  }
+}

@@ -1,0 +1,84 @@
+// What a run prints: its progress and each failure while it runs, then the slowest files, the skips and the counts.
+
+import type { BatchListener } from './batch.ts'
+import type { Citation, TestResult } from './events.ts'
+
+const progressMs = { terminal: 500, log: 15_000 } as const
+const slowestCount = 5
+const slowestMsMin = 1_000
+
+export class Report implements BatchListener {
+  readonly results: TestResult[] = []
+  readonly citations: Citation[] = []
+  readonly fileMs = new Map<string, number>()
+  readonly running = new Set<{ readonly name: string }>()
+  readonly #filesCount: number
+  readonly #beganMs = performance.now()
+  readonly #isTerminal = process.stdout.isTTY === true
+  readonly #timer: NodeJS.Timeout
+
+  constructor(filesCount: number) {
+    this.#filesCount = filesCount
+    const everyMs = this.#isTerminal ? progressMs.terminal : progressMs.log
+    this.#timer = setInterval(() => this.#showProgress(), everyMs)
+  }
+
+  result(result: TestResult): void {
+    this.results.push(result)
+    if (result.outcome !== 'failed') return
+    this.say(`\nFAILED ${nameOf(result)}\n${result.detail.replace(/^/gm, '    ')}\n`)
+  }
+
+  cited(citation: Citation): void {
+    this.citations.push(citation)
+  }
+
+  fileEnded(file: string, ms: number): void {
+    this.fileMs.set(file, ms)
+  }
+
+  say(text: string): void {
+    console.log(this.#isTerminal ? `\r\x1b[K${text}` : text)
+  }
+
+  with(outcome: TestResult['outcome']): readonly TestResult[] {
+    return this.results.filter((result) => result.outcome === outcome)
+  }
+
+  /** The last line has the counts alone, for the programs that read it. */
+  close(notes: readonly string[]): void {
+    clearInterval(this.#timer)
+    const slowest = [...this.fileMs]
+      .filter(([, ms]) => ms >= slowestMsMin)
+      .sort(([, one], [, other]) => other - one)
+      .slice(0, slowestCount)
+    for (const [file, ms] of slowest) this.say(`slowest: ${(ms / 1000).toFixed(1)} s ${file}`)
+    for (const [reason, skips] of Map.groupBy(this.with('skipped'), ({ detail }) => detail))
+      this.say(`skipped ${skips.length}: ${reason}`)
+    for (const failure of this.with('failed')) this.say(`failed: ${nameOf(failure)}`)
+    for (const note of notes) this.say(note)
+    this.say(`took ${this.#seconds()} s`)
+    if (this.#filesCount > 0) this.say(this.#counts())
+  }
+
+  #showProgress(): void {
+    const [passed, failed] = [this.with('passed').length, this.with('failed').length]
+    const files = `${this.fileMs.size} of ${this.#filesCount} files`
+    const line = `${this.#seconds()} s: ${files}, ${passed} ok, ${failed} not; ${[...this.running].map(({ name }) => name).join(', ')}`
+    if (!this.#isTerminal) console.log(line)
+    else process.stdout.write(`\r\x1b[K${line.slice(0, (process.stdout.columns || 80) - 1)}`)
+  }
+
+  #counts(): string {
+    const outcomes = ['passed', 'failed', 'skipped'] as const
+    return outcomes.map((outcome) => `${this.with(outcome).length} ${outcome}`).join(', ')
+  }
+
+  #seconds(): number {
+    return Math.round((performance.now() - this.#beganMs) / 1000)
+  }
+}
+
+function nameOf({ file, title }: TestResult): string {
+  return title === '' ? file : `${file} › ${title}`
+}

@@ -1,0 +1,168 @@
+// The runner with test files that misbehave.
+
+import assert from 'node:assert/strict'
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { basename, join } from 'node:path'
+import { after, test } from 'node:test'
+import { eventually, runTool } from '@myelin/testkit'
+import { limitsMs, runBatch } from './batch.ts'
+import type { Citation, TestResult } from './events.ts'
+import { Pace } from './pace.ts'
+import { provedRows } from './proofs.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'myelin-runner-'))
+after(() => rmSync(folder, { recursive: true, force: true }))
+writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
+
+const verifiesUrl = new URL('../../packages/testkit/src/verifies.ts', import.meta.url)
+let filesCount = 0
+
+function fileOf(body: string): string {
+  filesCount += 1
+  const path = join(folder, `${filesCount}.test.ts`)
+  const head = `import { before, suite, test } from 'node:test'\nimport { verifies } from '${verifiesUrl}'`
+  writeFileSync(path, `${head}\n${body}`)
+  return path
+}
+
+async function run(
+  bodies: string[],
+  { part = 'all' as 'all' | 'quick' | 'slow', limits = {} } = {},
+) {
+  const files = bodies.map(fileOf)
+  const results: TestResult[] = []
+  const citations: Citation[] = []
+  const listener = {
+    result: (result: TestResult) => results.push(result),
+    cited: (citation: Citation) => citations.push(citation),
+    fileEnded: () => {},
+  }
+  const parts = { pace: new Pace(), listener, limitsMs: { ...limitsMs, ...limits } }
+  await runBatch({ files, part, isLong: false }, parts)
+  const outcomes = results.map((one) => `${files.indexOf(one.file)} ${one.title}: ${one.outcome}`)
+  const failure = results.find(({ outcome }) => outcome === 'failed')?.detail ?? ''
+  return { outcomes, failure, results, citations }
+}
+
+const fine = `test('fine', () => {})`
+
+for (const [how, loop] of [
+  ['polls', 'for (;;) await new Promise((go) => setTimeout(go, 5))'],
+  ['waits', 'await new Promise(() => {})'],
+  ['computes', 'for (;;);'],
+])
+  test(`a test that ${how} for ever fails by its name, and the files behind it run`, async () => {
+    const endless = `suite('group', () => test('endless', async () => { ${loop} }))`
+    const { outcomes, failure } = await run([endless, fine], { limits: { test: 1_000 } })
+    assert.deepEqual(outcomes, ['0 group > endless: failed', '1 fine: passed'])
+    assert.match(failure, /did not end, and was stopped/)
+  })
+
+test('a file that leaves a timer running is stopped and named', async () => {
+  const leaking = `test('leaks', () => void setInterval(() => {}, 100))`
+  const { outcomes, failure } = await run([fine, leaking, fine], { limits: { exit: 500 } })
+  assert.deepEqual(outcomes, ['0 fine: passed', '1 leaks: passed', '2 fine: passed', '1 : failed'])
+  assert.match(failure, /Still open: Timeout/)
+})
+
+test('a process that exits with 0 in the middle of a test has not passed', async () => {
+  const { outcomes } = await run([`test('leaves', () => process.exit(0)); ${fine}`, fine])
+  assert.deepEqual(outcomes, ['0 leaves: failed', '1 fine: passed'])
+})
+
+test('a file that cannot be loaded and a hook that throws fail', async () => {
+  const { outcomes } = await run([
+    `throw new Error('at the top')`,
+    `before(() => { throw new Error('in a hook') }); ${fine}`,
+    fine,
+  ])
+  const failed = outcomes.filter((line) => line.endsWith('failed')).map((line) => line[0])
+  assert.deepEqual([...new Set(failed)], ['0', '1'], outcomes.join('\n'))
+  assert.ok(outcomes.includes('2 fine: passed'))
+})
+
+test('an error after the end of a test fails the run', async () => {
+  const late = `test('late', () => void setTimeout(() => { throw new Error('too late') }, 20))`
+  const { failure } = await run([late])
+  assert.match(failure, /too late/)
+})
+
+test('programs that a test leaves behind end with it, and its temporary files go', async () => {
+  const note = join(folder, 'left.json')
+  await run([
+    `import { spawn } from 'node:child_process'
+    import { writeFileSync } from 'node:fs'
+    import { tmpdir } from 'node:os'
+    test('starts', () => {
+      const child = spawn(process.execPath, ['-e', 'setTimeout(() => {}, 90000)'], { stdio: 'ignore' })
+      child.unref()
+      writeFileSync(${JSON.stringify(note)}, JSON.stringify([child.pid, tmpdir()]))
+    })`,
+  ])
+  const [pid, temporary] = JSON.parse(readFileSync(note, 'utf8'))
+  assert.equal(existsSync(temporary), false)
+  const stateOf = async () => (await runTool('cat', [`/proc/${pid}/stat`])).stdout.split(' ')[2]
+  if (process.platform === 'linux')
+    await eventually(async () => ['Z', undefined].includes(await stateOf()))
+})
+
+test('the quick and the slow part of a file are together all of it', async () => {
+  const body = `${fine}; test('long', { tags: ['slow'] }, (t) => t.test('step', () => {}))`
+  assert.deepEqual((await run([body], { part: 'quick' })).outcomes, ['0 fine: passed'])
+  assert.deepEqual((await run([body], { part: 'slow' })).outcomes, [
+    '0 long > step: passed',
+    '0 long: passed',
+  ])
+})
+
+test('only tests that ran and passed prove their rows', async () => {
+  const row = (number: number) => `verifies(${JSON.stringify(`R00${number}`)})`
+  const { results, citations } = await run([
+    `test('passes', () => ${row(1)})
+    test('is skipped', { skip: 'no' }, () => ${row(2)})
+    test('gives up', (t) => { ${row(3)}; t.skip('no') })
+    test('fails', () => { ${row(4)}; throw new Error('no') })`,
+    `${row(5)}; ${fine}`,
+    `${row(6)}; ${fine}; test('is skipped', { skip: 'no' }, () => {})`,
+    row(7),
+  ])
+  assert.deepEqual([...provedRows([{ results, citations }])], ['R001', 'R005'])
+})
+
+function runner(...words: string[]) {
+  // The command is joined already, and other tests are using it.
+  const environment = { TEST_STRICT: '', MYELIN_COMMAND: 'unused' }
+  return runTool(process.execPath, [join(import.meta.dirname, '../test.ts'), ...words], {
+    environment,
+  })
+}
+
+test('passing tests print nothing, and skips take one line for each reason', async () => {
+  const file = fileOf(`test('talks', () => { console.log('chatter'); console.error('chatter') })
+    for (const title of ['one', 'two']) test(title, { skip: 'no teapot' }, () => {})`)
+  const { code, stdout, stderr } = await runner(file)
+  assert.equal(code, 0, stdout + stderr)
+  assert.doesNotMatch(stdout + stderr, /chatter/)
+  assert.match(stdout, /^skipped 2: no teapot$/m)
+  assert.match(stdout, /\n1 passed, 0 failed, 2 skipped\n$/)
+  const strict = await runner('--strict', file)
+  assert.equal(strict.code, 1)
+  assert.match(strict.stdout, /must not be skipped here: .* › one \(no teapot\)/)
+})
+
+test('a failure is shown with its error and what was printed', async () => {
+  const file = fileOf(
+    `test('breaks', () => { console.log('a hint'); throw new Error('the cause') })`,
+  )
+  const { code, stdout } = await runner(file)
+  assert.equal(code, 1)
+  assert.ok(stdout.includes(`${basename(file)} › breaks\n    Error: the cause`), stdout)
+  assert.match(stdout, /a hint/)
+})
+
+test('a word that names no test is refused', async () => {
+  const { code, stderr } = await runner('teapot')
+  assert.equal(code, 2)
+  assert.match(stderr, /no test file has "teapot"/)
+})

@@ -1,0 +1,51 @@
+// The work of a run that is no test: the checks, and the builds that tests need.
+
+import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { dirname, join, resolve } from 'node:path'
+
+export interface Step {
+  readonly command: readonly string[]
+  readonly needs?: readonly string[]
+  /** In a fresh clone. */
+  readonly expectedMs: number
+}
+
+const node = process.execPath
+const { version } = JSON.parse(
+  readFileSync(join(import.meta.dirname, '../../package.json'), 'utf8'),
+)
+
+/** Where the builds put their results, by the variables through which the tests find them. */
+export const builtPaths = {
+  JOINED_COMMAND: resolve(import.meta.dirname, '../../dist/command/main.mjs'),
+  PACKED_PACKAGE: resolve(import.meta.dirname, `../../dist/myelin-${version}.tgz`),
+} as const
+
+export const checks: Readonly<Record<string, Step>> = {
+  types: { command: [node, programOf('typescript', 'tsc'), '-b'], expectedMs: 20_000 },
+  lint: { command: [node, programOf('@biomejs/biome', 'biome'), 'check'], expectedMs: 9_000 },
+  layers: { command: [node, 'scripts/check-layers.ts'], expectedMs: 300 },
+  circles: { command: [node, 'scripts/check-circles.ts'], expectedMs: 500 },
+  requirements: { command: [node, 'scripts/check-requirements.ts'], expectedMs: 300 },
+  docs: { command: [node, 'scripts/check-docs.ts'], expectedMs: 4_000 },
+  api: { command: [node, 'scripts/api-pages.ts'], needs: ['types'], expectedMs: 2_000 },
+}
+
+export const builds: Readonly<Record<string, Step>> = {
+  command: { command: [node, 'scripts/test/build.ts', 'command'], expectedMs: 2_000 },
+  package: { command: [node, 'scripts/test/build.ts', 'package'], expectedMs: 8_000 },
+}
+
+/** The builds that a test file needs. */
+export function buildsFor(file: string): readonly string[] {
+  const isInstalling = /^apps\/.*\/(?:package|samples|start-page)[\w-]*\.e2e/.test(file)
+  // MYELIN_COMMAND names another form of the command, such as the executable of a release.
+  return [...(process.env.MYELIN_COMMAND ? [] : ['command']), ...(isInstalling ? ['package'] : [])]
+}
+
+/** The script behind a program of node_modules/.bin, which Windows would start only through a shell. */
+function programOf(name: string, program: string): string {
+  const manifest = createRequire(import.meta.url).resolve(`${name}/package.json`)
+  return join(dirname(manifest), JSON.parse(readFileSync(manifest, 'utf8')).bin[program])
+}
