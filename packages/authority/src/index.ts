@@ -2,10 +2,10 @@
  * A certificate authority that issues, renews and revokes the certificates of agents.
  *
  * ```ts
- * import { CertificateAuthority } from '@myelin/authority'
- * import { memoryStore, systemRandom } from '@myelin/base/system'
- * import { fileKeys, MemoryKey } from '@myelin/identity'
- * import { certificateProfiles } from '@myelin/identity/x509'
+ * import { CertificateAuthority } from 'myelin/authority'
+ * import { memoryStore, systemRandom } from 'myelin/base/system'
+ * import { fileKeys, MemoryKey } from 'myelin/identity'
+ * import { certificateProfiles } from 'myelin/identity/x509'
  *
  * const keys = fileKeys({ store: memoryStore(), passphrase: undefined, random: systemRandom })
  * using authority = await CertificateAuthority.open({ path: ':memory:', keys })

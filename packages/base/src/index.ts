@@ -2,7 +2,7 @@
  * The foundation of all packages of Myelin: bytes, results, errors, ports, queues and deadlines.
  *
  * ```ts
- * import { ByteReader, ByteWriter } from '@myelin/base'
+ * import { ByteReader, ByteWriter } from 'myelin/base'
  *
  * const bytes = new ByteWriter().u8(1).bytes16(new Uint8Array([7, 8])).finish()
  * const reader = new ByteReader(bytes)

@@ -3,8 +3,8 @@
  * Noise framework with hybrid forward secrecy.
  *
  * ```ts
- * import { systemRandom } from '@myelin/base/system'
- * import { HandshakeState, X25519KeyPair } from '@myelin/crypto'
+ * import { systemRandom } from 'myelin/base/system'
+ * import { HandshakeState, X25519KeyPair } from 'myelin/crypto'
  *
  * const protocolName = 'Noise_XKhfs_25519+MLKEM768_ChaChaPoly_SHA256'
  * const prologue = new TextEncoder().encode('example')

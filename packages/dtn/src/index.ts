@@ -3,8 +3,8 @@
  * 9172, 9173).
  *
  * ```ts
- * import { utf8Encode } from '@myelin/base'
- * import { createBundle, decodeBundle, encodeBundle, payloadOf } from '@myelin/dtn'
+ * import { utf8Encode } from 'myelin/base'
+ * import { createBundle, decodeBundle, encodeBundle, payloadOf } from 'myelin/dtn'
  *
  * const bundle = createBundle({
  *   source: 'dtn://rover/mail',

@@ -3,11 +3,11 @@
  * Redis Streams. Stores that keep what a cluster agrees on: etcd and NATS JetStream.
  *
  * ```ts
- * import { silentLogger } from '@myelin/base'
- * import { systemClock } from '@myelin/base/system'
- * import { openEngine } from '@myelin/engines'
+ * import { silentLogger } from 'myelin/base'
+ * import { systemClock } from 'myelin/base/system'
+ * import { openEngine } from 'myelin/engines'
  *
- * async function count(agent: import('@myelin/identity').AgentId): Promise<void> {
+ * async function count(agent: import('myelin/identity').AgentId): Promise<void> {
  *   const url = 'nats://127.0.0.1:4222'
  *   await using engine = await openEngine({ url, clock: systemClock, logger: silentLogger })
  *   let parcels = 0

@@ -3,7 +3,7 @@
  * to workers. `createAgent` of @myelin/node makes an agent.
  *
  * ```ts
- * import type { Agent } from '@myelin/fabric'
+ * import type { Agent } from 'myelin/fabric'
  *
  * async function greet(alice: Agent, bob: string): Promise<void> {
  *   alice.handle('status-update', ({ payload, from }) => console.log(from, payload.state))

@@ -3,7 +3,7 @@
  * protocol, and metrics over HTTP.
  *
  * ```ts
- * import { type NnpDoorOptions, nnpDoor } from '@myelin/gateway'
+ * import { type NnpDoorOptions, nnpDoor } from 'myelin/gateway'
  *
  * export async function serve(options: NnpDoorOptions): Promise<void> {
  *   await using door = nnpDoor(options)

@@ -3,10 +3,10 @@
  * moderator, and post-quantum by default.
  *
  * ```ts
- * import { silentLogger } from '@myelin/base'
- * import { systemClock, systemRandom } from '@myelin/base/system'
- * import { Groups, memoryGroupStore } from '@myelin/groups'
- * import { AgentKeys } from '@myelin/identity'
+ * import { silentLogger } from 'myelin/base'
+ * import { systemClock, systemRandom } from 'myelin/base/system'
+ * import { Groups, memoryGroupStore } from 'myelin/groups'
+ * import { AgentKeys } from 'myelin/identity'
  *
  * await using groups = await Groups.open({
  *   self: AgentKeys.generate(systemRandom),

@@ -2,7 +2,7 @@
  * Cedar (cedarpolicy.com) as the policy engine for sessions. Needs the package @cedar-policy/cedar-wasm.
  *
  * ```ts
- * import { cedarEngine } from '@myelin/guard/cedar'
+ * import { cedarEngine } from 'myelin/guard/cedar'
  *
  * const engine = await cedarEngine(`
  *   permit (principal in Role::"worker", action == Action::"connect", resource)

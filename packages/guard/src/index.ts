@@ -2,10 +2,10 @@
  * Permissions for message types by role, rate limits, and a log of every refusal.
  *
  * ```ts
- * import { silentLogger } from '@myelin/base'
- * import { systemClock, systemRandom } from '@myelin/base/system'
- * import { Guard, SecurityLog } from '@myelin/guard'
- * import { AgentKeys } from '@myelin/identity'
+ * import { silentLogger } from 'myelin/base'
+ * import { systemClock, systemRandom } from 'myelin/base/system'
+ * import { Guard, SecurityLog } from 'myelin/guard'
+ * import { AgentKeys } from 'myelin/identity'
  *
  * const log = new SecurityLog(systemClock, silentLogger)
  * const guard = new Guard({ clock: systemClock, log })

@@ -2,8 +2,8 @@
  * The identity of agents, and the agents that they trust.
  *
  * ```ts
- * import { systemClock, systemRandom } from '@myelin/base/system'
- * import { AgentKeys, createPeerRecord, decodePeerRecord } from '@myelin/identity'
+ * import { systemClock, systemRandom } from 'myelin/base/system'
+ * import { AgentKeys, createPeerRecord, decodePeerRecord } from 'myelin/identity'
  *
  * const keys = AgentKeys.generate(systemRandom)
  * const record = createPeerRecord(keys, {

@@ -3,7 +3,7 @@
  * its own subpath, which is loaded when it is used.
  *
  * ```ts
- * import { pkcs11Keys } from '@myelin/keystore/pkcs11'
+ * import { pkcs11Keys } from 'myelin/keystore/pkcs11'
  *
  * await using keys = await pkcs11Keys({
  *   modulePath: '/usr/lib/softhsm/libsofthsm2.so',

@@ -3,8 +3,8 @@
  * average of their updates.
  *
  * ```ts
- * import { defaultPlan, firstNetwork, loadShard, planRound, runTask } from '@myelin/learning'
- * import { evaluate, networkFromWeights, testDigits, weightAverage } from '@myelin/learning'
+ * import { defaultPlan, firstNetwork, loadShard, planRound, runTask } from 'myelin/learning'
+ * import { evaluate, networkFromWeights, testDigits, weightAverage } from 'myelin/learning'
  *
  * const plan = { ...defaultPlan, rounds: 2, examples: 1_000 }
  * let network = firstNetwork(plan)

@@ -3,9 +3,9 @@
  * connections to other libp2p programs.
  *
  * ```ts
- * import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
- * import { AgentKeys } from '@myelin/identity'
- * import { openP2PNode } from '@myelin/libp2p'
+ * import { systemClock as clock, systemRandom as random } from 'myelin/base/system'
+ * import { AgentKeys } from 'myelin/identity'
+ * import { openP2PNode } from 'myelin/libp2p'
  *
  * const listenAddresses = ['/ip4/127.0.0.1/tcp/0']
  * const open = () => openP2PNode({ keys: AgentKeys.generate(random), clock, random }, { listenAddresses })

@@ -3,7 +3,7 @@
  * many.
  *
  * ```ts
- * import type { Discovery } from '@myelin/mesh'
+ * import type { Discovery } from 'myelin/mesh'
  *
  * const silent: Discovery = { name: 'static', start: async () => new AsyncDisposableStack() }
  * console.log(silent.name)

@@ -2,7 +2,7 @@
  * The main package of Myelin: agents, their configuration and their logs.
  *
  * ```ts
- * import { createAgent } from '@myelin/node'
+ * import { createAgent } from 'myelin'
  *
  * await using alice = await createAgent({ name: 'alice', listen: ['/ip4/127.0.0.1/tcp/0'] })
  * await using bob = await createAgent({ name: 'bob' })

@@ -4,8 +4,8 @@
  *
  * ```ts
  * import { test } from 'node:test'
- * import { streamTransportCompliance } from '@myelin/testkit/compliance'
- * import { tcp } from '@myelin/transport'
+ * import { streamTransportCompliance } from 'myelin/compliance'
+ * import { tcp } from 'myelin/transport'
  *
  * const subject = async () => ({
  *   transport: tcp(),

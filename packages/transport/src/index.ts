@@ -3,7 +3,7 @@
  * and their implementations.
  *
  * ```ts
- * import { memory, tcp, transports } from '@myelin/transport'
+ * import { memory, tcp, transports } from 'myelin/transport'
  *
  * const transport = transports([tcp(), memory()])
  * const stranger = { drain: () => {}, end: () => {}, closed: () => {} }

@@ -3,7 +3,7 @@
  * MessagePack, signed envelopes and message types. This package uses no clock, socket or disk.
  *
  * ```ts
- * import { encodePacket, PacketDecoder, packetFlags } from '@myelin/wire'
+ * import { encodePacket, PacketDecoder, packetFlags } from 'myelin/wire'
  *
  * const decoder = new PacketDecoder()
  * const bytes = encodePacket(packetFlags.none, new Uint8Array([104, 105]))

@@ -3,9 +3,9 @@
  * that nothing else loads the protocol.
  *
  * ```ts
- * import { silentLogger } from '@myelin/base'
- * import { systemClock as clock } from '@myelin/base/system'
- * import { type A2aWorker, serveA2a, textPart } from '@myelin/gateway/a2a'
+ * import { silentLogger } from 'myelin/base'
+ * import { systemClock as clock } from 'myelin/base/system'
+ * import { type A2aWorker, serveA2a, textPart } from 'myelin/gateway/a2a'
  *
  * const echo: A2aWorker = { receive: async (turn) => turn.reply([textPart(turn.text)]) }
  * const card = { name: 'echo', description: 'Repeats what you say.', version: '1.0.0', skills: [] }

@@ -3,8 +3,8 @@
  * loads the clients of the brokers.
  *
  * ```ts
- * import { systemClock as clock } from '@myelin/base/system'
- * import { type BridgeAgent, Crossing, httpBridge } from '@myelin/gateway/bridges'
+ * import { systemClock as clock } from 'myelin/base/system'
+ * import { type BridgeAgent, Crossing, httpBridge } from 'myelin/gateway/bridges'
  *
  * export async function open(agent: BridgeAgent) {
  *   const crossing = new Crossing({ agent, types: ['data'], nameOf: () => '' })

@@ -3,7 +3,7 @@
  * and witnesses.
  *
  * ```ts
- * import { systemClock, systemRandom } from '@myelin/base/system'
+ * import { systemClock, systemRandom } from 'myelin/base/system'
  * import {
  *   AuditLog,
  *   authenticationRecord,
@@ -11,8 +11,8 @@
  *   MemoryAuditStore,
  *   noteSigner,
  *   verifyLogProof,
- * } from '@myelin/guard/audit'
- * import { AgentKeys, MemoryKey } from '@myelin/identity'
+ * } from 'myelin/guard/audit'
+ * import { AgentKeys, MemoryKey } from 'myelin/identity'
  *
  * const signer = noteSigner('note', 'example.org/agents', MemoryKey.generate('ed25519'))
  * const store = new MemoryAuditStore()

@@ -2,8 +2,8 @@
  * Decodes, verifies and issues X.509 certificates.
  *
  * ```ts
- * import { systemClock } from '@myelin/base/system'
- * import { CertificateVerifier, decodePemChain } from '@myelin/identity/x509'
+ * import { systemClock } from 'myelin/base/system'
+ * import { CertificateVerifier, decodePemChain } from 'myelin/identity/x509'
  *
  * export function whoIs(rootPem: string, chainPem: string): string {
  *   const anchors = decodePemChain(rootPem)

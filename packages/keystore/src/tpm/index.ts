@@ -3,8 +3,8 @@
  *
  * ```ts
  * import { randomBytes } from 'node:crypto'
- * import { fileStore } from '@myelin/base/system'
- * import { tpmKeys, verifyQuote } from '@myelin/keystore/tpm'
+ * import { fileStore } from 'myelin/base/system'
+ * import { tpmKeys, verifyQuote } from 'myelin/keystore/tpm'
  *
  * await using keys = await tpmKeys({ store: fileStore('machine') })
  * const publicKey = await keys.attestationKey()

@@ -2,7 +2,7 @@
  * Keeps keys in the transit engine of Vault or OpenBao, where they stay when they sign.
  *
  * ```ts
- * import { vaultKeys } from '@myelin/keystore/vault'
+ * import { vaultKeys } from 'myelin/keystore/vault'
  *
  * await using keys = await vaultKeys({
  *   address: 'https://vault.example.org:8200',

@@ -3,7 +3,7 @@
  * Both are thin: `comm.agent` and `fabric.agent` give access to everything else.
  *
  * ```ts
- * import { DiscoveryMethod, Encryption, MessageType, NeuralCommBuilder, Transport } from '@myelin/node/faces'
+ * import { DiscoveryMethod, Encryption, MessageType, NeuralCommBuilder, Transport } from 'myelin/node/faces'
  *
  * await using comm = await new NeuralCommBuilder()
  *   .transport(Transport.Tcp)

@@ -2,9 +2,9 @@
  * The audit log's disk and network: its file, its export as tiles, witnesses over HTTP.
  *
  * ```ts
- * import { checkLog } from '@myelin/guard/audit'
- * import { agentLogKey, openLog } from '@myelin/node/audit'
- * import { parseAgentId } from '@myelin/identity'
+ * import { checkLog } from 'myelin/guard/audit'
+ * import { agentLogKey, openLog } from 'myelin/node/audit'
+ * import { parseAgentId } from 'myelin/identity'
  *
  * const agent = parseAgentId('12D3KooWA4Xop1JaT3MHxwYMkCepYsv4iPVopMXwCz5iHYdBfeSB')
  * if (agent.ok) {

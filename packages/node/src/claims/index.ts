@@ -3,7 +3,7 @@
  *
  * ```ts
  * import { readFileSync } from 'node:fs'
- * import { verifyClaim } from '@myelin/node/claims'
+ * import { verifyClaim } from 'myelin/node/claims'
  *
  * const verified = verifyClaim(JSON.parse(readFileSync('proof.json', 'utf8')))
  * if (verified.ok) console.log(verified.value.holding.owner, verified.value.signers.length)

@@ -2,9 +2,9 @@
  * The disk and the network of bundles: their store, and the convergence layers over sockets.
  *
  * ```ts
- * import { systemClock, systemRandom } from '@myelin/base/system'
- * import { BundleNode, epidemicRouter } from '@myelin/dtn'
- * import { BundleDatabase } from '@myelin/node/dtn'
+ * import { systemClock, systemRandom } from 'myelin/base/system'
+ * import { BundleNode, epidemicRouter } from 'myelin/dtn'
+ * import { BundleDatabase } from 'myelin/node/dtn'
  *
  * using store = BundleDatabase.open('bundles.db')
  * await using node = new BundleNode({

@@ -3,7 +3,7 @@
  * one after the other.
  *
  * ```ts
- * import { checkHistory, drawHistory, register } from '@myelin/testkit/histories'
+ * import { checkHistory, drawHistory, register } from 'myelin/histories'
  *
  * const read = { kind: 'read' } as const
  * const result = checkHistory(register, [
