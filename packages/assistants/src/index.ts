@@ -3,13 +3,15 @@
  * and what stops a circle. The agent itself carries and keeps them (@myelin/node).
  *
  * ```ts
+ * // Fragment: the package `myelin` does not export this entry.
  * import { frameLetter, openLetter, type Parcel } from '@myelin/assistants'
  * import type { AgentId } from '@myelin/identity'
  *
- * export function show(parcel: Parcel, host: AgentId, nowMs: number): string {
- *   const letter = openLetter(parcel, host)
- *   return letter.ok ? frameLetter(letter.value, { nowMs }) : letter.fault
- * }
+ * declare const parcel: Parcel
+ * declare const host: AgentId
+ *
+ * const letter = openLetter(parcel, host)
+ * console.log(letter.ok ? frameLetter(letter.value, { nowMs: Date.now() }) : letter.fault)
  * ```
  */
 export {

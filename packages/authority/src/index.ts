@@ -31,6 +31,7 @@
  * })
  * if (!issued.ok) throw new Error(issued.fault)
  * await authority.revoke(issued.value.certificate.serialNumber, 'keyCompromise')
+ * console.log(authority.issuers.all().map(({ label }) => label)) // prints: [ 'root-1', 'europe-1' ]
  * ```
  */
 

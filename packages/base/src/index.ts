@@ -7,6 +7,7 @@
  * const bytes = new ByteWriter().u8(1).bytes16(new Uint8Array([7, 8])).finish()
  * const reader = new ByteReader(bytes)
  * console.log(reader.u8(), reader.bytes16(), reader.isComplete)
+ * // prints: 1 Uint8Array(2) [ 7, 8 ] true
  * ```
  */
 export { AsyncQueue } from './async-queue.ts'

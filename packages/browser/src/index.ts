@@ -2,12 +2,14 @@
  * An agent in a web page, with the members that an agent of Node.js has.
  *
  * ```js
+ * // Fragment: it runs in a web page.
  * import { createAgent } from 'myelin/browser'
  *
  * const agent = await createAgent({ name: 'page', home: 'greetings' })
  * agent.handle('json', ({ payload }) => `${payload}, says the page`)
  * const peer = await agent.join(location.href)
  * const { payload } = await agent.request(peer, 'json', 'Hello')
+ * console.log(payload)
  * ```
  */
 export { Refusal, reply } from '@myelin/fabric'

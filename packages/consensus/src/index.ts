@@ -18,7 +18,7 @@
  *   node.saved(ready)
  *   for (const { index } of ready.committed) node.applied(index)
  * }
- * console.log(node.role)
+ * console.log(node.role) // prints: leader
  * ```
  */
 export {

@@ -25,6 +25,7 @@
  * using send = alice.split().send
  * using receive = bob.split().receive
  * console.log(receive.decryptWithAd(none, send.encryptWithAd(none, new Uint8Array([1, 2, 3]))))
+ * // prints: Uint8Array(3) [ 1, 2, 3 ]
  * ```
  */
 export {

@@ -14,7 +14,8 @@
  *   payload: utf8Encode('all well'),
  * })
  * const decoded = decodeBundle(encodeBundle(bundle))
- * if (decoded.ok) console.log(payloadOf(decoded.value).data)
+ * if (decoded.ok) console.log(new TextDecoder().decode(payloadOf(decoded.value).data))
+ * // prints: all well
  * ```
  */
 

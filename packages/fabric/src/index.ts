@@ -3,16 +3,21 @@
  * to workers. `createAgent` of @myelin/node makes an agent.
  *
  * ```ts
- * import type { Agent } from 'myelin/fabric'
+ * import { createAgent } from 'myelin'
  *
- * async function greet(alice: Agent, bob: string): Promise<void> {
- *   alice.handle('status-update', ({ payload, from }) => console.log(from, payload.state))
- *   await alice.send(bob, 'data', new TextEncoder().encode('hello'))
- *   const answer = await alice.request(bob, 'echo', new Uint8Array([1, 2, 3]))
- *   console.log(answer.payload)
- *   for await (const { payload } of alice.messages('data')) console.log(payload.length)
+ * await using alice = await createAgent({ name: 'alice', listen: ['/ip4/127.0.0.1/tcp/0'] })
+ * await using bob = await createAgent({ name: 'bob' })
+ * await bob.join(await alice.invite())
+ *
+ * alice.handle('status-update', ({ payload }) => console.log(payload.state))
+ * await bob.request('alice', 'status-update', { state: 'ready' }) // prints: ready
+ *
+ * const messages = alice.messages('data')
+ * await bob.send('alice', 'data', new TextEncoder().encode('hello'))
+ * for await (const { payload } of messages) {
+ *   console.log(payload.length, 'bytes') // prints: 5 bytes
+ *   break
  * }
- * console.log(greet.name)
  * ```
  */
 

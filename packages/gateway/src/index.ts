@@ -3,16 +3,14 @@
  * protocol, and metrics over HTTP.
  *
  * ```ts
+ * // Fragment: an agent supplies the options. docs/nnp.md has a program.
  * import { type NnpDoorOptions, nnpDoor } from 'myelin/gateway'
  *
- * export async function serve(options: NnpDoorOptions): Promise<void> {
- *   await using door = nnpDoor(options)
- *   await door.listen('/ip4/127.0.0.1/tcp/8443/tls')
- *   for (const { agent, name } of door.peers()) {
- *     console.log(name)
- *     await door.send(agent, 'forward-data', { layer: 0, values: new Float32Array([0.5, -1]) })
- *   }
- * }
+ * declare const options: NnpDoorOptions
+ *
+ * await using door = nnpDoor(options)
+ * const { agent } = await door.connect('/ip4/192.0.2.1/tcp/8443/tls')
+ * await door.send(agent, 'forward-data', { layer: 0, values: new Float32Array([0.5, -1]) })
  * ```
  */
 export { GatewayError, type GatewayErrorCode } from './errors.ts'

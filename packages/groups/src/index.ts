@@ -18,6 +18,7 @@
  * })
  * const group = await groups.create('night shift')
  * await group.send('note', new TextEncoder().encode('all quiet'))
+ * console.log(group.name, group.members.length) // prints: night shift 1
  * ```
  */
 

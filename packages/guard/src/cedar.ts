@@ -2,14 +2,23 @@
  * Cedar (cedarpolicy.com) as the policy engine for sessions. Needs the package @cedar-policy/cedar-wasm.
  *
  * ```ts
+ * // Needs: the package @cedar-policy/cedar-wasm
+ * import { createAgent } from 'myelin'
  * import { cedarEngine } from 'myelin/guard/cedar'
  *
- * const engine = await cedarEngine(`
+ * const policyEngine = await cedarEngine(`
  *   permit (principal in Role::"worker", action == Action::"connect", resource)
  *   when { context has ip && context.ip.isInRange(ip("10.0.0.0/8")) };
  *   permit (principal in Role::"member", action, resource);
  * `)
- * console.log(typeof engine.authorize)
+ * await using hub = await createAgent({ policyEngine, listen: ['/ip4/127.0.0.1/tcp/0'] })
+ * for (const role of ['member', 'worker']) {
+ *   await using guest = await createAgent({ name: role })
+ *   const joining = guest.join(await hub.invite({ roles: [role] }))
+ *   console.log(role, await joining.then(() => 'admitted', () => 'refused'))
+ * }
+ * // prints: member admitted
+ * // prints: worker refused
  * ```
  */
 

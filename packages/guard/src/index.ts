@@ -10,7 +10,8 @@
  * const log = new SecurityLog(systemClock, silentLogger)
  * const guard = new Guard({ clock: systemClock, log })
  * const gate = guard.gate(AgentKeys.generate(systemRandom).agent, { roles: ['worker'] })
- * console.log(gate.incoming('neural-update', 1024), gate.incoming('task-assignment', 1024), log.counts)
+ * console.log(gate.incoming('neural-update', 1024), gate.incoming('task-assignment', 1024))
+ * // prints: allowed forbidden
  * ```
  */
 

@@ -12,7 +12,7 @@
  *   staticKey: keys.staticKey.publicKey,
  *   addresses: ['/ip4/127.0.0.1/tcp/4001'],
  * })
- * console.log(keys.agent, decodePeerRecord(record.encoded).ok)
+ * console.log(keys.agent, decodePeerRecord(record.encoded).ok) // prints: 12D3KooW… true
  * ```
  */
 export {

@@ -3,13 +3,17 @@
  * its own subpath, which is loaded when it is used.
  *
  * ```ts
+ * // Needs: a SoftHSM token "authority", and its PIN in MYELIN_PIN
  * import { pkcs11Keys } from 'myelin/keystore/pkcs11'
  *
  * await using keys = await pkcs11Keys({
  *   modulePath: '/usr/lib/softhsm/libsofthsm2.so',
+ *   tokenLabel: 'authority',
  *   pin: () => process.env.MYELIN_PIN ?? '',
  * })
+ * await keys.generate('root', 'ed25519')
  * for (const { label, algorithm } of await keys.list()) console.log(label, algorithm)
+ * // prints: root ed25519
  * ```
  */
 export { KeystoreError, type KeystoreErrorCode } from './errors.ts'

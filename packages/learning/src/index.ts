@@ -3,6 +3,7 @@
  * average of their updates.
  *
  * ```ts
+ * // Needs: a few seconds
  * import { defaultPlan, firstNetwork, loadShard, planRound, runTask } from 'myelin/learning'
  * import { evaluate, networkFromWeights, testDigits, weightAverage } from 'myelin/learning'
  *
@@ -18,7 +19,7 @@
  *   }
  *   network = networkFromWeights(plan.shape, average.finish())
  * }
- * console.log(evaluate(network, testDigits(plan)).accuracy)
+ * console.log(evaluate(network, testDigits(plan)).accuracy > 0.5) // prints: true
  * ```
  */
 

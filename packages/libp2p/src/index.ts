@@ -3,6 +3,7 @@
  * connections to other libp2p programs.
  *
  * ```ts
+ * // Needs: the package libp2p and its modules
  * import { systemClock as clock, systemRandom as random } from 'myelin/base/system'
  * import { AgentKeys } from 'myelin/identity'
  * import { openP2PNode } from 'myelin/libp2p'
@@ -12,7 +13,7 @@
  * await using alice = await open()
  * await using bob = await open()
  * const peer = await alice.dial(bob.addresses[0] ?? '')
- * console.log(peer.peer === bob.agent, peer.encryption)
+ * console.log(peer.peer === bob.agent, peer.encryption) // prints: true /noise-mlkem768-hfs/0.1.0
  * ```
  */
 

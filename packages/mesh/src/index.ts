@@ -3,10 +3,10 @@
  * many.
  *
  * ```ts
- * import type { Discovery } from 'myelin/mesh'
+ * import { fitsName } from 'myelin/mesh'
  *
- * const silent: Discovery = { name: 'static', start: async () => new AsyncDisposableStack() }
- * console.log(silent.name)
+ * console.log(fitsName('acme/east/*', 'acme/east/worker-7')) // prints: true
+ * console.log(fitsName('acme/east/*', 'acme/west/worker-1')) // prints: false
  * ```
  */
 export {

@@ -7,13 +7,13 @@
  * await using alice = await createAgent({ name: 'alice', listen: ['/ip4/127.0.0.1/tcp/0'] })
  * await using bob = await createAgent({ name: 'bob' })
  * alice.handle('echo', ({ payload, from }) => {
- *   console.log(`${payload.length} bytes from ${from}`)
+ *   console.log(`${payload.length} bytes from ${from}`) // prints: 3 bytes from 12D3KooW…
  *   return payload
  * })
  *
  * await bob.join(await alice.invite())
  * const answer = await bob.request(alice.id, 'echo', new Uint8Array([1, 2, 3]))
- * console.log(answer.payload)
+ * console.log(...answer.payload) // prints: 1 2 3
  * ```
  */
 

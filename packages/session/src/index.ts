@@ -23,7 +23,7 @@
  *     message.release()
  *   },
  *   stream: (stream) => stream.stop(),
- *   closed: (reason) => console.log(reason.code),
+ *   closed: () => {},
  * }
  * const [alice, bob] = [AgentKeys.generate(systemRandom), AgentKeys.generate(systemRandom)]
  * const transport = memory()
@@ -31,7 +31,7 @@
  * const stream = await transport.dial('/memory/bob')
  * await using session = await dialSession(stream, environmentOf(alice), { handlers, expected: bob.agent })
  * const reply = await session.request('echo', new Uint8Array([1, 2, 3]))
- * console.log(session.pattern, session.agreement.suite, reply.payload)
+ * console.log(session.pattern, ...reply.payload) // prints: XXhfs 1 2 3
  * ```
  */
 

@@ -12,7 +12,7 @@
  *   address: () => '/ip4/127.0.0.1/tcp/0',
  *   dispose: async () => {},
  * })
- * streamTransportCompliance(subject, { test, name: 'tcp' })
+ * streamTransportCompliance(subject, { test, name: 'tcp' }) // prints: …fail 0…
  * ```
  */
 export { type AeadSubject, aeadCompliance } from './aead-compliance.ts'

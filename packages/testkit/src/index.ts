@@ -2,6 +2,7 @@
  * Test tools that the packages of Myelin share.
  *
  * ```ts
+ * // Fragment: the package `myelin` does not export this entry.
  * import { skipWithout, verifies } from '@myelin/testkit'
  *
  * verifies('R131')

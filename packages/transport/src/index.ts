@@ -16,7 +16,7 @@
  * })
  * stream.write(new TextEncoder().encode('hello'))
  * stream.end()
- * await closed
+ * await closed // prints: 5
  * ```
  */
 export {

@@ -8,7 +8,7 @@
  * const decoder = new PacketDecoder()
  * const bytes = encodePacket(packetFlags.none, new Uint8Array([104, 105]))
  * const fault = decoder.push(bytes, {
- *   packet: (flags, header, payload) => console.log(flags, header.length, payload.length),
+ *   packet: (flags, header, payload) => console.log(flags, header.length, payload.length), // prints: 0 10 2
  * })
  * if (fault !== undefined) console.log(`close the connection: ${fault}`)
  * ```

@@ -8,7 +8,8 @@
  * const secret = new Uint8Array(32).fill(7)
  * const input = new TextEncoder().encode('round 5')
  * const { publicKey, proof, output } = proveVrf('edwards25519-sha512-ell2', secret, input)
- * console.log(verifyVrf('edwards25519-sha512-ell2', publicKey, input, proof), output)
+ * const verified = verifyVrf('edwards25519-sha512-ell2', publicKey, input, proof)
+ * console.log(verified && Buffer.from(verified).equals(output)) // prints: true
  * ```
  */
 

@@ -3,6 +3,7 @@
  * that nothing else loads the protocol.
  *
  * ```ts
+ * // Needs: the package @a2a-js/sdk
  * import { silentLogger } from 'myelin/base'
  * import { systemClock as clock } from 'myelin/base/system'
  * import { type A2aWorker, serveA2a, textPart } from 'myelin/gateway/a2a'
@@ -10,8 +11,9 @@
  * const echo: A2aWorker = { receive: async (turn) => turn.reply([textPart(turn.text)]) }
  * const card = { name: 'echo', description: 'Repeats what you say.', version: '1.0.0', skills: [] }
  * const agents = [{ path: '', card, worker: echo }]
- * const server = await serveA2a({ port: 0, agents, clock, logger: silentLogger })
- * console.log(server.url)
+ * await using server = await serveA2a({ port: 0, agents, clock, logger: silentLogger })
+ * const response = await fetch(new URL('.well-known/agent-card.json', server.url))
+ * console.log((await response.json()).description) // prints: Repeats what you say.
  * ```
  */
 export { agentCard, bearerSecurity, type CardParts } from './agent-card.ts'

@@ -3,15 +3,14 @@
  * loads the clients of the brokers.
  *
  * ```ts
+ * import { createAgent } from 'myelin'
  * import { systemClock as clock } from 'myelin/base/system'
- * import { type BridgeAgent, Crossing, httpBridge } from 'myelin/gateway/bridges'
+ * import { Crossing, httpBridge } from 'myelin/gateway/bridges'
  *
- * export async function open(agent: BridgeAgent) {
- *   const crossing = new Crossing({ agent, types: ['data'], nameOf: () => '' })
- *   const bridge = await httpBridge({ crossing, clock, port: 0, admits: () => true })
- *   console.log(bridge.url)
- *   return bridge
- * }
+ * await using agent = await createAgent({ name: 'web' })
+ * const crossing = new Crossing({ agent, types: ['data'], nameOf: () => '' })
+ * await using bridge = await httpBridge({ crossing, clock, port: 0, admits: () => true })
+ * console.log(bridge.url) // prints: http://127.0.0.1:…
  * ```
  */
 export { type Bus, type BusBridgeOptions, type BusMessage, bridgeBus } from './bus-bridge.ts'

@@ -4,13 +4,14 @@
  * needed.
  *
  * ```ts
+ * // Fragment: the package `myelin` does not export this entry.
  * import { type PageDoorParts, pageDoor, serveLocally } from '@myelin/gateway/local'
  *
- * export async function serve(parts: PageDoorParts): Promise<void> {
- *   using page = pageDoor(parts)
- *   await using server = await serveLocally({ port: 0, doors: [page], logger: parts.logger })
- *   console.log(server.url + page.invite())
- * }
+ * declare const parts: PageDoorParts
+ *
+ * const page = pageDoor(parts)
+ * const server = await serveLocally({ port: 0, doors: [page], logger: parts.logger })
+ * console.log(server.url + page.invite())
  * ```
  */
 export {

@@ -3,14 +3,15 @@
  * nothing else loads the protocol.
  *
  * ```ts
+ * // Fragment: the package `myelin` does not export this entry.
  * import type { Desk } from '@myelin/assistants'
- * import { systemClock } from '@myelin/base/system'
+ * import { systemClock as clock } from '@myelin/base/system'
  * import { assistantServer, HandedLetters } from '@myelin/gateway/mcp'
  *
- * export function serve(desk: Desk) {
- *   const handed = new HandedLetters(systemClock)
- *   return assistantServer({ version: '1.0.0', clock: systemClock, desk: async () => desk, handed })
- * }
+ * declare const desk: Desk
+ *
+ * const handed = new HandedLetters(clock)
+ * export const server = assistantServer({ version: '1.0.0', clock, desk: async () => desk, handed })
  * ```
  */
 export {

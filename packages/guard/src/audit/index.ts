@@ -21,7 +21,7 @@
  * const record = authenticationRecord({ event: 'peer_authenticated', peer, atMs: 0 })
  * const proof = await log.prove(await log.append(record))
  * const policy = { log: signer.key, witnesses: [], quorum: 0 }
- * console.log(verifyLogProof(proof, encodeAuditRecord(record), policy).ok)
+ * console.log(verifyLogProof(proof, encodeAuditRecord(record), policy).ok) // prints: true
  * ```
  */
 export { AuditLog, type AuditLogOptions } from './audit-log.ts'

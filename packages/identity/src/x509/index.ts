@@ -2,17 +2,18 @@
  * Decodes, verifies and issues X.509 certificates.
  *
  * ```ts
+ * // Needs: myelin ca init && myelin ca intermediate europe
+ * // Needs: myelin ca issue lab-7 --algorithm ed25519
+ * import { readFileSync } from 'node:fs'
  * import { systemClock } from 'myelin/base/system'
  * import { CertificateVerifier, decodePemChain } from 'myelin/identity/x509'
  *
- * export function whoIs(rootPem: string, chainPem: string): string {
- *   const anchors = decodePemChain(rootPem)
- *   const chain = decodePemChain(chainPem)
- *   if (!anchors.ok || !chain.ok) return 'not PEM'
- *   const verifier = new CertificateVerifier({ clock: systemClock, anchors: anchors.value })
- *   const verified = verifier.verify(chain.value)
- *   return verified.ok ? `${verified.value.agent}` : verified.fault
- * }
+ * const anchors = decodePemChain(readFileSync('.myelin-ca/root.pem', 'utf8'))
+ * const chain = decodePemChain(readFileSync('lab-7.pem', 'utf8'))
+ * if (!anchors.ok || !chain.ok) throw new Error('not PEM')
+ * const verifier = new CertificateVerifier({ clock: systemClock, anchors: anchors.value })
+ * const verified = verifier.verify(chain.value)
+ * console.log(verified.ok ? verified.value.agent : verified.fault) // prints: 12D3KooW…
  * ```
  */
 export {

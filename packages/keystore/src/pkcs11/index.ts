@@ -3,6 +3,7 @@
  * stay when they sign.
  *
  * ```ts
+ * // Needs: a SoftHSM token "authority", and its PIN in MYELIN_PIN
  * import { pkcs11Keys } from 'myelin/keystore/pkcs11'
  *
  * await using keys = await pkcs11Keys({
@@ -11,7 +12,8 @@
  *   pin: () => process.env.MYELIN_PIN ?? '',
  * })
  * const root = (await keys.open('root')) ?? (await keys.generate('root', 'ecdsa-p384'))
- * console.log(await root.sign(new TextEncoder().encode('what is signed')))
+ * const signature = await root.sign(new TextEncoder().encode('what is signed'))
+ * console.log(root.algorithm, signature.length, 'bytes') // prints: ecdsa-p384 … bytes
  * ```
  */
 export { type Pkcs11Options, pkcs11Keys } from './pkcs11-keys.ts'

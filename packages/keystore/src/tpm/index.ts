@@ -2,6 +2,7 @@
  * Keys that a TPM 2.0 has wrapped, and quotes about the software of its machine.
  *
  * ```ts
+ * // Fragment: it needs a TPM.
  * import { randomBytes } from 'node:crypto'
  * import { fileStore } from 'myelin/base/system'
  * import { tpmKeys, verifyQuote } from 'myelin/keystore/tpm'

@@ -2,6 +2,7 @@
  * Keeps keys in the transit engine of Vault or OpenBao, where they stay when they sign.
  *
  * ```ts
+ * // Fragment: it needs a Vault server.
  * import { vaultKeys } from 'myelin/keystore/vault'
  *
  * await using keys = await vaultKeys({

@@ -3,18 +3,21 @@
  * Both are thin: `comm.agent` and `fabric.agent` give access to everything else.
  *
  * ```ts
- * import { DiscoveryMethod, Encryption, MessageType, NeuralCommBuilder, Transport } from 'myelin/node/faces'
+ * import { Encryption, MessageType, NeuralCommBuilder, Transport } from 'myelin/node/faces'
  *
- * await using comm = await new NeuralCommBuilder()
- *   .transport(Transport.Tcp)
- *   .encryption(Encryption.ChaCha20Poly1305)
- *   .discovery(DiscoveryMethod.MDns)
- *   .maxConnections(1000)
- *   .build()
- * for await (const message of comm.messageStream()) {
- *   if (message.messageType === MessageType.StatusUpdate) console.log(message.payload)
+ * const builder = () =>
+ *   new NeuralCommBuilder().transport(Transport.Tcp).encryption(Encryption.ChaCha20Poly1305)
+ * await using alice = await builder().maxConnections(1000).build()
+ * await using bob = await builder().build()
+ * await bob.agent.join(await alice.agent.invite())
+ *
+ * const messages = alice.messageStream()
+ * const sent = bob.sendMessage(alice.agent.id, MessageType.StatusUpdate, { state: 'ready' })
+ * for await (const { messageType, payload } of messages) {
+ *   console.log(messageType, payload) // prints: status-update { state: 'ready' }
  *   break
  * }
+ * await sent
  * ```
  */
 export {

@@ -2,6 +2,7 @@
  * The audit log's disk and network: its file, its export as tiles, witnesses over HTTP.
  *
  * ```ts
+ * // Fragment: it needs the folder of `myelin audit export`, and the id of that agent.
  * import { checkLog } from 'myelin/guard/audit'
  * import { agentLogKey, openLog } from 'myelin/node/audit'
  * import { parseAgentId } from 'myelin/identity'

@@ -2,6 +2,7 @@
  * Checks what agents have decided on a claim, without taking part.
  *
  * ```ts
+ * // Fragment: it needs a proof that `myelin claim prove` has written.
  * import { readFileSync } from 'node:fs'
  * import { verifyClaim } from 'myelin/node/claims'
  *

@@ -3,6 +3,7 @@
  * program that only needs this starts faster and stays small.
  *
  * ```ts
+ * // Fragment: the package `myelin` does not export this entry.
  * import { connectControl, hostHome, joinRemotely } from '@myelin/node/control'
  *
  * await using desk = await joinRemotely(await connectControl(hostHome()), {

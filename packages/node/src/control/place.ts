@@ -3,6 +3,7 @@
  * nothing else.
  *
  * ```ts
+ * // Fragment: the package `myelin` does not export this entry.
  * import { controlSocket, hostHome } from '@myelin/node/control/place'
  *
  * console.log(controlSocket(hostHome()))

@@ -14,7 +14,8 @@
  *   store,
  *   router: epidemicRouter(),
  * })
- * console.log(node.usage.bundles)
+ * await node.send({ destination: 'dtn://gate/mail', payload: Uint8Array.of(1), lifetimeMs: 60_000 })
+ * console.log(node.usage.bundles, 'waiting') // prints: 1 waiting
  * ```
  */
 export type { AgentRadio, HeardAgent } from '../bitchat/agent-radio.ts'

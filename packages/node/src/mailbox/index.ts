@@ -6,7 +6,7 @@
  * import { MailDatabase } from 'myelin/node/mailbox'
  *
  * const store = MailDatabase.open('mail.db', { random: systemRandom })
- * console.log(store.unreadTypes())
+ * console.log(store.unreadTypes()) // prints: []
  * await store.close()
  * ```
  */

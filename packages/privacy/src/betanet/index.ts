@@ -10,7 +10,8 @@
  *
  * using key = Ed25519KeyPair.generate(systemRandom)
  * const record = encodeAlias(key, { sequence: 1n, expiresSeconds: 4_000_000_000 })
- * console.log(judgeAlias(record, { finality: { isFinalOnFilecoin: true }, nowMs: 1.8e12 })) // alias_not_final
+ * console.log(judgeAlias(record, { finality: { isFinalOnFilecoin: true }, nowMs: 1.8e12 }))
+ * // prints: alias_not_final
  * ```
  */
 export { findWork } from '../dark/work.ts'

@@ -10,7 +10,7 @@
  * const share = () => systemRandom.fill(new Uint8Array(32))
  * if (template !== undefined) {
  *   const hello = fillTemplate(template, { serverName: 'example.org', random: systemRandom, share })
- *   console.log(fingerprintOf(hello).ja4)
+ *   console.log(fingerprintOf(hello).ja4) // prints: t13d1516h2_8daaf6152771_…
  * }
  * ```
  */

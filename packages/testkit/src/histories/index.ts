@@ -12,6 +12,8 @@
  * ])
  * if (result.verdict === 'not_linearizable')
  *   console.log(drawHistory(register, result.operations).join('\n'))
+ * // prints: a: write 1…
+ * // prints: b: read → null…
  * ```
  */
 export {

@@ -5,7 +5,7 @@
  * import { websocketClient } from 'myelin/transport/browser'
  *
  * const transport = websocketClient()
- * console.log(transport.handles('/dns4/agent.example.org/tcp/443/tls/ws'))
+ * console.log(transport.handles('/dns4/agent.example.org/tcp/443/tls/ws')) // prints: true
  * ```
  *
  * A browser cannot stop its socket from receiving. So if a reader pauses, bytes pile up in memory,
