@@ -73,7 +73,8 @@ function* checkPurity(): Generator<string> {
     if (!existsSync(join(root, 'packages', name))) continue
     for (const path of globSync(`packages/${name}/src/**/*.ts`, { cwd: root })) {
       if (shellFiles.includes(path)) continue
-      const source = readFileSync(join(root, path), 'utf8')
+      // The samples in comments are programs of users, which may read files and clocks.
+      const source = readFileSync(join(root, path), 'utf8').replace(/^ \* .*$/gm, '')
       for (const match of source.matchAll(shellModules))
         yield `${path} imports ${match[1]}: take a port`
       if (/\bMath\.random\b/.test(source)) yield `${path} uses Math.random: take a Random`
