@@ -27,7 +27,7 @@ import { Shedding } from './messages/shedding.ts'
 import { Publisher } from './topics/publisher.ts'
 import { Subscriptions } from './topics/subscriptions.ts'
 
-/** Everything that an agent is made of. `createAgent` of @myelin/node provides it. */
+/** Everything that an agent is made of. `createAgent` of `myelin` provides it. */
 export interface FabricParts {
   readonly name: string
   readonly environment: SessionEnvironment

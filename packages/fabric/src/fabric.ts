@@ -87,7 +87,7 @@ export interface AboutHandler {
   readonly about: string
 }
 
-/** The implementation of `Agent`. Use `createAgent` of @myelin/node to make one. */
+/** The implementation of `Agent`. Use `createAgent` of `myelin` to make one. */
 export class Fabric implements Agent {
   readonly id: AgentId
   readonly name: string

@@ -1,6 +1,6 @@
 /**
  * The agent's API: messages, requests, streams and broadcasts, and the coordinator that gives tasks
- * to workers. `createAgent` of @myelin/node makes an agent.
+ * to workers. `createAgent` of `myelin` makes an agent.
  *
  * ```ts
  * import { createAgent } from 'myelin'

@@ -153,7 +153,7 @@ export class AgentMesh implements AsyncDisposable {
     for (const target of found) this.#membership.join(this.#parts.agent.fabric.resolve(target))
   }
 
-  /** Returns the known members and their states, signed by this agent. `openView` of @myelin/mesh reads it. */
+  /** Returns the known members and their states, signed by this agent. `openView` of `myelin/mesh` reads it. */
   async view(): Promise<Uint8Array> {
     const { agent, home, clock } = this.#parts
     const { incarnation } = this.#membership
