@@ -7,6 +7,8 @@ import { runTool } from '@myelin/testkit'
 
 const root = resolve(import.meta.dirname, '../../..')
 const quickly = ['--prefer-offline', '--no-audit', '--fetch-retries=0', '--fetch-timeout=10000']
+/** In a fresh clone, all types are built first. */
+const packMsMax = 300_000
 /** What npm says where no registry answers, or the cache lacks something meanwhile. */
 const isUnreachable = /\b(?:EAI_AGAIN|ECONNREFUSED|ECONNRESET|ENOTCACHED|ENOTFOUND|ETIMEDOUT)\b/
 
@@ -34,9 +36,7 @@ export async function installPackage(
   command = 'npm install ./myelin-0.1.0.tgz',
 ): Promise<string | undefined> {
   const environment = packageEnvironment
-  const packed = process.env.PACKED_PACKAGE
-  if (packed !== undefined) copyFileSync(packed, join(folder, basename(packed)))
-  else await pack(folder)
+  await packedPackage(folder)
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
   const [name = '', ...words] = command.split(' ')
   const installed = await runTool(name, [...words, ...quickly], { cwd: folder, environment })
@@ -46,8 +46,17 @@ export async function installPackage(
   return undefined
 }
 
-async function pack(folder: string): Promise<void> {
+/** Puts the tarball into the folder and resolves to its path: the one that PACKED_PACKAGE names, or else a new one. */
+export async function packedPackage(folder: string): Promise<string> {
+  const packed = process.env.PACKED_PACKAGE
+  if (packed !== undefined) {
+    const path = join(folder, basename(packed))
+    copyFileSync(packed, path)
+    return path
+  }
   const words = ['run', '-s', '--prefix', root, 'package', '--', '--pack-destination', folder]
-  const { code, stderr } = await runTool('npm', words, { environment: packageEnvironment })
+  const options = { environment: packageEnvironment, timeoutMs: packMsMax }
+  const { code, stdout, stderr } = await runTool('npm', words, options)
   assert.equal(code, 0, stderr)
+  return join(folder, stdout.trim().split('\n').at(-1) ?? '')
 }

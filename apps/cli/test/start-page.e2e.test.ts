@@ -1,4 +1,4 @@
-// docs/start.md and the first program of README.md as a new user follows them: in an empty folder, with the package and not the
+// docs/start.md as a new user follows it: in an empty folder, with the package and not the
 // checkout, each command as it is printed. Two machines that exist only here are in one network.
 
 import assert from 'node:assert/strict'
@@ -20,7 +20,6 @@ import { installPackage } from './package-folder.ts'
 
 const root = resolve(import.meta.dirname, '../../..')
 const page = readFileSync(join(root, 'docs/start.md'), 'utf8')
-const readme = readFileSync(join(root, 'README.md'), 'utf8')
 const folder = mkdtempSync(join(tmpdir(), 'myelin-start-'))
 after(() => rmSync(folder, { recursive: true, force: true }))
 
@@ -111,13 +110,6 @@ test('the page for beginners works as it is printed', {
     await desk.see('hello from carol')
   })
 
-  await t.test('the first program', async () => {
-    const [, name = '', code = ''] = /`(hello\.mjs)`:\n\n```ts\n(.*?)^```/ms.exec(readme) ?? []
-    writeFileSync(join(first, name), code)
-    assert.match(readme, /`node hello\.mjs`/)
-    assert.match(await desk.type('node hello.mjs'), /Hello, Bob!/)
-  })
-
   await t.test('programs', async () => {
     for (const [, name = '', code = ''] of page.matchAll(
       /`([\w.]+)`[^`]*:\n\n```\w+\n(.*?)^```/gms,
@@ -125,10 +117,6 @@ test('the page for beginners works as it is printed', {
       writeFileSync(join(first, name), code)
     for (const command of blocksOf('A program', 'sh')) await desk.type(command)
     for (const line of blocksOf('A program', 'text')) await desk.see(line)
-    const vote = `${readFileSync(join(first, 'vote.ts'), 'utf8')}\nconsole.log('vote works')\n`
-    writeFileSync(join(first, 'vote.ts'), vote)
-    await desk.type('node vote.ts')
-    await desk.see('vote works')
   })
 
   await t.test('a service', async () => {

@@ -1,0 +1,27 @@
+// The samples that need more than the package: optional packages, servers, PyTorch, a compiler, or a few seconds.
+
+import { after, test } from 'node:test'
+import { skipWithoutTool } from '@myelin/testkit'
+import { compile, compilers } from './samples/compilers.ts'
+import { Installation } from './samples/installation.ts'
+import { readPages } from './samples/pages.ts'
+import { isHeavy, isProgram, runSample, skipOf } from './samples/programs.ts'
+import { samplesOf } from './samples/sample.ts'
+
+const samples = readPages().flatMap(samplesOf)
+const installation = await Installation.open({ hasOptional: true })
+after(() => installation[Symbol.asyncDispose]())
+
+for (const sample of samples) {
+  const compiler = compilers[sample.tag]
+  if (compiler !== undefined)
+    test(
+      `the sample at ${sample.place} compiles`,
+      { skip: skipWithoutTool(compiler.program) },
+      () => compile(sample, compiler, installation.folder),
+    )
+  else if (isProgram(sample) && isHeavy(sample))
+    test(`the sample at ${sample.place} does what its page says`, { skip: skipOf(sample) }, () =>
+      runSample(sample, installation, samples),
+    )
+}

@@ -1,0 +1,43 @@
+// Every sample of the pages, as a user runs it: with the packed package, outside the checkout. samples/sample.ts says how a page
+// states what a sample prints. Those that need more than the package run in samples-heavy.e2e.test.ts.
+
+import assert from 'node:assert/strict'
+import { after, test } from 'node:test'
+import { Installation } from './samples/installation.ts'
+import { blocksOf, readPages } from './samples/pages.ts'
+import { isHeavy, isProgram, runSample, skipOf } from './samples/programs.ts'
+import { faultsOfBlock, faultsOfSample } from './samples/rules.ts'
+import { samplesOf } from './samples/sample.ts'
+import { checkTypes } from './samples/type-check.ts'
+
+const pages = readPages()
+const samples = pages.flatMap(samplesOf)
+const installation = await Installation.open({ hasOptional: false })
+const typeFaults = await checkTypes(samples, installation).catch(async (error: unknown) => {
+  await installation[Symbol.asyncDispose]()
+  throw error
+})
+after(() => installation[Symbol.asyncDispose]())
+
+test('every block of the pages is a sample or has a known kind of text', () => {
+  assert.ok(samples.some(({ page }) => page === 'README.md'))
+  const faults = pages
+    .flatMap(blocksOf)
+    .flatMap((block) =>
+      [...faultsOfBlock(block)].map((one) => `${block.page}:${block.line}: ${one}`),
+    )
+  assert.deepEqual(faults, [])
+})
+
+for (const sample of samples) {
+  const isRunHere = isProgram(sample) && !isHeavy(sample)
+  const claim = isRunHere && !sample.isFragment ? 'prints what its page says' : 'is well-formed'
+  test(`the sample at ${sample.place} ${claim}`, async (t) => {
+    const faults = [...faultsOfSample(sample), ...(typeFaults.get(sample) ?? [])]
+    assert.ok(faults.length === 0, faults.join('\n'))
+    if (!isRunHere) return
+    const reason = skipOf(sample)
+    if (reason) t.skip(reason)
+    else await runSample(sample, installation, samples)
+  })
+}

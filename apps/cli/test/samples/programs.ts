@@ -1,0 +1,85 @@
+// Runs a sample as a process of its own, and compares its output with its page.
+
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { stripTypeScriptTypes } from 'node:module'
+import { join } from 'node:path'
+import { type Installation, nodeWords, skipWithoutOwnNetwork } from './installation.ts'
+import { isProgramName, needOf } from './needs.ts'
+import { hasSlowModules, importsScript, python, skipWithoutPython } from './python.ts'
+import { isRun, isStatedOutput, type Sample } from './sample.ts'
+import { type Printed, Terminal } from './terminal.ts'
+
+/** What announces itself in the local network, or listens on all interfaces. */
+const usesLocalNetwork =
+  /\binMesh\b|mdns|'lan'|mesh=True|\/ip4\/2[23]\d\.|\bTraining\(|myelin swarm/i
+
+/** Whether there is more to do than to check the types. Of a fragment in Python, the imports are run. */
+export function isProgram({ tag, isFragment }: Sample): boolean {
+  return isRun[tag] && (!isFragment || tag === 'python')
+}
+
+export function isHeavy(sample: Sample): boolean {
+  return sample.needs.length > 0 || (sample.tag === 'python' && hasSlowModules(sample))
+}
+
+export function skipOf(sample: Sample): string | false {
+  const reasons = [
+    process.platform === 'win32' && 'needs Linux or macOS',
+    sample.tag === 'python' && skipWithoutPython(sample),
+    !sample.isFragment && usesLocalNetwork.test(sample.code) && skipWithoutOwnNetwork,
+    ...sample.needs.map((need) => needOf(need)?.skip()),
+  ]
+  return reasons.find(Boolean) || false
+}
+
+/** `samples` are those among which it may need another. */
+export async function runSample(
+  sample: Sample,
+  installation: Installation,
+  samples: readonly Sample[],
+): Promise<void> {
+  await using terminal = new Terminal(installation)
+  for (const need of sample.needs) {
+    const other = samples.find(({ page, file }) => page === sample.page && file === need)
+    const provided = isProgramName(need)
+      ? other && start(other, terminal)
+      : needOf(need)?.provide(terminal)
+    await (provided ?? assert.fail(`${sample.place} needs "${need}", which is not known`))
+  }
+  await start(sample, terminal)
+}
+
+async function start(sample: Sample, terminal: Terminal): Promise<void> {
+  const isStated = ({ stdout }: Printed): boolean => isStatedOutput(sample, stdout)
+  const printed = await terminal.run(
+    save(sample, terminal),
+    sample.isService ? isStated : undefined,
+  )
+  if (sample.isFragment) return
+  const stated = sample.output.join('\n')
+  assert.ok(isStated(printed), `it printed\n${printed.stdout}\nbut the page says\n${stated}`)
+  assert.equal(printed.stderr, '', `it complained:\n${printed.stderr}`)
+}
+
+/** Returns the command that runs the file. Its lines have the numbers that they have in the page. */
+function save(sample: Sample, { folder }: Terminal): string[] {
+  const name = sample.file ?? (sample.tag === 'python' ? 'sample.py' : 'sample.mjs')
+  const code = '\n'.repeat(sample.line) + sample.code
+  // Each process would load the module that strips types again. Under a name of its own, a sample is run as it is.
+  const isStripped = sample.tag === 'ts' && sample.file === undefined
+  writeFileSync(join(folder, name), isStripped ? stripTypes(code) : code)
+  if (sample.tag !== 'python') return [...nodeWords, name]
+  return sample.isFragment ? [python, '-c', importsScript, name] : [python, name]
+}
+
+/** This is how Node runs TypeScript. Only the function is called experimental, and passing tests print nothing. */
+function stripTypes(code: string): string {
+  const { emitWarning } = process
+  process.emitWarning = () => {}
+  try {
+    return stripTypeScriptTypes(code)
+  } finally {
+    process.emitWarning = emitWarning
+  }
+}

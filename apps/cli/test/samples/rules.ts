@@ -1,0 +1,104 @@
+// What can be told about a sample by reading it.
+
+import { globSync, readFileSync } from 'node:fs'
+import { basename, dirname, join, posix } from 'node:path'
+import { isKnownNeed } from './needs.ts'
+import { type Block, root } from './pages.ts'
+import { isRun, type Sample, scriptOf } from './sample.ts'
+
+interface Manifest {
+  readonly name: string
+  readonly exports: Readonly<Record<string, { '@myelin/source': string; types: string }>>
+}
+
+/** An entry of a workspace, such as `@myelin/guard/audit`. */
+export interface Entry {
+  readonly isShipped: boolean
+  /** Where its declarations lie in the package, which has those of all entries. */
+  readonly types: string
+}
+
+const dataTags = ['', 'dockerfile', 'ini', 'json', 'mermaid', 'nginx', 'sh', 'text', 'toml']
+const { exports: shipped } = readManifest('package.json')
+
+export const entries: ReadonlyMap<string, Entry> = readEntries()
+
+/** A block that is no sample must not hide one. */
+export function* faultsOfBlock({ tag, code }: Block): Generator<string> {
+  if (Object.hasOwn(isRun, tag)) return
+  if (!dataTags.includes(tag)) yield `"${tag}" is no known language`
+  else if (tag !== 'sh' && /^(?:import \S|from \S+ import )/m.test(code))
+    yield 'the block has code: name its language'
+}
+
+export function* faultsOfSample(sample: Sample): Generator<string> {
+  yield* faultsOfMarkers(sample)
+  if (!isRun[sample.tag] && sample.tag !== 'html') return
+  const code = scriptOf(sample).replace(/(?:^| )(?:\/\/|#) .*$/gm, '')
+  if (sample.tag !== 'python') yield* faultsOfImports(sample, code)
+  yield* faultsOfFunctions(code)
+  if (sample.isFragment || sample.tag === 'html') return
+  if (!sample.output.some((line) => /[^\s…]/.test(line)))
+    yield 'the page does not say what the program prints: add a comment "prints: …"'
+  const fixed = /\b0\.0\.0\.0\b|\blisten\b.*\/(?:tcp|udp)\/[1-9]|\bport: [1-9]|\.listen\([1-9]/i
+  if (fixed.test(code)) yield 'a program listens on 127.0.0.1 and port 0, or it is a fragment'
+}
+
+function* faultsOfMarkers(sample: Sample): Generator<string> {
+  const known = /^(?:Fragment: \S|Needs: \S|prints: |Runs until you stop it\.$)/
+  const similar = /^(?:\w+:|fragment\b|needs\b|prints\b|runs until\b)/i
+  for (const [, text = ''] of sample.code.matchAll(/(?:^| )(?:\/\/|#) (.*)$/gm)) {
+    if (similar.test(text) && !known.test(text)) yield `"${text}" is no known marker`
+    if (text.startsWith('Fragment: ') && !sample.isFragment) yield '"Fragment:" is the first line'
+  }
+  for (const need of sample.needs) if (!isKnownNeed(need)) yield `"${need}" is no known need`
+  if (sample.isFragment && sample.output.length > 0) yield 'no test sees what a fragment prints'
+}
+
+/** Only a fragment about an entry that the package lacks, in that workspace, uses the names of the repository. */
+function* faultsOfImports({ page, isFragment }: Sample, code: string): Generator<string> {
+  const found = code.matchAll(/\b(?:from|import)\s*\(?['"](@?myelin\b[^'"]*)['"]/g)
+  const names = [...found].map(([, name = '']) => name)
+  if (names.length === 0) yield 'the sample imports nothing of "myelin"'
+  const isInternal =
+    isFragment &&
+    page.startsWith('packages/') &&
+    names.some((name) => entries.get(name)?.isShipped === false)
+  for (const name of names)
+    if (!(isInternal ? entries.has(name) : Object.hasOwn(shipped, name.replace(/^myelin/, '.'))))
+      yield `the package "myelin" has no entry "${name}"`
+}
+
+/** A decorator of Python uses the function below it. */
+function* faultsOfFunctions(code: string): Generator<string> {
+  const definitions = [
+    /\bfunction\*? (\w+)/g,
+    /\b(?:const|let) (\w+)(?:: [^=\n]+)? = (?:async )?(?:function\b|(?:\([^()]*\)(?:: [^=\n]+)?|\w+) =>)/g,
+    /(?<!^ *@.*\n)^ *(?:async )?def (?!__)(\w+)/gm,
+  ]
+  for (const [, name] of definitions.flatMap((definition) => [...code.matchAll(definition)])) {
+    const uses = code.match(new RegExp(`(?<![\\w.'"/-])${name}\\b(?!['"/:-])`, 'g')) ?? []
+    if (new RegExp(`\\b${name}\\.(?:name|__name__)\\b|\\b(?:typeof|void) ${name}\\b`).test(code))
+      yield `the function ${name} is only named: call it`
+    else if (uses.length < 2) yield `the function ${name} is never used`
+  }
+}
+
+function readEntries(): Map<string, Entry> {
+  const sources = Object.values(shipped).map((places) => posix.join(places['@myelin/source']))
+  const found = new Map<string, Entry>()
+  for (const path of globSync('packages/*/package.json', { cwd: root })) {
+    const { name, exports } = readManifest(path)
+    const folder = basename(dirname(path))
+    for (const [key, places] of Object.entries(exports))
+      found.set(posix.join(name, key), {
+        isShipped: sources.includes(posix.join('packages', folder, places['@myelin/source'])),
+        types: places.types.replace('./dist', folder),
+      })
+  }
+  return found
+}
+
+function readManifest(path: string): Manifest {
+  return JSON.parse(readFileSync(join(root, path), 'utf8')) as Manifest
+}

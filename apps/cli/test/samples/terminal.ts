@@ -1,0 +1,77 @@
+// Where one sample runs: an empty folder and an empty home. What was started here ends with it.
+
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { mkdirSync, mkdtempSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Installation } from './installation.ts'
+
+/** Only a program that hangs takes this long. */
+const programMsMax = 150_000
+
+export interface Printed {
+  stdout: string
+  stderr: string
+}
+
+export class Terminal implements AsyncDisposable {
+  readonly folder: string
+  readonly environment: Record<string, string>
+  readonly #installation: Installation
+  readonly #started = new AsyncDisposableStack()
+
+  constructor(installation: Installation) {
+    const place = mkdtempSync(join(installation.folder, 's'))
+    const home = join(place, 'home')
+    this.folder = join(place, 'own')
+    for (const folder of [home, this.folder]) mkdirSync(folder)
+    this.environment = { ...installation.environment, HOME: home, TMPDIR: place }
+    this.#installation = installation
+  }
+
+  /** Resolves when the program has ended with 0. With `isReady`, it has to go on instead, and this resolves when that holds. */
+  run(words: readonly string[], isReady?: (printed: Printed) => boolean): Promise<Printed> {
+    const [program = '', ...rest] = this.#installation.inNetwork(words)
+    const child = spawn(program, rest, {
+      cwd: this.folder,
+      env: this.environment,
+      stdio: ['ignore', 'pipe', 'pipe'],
+      detached: true,
+    })
+    const printed: Printed = { stdout: '', stderr: '' }
+    const { promise, resolve, reject } = Promise.withResolvers<Printed>()
+    for (const name of ['stdout', 'stderr'] as const)
+      child[name].setEncoding('utf8').on('data', (text: string) => {
+        printed[name] += text
+        if (isReady?.(printed)) resolve(printed)
+      })
+    const timer = setTimeout(() => killGroup(child.pid), programMsMax)
+    const closed = new Promise<void>((done) => {
+      child.on('error', reject).on('close', (code) => {
+        clearTimeout(timer)
+        done()
+        if (code === 0 && isReady === undefined) return resolve(printed)
+        const end = code === null ? 'did not end by itself' : `ended with ${code}`
+        reject(new Error(`${words.at(-1)} ${end}:\n${printed.stdout}${printed.stderr}`))
+      })
+    })
+    this.#started.defer(async () => {
+      killGroup(child.pid)
+      await closed
+    })
+    return promise
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#started.disposeAsync()
+  }
+}
+
+/** A program in Python has started agents, which are in its group. */
+function killGroup(pid: number | undefined): void {
+  try {
+    if (pid !== undefined) process.kill(-pid, 'SIGKILL')
+  } catch (error) {
+    assert.match(String((error as { code?: string }).code), /^(?:EPERM|ESRCH)$/)
+  }
+}
