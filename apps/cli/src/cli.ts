@@ -93,7 +93,7 @@ async function dispatchGroup(words: readonly string[], context: CommandContext):
  * Moves options that stand before the command: `--version` and `--help` become commands, and
  * `--json` moves behind.
  */
-function normalise(words: readonly string[]): readonly string[] {
+export function normalise(words: readonly string[]): readonly string[] {
   const [first, ...rest] = words
   if (first === '--version' || first === '-V') return ['version', ...rest]
   if (first === '--help' || first === '-h') return ['help', ...rest]

@@ -1,0 +1,10 @@
+// Every line of the pages that calls `myelin` is one that the command accepts.
+
+import { test } from 'node:test'
+import { callsOf, parseCall } from './samples/command-lines.ts'
+import { readPages } from './samples/pages.ts'
+
+for (const page of readPages())
+  for (const call of callsOf(page))
+    test(`the command accepts ${page.path}:${call.line}: myelin ${call.words.join(' ')}`, () =>
+      parseCall(call))
