@@ -2,14 +2,14 @@
 // or host of one machine in any tracked file, a resolved registry address in the lock file, a
 // package without a README, a link to a file or heading that is not there, words that hide who
 // acts, an error code or a number of the protocol that its reference lacks, a settings table or a
-// table of controls that is out of date, a threat without a test, a cited test that is not there,
-// or a TypeScript block that does not compile. Blocks are compiled as they stand, one module each.
+// table of controls that is out of date, a threat without a test, or a cited test that is not there.
+// The samples and command lines of the pages have tests: apps/cli/test/samples.e2e.test.ts.
 //
 //   node scripts/check-docs.ts            checks
 //   node scripts/check-docs.ts --write    brings the settings table up to date first
 
 import { execFileSync } from 'node:child_process'
-import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, globSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { headingsOf } from './docs/headings.ts'
 import { layerDiagram } from './docs/layer-diagram.ts'
@@ -46,13 +46,10 @@ const faults = [
   ...checkCitations(),
   ...checkWording(writtenPages.filter((page) => page !== 'CHANGELOG.md')),
   ...checkThreats(),
-  ...checkBlocks(),
 ]
 for (const fault of faults) console.error(`docs: ${fault}`)
 if (faults.length > 0) process.exit(1)
-console.log(
-  'docs: blocks compile, links lead somewhere, the references are complete, threats have tests',
-)
+console.log('docs: links lead somewhere, the references are complete, threats have tests')
 
 function* checkTracked(): Generator<string> {
   const paths = execFileSync('git', ['ls-files', '-co', '--exclude-standard'], { encoding: 'utf8' })
@@ -216,45 +213,4 @@ function testTitles(path: string): Set<string> {
   const source = existsSync(path) ? readFileSync(path, 'utf8') : ''
   const calls = source.matchAll(/^ *(?:refused|suite|test)\(\s*(['"`])(.+?)\1,/gm)
   return new Set([...calls].map(([, , title = '']) => title.replace(/\$\{.*?\}/g, '…')))
-}
-
-function* checkBlocks(): Generator<string> {
-  const folder = join(root, 'dist', 'doc-blocks')
-  rmSync(folder, { recursive: true, force: true })
-  mkdirSync(folder, { recursive: true })
-  const origins = new Map<string, string>()
-  for (const path of [...writtenPages, ...globSync('packages/*/src/index.ts')]) {
-    const text = readFileSync(path, 'utf8').replace(/^ \* ?/gm, '')
-    let index = 0
-    for (const [, block] of text.matchAll(/^```ts\n([\s\S]*?)^```/gm)) {
-      const name = `block-${origins.size}.ts`
-      index += 1
-      origins.set(name, `${path}, block ${index}`)
-      writeFileSync(join(folder, name), `${block}\nexport {}\n`)
-    }
-  }
-  writeFileSync(
-    join(folder, 'tsconfig.json'),
-    JSON.stringify({
-      extends: '../../tsconfig.base.json',
-      compilerOptions: {
-        noEmit: true,
-        composite: false,
-        noUnusedLocals: false,
-        noUnusedParameters: false,
-      },
-      include: ['*.ts'],
-    }),
-  )
-  if (origins.size === 0) return
-  try {
-    const compiler = join(root, 'node_modules', '.bin', 'tsc')
-    execFileSync(compiler, ['-p', folder], {
-      encoding: 'utf8',
-      shell: process.platform === 'win32',
-    })
-  } catch (error) {
-    const output = String((error as { stdout?: string }).stdout ?? error)
-    yield output.replace(/block-\d+\.ts/g, (name) => origins.get(name) ?? name)
-  }
 }
