@@ -33,6 +33,7 @@ const pages = [
 /** Those without what `npm run api` writes: its text and its examples are those of the sources. */
 const writtenPages = pages.filter((page) => !page.startsWith(join('docs/reference/api/')))
 
+const printed = printTables()
 const faults = [
   ...checkTracked(),
   ...checkReadmes(),
@@ -40,8 +41,8 @@ const faults = [
   ...checkComments(),
   ...checkErrors(),
   ...checkProtocolNumbers(),
-  ...checkSettings(),
-  ...checkCompliance(),
+  ...checkSettings(printed.settings),
+  ...checkCompliance(printed.compliance),
   ...checkLayerDiagram(),
   ...checkCitations(),
   ...checkWording(writtenPages.filter((page) => page !== 'CHANGELOG.md')),
@@ -140,14 +141,17 @@ function wireNumbers(source: string): { readonly code: string; readonly number: 
   return [...entries].map(([, code = '', number]) => ({ code, number: Number(number) }))
 }
 
-/** The settings table is printed by the code; a process of its own, so that it is always the sources' table. */
-function* checkSettings(): Generator<string> {
-  const script = `process.stdout.write((await import('@myelin/node')).settingsTable())`
-  const table = execFileSync(
-    process.execPath,
-    ['--conditions=@myelin/source', '--input-type=module', '--eval', script],
-    { encoding: 'utf8' },
-  )
+/** A process of its own prints them, so that they are always those of the sources. It loads only the two modules. */
+function printTables(): { readonly settings: string; readonly compliance: string } {
+  const script = `
+    import { complianceTables } from './packages/node/src/compliance/compliance-page.ts'
+    import { settingsTable } from './packages/node/src/configuration/config-reference.ts'
+    console.log(JSON.stringify({ settings: settingsTable(), compliance: complianceTables() }))`
+  const words = ['--conditions=@myelin/source', '--input-type=module', '--eval', script]
+  return JSON.parse(execFileSync(process.execPath, words, { encoding: 'utf8' }))
+}
+
+function* checkSettings(table: string): Generator<string> {
   const page = readFileSync(settingsPage, 'utf8')
   const current = page.replace(/^\| setting \|(?:.*\n)(?:\|.*\n)*/m, () => table)
   if (page === current) return
@@ -156,13 +160,7 @@ function* checkSettings(): Generator<string> {
 }
 
 /** What stands behind the mark is written by the code, so that page and exported evidence say the same. */
-function* checkCompliance(): Generator<string> {
-  const script = `process.stdout.write((await import('@myelin/node')).complianceTables())`
-  const tables = execFileSync(
-    process.execPath,
-    ['--conditions=@myelin/source', '--input-type=module', '--eval', script],
-    { encoding: 'utf8' },
-  )
+function* checkCompliance(tables: string): Generator<string> {
   const page = readFileSync(compliancePage, 'utf8')
   const mark = '<!-- written by scripts/check-docs.ts -->\n'
   const current = `${page.slice(0, page.indexOf(mark))}${mark}\n${tables}`

@@ -2,7 +2,16 @@
 
 import { readFileSync } from 'node:fs'
 
+/** Thousands of links lead to the same few pages. */
+const known = new Map<string, ReadonlySet<string>>()
+
 export function headingsOf(page: string): ReadonlySet<string> {
+  const anchors = known.get(page) ?? readHeadings(page)
+  known.set(page, anchors)
+  return anchors
+}
+
+function readHeadings(page: string): Set<string> {
   const anchors = new Set<string>()
   const text = readFileSync(page, 'utf8').replace(/^```[\s\S]*?^```/gm, '')
   for (const [, heading = ''] of text.matchAll(/^#{1,6} (.+)$/gm)) addAnchor(anchors, heading)
