@@ -11,8 +11,7 @@ import { isRun, isStatedOutput, type Sample } from './sample.ts'
 import { type Printed, Terminal } from './terminal.ts'
 
 /** What announces itself in the local network, or listens on all interfaces. */
-const usesLocalNetwork =
-  /\binMesh\b|mdns|'lan'|mesh=True|\/ip4\/2[23]\d\.|\bTraining\(|myelin swarm/i
+const usesLocalNetwork = /\binMesh\b|mdns|'lan'|mesh=True|\/ip4\/2[23]\d\.|myelin swarm/i
 
 /** Whether there is more to do than to check the types. Of a fragment in Python, the imports are run. */
 export function isProgram({ tag, isFragment }: Sample): boolean {
