@@ -46,6 +46,7 @@ const fromDebian: readonly Server[] = [
   { package: 'tor', program: 'tor', for: 'the names of dark domains' },
   { package: 'strace', program: 'strace', for: 'disks that fail' },
   { package: 'fish', program: 'fish', for: 'completion' },
+  { package: 'iproute2', program: 'ip', for: 'networks of their own' },
   { package: 'zsh', program: 'zsh', for: 'completion' },
   {
     package: 'python3-prometheus-client',

@@ -6,7 +6,7 @@ import { parseArgs } from 'node:util'
 import { type Batch, limitsMs, runBatch } from './test/batch.ts'
 import { Child, stopChildren } from './test/child.ts'
 import { Pace, Watchdog } from './test/pace.ts'
-import { batchMs, type Plan, planTests, type Tier, UsageError } from './test/plan.ts'
+import { expectedMsOf, type Plan, planTests, type Tier, UsageError } from './test/plan.ts'
 import { type Job, runJobs } from './test/pool.ts'
 import { forgetRuns, keepRun } from './test/proofs.ts'
 import { Report } from './test/report.ts'
@@ -60,8 +60,11 @@ function readCommandLine() {
       if (!/^[1-9]\d{0,8}$/.test(values[name]))
         throw new UsageError(`--${name} takes a whole number from 1`)
     const tier: Tier = (['lab', 'rest', 'full'] as const).find((name) => values[name]) ?? 'quick'
-    const plan: Plan = values.checks ? { batches: [], leftOut: [] } : planTests(tier, words)
-    return { values, tier, words, workers: Number(values.workers), plan }
+    const workers = Number(values.workers)
+    const plan: Plan = values.checks
+      ? { batches: [], leftOut: [] }
+      : planTests(tier, words, workers)
+    return { values, tier, words, workers, plan }
   } catch (error) {
     if (error instanceof UsageError) exit(error.message, 2)
     if (String(Reflect.get(Object(error), 'code')).startsWith('ERR_PARSE_ARGS'))
@@ -106,7 +109,7 @@ function stepJob([name, { command, needs = [], expectedMs }]: readonly [string, 
 function batchJob(batch: Batch): Job {
   const [first = '', ...others] = batch.files
   const name = basename(first, '.test.ts') + (others.length > 0 ? ` +${others.length}` : '')
-  const expectedMs = batchMs(batch)
+  const expectedMs = expectedMsOf(batch)
   return job({ name, needs: needsOf(batch), expectedMs }, async () => {
     const beganMs = performance.now()
     await runBatch(batch, { pace, listener: report })

@@ -52,7 +52,10 @@ function expected(steps: string): string[] {
   return found
 }
 
-test('the agent follows every scenario', { skip: skipWithout(folder) }, async () => {
+test('the agent follows every scenario', {
+  tags: ['slow'],
+  skip: skipWithout(folder),
+}, async () => {
   await using agent = await openScenarios(0)
   const scenarios = readScenarios()
   assert.equal(scenarios.length, 16)

@@ -3,7 +3,10 @@ import { test } from 'node:test'
 import { inChromium, openBrowser } from '../../packages/browser/test/browser-scene.ts'
 import { trainWithTabs } from './swarm.ts'
 
-test('two tabs and a local agent train one network, each round together', inChromium, async (t) => {
+test('two tabs and a local agent train one network, each round together', {
+  ...inChromium,
+  tags: ['slow'],
+}, async (t) => {
   const browser = await openBrowser(t)
   const workers = new Set<string>()
   const updates: number[] = []

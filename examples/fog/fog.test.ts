@@ -4,7 +4,9 @@ import { verifies } from '@myelin/testkit'
 import { evening } from './city.ts'
 
 for (const topology of ['hierarchical', 'star', 'mesh', 'hybrid'] as const) {
-  test(`${topology}: the cloud hears all quarters, and phones that nobody can call hear each other`, async () => {
+  test(`${topology}: the cloud hears all quarters, and phones that nobody can call hear each other`, {
+    tags: ['slow'],
+  }, async () => {
     verifies('R256')
     const { noise, far } = await evening(topology)
     assert.deepEqual(Object.fromEntries(noise), {

@@ -75,7 +75,9 @@ streamTransportCompliance(
   { test, name: 'a third-party transport' },
 )
 
-test('two agents talk over the standard streams of a process that one of them started', async (t) => {
+test('two agents talk over the standard streams of a process that one of them started', {
+  tags: ['slow'],
+}, async (t) => {
   const home = mkdtempSync(join(tmpdir(), 'myelin-command-'))
   t.after(() => rmSync(home, { recursive: true }))
   const remote = (await openHome({ path: home, random: systemRandom })).keys.agent

@@ -9,6 +9,7 @@ export function citedRows(source: string): ReadonlySet<string> {
 /** Whether it imports more than what reading files takes. A test that only reads them passes whatever the code does. */
 export function runsProduct(source: string): boolean {
   const imports = [...source.matchAll(/^import (?!type )([^']*)from '([^']+)'/gm)]
+  if (/\bawait import\(/.test(source)) return true
   return imports.some(([, names = '', from = '']) =>
     from === '@myelin/testkit'
       ? /\b(?!verifies\b|type\b|skipWithout\b|sharedPath\b)\w+/.test(names)

@@ -8,7 +8,9 @@ import { type Job, runJobs } from './pool.ts'
 import { featurePaths, lab, testFiles } from './tiers.ts'
 
 const partsOf = (tier: Tier, ...words: string[]) =>
-  planTests(tier, words).batches.flatMap(({ files, part }) => files.map((file) => ({ file, part })))
+  planTests(tier, words, 2).batches.flatMap(({ files, part }) =>
+    files.map((file) => ({ file, part })),
+  )
 
 test('quick, rest and lab run every test file of the repository, each test once', () => {
   const exclude = (path: string) => /^(?:node_modules|dist|target)$/.test(basename(path))
@@ -42,7 +44,7 @@ test('a word finds the tests of a feature in every package, and says what it lea
   for (const file of ['packages/vault/test/liars.test.ts', 'packages/node/test/vault.e2e.test.ts'])
     assert.ok(files.includes(file), file)
   assert.ok(files.every((file) => file.includes('vault')))
-  const { leftOut } = planTests('quick', ['node'])
+  const { leftOut } = planTests('quick', ['node'], 2)
   const chosen = partsOf('quick', 'node').map(({ file }) => file)
   assert.ok(leftOut.length > 0)
   assert.deepEqual(

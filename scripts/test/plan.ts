@@ -3,6 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { relative } from 'node:path'
 import type { Batch, Part } from './batch.ts'
+import { buildsFor } from './steps.ts'
 import { featurePaths, isApart, isInLab, isQuick, lab, testFiles } from './tiers.ts'
 import { expectedMs } from './times.ts'
 
@@ -20,10 +21,13 @@ export class UsageError extends Error {}
 
 /** Of all workers together, for `npm test -- WORD`. */
 const wordMsMax = 50_000
-const batchMsMax = 10_000
-const processStartMs = 300
+const batchMs = { least: 5_000, most: 40_000 } as const
+/** With fewer, one worker would be left with the last of them for long. */
+const batchesPerWorker = 5
+const sharingMsMax = 5_000
+const processStartMs = 1_000
 
-export function planTests(tier: Tier, words: readonly string[]): Plan {
+export function planTests(tier: Tier, words: readonly string[], workers: number): Plan {
   const named = words.filter((word) => word.endsWith('.ts')).map(namedFile)
   const topics = words.filter((word) => !word.endsWith('.ts'))
   const ofTier = testFiles().filter((file) => isInLab(file) === (tier === 'lab'))
@@ -38,16 +42,17 @@ export function planTests(tier: Tier, words: readonly string[]): Plan {
     else if (tier === 'rest' && hasSlowTests(file)) parts.set(file, 'slow')
     else if (tier === 'quick' && isQuick(file)) parts.set(file, 'quick')
   }
-  if (tier !== 'quick' || topics.length === 0) return { batches: batchesOf(parts), leftOut: [] }
+  if (tier !== 'quick' || topics.length === 0)
+    return { batches: batchesOf(parts, workers), leftOut: [] }
   fillUp(parts, matching)
   const leftOut = [...matching].filter((file) => parts.get(file) !== 'all')
   return {
-    batches: batchesOf(parts),
+    batches: batchesOf(parts, workers),
     leftOut: leftOut.filter((file) => !parts.has(file) || hasSlowTests(file)),
   }
 }
 
-export function batchMs({ files, part }: Batch): number {
+export function expectedMsOf({ files, part }: Batch): number {
   return files.reduce((sum, file) => sum + expectedMs(file, part), processStartMs)
 }
 
@@ -97,20 +102,31 @@ function fillUp(parts: Map<string, Part>, files: ReadonlySet<string>): void {
   }
 }
 
-/** Files in memory share a process with their neighbours, since loading their modules takes longer than most of them. */
-function batchesOf(parts: ReadonlyMap<string, Part>): readonly Batch[] {
+/**
+ * Files share a process with their neighbours, since loading their modules takes longer than most of them. Those with sockets do
+ * so only in the quick tier, and only if they are short.
+ */
+function batchesOf(parts: ReadonlyMap<string, Part>, workers: number): readonly Batch[] {
+  const isAlone = (file: string, part: Part): boolean =>
+    isInLab(file) ||
+    buildsFor(file).includes('package') ||
+    (isApart(file) && (part !== 'quick' || expectedMs(file, part) > sharingMsMax))
+  const allMs = [...parts].reduce((ms, [file, part]) => ms + expectedMs(file, part), 0)
+  const shareMs = Math.max(
+    batchMs.least,
+    Math.min(batchMs.most, allMs / workers / batchesPerWorker),
+  )
   const batches: Batch[] = []
   const filling = new Map<Part, Batch & { readonly files: string[] }>()
   for (const [file, part] of [...parts].sort()) {
-    const isAlone = isApart(file) || isInLab(file)
-    const open = isAlone ? undefined : filling.get(part)
-    if (open !== undefined && batchMs(open) + expectedMs(file, part) <= batchMsMax) {
+    const open = isAlone(file, part) ? undefined : filling.get(part)
+    if (open !== undefined && expectedMsOf(open) + expectedMs(file, part) <= shareMs) {
       open.files.push(file)
       continue
     }
     const batch = { files: [file], part, isLong: isInLab(file) }
     batches.push(batch)
-    if (!isAlone) filling.set(part, batch)
+    if (!isAlone(file, part)) filling.set(part, batch)
   }
   return batches
 }

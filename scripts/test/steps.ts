@@ -23,8 +23,8 @@ export const builtPaths = {
 } as const
 
 export const checks: Readonly<Record<string, Step>> = {
-  types: { command: [node, programOf('typescript', 'tsc'), '-b'], expectedMs: 20_000 },
-  lint: { command: [node, programOf('@biomejs/biome', 'biome'), 'check'], expectedMs: 9_000 },
+  types: { command: [node, programOf('typescript', 'tsc'), '-b', '--checkers', '1'], expectedMs: 30_000 },
+  lint: { command: [node, programOf('@biomejs/biome', 'biome'), 'check'], expectedMs: 15_000 },
   layers: { command: [node, 'scripts/check-layers.ts'], expectedMs: 300 },
   circles: { command: [node, 'scripts/check-circles.ts'], expectedMs: 500 },
   requirements: { command: [node, 'scripts/check-requirements.ts'], expectedMs: 300 },

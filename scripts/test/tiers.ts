@@ -3,11 +3,62 @@
 
 import { globSync } from 'node:fs'
 
-/** One end-to-end path for each feature. `npm test` runs these files, without their slow tests. */
-export const featurePaths: Readonly<Record<string, string>> = {}
+/**
+ * One end-to-end path for each feature: `npm test` runs these files, without their slow tests. Features that take many agents
+ * or minutes have theirs between whole agents on a simulated network.
+ */
+export const featurePaths: Readonly<Record<string, string>> = {
+  a2a: 'packages/gateway/test/a2a/tasks.e2e.test.ts',
+  assistants: 'packages/node/test/mcp-http.e2e.test.ts',
+  audit: 'packages/node/test/witness.e2e.test.ts',
+  authority: 'packages/node/test/enrolment.e2e.test.ts',
+  backup: 'packages/node/test/backups-at-once.e2e.test.ts',
+  bitchat: 'packages/node/test/bitchat.e2e.test.ts',
+  bridges: 'apps/cli/test/bridges.e2e.test.ts',
+  browser: 'packages/node/test/browser-socket.e2e.test.ts',
+  bundles: 'packages/node/test/bundle-network.e2e.test.ts',
+  certificates: 'packages/node/test/certificates-tls.e2e.test.ts',
+  claims: 'packages/node/test/claims.test.ts',
+  cluster: 'packages/node/test/cluster.e2e.test.ts',
+  command: 'apps/cli/test/agents.e2e.test.ts',
+  'command-lines': 'apps/cli/test/samples-commands.e2e.test.ts',
+  daemon: 'packages/node/test/daemon.e2e.test.ts',
+  dark: 'packages/node/test/dark.test.ts',
+  dashboard: 'packages/gateway/test/page-door.e2e.test.ts',
+  datagrams: 'packages/node/test/datagrams.e2e.test.ts',
+  door: 'apps/cli/test/door.e2e.test.ts',
+  groups: 'packages/node/test/restored-member.e2e.test.ts',
+  htx: 'packages/node/test/htx.e2e.test.ts',
+  keys: 'packages/keystore/test/vault.e2e.test.ts',
+  libp2p: 'packages/libp2p/test/p2p-node.e2e.test.ts',
+  mail: 'packages/node/test/relay.e2e.test.ts',
+  mesh: 'packages/node/test/mesh.test.ts',
+  metrics: 'packages/gateway/test/metrics-door.e2e.test.ts',
+  mixes: 'packages/node/test/mix-threads.e2e.test.ts',
+  nat: 'packages/fabric/test/hole-ports.e2e.test.ts',
+  nnp: 'packages/node/test/nnp.e2e.test.ts',
+  onion: 'packages/node/test/onion.test.ts',
+  'python-style': 'sdks/python/test/lint.e2e.test.ts',
+  quic: 'packages/node/test/quic.e2e.test.ts',
+  samples: 'apps/cli/test/samples.e2e.test.ts',
+  sessions: 'packages/session/test/authentication.e2e.test.ts',
+  topics: 'packages/node/test/topics.test.ts',
+  training: 'apps/cli/test/swarm.e2e.test.ts',
+  vault: 'packages/node/test/vault.e2e.test.ts',
+}
 
 /** Outside the suite: `npm run test:lab -- floods` and so on. */
-export const lab: Readonly<Record<string, readonly string[]>> = {}
+export const lab: Readonly<Record<string, readonly string[]>> = {
+  floods: ['apps/cli/test/hostile.e2e.test.ts'],
+  benches: ['apps/cli/test/mesh-bench.e2e.test.ts', 'apps/cli/test/overhead-bench.e2e.test.ts'],
+  simulations: [
+    'packages/node/test/scenarios.sim.test.ts',
+    'packages/consensus/test/explore.sim.test.ts',
+    'packages/testkit/test/specs.e2e.test.ts',
+    'examples/phones/phones.sim.test.ts',
+  ],
+  coverage: ['apps/cli/test/coverage.e2e.test.ts'],
+}
 
 /** All of them, from the root of the repository, with slashes on every system. */
 export function testFiles(): readonly string[] {

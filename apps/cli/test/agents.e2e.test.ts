@@ -86,7 +86,9 @@ type Document = any
 
 const anyPort = ['--listen', '/ip4/127.0.0.1/tcp/0']
 
-test('init makes keys for this user alone and a configuration that says what it means', async () => {
+test('init makes keys for this user alone and a configuration that says what it means', {
+  tags: ['slow'],
+}, async () => {
   const alice = await Place.of('alice', ...anyPort)
   assert.match(alice.id, /^12D3KooW/)
   assert.equal(statSync(alice.path('.myelin')).mode & 0o777, 0o700)
@@ -100,7 +102,7 @@ test('init makes keys for this user alone and a configuration that says what it 
   assert.equal(log.format, 'pretty')
 })
 
-test('init overwrites neither keys nor configuration', async () => {
+test('init overwrites neither keys nor configuration', { tags: ['slow'] }, async () => {
   const place = await Place.of('alice')
   const before = ['.myelin/agent.key', 'myelin.toml'].map((name) =>
     readFileSync(place.path(name), 'utf8'),
@@ -118,7 +120,9 @@ test('init overwrites neither keys nor configuration', async () => {
   assert.deepEqual(after, before)
 })
 
-test('MYELIN_PASSPHRASE seals the keys, and nothing opens them without it', async () => {
+test('MYELIN_PASSPHRASE seals the keys, and nothing opens them without it', {
+  tags: ['slow'],
+}, async () => {
   const place = new Place()
   const environment = { MYELIN_PASSPHRASE: 'correct horse' }
   const made = await place.json(['init'], { environment })
@@ -138,7 +142,9 @@ test('MYELIN_PASSPHRASE seals the keys, and nothing opens them without it', asyn
   assert.deepEqual(await place.json(['trust', 'list'], { environment }), { trusted: [] })
 })
 
-test('two agents: invite, join, request, send, listen, peers, trust', async () => {
+test('two agents: invite, join, request, send, listen, peers, trust', {
+  tags: ['slow'],
+}, async () => {
   verifies('R143', 'R157')
   const [alice, bob] = await Promise.all([Place.of('alice', ...anyPort), Place.of('bob')])
   const { running } = await alice.up()
@@ -229,7 +235,9 @@ test('two agents: invite, join, request, send, listen, peers, trust', async () =
   assert.deepEqual((await alice.json(['peers'])).peers, [])
 })
 
-test('up ends in order at SIGTERM and at SIGINT, and tells its peers', async () => {
+test('up ends in order at SIGTERM and at SIGINT, and tells its peers', {
+  tags: ['slow'],
+}, async () => {
   verifies('R144', 'R143')
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     const [alice, bob] = await Promise.all([Place.of('alice'), Place.of('bob')])
@@ -269,14 +277,16 @@ async function stalledListener(...words: readonly string[]) {
   return listener
 }
 
-test('what does not end within shutdown.drainMs does not keep the process', async () => {
+test('what does not end within shutdown.drainMs does not keep the process', {
+  tags: ['slow'],
+}, async () => {
   verifies('R144')
   await using listener = await stalledListener('--set', 'shutdown.drainMs=100')
   listener.kill('SIGTERM')
   assert.equal(await listener.exit, 0)
 })
 
-test('a second signal ends it at once', async () => {
+test('a second signal ends it at once', { tags: ['slow'] }, async () => {
   verifies('R144')
   await using listener = await stalledListener('--set', 'shutdown.drainMs=3600000')
   listener.kill('SIGTERM')
@@ -285,7 +295,7 @@ test('a second signal ends it at once', async () => {
   assert.equal(await listener.exit, 128 + 15)
 })
 
-test('connects, handshakes and errors are JSON events of the log', async () => {
+test('connects, handshakes and errors are JSON events of the log', { tags: ['slow'] }, async () => {
   verifies('R122', 'R149')
   const [alice, bob] = await Promise.all([Place.of('alice', ...anyPort), Place.of('bob')])
   const { running, address } = await alice.up()
@@ -311,7 +321,9 @@ test('connects, handshakes and errors are JSON events of the log', async () => {
   }
 })
 
-test('the log goes where the configuration says: pretty to the output, or to a file that rotates', async () => {
+test('the log goes where the configuration says: pretty to the output, or to a file that rotates', {
+  tags: ['slow'],
+}, async () => {
   verifies('R149')
   const [alice, bob] = await Promise.all([Place.of('alice', ...anyPort), Place.of('bob')])
   const pretty = alice.start(['up'])
@@ -349,7 +361,9 @@ test('the log goes where the configuration says: pretty to the output, or to a f
   assert.equal(JSON.parse(lines.at(-1) ?? '').event, 'agent-stopped')
 })
 
-test('a peer that falls silent is noticed, and found again when it speaks', async () => {
+test('a peer that falls silent is noticed, and found again when it speaks', {
+  tags: ['slow'],
+}, async () => {
   verifies('R143', 'R040')
   const [alice, bob] = await Promise.all([Place.of('alice', ...anyPort), Place.of('bob')])
   const { running: first, address } = await alice.up('--set', 'session.heartbeatIntervalMs=200')
@@ -377,7 +391,7 @@ test('a peer that falls silent is noticed, and found again when it speaks', asyn
   assert.ok(first.lines.slice(before).some((line) => line.includes('"event":"peer-connected"')))
 })
 
-test('a request without an answer ends at its timeout', async () => {
+test('a request without an answer ends at its timeout', { tags: ['slow'] }, async () => {
   verifies('R143')
   const [alice, bob] = await Promise.all([Place.of('alice', ...anyPort), Place.of('bob')])
   const { running: first, address } = await alice.up()
@@ -402,7 +416,9 @@ test('a request without an answer ends at its timeout', async () => {
   )
 })
 
-test('without a daemon peers says how to start one, and invite needs an address that will hold', async () => {
+test('without a daemon peers says how to start one, and invite needs an address that will hold', {
+  tags: ['slow'],
+}, async () => {
   const place = await Place.of('alice', ...anyPort)
   const peers = await place.run(['peers'])
   assert.deepEqual([peers.code, peers.stdout], [1, ''])
@@ -436,7 +452,9 @@ test('a home has one daemon, and the commands find it', async () => {
   assert.equal(await running.exit, 0)
 })
 
-test('a running agent reads its configuration again when it is told to', async () => {
+test('a running agent reads its configuration again when it is told to', {
+  tags: ['slow'],
+}, async () => {
   verifies('R109')
   const alice = await Place.of('alice', ...anyPort)
   const { running } = await alice.up()

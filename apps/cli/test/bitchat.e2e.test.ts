@@ -11,7 +11,9 @@ import { runMyelin, startMyelin } from './run-myelin.ts'
 
 const environment = { MYELIN_BITCHAT__INTERFACE: loopback, MYELIN_DISCOVERY__USE: 'static' }
 
-test('mail and its receipt cross three radio hops, two of them at strangers', async () => {
+test('mail and its receipt cross three radio hops, two of them at strangers', {
+  tags: ['slow'],
+}, async () => {
   verifies('R258', 'R259')
   using root = mkdtempDisposableSync(join(tmpdir(), 'myelin-bitchat-'))
   const place = (name: string) => ({ cwd: join(root.path, name), environment })

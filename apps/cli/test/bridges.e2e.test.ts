@@ -116,7 +116,7 @@ test('programs that speak HTTP send, ask and hear', async () => {
   assert.equal((await post('/to/bob/data', 'x', { origin: 'http://evil.example' })).status, 403)
 })
 
-test('a bridge can send what its role allows, and nothing else', async () => {
+test('a bridge can send what its role allows, and nothing else', { tags: ['slow'] }, async () => {
   const bridge = await start('guest', ['bridge', 'http', '--port', '0'], {
     BRIDGE_TOKEN: 'secret',
   })
@@ -132,6 +132,7 @@ test('a bridge can send what its role allows, and nothing else', async () => {
 })
 
 test('programs at an MQTT broker send, ask and hear', {
+  tags: ['slow'],
   skip: skipWithoutTool('mosquitto'),
 }, async () => {
   const port = await freePort()
@@ -171,6 +172,7 @@ test('programs at an MQTT broker send, ask and hear', {
 })
 
 test('programs at a NATS server send, ask and hear', {
+  tags: ['slow'],
   skip: skipWithoutTool('nats-server'),
 }, async () => {
   const port = await freePort()
@@ -198,7 +200,7 @@ test('programs at a NATS server send, ask and hear', {
   }
 })
 
-test('an A2A agent elsewhere is a peer that answers requests', async () => {
+test('an A2A agent elsewhere is a peer that answers requests', { tags: ['slow'] }, async () => {
   verifies('R117')
   const card = { name: 'Weather', description: 'Knows the weather.', version: '1', skills: [] }
   const worker = {

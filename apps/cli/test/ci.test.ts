@@ -66,7 +66,9 @@ async function dependencies(t: TestContext, advisories: object) {
   return { ...(await runTool(process.execPath, words, { environment })), sbom }
 }
 
-test('CI asks whether weaknesses are known of what we depend on, and fails on a grave one', async (t) => {
+test('CI asks whether weaknesses are known of what we depend on, and fails on a grave one', {
+  tags: ['slow'],
+}, async (t) => {
   verifies('R152')
   const weakness = {
     id: 1,
@@ -86,6 +88,7 @@ test('CI asks whether weaknesses are known of what we depend on, and fails on a 
 })
 
 test('CI writes a bill of materials in valid SPDX 2.3', {
+  tags: ['slow'],
   skip: skipWithoutTool('pyspdxtools'),
 }, async (t) => {
   verifies('R152')
@@ -99,7 +102,9 @@ test('CI writes a bill of materials in valid SPDX 2.3', {
   assert.equal(code, 0, stdout + stderr)
 })
 
-test('to import a package does nothing, so that bundlers may leave out what is not used', async () => {
+test('to import a package does nothing, so that bundlers may leave out what is not used', {
+  tags: ['slow'],
+}, async () => {
   verifies('R156')
   const paths = globSync('packages/*/package.json', { cwd: root })
   assert.ok(paths.length > 15)
@@ -119,9 +124,7 @@ test('to import a package does nothing, so that bundlers may leave out what is n
 })
 
 test('CI measures what tests cover: all of the packets, most of what else is critical', () => {
-  verifies('R158')
-  const ci = readFileSync(join(root, '.ci/run'), 'utf8')
-  assert.match(ci, /npm run -s coverage -- wire crypto transport base$/m)
+  assert.match(readFileSync(join(root, '.ci/run'), 'utf8'), /^npm run -s test:lab\b/m)
   const linesOf = (name: string) => goals[name]?.lines ?? 0
   assert.equal(linesOf('wire'), 100)
   assert.ok(linesOf('transport') > 90 && linesOf('base') >= 95)

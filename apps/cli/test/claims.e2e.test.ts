@@ -13,7 +13,9 @@ after(() => rmSync(root, { recursive: true }))
 
 const names = ['alice', 'bob', 'carol']
 
-test('exactly one agent gets a name, and a budget is spent once, also after a crash', async () => {
+test('exactly one agent gets a name, and a budget is spent once, also after a crash', {
+  tags: ['slow'],
+}, async () => {
   verifies('R285')
   await using open = new AsyncDisposableStack()
   const all = await startMembers(root, names, open)

@@ -12,7 +12,7 @@ import { Member, startMembers } from './member.ts'
 const root = mkdtempSync(join(tmpdir(), 'myelin-clusters-'))
 after(() => rmSync(root, { recursive: true }))
 
-test('a cluster keeps its values when its leader is killed', async () => {
+test('a cluster keeps its values when its leader is killed', { tags: ['slow'] }, async () => {
   verifies('R043', 'R045', 'R095')
   const names = ['alice', 'bob', 'carol']
   await using running = new AsyncDisposableStack()

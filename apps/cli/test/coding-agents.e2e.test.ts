@@ -64,7 +64,9 @@ test('a hook tells its own session of a letter, once', async (t) => {
   assert.equal((await hook('tool', 'claude')).stdout, '')
 })
 
-test('a waiting hook wakes its session, and gives way to a later one', async (t) => {
+test('a waiting hook wakes its session, and gives way to a later one', {
+  tags: ['slow'],
+}, async (t) => {
   const { start, hook } = await user(t)
   await using author = await start('codex')
   const reader = await start('claude')

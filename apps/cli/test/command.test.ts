@@ -79,7 +79,9 @@ test('two words win over one, and a group knows its members', () => {
   assert.deepEqual(subcommandsOf('config'), ['check', 'reload', 'show'])
 })
 
-test('each command is what its entry says and tells how it is used', async () => {
+test('each command is what its entry says and tells how it is used', {
+  tags: ['slow'],
+}, async () => {
   for (const entry of commands) {
     const command = await entry.load()
     assert.equal(command.name, entry.name)

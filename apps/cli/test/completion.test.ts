@@ -86,7 +86,7 @@ test('bash completes commands, options, values, files and names', {
   )
 })
 
-test('fish completes the same', { skip: skip('fish') }, async () => {
+test('fish completes the same', { tags: ['slow'], skip: skip('fish') }, async () => {
   const before = `function myelin; sh -c ${JSON.stringify(names.replaceAll('$2', '$1')).replaceAll('$', '\\$')} x $argv[2]; end`
   const lines = cases.map(([line]) => `echo (complete -C '${line}' | string replace -r '\\t.*' '')`)
   const shown = run('fish', ['--no-config'], [await script('fish'), before, ...lines].join('\n'))
@@ -123,7 +123,7 @@ compadd() {
 begin() { print BEGIN }; finish() { print END }
 compprefuncs=(begin) comppostfuncs=(finish)`
 
-test('zsh completes the same', { skip: skip('zsh') }, async () => {
+test('zsh completes the same', { tags: ['slow'], skip: skip('zsh') }, async () => {
   const child = [zshChild, await script('zsh'), `myelin() { ${names}; }`, 'print READY']
   writeFileSync(join(folder, 'child.zsh'), child.join('\n'))
   writeFileSync(join(folder, 'lines'), cases.map(([line]) => line).join('\n'))

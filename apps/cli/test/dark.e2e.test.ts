@@ -16,6 +16,7 @@ const names = ['ann', 'ben', 'cem', 'dia', 'fay'] as const
 type Name = (typeof names)[number]
 
 test('a domain is called by name, survives a lost agent, and only its caller knows its key', {
+  tags: ['slow'],
   skip: skipWithoutMemory,
   timeout: patientMs(120_000),
 }, async (t) => {

@@ -38,7 +38,9 @@ async function status(...words: string[]): Promise<Status> {
   return JSON.parse(stdout) as Status
 }
 
-test('a training is started, joined, watched, interrupted, continued and taken away', async () => {
+test('a training is started, joined, watched, interrupted, continued and taken away', {
+  tags: ['slow'],
+}, async () => {
   verifies('R077')
   const words = ['learn', 'start', '--agents', '2', '--rounds', '40', '--examples', '1500']
   const start = startMyelin(words, inFolder)

@@ -29,7 +29,9 @@ function home(name: string) {
   }
 }
 
-test('mail waits for an agent that is away, is read later, and its receipt convinces strangers', async () => {
+test('mail waits for an agent that is away, is read later, and its receipt convinces strangers', {
+  tags: ['slow'],
+}, async () => {
   const [alice, bob] = [home('alice'), home('bob')]
   await alice.run('init', '--name', 'alice')
   await bob.run('init', '--name', 'bob')

@@ -12,6 +12,7 @@ import { tryPackage } from './package-trial.ts'
 const root = resolve(import.meta.dirname, '../../..')
 
 test('the package installs from its tarball, and program and command run', {
+  tags: ['slow'],
   timeout: patientMs(120_000),
 }, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'myelin-package-'))

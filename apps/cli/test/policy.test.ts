@@ -30,7 +30,9 @@ async function run(...words: readonly string[]) {
   return { code, ...written }
 }
 
-test('the policy of the documentation is right, and explains itself as the page says', async () => {
+test('the policy of the documentation is right, and explains itself as the page says', {
+  tags: ['slow'],
+}, async () => {
   verifies('R071', 'R072')
   const checked = await run('policy', 'check', file)
   assert.deepEqual(

@@ -31,11 +31,17 @@ test('every block of the pages is a sample or has a known kind of text', () => {
 
 for (const sample of samples) {
   const isRunHere = isProgram(sample) && !isHeavy(sample)
-  const claim = isRunHere && !sample.isFragment ? 'prints what its page says' : 'is well-formed'
-  test(`the sample at ${sample.place} ${claim}`, async (t) => {
+  const check = (): void => {
     const faults = [...faultsOfSample(sample), ...(typeFaults.get(sample) ?? [])]
     assert.ok(faults.length === 0, faults.join('\n'))
-    if (!isRunHere) return
+  }
+  // The quick tier runs the samples of the guides, and only checks those that introduce a package.
+  const isOfPackage = /^(?:packages|docs\/reference\/api)\//.test(sample.page)
+  if (!isRunHere || isOfPackage) test(`the sample at ${sample.place} is well-formed`, check)
+  if (!isRunHere) continue
+  const claim = sample.isFragment ? 'finds its imports' : 'prints what its page says'
+  test(`the sample at ${sample.place} ${claim}`, { tags: isOfPackage ? ['slow'] : [] }, async (t) => {
+    check()
     const reason = skipOf(sample)
     if (reason) t.skip(reason)
     else await runSample(sample, installation, samples)

@@ -78,6 +78,7 @@ class Desk {
 }
 
 test('the page for beginners works as it is printed', {
+  tags: ['slow'],
   skip: skipWithoutNamespaces || (!existsSync('/usr/bin/script') && 'script is not installed'),
   timeout: 180_000,
 }, async (t) => {

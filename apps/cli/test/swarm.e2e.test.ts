@@ -103,7 +103,9 @@ test('a swarm trains in separate processes over hybrid sessions and says so in o
   assert.ok(document.seconds > 0)
 })
 
-test('a worker killed in the middle of a task is replaced, over IPC', async () => {
+test('a worker killed in the middle of a task is replaced, over IPC', {
+  tags: ['slow'],
+}, async () => {
   verifies('R078')
   const document = documentOf(
     await run('swarm', '--json', '--agents', '3', '--transport', 'ipc', '--kill-worker', ...small),
@@ -114,7 +116,9 @@ test('a worker killed in the middle of a task is replaced, over IPC', async () =
   assert.match(document.security, /over ipc$/)
 })
 
-test('a private swarm loses a worker in the middle of a round, and the sum of the others counts', async () => {
+test('a private swarm loses a worker in the middle of a round, and the sum of the others counts', {
+  tags: ['slow'],
+}, async () => {
   verifies('R242', 'R201')
   const words = ['--private', '--agents', '4', '--kill-worker', ...small]
   const finished = await run('swarm', '--json', ...words)
@@ -130,7 +134,9 @@ test('a private swarm loses a worker in the middle of a round, and the sum of th
   assert.ok(document.accuracy > 0.5, `${document.accuracy}`)
 })
 
-test('a swarm learns from compressed updates, which take a small part of the bytes', async (t) => {
+test('a swarm learns from compressed updates, which take a small part of the bytes', {
+  tags: ['slow'],
+}, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'myelin-swarm-'))
   t.after(() => rmSync(folder, { recursive: true, force: true }))
   const file = join(folder, 'digits.safetensors')
@@ -146,7 +152,9 @@ test('a swarm learns from compressed updates, which take a small part of the byt
   assert.equal(evaluate(network.value, testDigits(defaultPlan)).accuracy, document.accuracy)
 })
 
-test('a swarm trains the convolutions that it is asked for, and keeps them in a file', async (t) => {
+test('a swarm trains the convolutions that it is asked for, and keeps them in a file', {
+  tags: ['slow'],
+}, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'myelin-swarm-'))
   t.after(() => rmSync(folder, { recursive: true, force: true }))
   const file = join(folder, 'digits.safetensors')
@@ -159,7 +167,9 @@ test('a swarm trains the convolutions that it is asked for, and keeps them in a 
   assert.equal(evaluate(network.value, testDigits(defaultPlan)).accuracy, document.accuracy)
 })
 
-test('a swarm learns with corrected gradients, and without waiting for all workers', async () => {
+test('a swarm learns with corrected gradients, and without waiting for all workers', {
+  tags: ['slow'],
+}, async () => {
   const words = ['--agents', '3', '--model', 'convolution', ...small]
   for (const strategy of ['scaffold', 'fedbuff', 'diloco']) {
     const finished = await run('swarm', '--json', '--strategy', strategy, ...words)
@@ -172,7 +182,9 @@ test('a swarm learns with corrected gradients, and without waiting for all worke
   }
 })
 
-test('two servers train with updates that neither of them can read', async () => {
+test('two servers train with updates that neither of them can read', {
+  tags: ['slow'],
+}, async () => {
   const words = ['--two-servers', '--agents', '3', '--rounds', '2', '--examples', '1200']
   const document = documentOf(await run('swarm', '--json', ...words))
   assert.equal(new Set(document.processes).size, 5)
@@ -180,14 +192,18 @@ test('two servers train with updates that neither of them can read', async () =>
   assert.equal(document.rejected, 0)
 })
 
-test('the median goes on learning when one worker sends reversed updates', async () => {
+test('the median goes on learning when one worker sends reversed updates', {
+  tags: ['slow'],
+}, async () => {
   verifies('R296')
   const words = ['--average', 'median', '--agents', '4', '--reverse-worker', ...small]
   const document = documentOf(await run('swarm', '--json', ...words))
   assert.ok(document.accuracy > 0.5, `${document.accuracy}`)
 })
 
-test('a training ends before it exceeds its privacy budget, and says what it has spent', async () => {
+test('a training ends before it exceeds its privacy budget, and says what it has spent', {
+  tags: ['slow'],
+}, async () => {
   verifies('R241', 'R202')
   const words = [
     '--epsilon',
@@ -208,7 +224,9 @@ test('a training ends before it exceeds its privacy budget, and says what it has
   assert.match(finished.stderr, /would exceed the privacy budget, so the training ends/)
 })
 
-test('a private worker sends a coordinator that is not private nothing', async () => {
+test('a private worker sends a coordinator that is not private nothing', {
+  tags: ['slow'],
+}, async () => {
   const coordinator = start('swarm', 'coordinate', '--json', '--agents', '1', ...small)
   const lines = createInterface({ input: coordinator.stdout as NodeJS.ReadableStream })
   let assigned = 0
@@ -224,13 +242,16 @@ test('a private worker sends a coordinator that is not private nothing', async (
 })
 
 test('the swarm trains over shared memory', {
+  tags: ['slow'],
   skip: !shm.isAvailable() && 'no shared memory here',
 }, async () => {
   const words = ['swarm', '--json', '--agents', '2', '--transport', 'shm', ...small]
   assert.match(documentOf(await run(...words)).security, /over shm$/)
 })
 
-test('a coordinator killed in the middle of a round comes back and goes on where it was', async () => {
+test('a coordinator killed in the middle of a round comes back and goes on where it was', {
+  tags: ['slow'],
+}, async () => {
   const finished = await run('swarm', '--json', '--agents', '3', '--restart-coordinator', ...small)
   const document = documentOf(finished)
   assert.equal(document.restarts, 1)
@@ -241,7 +262,9 @@ test('a coordinator killed in the middle of a round comes back and goes on where
   assert.match(finished.stderr, /resumes after round 1/)
 })
 
-test('another coordinator takes over when the one that leads is killed, and no round is lost', async () => {
+test('another coordinator takes over when the one that leads is killed, and no round is lost', {
+  tags: ['slow'],
+}, async () => {
   const finished = await run('swarm', '--json', '--agents', '2', '--kill-coordinator', ...small)
   const document = documentOf(finished)
   const { killed, coordinators, takeovers, restarts } = document
@@ -255,7 +278,10 @@ test('another coordinator takes over when the one that leads is killed, and no r
   assert.deepEqual(rounds, ['round  1 of 3', 'round  2 of 3', 'round  3 of 3'])
 })
 
-test('the swarm reads MNIST files', { skip: skipWithout('data/mnist') }, async () => {
+test('the swarm reads MNIST files', {
+  tags: ['slow'],
+  skip: skipWithout('data/mnist'),
+}, async () => {
   const folder = sharedPath('data/mnist') as string
   const words = ['--data', folder, '--agents', '2', '--rounds', '1', '--examples', '4000']
   const document = documentOf(await run('swarm', '--json', ...words))
@@ -275,7 +301,9 @@ interface Line {
   readonly counts?: Readonly<Record<string, number>>
 }
 
-test('coordinators that stand by end with the training, and know how it went', async () => {
+test('coordinators that stand by end with the training, and know how it went', {
+  tags: ['slow'],
+}, async () => {
   const training = ['--agents', '1', '--rounds', '2', '--examples', '200', '--epochs', '1']
   const tokens: string[] = []
   const results: unknown[] = []
@@ -298,7 +326,9 @@ test('coordinators that stand by end with the training, and know how it went', a
   assert.deepEqual(results[0], results[1])
 })
 
-test('a worker that sends rubbish is sent away, a stranger that sends rubbish is closed, and the swarm goes on', async () => {
+test('a worker that sends rubbish is sent away, a stranger that sends rubbish is closed, and the swarm goes on', {
+  tags: ['slow'],
+}, async () => {
   const coordinator = start('swarm', 'coordinate', '--json', '--agents', '3', ...small)
   const lines: Line[] = []
   const seen = Promise.withResolvers<Line>()

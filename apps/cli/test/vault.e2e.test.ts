@@ -17,7 +17,9 @@ const linesOf = (text: string) =>
     .split('\n')
     .map((line) => JSON.parse(line))
 
-test('a vault is shared with exceptions, changed, exported and revoked', async () => {
+test('a vault is shared with exceptions, changed, exported and revoked', {
+  tags: ['slow'],
+}, async () => {
   verifies('R235', 'R236')
   await using open = new AsyncDisposableStack()
   const [alice, bob] = (await startMembers(root, ['alice', 'bob'], open)) as [Member, Member]

@@ -60,6 +60,7 @@ async function lineOf({ stdout, stderr }: ChildProcess, pattern: RegExp): Promis
 }
 
 test('agents inside enrol at the authority, outside reaches them by the balancer and nothing else', {
+  tags: ['slow'],
   skip,
 }, async () => {
   verifies('R186')

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { AgentId } from '@myelin/identity'
 import fc from 'fast-check'
+import { anyCharacter } from '../../../fuzz/any-character.ts'
 import { firstLine, frameLetter, type Letter, plainText, unframeLetter } from '../src/index.ts'
 
 const letter: Letter = {
@@ -48,7 +49,7 @@ test('the text of a letter can be taken out of its frame', () => {
 })
 
 test('no text leaves its frame', () => {
-  const property = fc.property(fc.string({ unit: 'binary', maxLength: 200 }), (text) => {
+  const property = fc.property(fc.string({ unit: anyCharacter, maxLength: 200 }), (text) => {
     const [, ...lines] = frameLetter({ ...letter, text }, { nowMs: 0 }).split(
       /\r\n|[\n\r\u2028\u2029\u0085\v\f]/u,
     )

@@ -147,7 +147,9 @@ for (const offHours of [30, 12, -30])
     assert.notEqual(keeper.current?.certificate.notAfterMs, first.certificate.notAfterMs)
   })
 
-test('issuers overlap: the next one signs before the old one ends, and no leaf is without a path', async () => {
+test('issuers overlap: the next one signs before the old one ends, and no leaf is without a path', {
+  tags: ['slow'],
+}, async () => {
   verifies('R181')
   const clock = new VirtualClock()
   const lifetimeMs = 60 * dayMs

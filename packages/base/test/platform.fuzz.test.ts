@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
+import { anyCharacter } from '../../../fuzz/any-character.ts'
 import * as browser from '../src/platform/browser.ts'
 import * as node from '../src/platform/node.ts'
 
@@ -27,7 +28,7 @@ test('bytes become the same text and come back from it', () => {
 
 test('UTF-8 is recognised and measured alike', () => {
   fc.assert(fc.property(bytes, (some) => assert.equal(browser.isUtf8(some), node.isUtf8(some))))
-  const text = fc.string({ unit: 'binary' })
+  const text = fc.string({ unit: anyCharacter })
   fc.assert(
     fc.property(text, (some) => assert.equal(browser.utf8Length(some), node.utf8Length(some))),
   )

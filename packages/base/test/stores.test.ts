@@ -227,7 +227,7 @@ test('what a crashed process left is never in the way of another with its number
 })
 
 test('a write that fails leaves nothing behind', {
-  skip: isWindows || process.getuid?.() === 0,
+  skip: (isWindows || process.getuid?.() === 0) && 'no permission stops this user from writing',
 }, async () => {
   const folder = fresh()
   await mkdir(folder)

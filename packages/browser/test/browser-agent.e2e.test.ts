@@ -96,7 +96,10 @@ test(
   },
 )
 
-test('streams carry 100 MB from a page and 10 MB to it', inChromium, async (t) => {
+test('streams carry 100 MB from a page and 10 MB to it', {
+  ...inChromium,
+  tags: ['slow'],
+}, async (t) => {
   const agent = await openAgent(t, site)
   const { promise: uploaded, resolve } = Promise.withResolvers<string>()
   agent.handleStream('upload', (stream) => resolve(digest(stream)))

@@ -10,7 +10,9 @@ import { bundleBrowser } from '../../../scripts/bundle-browser.ts'
 
 const bytesMax = 150_000
 
-test('the module for pages has at most 150 kB when it is compressed', async (t) => {
+test('the module for pages has at most 150 kB when it is compressed', {
+  tags: ['slow'],
+}, async (t) => {
   const path = join(tmpdir(), `myelin-size-${process.pid}.mjs`)
   t.after(() => rmSync(path, { force: true }))
   const { code } = await bundleBrowser(path)

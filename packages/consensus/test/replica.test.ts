@@ -88,7 +88,9 @@ test('commands go on while a leader falls out, and each has its effect once', as
   assert.equal(cluster.machines.get(leader)?.sum, 15)
 })
 
-test('a replica that has lost its log gets it again, and counts only then', async () => {
+test('a replica that has lost its log gets it again, and counts only then', {
+  tags: ['slow'],
+}, async () => {
   await using cluster = new Cluster()
   for (const id of ['a', 'b', 'c']) await cluster.start(id)
   const replicaOf = (id: string) => cluster.replicas.get(id) as Replica
@@ -110,7 +112,7 @@ test('a replica that has lost its log gets it again, and counts only then', asyn
   assert.equal(cluster.machines.get('c')?.sum, cluster.machines.get('a')?.sum)
 })
 
-test('a minority decides nothing, and says so', async () => {
+test('a minority decides nothing, and says so', { tags: ['slow'] }, async () => {
   await using cluster = new Cluster()
   await cluster.start('a')
   const alone = cluster.replicas.get('a') as Replica

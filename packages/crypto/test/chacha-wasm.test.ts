@@ -133,7 +133,9 @@ function keystreamOf(key: Uint8Array, nonce: Uint8Array, bytes: number): Uint8Ar
   return sealed.subarray(0, bytes)
 }
 
-test('after a call the memory holds neither key, keystream nor plaintext', () => {
+test('after a call the memory holds neither key, keystream nor plaintext', {
+  tags: ['slow'],
+}, () => {
   const ad = random(13)
   for (const length of [5, 16, 64, 100, 192, 193, 700, 1024, 1025, 4000]) {
     const [key, nonce, text] = [random(32), random(12), random(length)]

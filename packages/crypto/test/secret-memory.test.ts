@@ -58,7 +58,7 @@ test('a secret is moved, not copied, and arrays share no memory', () => {
   assert.ok(secretMemory().bytes < 1_000_000)
 })
 
-test('places serve again when nobody holds them any more, as zeros', () => {
+test('places serve again when nobody holds them any more, as zeros', { tags: ['slow'] }, () => {
   verifies('R096')
   const script = `
     import { secretArray, secretMemory } from '@myelin/crypto'

@@ -296,7 +296,9 @@ test('a flood from one neighbour leaves room for others', async () => {
   assert.equal(await from('dtn://a/', 0), 'known')
 })
 
-test('fragments that never become whole are bounded, and one that lies about the length spoils no other', async () => {
+test('fragments that never become whole are bounded, and one that lies about the length spoils no other', {
+  tags: ['slow'],
+}, async () => {
   const clock = new VirtualClock()
   const node = nodeOn(clock, 'b')
   const whole = createBundle({

@@ -122,6 +122,7 @@ test('NATS asks for a password, which no error shows', nats, async () => {
 })
 
 test('etcd and NATS ask for a certificate', {
+  tags: ['slow'],
   skip: etcd.skip || nats.skip,
 }, async () => {
   await using first = await etcdServer('IP:127.0.0.1')

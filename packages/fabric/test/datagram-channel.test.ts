@@ -108,7 +108,9 @@ test('messages of one turn share datagrams, none larger than agreed', async () =
   assert.equal(place.world.wire.at(-1)?.bytes.length, 300)
 })
 
-test('a flood from invented addresses is answered by nothing, delivers nothing and moves nobody', async () => {
+test('a flood from invented addresses is answered by nothing, delivers nothing and moves nobody', {
+  tags: ['slow'],
+}, async () => {
   const place = await scene()
   const { world } = place
   const { near, far, texts } = await opened(place)
@@ -419,7 +421,9 @@ function loneEnd(changes: Partial<ChannelParts> = {}) {
   return { world, channel, peer, framed }
 }
 
-test('invented sources leave nothing in memory, and neither do false ones of what is genuine', () => {
+test('invented sources leave nothing in memory, and neither do false ones of what is genuine', {
+  tags: ['slow'],
+}, () => {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc') as () => void
   const heapBytes = () => {

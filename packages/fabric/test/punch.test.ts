@@ -68,7 +68,9 @@ test('a peer cannot direct probes at this machine, at groups or at the services 
   assert.deepEqual(targets, [at(5_000), at(5_000, '10.0.0.7')])
 })
 
-test('guessing is limited in each attempt and for all peers together, and can be refused', async () => {
+test('guessing is limited in each attempt and for all peers together, and can be refused', {
+  tags: ['slow'],
+}, async () => {
   const world = new HoleWorld(1)
   const machine = world.machine('198.51.100.1')
   const guessed = async (own: Offer) => {

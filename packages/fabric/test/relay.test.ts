@@ -177,7 +177,7 @@ test('a mail that a relay keeps is known by its key when it is sent again', asyn
   assert.equal(await Promise.race([again, world.settle()]), first?.signer)
 })
 
-test('what a relay repeats, reorders and invents changes nothing', async () => {
+test('what a relay repeats, reorders and invents changes nothing', { tags: ['slow'] }, async () => {
   await fc.assert(
     fc.asyncProperty(fc.infiniteStream(fc.nat()), async (numbers) => {
       const draw = (below: number) => (numbers.next().value as number) % below

@@ -18,7 +18,7 @@ const action = fc.oneof(
   { weight: 8, arbitrary: fc.record({ kind: fc.constant('deliver' as const), by: fc.nat(9) }) },
 )
 
-test('concurrent changes end in one epoch and one transcript', async () => {
+test('concurrent changes end in one epoch and one transcript', { tags: ['slow'] }, async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(action, { minLength: 5, maxLength: 40 }),

@@ -57,7 +57,7 @@ test('the same members go on in a group with another cipher suite', async () => 
   assert.deepEqual(await read(bob, next.id), ['here we are'])
 })
 
-test('what a consensus has decided goes before the rule', async () => {
+test('what a consensus has decided goes before the rule', { tags: ['slow'] }, async () => {
   let winner = ''
   const room = new Room((claim) =>
     concatBytes(Uint8Array.of(claim.by === winner ? 0 : 1), deterministicOrder(claim)),

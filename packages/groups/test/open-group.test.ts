@@ -122,7 +122,9 @@ test('a removed admin is none any more, whatever other admins change at the same
   assert.deepEqual(await read(alice, id), ['together'])
 })
 
-test('a group that can remember no more removed agents is closed until an admin shortens the list', async () => {
+test('a group that can remember no more removed agents is closed until an admin shortens the list', {
+  tags: ['slow'],
+}, async () => {
   const { room, id, guests } = await openGroup(3)
   const [alice, bob, mallory] = guests
   const strangers = Array.from({ length: removedMax - 1 }, () => room.enter())

@@ -17,7 +17,9 @@ async function settleApart(room: Room, halves: readonly (readonly Guest[])[]) {
   }
 }
 
-test('halves that were apart for hours find where they parted, and come together', async () => {
+test('halves that were apart for hours find where they parted, and come together', {
+  tags: ['slow'],
+}, async () => {
   const room = new Room()
   const { id, guests } = await room.group(4)
   const [alice, bob, carol, dave] = guests as [Guest, Guest, Guest, Guest]

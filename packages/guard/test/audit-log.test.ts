@@ -116,7 +116,9 @@ test('after a failed write nothing is answered and nothing follows', async () =>
   assert.equal(store.size, 3)
 })
 
-test('more than the queue holds, and an entry above its bound, are refused at once', async () => {
+test('more than the queue holds, and an entry above its bound, are refused at once', {
+  tags: ['slow'],
+}, async () => {
   const stuck = Promise.withResolvers<TreeHead>()
   class StuckStore extends MemoryAuditStore {
     override append(): Promise<TreeHead> {
@@ -185,7 +187,7 @@ test('a field that JSON cannot say is refused, not thrown', async () => {
   await assert.rejects(half, { code: 'WIRE_CANONICAL_VALUE' })
 })
 
-test('a log in memory has a bound', async () => {
+test('a log in memory has a bound', { tags: ['slow'] }, async () => {
   const store = new MemoryAuditStore()
   const count = 65_536
   // Empty entries: only their lengths.

@@ -17,7 +17,9 @@ const request: AccessRequest = {
   nowMs: Date.UTC(2026, 0, 1, 12),
 }
 
-test('Cedar policies decide by role, network, certificate and time, and deny by default', async () => {
+test('Cedar policies decide by role, network, certificate and time, and deny by default', {
+  tags: ['slow'],
+}, async () => {
   verifies('R071')
   const engine = await cedarEngine(`
     permit (principal in Role::"worker", action == Action::"connect", resource == Agent::"12D3KooWself")

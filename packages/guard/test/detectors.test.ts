@@ -75,7 +75,9 @@ test('a shift of one deviation is found by the sum of many samples', () => {
   assert.equal(samples, 11)
 })
 
-test('different values are counted to within a few percent, whatever their number', () => {
+test('different values are counted to within a few percent, whatever their number', {
+  tags: ['slow'],
+}, () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 20_000 }),

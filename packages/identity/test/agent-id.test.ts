@@ -10,6 +10,7 @@ import {
   shortAgentId,
 } from '@myelin/identity'
 import fc from 'fast-check'
+import { anyCharacter } from '../../../fuzz/any-character.ts'
 
 const key = fc.uint8Array({ minLength: 32, maxLength: 32 })
 
@@ -45,7 +46,7 @@ test('what is not exactly an id is refused with its fault', () => {
 test('text of any kind is refused or is an id, and never throws', () => {
   fc.assert(
     fc.property(
-      fc.string({ unit: 'binary', maxLength: 200 }),
+      fc.string({ unit: anyCharacter, maxLength: 200 }),
       (text) => typeof parseAgentId(text).ok === 'boolean',
     ),
   )

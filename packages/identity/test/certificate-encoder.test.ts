@@ -49,6 +49,7 @@ const verifyChain = 'verify -x509_strict -CAfile root.pem -untrusted inter.pem'
 
 for (const algorithm of classical) {
   test(`openssl accepts a chain of three certificates with ${algorithm} keys`, {
+    tags: /rsa-[34]/.test(algorithm) ? ['slow'] : [],
     skip,
   }, async () => {
     verifies('R169', 'R195')

@@ -17,7 +17,7 @@ after(() => rm(folder, { recursive: true, force: true }))
 
 // OpenSSL, which checks the signatures, does not know hybrid keys. They have tests of their own.
 keyProviderCompliance({
-  test,
+  test: (title, body) => test(title, { tags: title.includes('slh-dsa') ? ['slow'] : [] }, body),
   name: 'plain files',
   algorithms: keyAlgorithms.filter((algorithm) => !/rsa-[34]|-ed25519/.test(algorithm)),
   open: async () => fileKeys({ store: plainStore, passphrase: undefined, random }),
@@ -25,7 +25,9 @@ keyProviderCompliance({
 
 const passphrase = 'correct horse battery staple'
 
-test('a sealed key opens with its passphrase alone, and its file tells no secret', async () => {
+test('a sealed key opens with its passphrase alone, and its file tells no secret', {
+  tags: ['slow'],
+}, async () => {
   const store = fileStore(folder)
   await using keys = fileKeys({ store, passphrase, random })
   const made = await keys.generate('root', 'ecdsa-p256')
@@ -53,7 +55,9 @@ async function unsealed(): Promise<Uint8Array> {
   return (await store.get('keys/root.key')) as Uint8Array
 }
 
-test('a file that was renamed, or says something else than its key, is refused', async () => {
+test('a file that was renamed, or says something else than its key, is refused', {
+  tags: ['slow'],
+}, async () => {
   const store = memoryStore()
   await using keys = fileKeys({ store, passphrase, random })
   await keys.generate('root', 'ed25519')

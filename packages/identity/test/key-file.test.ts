@@ -124,7 +124,9 @@ test('a damaged file is an error that names it, never another key', async () => 
   }
 })
 
-test('a damaged sealed file does not open, and asks for no more work than is allowed', async () => {
+test('a damaged sealed file does not open, and asks for no more work than is allowed', {
+  tags: ['slow'],
+}, async () => {
   const cheap = { memoryKib: 8, passes: 1, parallelism: 1 }
   const sealed: ((file: File) => unknown)[] = [
     (file) => ({ ...file, secrets: base64urlEncode(new Uint8Array(3)) }),

@@ -21,7 +21,9 @@ const file = (passphrase?: string) => ({
   random: systemRandom,
 })
 
-test('a static key opens with the identity key, and with the passphrase where there is one', async () => {
+test('a static key opens with the identity key, and with the passphrase where there is one', {
+  tags: ['slow'],
+}, async () => {
   const place = file('one')
   assert.equal(await sealStaticKey(keys, keys.staticKey, place), true)
   const opened = await unsealStaticKey(keys, place)
@@ -33,7 +35,7 @@ test('a static key opens with the identity key, and with the passphrase where th
   await assert.rejects(loadStaticKey(place), refused)
 })
 
-test('two seals of one key have nothing in common', async () => {
+test('two seals of one key have nothing in common', { tags: ['slow'] }, async () => {
   const [one, other] = [file(), file()]
   for (const place of [one, other]) await sealStaticKey(keys, keys.staticKey, place)
   const salts = await Promise.all(
@@ -45,7 +47,9 @@ test('two seals of one key have nothing in common', async () => {
   assert.notEqual(salts[0], salts[1])
 })
 
-test('a provider that signs differently each time seals nothing, and says so', async () => {
+test('a provider that signs differently each time seals nothing, and says so', {
+  tags: ['slow'],
+}, async () => {
   const hedged = { agent: keys.agent, sign: async () => randomBytes(64) }
   const place = file('passphrase')
   assert.equal(await sealStaticKey(hedged, keys.staticKey, place), false)
@@ -54,7 +58,9 @@ test('a provider that signs differently each time seals nothing, and says so', a
   assert.equal(opened?.wasOpen, false, 'another key would be no better')
 })
 
-test('other keys of the home take its provider too, those that lay open from now on', async () => {
+test('other keys of the home take its provider too, those that lay open from now on', {
+  tags: ['slow'],
+}, async () => {
   const { store, random } = file()
   const place = { store, path: 'groups.key', passphrase: undefined, random }
   const before = await openHomeKey(place)

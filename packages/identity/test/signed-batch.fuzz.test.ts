@@ -46,7 +46,9 @@ function isTaken(batches: VerifiedBatches, { proof, envelope }: BatchedEnvelope)
   return batches.check(claimOfBatch(decoded.value, { proof: split.value.proof, leaf }))
 }
 
-test('the envelopes of a batch prove themselves in any order, whatever came before', () => {
+test('the envelopes of a batch prove themselves in any order, whatever came before', {
+  tags: ['slow'],
+}, () => {
   const orders = counts.chain((count) =>
     fc.shuffledSubarray(
       Array.from({ length: count }, (_, i) => i),
@@ -77,7 +79,9 @@ test('the tree is that of RFC 6962, and its root is what is signed', () => {
   }
 })
 
-test('no byte of a proof or an envelope can be changed, whether the batch is known or not', () => {
+test('no byte of a proof or an envelope can be changed, whether the batch is known or not', {
+  tags: ['slow'],
+}, () => {
   fc.assert(
     fc.property(
       counts,

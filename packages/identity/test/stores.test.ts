@@ -14,6 +14,7 @@ import {
   TrustStore,
 } from '@myelin/identity'
 import fc from 'fast-check'
+import { anyCharacter } from '../../../fuzz/any-character.ts'
 import { tokensOpenMax } from '../src/limits.ts'
 import { StoredDocument } from '../src/stored-document.ts'
 
@@ -172,7 +173,7 @@ test('the book holds no secret', async () => {
   }
 })
 
-test('open tokens are bounded, and expired ones make room', async () => {
+test('open tokens are bounded, and expired ones make room', { tags: ['slow'] }, async () => {
   const book = await JoinTokenBook.open(memoryStore())
   for (let i = 0; i < tokensOpenMax; i += 1) await book.issue(issue)
   await assert.rejects(book.issue(issue), { code: 'IDENTITY_TOKEN' })
@@ -229,7 +230,7 @@ test('text of any kind is refused or is a token, and never throws', async () => 
   const body = base64urlDecode(text.slice('myelin-join-'.length)) as Uint8Array
   fc.assert(
     fc.property(
-      fc.string({ unit: 'binary', maxLength: 300 }),
+      fc.string({ unit: anyCharacter, maxLength: 300 }),
       (rest) => !decodeJoinToken(`myelin-join-${rest}`).ok,
     ),
   )

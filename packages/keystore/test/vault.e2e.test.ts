@@ -84,7 +84,10 @@ test('a server that is busy is asked again, a few times', async () => {
   await assert.rejects(refused, { code: 'KEYSTORE_PLACE', message: /Vault is sealed\); unseal/ })
 })
 
-test('a server is reached by TLS under its own authority alone', { skip }, async (t) => {
+test('a server is reached by TLS under its own authority alone', {
+  tags: ['slow'],
+  skip,
+}, async (t) => {
   verifies('R110')
   const [authority, another] = [new Authority(), new Authority()]
   t.after(() => {

@@ -156,7 +156,9 @@ function finish(task: TrainingTask, weights: Float32Array): TaskResult {
   }
 }
 
-test('five workers together learn more than one of them alone with as many steps', () => {
+test('five workers together learn more than one of them alone with as many steps', {
+  tags: ['slow'],
+}, () => {
   const plan = {
     ...defaultPlan,
     examples: 3_000,

@@ -65,7 +65,7 @@ test('each broken file has its fault', () => {
   assert.equal(labels(Buffer.from([0x1f, 0x8b])), 'idx_gzip_invalid')
 })
 
-test('a gzip bomb stops at the bound', () => {
+test('a gzip bomb stops at the bound', { tags: ['slow'] }, () => {
   const bomb = gzipSync(Buffer.alloc(210 * 1024 * 1024), { level: 1 })
   assert.ok(bomb.length < 1024 * 1024)
   assert.equal(faultOf(parseIdxImages(bomb)), 'idx_too_large')

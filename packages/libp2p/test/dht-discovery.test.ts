@@ -11,7 +11,9 @@ import { dhtDiscovery } from '../src/dht-discovery.ts'
 const [keys, others] = [AgentKeys.generate(systemRandom), AgentKeys.generate(systemRandom)]
 const hourMs = 3_600_000
 
-test('the record of an agent is put again before its holders drop it after two days', async () => {
+test('the record of an agent is put again before its holders drop it after two days', {
+  tags: ['slow'],
+}, async () => {
   const clock = new VirtualClock()
   const putsMs: number[] = []
   const contentRouting = {

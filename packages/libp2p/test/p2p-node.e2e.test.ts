@@ -11,7 +11,9 @@ import { addressOf, openNode } from './nodes.ts'
 
 verifies('R260', 'R263')
 
-test('agents connect under their own ids, with the hybrid handshake', async () => {
+test('agents connect under their own ids, with the hybrid handshake', {
+  tags: ['slow'],
+}, async () => {
   await using alice = await openNode()
   await using bob = await openNode()
   const peer = await alice.dial(addressOf(bob))

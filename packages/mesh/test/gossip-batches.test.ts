@@ -119,7 +119,9 @@ test('a copy that was changed on its way is not handled, before and after the ge
     assert.notEqual(scene().say(ben, new Uint8Array(length).fill(1)), 'ok')
 })
 
-test('a message of a batch counts less than one with a signature of its own', () => {
+test('a message of a batch counts less than one with a signature of its own', {
+  tags: ['slow'],
+}, () => {
   const { say } = scene()
   const faults = Array.from({ length: 50 }, () => framesOf(64)).flatMap((frames) =>
     frames.map((frame) => say(ben, frame)),

@@ -67,7 +67,9 @@ function scene(options: Partial<GossipParts> = {}, listener = {}) {
   return { gossip, listening, heard, sent, sentOf, say }
 }
 
-test('a message reaches hundreds in steps that grow with the logarithm, and each once', async () => {
+test('a message reaches hundreds in steps that grow with the logarithm, and each once', {
+  tags: ['slow'],
+}, async () => {
   verifies('R282')
   const reach = async (hosts: number) => {
     const simulation = new Simulation({ seed: hosts, link: { delayMs: 10, loss: 0.01 } })

@@ -144,7 +144,9 @@ test('everything is told to one that asks a few times, and not to one that asks 
   assert.equal(sent.length, 4)
 })
 
-test('two halves that have given each other up come together again', async () => {
+test('two halves that have given each other up come together again', {
+  tags: ['slow'],
+}, async () => {
   const simulation = new Simulation({ seed: 7, link: { delayMs: 5 } })
   const cluster = new MemberCluster(simulation)
   for (let i = 0; i < 20; i += 1) cluster.add(`m${i}`, cluster.members.slice(0, 1))
@@ -166,7 +168,9 @@ test('two halves that have given each other up come together again', async () =>
   await agree(60_000)
 })
 
-test('neighbours that have conspired cannot keep a new member from one of us for long', async () => {
+test('neighbours that have conspired cannot keep a new member from one of us for long', {
+  tags: ['slow'],
+}, async () => {
   const simulation = new Simulation({ seed: 11, link: { delayMs: 5 } })
   const cluster = new MemberCluster(simulation)
   for (let i = 0; i < 40; i += 1) cluster.add(`m${i}`, cluster.members.slice(0, 1))

@@ -40,7 +40,9 @@ function walk(shape: TopologyShape, sites: readonly Site[], from: AgentId, to: A
   }
 }
 
-test('each topology of sixteen brings everybody to everybody, and again when any one of them is lost', () => {
+test('each topology of sixteen brings everybody to everybody, and again when any one of them is lost', {
+  tags: ['slow'],
+}, () => {
   verifies('R014')
   for (const sites of [plain(16), clustered]) {
     for (const shape of topologyShapes) {
@@ -145,7 +147,9 @@ test('whoever cannot be called is at the edge, where somebody can be called by i
   )
 })
 
-test('a thousand agents in a hierarchy need a few rows by prefix, which lead where the full routes lead', () => {
+test('a thousand agents in a hierarchy need a few rows by prefix, which lead where the full routes lead', {
+  tags: ['slow'],
+}, () => {
   verifies('R082')
   const digits = Array.from({ length: 10 }, (_, i) => i)
   const names = digits.flatMap((org) =>

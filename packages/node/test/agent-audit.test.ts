@@ -19,7 +19,9 @@ function eventsOf(log: AuditDatabase): string[] {
   })
 }
 
-test('an agent puts on record whom it lets in and whom it refuses, under its own key', async (t) => {
+test('an agent puts on record whom it lets in and whom it refuses, under its own key', {
+  tags: ['slow'],
+}, async (t) => {
   verifies('R191')
   const home = folderOf(t)
   await using bob = await createAgent({ name: 'bob' })
@@ -51,7 +53,9 @@ test('an agent puts on record whom it lets in and whom it refuses, under its own
   assert.deepEqual([check.damage, check.unsigned, check.refused], [undefined, 0, []])
 })
 
-test('a certified peer is on record with what its certificate says', async (t) => {
+test('a certified peer is on record with what its certificate says', {
+  tags: ['slow'],
+}, async (t) => {
   verifies('R191')
   const file = join(folderOf(t), 'log.db')
   await using swarm = await CertifiedSwarm.open()
@@ -74,7 +78,9 @@ test('a certified peer is on record with what its certificate says', async (t) =
   })
 })
 
-test('a certificate that does not hold and a capability that is missing are on record', async (t) => {
+test('a certificate that does not hold and a capability that is missing are on record', {
+  tags: ['slow'],
+}, async (t) => {
   verifies('R191')
   const file = join(folderOf(t), 'log.db')
   await using swarm = await CertifiedSwarm.open()
@@ -131,7 +137,9 @@ test('the settings of the audit log are checked before anything starts', async (
   }
 })
 
-test('a log that cannot be opened stops an agent that needs it, and no other', async (t) => {
+test('a log that cannot be opened stops an agent that needs it, and no other', {
+  tags: ['slow'],
+}, async (t) => {
   const file = join(folderOf(t), 'log.db')
   writeFileSync(file, 'this is no database, and longer than the header that one has '.repeat(20))
   const required = createAgent({ name: 'alice', audit: { mode: 'required', file } })

@@ -10,7 +10,9 @@ import { eventually, verifies } from '@myelin/testkit'
 
 const dtn = { isOn: true }
 
-test('a bundle reaches an agent that was never there with its sender, though the node between restarts', async (t) => {
+test('a bundle reaches an agent that was never there with its sender, though the node between restarts', {
+  tags: ['slow'],
+}, async (t) => {
   verifies('R228')
   const home = mkdtempSync(join(tmpdir(), 'myelin-relay-'))
   t.after(() => rmSync(home, { recursive: true }))

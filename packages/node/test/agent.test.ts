@@ -366,7 +366,9 @@ test('the cipher is the one this machine does faster, unless the list is to be t
   }
 })
 
-test('a batch arrives in order, however many it holds, and to a peer without a session too', async () => {
+test('a batch arrives in order, however many it holds, and to a peer without a session too', {
+  tags: ['slow'],
+}, async () => {
   verifies('R085')
   const { alice, bob } = await couple({ rates: { messagesPerSecond: 1e6, burst: 1e6 } })
   await bob.disconnect(alice.id)

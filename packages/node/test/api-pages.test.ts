@@ -25,7 +25,9 @@ function valuesInPage(page: string, entry: string): string[] {
     .sort()
 }
 
-test('the reference lists each value that a package exports, and no other', async () => {
+test('the reference lists each value that a package exports, and no other', {
+  tags: ['slow'],
+}, async () => {
   for (const path of globSync('packages/*/package.json', { cwd: root }).sort()) {
     const { name, exports } = JSON.parse(readFileSync(join(root, path), 'utf8')) as Manifest
     const page = readFileSync(join(root, `docs/reference/api/${basename(name)}.md`), 'utf8')

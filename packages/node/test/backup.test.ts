@@ -139,7 +139,9 @@ test('a restored authority numbers its lists above all that the lost one made', 
   }
 })
 
-test('a restored agent signs no tree of its audit log that differs from one that it has signed', async () => {
+test('a restored agent signs no tree of its audit log that differs from one that it has signed', {
+  tags: ['slow'],
+}, async () => {
   const place = (name: string) => join(root, `audited-${name}`)
   const audit = { mode: 'required' } as const
   const note = (agent: NodeAgent, policy: string) => {

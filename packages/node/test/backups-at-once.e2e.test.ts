@@ -27,7 +27,9 @@ async function threeTimes(work: () => Promise<unknown>, stepMs: number) {
   for (const message of failures) assert.match(message, /exists already; name a new folder/)
 }
 
-test('of three backups to one folder at once one is made, and so of three restores', async () => {
+test('of three backups to one folder at once one is made, and so of three restores', {
+  tags: ['slow'],
+}, async () => {
   const home = join(root, 'home')
   await using agent = await createAgent({ home })
   for (const stepMs of [0, 2, 5]) {

@@ -175,6 +175,7 @@ for (const { name, tool, isOpenToAll = false, start, pages } of servers)
   test(`${name} serves the client, and lets it resume`, {
     skip: skip || skipWithoutTool(tool) || (isOpenToAll && withoutNamespace),
     timeout: patientMs(360_000),
+    tags: ['slow'],
   }, async () => {
     verifies('R206', 'R215')
     if (isOpenToAll && !isAlone) return await repeatAlone(name)

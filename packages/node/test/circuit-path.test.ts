@@ -20,7 +20,9 @@ function arrivalsAt(to: NodeAgent, from: NodeAgent): string[] {
   return arrived
 }
 
-test('messages with the path circuit take a route, in order, and so do the answers', async () => {
+test('messages with the path circuit take a route, in order, and so do the answers', {
+  tags: ['slow'],
+}, async () => {
   verifies('R269', 'R271')
   const { simulation, agent, agents, complete, part } = await hiddenSwarm(11)
   const [ann, fay] = [agent('ann'), agent('fay')]
@@ -38,7 +40,9 @@ test('messages with the path circuit take a route, in order, and so do the answe
   assert.deepEqual(routes.toSorted(), [0, 0, 0, 1, 1, 1])
 })
 
-test('two agents that ask for a circuit at the same time both get one', async () => {
+test('two agents that ask for a circuit at the same time both get one', {
+  tags: ['slow'],
+}, async () => {
   const { agent, complete } = await hiddenSwarm(12)
   const [ann, fay] = [agent('ann'), agent('fay')]
   const [atFay, atAnn] = [arrivalsAt(fay, ann), arrivalsAt(ann, fay)]
@@ -93,7 +97,9 @@ test('mail with the path circuit gets its receipt, also from an agent that carri
   assert.deepEqual([level, arrived], ['read', ['1 tunnel']])
 })
 
-test('routes never begin at a hidden peer, so one member has to stay in the open', async () => {
+test('routes never begin at a hidden peer, so one member has to stay in the open', {
+  tags: ['slow'],
+}, async () => {
   const { agent, complete } = await hiddenSwarm(16)
   const ann = agent('ann')
   const [last, ...others] = names.slice(1).map(agent) as [NodeAgent, ...NodeAgent[]]
@@ -109,7 +115,9 @@ test('routes never begin at a hidden peer, so one member has to stay in the open
   await complete(ann.send(last.id, 'data', Uint8Array.of(1), { path }), 'the message')
 })
 
-test('a hidden peer that has forgotten it and calls directly is moved to a route again', async () => {
+test('a hidden peer that has forgotten it and calls directly is moved to a route again', {
+  tags: ['slow'],
+}, async () => {
   const { simulation, agent, complete } = await hiddenSwarm(17)
   const [ann, fay] = [agent('ann'), agent('fay')]
   await complete(ann.network.onion.hide(fay.id), 'a route')

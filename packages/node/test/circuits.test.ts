@@ -48,7 +48,7 @@ test('a route has three agents: the first stays the same, and the last changes',
   assert.ok(ends.size > 1 && !ends.has(inAll[0] as string))
 })
 
-test('a route that was prepared serves the next caller', async () => {
+test('a route that was prepared serves the next caller', { tags: ['slow'] }, async () => {
   verifies('R269')
   const { simulation, circuits, build } = await swarm(2)
   await build({ isOneOfMany: true })
@@ -63,7 +63,7 @@ test('a route that was prepared serves the next caller', async () => {
   assert.ok(preparedMs < newMs, `${preparedMs} ms instead of ${newMs} ms`)
 })
 
-test('an unused route ends after five minutes', async () => {
+test('an unused route ends after five minutes', { tags: ['slow'] }, async () => {
   verifies('R269')
   const { simulation, circuits, build, carriers } = await swarm(3)
   const [unused, used] = [await build(), await build()]
@@ -88,7 +88,7 @@ test('an agent has no more routes than its setting allows', async () => {
   assert.equal(circuits.size, 2)
 })
 
-test('building a route takes no more than thirty seconds', async () => {
+test('building a route takes no more than thirty seconds', { tags: ['slow'] }, async () => {
   verifies('R269')
   const { simulation, circuits, build, part } = await swarm(5)
   for (const name of names.slice(1)) part('ann', name)
@@ -98,7 +98,9 @@ test('building a route takes no more than thirty seconds', async () => {
   assert.ok(circuits.size <= 1)
 })
 
-test('a route that cannot be built is replaced by one through other agents', async () => {
+test('a route that cannot be built is replaced by one through other agents', {
+  tags: ['slow'],
+}, async () => {
   verifies('R272')
   const { build, part, simulation } = await swarm(6)
   part('cem', 'dia')
@@ -123,7 +125,9 @@ async function guardOf({ simulation, build, carriers }: Awaited<ReturnType<typeo
   return common[0] as Name
 }
 
-test('routes are built at once after the first agent has crashed, while the mesh still lists it', async () => {
+test('routes are built at once after the first agent has crashed, while the mesh still lists it', {
+  tags: ['slow'],
+}, async () => {
   verifies('R272')
   const opened = await swarm(7)
   opened.simulation.host(await guardOf(opened)).crash()
@@ -154,7 +158,9 @@ test('a route is good for one wish that costs others work', async () => {
   }
 })
 
-test('a caller that floods the agent behind its first one leaves room for others on that way', async () => {
+test('a caller that floods the agent behind its first one leaves room for others on that way', {
+  tags: ['slow'],
+}, async () => {
   verifies('R284')
   const { simulation, agent, complete } = await hiddenSwarm(10)
   const [ben, cem] = await complete(

@@ -29,7 +29,9 @@ test('a member whose clock is ahead does not end the locks of others', async () 
   }
 })
 
-test('an owner that is cut off knows that it may have lost its lock before another gets it', async () => {
+test('an owner that is cut off knows that it may have lost its lock before another gets it', {
+  tags: ['slow'],
+}, async () => {
   const { simulation, done, ann, ben } = await scene(11)
   const first = await done(ann.cluster.lock('printer', { ttlMs }))
   await simulation.advance(5 * ttlMs)

@@ -70,7 +70,9 @@ test('members vote on a proposal', async () => {
   assert.equal(await decide('0.9'), 'rejected')
 })
 
-test('a cluster of four goes on although one of them is away or lies', async () => {
+test('a cluster of four goes on although one of them is away or lies', {
+  tags: ['slow'],
+}, async () => {
   verifies('R042', 'R093')
   const four = await Promise.all(
     ['p', 'q', 'r', 's'].map((name) => createAgent({ name, listen: ['/ip4/127.0.0.1/tcp/0'] })),
@@ -125,7 +127,9 @@ test('a cluster that tolerates lies takes in an agent when two members want it',
   }
 })
 
-test('the cluster goes on without its leader, which catches up when it is back', async () => {
+test('the cluster goes on without its leader, which catches up when it is back', {
+  tags: ['slow'],
+}, async () => {
   verifies('R045')
   const { leader } = await agentOf('a').cluster.status()
   const name = names.find((one) => agentOf(one).id === leader) ?? 'a'

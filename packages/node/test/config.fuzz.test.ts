@@ -9,6 +9,7 @@ import {
   settingRows,
 } from '@myelin/node'
 import fc from 'fast-check'
+import { anyCharacter } from '../../../fuzz/any-character.ts'
 
 const paths = settingRows().map((row) => row.path)
 const names = [...new Set(paths.flatMap((path) => path.split('.')))]
@@ -38,7 +39,7 @@ test('whatever the sources hold, a load ends in a configuration or in one-line f
 })
 
 const texts = fc.oneof(
-  fc.string({ unit: 'binary', maxLength: 200 }),
+  fc.string({ unit: anyCharacter, maxLength: 200 }),
   // Mostly syntax, so that the readers get past the first character.
   fc
     .array(
@@ -71,7 +72,7 @@ const texts = fc.oneof(
     .map((parts) => parts.join('')),
 )
 
-test('no text makes a reader throw', () => {
+test('no text makes a reader throw', { tags: ['slow'] }, () => {
   fc.assert(
     fc.property(texts, (text) => {
       for (const parse of [parseToml, parseYaml, parseJson]) {

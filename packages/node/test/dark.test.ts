@@ -45,7 +45,9 @@ test('each agent on the way sees its neighbours alone', async () => {
   }
 })
 
-test('a domain can be called while agents hold data back for random times', async () => {
+test('a domain can be called while agents hold data back for random times', {
+  tags: ['slow'],
+}, async () => {
   verifies('R271', 'R284')
   const { simulation, ann, shop, complete } = await withShop(8, { onion: { delayMs: 100 } })
   const ask = () => ann.request(shop.address, 'echo', Uint8Array.of(7))
@@ -66,7 +68,9 @@ test('nobody reaches the agent of a domain outside of it, and it reaches nobody'
   await assert.rejects(complete(outward, 'the call'), /no transport here handles/)
 })
 
-test('a lost agent on the way, or where the domain waits, costs no acknowledged message', async () => {
+test('a lost agent on the way, or where the domain waits, costs no acknowledged message', {
+  tags: ['slow'],
+}, async () => {
   verifies('R272')
   const { simulation, agents, ann, shop, complete } = await withShop(4)
   const arrived: number[] = []
@@ -85,7 +89,9 @@ test('a lost agent on the way, or where the domain waits, costs no acknowledged 
   assert.ok(await simulation.until(() => points() === 3, 120_000), 'it waits at another agent')
 })
 
-test('a private domain answers only callers with a key, until it is revoked', async () => {
+test('a private domain answers only callers with a key, until it is revoked', {
+  tags: ['slow'],
+}, async () => {
   const { agent, complete } = await hiddenSwarm(5)
   const [ann, ben, fay] = [agent('ann'), agent('ben'), agent('fay')]
   const opened = fay.network.dark.open({ name: 'office', isPrivate: true })
@@ -105,7 +111,9 @@ test('a private domain answers only callers with a key, until it is revoked', as
   assert.notEqual(await complete(office.invite('ann'), 'the invitation'), forAnn)
 })
 
-test('routes to a domain are replaced when they are old or full, and no message is lost', async () => {
+test('routes to a domain are replaced when they are old or full, and no message is lost', {
+  tags: ['slow'],
+}, async () => {
   verifies('R269', 'R272')
   for (const policy of [{ rotateMs: 10_000 }, { rotateBytes: 30_000 }]) {
     const { simulation, ann, shop, complete } = await withShop(6, { onion: policy })
@@ -119,7 +127,9 @@ test('routes to a domain are replaced when they are old or full, and no message 
   }
 })
 
-test('a damaged name and a domain that is not there are told apart', async () => {
+test('a damaged name and a domain that is not there are told apart', {
+  tags: ['slow'],
+}, async () => {
   const { ann, fay, shop, complete } = await calm
   const found = await complete(ann.network.dark.resolve(shop.address), 'the look-up')
   assert.deepEqual([found.agent, found.fault, found.points], [shop.agent.id, undefined, 3])

@@ -78,7 +78,7 @@ test('two communication layers that only know how to look find each other', asyn
   assert.equal(other.agent.configuration.limits.sessionsMax, 1000)
 })
 
-test('the distributed table and datagrams are one call each', async () => {
+test('the distributed table and datagrams are one call each', { tags: ['slow'] }, async () => {
   verifies('R048')
   await using layer = await new NeuralCommBuilder()
     .options({ mesh: { key: MeshKey.generate(systemRandom).toText() } })

@@ -41,7 +41,9 @@ async function sentWith(privacy?: { readonly noise: number }): Promise<string> {
   return JSON.stringify(sent)
 }
 
-test('a worker that hides its examples does not report how well it has learned them', async () => {
+test('a worker that hides its examples does not report how well it has learned them', {
+  tags: ['slow'],
+}, async () => {
   assert.match(await sentWith(), /neural-update.*"loss":/)
   const hidden = await sentWith({ noise: 2 })
   assert.match(hidden, /neural-update/)

@@ -4,7 +4,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { runHistories } from './rights/histories.ts'
 
-test('whatever happens to the rights of a peer, it is heard as a small model says', async () => {
+test('whatever happens to the rights of a peer, it is heard as a small model says', {
+  tags: ['slow'],
+}, async () => {
   const { messages, heard } = await runHistories({ count: 25, seed: 14 })
   assert.ok(heard > 0 && heard < messages, `${heard} of ${messages} were heard`)
 })

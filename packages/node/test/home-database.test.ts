@@ -96,7 +96,9 @@ test('a join token is good once, whichever process it is shown to', async () => 
   await Promise.all([one.close(), other.close()])
 })
 
-test('who has missed more removals than are remembered sees them all the same', async () => {
+test('who has missed more removals than are remembered sees them all the same', {
+  tags: ['slow'],
+}, async () => {
   const path = fresh()
   const [one, other] = [await open(path), await open(path)]
   const memory = await PeerMemory.open(one.store)
@@ -155,7 +157,9 @@ test('where SQLite cannot work, documents are written whole', async () => {
   assert.deepEqual(JSON.parse(readFileSync(join(path, 'trust.json'), 'utf8')), [entry(bob)])
 })
 
-test('a change costs no more in a large trust store than in a small one', async () => {
+test('a change costs no more in a large trust store than in a small one', {
+  tags: ['slow'],
+}, async () => {
   const path = fresh()
   const home = await open(path)
   const log = join(path, 'home.db-wal')
@@ -189,7 +193,7 @@ test('a change is not confirmed where the file was taken away', {
   await home.close()
 })
 
-test('what a killed process has confirmed is there', async () => {
+test('what a killed process has confirmed is there', { tags: ['slow'] }, async () => {
   const path = fresh()
   await (await open(path)).close()
   const source = (name: string) => pathToFileURL(join(import.meta.dirname, '../src', name)).href

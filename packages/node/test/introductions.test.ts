@@ -98,25 +98,24 @@ test('an agent that was removed here stays out, whoever introduces it', bounded,
   assert.equal(bob.trust.get(carol.id), undefined)
 })
 
-test(
-  'introduced agents are known after a restart, in the roles of who introduced them',
-  bounded,
-  async (t) => {
-    const [alice, bob] = await swarmOf(t, 'bob')
-    assert.ok(bob)
-    const home = mkdtempSync(join(tmpdir(), 'myelin-introduced-'))
-    t.after(() => rmSync(home, { recursive: true, force: true }))
-    {
-      await using carol = await createAgent({ name: 'carol', home, listen })
-      await carol.join(await alice.issueJoinToken({ isSwarm: true }), { roles: ['observer'] })
-      await carol.discovery.whenPeer('bob')
-      assert.deepEqual(carol.trust.get(bob.id)?.roles, ['observer'])
-    }
-    await alice.close()
+test('introduced agents are known after a restart, in the roles of who introduced them', {
+  ...bounded,
+  tags: ['slow'],
+}, async (t) => {
+  const [alice, bob] = await swarmOf(t, 'bob')
+  assert.ok(bob)
+  const home = mkdtempSync(join(tmpdir(), 'myelin-introduced-'))
+  t.after(() => rmSync(home, { recursive: true, force: true }))
+  {
     await using carol = await createAgent({ name: 'carol', home, listen })
-    assert.equal(await carol.discovery.whenPeer('bob'), bob.id)
-  },
-)
+    await carol.join(await alice.issueJoinToken({ isSwarm: true }), { roles: ['observer'] })
+    await carol.discovery.whenPeer('bob')
+    assert.deepEqual(carol.trust.get(bob.id)?.roles, ['observer'])
+  }
+  await alice.close()
+  await using carol = await createAgent({ name: 'carol', home, listen })
+  assert.equal(await carol.discovery.whenPeer('bob'), bob.id)
+})
 
 test(
   'introductions by an agent whose swarm was not joined count for nothing',

@@ -10,6 +10,7 @@ import {
 } from '@myelin/node'
 import { verifies } from '@myelin/testkit'
 import fc from 'fast-check'
+import { anyCharacter } from '../../../fuzz/any-character.ts'
 
 verifies('R149')
 
@@ -207,7 +208,7 @@ test('a field cannot take the place of time, level or event', () => {
   assert.deepEqual([line.event, line.level, line['field.event']], ['real', 'info', 'forged'])
 })
 
-test('one event is bounded, however much it is given', () => {
+test('one event is bounded, however much it is given', { tags: ['slow'] }, () => {
   const { logger, lines } = capture()
   const wide = () => Array.from({ length: 1000 }, (_, i) => i)
   const tree = Array.from({ length: 100 }, () => Array.from({ length: 100 }, wide))
@@ -250,7 +251,7 @@ test('a stream sink writes whole lines and leaves the stream to its owner', () =
 test('any fields at all give exactly one line of JSON', () => {
   const { logger, lines } = capture()
   const fields = fc.dictionary(
-    fc.string({ unit: 'binary' }),
+    fc.string({ unit: anyCharacter }),
     fc.anything({
       withBigInt: true,
       withMap: true,

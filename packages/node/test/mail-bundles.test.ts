@@ -26,7 +26,9 @@ async function agents(t: { after(fn: () => Promise<void>): void }, ...names: rea
   return made
 }
 
-test('mail that no session and no relay can carry arrives once, and its receipt comes back', async (t) => {
+test('mail that no session and no relay can carry arrives once, and its receipt comes back', {
+  tags: ['slow'],
+}, async (t) => {
   const [alice, bob, courier] = (await agents(t, 'alice', 'bob', 'courier')) as [
     NodeAgent,
     NodeAgent,

@@ -12,7 +12,7 @@ import fc from 'fast-check'
 import { MailDatabase } from '../src/mailbox/mail-database.ts'
 import { all, newWorld, readKeptMax, step } from './mail-steps.ts'
 
-test('mail on disk is as mail in memory, through restarts', async () => {
+test('mail on disk is as mail in memory, through restarts', { tags: ['slow'] }, async () => {
   const folder = mkdtempSync(join(tmpdir(), 'myelin-mail-'))
   let files = 0
   try {

@@ -46,7 +46,9 @@ async function post(
   return { status: response.status, text: await response.text() }
 }
 
-test('assistants of both revisions of MCP write to each other over HTTP', async (t) => {
+test('assistants of both revisions of MCP write to each other over HTTP', {
+  tags: ['slow'],
+}, async (t) => {
   const { agent, local } = await openMachine(t)
   const one = await local.createToken({ name: 'author', client: 'old', project: 'shop' })
   const two = await local.createToken({ name: 'reviewer', client: 'new', project: 'shop' })

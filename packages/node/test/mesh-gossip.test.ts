@@ -48,7 +48,9 @@ test('the settings of gossip are those of its specification, and hold together',
 
 const meshOfAgent = ({ mesh }: NodeAgent) => mesh ?? assert.fail('no mesh')
 
-test('direct reaches one, and broadcast everybody else, each once', async () => {
+test('direct reaches one, and broadcast everybody else, each once', {
+  tags: ['slow'],
+}, async () => {
   const { ann, ben, done, settle } = await scene(1)
   await done(ann.send(ben.id, 'data', bytes('this')))
   assert.deepEqual(await settle(), ['ben hears this of ann'])
@@ -60,7 +62,9 @@ test('direct reaches one, and broadcast everybody else, each once', async () => 
   )
 })
 
-test('a broadcast in the first moment of a mesh reaches everybody', async () => {
+test('a broadcast in the first moment of a mesh reaches everybody', {
+  tags: ['slow'],
+}, async () => {
   verifies('R282')
   for (const seed of [2, 3, 9]) {
     const { ann, done, settle } = await scene(seed)
@@ -69,7 +73,9 @@ test('a broadcast in the first moment of a mesh reaches everybody', async () => 
   }
 })
 
-test('what an agent says in quick succession reaches everybody, each once', async () => {
+test('what an agent says in quick succession reaches everybody, each once', {
+  tags: ['slow'],
+}, async () => {
   const { agents, ann, done, settle } = await scene(5)
   const words = Array.from({ length: 100 }, (_, i) => `word ${i}`)
   const say = async () => {
@@ -82,7 +88,9 @@ test('what an agent says in quick succession reaches everybody, each once', asyn
   assert.ok(agents.slice(1).every((agent) => agent.mesh?.members().every((it) => it.readsBatches)))
 })
 
-test('multicast reaches those that are named, and says whom it did not reach', async () => {
+test('multicast reaches those that are named, and says whom it did not reach', {
+  tags: ['slow'],
+}, async () => {
   const { simulation, ann, ben, cem, dia, done, settle } = await scene(4)
   simulation.host('dia').crash()
   await simulation.advance(60_000)
@@ -96,7 +104,9 @@ test('multicast reaches those that are named, and says whom it did not reach', a
   assert.deepEqual(await settle(), ['ben hears this of ann', 'cem hears this of ann'])
 })
 
-test('a topic reaches those that listen to it, and anycast one of them', async () => {
+test('a topic reaches those that listen to it, and anycast one of them', {
+  tags: ['slow'],
+}, async () => {
   verifies('R080')
   const { simulation, agents, ann, eva, done } = await scene(2)
   const heard: string[] = []
@@ -133,7 +143,9 @@ test('a topic reaches those that listen to it, and anycast one of them', async (
   await assert.rejects(done(nobody), { code: 'FABRIC_NO_SUBSCRIBER' })
 })
 
-test('a validator has the last word, and rules hold for whoever speaks by way of others', async () => {
+test('a validator has the last word, and rules hold for whoever speaks by way of others', {
+  tags: ['slow'],
+}, async () => {
   const { simulation, ann, ben, cem, done, settle } = await scene(3)
   const heard: string[] = []
   const validate = ({ payload }: { payload: unknown }) =>

@@ -71,7 +71,9 @@ test('a member that is shut out by hand stays out, pass or not, until that is li
   await bob.ping(alice.id)
 })
 
-test('members tell each other of members; who comes and goes is an event', async () => {
+test('members tell each other of members; who comes and goes is an event', {
+  tags: ['slow'],
+}, async () => {
   verifies('R041')
   await using alice = await member('hub')
   await using bob = await member('early', [alice])

@@ -170,7 +170,9 @@ test('a member gone bad is refused by name, then not heard, and the others stay 
   )
 })
 
-test('whom our rules keep from the mesh is not told of it, and nobody takes us for an attacker', async () => {
+test('whom our rules keep from the mesh is not told of it, and nobody takes us for an attacker', {
+  tags: ['slow'],
+}, async () => {
   const simulation = new Simulation({ seed: 8 })
   const agents = await meshOf(simulation, ['ann', 'ben', 'cem'])
   const [ann, ben] = agents as [NodeAgent, NodeAgent]

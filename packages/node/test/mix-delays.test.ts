@@ -38,7 +38,9 @@ async function swarm(simulation: Simulation) {
   return { agents, audit }
 }
 
-test('an agent that draws its delays can prove that it keeps to them', async () => {
+test('an agent that draws its delays can prove that it keeps to them', {
+  tags: ['slow'],
+}, async () => {
   verifies('R217')
   const simulation = new Simulation({ seed: 11 })
   const { audit } = await swarm(simulation)

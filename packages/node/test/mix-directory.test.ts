@@ -28,7 +28,9 @@ async function swarm(
   return { simulation, agent, status, write }
 }
 
-test('mail and loops pass only mixes that most authorities name, each in its layer', async () => {
+test('mail and loops pass only mixes that most authorities name, each in its layer', {
+  tags: ['slow'],
+}, async () => {
   verifies('R252')
   const { simulation, agent, status, write } = await swarm((name, { ann, ben, cem, dia, eva }) => {
     const lists = { ann: [ben, cem, dia], ben: [ben, cem, dia], eva: [eva, ben] }
@@ -49,7 +51,9 @@ test('mail and loops pass only mixes that most authorities name, each in its lay
   assert.deepEqual(layersAt('fay'), layersAt('ann'))
 })
 
-test('without the lists of most authorities, mail waits instead of taking any mix', async () => {
+test('without the lists of most authorities, mail waits instead of taking any mix', {
+  tags: ['slow'],
+}, async () => {
   const { simulation, agent, status, write } = await swarm((name, { ben, cem, dia, eva }) => ({
     authorities: [ben, eva],
     listed: name === 'ben' ? [ben, cem, dia] : [],

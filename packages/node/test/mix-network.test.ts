@@ -28,7 +28,9 @@ async function swarm(seed: number, options: (name: Name) => CreateAgentOptions =
   return { simulation, agent, mix, complete, write, avoided }
 }
 
-test('a member that has switched its mix or its routes off is not chosen', async () => {
+test('a member that has switched its mix or its routes off is not chosen', {
+  tags: ['slow'],
+}, async () => {
   const off = { mix: { isOn: false }, onion: { isOn: false } }
   const { agent, mix, complete, write } = await swarm(1, (name) => (name === 'eva' ? off : {}))
   assert.ok(mix('ann').status.mixes.every((one) => one.agent !== agent('eva').id))
@@ -45,7 +47,9 @@ test('a member that has switched its mix or its routes off is not chosen', async
   await assert.rejects(complete(request), /no member of the mesh that is there and mixes/)
 })
 
-test('mail arrives although a mix drops all packets, and loops find out which', async () => {
+test('mail arrives although a mix drops all packets, and loops find out which', {
+  tags: ['slow'],
+}, async () => {
   verifies('R252')
   const { simulation, agent, mix, write, avoided } = await swarm(2)
   mix('eva')[Symbol.dispose]()
@@ -62,7 +66,9 @@ test('mail arrives although a mix drops all packets, and loops find out which', 
   }
 })
 
-test('cover traffic in packets of 2048 bytes finds a mix that drops without any mail', async () => {
+test('cover traffic in packets of 2048 bytes finds a mix that drops without any mail', {
+  tags: ['slow'],
+}, async () => {
   verifies('R218', 'R221')
   const settings = { mix: { coverMs: 1000, keyExchange: 'x25519' } } as const
   const { simulation, agent, mix, write, avoided } = await swarm(3, () => settings)
@@ -99,7 +105,7 @@ test('a request through mixes is answered by an agent that sees nothing of its s
   await assert.rejects(ask('echo', 40_000), /at most 32768 bytes/)
 })
 
-test('a request that is sent again is handled once', async () => {
+test('a request that is sent again is handled once', { tags: ['slow'] }, async () => {
   const { simulation, agent, mix, complete } = await swarm(5)
   const slow = Promise.withResolvers<Uint8Array>()
   let handled = 0
@@ -114,7 +120,9 @@ test('a request that is sent again is handled once', async () => {
   assert.deepEqual([await complete(asked), handled], [one, 1])
 })
 
-test('a mix that starts again is used at once, and refuses the packets of its last run', async () => {
+test('a mix that starts again is used at once, and refuses the packets of its last run', {
+  tags: ['slow'],
+}, async () => {
   verifies('R252')
   const { simulation, agent, mix, complete } = await swarm(6)
   const [ann, { id }] = [agent('ann'), agent('ben')]
@@ -160,7 +168,9 @@ test('mail for mixes makes no other path call its recipient', async () => {
   assert.equal(calls, 1)
 })
 
-test('the mode of the sender, or a strict recipient, decides which mail takes mixes', async () => {
+test('the mode of the sender, or a strict recipient, decides which mail takes mixes', {
+  tags: ['slow'],
+}, async () => {
   const modes: Partial<Record<Name, 'strict' | 'balanced'>> = { ben: 'strict', cem: 'balanced' }
   const { simulation, agent, mix, complete } = await swarm(8, (name) => {
     return { mix: { mode: modes[name] ?? 'performance' } }

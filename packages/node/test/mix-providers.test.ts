@@ -40,7 +40,9 @@ async function swarm(seed: number) {
   return { simulation, agent, leave, come, complete }
 }
 
-test('a relay keeps mixed mail once, without its sender, and hands it over while the sender is away', async () => {
+test('a relay keeps mixed mail once, without its sender, and hands it over while the sender is away', {
+  tags: ['slow'],
+}, async () => {
   verifies('R252')
   const { simulation, agent, leave, come, complete } = await swarm(1)
   const [ann, fay] = [agent('ann'), agent('fay')]

@@ -20,6 +20,7 @@ import { MixIntake } from '../src/privacy/mix/mix-intake.ts'
 import { MixThreads } from '../src/privacy/mix/mix-threads.ts'
 
 test('threads open packets as the agent does, and a packet passes once whichever gets it', {
+  tags: ['slow'],
   timeout: patientMs(60_000),
 }, async () => {
   verifies('R220', 'R221')

@@ -71,7 +71,9 @@ async function trained(
   return { outcome, events, entries, refusal }
 }
 
-test('members that share the noise learn, and go on when one of them leaves', async () => {
+test('members that share the noise learn, and go on when one of them leaves', {
+  tags: ['slow'],
+}, async () => {
   verifies('R241', 'R242')
   const privacy: PlanPrivacy = { ...budget, noiseBy: 'members', isClipAdaptive: true }
   const plan = { ...base, isPrivate: true as const, privacy }
@@ -84,7 +86,9 @@ test('members that share the noise learn, and go on when one of them leaves', as
 })
 
 for (const noiseBy of ['coordinator', 'tree'] as const)
-  test(`a training whose noise is added by the ${noiseBy} learns within its budget`, async () => {
+  test(`a training whose noise is added by the ${noiseBy} learns within its budget`, {
+    tags: ['slow'],
+  }, async () => {
     verifies('R241')
     const plan = { ...base, privacy: { ...budget, noiseBy } }
     const { outcome } = await trained(noiseBy, plan)
@@ -95,7 +99,9 @@ for (const noiseBy of ['coordinator', 'tree'] as const)
     assert.equal(outcome.rejected, 0)
   })
 
-test('a worker with a budget of its own leaves the rounds that would exceed it', async () => {
+test('a worker with a budget of its own leaves the rounds that would exceed it', {
+  tags: ['slow'],
+}, async () => {
   verifies('R241', 'R243')
   const privacy: PlanPrivacy = { ...budget, noiseBy: 'members' }
   const plan = { ...base, isPrivate: true as const, privacy }
@@ -109,7 +115,9 @@ test('a worker with a budget of its own leaves the rounds that would exceed it',
   assert.match(String(refusal), /exceed the budget of this worker/)
 })
 
-test('each round is entered before it begins, and the one that would exceed the budget is refused', async () => {
+test('each round is entered before it begins, and the one that would exceed the budget is refused', {
+  tags: ['slow'],
+}, async () => {
   verifies('R241')
   const ledger = new PrivacyLedger(budget)
   const privacy = { ...budget, noiseBy: 'coordinator' as const }

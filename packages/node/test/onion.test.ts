@@ -37,7 +37,9 @@ test('an agent talks to another without a connection between them', async () => 
   await echo(simulation, ann, fay, 100_000)
 })
 
-test('when an agent on the route fails, the next message takes another route', async () => {
+test('when an agent on the route fails, the next message takes another route', {
+  tags: ['slow'],
+}, async () => {
   verifies('R272')
   const { simulation, agents } = await echoing(4)
   const [ann, fay] = [agents.get('ann'), agents.get('fay')] as [NodeAgent, NodeAgent]
@@ -54,7 +56,9 @@ test('when an agent on the route fails, the next message takes another route', a
   assert.notEqual(sessionOf(ann, fay)?.transport, 'memory')
 })
 
-test('a route is replaced after ten minutes, and no message is lost', async () => {
+test('a route is replaced after ten minutes, and no message is lost', {
+  tags: ['slow'],
+}, async () => {
   verifies('R272')
   const { simulation, agents } = await echoing(5)
   const [ann, fay] = [agents.get('ann'), agents.get('fay')] as [NodeAgent, NodeAgent]

@@ -3,7 +3,9 @@ import { test } from 'node:test'
 import { verifies } from '@myelin/testkit'
 import { outage } from '../../../scripts/outage/outage.ts'
 
-test('mail between agents that are killed again and again is handled once and in order', async () => {
+test('mail between agents that are killed again and again is handled once and in order', {
+  tags: ['slow'],
+}, async () => {
   verifies('R081')
   const { faults, handled } = await outage({
     kills: 2,

@@ -133,7 +133,9 @@ test('a training goes on after its last finished round', async () => {
   assert.ok(events.some((event) => event.kind === 'resumed' && event.round === 1))
 })
 
-test('an update that cannot be one of the model is refused by name, and the others finish the round', async () => {
+test('an update that cannot be one of the model is refused by name, and the others finish the round', {
+  tags: ['slow'],
+}, async () => {
   const other = modelToFile({ shapes: new Map([['a', [3]]]), weights: new Float32Array(3) })
   const infinite = modelToFile({
     ...first,

@@ -8,7 +8,9 @@ import { Simulation, verifies } from '@myelin/testkit'
 import { PeerAllowance } from '../src/privacy/peer-allowance.ts'
 import { patienceMs, privateSwarm } from './private-swarm.ts'
 
-test('one peer cannot take the routes of others, and routes that lead nowhere end', async () => {
+test('one peer cannot take the routes of others, and routes that lead nowhere end', {
+  tags: ['slow'],
+}, async () => {
   verifies('R067')
   const simulation = new Simulation({ seed: 21 })
   const agents = await privateSwarm(simulation, { names: ['ann', 'ben', 'cem'] })
@@ -35,7 +37,7 @@ test('one peer cannot take the routes of others, and routes that lead nowhere en
   assert.equal((await simulation.complete(answered, patienceMs, 'an answer')).type, 'echo')
 })
 
-test('a few peers cannot take all routes of an agent', async () => {
+test('a few peers cannot take all routes of an agent', { tags: ['slow'] }, async () => {
   const simulation = new Simulation({ seed: 23 })
   const names = ['ann', 'ben', 'cem', 'dia', 'eva', 'fay'] as const
   const agents = [...(await privateSwarm(simulation, { names })).values()]

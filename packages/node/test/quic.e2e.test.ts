@@ -105,12 +105,14 @@ async function recorder(port: number): Promise<{ port: number; seen: Buffer[]; c
   return { port: door.address().port, seen, close }
 }
 
-test('nothing of what agents say over QUIC can be read on the way, not even who they are', async () => {
+test('nothing of what agents say over QUIC can be read on the way, not even who they are', async (t) => {
   verifies('R001')
   await using alice = await createAgent({ name: 'alice-of-the-marker', listen })
   await using bob = await createAgent({ name: 'bob-of-the-marker' })
   const port = Number(/\/udp\/(\d+)/.exec(alice.addresses[0] ?? '')?.[1])
   const line = await recorder(port)
+  // After the agents: without an answer to its goodbye, a connection waits until its time is up.
+  t.after(() => line.close())
   const marker = 'MARKER-51d0-of-the-application'
   alice.handle('echo', ({ payload }) => payload)
   const addresses = [`/ip4/127.0.0.1/udp/${line.port}/quic-v1`]
@@ -118,7 +120,6 @@ test('nothing of what agents say over QUIC can be read on the way, not even who 
   const payload = new TextEncoder().encode(marker.repeat(2_000))
   assert.deepEqual((await bob.request(alice.id, 'echo', payload)).payload, payload)
   await bob.disconnect(alice.id)
-  line.close()
   const text = Buffer.concat(line.seen).toString('latin1')
   // The recorder saw all of it: both handshakes, and a payload that compresses well.
   assert.ok(line.seen.length > 10 && text.length > 5_000, `${text.length} bytes seen`)

@@ -61,7 +61,9 @@ test('mail reaches an agent that was never there with its sender, and its receip
   await alice.close()
 })
 
-test('mail goes by session, by relay and by bundle, as each fails, and back again', async () => {
+test('mail goes by session, by relay and by bundle, as each fails, and back again', {
+  tags: ['slow'],
+}, async () => {
   verifies('R230', 'R232')
   const relay = await createAgent({
     name: 'relay',

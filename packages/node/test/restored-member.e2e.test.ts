@@ -22,7 +22,9 @@ async function next(group: Group): Promise<string | undefined> {
   return undefined
 }
 
-test('a restored agent comes back into its group when a member asks it in', async (t) => {
+test('a restored agent comes back into its group when a member asks it in', {
+  tags: ['slow'],
+}, async (t) => {
   const root = mkdtempSync(join(tmpdir(), 'myelin-restored-'))
   t.after(() => rmSync(root, { recursive: true }))
   const place = (name: string) => join(root, name)

@@ -41,7 +41,9 @@ test('cells with delays do not pile up for an agent that does not read', async (
   assert.ok(taken < 100, `${taken} cells`)
 })
 
-test('a destination that stays silent holds neither its caller nor the agents on the route', async () => {
+test('a destination that stays silent holds neither its caller nor the agents on the route', {
+  tags: ['slow'],
+}, async () => {
   verifies('R067', 'R272')
   const { simulation, agent, agents, complete } = await hiddenSwarm(2)
   const [ann, fay] = [agent('ann'), agent('fay')]

@@ -14,7 +14,7 @@ import { createAgent } from '@myelin/node'
 const plan = { ...defaultPlan, workers: 3, rounds: 2, examples: 600, epochs: 1, testExamples: 200 }
 const ports = { clock: systemClock, random: systemRandom, logger: silentLogger }
 
-test('three workers train one network over sessions', async () => {
+test('three workers train one network over sessions', { tags: ['slow'] }, async () => {
   await using chief = await createAgent({ name: 'chief', listen: ['/memory/chief'] })
   const stop = new AbortController()
   const working: Promise<void>[] = []

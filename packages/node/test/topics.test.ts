@@ -144,7 +144,7 @@ test('a subscription outlives its session: the next one is told of it before any
   await closeAll(agents)
 })
 
-test('who publishes waits for subscribers that read slowly', async () => {
+test('who publishes waits for subscribers that read slowly', { tags: ['slow'] }, async () => {
   const agents = await hub(1)
   const [center, other] = agents as [NodeAgent, NodeAgent]
   const reader = other.subscribe<Uint8Array>('bulk')

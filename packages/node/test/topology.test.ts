@@ -76,7 +76,7 @@ async function allPairsTalk(simulation: Simulation, agents: readonly NodeAgent[]
 }
 
 for (const shape of ['star', 'ring'] as const) {
-  test(`in a ${shape} whose members reach only their neighbours, everybody talks to everybody`, async () => {
+  test(`in a ${shape} whose members reach only their neighbours, everybody talks to everybody`, { tags: ['slow'] }, async () => {
     const simulation = new Simulation({ seed: 7 })
     const agents = await swarm(simulation, shape)
     cutOthers(simulation, agents)
@@ -94,7 +94,9 @@ for (const shape of ['star', 'ring'] as const) {
   })
 }
 
-test('a prefix is an address: it leads to the nearest member below it, and to the next when that one fails', async () => {
+test('a prefix is an address: it leads to the nearest member below it, and to the next when that one fails', {
+  tags: ['slow'],
+}, async () => {
   verifies('R082')
   const simulation = new Simulation({ seed: 7 })
   const prefixes = ['acme/', 'acme/east/', 'acme/east/', 'acme/west/', 'acme/west/', 'acme/west/']

@@ -38,7 +38,9 @@ async function collector(t: TestContext) {
   return { spans, url: `http://127.0.0.1:${port}/v1/traces` }
 }
 
-test("one trace leads from a person's answer to what the assistant elsewhere does", async (t) => {
+test("one trace leads from a person's answer to what the assistant elsewhere does", {
+  tags: ['slow'],
+}, async (t) => {
   verifies('R108')
   const { spans, url } = await collector(t)
   const key = MeshKey.generate(systemRandom).toText()

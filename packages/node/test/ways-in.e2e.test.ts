@@ -12,7 +12,9 @@ import { ways } from './rights/ways.ts'
 
 const root = resolve(import.meta.dirname, '../../..')
 
-test('a peer is heard by every way or by none, as what it is to us demands', async () => {
+test('a peer is heard by every way or by none, as what it is to us demands', {
+  tags: ['slow'],
+}, async () => {
   verifies('R003', 'R071')
   const matrix = await runMatrix()
   const wrong = matrix.cells.filter(({ state, outcome }) => {

@@ -46,7 +46,9 @@ function accuracyOf(scores: readonly number[]): number {
 const shortestGap = (times: readonly number[]) =>
   -Math.min(...times.slice(1).map((time, i) => time - (times[i] as number)))
 
-test('with cover traffic, sending times do not tell who has something to say', async () => {
+test('with cover traffic, sending times do not tell who has something to say', {
+  tags: ['slow'],
+}, async () => {
   verifies('R219')
   const open = await watch(0)
   assert.equal(accuracyOf(open.map(({ length }) => length)), 1)

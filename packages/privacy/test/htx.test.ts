@@ -86,7 +86,9 @@ test('padding is ignored, and data goes on after it', () => {
   assert.equal(server.ended, undefined)
 })
 
-test('keys are replaced after an hour, after 65,536 frames and after 8 GiB', () => {
+test('keys are replaced after an hour, after 65,536 frames and after 8 GiB', {
+  tags: ['slow'],
+}, () => {
   verifies('R215')
   const { client, server, run, wait } = connect({ both: { windowBytes: 2 ** 20 } })
   const stream = client.session.openStream()

@@ -35,7 +35,10 @@ function connect() {
   return { client, ends, hello: written[0] as Uint8Array }
 }
 
-test('one changed byte of the handshake keeps the connection closed', { skip }, () => {
+test('one changed byte of the handshake keeps the connection closed', {
+  tags: ['slow'],
+  skip,
+}, () => {
   const changes = fc.tuple(fc.nat(), fc.integer({ min: 1, max: 255 }))
   fc.assert(
     fc.property(changes, ([place, change]) => {

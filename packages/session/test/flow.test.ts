@@ -149,7 +149,7 @@ test('a type has a name, and not too long a one', async () => {
   }
 })
 
-test('requests that wait are bounded', async () => {
+test('requests that wait are bounded', { tags: ['slow'] }, async () => {
   const { near } = await pair()
   const waiting = Array.from({ length: requestsPendingMax }, () =>
     near.request('echo', new Uint8Array(0)),
@@ -175,7 +175,9 @@ test('an aborted request waits for nothing', async () => {
   assert.equal(near.stats.requestsPending, 0)
 })
 
-test('a hundred thousand small messages wait at the sender, not in the memory of a slow receiver', async () => {
+test('a hundred thousand small messages wait at the sender, not in the memory of a slow receiver', {
+  tags: ['slow'],
+}, async () => {
   verifies('R023', 'R092')
   const { near, far, alice, bob } = await pair()
   bob.holds = true
@@ -233,7 +235,7 @@ test('a queue that nobody empties is full in the end', async () => {
   assert.equal(near.stats.messagesSent, messagesSent, 'what was refused was not sent')
 })
 
-test('what is critical overtakes bulk that waits', async () => {
+test('what is critical overtakes bulk that waits', { tags: ['slow'] }, async () => {
   verifies('R166')
   const { near, bob } = await pair()
   const order: string[] = []
@@ -263,7 +265,7 @@ test('what is urgent needs no credit that bulk has used up', async () => {
   assert.equal(order.at(-1), 'critical 1000')
 })
 
-test('a large message of each priority at once is no fault', async () => {
+test('a large message of each priority at once is no fault', { tags: ['slow'] }, async () => {
   const { near, bob } = await pair()
   const sizes = {
     low: 15_000_001,

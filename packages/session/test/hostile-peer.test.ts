@@ -103,7 +103,9 @@ test('a peer that grants nothing gets no failure once the queue is full, and bre
   assert.ok(far.isOpen)
 })
 
-test('a peer that causes control frames without end and reads none is cut off', async () => {
+test('a peer that causes control frames without end and reads none is cut off', {
+  tags: ['slow'],
+}, async () => {
   const [eve, bob] = [party(), party()]
   bob.onStream = (stream) => {
     stream.reset(2)

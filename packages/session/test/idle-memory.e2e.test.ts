@@ -49,7 +49,9 @@ async function usedStreams(): Promise<ByteStream[]> {
   return streams
 }
 
-test('a thousand idle sessions hold less than a KiB each, and 100 bytes for their records', async () => {
+test('a thousand idle sessions hold less than a KiB each, and 100 bytes for their records', {
+  tags: ['slow'],
+}, async () => {
   verifies('R063', 'R065', 'R066')
   const clock = new VirtualClock()
   const options = { clock, heartbeatIntervalMs: 1e9 }

@@ -44,7 +44,9 @@ test('whatever the order of the lanes, both sides have the same secrets, each on
   }
 })
 
-test('a peer that names streams far ahead makes us hold no more than there may be gaps', () => {
+test('a peer that names streams far ahead makes us hold no more than there may be gaps', {
+  tags: ['slow'],
+}, () => {
   using secrets = laneSecrets(randomBytes(32))
   // Each leaves a gap of one stream.
   for (let id = 0; id < 40_000; id += 4) assert.equal(secrets.take(id)?.length, 32)

@@ -20,7 +20,9 @@ const options = fc.record({
   dataWindowBytes: fc.constantFrom(65_536, 100_000, 1_048_576),
 })
 
-test('sessions and streams do what the model says, in any order of events', async () => {
+test('sessions and streams do what the model says, in any order of events', {
+  tags: ['slow'],
+}, async () => {
   verifies('R101', 'R292', 'R157')
   const keys = { near: AgentKeys.generate(systemRandom), far: AgentKeys.generate(systemRandom) }
   await fc.assert(

@@ -168,7 +168,9 @@ async function longSession(delayMs: number) {
   return { clock, alice, bob, sender, receiver }
 }
 
-test('a session over a long path fills it: windows of session and stream grow, and shrink at rest', async () => {
+test('a session over a long path fills it: windows of session and stream grow, and shrink at rest', {
+  tags: ['slow'],
+}, async () => {
   verifies('R022')
   const { clock, bob, sender, receiver } = await longSession(50)
   assert.equal(receiver.stats.windowBytes, dataWindowBytesMin)

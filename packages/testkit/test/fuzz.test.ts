@@ -79,7 +79,9 @@ test('a rejection counts like a throw', async () => {
   assert.match(failures[0]?.detail ?? '', /planted/)
 })
 
-test('an input that takes too long each time is found, one that took long once is not', async () => {
+test('an input that takes too long each time is found, one that took long once is not', {
+  tags: ['slow'],
+}, async () => {
   const wait = (ms: number) => {
     for (const start = performance.now(); performance.now() - start < ms; );
     return undefined
@@ -104,7 +106,9 @@ test('an input that takes too long each time is found, one that took long once i
   assert.equal((await judge(once, sample)).failure, undefined)
 })
 
-test('memory taken for a mere announcement is found, though it is freed at once', async () => {
+test('memory taken for a mere announcement is found, though it is freed at once', {
+  tags: ['slow'],
+}, async () => {
   const decode = (input: Uint8Array) => {
     const announced = new Uint8Array(lengthOf(input) * 256)
     return announced.length > input.length ? undefined : 1

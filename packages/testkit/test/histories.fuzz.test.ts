@@ -39,7 +39,9 @@ test('what a real object answers is accepted, with an order that explains it', (
   )
 })
 
-test('with a changed answer, the verdict is that of a search through all orders', () => {
+test('with a changed answer, the verdict is that of a search through all orders', {
+  tags: ['slow'],
+}, () => {
   const verdicts = { linearizable: 0, not_linearizable: 0, unknown: 0 }
   fc.assert(
     fc.property(seeds, (seed) => {

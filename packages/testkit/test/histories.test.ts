@@ -103,7 +103,7 @@ test('keys are judged by themselves, and the one that fails is named', () => {
   assert.equal(bad.part, 'y')
 })
 
-test('at its limit, the checker says that it does not know', () => {
+test('at its limit, the checker says that it does not know', { tags: ['slow'] }, () => {
   const writes = Array.from({ length: 12 }, (_, i) => operation(`${i}`, write(i), [i, 100]))
   // One read after another sees the writes in an order that is the last to be tried.
   const reads = Array.from({ length: 12 }, (_, i) =>

@@ -11,12 +11,13 @@ import {
   websocketEndpoint,
 } from '@myelin/transport'
 import fc from 'fast-check'
+import { anyCharacter } from '../../../fuzz/any-character.ts'
 
 const piece = fc.oneof(
   fc.constantFrom('/', 'ip4', 'ip6', 'tcp', 'dns4', 'unix', 'memory', 'p2p', '127.0.0.1', '::1'),
   fc.constantFrom('80', '%2F', '%', '', '65536', 'onion3', 'certhash', 'ip6zone', '\u0000'),
   fc.constantFrom('tls', 'ws', 'wss', 'sni', 'agent.example', 'http-path'),
-  fc.string({ unit: 'binary' }),
+  fc.string({ unit: anyCharacter }),
 )
 
 test('no text makes the reader throw, and what it accepts reads the same again', () => {

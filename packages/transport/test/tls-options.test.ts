@@ -4,7 +4,10 @@ import { after, test } from 'node:test'
 import { tls } from '@myelin/transport'
 import { Authority, skipWithoutOpenssl } from './certificates.ts'
 
-test('an option of TLS that cannot be read is named', { skip: skipWithoutOpenssl }, () => {
+test('an option of TLS that cannot be read is named', {
+  tags: ['slow'],
+  skip: skipWithoutOpenssl,
+}, () => {
   const authority = new Authority()
   after(() => authority.dispose())
   const { key, cert } = authority.issue('DNS:a.example')

@@ -57,7 +57,9 @@ class MeasuredStore extends MemoryVaultStore {
 
 const entriesOf = (vault: Vault) => vault.keys().map((key) => [key, vault.get(key)])
 
-test('what newer changes have replaced is deleted as a whole, first by the founder', async () => {
+test('what newer changes have replaced is deleted as a whole, first by the founder', {
+  tags: ['slow'],
+}, async () => {
   verifies('R255')
   const { copies, alice, bob, stores } = await busy(600)
   const before = entriesOf(alice)
@@ -104,14 +106,16 @@ test('a value that was replaced lately stays, however old it is', async () => {
   assert.deepEqual(valuesOf('a'), ['new'])
 })
 
-test('a copy without the list of gaps refuses what comes after one', async () => {
+test('a copy without the list of gaps refuses what comes after one', {
+  tags: ['slow'],
+}, async () => {
   const { copies, alice } = await busy(600)
   await alice.clean(1000)
   const carol = copies.open()
   assert.ok(pullBatches(carol, alice).includes('batch_missing'))
 })
 
-test('a copy that was away gets only what is left', async () => {
+test('a copy that was away gets only what is left', { tags: ['slow'] }, async () => {
   const { copies, alice, bob, keys } = await busy(300)
   for (let i = 0; i < 400; i += 1) {
     copies.clock.nowMs += 1000
@@ -126,7 +130,9 @@ test('a copy that was away gets only what is left', async () => {
   assert.equal(alice.may(keys.agent, 'write'), true)
 })
 
-test('entries are proved after their neighbours were removed, and the tree stays small', async () => {
+test('entries are proved after their neighbours were removed, and the tree stays small', {
+  tags: ['slow'],
+}, async () => {
   verifies('R255')
   const { copies, alice, stores } = await busy(600)
   const [store] = stores

@@ -53,6 +53,7 @@ test('a proof with any changed part is refused', async () => {
 })
 
 test('the COSE library of Python accepts receipts at every size of the tree', {
+  tags: ['slow'],
   skip: hasCwt ? false : 'no cwt for Python',
 }, async () => {
   verifies('R234')

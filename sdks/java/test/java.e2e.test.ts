@@ -28,10 +28,13 @@ compliance({
   driver: ['java', ...quick, '-cp', built, 'Driver'],
 })
 
-test('the example of the Java package runs as written', { skip: missingTools(needs) }, () =>
-  inFolder(async (place) => {
-    cpSync(join(folder, 'src'), join(place, 'src'), { recursive: true })
-    writeFileSync(join(place, 'Greeting.java'), readmeBlock(folder, 'java'))
-    assert.equal(await runIn(place, ['sh', '-ec', readmeBlock(folder, 'sh')]), 'Hello, Alice\n')
-  }),
+test(
+  'the example of the Java package runs as written',
+  { tags: ['slow'], skip: missingTools(needs) },
+  () =>
+    inFolder(async (place) => {
+      cpSync(join(folder, 'src'), join(place, 'src'), { recursive: true })
+      writeFileSync(join(place, 'Greeting.java'), readmeBlock(folder, 'java'))
+      assert.equal(await runIn(place, ['sh', '-ec', readmeBlock(folder, 'sh')]), 'Hello, Alice\n')
+    }),
 )

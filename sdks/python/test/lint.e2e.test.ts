@@ -16,7 +16,7 @@ test('ruff format finds nothing', { skip: skipWithoutTool('ruff') }, () =>
   findsNothing('ruff', ['format', '--check', '--no-cache'], root),
 )
 
-test('mypy finds nothing', { skip: skipWithoutTool('mypy'), tags: ['slow'] }, () =>
+test('mypy finds nothing', { skip: skipWithoutTool('mypy') }, () =>
   findsNothing('mypy', [], folder),
 )
 

@@ -47,7 +47,10 @@ async function python(words: readonly string[], cwd = folder): Promise<string> {
   return stdout + stderr
 }
 
-test('the tests of the Python package pass', { skip: skipWithoutPython }, async (t) => {
+test('the tests of the Python package pass', {
+  tags: ['slow'],
+  skip: skipWithoutPython,
+}, async (t) => {
   verifies('R052', 'R053')
   const said = await python(['-m', 'unittest', 'discover', '--verbose', '-t', '.', 'tests'])
   assert.match(said, /\nOK/)

@@ -131,7 +131,7 @@ test('a member that was away learns all decisions from one of the others', () =>
   assert.equal(swarm.posts.filter(({ message }) => message.kind === 'news').length < 20, true)
 })
 
-test('a hundred members decide by samples of thirty', () => {
+test('a hundred members decide by samples of thirty', { tags: ['slow'] }, () => {
   verifies('R285')
   const swarm = new TestSwarm(100)
   for (const id of swarm.ids.slice(0, 2)) swarm.claim(id, 'worker')

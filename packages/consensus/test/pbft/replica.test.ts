@@ -126,7 +126,9 @@ test('a member that was away takes the state from the others, and one that resta
   assert.equal(cluster.stores.get('b')?.get('last')?.value[0], 7)
 })
 
-test('a member that alone asks for a change hears how many have to', async () => {
+test('a member that alone asks for a change hears how many have to', {
+  tags: ['slow'],
+}, async () => {
   await using cluster = new Cluster()
   cluster.timeoutMs = 3_000
   for (const id of members) await cluster.start(id)

@@ -24,7 +24,7 @@ const value = fc.letrec((tie) => ({
   ),
 })).any
 
-test('any parameters get a response', async () => {
+test('any parameters get a response', { tags: ['slow'] }, async () => {
   using database = new TaskDatabase(undefined)
   const book = new TaskBook(database, clock)
   const own = agentCard({ ...card, url: 'http://localhost' })

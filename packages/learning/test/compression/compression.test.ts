@@ -67,7 +67,9 @@ test('power-sgd restores a layer whose change has a low rank', () => {
   assert.ok(distance(roundTrip('power-sgd', values), values) < 1e-4 * Math.hypot(...values))
 })
 
-test('what compression leaves out comes later, so that the sum of all changes is right', () => {
+test('what compression leaves out comes later, so that the sum of all changes is right', {
+  tags: ['slow'],
+}, () => {
   const after = change
   const before = new Float32Array(length)
   const rounds = 400

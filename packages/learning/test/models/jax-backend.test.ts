@@ -12,7 +12,9 @@ import {
   train,
 } from '@myelin/learning'
 
-test('jax-js trains the same network as the backend of this package', async () => {
+test('jax-js trains the same network as the backend of this package', {
+  tags: ['slow'],
+}, async () => {
   await jax.init('wasm')
   jax.defaultDevice('wasm')
   const data = generateDigits({ seed: 3, count: 40 })

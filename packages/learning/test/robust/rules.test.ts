@@ -59,7 +59,9 @@ test('a rule refuses more outliers than it can withstand', () => {
   assert.throws(() => combineRobustly('median', []), { code: 'LEARNING_WEIGHTS_INVALID' })
 })
 
-test('with reversed and scaled updates the mean collapses, and every robust rule goes on learning', () => {
+test('with reversed and scaled updates the mean collapses, and every robust rule goes on learning', {
+  tags: ['slow'],
+}, () => {
   verifies('R296')
   const workers = 7
   const plan = { ...defaultPlan, workers, examples: 2_100, epochs: 3, testExamples: 300 }

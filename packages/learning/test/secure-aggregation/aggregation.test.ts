@@ -4,7 +4,9 @@ import { verifies } from '@myelin/testkit'
 import fc from 'fast-check'
 import { Cohort, randomVectors, sumOf, termsOf } from './cohort.ts'
 
-test('the server gets exactly the sum of the members that are present, whoever drops out', async () => {
+test('the server gets exactly the sum of the members that are present, whoever drops out', {
+  tags: ['slow'],
+}, async () => {
   verifies('R242')
   const step = fc.integer({ min: 0, max: 4 })
   await fc.assert(

@@ -89,7 +89,9 @@ test('neighbours are mutual, and their order follows from the seed', () => {
   assert.ok(same / members < 2 * (one.of(0).length / members), `${same / members}`)
 })
 
-test('members of a large cohort share masks with a part of it, and the sum is exact', async () => {
+test('members of a large cohort share masks with a part of it, and the sum is exact', {
+  tags: ['slow'],
+}, async () => {
   const count = 66
   const cohort = await Cohort.gather(count, termsOf(2), 'large')
   const vectors = randomVectors(count, 3, cohort.random)

@@ -58,7 +58,7 @@ test('each strategy makes the steps of its paper', () => {
     assert.ok(Math.abs(after(strategy as Strategy) - value) < 1e-6, `${strategy}`)
 })
 
-test('FedProx holds the weights of a worker near those it began with', () => {
+test('FedProx holds the weights of a worker near those it began with', { tags: ['slow'] }, () => {
   const plan = { ...defaultPlan, examples: 1_000, epochs: 2 }
   const { weights } = firstNetwork(plan)
   const distanceWith = (proximal?: number) => {
