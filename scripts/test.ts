@@ -94,7 +94,7 @@ function stepJobs(): readonly Job[] {
 }
 
 function stepJob([name, { command, needs = [], expectedMs }]: readonly [string, Step]): Job {
-  return job({ name, needs, expectedMs }, async () => {
+  return job({ name, needs, expectedMs, isUrgent: true }, async () => {
     const child = new Child(command)
     using watchdog = new Watchdog(pace, () => child.stop())
     watchdog.allow(limitsMs.slowTest)

@@ -3,6 +3,8 @@
 export interface Job {
   readonly name: string
   readonly expectedMs: number
+  /** It begins before all others, because its failure is worth hearing early. */
+  readonly isUrgent?: boolean
   /** Names of other jobs. */
   readonly needs: readonly string[]
   /** Resolves to whether the jobs that need it can run. */
@@ -16,7 +18,9 @@ export async function runJobs(jobs: readonly Job[], workers: number): Promise<re
     job.expectedMs +
     Math.max(0, ...jobs.filter(({ needs }) => needs.includes(job.name)).map(chainMs))
   const lengths = new Map(jobs.map((job) => [job, chainMs(job)]))
-  const waiting = jobs.toSorted((one, other) => (lengths.get(other) ?? 0) - (lengths.get(one) ?? 0))
+  const rank = (job: Job): number =>
+    job.isUrgent ? Number.MAX_SAFE_INTEGER : (lengths.get(job) ?? 0)
+  const waiting = jobs.toSorted((one, other) => rank(other) - rank(one))
   const succeeded = new Set<string>()
   const running = new Set<Promise<void>>()
   for (;;) {
