@@ -47,6 +47,11 @@ const fromDebian: readonly Server[] = [
   { package: 'strace', program: 'strace', for: 'disks that fail' },
   { package: 'fish', program: 'fish', for: 'completion' },
   { package: 'iproute2', program: 'ip', for: 'networks of their own' },
+  {
+    package: 'gnustep-make libgnustep-base-dev gobjc',
+    program: 'gnustep-config',
+    for: 'Objective-C',
+  },
   { package: 'zsh', program: 'zsh', for: 'completion' },
   {
     package: 'python3-prometheus-client',
@@ -176,7 +181,7 @@ function isThere(program: string): boolean {
 }
 
 function namesOf(servers: readonly Server[]): readonly string[] {
-  return servers.map((server) => server.package)
+  return servers.flatMap((server) => server.package.split(' '))
 }
 
 function installFromDebian(servers: readonly Server[]): void {

@@ -1,8 +1,31 @@
 // The skips that CI accepts. Any other fails there: a program that was not installed must not turn its tests off unnoticed.
 
-/** By the reason that the test gives, why CI cannot run it either. */
-const acceptedSkips: readonly (readonly [reason: RegExp, why: string])[] = []
+/** The reason that a test gives, and why CI cannot run it either. */
+const acceptedSkips: readonly { readonly reason: RegExp; readonly why: string }[] = [
+  {
+    reason: /^(?:claude|codex|copilot|gemini|opencode) is not installed$/,
+    why: 'coding agents change every week, and some have licences of their own',
+  },
+  {
+    reason: /^(?:torch or safetensors for Python|torch, transformers or|Python lacks torch$)/,
+    why: 'PyTorch from PyPI brings gigabytes of CUDA',
+  },
+  {
+    reason: /^npm run test:release makes the executable/,
+    why: 'that command runs these tests before a release',
+  },
+  {
+    reason: /^the OpenSSL inside Node\.js is [\d.]+, whose QUIC lacks security fixes/,
+    why: 'neither Node.js nor Debian has a version that the product accepts',
+  },
+  { reason: /^no vectors\/vdaf here/, why: 'the shared test data does not have this suite' },
+  { reason: /^no permission stops this user from writing$/, why: 'CI runs as root' },
+  {
+    reason: /^a browser does not tell its own address$/,
+    why: 'this case of the compliance suite does not apply to the transport of web pages',
+  },
+]
 
 export function isAcceptedSkip(reason: string): boolean {
-  return acceptedSkips.some(([pattern]) => pattern.test(reason))
+  return acceptedSkips.some((accepted) => accepted.reason.test(reason))
 }

@@ -23,7 +23,10 @@ export const builtPaths = {
 } as const
 
 export const checks: Readonly<Record<string, Step>> = {
-  types: { command: [node, programOf('typescript', 'tsc'), '-b', '--checkers', '1'], expectedMs: 30_000 },
+  types: {
+    command: [node, programOf('typescript', 'tsc'), '-b', '--checkers', '1'],
+    expectedMs: 30_000,
+  },
   lint: { command: [node, programOf('@biomejs/biome', 'biome'), 'check'], expectedMs: 15_000 },
   layers: { command: [node, 'scripts/check-layers.ts'], expectedMs: 300 },
   circles: { command: [node, 'scripts/check-circles.ts'], expectedMs: 500 },
