@@ -40,7 +40,9 @@ for (const sample of samples) {
   if (!isRunHere || isOfPackage) test(`the sample at ${sample.place} is well-formed`, check)
   if (!isRunHere) continue
   const claim = sample.isFragment ? 'finds its imports' : 'prints what its page says'
-  test(`the sample at ${sample.place} ${claim}`, { tags: isOfPackage ? ['slow'] : [] }, async (t) => {
+  test(`the sample at ${sample.place} ${claim}`, {
+    tags: isOfPackage ? ['slow'] : [],
+  }, async (t) => {
     check()
     const reason = skipOf(sample)
     if (reason) t.skip(reason)

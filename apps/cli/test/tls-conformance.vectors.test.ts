@@ -49,7 +49,10 @@ test('a trace fails if the client has another key', { skip: withoutTraces }, (t)
   assert.deepEqual(countsOf(tls13Rfc8448, directory), { failed: 5 })
 })
 
-test('JA3 is what Wireshark computes', { tags: ['slow'], skip: skip || skipWithoutTool('tshark') }, async () => {
+test('JA3 is what Wireshark computes', {
+  tags: ['slow'],
+  skip: skip || skipWithoutTool('tshark'),
+}, async () => {
   verifies('R223')
   const fields = ['tcp.srcport', 'tls.handshake.ja3', 'tls.handshake.ja3_full']
   let count = 0

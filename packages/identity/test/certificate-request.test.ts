@@ -18,7 +18,9 @@ const subject = encodeName({ commonName: 'lab-7' })
 const extensions = [extension.subjectAltNames([{ kind: 'dns', value: 'lab-7.example.org' }])]
 
 for (const algorithm of keyAlgorithms) {
-  test(`a request with a ${algorithm} key comes back with its names and key`, { tags: /rsa-[34]|slh/.test(algorithm) ? ['slow'] : [] }, async () => {
+  test(`a request with a ${algorithm} key comes back with its names and key`, {
+    tags: /rsa-[34]|slh/.test(algorithm) ? ['slow'] : [],
+  }, async () => {
     const key = MemoryKey.generate(algorithm)
     const request = decodeCertificateRequest(
       await encodeCertificateRequest({ subject, extensions }, key),

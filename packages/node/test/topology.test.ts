@@ -76,7 +76,9 @@ async function allPairsTalk(simulation: Simulation, agents: readonly NodeAgent[]
 }
 
 for (const shape of ['star', 'ring'] as const) {
-  test(`in a ${shape} whose members reach only their neighbours, everybody talks to everybody`, { tags: ['slow'] }, async () => {
+  test(`in a ${shape} whose members reach only their neighbours, everybody talks to everybody`, {
+    tags: ['slow'],
+  }, async () => {
     const simulation = new Simulation({ seed: 7 })
     const agents = await swarm(simulation, shape)
     cutOthers(simulation, agents)

@@ -1,6 +1,6 @@
 /**
- * Tests for your own transport, cipher or key provider. What passes them works with Myelin like the built-in
- * ones. They run with `node:test` or another test runner:
+ * Tests for your own transport, cipher or key provider. A transport or key provider that passes them works with
+ * Myelin like the built-in ones; sessions take no cipher of your own. They run with `node:test` or another test runner:
  *
  * ```ts
  * import { test } from 'node:test'
