@@ -52,6 +52,8 @@ const fromDebian: readonly Server[] = [
     program: 'gnustep-config',
     for: 'Objective-C',
   },
+  { package: 'systemd', program: 'systemd-analyze', for: 'the file of a service' },
+  { package: 'procps', program: 'ps', for: 'the runner' },
   { package: 'zsh', program: 'zsh', for: 'completion' },
   {
     package: 'python3-prometheus-client',

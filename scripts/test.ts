@@ -59,6 +59,8 @@ function readCommandLine() {
     for (const name of ['seed', 'workers'] as const)
       if (!/^[1-9]\d{0,8}$/.test(values[name]))
         throw new UsageError(`--${name} takes a whole number from 1`)
+    if (values.checks && (words.length > 0 || values.lab || values.rest))
+      throw new UsageError('npm run check takes no words: it runs all checks')
     const tier: Tier = (['lab', 'rest', 'full'] as const).find((name) => values[name]) ?? 'quick'
     const workers = Number(values.workers)
     const plan: Plan = values.checks
@@ -97,7 +99,7 @@ function stepJob([name, { command, needs = [], expectedMs }]: readonly [string, 
   return job({ name, needs, expectedMs, isUrgent: true }, async () => {
     const child = new Child(command)
     using watchdog = new Watchdog(pace, () => child.stop())
-    watchdog.allow(limitsMs.slowTest)
+    watchdog.allow(name, limitsMs.slowTest)
     const code = await child.ended
     if (code === 0) return true
     const detail = child.takeOutput() || `It ended with ${code}.`

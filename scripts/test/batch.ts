@@ -6,6 +6,7 @@ import { pathToFileURL } from 'node:url'
 import { Child } from './child.ts'
 import type { Citation, TestEvent, TestPlace, TestResult } from './events.ts'
 import { type Pace, Watchdog } from './pace.ts'
+import { hasSlowTests } from './tiers.ts'
 
 /** Which tests of a file run: all, those tagged `slow`, or the others. */
 export type Part = 'all' | 'quick' | 'slow'
@@ -25,6 +26,8 @@ export interface BatchListener {
 
 /** Before `Pace` stretches them. A test has longer than `eventually()`, which can say what it waited for. */
 export const limitsMs = { test: 40_000, slowTest: 300_000, exit: 10_000 } as const
+
+const noTest = 0
 
 const filters: Readonly<Record<Part, readonly string[]>> = {
   all: [],
@@ -48,19 +51,22 @@ class BatchProcess {
   readonly #listener: BatchListener
   readonly #limitsMs: Readonly<Record<keyof typeof limitsMs, number>>
   readonly #child: Child
-  readonly #watchdog: Watchdog
+  /** By the numbers of the tests; `noTest` for what a file does outside of them. */
+  readonly #watchdog: Watchdog<number>
+  readonly #running = new Map<number, TestPlace & { hasSubtests: boolean }>()
+  readonly #filesWithResults = new Set<string>()
   /** For each file that has ended, what was open then. */
   readonly #open: (readonly string[])[] = []
-  #test: TestPlace
+  #file: string
   #fileBeganMs = performance.now()
   #hasFailed = false
-  #stoppedAfterMs: number | undefined
+  #stopped: { readonly id: number; readonly afterMs: number } | undefined
 
   constructor(batch: Batch, parts: BatchParts) {
     this.#batch = batch
     this.#listener = parts.listener
     this.#limitsMs = parts.limitsMs ?? limitsMs
-    this.#test = { file: batch.files[0] ?? '', title: '' }
+    this.#file = batch.files[0] ?? ''
     const command = [
       process.execPath,
       '--conditions=@myelin/source',
@@ -74,49 +80,82 @@ class BatchProcess {
       environment: { TEST_SLOWNESS: parts.pace.slowness.toFixed(1) },
       onEventLine: (line) => this.#hear(JSON.parse(line) as TestEvent),
     })
-    this.#watchdog = new Watchdog(parts.pace, (afterMs) => {
-      this.#stoppedAfterMs = afterMs
+    this.#watchdog = new Watchdog(parts.pace, (id, afterMs) => {
+      this.#stopped = { id, afterMs }
       this.#child.stop()
     })
-    this.#watchdog.allow(limitsMs.test)
+    this.#watchdog.allow(noTest, limitsMs.test)
   }
 
   /** Resolves to the files that have not begun. */
   async run(): Promise<readonly string[]> {
     using _ = this.#watchdog
     const code = await this.#child.ended
-    const { files } = this.#batch
-    const seconds = this.#stoppedAfterMs && `${Math.round(this.#stoppedAfterMs / 1000)} s`
-    if (this.#open.length < files.length) {
-      const how = seconds ? `did not end, and was stopped after ${seconds}` : `ended with ${code}`
-      this.#fail(this.#test, `${seconds ? 'It' : 'Its process'} ${how}.`)
-      this.#listener.fileEnded(this.#test.file, performance.now() - this.#fileBeganMs)
-    } else if (seconds) this.#fail({ file: this.#fileThatHolds(), title: '' }, this.#whatHolds())
+    const { files, part } = this.#batch
+    const endedCount = this.#open.length
+    if (endedCount < files.length) this.#failUnfinished(code)
+    else if (this.#stopped)
+      this.#fail({ file: this.#fileThatHolds(), title: '' }, this.#whatHolds())
     else if (code !== 0 && !this.#hasFailed)
       this.#fail(
-        { file: this.#test.file, title: '' },
+        { file: this.#file, title: '' },
         `The process of ${files.join(', ')} ended with ${code}, although no test failed.`,
       )
-    return files.slice(this.#open.length + 1)
+    else
+      for (const file of files.filter((one) => !this.#filesWithResults.has(one)))
+        if (part === 'all' || !hasSlowTests(file))
+          this.#fail({ file, title: '' }, 'It has no test.')
+    return files.slice(endedCount + 1)
   }
 
   #hear(event: TestEvent): void {
-    if (event.kind === 'began') {
-      this.#test = { file: event.file, title: event.title }
-      const isLong = event.isSlow || this.#batch.isLong
-      this.#watchdog.allow(isLong ? this.#limitsMs.slowTest : this.#limitsMs.test)
+    if (event.kind === 'file-began') {
+      this.#file = event.file
+      this.#fileBeganMs = performance.now()
+      this.#watchdog.allow(noTest, limitsMs.test)
+    } else if (event.kind === 'began') this.#began(event)
+    else if (event.kind === 'ended') {
+      this.#running.delete(event.id)
+      this.#watchdog.release(event.id)
+      if (this.#running.size === 0) this.#watchdog.allow(noTest, limitsMs.test)
     } else if (event.kind === 'cited') this.#listener.cited(event)
     else if (event.kind === 'file-ended') {
       this.#open.push(event.open)
       this.#listener.fileEnded(event.file, performance.now() - this.#fileBeganMs)
-      this.#fileBeganMs = performance.now()
-      if (this.#open.length === this.#batch.files.length) this.#watchdog.allow(this.#limitsMs.exit)
+      this.#watchdog.allow(noTest, this.#limitsMs.exit)
     } else if (event.outcome === 'failed') this.#fail(event, event.detail)
-    else this.#listener.result(event)
+    else {
+      this.#filesWithResults.add(event.file)
+      this.#listener.result(event)
+    }
+  }
+
+  /** Each test has a limit of its own. One that consists of subtests has the time of a slow one for all of them. */
+  #began({ id, file, title, isSlow }: Extract<TestEvent, { kind: 'began' }>): void {
+    const { test, slowTest } = this.#limitsMs
+    for (const [number, other] of this.#running) {
+      if (other.hasSubtests || !title.startsWith(`${other.title} > `)) continue
+      other.hasSubtests = true
+      this.#watchdog.allow(number, slowTest)
+    }
+    this.#running.set(id, { file, title, hasSubtests: false })
+    this.#watchdog.release(noTest)
+    this.#watchdog.allow(id, isSlow || this.#batch.isLong ? slowTest : test)
+  }
+
+  #failUnfinished(code: number | string): void {
+    const stopped = this.#stopped
+    const test = stopped ? this.#running.get(stopped.id) : [...this.#running.values()].at(-1)
+    const why = stopped
+      ? `It did not end, and was stopped after ${Math.round(stopped.afterMs / 1000)} s.`
+      : `Its process ended with ${code}.`
+    this.#fail({ file: this.#file, title: test?.title ?? '' }, why)
+    this.#listener.fileEnded(this.#file, performance.now() - this.#fileBeganMs)
   }
 
   #fail(test: TestPlace, why: string): void {
     this.#hasFailed = true
+    this.#filesWithResults.add(test.file)
     const output = this.#child.takeOutput()
     const detail = output === '' ? why : `${why}\nThe process printed:\n${output}`
     this.#listener.result({ ms: 0, isSlow: false, ...test, outcome: 'failed', detail })
@@ -125,7 +164,7 @@ class BatchProcess {
   /** The file since which something has been open all the time. */
   #fileThatHolds(): string {
     const lastClean = this.#open.findLastIndex((open) => holding(open).length === 0)
-    return this.#batch.files[lastClean + 1] ?? this.#test.file
+    return this.#batch.files[lastClean + 1] ?? this.#file
   }
 
   #whatHolds(): string {

@@ -1,12 +1,25 @@
 // Builds what tests start or install: `command`, which starts three times as fast as its sources, or `package`.
 
 import { execFileSync } from 'node:child_process'
-import { dirname } from 'node:path'
-import { bundleCommand } from '../bundle.ts'
+import { mkdirSync, readdirSync, renameSync } from 'node:fs'
+import { dirname, join, relative } from 'node:path'
+import { bundlePrograms } from '../bundle.ts'
 import { builtPaths } from './steps.ts'
 
-if (process.argv[2] === 'command') await bundleCommand(dirname(builtPaths.JOINED_COMMAND))
+if (process.argv[2] === 'command') await buildCommand()
 else {
   const words = ['run', '-s', 'package', '--', '--pack-destination', 'dist']
   execFileSync('npm', words, { stdio: 'inherit', shell: process.platform === 'win32' })
+}
+
+/** The tests of another run may be starting the command meanwhile, so each file is replaced in one step, and none is removed. */
+async function buildCommand(): Promise<void> {
+  const built = await bundlePrograms({})
+  for (const entry of readdirSync(built, { recursive: true, withFileTypes: true })) {
+    if (!entry.isFile()) continue
+    const from = join(entry.parentPath, entry.name)
+    const to = join(dirname(builtPaths.JOINED_COMMAND), relative(built, from))
+    mkdirSync(dirname(to), { recursive: true })
+    renameSync(from, to)
+  }
 }

@@ -58,14 +58,11 @@ export class Child {
 
   /** Kills it with all that it has started. */
   stop(): void {
-    const { pid, exitCode } = this.#process
+    const { pid, exitCode, signalCode } = this.#process
     if (pid === undefined) return
-    try {
-      if (!isWindows) process.kill(-pid, 'SIGKILL')
-      else if (exitCode === null) spawnSync('taskkill', ['/pid', `${pid}`, '/t', '/f'])
-    } catch {
-      // The group is empty.
-    }
+    const isAlive = exitCode === null && signalCode === null
+    if (!isWindows) for (const id of [-pid, ...(isAlive ? descendantsOf(pid) : [])]) kill(id)
+    else if (isAlive) spawnSync('taskkill', ['/pid', `${pid}`, '/t', '/f'])
   }
 
   removeFolder(): void {
@@ -92,4 +89,23 @@ export class Child {
 export function stopChildren(): void {
   for (const child of running) child.stop()
   for (const child of running) child.removeFolder()
+}
+
+/** Some lead process groups of their own, as browsers do. */
+function descendantsOf(pid: number): readonly number[] {
+  const { stdout } = spawnSync('ps', ['-A', '-o', 'pid=', '-o', 'ppid='], { encoding: 'utf8' })
+  const pairs = [...(stdout ?? '').matchAll(/(\d+) +(\d+)/g)]
+  const childrenOf = Map.groupBy(pairs, ([, , parent]) => Number(parent))
+  const found = [pid]
+  for (const parent of found)
+    found.push(...(childrenOf.get(parent) ?? []).map(([, id]) => Number(id)))
+  return found.slice(1)
+}
+
+function kill(id: number): void {
+  try {
+    process.kill(id, 'SIGKILL')
+  } catch {
+    // It has ended already.
+  }
 }

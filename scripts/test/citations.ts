@@ -13,6 +13,6 @@ export function runsProduct(source: string): boolean {
   return imports.some(([, names = '', from = '']) =>
     from === '@myelin/testkit'
       ? /\b(?!verifies\b|type\b|skipWithout\b|sharedPath\b)\w+/.test(names)
-      : !/^node:(?:assert|test|fs|path|url)\b/.test(from),
+      : !/^node:(?!child_process|worker_threads)/.test(from),
   )
 }

@@ -25,7 +25,9 @@ export interface Citation extends TestPlace {
 }
 
 export type TestEvent =
-  | ({ readonly kind: 'began'; readonly isSlow: boolean } & TestPlace)
+  | { readonly kind: 'file-began'; readonly file: string }
+  | ({ readonly kind: 'began'; readonly id: number; readonly isSlow: boolean } & TestPlace)
+  | { readonly kind: 'ended'; readonly id: number }
   | ({ readonly kind: 'result' } & TestResult)
   | ({ readonly kind: 'cited' } & Citation)
   /** `open`: the timers, sockets and processes that would keep the process alive. */

@@ -11,6 +11,7 @@ import { tell } from './events.ts'
 
 const files = process.argv.splice(2)
 let file = ''
+let testsCount = 0
 const titleOf = (fullName: string): string => fullName.slice(`${file} > `.length)
 
 subscribe('myelin.verifies', (rows) => {
@@ -19,8 +20,10 @@ subscribe('myelin.verifies', (rows) => {
   tell({ kind: 'cited', file, title, rows: rows as readonly string[] })
 })
 beforeEach((context) => {
-  const { fullName, tags } = context as TestContext
-  tell({ kind: 'began', file, title: titleOf(fullName), isSlow: tags.includes('slow') })
+  const { fullName, tags, signal } = context as TestContext
+  const id = ++testsCount
+  tell({ kind: 'began', id, file, title: titleOf(fullName), isSlow: tags.includes('slow') })
+  signal.addEventListener('abort', () => tell({ kind: 'ended', id }))
 })
 
 if (files.some(hasProperties)) {
@@ -29,15 +32,20 @@ if (files.some(hasProperties)) {
 }
 
 for (file of files) {
-  tell({ kind: 'began', file, title: '', isSlow: false })
-  const url = pathToFileURL(resolve(file)).href
+  tell({ kind: 'file-began', file })
   // The timers of the product keep no process alive, and a test may wait for nothing else.
   const alive = setInterval(() => {}, 60_000)
-  await suite(file, async () => void (await import(url)))
+  await suite(file, () => load(file))
   clearInterval(alive)
   // The reporter catches up.
   await turn()
   tell({ kind: 'file-ended', file, open: process.getActiveResourcesInfo() })
+}
+
+async function load(path: string): Promise<void> {
+  if (/\.(?:only|runOnly)\(|\bonly: *true/.test(readFileSync(path, 'utf8')))
+    throw new Error('"only" would drop the other tests of this file without a word: take it out')
+  await import(pathToFileURL(resolve(path)).href)
 }
 
 function hasProperties(path: string): boolean {

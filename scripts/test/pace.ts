@@ -29,25 +29,30 @@ export class Pace {
   }
 }
 
-/** A time limit whose clock runs slower while the machine does. */
-export class Watchdog implements Disposable {
+/** Time limits, each for a key, whose clock runs slower while the machine does. It barks once. */
+export class Watchdog<Key> implements Disposable {
   readonly #timer: NodeJS.Timeout
-  #leftMs = Number.POSITIVE_INFINITY
-  #sinceMs = 0
+  readonly #limits = new Map<Key, { leftMs: number; readonly sinceMs: number }>()
 
-  constructor(pace: Pace, onOver: (afterMs: number) => void) {
+  constructor(pace: Pace, onOver: (key: Key, afterMs: number) => void) {
     // Ticks are counted, so a machine that was suspended has used no time.
     this.#timer = setInterval(() => {
-      this.#leftMs -= tickMs / pace.slowness
-      if (this.#leftMs > 0) return
-      clearInterval(this.#timer)
-      onOver(performance.now() - this.#sinceMs)
+      const usedMs = tickMs / pace.slowness
+      for (const [key, limit] of this.#limits) {
+        limit.leftMs -= usedMs
+        if (limit.leftMs > 0) continue
+        clearInterval(this.#timer)
+        return onOver(key, performance.now() - limit.sinceMs)
+      }
     }, tickMs)
   }
 
-  allow(ms: number): void {
-    this.#leftMs = ms
-    this.#sinceMs = performance.now()
+  allow(key: Key, ms: number): void {
+    this.#limits.set(key, { leftMs: ms, sinceMs: performance.now() })
+  }
+
+  release(key: Key): void {
+    this.#limits.delete(key)
   }
 
   [Symbol.dispose](): void {

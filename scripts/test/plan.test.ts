@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { runsProduct } from './citations.ts'
 import { planTests, type Tier } from './plan.ts'
 import { type Job, runJobs } from './pool.ts'
-import { featurePaths, lab, testFiles } from './tiers.ts'
+import { featurePaths, hasSlowTests, lab, testFiles } from './tiers.ts'
 
 const partsOf = (tier: Tier, ...words: string[]) =>
   planTests(tier, words, 2).batches.flatMap(({ files, part }) =>
@@ -26,11 +26,29 @@ test('quick, rest and lab run every test file of the repository, each test once'
       ?.map(({ part }) => part)
       .join()
     assert.match(parts ?? 'none', /^(?:all|quick|quick,slow)$/, file)
-    if (parts === 'quick' && !file.startsWith('scripts/'))
-      assert.doesNotMatch(readFileSync(file, 'utf8'), /\btags:[^\]]*slow/, file)
   }
   const whole = [...partsOf('full'), ...partsOf('lab')].map(({ file }) => file)
   assert.deepEqual(whole.sort(), everywhere)
+})
+
+test('slow tests are tagged where the slow part of their file finds them', () => {
+  const sources = globSync([
+    '{packages,apps,sdks}/*/test/**/*.ts',
+    'examples/*/*.ts',
+    'sdks/compliance/*.ts',
+  ])
+  for (const path of sources) {
+    const source = readFileSync(path, 'utf8')
+    // Its parent would run without it in one part, and not at all in the other.
+    assert.doesNotMatch(
+      source,
+      /\b(?:t|context)\.test\((?:(?!=>)[\s\S])*?\btags\b/,
+      `${path} tags a subtest`,
+    )
+    if (!path.endsWith('.test.ts')) assert.ok(!hasSlowTests(path), `${path} is no test file`)
+    else if (!hasSlowTests(path))
+      assert.doesNotMatch(source, /\btags: [\w.]+\s*[,}]/, `${path}: write tags: ['slow']`)
+  }
 })
 
 test('the paths of the features and the files of the lab exist', () => {

@@ -1,10 +1,10 @@
 // Turns a tier and the words of the command line into batches of test files.
 
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { relative } from 'node:path'
 import type { Batch, Part } from './batch.ts'
 import { buildsFor } from './steps.ts'
-import { featurePaths, isApart, isInLab, isQuick, lab, testFiles } from './tiers.ts'
+import { featurePaths, hasSlowTests, isApart, isInLab, isQuick, lab, testFiles } from './tiers.ts'
 import { expectedMs } from './times.ts'
 
 /** `rest` is what `full` has more than `quick`. */
@@ -43,11 +43,11 @@ export function planTests(tier: Tier, words: readonly string[], workers: number)
     else if (tier === 'quick' && isQuick(file)) parts.set(file, 'quick')
   }
   if (tier !== 'quick' || topics.length === 0)
-    return { batches: batchesOf(parts, workers), leftOut: [] }
+    return { batches: batchesOf(parts, tier, workers), leftOut: [] }
   fillUp(parts, matching)
   const leftOut = [...matching].filter((file) => parts.get(file) !== 'all')
   return {
-    batches: batchesOf(parts, workers),
+    batches: batchesOf(parts, tier, workers),
     leftOut: leftOut.filter((file) => !parts.has(file) || hasSlowTests(file)),
   }
 }
@@ -84,10 +84,6 @@ function filesOf(word: string, files: readonly string[]): readonly string[] {
   )
 }
 
-function hasSlowTests(file: string): boolean {
-  return /\btags: .*'slow'/.test(readFileSync(file, 'utf8'))
-}
-
 /** A word gets more than its quick tests while there is time: the rest of its files, the shortest first. */
 function fillUp(parts: Map<string, Part>, files: ReadonlySet<string>): void {
   const moreMs = (file: string): number =>
@@ -106,11 +102,15 @@ function fillUp(parts: Map<string, Part>, files: ReadonlySet<string>): void {
  * Files share a process with their neighbours, since loading their modules takes longer than most of them. Those with sockets do
  * so only in the quick tier, and only if they are short.
  */
-function batchesOf(parts: ReadonlyMap<string, Part>, workers: number): readonly Batch[] {
+function batchesOf(
+  parts: ReadonlyMap<string, Part>,
+  tier: Tier,
+  workers: number,
+): readonly Batch[] {
   const isAlone = (file: string, part: Part): boolean =>
     isInLab(file) ||
     buildsFor(file).includes('package') ||
-    (isApart(file) && (part !== 'quick' || expectedMs(file, part) > sharingMsMax))
+    (isApart(file) && (tier !== 'quick' || !isQuick(file) || expectedMs(file, part) > sharingMsMax))
   const allMs = [...parts].reduce((ms, [file, part]) => ms + expectedMs(file, part), 0)
   const shareMs = Math.max(
     batchMs.least,

@@ -59,6 +59,30 @@ for (const [how, loop] of [
     assert.match(failure, /did not end, and was stopped/)
   })
 
+test('of tests that run side by side, the one that hangs is named', async () => {
+  const both = `suite('group', { concurrency: true }, () => {
+    test('hangs', () => new Promise(() => {}))
+    test('innocent', { tags: ['slow'] }, () => new Promise(() => {}))
+  })`
+  const { outcomes } = await run([both], { limits: { test: 1_000 } })
+  assert.deepEqual(outcomes, ['0 group > hangs: failed'])
+})
+
+test('a test that makes subtests for ever is stopped', async () => {
+  const endless = `test('endless', async (t) => {
+    for (;;) await t.test('step', () => new Promise((go) => setTimeout(go, 100)))
+  })`
+  const { outcomes } = await run([endless], { limits: { slowTest: 1_000 } })
+  assert.equal(outcomes.at(-1), '0 endless: failed')
+})
+
+test('a file without tests fails, and so does one that would run a single test', async () => {
+  assert.deepEqual((await run(['', fine])).outcomes, ['1 fine: passed', '0 : failed'])
+  const { outcomes, failure } = await run([`${fine}; test.${'only'}('chosen', () => {})`])
+  assert.deepEqual(outcomes, ['0 : failed'])
+  assert.match(failure, /would drop the other tests/)
+})
+
 test('a file that leaves a timer running is stopped and named', async () => {
   const leaking = `test('leaks', () => void setInterval(() => {}, 100))`
   const { outcomes, failure } = await run([fine, leaking, fine], { limits: { exit: 500 } })
@@ -88,24 +112,24 @@ test('an error after the end of a test fails the run', async () => {
   assert.match(failure, /too late/)
 })
 
-test('programs that a test leaves behind end with it, and its temporary files go', async () => {
-  const note = join(folder, 'left.json')
-  await run([
-    `import { spawn } from 'node:child_process'
+for (const isStopped of [false, true])
+  test(`programs of a test that ${isStopped ? 'is stopped' : 'passes'} end with it, and its temporary files go`, async () => {
+    const note = join(folder, 'left.json')
+    const body = `import { spawn } from 'node:child_process'
     import { writeFileSync } from 'node:fs'
     import { tmpdir } from 'node:os'
-    test('starts', () => {
-      const child = spawn(process.execPath, ['-e', 'setTimeout(() => {}, 90000)'], { stdio: 'ignore' })
-      child.unref()
-      writeFileSync(${JSON.stringify(note)}, JSON.stringify([child.pid, tmpdir()]))
-    })`,
-  ])
-  const [pid, temporary] = JSON.parse(readFileSync(note, 'utf8'))
-  assert.equal(existsSync(temporary), false)
-  const stateOf = async () => (await runTool('cat', [`/proc/${pid}/stat`])).stdout.split(' ')[2]
-  if (process.platform === 'linux')
-    await eventually(async () => ['Z', undefined].includes(await stateOf()))
-})
+    const options = { stdio: 'ignore', detached: ${isStopped} }
+    const child = spawn(process.execPath, ['-e', 'setTimeout(() => {}, 90000)'], options)
+    child.unref()
+    writeFileSync(${JSON.stringify(note)}, JSON.stringify([child.pid, tmpdir()]))
+    test('starts', () => ${isStopped} && new Promise(() => {}))`
+    await run([body], { limits: isStopped ? { test: 500 } : {} })
+    const [pid, temporary] = JSON.parse(readFileSync(note, 'utf8'))
+    assert.equal(existsSync(temporary), false)
+    const stateOf = async () => (await runTool('cat', [`/proc/${pid}/stat`])).stdout.split(' ')[2]
+    if (process.platform === 'linux')
+      await eventually(async () => ['Z', undefined].includes(await stateOf()))
+  })
 
 test('the quick and the slow part of a file are together all of it', async () => {
   const body = `${fine}; test('long', { tags: ['slow'] }, (t) => t.test('step', () => {}))`
@@ -122,6 +146,7 @@ test('only tests that ran and passed prove their rows', async () => {
     `test('passes', () => ${row(1)})
     test('is skipped', { skip: 'no' }, () => ${row(2)})
     test('gives up', (t) => { ${row(3)}; t.skip('no') })
+    test('is to fail', { expectFailure: true }, () => { ${row(8)}; throw new Error('no') })
     test('fails', () => { ${row(4)}; throw new Error('no') })`,
     `${row(5)}; ${fine}`,
     `${row(6)}; ${fine}; test('is skipped', { skip: 'no' }, () => {})`,

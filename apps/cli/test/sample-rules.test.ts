@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { callsOf, parseCall } from './samples/command-lines.ts'
-import { blocksOf, type Page } from './samples/pages.ts'
+import { blocksOf, type Page, strayFences } from './samples/pages.ts'
 import { faultsOfBlock, faultsOfSample } from './samples/rules.ts'
 import { isStatedOutput, samplesOf } from './samples/sample.ts'
 
@@ -55,3 +55,16 @@ for (const page of [
 ])
   test(`a misspelt flag is found in ${JSON.stringify(page.text)}`, () =>
     assert.rejects(Promise.all(callsOf(page).map(parseCall)), /unknown option "--mseh"/))
+
+test('a block in a quotation is no way around the checks', () => {
+  assert.deepEqual(strayFences(pageOf('ts', good)), [])
+  assert.deepEqual(strayFences({ path: 'docs/guide.md', text: '> ```ts\n> x\n> ```\n' }), [1, 3])
+})
+
+test('a command line is found behind the options of npx, and with a version', () => {
+  const calls = callsOf(pageOf('sh', 'npx -y myelin sned\nnpx myelin@latest send'))
+  assert.deepEqual(
+    calls.map(({ words }) => words),
+    [['sned'], ['send']],
+  )
+})

@@ -17,11 +17,13 @@ for (const sample of samples) {
   if (compiler !== undefined)
     test(
       `the sample at ${sample.place} compiles`,
-      { skip: skipWithoutTool(compiler.program) },
+      { tags: ['slow'], skip: skipWithoutTool(compiler.program) },
       () => compile(sample, compiler, installation.folder),
     )
   else if (isProgram(sample) && isHeavy(sample))
-    test(`the sample at ${sample.place} does what its page says`, { skip: skipOf(sample) }, () =>
-      runSample(sample, installation, samples),
+    test(
+      `the sample at ${sample.place} does what its page says`,
+      { tags: ['slow'], skip: skipOf(sample) },
+      () => runSample(sample, installation, samples),
     )
 }

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { Installation } from './samples/installation.ts'
-import { blocksOf, readPages } from './samples/pages.ts'
+import { blocksOf, readPages, strayFences } from './samples/pages.ts'
 import { isHeavy, isProgram, runSample, skipOf } from './samples/programs.ts'
 import { faultsOfBlock, faultsOfSample } from './samples/rules.ts'
 import { samplesOf } from './samples/sample.ts'
@@ -27,6 +27,8 @@ test('every block of the pages is a sample or has a known kind of text', () => {
       [...faultsOfBlock(block)].map((one) => `${block.page}:${block.line}: ${one}`),
     )
   assert.deepEqual(faults, [])
+  const strays = pages.flatMap((page) => strayFences(page).map((line) => `${page.path}:${line}`))
+  assert.deepEqual(strays, [], 'a fence stands alone on its line, outside of quotations')
 })
 
 for (const sample of samples) {

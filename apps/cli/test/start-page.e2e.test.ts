@@ -120,9 +120,10 @@ test('the page for beginners works as it is printed', {
     for (const line of blocksOf('A program', 'text')) await desk.see(line)
   })
 
-  await t.test('a service', async () => {
+  await t.test('a service', async (t) => {
     for (const command of blocksOf('As a service', 'sh')) await desk.type(command)
-    if (skipWithoutTool('systemd-analyze')) return
+    const skip = skipWithoutTool('systemd-analyze')
+    if (skip) return t.skip(skip)
     const { code, stderr } = await runTool('systemd-analyze', [
       'verify',
       join(first, 'myelin.service'),

@@ -65,7 +65,10 @@ for (const { name, skip = false, start } of [
   { name: 'etcd', skip: skipWithoutTool('etcd'), start: () => etcdServer() },
   { name: 'NATS', skip: skipWithoutTool('nats-server'), start: () => natsServer() },
 ])
-  test(`an agent gets all changes again after ${name} was killed`, { skip }, async () => {
+  test(`an agent gets all changes again after ${name} was killed`, {
+    skip,
+    tags: ['slow'],
+  }, async () => {
     await using server = await start()
     await using agent = await createAgent({ name: 'ann' })
     await using other = await createAgent({ name: 'ben' })

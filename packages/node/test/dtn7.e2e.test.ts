@@ -47,7 +47,10 @@ async function theirs(t: TestContext, layer: string, neighbour: string) {
 }
 
 for (const [layer, path] of Object.entries(layers)) {
-  test(`bundles go to dtn7-rs and come from it over ${layer}`, { skip }, async (t) => {
+  test(`bundles go to dtn7-rs and come from it over ${layer}`, {
+    skip,
+    tags: ['slow'],
+  }, async (t) => {
     const [protocol, name] = path.split('/')
     const parts = { clock: systemClock, random: systemRandom, store: new MemoryBundleStore() }
     const node = new BundleNode({ node: 'dtn://ours/', router: staticRouter(), ...parts })

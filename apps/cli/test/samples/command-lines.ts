@@ -24,7 +24,7 @@ const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 const token =
   /#.*|\d?[<>]+&? ?[^\s|;)]+|[|&;()]+| {2,}|(?:"[^"]*"|'[^']*'|\$\([^)]*\)|[^\s|&;()])+/g
 /** What can stand before the name of a program: a prompt, a variable, or a program that starts it. */
-const lead = /^(?:[\w-]*\$|\w+=.*|exec|npx|sudo|time|--no)$/
+const lead = /^(?:[\w-]*\$|\w+=.*|exec|npx|sudo|time|--no|-y|--yes)$/
 
 export function callsOf(page: Page): Call[] {
   const calls: Call[] = []
@@ -107,7 +107,7 @@ function wordsOfCall(words: readonly string[]): string[][] {
     return [[...script.slice(script.indexOf(main) + 1), ...passed]]
   }
   const at = words.findIndex((word, index) => {
-    if (index === start && /^(?:\.\/)?myelin$/.test(word)) return true
+    if (index === start && /^(?:\.\/)?myelin(?:@[\w.]+)?$/.test(word)) return true
     const next = words[index + 1] ?? ''
     const isCommand = findCommand([next]) !== undefined || subcommandsOf(next).length > 0
     return isCommand && (word === main || /(?:^|\/)myelin$/.test(word))

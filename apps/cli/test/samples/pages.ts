@@ -44,6 +44,12 @@ export function readPages(): Page[] {
     })
 }
 
+/** The lines of fences that `blocksOf` does not understand, as in a quotation. Their code would escape all checks. */
+export function strayFences({ text }: Page): number[] {
+  const rest = text.replace(fence, (block) => block.replace(/[^\n]/g, ''))
+  return rest.split('\n').flatMap((line, at) => (/^[\s>]*(?:```|~~~)/.test(line) ? [at + 1] : []))
+}
+
 export function blocksOf({ path, text }: Page): Block[] {
   const found = [...text.matchAll(fence)]
   const endOf = (match?: RegExpExecArray): number => (match ? match.index + match[0].length : 0)

@@ -4,10 +4,12 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
+import { getTestContext, type TestContext } from 'node:test'
+import { patientMs } from '@myelin/testkit'
 import type { Installation } from './installation.ts'
 
-/** Only a program that hangs takes this long. */
-const programMsMax = 150_000
+/** Shorter than the runner's limits for a test and a slow one, so that the failure shows what the program has printed. */
+const programMsMax = { quick: 30_000, slow: 150_000 } as const
 
 export interface Printed {
   stdout: string
@@ -45,7 +47,9 @@ export class Terminal implements AsyncDisposable {
         printed[name] += text
         if (isReady?.(printed)) resolve(printed)
       })
-    const timer = setTimeout(() => killGroup(child.pid), programMsMax)
+    const isSlow = (getTestContext() as TestContext | undefined)?.tags.includes('slow')
+    const limitMs = patientMs(isSlow ? programMsMax.slow : programMsMax.quick)
+    const timer = setTimeout(() => killGroup(child.pid), limitMs)
     const closed = new Promise<void>((done) => {
       child.on('error', reject).on('close', (code) => {
         clearTimeout(timer)
