@@ -130,3 +130,21 @@ test('mail of a type that the agent does not know reaches its reader as bytes', 
   await mail?.ack()
   assert.equal((await read).level, 'read')
 })
+
+test('a misspelt receipt or priority is refused, and no mail is sent', async () => {
+  const { alice, bob } = await couple()
+  await using _alice = alice
+  await using _bob = bob
+  const heard: string[] = []
+  alice.handle('data', ({ payload }) => void heard.push(new TextDecoder().decode(payload)))
+  for (const [options, message] of [
+    [{ receipt: 'red' }, /receipt must be one of none, .*, not "red"/],
+    [{ priority: 'urgent' }, /priority must be one of critical, .*, not "urgent"/],
+  ] as const) {
+    const sending = async () =>
+      await bob.mail.send(alice.id, 'data', bytes('wrong'), options as never)
+    await assert.rejects(sending, { code: 'FABRIC_OPTION', message })
+  }
+  await bob.mail.send(alice.id, 'data', bytes('right'), { receipt: 'read' })
+  assert.deepEqual(heard, ['right'])
+})

@@ -12,7 +12,13 @@ import type { DeadLetters } from './dead-letters.ts'
 import * as limits from './limits.ts'
 import { mailIdBytes } from './mail-codec.ts'
 import type { PathChoice, PathWish } from './path-choice.ts'
-import type { Mail, MailStore, WantedReceipt } from './ports.ts'
+import {
+  type Mail,
+  type MailStore,
+  mailPriorities,
+  receiptLevels,
+  type WantedReceipt,
+} from './ports.ts'
 import type { Receipt } from './receipt.ts'
 import { failure, ReceiptIntake } from './receipt-intake.ts'
 import type { ReceiptFault, ReceiptSigner } from './receipts.ts'
@@ -145,6 +151,8 @@ export class OutgoingMail {
     options: MailOptions,
   ): Promise<Receipt | undefined> {
     const { receipt = 'stored', priority = 'normal', idempotencyKey: key, signal } = options
+    requireOneOf('receipt', receipt, receiptLevels)
+    requireOneOf('priority', priority, mailPriorities)
     this.#closing.signal.throwIfAborted()
     signal?.throwIfAborted()
     const recipient = this.#recipientOf(to)
@@ -380,6 +388,13 @@ const watchMsMin = 100
 /** The id is the same in every process, and reveals nothing without the key. */
 function keyedId(to: AgentId, key: string): Uint8Array {
   return sha256(new TextEncoder().encode(`myelin mail ${to} ${key}`)).slice(0, mailIdBytes)
+}
+
+/** Programs in JavaScript, and those that Node.js runs without checking types, can pass any word. */
+function requireOneOf(option: string, word: string, words: readonly string[]): void {
+  if (words.includes(word)) return
+  const message = `${option} must be one of ${words.join(', ')}, not "${word}"`
+  throw new FabricError('FABRIC_OPTION', message, { kind: 'usage' })
 }
 
 function requireOptions(ttlMs: number, retries: number | undefined, payload: Uint8Array): void {
