@@ -29,6 +29,7 @@ async function layPackage(): Promise<void> {
   process.chdir(root)
   const compiler = join('node_modules', '.bin', 'tsc')
   execFileSync(compiler, ['-b', 'apps/cli', 'packages/browser'], {
+    stdio: ['ignore', 2, 2],
     shell: process.platform === 'win32',
   })
   const own = readManifest('.')
