@@ -3,7 +3,7 @@
  * average of their updates.
  *
  * ```ts
- * // Needs: a few seconds
+ * // This takes a few seconds.
  * import { defaultPlan, firstNetwork, loadShard, planRound, runTask } from 'myelin/learning'
  * import { evaluate, networkFromWeights, testDigits, weightAverage } from 'myelin/learning'
  *

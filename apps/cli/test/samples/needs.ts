@@ -22,7 +22,6 @@ export interface Need {
 const softHsm = '/usr/lib/softhsm/libsofthsm2.so'
 
 const needs: Readonly<Record<string, Need>> = {
-  'a few seconds': { skip: () => false, provide: async () => {} },
   'a NATS server with JetStream': {
     skip: () => skipWithoutOwnNetwork || skipWithoutTool('nats-server'),
     provide: (terminal) =>

@@ -1,7 +1,7 @@
 // Runs a sample as a process of its own, and compares its output with its page.
 
 import assert from 'node:assert/strict'
-import { writeFileSync } from 'node:fs'
+import { readdirSync, writeFileSync } from 'node:fs'
 import { stripTypeScriptTypes } from 'node:module'
 import { join } from 'node:path'
 import { type Installation, nodeWords, skipWithoutOwnNetwork } from './installation.ts'
@@ -19,7 +19,9 @@ export function isProgram({ tag, isFragment }: Sample): boolean {
 }
 
 export function isHeavy(sample: Sample): boolean {
-  return sample.needs.length > 0 || (sample.tag === 'python' && hasSlowModules(sample))
+  return (
+    sample.isLong || sample.needs.length > 0 || (sample.tag === 'python' && hasSlowModules(sample))
+  )
 }
 
 export function skipOf(sample: Sample): string | false {
@@ -46,7 +48,11 @@ export async function runSample(
       : needOf(need)?.provide(terminal)
     await (provided ?? assert.fail(`${sample.place} needs "${need}", which is not known`))
   }
+  const filesCount = readdirSync(terminal.folder).length
   await start(sample, terminal)
+  // A reader runs it again. What it prints may depend on what it has stored, but it has to work.
+  const hasStored = readdirSync(terminal.folder).length > filesCount + 1
+  if (hasStored && !sample.isService && !sample.isLong) await terminal.run(save(sample, terminal))
 }
 
 async function start(sample: Sample, terminal: Terminal): Promise<void> {

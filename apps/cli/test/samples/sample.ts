@@ -3,6 +3,7 @@
 //   // prints: Hello, …          a line of the output, in order; … stands for anything
 //   // Needs: the package mqtt   something that the package does not bring (needs.ts)
 //   // Runs until you stop it.   it is stopped when it has printed its output
+//   // This takes a few seconds. it runs in the full tier
 //   // Fragment: REASON          it cannot run by itself, so it is only compiled
 //
 // The page can also state the output directly behind the block: "It prints `TEXT`", or "It prints …:" and a `text` block.
@@ -19,6 +20,7 @@ export interface Sample extends Block {
   readonly file: string | undefined
   readonly isFragment: boolean
   readonly isService: boolean
+  readonly isLong: boolean
   readonly needs: readonly string[]
   readonly output: readonly string[]
 }
@@ -47,6 +49,7 @@ export function samplesOf(page: Page): Sample[] {
       file: /\bSave [^`]*`([\w.-]+)`[^`]*:\s*$/.exec(before)?.[1],
       isFragment: /^(?:\/\/|#) Fragment: \S/.test(code),
       isService: /^(?:\/\/|#) Runs until you stop it\.$/m.test(code),
+      isLong: /^(?:\/\/|#) This takes a few seconds\.$/m.test(code),
       needs: [...code.matchAll(/^(?:\/\/|#) Needs: (.*)$/gm)].map(([, need = '']) => need),
       output: commented.length > 0 ? commented : outputBehind(block, blocks[at + 1]),
     }
