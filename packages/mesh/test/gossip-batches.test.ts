@@ -92,7 +92,8 @@ test('a false message of a batch is refused, and does not stand in the way of th
     const fault = say(ben, forged)
     assert.equal(fault, verifyApart === undefined ? 'envelope_signature' : 'ok')
     assert.deepEqual([say(cem, genuine), say(cem, other)], ['ok', 'ok'])
-    await eventually(() => heard.length >= 122)
+    // The threads finish in any order.
+    await eventually(() => heard.length >= 122 && (verifyApart === undefined || refused.length > 0))
     assert.equal(heard.length, 122)
     assert.deepEqual(refused, verifyApart === undefined ? [] : ['envelope_signature'])
   }
