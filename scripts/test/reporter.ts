@@ -16,7 +16,9 @@ export default async function* report(events: AsyncIterable<TestEvent>): AsyncGe
     const [file = '', ...titles] = [...names.slice(0, data.nesting), data.name]
     const { duration_ms: ms, type: kind } = data.details
     const test = { file, title: titles.join(' > '), ms, isSlow: data.tags.includes('slow') }
-    const skip = data.expectFailure ? 'it is expected to fail' : (data.skip ?? data.todo)
+    const skip = Reflect.get(data, 'expectFailure')
+      ? 'it is expected to fail'
+      : (data.skip ?? data.todo)
     if (type === 'test:fail') {
       const { error } = data.details
       if (kind === 'suite' && Reflect.get(error, 'failureType') === 'subtestsFailed') continue

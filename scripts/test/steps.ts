@@ -42,7 +42,7 @@ export const builds: Readonly<Record<string, Step>> = {
 
 /** The builds that a test file needs. */
 export function buildsFor(file: string): readonly string[] {
-  const isInstalling = /^apps\/.*\/(?:package|samples|start-page)[\w-]*\.e2e/.test(file)
+  const isInstalling = /^apps\/.*\/(?:package|samples|samples-heavy|start-page)\.e2e/.test(file)
   // MYELIN_COMMAND names another form of the command, such as the executable of a release.
   return [...(process.env.MYELIN_COMMAND ? [] : ['command']), ...(isInstalling ? ['package'] : [])]
 }
