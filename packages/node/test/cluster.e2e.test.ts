@@ -131,6 +131,7 @@ test('the cluster goes on without its leader, which catches up when it is back',
   tags: ['slow'],
 }, async () => {
   verifies('R045')
+  await agentOf('a').cluster.put('before', bytes('the loss'))
   const { leader } = await agentOf('a').cluster.status()
   const name = names.find((one) => agentOf(one).id === leader) ?? 'a'
   const [other = 'b'] = names.filter((one) => one !== name)
@@ -140,6 +141,6 @@ test('the cluster goes on without its leader, which catches up when it is back',
   assert.notEqual(next, leader)
   const back = await start(name)
   assert.equal(text((await back.cluster.get('after'))?.value), 'the leader')
-  assert.equal(text((await back.cluster.get('rate'))?.value), '0.1')
+  assert.equal(text((await back.cluster.get('before'))?.value), 'the loss')
   assert.equal((await back.cluster.status()).term, term)
 })
