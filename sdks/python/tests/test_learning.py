@@ -28,10 +28,10 @@ console.log(JSON.stringify({ images: hex(data.images), edges: hex(describeEdges(
 
 
 def other_implementation():
-    """None if the command is not one of the sources."""
+    """None if the command is not that of a checkout."""
     words = _runtime.command()
-    source = next((word for word in words if word.endswith("main.ts")), None)
-    if source is None:
+    source = next((word for word in words if word.endswith(("main.ts", "main.mjs"))), None)
+    if source is None or "--conditions=@myelin/source" not in words:
         return None
     options = ["--input-type=module-typescript", "--eval", PROGRAM]
     found = subprocess.run(
@@ -64,7 +64,7 @@ class Learning(unittest.IsolatedAsyncioTestCase):
     def test_digits_are_described_and_divided_as_by_other_workers(self):
         found = other_implementation()
         if found is None:
-            self.skipTest("the command does not run from its sources")
+            self.skipTest("the command is not that of a checkout")
         images = np.frombuffer(bytes.fromhex(found["images"]), np.uint8)
         edges = np.frombuffer(bytes.fromhex(found["edges"]), np.uint8).reshape(-1, 392)
         described = digits.describe_edges(images)
