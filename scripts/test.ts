@@ -51,18 +51,19 @@ function readCommandLine() {
     ...{ full: flag, rest: flag, lab: flag, checks: flag, record: flag, help: flag },
     strict: { type: 'boolean', default: process.env.TEST_STRICT === '1' },
     seed: { type: 'string', default: '1' },
-    workers: { type: 'string', default: String(availableParallelism()) },
+    workers: { type: 'string' },
   } as const
   try {
     const { values, positionals: words } = parseArgs({ options, allowPositionals: true })
     if (values.help) exit(usage, 0)
     for (const name of ['seed', 'workers'] as const)
-      if (!/^[1-9]\d{0,8}$/.test(values[name]))
+      if (!/^[1-9]\d{0,8}$/.test(values[name] ?? '1'))
         throw new UsageError(`--${name} takes a whole number from 1`)
     if (values.checks && (words.length > 0 || values.lab || values.rest))
       throw new UsageError('npm run check takes no words: it runs all checks')
     const tier: Tier = (['lab', 'rest', 'full'] as const).find((name) => values[name]) ?? 'quick'
-    const workers = Number(values.workers)
+    // Outside the quick tier many tests wait for programs or timers, which leaves room for one more.
+    const workers = Number(values.workers ?? availableParallelism() + (tier === 'quick' ? 0 : 1))
     const plan: Plan = values.checks
       ? { batches: [], leftOut: [] }
       : planTests(tier, words, workers)
