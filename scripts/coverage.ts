@@ -10,6 +10,8 @@ import { goalOfOthers, goals } from './coverage-goals.ts'
 
 const root = resolve(import.meta.dirname, '..')
 process.chdir(root)
+// V8 counts nothing exactly in code that it has taken from a cache.
+delete process.env.NODE_COMPILE_CACHE
 const packages = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(goals)
 
 interface FileCoverage {
