@@ -8,8 +8,11 @@ import type { Citation, TestEvent, TestPlace, TestResult } from './events.ts'
 import { type Pace, Watchdog } from './pace.ts'
 import { hasSlowTests } from './tiers.ts'
 
-/** Which tests of a file run: all, those tagged `slow`, or the others. */
-export type Part = 'all' | 'quick' | 'slow'
+/**
+ * Which tests of a file run: all, or those that are not tagged `slow`. The slow ones never run alone, because node:test drops
+ * whole suites without a word when it has to look for a tag inside them.
+ */
+export type Part = 'all' | 'quick'
 
 export interface Batch {
   readonly files: readonly string[]
@@ -32,7 +35,6 @@ const noTest = 0
 const filters: Readonly<Record<Part, readonly string[]>> = {
   all: [],
   quick: ['--experimental-test-tag-filter=not slow'],
-  slow: ['--experimental-test-tag-filter=slow'],
 }
 
 export interface BatchParts {

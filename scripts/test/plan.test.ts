@@ -12,7 +12,7 @@ const partsOf = (tier: Tier, ...words: string[]) =>
     files.map((file) => ({ file, part })),
   )
 
-test('quick, rest and lab run every test file of the repository, each test once', () => {
+test('quick, rest and lab run every test file of the repository whole', () => {
   const exclude = (path: string) => /^(?:node_modules|dist|target)$/.test(basename(path))
   const everywhere = globSync('**/*.test.ts', { exclude }).map((path) => path.replaceAll('\\', '/'))
   assert.deepEqual(testFiles(), everywhere.sort())
@@ -25,13 +25,13 @@ test('quick, rest and lab run every test file of the repository, each test once'
       .get(file)
       ?.map(({ part }) => part)
       .join()
-    assert.match(parts ?? 'none', /^(?:all|quick|quick,slow)$/, file)
+    assert.match(parts ?? 'none', hasSlowTests(file) ? /all$/ : /^(?:all|quick)$/, file)
   }
   const whole = [...partsOf('full'), ...partsOf('lab')].map(({ file }) => file)
   assert.deepEqual(whole.sort(), everywhere)
 })
 
-test('slow tests are tagged where the slow part of their file finds them', () => {
+test('slow tests are tagged where the plan finds them', () => {
   const sources = globSync([
     '{packages,apps,sdks}/*/test/**/*.ts',
     'examples/*/*.ts',
@@ -39,12 +39,6 @@ test('slow tests are tagged where the slow part of their file finds them', () =>
   ])
   for (const path of sources) {
     const source = readFileSync(path, 'utf8')
-    // Its parent would run without it in one part, and not at all in the other.
-    assert.doesNotMatch(
-      source,
-      /\b(?:t|context)\.test\((?:(?!=>)[\s\S])*?\btags\b/,
-      `${path} tags a subtest`,
-    )
     if (!path.endsWith('.test.ts')) assert.ok(!hasSlowTests(path), `${path} is no test file`)
     else if (!hasSlowTests(path))
       assert.doesNotMatch(source, /\btags: [\w.]+\s*[,}]/, `${path}: write tags: ['slow']`)

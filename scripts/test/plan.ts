@@ -7,7 +7,7 @@ import { buildsFor } from './steps.ts'
 import { featurePaths, hasSlowTests, isApart, isInLab, isQuick, lab, testFiles } from './tiers.ts'
 import { expectedMs } from './times.ts'
 
-/** `rest` is what `full` has more than `quick`. */
+/** `rest` is the files of `full` that `quick` does not run whole. */
 export type Tier = 'quick' | 'full' | 'rest' | 'lab'
 
 export interface Plan {
@@ -38,8 +38,7 @@ export function planTests(tier: Tier, words: readonly string[], workers: number)
   const parts = new Map<string, Part>(named.map((file) => [file, 'all']))
   for (const file of matching) {
     if (tier === 'full' || tier === 'lab') parts.set(file, 'all')
-    else if (tier === 'rest' && !isQuick(file)) parts.set(file, 'all')
-    else if (tier === 'rest' && hasSlowTests(file)) parts.set(file, 'slow')
+    else if (tier === 'rest' && (!isQuick(file) || hasSlowTests(file))) parts.set(file, 'all')
     else if (tier === 'quick' && isQuick(file)) parts.set(file, 'quick')
   }
   if (tier !== 'quick' || topics.length === 0)
@@ -87,7 +86,7 @@ function filesOf(word: string, files: readonly string[]): readonly string[] {
 /** A word gets more than its quick tests while there is time: the rest of its files, the shortest first. */
 function fillUp(parts: Map<string, Part>, files: ReadonlySet<string>): void {
   const moreMs = (file: string): number =>
-    parts.has(file) ? expectedMs(file, 'slow') : expectedMs(file, 'all') + processStartMs
+    expectedMs(file, 'all') + (parts.has(file) ? -expectedMs(file, 'quick') : processStartMs)
   let leftMs = [...parts].reduce((ms, [file, part]) => ms - expectedMs(file, part), wordMsMax)
   for (const file of [...files].sort((one, other) => moreMs(one) - moreMs(other))) {
     const ms = moreMs(file)

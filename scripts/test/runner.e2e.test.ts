@@ -26,10 +26,7 @@ function fileOf(body: string): string {
   return path
 }
 
-async function run(
-  bodies: string[],
-  { part = 'all' as 'all' | 'quick' | 'slow', limits = {} } = {},
-) {
+async function run(bodies: string[], { part = 'all' as 'all' | 'quick', limits = {} } = {}) {
   const files = bodies.map(fileOf)
   const results: TestResult[] = []
   const citations: Citation[] = []
@@ -131,13 +128,11 @@ for (const isStopped of [false, true])
       await eventually(async () => ['Z', undefined].includes(await stateOf()))
   })
 
-test('the quick and the slow part of a file are together all of it', async () => {
-  const body = `${fine}; test('long', { tags: ['slow'] }, (t) => t.test('step', () => {}))`
-  assert.deepEqual((await run([body], { part: 'quick' })).outcomes, ['0 fine: passed'])
-  assert.deepEqual((await run([body], { part: 'slow' })).outcomes, [
-    '0 long > step: passed',
-    '0 long: passed',
-  ])
+test('the quick part leaves out the slow tests and no others, in every file of a process', async () => {
+  const body = `await Promise.resolve(); test('long', { tags: ['slow'] }, () => {}); ${fine}`
+  const { outcomes } = await run([body, fine, body], { part: 'quick' })
+  assert.deepEqual(outcomes, ['0 fine: passed', '1 fine: passed', '2 fine: passed'])
+  assert.equal((await run([body, fine, body])).outcomes.length, 5)
 })
 
 test('only tests that ran and passed prove their rows', async () => {

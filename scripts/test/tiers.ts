@@ -52,10 +52,17 @@ export const lab: Readonly<Record<string, readonly string[]>> = {
   floods: ['apps/cli/test/hostile.e2e.test.ts'],
   benches: ['apps/cli/test/mesh-bench.e2e.test.ts', 'apps/cli/test/overhead-bench.e2e.test.ts'],
   simulations: [
+    'packages/node/test/mixes.sim.test.ts',
+    'apps/cli/test/maelstrom.sim.test.ts',
     'packages/node/test/scenarios.sim.test.ts',
     'packages/consensus/test/explore.sim.test.ts',
     'packages/testkit/test/specs.e2e.test.ts',
     'examples/phones/phones.sim.test.ts',
+  ],
+  crashes: [
+    'apps/cli/test/cluster-crash.e2e.test.ts',
+    'packages/node/test/mail-crash.e2e.test.ts',
+    'packages/node/test/outage.e2e.test.ts',
   ],
   coverage: ['apps/cli/test/coverage.e2e.test.ts'],
 }

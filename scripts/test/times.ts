@@ -18,7 +18,7 @@ const unlistedSeconds = { apart: 3, inMemory: 0.1 } as const
 export function expectedMs(file: string, part: Part): number {
   const unlisted = isApart(file) ? unlistedSeconds.apart : unlistedSeconds.inMemory
   const [quick, slow = 0] = recorded[file] ?? [unlisted]
-  return 1000 * { all: quick + slow, quick, slow }[part]
+  return 1000 * { all: quick + slow, quick }[part]
 }
 
 export interface FileTime {
@@ -32,7 +32,7 @@ export function recordTimes(times: ReadonlyMap<string, FileTime>): void {
   const seconds = (ms: number): number => Math.round(ms / 100) / 10
   const all = { ...recorded }
   for (const [file, { part, ms, slowMs }] of times) {
-    const quick = part === 'slow' ? (all[file]?.[0] ?? 0) : seconds(ms - slowMs)
+    const quick = seconds(ms - slowMs)
     const slow = part === 'quick' ? (all[file]?.[1] ?? 0) : seconds(slowMs)
     all[file] = slow > 0 ? [quick, slow] : [quick]
   }
