@@ -27,8 +27,11 @@ export interface BatchListener {
   fileEnded(file: string, ms: number): void
 }
 
-/** Before `Pace` stretches them. A test has longer than `eventually()`, which can say what it waited for. */
-export const limitsMs = { test: 40_000, slowTest: 300_000, exit: 10_000 } as const
+/**
+ * Before `Pace` stretches them. A test has longer than `eventually()`, which can say what it waited for.
+ * A connection of QUIC whose goodbye is lost keeps its process for more than ten seconds.
+ */
+export const limitsMs = { test: 40_000, slowTest: 300_000, exit: 30_000 } as const
 
 const noTest = 0
 

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { runsProduct } from './citations.ts'
 import { planTests, type Tier } from './plan.ts'
 import { type Job, runJobs } from './pool.ts'
-import { featurePaths, hasSlowTests, lab, testFiles } from './tiers.ts'
+import { featurePaths, hasSlowTests, lab, solitary, testFiles } from './tiers.ts'
 
 const partsOf = (tier: Tier, ...words: string[]) =>
   planTests(tier, words, 2).batches.flatMap(({ files, part }) =>
@@ -47,7 +47,7 @@ test('slow tests are tagged where the plan finds them', () => {
 
 test('the paths of the features and the files of the lab exist', () => {
   const files = new Set(testFiles())
-  for (const file of [...Object.values(featurePaths), ...Object.values(lab).flat()])
+  for (const file of [...Object.values(featurePaths), ...Object.values(lab).flat(), ...solitary])
     assert.ok(files.has(file), file)
 })
 

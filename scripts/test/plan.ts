@@ -4,7 +4,16 @@ import { existsSync } from 'node:fs'
 import { relative } from 'node:path'
 import type { Batch, Part } from './batch.ts'
 import { buildsFor } from './steps.ts'
-import { featurePaths, hasSlowTests, isApart, isInLab, isQuick, lab, testFiles } from './tiers.ts'
+import {
+  featurePaths,
+  hasSlowTests,
+  isApart,
+  isInLab,
+  isQuick,
+  lab,
+  solitary,
+  testFiles,
+} from './tiers.ts'
 import { expectedMs } from './times.ts'
 
 /** `rest` is the files of `full` that `quick` does not run whole. */
@@ -108,6 +117,7 @@ function batchesOf(
 ): readonly Batch[] {
   const isAlone = (file: string, part: Part): boolean =>
     isInLab(file) ||
+    solitary.includes(file) ||
     buildsFor(file).includes('package') ||
     (isApart(file) && (tier !== 'quick' || !isQuick(file) || expectedMs(file, part) > sharingMsMax))
   const allMs = [...parts].reduce((ms, [file, part]) => ms + expectedMs(file, part), 0)

@@ -67,6 +67,13 @@ export const lab: Readonly<Record<string, readonly string[]>> = {
   coverage: ['apps/cli/test/coverage.e2e.test.ts'],
 }
 
+/** They count what the whole process holds, so what another file has left would disturb them. */
+export const solitary: readonly string[] = [
+  'packages/fabric/test/datagram-channel.test.ts',
+  'packages/session/test/rest.test.ts',
+  'packages/testkit/test/eventually.test.ts',
+]
+
 /** All of them, from the root of the repository, with slashes on every system. */
 export function testFiles(): readonly string[] {
   const patterns = [
