@@ -52,6 +52,7 @@ export function planTests(tier: Tier, words: readonly string[], workers: number)
   }
   if (tier !== 'quick' || topics.length === 0)
     return { batches: batchesOf(parts, tier, workers), leftOut: [] }
+  cutDown(parts)
   fillUp(parts, matching)
   const leftOut = [...matching].filter((file) => parts.get(file) !== 'all')
   return {
@@ -92,11 +93,25 @@ function filesOf(word: string, files: readonly string[]): readonly string[] {
   )
 }
 
+/** Of a word with too many quick tests, the longest files go. The paths of the features stay, and so do files that were named. */
+function cutDown(parts: Map<string, Part>): void {
+  const paths = new Set(Object.values(featurePaths))
+  const longestFirst = [...parts]
+    .filter(([file, part]) => part === 'quick' && !paths.has(file))
+    .map(([file]) => file)
+    .sort((one, other) => expectedMs(other, 'quick') - expectedMs(one, 'quick'))
+  for (const file of longestFirst) if (totalMs(parts) > wordMsMax) parts.delete(file)
+}
+
+function totalMs(parts: ReadonlyMap<string, Part>): number {
+  return [...parts].reduce((ms, [file, part]) => ms + expectedMs(file, part), 0)
+}
+
 /** A word gets more than its quick tests while there is time: the rest of its files, the shortest first. */
 function fillUp(parts: Map<string, Part>, files: ReadonlySet<string>): void {
   const moreMs = (file: string): number =>
     expectedMs(file, 'all') + (parts.has(file) ? -expectedMs(file, 'quick') : processStartMs)
-  let leftMs = [...parts].reduce((ms, [file, part]) => ms - expectedMs(file, part), wordMsMax)
+  let leftMs = wordMsMax - totalMs(parts)
   for (const file of [...files].sort((one, other) => moreMs(one) - moreMs(other))) {
     const ms = moreMs(file)
     // One worker has to get through it.
@@ -120,7 +135,7 @@ function batchesOf(
     solitary.includes(file) ||
     buildsFor(file).includes('package') ||
     (isApart(file) && (tier !== 'quick' || !isQuick(file) || expectedMs(file, part) > sharingMsMax))
-  const allMs = [...parts].reduce((ms, [file, part]) => ms + expectedMs(file, part), 0)
+  const allMs = totalMs(parts)
   const shareMs = Math.max(
     batchMs.least,
     Math.min(batchMs.most, allMs / workers / batchesPerWorker),
