@@ -29,7 +29,7 @@ export interface Plan {
 export class UsageError extends Error {}
 
 /** Of all workers together, for `npm test -- WORD`. */
-const wordMsMax = 50_000
+const wordMsMax = 38_000
 const batchMs = { least: 5_000, most: 40_000 } as const
 /** With fewer, one worker would be left with the last of them for long. */
 const batchesPerWorker = 5
