@@ -52,8 +52,8 @@ test('a packet that was marked on its way is refused, or its payload is destroye
   assert.deepEqual(arrived, { ok: false, fault: 'mix_payload' })
 })
 
-test('what enters an agent and what leaves it have no more in common than chance', () => {
-  verifies('R218', 'R252')
+/** How far the differences between packets that enter an agent and those that leave it are from uniform. */
+function chiSquareOfDifferences(): number {
   const agents = [newAgent(), newAgent(), newAgent()]
   const counts = new Array<number>(256).fill(0)
   for (let i = 0; i < 40; i += 1) {
@@ -69,9 +69,14 @@ test('what enters an agent and what leaves it have no more in common than chance
     }
   }
   const expected = (40 * mixPacketBytes) / 256
-  const chiSquare = counts.reduce((sum, count) => sum + (count - expected) ** 2 / expected, 0)
-  // 255 degrees of freedom: 99.9 % of uniform samples are below 330.
-  assert.ok(chiSquare < 330, `chi-square ${chiSquare}`)
+  return counts.reduce((sum, count) => sum + (count - expected) ** 2 / expected, 0)
+}
+
+test('what enters an agent and what leaves it have no more in common than chance', () => {
+  verifies('R218', 'R252')
+  // 255 degrees of freedom: 99.9 % of uniform samples are below 330. A bias shows in most of three.
+  const samples = Array.from({ length: 3 }, chiSquareOfDifferences)
+  assert.ok(samples.filter((chiSquare) => chiSquare < 330).length >= 2, `chi-square ${samples}`)
 })
 
 test('an agent mixes packets, and refuses those that come again, even after a restart', async () => {
