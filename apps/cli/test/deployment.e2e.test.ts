@@ -113,7 +113,9 @@ test('the examples name the image of this version', () => {
   assert.deepEqual([...new Set(named.map(([, image]) => image))], [`myelin:${version}`])
 })
 
-test('the first start makes its own PINs, which nobody else can read', () => {
+test('the first start makes its own PINs, which nobody else can read', {
+  skip: skipWithoutTool('openssl'),
+}, () => {
   verifies('R186')
   const page = readFileSync(join(deploy, 'README.md'), 'utf8')
   const start = /^umask[\s\S]*?; done$/m.exec(page)?.[0] ?? ''

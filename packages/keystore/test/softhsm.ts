@@ -5,6 +5,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after } from 'node:test'
+import { skipWithoutTool } from '@myelin/testkit'
 
 const modules = [
   '/usr/lib/softhsm/libsofthsm2.so',
@@ -17,7 +18,9 @@ export const pin = '7391-never-shown'
 export const modulePath = modules.find((path) => existsSync(path)) ?? ''
 /** For the `skip` of a test. */
 export const softhsmMissing =
-  modulePath === '' ? 'SoftHSM is not there: npm run install:servers (Debian: softhsm2)' : false
+  modulePath === ''
+    ? 'SoftHSM is not there: npm run install:servers (Debian: softhsm2)'
+    : skipWithoutTool('softhsm2-util')
 
 export interface SoftHsm {
   readonly folder: string
