@@ -11,6 +11,7 @@
  * ```
  */
 export { AsyncQueue } from './async-queue.ts'
+export { isJsonTooDeep, parseBoundedJson } from './bounded-json.ts'
 export { BoundedQueue } from './bounded-queue.ts'
 export type { Brand } from './brand.ts'
 export {
@@ -37,7 +38,7 @@ export {
 } from './errors.ts'
 export { type HttpHostOptions, isHttpHostOurs, misdirectedStatus } from './http-host.ts'
 export { inspectCustom } from './inspect-custom.ts'
-export { kib, mib, packetPayloadBytesMax, recordBytesMax } from './limits.ts'
+export { jsonDepthMax, kib, mib, packetPayloadBytesMax, recordBytesMax } from './limits.ts'
 export {
   type Counter,
   type Gauge,

@@ -18,4 +18,10 @@ export const recordBytesMax = 64 * kib
  */
 export const metricSeriesMax = 1000
 
+/**
+ * How deep arrays and objects may be nested in JSON from outside. Node.js and Python walk values of
+ * this depth without running out of stack.
+ */
+export const jsonDepthMax = 256
+
 assert(recordBytesMax <= packetPayloadBytesMax, 'a record must fit a packet')
