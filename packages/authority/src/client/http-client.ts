@@ -3,7 +3,7 @@
 
 import { request as httpsRequest, type RequestOptions } from 'node:https'
 import type { TLSSocket } from 'node:tls'
-import { concatBytes, utf8Decode } from '@myelin/base'
+import { concatBytes, parseBoundedJson, utf8Decode } from '@myelin/base'
 import { nodeHttp } from '@myelin/base/system'
 import { AuthorityError } from '../errors.ts'
 import { answerBytesMax, requestMsMax } from '../limits.ts'
@@ -71,10 +71,6 @@ export function askHttp(url: string, options: HttpRequestOptions = {}): Promise<
 
 /** Returns the JSON object in an answer; an empty one if it is malformed. */
 export function fieldsOf({ body }: HttpAnswer): Readonly<Record<string, unknown>> {
-  try {
-    const value: unknown = JSON.parse(utf8Decode(body) ?? '')
-    return typeof value === 'object' && value !== null ? { ...value } : {}
-  } catch {
-    return {}
-  }
+  const parsed = parseBoundedJson(utf8Decode(body) ?? '')
+  return parsed.ok && typeof parsed.value === 'object' ? { ...parsed.value } : {}
 }

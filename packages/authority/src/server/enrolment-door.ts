@@ -9,7 +9,7 @@
 // Both answer { "chain": "<PEM>" }, or { "fault": "token_used" } with a status of at least 400.
 
 import type { TLSSocket } from 'node:tls'
-import { base64urlDecode, emptyBytes, equalBytes, utf8Decode } from '@myelin/base'
+import { base64urlDecode, emptyBytes, equalBytes, parseBoundedJson, utf8Decode } from '@myelin/base'
 import {
   decodeCertificate,
   decodeCertificateRequest,
@@ -140,7 +140,8 @@ function readFields(
   body: Uint8Array,
 ): { readonly token: unknown; readonly request: Uint8Array } | undefined {
   try {
-    const fields: unknown = JSON.parse(utf8Decode(body) ?? '')
+    const parsed = parseBoundedJson(utf8Decode(body) ?? '')
+    const fields = parsed.ok ? parsed.value : undefined
     if (typeof fields !== 'object' || fields === null) return undefined
     const { token, request } = fields as Readonly<Record<string, unknown>>
     const blocks = decodePem('CERTIFICATE REQUEST', String(request), 1)

@@ -3,7 +3,15 @@
 // method, an unknown or missing parameter or an invalid value is an error, and the call has no
 // effect then. Payloads are encoded by their type and written in base64url. Pure.
 
-import { err, type MetricFamily, ok, type Result, utf8Decode } from '@myelin/base'
+import {
+  err,
+  jsonDepthMax,
+  type MetricFamily,
+  ok,
+  parseBoundedJson,
+  type Result,
+  utf8Decode,
+} from '@myelin/base'
 import type { NatReport } from '@myelin/fabric'
 import {
   mailPathNames,
@@ -456,12 +464,13 @@ function whole(max: number): Check<number> {
 function parseObject(line: Uint8Array): Result<Record<string, unknown>, string> {
   const decoded = utf8Decode(line)
   if (decoded === undefined) return err('a line must be UTF-8')
-  try {
-    const value: unknown = JSON.parse(decoded)
-    return isObject(value) ? ok(value) : err('a line must be a JSON object')
-  } catch {
-    return err('a line must be JSON')
-  }
+  const parsed = parseBoundedJson(decoded)
+  if (parsed.ok)
+    return isObject(parsed.value) ? ok(parsed.value) : err('a line must be a JSON object')
+  const isTooDeep = parsed.fault === 'json_too_deep'
+  return err(
+    isTooDeep ? `a line can be nested at most ${jsonDepthMax} deep` : 'a line must be JSON',
+  )
 }
 
 function isObject(value: unknown): value is Record<string, unknown> {

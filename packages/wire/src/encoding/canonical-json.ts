@@ -2,7 +2,7 @@
 // Members are sorted by UTF-16 code units (§3.2.3), there is no white space, and numbers and
 // strings are written as in ECMAScript (§3.2.2), which JSON.stringify does.
 
-import { err, ok, type Result, utf8Decode } from '@myelin/base'
+import { err, isJsonTooDeep, ok, type Result, utf8Decode } from '@myelin/base'
 import { WireError } from '../errors.ts'
 import { canonicalJsonDepthMax } from '../limits.ts'
 
@@ -28,6 +28,7 @@ export function parseCanonicalJson(
 ): Result<JsonValue, 'json_malformed' | 'json_not_canonical'> {
   const text = utf8Decode(bytes)
   if (text === undefined) return err('json_malformed')
+  if (isJsonTooDeep(text)) return err('json_not_canonical')
   try {
     const value = JSON.parse(text) as JsonValue
     return canonicalJson(value) === text ? ok(value) : err('json_not_canonical')

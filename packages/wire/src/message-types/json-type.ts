@@ -1,7 +1,16 @@
 // Messages with JSON payloads (RFC 8259), for programs that need no codec of their own. `json` is
 // always registered. `jsonType` makes a type with its own name and a check for received values.
 
-import { err, ok, type Result, utf8Decode, utf8Encode } from '@myelin/base'
+import {
+  err,
+  isJsonTooDeep,
+  jsonDepthMax,
+  ok,
+  parseBoundedJson,
+  type Result,
+  utf8Decode,
+  utf8Encode,
+} from '@myelin/base'
 import { WireError } from '../errors.ts'
 import type { MessageType } from './message-types.ts'
 
@@ -15,7 +24,10 @@ export interface JsonTypeOptions<Payload> {
   readonly accepts?: (value: unknown) => value is Payload
 }
 
-/** Makes a message type whose payload is encoded with `JSON.stringify` and `JSON.parse`. */
+/**
+ * Makes a message type whose payload is encoded with `JSON.stringify` and `JSON.parse`. Arrays and
+ * objects can be nested 256 deep.
+ */
 export function jsonType<Payload = unknown>({
   name,
   accepts = (_value): _value is Payload => true,
@@ -24,22 +36,19 @@ export function jsonType<Payload = unknown>({
     name,
     encode: (payload) => {
       const text = accepts(payload) ? textOf(payload) : undefined
-      if (text !== undefined) return utf8Encode(text)
+      if (text !== undefined && !isJsonTooDeep(text)) return utf8Encode(text)
+      const depth = text === undefined ? '' : `, nested at most ${jsonDepthMax} deep`
       throw new WireError(
         'WIRE_PAYLOAD_INVALID',
-        `the value is not a valid payload of ${name}; send plain JSON that the type accepts`,
+        `the value is not a valid payload of ${name}; send plain JSON that the type accepts${depth}`,
       )
     },
     decode: (bytes): Result<Payload, string> => {
       const text = utf8Decode(bytes)
       if (text === undefined) return err('json_malformed')
-      let value: unknown
-      try {
-        value = JSON.parse(text)
-      } catch {
-        return err('json_malformed')
-      }
-      return accepts(value) ? ok(value) : err('json_not_accepted')
+      const parsed = parseBoundedJson(text)
+      if (!parsed.ok) return parsed
+      return accepts(parsed.value) ? ok(parsed.value) : err('json_not_accepted')
     },
   }
 }
