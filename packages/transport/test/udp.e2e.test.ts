@@ -202,3 +202,19 @@ test('udp: options of multicast are checked, and an interface that is not there 
   const elsewhere = udp({ multicast: { interface: '198.51.100.1' } })
   await assert.rejects(elsewhere.bind('/ip4/239.77.1.6/udp/0'), { code: 'TRANSPORT_UNREACHABLE' })
 })
+
+test('a receiver that throws loses that datagram, and gets the next', async (t) => {
+  const [near, far] = [await udp().bind(anyPort), await udp().bind(anyPort)]
+  closeAfter(t, near, far)
+  const received: string[] = []
+  far.attach({
+    message: (bytes) => {
+      if (bytes.length === 1) throw new Error('on purpose')
+      received.push(Buffer.from(bytes).toString())
+    },
+    closed: () => {},
+  })
+  for (const text of ['!', 'next']) near.send(bytesOf(text), far.localAddress)
+  await eventually(() => received.includes('next'))
+  assert.equal((far as UdpSocket).counts.errors, 1)
+})

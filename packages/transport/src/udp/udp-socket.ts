@@ -158,15 +158,24 @@ export class UdpDatagramSocket implements UdpSocket {
     for (let left = this.#waiting.size; left > 0; left -= 1) {
       const datagram = this.#waiting.shift()
       if (datagram === undefined || this.#closing !== undefined) break
-      this.#handlers?.message(datagram.bytes, datagram.from)
+      this.#deliver(datagram.bytes, datagram.from)
     }
     if (this.#isGone) this.#handlers?.closed()
   }
 
   readonly #receive = (bytes: Uint8Array, from: string): void => {
     if (this.#closing !== undefined) return
-    if (this.#isFlowing) this.#handlers?.message(bytes, from)
+    if (this.#isFlowing) this.#deliver(bytes, from)
     else if (!this.#waiting.push({ bytes, from })) this.counts.unattached += 1
+  }
+
+  /** Anyone can send a datagram, so what its receiver throws ends only that datagram. */
+  #deliver(bytes: Uint8Array, from: string): void {
+    try {
+      this.#handlers?.message(bytes, from)
+    } catch (error) {
+      this.#fail(error instanceof Error ? error : new Error(String(error)))
+    }
   }
 
   /**
