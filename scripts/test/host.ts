@@ -19,6 +19,11 @@ subscribe('myelin.verifies', (rows) => {
   const title = titleOf(context?.fullName ?? '')
   tell({ kind: 'cited', file, title, rows: rows as readonly string[] })
 })
+// An agent goes on after an exception in a timer or a session. A test does not, unless it has asked for it.
+subscribe('myelin.fault', (event) => {
+  const { reason, detail } = event as { readonly reason: string; readonly detail: string }
+  if (!detail.includes('on purpose')) throw new Error(`an exception in a ${reason}: ${detail}`)
+})
 beforeEach((context) => {
   const { fullName, tags, signal } = context as TestContext
   const id = ++testsCount

@@ -2,6 +2,7 @@
 // on a full second, together with all others that are due then. An idle process thus wakes at most
 // once a second, and not once for each task.
 
+import { containedClock, containmentOf } from './contained-clock.ts'
 import type { Clock, Timer } from './ports.ts'
 
 const gridMs = 1_000
@@ -25,7 +26,9 @@ const shared = new WeakMap<Clock, Clock>()
 export function choreClock(clock: Clock): Clock {
   let chores = shared.get(clock)
   if (chores === undefined) {
-    chores = newChoreClock(clock)
+    // The agents of a process share their seconds, but not their faults.
+    const inner = containmentOf(clock)
+    chores = inner ? containedClock(choreClock(inner.clock), inner.onFault) : newChoreClock(clock)
     shared.set(clock, chores)
   }
   return chores

@@ -26,6 +26,7 @@ export {
   swap32,
 } from './bytes.ts'
 export { choreClock } from './chore-clock.ts'
+export { type Containment, containedClock, containmentOf } from './contained-clock.ts'
 export { type DeadlineOptions, sleep, withDeadline } from './deadline.ts'
 export {
   assert,

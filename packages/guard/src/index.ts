@@ -16,6 +16,7 @@
  */
 
 export { Allowance, type Excess, type Rates } from './allowance.ts'
+export { containedFault, containedFaultKind } from './contained-fault.ts'
 export { type Alarm, type AnomalyKind, anomalyKinds } from './detectors/alarm.ts'
 export { AnomalyWatch, type AnomalyWatchOptions } from './detectors/anomaly-watch.ts'
 export type { TrafficSample } from './detectors/traffic-watch.ts'

@@ -19,6 +19,8 @@ const gatherBytesMin = recordBytesMax / 16
 export interface Phase extends PacketSink {
   /** Called when the bytes are not valid packets. The decoder cannot continue. */
   packetFault(fault: PacketFault): void
+  /** Called when reading a chunk has thrown. The connection cannot continue. */
+  threw(error: unknown): void
   drained(): void
   ended(): void
   closed(error?: Error): void
@@ -78,6 +80,15 @@ export class Connection implements ByteStreamHandlers, PacketSink {
       this.#drop(chunk)
       return
     }
+    try {
+      this.#read(chunk)
+    } catch (error) {
+      this.stopReading()
+      this.phase.threw(error)
+    }
+  }
+
+  #read(chunk: Uint8Array): void {
     this.receivedBytes += chunk.length
     const holdsOnlyRecords = this.#buffers !== undefined
     const packets = this.#packets

@@ -351,6 +351,10 @@ export class LastingSession implements SessionOwner, Phase, Beating {
     this.#awake.packetFault(fault)
   }
 
+  threw(error: unknown): void {
+    this.#awake.threw(error)
+  }
+
   drained(): void {
     // There is nothing to send.
   }

@@ -6,7 +6,7 @@
 // write. Incoming messages take the exact inverse. On this path only the message itself is
 // allocated, and a record takes one AEAD call.
 
-import { type Timer, utf8Length } from '@myelin/base'
+import { describeError, type Timer, utf8Length } from '@myelin/base'
 import { tunnelTarget } from '@myelin/transport'
 import {
   decompress,
@@ -673,6 +673,12 @@ export class SessionCore implements Phase, FrameSink, StreamSession, LaneSession
 
   packetFault(fault: PacketFault): void {
     this.#fail('SESSION_PROTOCOL', fault)
+  }
+
+  threw(cause: unknown): void {
+    if (this.#state === 'closed') return
+    const message = `this agent failed to read what the peer sent (${describeError(cause)})`
+    this.#sayGoodbye(new SessionError('SESSION_INTERNAL', message, { cause }))
   }
 
   drained(): void {

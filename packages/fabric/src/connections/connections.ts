@@ -8,7 +8,7 @@
 // that dialled the old session ends it (docs/protocol.md §8).
 
 import { emptyBytes, withDeadline } from '@myelin/base'
-import type { Guard, SecurityLog } from '@myelin/guard'
+import { containedFault, type Guard, type SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type {
   Session,
@@ -85,7 +85,7 @@ export class Connections {
     const { environment, transport, closing } = parts
     const { clock, random, logger } = environment
     const { book, links } = this
-    this.events = new PeerEvents(logger)
+    this.events = new PeerEvents(logger, parts.log)
     const tell = this.events.tell.bind(this.events)
     this.keeper = new Keeper({
       connect: (agent, signal) => this.link(agent, { signal }, true),
@@ -298,7 +298,10 @@ export class Connections {
     this.#pastTraffic = addTraffic(this.#pastTraffic, session.stats)
     const { agent } = session.peer
     this.#parts.sessionEnded(link)
-    if (error.kind === 'protocol' && !decisions.has(error.code)) {
+    // Only an exception on this side has a cause. A peer can send the code, too.
+    if (error.code === 'SESSION_INTERNAL' && error.cause !== undefined)
+      this.#parts.log.record(containedFault('session', error.cause, agent))
+    else if (error.kind === 'protocol' && !decisions.has(error.code)) {
       const detail = `${error.code}: ${error.message}`
       this.#parts.log.record({ kind: 'session-broken', severity: 'alert', agent, detail })
     }

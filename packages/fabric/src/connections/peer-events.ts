@@ -1,6 +1,7 @@
 // Reports what happens to the sessions with peers, to listeners and in the log.
 
 import type { Logger } from '@myelin/base'
+import { containedFault, type SecurityLog } from '@myelin/guard'
 import type { Link } from './links.ts'
 import type { PeerEvent, PeerInfo, Traffic } from './peer-info.ts'
 
@@ -8,9 +9,11 @@ type PeerListener = (event: PeerEvent) => void
 
 export class PeerEvents {
   readonly #logger: Logger
+  readonly #securityLog: SecurityLog
   readonly #listeners = new Set<PeerListener>()
 
-  constructor(logger: Logger) {
+  constructor(logger: Logger, securityLog: SecurityLog) {
+    this.#securityLog = securityLog
     this.#logger = logger
   }
 
@@ -21,7 +24,13 @@ export class PeerEvents {
 
   tell(event: PeerEvent): void {
     this.#log(event)
-    for (const listener of this.#listeners) listener(event)
+    for (const listener of this.#listeners) {
+      try {
+        listener(event)
+      } catch (error) {
+        this.#securityLog.record(containedFault('listener', error))
+      }
+    }
   }
 
   #log(event: PeerEvent): void {

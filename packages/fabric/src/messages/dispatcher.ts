@@ -2,11 +2,11 @@
 // payload, calls the handler or reader and sends the answer. A failure concerns one message only,
 // and its flow-control credit is always returned.
 
-import { AsyncQueue, describeError, emptyBytes, type Logger } from '@myelin/base'
-import type { Gate, SecurityLog } from '@myelin/guard'
+import { AsyncQueue, describeError, emptyBytes, err, type Logger, type Result } from '@myelin/base'
+import { containedFault, type Gate, type SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage, Priority, SessionStream } from '@myelin/session'
-import type { MessageTypes } from '@myelin/wire'
+import type { MessageType, MessageTypes } from '@myelin/wire'
 import {
   FabricError,
   type FailureCode,
@@ -215,7 +215,7 @@ export class Dispatcher {
       this.#parts.log.record({ kind: 'type-unknown', severity: 'warning', agent: from, detail })
       return this.#refuse(message, 'FABRIC_TYPE_UNKNOWN')
     }
-    const decoded = type.decode(message.payload)
+    const decoded = this.#decode(type, message.payload, from)
     if (!decoded.ok) {
       const detail = `${message.type}: ${decoded.fault}`
       this.#parts.log.record({ kind: 'payload-invalid', severity: 'warning', agent: from, detail })
@@ -232,6 +232,16 @@ export class Dispatcher {
     const { type: name, kind, timestampMs, priority } = message
     const isAwaited = kind === 'request' || message.isAcknowledged === true
     return { type: name, payload: decoded.value, from, kind, timestampMs, priority, isAwaited }
+  }
+
+  /** A codec must not throw, but that of a program may, and the peer chooses what it gets. */
+  #decode(type: MessageType, payload: Uint8Array, from: AgentId): Result<unknown> {
+    try {
+      return type.decode(payload)
+    } catch (error) {
+      this.#parts.log.record(containedFault('codec', error, from))
+      return err('codec_threw')
+    }
   }
 
   dispatchStream(stream: SessionStream, from: AgentId, gate: Gate): void {

@@ -23,7 +23,7 @@ const denials = {
  * Events that deserve an alert. They exist from the start, because for Prometheus a counter that
  * begins at 1 has not risen.
  */
-const alarms = { 'nnp-broken': 0, 'session-broken': 0 }
+const alarms = { 'fault-contained': 0, 'nnp-broken': 0, 'session-broken': 0 }
 
 /** Counts from now on, as long as the agent lives. */
 export function agentMetrics(

@@ -3,7 +3,6 @@
 import { silentLogger } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { type FabricParts, HolePorts, HoleTransport, Tunnels } from '@myelin/fabric'
-import { SecurityLog } from '@myelin/guard'
 import type { Candidate, SessionEnvironment } from '@myelin/session'
 import { transports } from '@myelin/transport'
 import { Introductions } from '../discovery/introductions.ts'
@@ -17,6 +16,7 @@ import { configurationOf } from './agent-options.ts'
 import { agentDatagrams, agentTransports } from './agent-transports.ts'
 import { type Belongings, type Creation, openBelongings } from './belongings.ts'
 import { ConfiguredAgent } from './configured-agent.ts'
+import { containFaults } from './contained-faults.ts'
 import type { CreateAgentOptions } from './create-options.ts'
 import { withEarlierNames } from './earlier-names.ts'
 import { openFeatures } from './features.ts'
@@ -29,12 +29,12 @@ import type { NodeAgent } from './node-agent.ts'
  * @see docs/reference/api/node.md#createagent
  */
 export async function createAgent(options: CreateAgentOptions = {}): Promise<NodeAgent> {
-  const { logger = silentLogger, clock = systemClock, random = systemRandom } = options
+  const { logger = silentLogger, random = systemRandom } = options
   const { passphrase } = options
+  const { clock, log } = containFaults(options.clock ?? systemClock, logger)
   const settings = configurationOf(options)
   // If anything fails from here on, nothing stays open.
   await using opened = new AsyncDisposableStack()
-  const log = new SecurityLog(clock, logger)
   const creation = { ...settings, options, clock, random, logger, log, opened, agent: () => agent }
   const belongings = await openBelongings(creation)
   const admits = (address: string) => belongings.access.guard.admitsAddress(address)

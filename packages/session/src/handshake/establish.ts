@@ -196,6 +196,7 @@ export function refuseStream(
   const phase: Phase = {
     packet: () => {},
     packetFault: () => {},
+    threw: () => {},
     drained: () => {},
     ended: () => {},
     closed: () => {},
@@ -326,6 +327,10 @@ class Establishment implements Phase {
 
   packetFault(fault: PacketFault): void {
     this.#refuse(refusal('SESSION_HANDSHAKE_MALFORMED', { detail: fault }))
+  }
+
+  threw(cause: unknown): void {
+    this.#refuse(refusal('SESSION_INTERNAL', { detail: describeError(cause), cause }))
   }
 
   drained(): void {}

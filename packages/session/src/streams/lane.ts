@@ -60,6 +60,8 @@ export interface LaneHost extends LaneFrames {
     code: 'SESSION_PROTOCOL' | 'SESSION_RECORD_OPEN' | 'SESSION_FLOW_CONTROL',
     detail: string,
   ): void
+  /** Called when reading a chunk has thrown, which ends the session. */
+  threw(error: unknown): void
   /** Whether the stream still expects data. */
   isExpecting(streamId: number): boolean
   heard(): void
@@ -169,8 +171,12 @@ export class Lane implements ByteStreamHandlers, PacketSink, FrameSink {
   data(chunk: Uint8Array): void {
     if (this.#isOver) return
     this.#bytesReceived += chunk.length
-    const fault = this.#decoder.push(chunk, this)
-    if (fault !== undefined) this.#fail('SESSION_PROTOCOL', fault)
+    try {
+      const fault = this.#decoder.push(chunk, this)
+      if (fault !== undefined) this.#fail('SESSION_PROTOCOL', fault)
+    } catch (error) {
+      this.#host.threw(error)
+    }
   }
 
   drain(): void {

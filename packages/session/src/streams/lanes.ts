@@ -25,7 +25,7 @@ const noCounts: LaneCounts = {
 /** What the lanes need from their session. */
 export interface LaneSession
   extends LaneFrames,
-    Pick<LaneHost, 'laneFault' | 'isExpecting' | 'heard'> {
+    Pick<LaneHost, 'laneFault' | 'threw' | 'isExpecting' | 'heard'> {
   /** Whether the peer may open a stream with this id and has not done so. */
   mayBeOpened(streamId: number): boolean
   pump(): void
@@ -71,6 +71,7 @@ export class Lanes {
       streamStopReceived: (id, code) => session.streamStopReceived(id, code),
       maxStreamDataReceived: (id, limit) => session.maxStreamDataReceived(id, limit),
       defineTypeReceived: (typeId, name) => session.defineTypeReceived(typeId, name),
+      threw: (error) => session.threw(error),
       laneFault: (code, detail) => session.laneFault(code, detail),
       isExpecting: (id) => session.isExpecting(id),
       heard: () => session.heard(),

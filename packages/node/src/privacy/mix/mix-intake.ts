@@ -5,6 +5,7 @@ import { availableParallelism } from 'node:os'
 import {
   type Clock,
   choreClock,
+  containmentOf,
   describeError,
   type Logger,
   type Result,
@@ -66,7 +67,8 @@ export class MixIntake implements Disposable {
     this.#allowance = new PeerAllowance(clock, { perSecond, burst: burstSeconds * perSecond })
     this.#own = new TokenBucket(ownRate, clock.monotonicMs())
     // A simulated clock does not wait for threads.
-    this.#threadsWanted = clock === systemClock ? threads || availableParallelism() : 1
+    const isReal = (containmentOf(clock)?.clock ?? clock) === systemClock
+    this.#threadsWanted = isReal ? threads || availableParallelism() : 1
   }
 
   get counts(): MixCounts {
