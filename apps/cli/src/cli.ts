@@ -16,6 +16,8 @@ export interface CliEnvironment {
   readonly environment: Readonly<Record<string, string | undefined>>
   /** Called when a command first reads its signal. */
   readonly signal: () => AbortSignal
+  /** Called with the name of a command before it runs. */
+  readonly begins?: (command: string) => void
 }
 
 /** Runs one command line, without the name of the program. It never rejects. */
@@ -31,13 +33,17 @@ export async function runCli(words: readonly string[], around: CliEnvironment): 
     },
   }
   try {
-    return await dispatch(normalise(words), context)
+    return await dispatch(normalise(words), context, around)
   } catch (error) {
     return reportError(error, output, environment.MYELIN_DEBUG === '1')
   }
 }
 
-async function dispatch(words: readonly string[], context: CommandContext): Promise<number> {
+async function dispatch(
+  words: readonly string[],
+  context: CommandContext,
+  { begins }: CliEnvironment,
+): Promise<number> {
   const [first = ''] = words
   if (first === '' || first === '--json') {
     for (const line of await commandList()) context.output.note(line)
@@ -54,6 +60,7 @@ async function dispatch(words: readonly string[], context: CommandContext): Prom
       )
       return 0
     }
+    begins?.(command.name)
     return (await command.execute(line, context)) ?? 0
   } catch (error) {
     if (!isUsageError(error)) throw error

@@ -2,6 +2,7 @@
 
 import { describeError } from '@myelin/base'
 import { runCli } from './cli.ts'
+import { faultReporter, serviceNames } from './services.ts'
 import { StopRequest } from './stop-request.ts'
 
 /**
@@ -14,26 +15,34 @@ const lastWordsMs = 3000
 export async function runProcess(): Promise<void> {
   endQuietlyWithoutReader(process.stdout)
   endQuietlyWithoutReader(process.stderr)
-  // An unhandled rejection ends the process like any other error: one line, no stack, exit code 1.
-  process.on('uncaughtException', (error) => {
-    const isDebugging = process.env.MYELIN_DEBUG === '1' && error instanceof Error
-    process.stderr.write(`error: ${isDebugging ? error.stack : describeError(error)}\n`)
-    process.exit(1)
-  })
+  // Unhandled rejections arrive here, too.
+  let onFault: (error: unknown) => void = endWith
+  process.on('uncaughtException', (error) => onFault(error))
   process.exitCode = await runCli(process.argv.slice(2), {
     stdout: process.stdout,
     stderr: process.stderr,
     environment: process.env,
     signal: takeSignals,
+    begins: (command) => {
+      if (serviceNames.has(command)) onFault = faultReporter((line) => process.stderr.write(line))
+    },
   })
+  onFault = endWith
   if (controller?.signal.aborted) setTimeout(() => process.exit(), lastWordsMs).unref()
+}
+
+/** One line, no stack, exit code 1, as for any other error. */
+function endWith(error: unknown): never {
+  const isDebugging = process.env.MYELIN_DEBUG === '1' && error instanceof Error
+  process.stderr.write(`error: ${isDebugging ? error.stack : describeError(error)}\n`)
+  process.exit(1)
 }
 
 /** `myelin … | head` closes the pipe early. That is not an error, and a message about it would not help. */
 function endQuietlyWithoutReader(stream: NodeJS.WriteStream): void {
   stream.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code === 'EPIPE') process.exit(process.exitCode ?? 0)
-    throw error
+    endWith(error)
   })
 }
 

@@ -98,6 +98,10 @@ export async function runDaemon(settings: AgentSettings, run: DaemonRun): Promis
     ...(show && { show }),
     ...(readAgain && { readAgain }),
   })
+  const { containedFault } = await import('@myelin/guard')
+  const count = (error: unknown) => daemon.agent.security.log.record(containedFault('task', error))
+  process.on('uncaughtExceptionMonitor', count)
+  using _counting = { [Symbol.dispose]: () => void process.off('uncaughtExceptionMonitor', count) }
   if (isRead) for (const line of openingLines(daemon.agent, settings.home)) output.note(line)
   else showStart(output, daemon.agent, settings.home)
   {

@@ -1,0 +1,31 @@
+// Commands that serve others until they are stopped. An exception that nothing has caught ends any
+// other command, but not these: the input of one peer or client must not end the service for all.
+
+import { describeError, TokenBucket } from '@myelin/base'
+
+export const serviceNames: ReadonlySet<string> = new Set([
+  'up',
+  'door',
+  'mcp',
+  'a2a serve',
+  'a2a forward',
+  'bridge http',
+  'bridge mqtt',
+  'bridge nats',
+  'ca serve',
+  'audit witness',
+])
+
+/** A peer may decide how often it happens. */
+const linesRate = { perSecond: 1, burst: 10 }
+
+/** Returns what a service does with such an exception. */
+export function faultReporter(write: (line: string) => void): (error: unknown) => void {
+  const lines = new TokenBucket(linesRate, performance.now())
+  let count = 0
+  return (error) => {
+    count += 1
+    if (lines.take(1, performance.now()))
+      write(`error: ${describeError(error)} (fault ${count}; the service goes on)\n`)
+  }
+}
