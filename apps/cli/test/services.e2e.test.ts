@@ -22,7 +22,10 @@ async function place(t: TestContext) {
 
 test('each service is a command', () => {
   const names = new Set(commands.map(({ name }) => name))
-  assert.deepEqual([...serviceNames.difference(names)], [])
+  assert.deepEqual(
+    [...serviceNames].filter((name) => !names.has(name)),
+    [],
+  )
 })
 
 test('a running agent counts an exception that nothing has caught, and goes on', async (t) => {

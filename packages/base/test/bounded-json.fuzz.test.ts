@@ -6,8 +6,8 @@ import { jsonDepthMax } from '../src/limits.ts'
 
 const tricky = fc.string({ unit: fc.constantFrom('[', ']', '{', '}', '"', '\\', 'a', 'ü') })
 
-function nested(depth, kinds, text) {
-  let value = text
+function nested(depth: number, kinds: boolean[], text: string) {
+  let value: unknown = text
   for (let level = 0; level < depth; level++) {
     value = kinds[level % kinds.length] ? [text, value] : { [text]: value }
   }
@@ -17,7 +17,7 @@ function nested(depth, kinds, text) {
 test('JSON is refused exactly when it is nested deeper than the limit, whatever its texts hold', () => {
   const depths = fc.integer({ min: jsonDepthMax - 2, max: jsonDepthMax + 2 })
   const kinds = fc.array(fc.boolean(), { minLength: 1 })
-  const check = (depth, someKinds, text) => {
+  const check = (depth: number, someKinds: boolean[], text: string) => {
     const value = nested(depth, someKinds, text)
     const expected =
       depth > jsonDepthMax ? { ok: false, fault: 'json_too_deep' } : { ok: true, value }

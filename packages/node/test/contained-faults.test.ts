@@ -2,11 +2,13 @@
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { test } from 'node:test'
+import { type TestContext, test } from 'node:test'
 import {
   choreClock,
   containedClock,
   jsonDepthMax,
+  type LogFields,
+  type Logger,
   ok,
   silentLogger,
   utf8Encode,
@@ -16,14 +18,18 @@ import { eventually, VirtualClock } from '@myelin/testkit'
 import { containFaults } from '../src/agent/contained-faults.ts'
 import { createAgent } from '../src/index.ts'
 
+const brittle = { name: 'brittle', encode: (bytes: Uint8Array) => bytes, decode: ok<Uint8Array> }
 let doors = 0
 const fail = () => {
   throw new Error('on purpose')
 }
 
-async function pair(t) {
-  const lines = []
-  const logger = { log: (level, _event, fields) => lines.push({ level, ...fields }) }
+async function pair(t: TestContext) {
+  const lines: LogFields[] = []
+  const logger: Logger = {
+    log: (level, _event, fields) => void lines.push({ level, ...fields }),
+    child: () => logger,
+  }
   const listen = [`/memory/contained-${++doors}`]
   const host = await createAgent({ name: 'host', listen, logger })
   const peer = await createAgent({ name: 'peer' })
@@ -47,13 +53,11 @@ test('a timer that throws is counted, and warned of if the agent has no logger',
 
 test('a chore that throws does not take the other chores of its second with it', async () => {
   const clock = new VirtualClock()
-  const faults = []
-  const [one, other] = ['one', 'other'].map((name) =>
-    choreClock(containedClock(clock, () => faults.push(name))),
-  )
+  const faults: string[] = []
+  const choresOf = (name: string) => choreClock(containedClock(clock, () => faults.push(name)))
   let isDone = false
-  one.setTimer(2000, fail)
-  other.setTimer(2000, () => {
+  choresOf('one').setTimer(2000, fail)
+  choresOf('other').setTimer(2000, () => {
     isDone = true
   })
   await clock.advance(3000)
@@ -62,20 +66,19 @@ test('a chore that throws does not take the other chores of its second with it',
 
 test('a codec that throws ends its message', async (t) => {
   const { host, peer, faults, answers } = await pair(t)
-  host.types.register({ name: 'brittle', encode: (bytes) => bytes, decode: fail })
-  peer.types.register({ name: 'brittle', encode: (bytes) => bytes, decode: ok })
+  host.types.register({ ...brittle, decode: fail })
+  peer.types.register(brittle)
   const asked = peer.request(host.id, 'brittle', Uint8Array.of(1))
   await assert.rejects(asked, { code: 'FABRIC_PAYLOAD' })
-  const [{ level, reason, agent }] = faults()
+  const { level, reason, agent } = faults()[0] ?? {}
   assert.deepEqual({ level, reason, agent }, { level: 'error', reason: 'codec', agent: peer.id })
   await answers()
 })
 
 test('an exception while a session reads ends that session with a code', async (t) => {
   const { host, peer, faults, answers } = await pair(t)
-  const type = { name: 'brittle', encode: (bytes) => bytes, decode: ok }
-  host.types.register({ ...type, resource: fail })
-  peer.types.register(type)
+  host.types.register({ ...brittle, resource: fail })
+  peer.types.register(brittle)
   const asked = peer.request(host.id, 'brittle', Uint8Array.of(1))
   await assert.rejects(asked, { code: 'SESSION_INTERNAL' })
   assert.deepEqual(
@@ -90,22 +93,22 @@ test('an exception while a session reads ends that session with a code', async (
 test('a listener that throws keeps no other from hearing of a peer', async (t) => {
   const { host, peer, faults, answers } = await pair(t)
   await answers()
-  const heard = []
+  const heard: string[] = []
   using _first = host.sessions.watch(fail)
   using _second = host.sessions.watch(({ kind }) => heard.push(kind))
   await peer.disconnect(host.id)
   await eventually(() => heard.includes('disconnected'))
-  assert.equal(faults()[0].reason, 'listener')
+  assert.equal(faults()[0]?.reason, 'listener')
 })
 
 test('JSON that is nested too deep is refused at both ends', async (t) => {
   const { host, peer, answers } = await pair(t)
   host.handle('json', ({ payload }) => payload)
-  const nested = (depth) => `${'['.repeat(depth)}${']'.repeat(depth)}`
+  const nested = (depth: number) => `${'['.repeat(depth)}${']'.repeat(depth)}`
   const deepest = JSON.parse(nested(jsonDepthMax))
   assert.deepEqual((await peer.request(host.id, 'json', deepest)).payload, deepest)
   await assert.rejects(peer.send(host.id, 'json', [deepest]), /nested at most 256 deep/)
-  peer.types.register({ name: 'json', encode: utf8Encode, decode: ok })
+  peer.types.register({ name: 'json', encode: utf8Encode, decode: () => ok('') })
   await assert.rejects(peer.request(host.id, 'json', nested(200_000)), { code: 'FABRIC_PAYLOAD' })
   await answers()
 })

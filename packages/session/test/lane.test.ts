@@ -46,6 +46,9 @@ function lane() {
     maxStreamDataReceived: note('max'),
     defineTypeReceived: note('define'),
     claim: (_lane, id) => (id === ownId ? keys : undefined),
+    threw: (error) => {
+      throw error
+    },
     laneFault: (code, detail) => {
       faults.push(`${code}: ${detail}`)
       self.lane?.dispose()
