@@ -24,6 +24,18 @@ export const gapsMax = 65_536
 export const gapsBytesMax: number = 2 * mib
 /** Logs that one message can name. */
 export const headsMax = 65_536
+/** Logs and branches that one writer can begin. An honest one begins a log after a restore. */
+export const endsOfWriterMax = 1024
+/** Logs of an agent that one permit names. What it has written in others does not count. */
+export const cutsMax = 8192
+/** Data keys of a vault. Each revocation of a reader adds one. */
+export const dataKeysMax = 0xffff
+/** Changes of permissions in a vault, as the head of a batch can count them. */
+export const permitVersionMax = 0xffff_ffff
+/** Requests in one comparison. The next comparison gets the rest. */
+export const comparisonRoundsMax = 256
+/** How often the batches of one message can make a copy compute all entries anew before its end. */
+export const mergesAtOnceMax = 4
 /** Batches that travel in one message. */
 export const parcelBytesMax: number = 4 * mib
 /** Agents whose faults are remembered. */
@@ -38,3 +50,4 @@ export const nameIdsMax = 16_384
 
 assert(valueBytesMax + keyBytesMax < contentBytesMax, 'a value must fit in a batch')
 assert(contentBytesMax * 2 < parcelBytesMax, 'a batch must fit in a message')
+assert(cutsMax * 64 <= contentBytesMax, 'a revocation must fit in a batch')

@@ -10,7 +10,7 @@ import { type Change, type ChangeKind, splitContent } from './batches/content.ts
 import { type DataKeys, dataKeyBytes, keyMark } from './batches/data-keys.ts'
 import { decodeValue, entryValue, isThere, updatesOf } from './entry-value.ts'
 import { VaultError } from './errors.ts'
-import { batchChangesMax, keyBytesMax, valueBytesMax } from './limits.ts'
+import { batchChangesMax, cutsMax, keyBytesMax, valueBytesMax } from './limits.ts'
 import type { StoredBatch, VaultSigner, VaultStore } from './ports.ts'
 import { BatchTree } from './receipts/batch-tree.ts'
 import { encodeProof, type VaultProof } from './receipts/proof.ts'
@@ -99,7 +99,10 @@ export class Vault implements AsyncDisposable {
     this.#permissions = new Permissions(parts.founder)
     const clock = new HybridClock(parts.clock)
     const shared = { ...parts, vault: parts.id, clock, permissions: this.#permissions }
-    this.replica = new Replica(shared)
+    const mergedAgain = () => {
+      this.#keys = undefined
+    }
+    this.replica = new Replica({ ...shared, mergedAgain })
     this.#writer = new Writer({ ...shared, replica: this.replica, written: this.took })
   }
 
@@ -237,6 +240,8 @@ export class Vault implements AsyncDisposable {
     const { size, root } = this.#tree.head()
     const claims = { keeper: signer.publicKey, vault: id, size, atMs: clock.wallMs() }
     const inclusion = { index: place - 1, root, path: this.#tree.prove(place, size) }
+    // The receipt says that this copy has the batches.
+    await store.settled()
     const receipt = await signReceipt(claims, inclusion, (bytes) => signer.sign(bytes))
     const { index, sealed } = splitContent(content)
     const sealedHash = sha256(sealed)
@@ -308,7 +313,7 @@ export class Vault implements AsyncDisposable {
    * permission is refused by everyone who has heard of this.
    */
   async permit(agent: AgentId, rules: readonly VaultRule[]): Promise<void> {
-    const { signer, founder, keys, random, keepKeys } = this.#parts
+    const { signer, founder, keys, random, keepKeys, store } = this.#parts
     if (signer.agent !== founder)
       throw new VaultError('VAULT_FORBIDDEN', 'only the founder of a vault can share it')
     const stopsReading = this.may(agent, 'read') && !rules.some(({ may }) => may.includes('read'))
@@ -316,13 +321,14 @@ export class Vault implements AsyncDisposable {
     const epoch = Math.max(keys.epoch, this.#epochMade) + 1
     if (fresh !== undefined) this.#epochMade = epoch
     const named = fresh === undefined ? keys.entries().slice(0, 1) : [[epoch, fresh] as const]
-    const cuts = this.replica.logs.endsOfWriter(agent)
+    const cuts = this.replica.logs.endsOfWriter(agent).slice(0, cutsMax)
     const version = this.#permissions.version + 1
     const marks = named.map((one) => keyMark(...one))
     await this.#writer.write(encodePermits([{ version, agent, rules, cuts, keys: marks }]))
     if (fresh === undefined) return
     keys.add(epoch, fresh)
     keepKeys(keys)
+    await store.settled()
   }
 
   /** Whether a permit of the founder names this data key. */
@@ -359,7 +365,6 @@ export class Vault implements AsyncDisposable {
 
   /** Computes all entries anew, after batches were repaired. */
   mergeAgain(): void {
-    this.#keys = undefined
     this.replica.mergeAgain()
   }
 

@@ -3,7 +3,7 @@
 
 import { ByteWriter, RecentMap, utf8Encode } from '@myelin/base'
 import { hmac, sha256 } from '@myelin/crypto'
-import { nameIdsMax } from '../limits.ts'
+import { dataKeysMax, nameIdsMax } from '../limits.ts'
 import { nameIdBytes } from './content.ts'
 
 export const dataKeyBytes = 32
@@ -17,13 +17,14 @@ export function keyMark(epoch: number, key: Uint8Array): Uint8Array {
 }
 
 export class DataKeys {
-  readonly #keys: Map<number, Uint8Array>
+  readonly #keys = new Map<number, Uint8Array>()
   readonly #names = new RecentMap<string, Uint8Array>(nameIdsMax)
   #nameKey: Uint8Array | undefined
+  #epoch = 0
 
   /** The keys by their numbers, from 1 on. */
   constructor(keys: Iterable<readonly [epoch: number, key: Uint8Array]> = []) {
-    this.#keys = new Map(keys)
+    for (const [epoch, key] of keys) this.add(epoch, key)
   }
 
   /** Whether this agent can read the vault. */
@@ -33,13 +34,14 @@ export class DataKeys {
 
   /** The number of the newest key. */
   get epoch(): number {
-    return Math.max(0, ...this.#keys.keys())
+    return this.#epoch
   }
 
-  /** Returns false if it is known. Two different keys never have the same number. */
+  /** Returns false if it is known, or its number is out of range. Two different keys never have the same number. */
   add(epoch: number, key: Uint8Array): boolean {
-    if (this.#keys.has(epoch)) return false
+    if (this.#keys.has(epoch) || epoch < 1 || epoch > dataKeysMax) return false
     this.#keys.set(epoch, key)
+    this.#epoch = Math.max(this.#epoch, epoch)
     return true
   }
 

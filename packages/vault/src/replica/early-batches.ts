@@ -15,7 +15,7 @@ import {
 import { withdrawnMax } from '../limits.ts'
 import type { LogNumber, StoredBatch, StoredLog, VaultStore } from '../ports.ts'
 import { decodeSum, encodeSum, type Work } from './fold.ts'
-import type { StampTest } from './logs.ts'
+import { numbersDown, type StampTest } from './logs.ts'
 import type { Replica } from './replica.ts'
 
 const recordName = 'unwritten'
@@ -108,7 +108,7 @@ function* backwards(
   { seq, id }: WithdrawnBatch,
 ): Generator<StoredBatch> {
   let named: Uint8Array | undefined = id
-  for (let at = seq; at > 0; at -= 1) {
+  for (const at of numbersDown(store, log, seq)) {
     const batch: StoredBatch | undefined =
       named === undefined ? store.find(log, at)[0] : findNamed(store, log, { seq: at, id: named })
     if (batch !== undefined) yield batch

@@ -1,6 +1,6 @@
 // The logs of all writers as this replica has them: which batches it knows, and where each log ends.
 
-import { concatBytes, equalBytes, hexDecode, hexEncode, RecentMap } from '@myelin/base'
+import { equalBytes, hexDecode, hexEncode, RecentMap } from '@myelin/base'
 import { type AgentId, agentIdOf } from '@myelin/identity'
 import {
   type Batch,
@@ -32,6 +32,8 @@ interface ShownEnd {
 export type LogEnds = ReadonlyMap<LogNumber, Uint8Array>
 
 const agentsRemembered = 1024
+/** So many missing numbers in a row are looked up one by one. */
+const missingStepsMax = 1024
 
 export class Logs {
   readonly #store: VaultStore
@@ -46,6 +48,8 @@ export class Logs {
   readonly #shown = new WeakMap<LogEnd, ShownEnd>()
   /** The shortened ids of batches that their writers have withdrawn. */
   readonly #withdrawn = new Map<LogNumber, Set<string>>()
+  /** Logs whose withdrawn batches are not in the store yet. */
+  readonly #unkept = new Set<LogNumber>()
 
   /** `isAhead` tells stamps in the future. */
   constructor(store: VaultStore, gaps: Gaps, isAhead: StampTest) {
@@ -107,7 +111,7 @@ export class Logs {
   /** The greatest stamp, apart from those in the future. */
   newestStamp(isAhead: StampTest): number {
     const stamps = [...this.#ends.values()].flat().map(({ stamp }) => stamp)
-    return Math.max(0, ...stamps.filter((stamp) => !isAhead(stamp)))
+    return stamps.reduce((newest, stamp) => (isAhead(stamp) ? newest : Math.max(newest, stamp)), 0)
   }
 
   /** The ends that are new since the given ones, apart from those of an own log; the latest first. */
@@ -156,14 +160,26 @@ export class Logs {
   /**
    * These batches count no more, because their writer has dated them in the future, and writes their
    * changes again. Each is named, since others may have some that the writer has lost. All of them
-   * stay, because others may have built on them.
+   * stay, because others may have built on them. Call `keepWithdrawn` in the same change of the store.
    */
   withdraw(place: Omit<BatchPlace, 'seq'>, ids: readonly Uint8Array[]): void {
     const { number } = this.find(place) ?? this.#add(place)
     const withdrawn = this.#withdrawn.get(number) ?? new Set()
     this.#withdrawn.set(number, withdrawn)
     for (const id of ids) withdrawn.add(hexEncode(shortened(id)))
-    this.#store.keepRecord(`withdrawn/${number}`, encodeIds(withdrawn))
+    this.#unkept.add(number)
+  }
+
+  /** Forgets all withdrawals, before those that count are named again. */
+  clearWithdrawn(): void {
+    for (const log of this.#withdrawn.keys()) this.#unkept.add(log)
+    this.#withdrawn.clear()
+  }
+
+  keepWithdrawn(): void {
+    for (const log of this.#unkept)
+      this.#store.keepRecord(`withdrawn/${log}`, encodeIds(this.#withdrawn.get(log) ?? new Set()))
+    this.#unkept.clear()
   }
 
   /**
@@ -200,7 +216,7 @@ export class Logs {
   #findShown(log: LogNumber, end: LogEnd, isAhead: StampTest): ShownEnd {
     let id: Uint8Array | undefined = end.id
     let nextStamp = end.stamp
-    for (let { seq } = end; seq > 0; seq -= 1) {
+    for (const seq of numbersDown(this.#store, log, end.seq)) {
       const at = this.#headsAt(log, seq).find((one) => id === undefined || equalBytes(one.id, id))
       if (at !== undefined && !isAhead(at.stamp)) return { last: at, nextStamp }
       nextStamp = at?.stamp ?? nextStamp
@@ -283,8 +299,28 @@ export class Logs {
   }
 }
 
+/**
+ * The numbers of a log from one downwards. A long run of missing ones is cut short, because the
+ * founder can sign a gap of 2^53.
+ */
+export function* numbersDown(store: VaultStore, log: LogNumber, from: number): Generator<number> {
+  let seq = from
+  for (let missing = 0; seq > 0 && missing < missingStepsMax; seq -= 1) {
+    missing = store.find(log, seq).length === 0 ? missing + 1 : 0
+    yield seq
+  }
+  if (seq === 0) return
+  const places = store.placesAfter(log, 0, store.size)
+  const stored = new Set(places.map((place) => store.batch(place)?.seq ?? 0))
+  for (const one of [...stored].filter((one) => one > 0 && one <= seq).sort((a, b) => b - a)) {
+    yield one
+    // Callers have to see that something is missing there.
+    if (one > 1 && !stored.has(one - 1)) yield one - 1
+  }
+}
+
 function encodeIds(ids: ReadonlySet<string>): Uint8Array {
-  return concatBytes(...[...ids].map((id) => hexDecode(id) as Uint8Array))
+  return hexDecode([...ids].join('')) as Uint8Array
 }
 
 function decodeIds(bytes: Uint8Array): Set<string> {

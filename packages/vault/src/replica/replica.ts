@@ -4,7 +4,13 @@
 
 import { equalBytes, err, ok, type Result } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { type Batch, type BatchPlace, decodeHead, type SeenBatch } from '../batches/batch.ts'
+import {
+  type Batch,
+  type BatchHead,
+  type BatchPlace,
+  decodeHead,
+  type SeenBatch,
+} from '../batches/batch.ts'
 import {
   decodeWithdrawal,
   isCleaned,
@@ -15,6 +21,7 @@ import {
   type Withdrawal,
 } from '../batches/content.ts'
 import type { DataKeys } from '../batches/data-keys.ts'
+import { mergesAtOnceMax } from '../limits.ts'
 import type {
   Cell,
   DamagedBatch,
@@ -52,6 +59,8 @@ export interface ReplicaParts {
   readonly keys: DataKeys
   readonly clock: HybridClock
   readonly permissions: Permissions
+  /** Called when all entries were computed anew. */
+  mergedAgain?(): void
 }
 
 export interface Taken {
@@ -86,6 +95,8 @@ export class Replica {
   readonly #unsettled = new Set<LogNumber>()
   /** Heads by log. The same ones are compared several times. */
   readonly #grouped = new WeakMap<readonly SeenBatch[], ReadonlyMap<string, readonly SeenBatch[]>>()
+  /** How often the entries had to be computed anew within `together`. */
+  #merges: number | undefined
 
   constructor(parts: ReplicaParts) {
     this.#parts = parts
@@ -125,12 +136,7 @@ export class Replica {
       this.#permit(permits)
       return ok({ place, cells: [], permits, isFork, isUnpermitted: false })
     }
-    if (content.value.kind === 'withdrawal') {
-      const { instance, batches } = content.value.withdrawal
-      const ids = batches.map(({ id }) => id)
-      this.logs.withdraw({ writer: batch.head.writer, instance }, ids)
-      this.#mergeAgain()
-    }
+    if (content.value.kind === 'withdrawal' && verdict.kind === 'accepted') this.#mergeSoon()
     const isWithdrawn = this.logs.isWithdrawn(appended.log, batch.id)
     const cells = isWithdrawn ? [] : this.#merge(batch, content.value, appended, verdict)
     if (isCleaned(batch.content)) this.#valueless.add(place)
@@ -138,6 +144,28 @@ export class Replica {
       verdict.kind === 'refused' ||
       (!verdict.isWhole && this.entries.oversteps(place, verdict.mayChange))
     return ok({ place, cells, permits: [], isFork, isUnpermitted })
+  }
+
+  /**
+   * Runs `taking`, which takes many batches in one turn. Each of them may change which batches count,
+   * so after the first few, the entries are computed anew only once, at the end.
+   */
+  together(taking: () => void): void {
+    this.#merges = 0
+    try {
+      taking()
+    } finally {
+      const isDue = this.#merges > mergesAtOnceMax
+      this.#merges = undefined
+      if (isDue) this.#parts.store.write(() => this.#mergeAgain())
+    }
+  }
+
+  /** Whether a present or former member has written a batch without the right to write. */
+  isOverstepping(head: BatchHead): boolean {
+    const { permissions } = this.#parts
+    const writer = this.logs.agentOf(head.writer)
+    return permissions.of(writer).length > 0 && permissions.judge(writer, head).kind === 'refused'
   }
 
   /**
@@ -371,7 +399,12 @@ export class Replica {
     const { permissions } = this.#parts
     const isAffected = permits.some(({ agent, cuts }) => this.#hasAfter(agent, cuts))
     for (const permit of permits) permissions.add(permit)
-    if (isAffected) this.#mergeAgain()
+    if (isAffected) this.#mergeSoon()
+  }
+
+  #mergeSoon(): void {
+    if (this.#merges !== undefined) this.#merges += 1
+    if ((this.#merges ?? 0) <= mergesAtOnceMax) this.#mergeAgain()
   }
 
   /** Whether this replica has batches of an agent that are not before the cuts. */
@@ -386,6 +419,7 @@ export class Replica {
   /** Which batches count has changed, so all entries are computed anew. */
   #mergeAgain(): void {
     const { store } = this.#parts
+    this.#withdrawAgain()
     store.clearCells()
     for (let place = 1; place <= store.size; place += 1) {
       const batch = store.batch(place)
@@ -396,6 +430,23 @@ export class Replica {
       const at = { log: batch.log, place }
       this.#merge({ head: head.value }, content.value, at, this.#verdictOf(batch))
     }
+    this.#parts.mergedAgain?.()
+  }
+
+  /** A withdrawal needs the right to write, or an agent could erase its work after its revocation. */
+  #withdrawAgain(): void {
+    const { store } = this.#parts
+    this.logs.clearWithdrawn()
+    for (let place = 1; place <= store.size; place += 1) {
+      const batch = store.batch(place)
+      if (batch === undefined || !isWithdrawal(batch.content)) continue
+      const [head, withdrawal] = [decodeHead(batch.head), decodeWithdrawal(batch.content)]
+      if (!head.ok || !withdrawal.ok || this.isOverstepping(head.value)) continue
+      const { instance, batches } = withdrawal.value
+      const ids = batches.map(({ id }) => id)
+      this.logs.withdraw({ writer: head.value.writer, instance }, ids)
+    }
+    this.logs.keepWithdrawn()
   }
 
   /** All permits, which are in the logs of the founder. */

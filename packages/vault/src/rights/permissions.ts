@@ -70,8 +70,8 @@ export class Permissions {
   /** Everyone who may do something now, except the founder. */
   members(nowMs: number): ReadonlyMap<AgentId, readonly VaultRule[]> {
     const members = new Map<AgentId, readonly VaultRule[]>()
-    for (const [agent, permits] of this.#permits) {
-      const rules = (permits.at(-1)?.rules ?? []).filter((rule) => isCurrent(rule, nowMs))
+    for (const agent of this.#permits.keys()) {
+      const rules = this.#rulesOf(agent, nowMs)
       if (rules.length > 0) members.set(agent, rules)
     }
     return members
@@ -80,7 +80,7 @@ export class Permissions {
   /** Whether an agent may do it now, at least with some entries. */
   may(agent: AgentId, right: VaultRight, nowMs: number, key?: string): boolean {
     if (agent === this.#founder) return true
-    const rules = this.members(nowMs).get(agent) ?? []
+    const rules = this.#rulesOf(agent, nowMs)
     const granting = rules.filter(({ may }) => may.includes(right))
     if (key === undefined) return granting.length > 0
     return granting.some((rule) => covers(rule, key)) && !isBlocked(rules, key)
@@ -92,7 +92,7 @@ export class Permissions {
     { key, purpose }: { readonly key: string; readonly purpose: string | undefined },
     nowMs: number,
   ): boolean {
-    const rules = this.members(nowMs).get(agent) ?? []
+    const rules = this.#rulesOf(agent, nowMs)
     const permits = (rule: VaultRule) =>
       (rule.may.includes('ask') || rule.may.includes('read')) &&
       covers(rule, key) &&
@@ -118,6 +118,10 @@ export class Permissions {
     const mayChange = (key: string) =>
       judges.every((rules) => rules.some((rule) => covers(rule, key))) && !isBlocked(blocking, key)
     return { kind: 'accepted', mayChange, isWhole: false }
+  }
+
+  #rulesOf(agent: AgentId, nowMs: number): readonly VaultRule[] {
+    return (this.of(agent).at(-1)?.rules ?? []).filter((rule) => isCurrent(rule, nowMs))
   }
 }
 

@@ -6,7 +6,7 @@ import { type AgentId, parseAgentId } from '@myelin/identity'
 import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
 import { type BatchPlace, instanceBytes, shortIdBytes } from '../batches/batch.ts'
 import { permitsContent } from '../batches/content.ts'
-import { keyBytesMax, permitsMax, rulesMax } from '../limits.ts'
+import { keyBytesMax, permitsMax, permitVersionMax, rulesMax } from '../limits.ts'
 
 /**
  * - `read`: gets the keys, so it can read everything.
@@ -68,7 +68,8 @@ export function decodePermits(content: Uint8Array): Result<readonly Permit[], 'p
 function readPermit(value: unknown): Permit | undefined {
   if (typeof value !== 'object' || value === null) return undefined
   const { version, agent, rules, cuts, keys = [] } = value as Record<string, unknown>
-  if (!isCount(version) || version === 0 || typeof agent !== 'string') return undefined
+  if (!isCount(version) || version === 0 || version > permitVersionMax) return undefined
+  if (typeof agent !== 'string') return undefined
   if (!Array.isArray(rules) || !Array.isArray(cuts) || rules.length > rulesMax) return undefined
   if (!rules.every(isRule) || !parseAgentId(agent).ok) return undefined
   if (!Array.isArray(keys) || !keys.every((mark) => mark instanceof Uint8Array)) return undefined

@@ -4,6 +4,7 @@
 import { describeError, type Random, type Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { SeenBatch } from '../batches/batch.ts'
+import { comparisonRoundsMax } from '../limits.ts'
 import type { DamagedBatch, StoredBatch } from '../ports.ts'
 import type { Taken } from '../replica/replica.ts'
 import { Intake, type IntakeParts, type ParcelOutcome } from './intake.ts'
@@ -167,7 +168,9 @@ export class Exchange implements AsyncDisposable {
     const { network, vault } = this.#parts
     let theirs: PeerCopy | undefined
     let sent = 0
-    for (let forkDepth = forkDepthFirst; forkDepth <= forkDepthMax && !this.#isClosed; ) {
+    let forkDepth = forkDepthFirst
+    for (let round = 0; round < comparisonRoundsMax; round += 1) {
+      if (forkDepth > forkDepthMax || this.#isClosed) return
       const parcel = this.#parcelFor(peer, theirs, forkDepth)
       const answer = this.#intake.decode(peer, await network.request(peer, parcel))
       if (answer === undefined) return
@@ -208,10 +211,15 @@ export class Exchange implements AsyncDisposable {
     return this.#parts.vault.replica.lackedBy(heads, { limit: batchesMax, forkDepth, wallMs })
   }
 
-  #take(from: AgentId, parcel: Parcel): Promise<ParcelOutcome> {
+  async #take(from: AgentId, parcel: Parcel): Promise<ParcelOutcome> {
     const aheadMs = parcel.wallMs - this.#parts.clock.wallMs()
     this.#known.set(from, { heads: parcel.heads, aheadMs })
-    return this.#intake.take(from, parcel)
+    try {
+      return await this.#intake.take(from, parcel)
+    } finally {
+      // The permit of the sender may be in the parcel, so this is known only afterwards.
+      if (!this.#mayHave(from)) this.#known.delete(from)
+    }
   }
 
   /** Takes data keys from the founder. */
@@ -223,21 +231,24 @@ export class Exchange implements AsyncDisposable {
   #spread(place: number): void {
     const { store } = this.#parts
     this.#pauseMs = compareMs
-    if (this.#news.length === 0) queueMicrotask(() => this.#tell())
+    if (this.#news.length === 0) queueMicrotask(() => this.#attempt(() => this.#tell()))
     this.#news.push(store.batch(place) as StoredBatch)
     this.#mailTimer ??= this.#parts.clock.setTimer(mailDelayMs, () => {
       this.#mailTimer = undefined
-      this.#postAll()
+      this.#attempt(() => this.#postAll())
     })
   }
 
   /** Tells an agent that its permission has ended, because it gets nothing else any more. */
   #dismiss(agent: AgentId, { place }: Taken): void {
-    const { store, network, self } = this.#parts
+    const { store, network, self, vault } = this.#parts
     if (agent === self) return
     const parcel = this.#encode({ epoch: 0, batches: [store.batch(place) as StoredBatch] })
     if (network.isConnected(agent)) network.tell(agent, parcel)
-    else network.post(agent, parcel).catch(() => {})
+    // The founder can name any agents, and others would have to keep mail for all of them.
+    else if (self === vault.founder || this.#known.has(agent))
+      network.post(agent, parcel).catch(() => {})
+    this.#known.delete(agent)
   }
 
   #tell(): void {
@@ -276,10 +287,11 @@ export class Exchange implements AsyncDisposable {
       // It gets everything when it comes back. Mail is for those who can be reached only by mail.
       if (network.isConnected(member) || this.#posting.has(member) || copy === undefined) continue
       if (this.#lackedBy(copy, 0).length === 0) continue
+      const parcel = this.#parcelFor(member, copy, 0)
       this.#posting.add(member)
       const sent = vault.replica.logs.heads()
       network
-        .post(member, this.#parcelFor(member, copy, 0))
+        .post(member, parcel)
         .then(() => {
           this.#known.set(member, { heads: sent, aheadMs: copy.wallMs - clock.wallMs() })
         })
@@ -297,13 +309,23 @@ export class Exchange implements AsyncDisposable {
     const [chance] = random.fill(new Uint8Array(1)) as Uint8Array & { readonly 0: number }
     const jitter = chance / 255
     this.#timer = clock.setTimer(this.#pauseMs * (0.5 + jitter), () => {
-      vault.checkClock()
+      this.#attempt(() => vault.checkClock())
       const there = this.members().filter((member) => network.isConnected(member))
       const chosen = there[Math.floor(jitter * there.length)] ?? there[0]
       this.#pauseMs = Math.min(this.#pauseMs * 2, compareMsMax)
       if (chosen !== undefined) void this.compare(chosen)
       this.#compareLater()
     })
+  }
+
+  /** For work that no caller waits for. What it throws would end the process. */
+  #attempt(work: () => void): void {
+    try {
+      work()
+    } catch (error) {
+      const fields = { vault: this.#parts.vault.id, reason: describeError(error) }
+      this.#parts.logger.log('error', 'vault-exchange-failed', fields)
+    }
   }
 
   #mayHave(agent: AgentId): boolean {

@@ -1,16 +1,17 @@
 // Takes from a parcel what is genuine, and notes who has sent what is not.
 
-import { type Clock, hexEncode, type Logger, type Result } from '@myelin/base'
+import { type Clock, equalBytes, hexEncode, type Logger, type Result } from '@myelin/base'
 import { verifyEd25519Apart } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import { type Batch, type SeenBatch, signedBytes } from '../batches/batch.ts'
 import { isCleaned, isPermits } from '../batches/content.ts'
 import type { DataKeys } from '../batches/data-keys.ts'
+import { endsOfWriterMax } from '../limits.ts'
 import type { VaultStore } from '../ports.ts'
 import type { TakeFault, Taken } from '../replica/replica.ts'
 import { isAheadOf } from '../stamp.ts'
 import type { Vault } from '../vault.ts'
-import { decodeParcel, type Parcel } from './parcel.ts'
+import { type DataKey, decodeParcel, type Parcel } from './parcel.ts'
 import { Suspects, type WrongSending } from './suspects.ts'
 
 export interface IntakeParts {
@@ -66,8 +67,10 @@ export class Intake {
     const areGenuine = await this.areGenuine(news)
     let [taken, isBehind] = [0, false]
     const missing = new Set<string>()
-    for (const [i, batch] of news.entries()) {
+    const takeAt = (batch: Batch, i: number) => {
       const isAfterMissing = missing.has(hexEncode(batch.head.prev))
+      if (areGenuine[i] && this.#isUnwelcome(from, batch))
+        return void missing.add(hexEncode(batch.id))
       const taking = () => (isAfterMissing ? 'batch_missing' : this.#takeOne(batch, isInOrder))
       const fault = areGenuine[i] ? taking() : 'batch_signature'
       if (fault === 'batch_missing') missing.add(hexEncode(batch.id))
@@ -77,9 +80,31 @@ export class Intake {
       else if (fault !== 'batch_known' && fault !== 'batch_gone' && fault !== 'batch_early')
         this.#refuse(from, 'vault-batch-refused', fault, { seq: batch.head.seq })
     }
+    vault.replica.together(() => news.forEach(takeAt))
     vault.replica.settle(heads)
     this.#noteValueless(from, heads, news)
     return { taken, isBehind }
+  }
+
+  /**
+   * Whether a batch would only fill this copy. What another member passes on is always taken, because
+   * that member may have built on it, so the copies still become equal.
+   */
+  #isUnwelcome(from: AgentId, { head }: Batch): boolean {
+    const { vault } = this.#parts
+    const { replica } = vault
+    const writer = replica.logs.agentOf(head.writer)
+    if (from !== writer && (vault.may(from, 'read') || vault.may(from, 'carry'))) return false
+    if (replica.isOverstepping(head) && !vault.may(writer, 'write')) {
+      this.suspects.note(writer, 'batch_unpermitted')
+      return true
+    }
+    const log = replica.logs.find(head)
+    const ends = log === undefined ? [] : replica.logs.endsOf(log.number)
+    if (ends.some(({ id }) => equalBytes(id, head.prev))) return false
+    if (replica.logs.endsOfWriter(writer).length < endsOfWriterMax) return false
+    this.suspects.note(writer, 'too_many_logs')
+    return true
   }
 
   /** Whether values are needed shows only when this copy has all that the sender has. */
@@ -110,12 +135,19 @@ export class Intake {
     return undefined
   }
 
-  /** Of other members, only keys that a permit names, and none after one that is left out. */
   #takeKeysOf(from: AgentId, received: Parcel['keys']): void {
+    this.takeKeys(from === this.#parts.vault.founder ? received : this.#namedKeys(received))
+  }
+
+  /** Of other members, only keys that a permit names count, and none after one that is left out. */
+  #namedKeys(received: Parcel['keys']): Parcel['keys'] {
     const { keys, vault } = this.#parts
-    for (const [epoch, key] of received.toSorted(([a], [b]) => a - b)) {
-      const isNext = epoch === keys.epoch + 1 && vault.isNamedKey(epoch, key)
-      if (isNext || from === vault.founder) this.takeKeys([[epoch, key]])
+    const byEpoch = new Map(received)
+    const named: DataKey[] = []
+    for (let epoch = keys.epoch + 1; ; epoch += 1) {
+      const key = byEpoch.get(epoch)
+      if (key === undefined || !vault.isNamedKey(epoch, key)) return named
+      named.push([epoch, key])
     }
   }
 

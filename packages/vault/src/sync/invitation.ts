@@ -4,7 +4,7 @@ import { err, ok, type Result } from '@myelin/base'
 import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
 import { vaultIdBytes } from '../batches/batch.ts'
 import { dataKeyBytes } from '../batches/data-keys.ts'
-import { headsMax, vaultNameLengthMax } from '../limits.ts'
+import { dataKeysMax, vaultNameLengthMax } from '../limits.ts'
 import type { DataKey } from './parcel.ts'
 
 export interface VaultInvitation {
@@ -30,17 +30,18 @@ export function decodeInvitation(
     vault.length === vaultIdBytes &&
     isVaultName(name) &&
     Array.isArray(keys) &&
-    keys.length <= headsMax &&
+    keys.length <= dataKeysMax &&
     keys.every(isKey)
   return isSound ? ok({ vault, name, keys }) : err('invitation_malformed')
 }
 
-/** Names are file names and words of a command. */
+/** Names are words of a command. Some letters are invisible, and would make two names look the same. */
 export function isVaultName(name: unknown): name is string {
   return (
     typeof name === 'string' &&
     name.length <= vaultNameLengthMax &&
-    /^[\p{L}\p{N}][\p{L}\p{N}._-]*$/u.test(name)
+    /^[\p{L}\p{N}][\p{L}\p{N}._-]*$/u.test(name) &&
+    !/\p{Default_Ignorable_Code_Point}/u.test(name)
   )
 }
 
@@ -50,6 +51,7 @@ function isKey(key: unknown): key is DataKey {
   return (
     Number.isSafeInteger(epoch) &&
     epoch > 0 &&
+    epoch <= dataKeysMax &&
     bytes instanceof Uint8Array &&
     bytes.length === dataKeyBytes
   )

@@ -11,7 +11,12 @@ import type { ParcelFault } from './parcel.ts'
  * What a writer has signed, or a member has left out. An honest agent gets there, too: by an old backup,
  * a wrong clock, a revocation that it has not heard of, or by passing on what it got that way.
  */
-export type DoubtfulSending = 'log_forked' | 'batch_early' | 'batch_unpermitted' | 'batch_valueless'
+export type DoubtfulSending =
+  | 'log_forked'
+  | 'batch_early'
+  | 'batch_unpermitted'
+  | 'batch_valueless'
+  | 'too_many_logs'
 
 /** What no sound copy sends, because it would not have taken it. */
 export type WrongSending =
