@@ -174,7 +174,7 @@ export class DagNode {
       case 'vertex':
         return this.#intake.vertex(from, message.vertex)
       case 'vote':
-        return this.#intake.vote(message.vote)
+        return this.#intake.vote(from, message.vote)
       case 'proof':
         return this.#intake.proof(message.proof)
       case 'decided':

@@ -66,7 +66,8 @@ export function isHoldingAllowed(next: Vertex, before: Vertex | undefined): bool
 function mayName({ author, value }: Vertex, owner: NodeId | undefined): boolean {
   const next = decodeOwner(value)
   const isFree = owner === undefined || owner === ''
-  return next !== undefined && (isFree ? next === author : owner === author)
+  // An owner cannot hand the name on, because the other one has signed nothing.
+  return isFree ? next === author : owner === author && (next === '' || next === author)
 }
 
 function maySpend({ author, value }: Vertex, before: Budget | undefined): boolean {

@@ -76,22 +76,24 @@ export class Intake {
       const other = notary.idOf(useless)
       if (other !== id && !this.#waiting.has(other)) contests.drop(other, useless)
     }
-    for (const vote of contests.deferred(vertex)) this.vote(vote)
+    for (const vote of contests.deferred(vertex)) this.vote(vote.node, vote)
     this.advance(open)
     return undefined
   }
 
-  vote(vote: DagVote): DagFault | undefined {
+  vote(from: NodeId, vote: DagVote): DagFault | undefined {
     const { notary, contests, decisions } = this.#parts
     const decided = decisions.get(vote.key)
     if (decided !== undefined && decided.vertex.version >= vote.version) {
-      if (decisions.isKnownWidely(vote.key)) this.#parts.tell(vote.node, decided)
+      // The signature is not checked here, so the name in the vote could be any text.
+      if (from === vote.node && decisions.isKnownWidely(vote.key)) this.#parts.tell(from, decided)
       return undefined
     }
     const open = contests.at(vote)
     const tally = vote.kind === 'prefer' ? open?.contest.prefers : open?.contest.commits
     if (tally?.isNew(vote) === false) {
-      if (contests.vertex(vote.vertex) === undefined) this.#parts.ask(vote.vertex, vote.node)
+      if (from === vote.node && contests.vertex(vote.vertex) === undefined)
+        this.#parts.ask(vote.vertex, from)
       return undefined
     }
     if (!notary.isVote(vote)) return 'dag_signature_invalid'

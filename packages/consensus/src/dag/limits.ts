@@ -30,6 +30,9 @@ export const newsMax = 64
 /** Bytes of all certificates that a member keeps. Each member may fill its share. */
 export const certificatesBytesMax = 128 * mib
 
+/** The latest round to which a member follows others. It leaves room for all rounds that time can add. */
+export const followedRoundMax: number = 2 ** 48
+
 /** Vertices and certificates that one member gets for its questions in a tick. */
 export const answersPerTickMax = 512
 

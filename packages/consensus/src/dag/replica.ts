@@ -1,7 +1,14 @@
 // A member of a DAG with its disk and its network. It repeats a claim with the next version of its key until it has won, or its
 // caller does not want that any more.
 
-import { type Clock, type Logger, type Random, sleep, type Timer } from '@myelin/base'
+import {
+  type Clock,
+  describeError,
+  type Logger,
+  type Random,
+  sleep,
+  type Timer,
+} from '@myelin/base'
 import { ConsensusError } from '../errors.ts'
 import type { NodeId } from '../raft/membership.ts'
 import { decisionInTime } from '../replica/decision.ts'
@@ -139,7 +146,10 @@ export class DagReplica implements AsyncDisposable {
   /** Takes a message that a member has sent or passed on. Returns why it was refused. */
   receive(from: NodeId, message: DagMessage): DagFault | undefined {
     if (this.#stopping.signal.aborted) return undefined
-    const fault = this.#node.step(from, message)
+    let fault: DagFault | undefined = 'dag_malformed'
+    this.#attempt(() => {
+      fault = this.#node.step(from, message)
+    })
     if (message.kind === 'news' && this.#node.isRefreshed) this.#refreshed?.resolve()
     if (fault !== undefined)
       this.#parts.logger.log('debug', 'dag-refused', { from, kind: message.kind, fault })
@@ -207,7 +217,7 @@ export class DagReplica implements AsyncDisposable {
 
   #tick(): void {
     this.#timer = this.#parts.clock.setTimer(this.#tickMs, () => {
-      this.#node.tick()
+      this.#attempt(() => this.#node.tick())
       this.#pump()
       this.#tick()
     })
@@ -224,8 +234,8 @@ export class DagReplica implements AsyncDisposable {
   }
 
   #handle(ready: DagReady): void {
-    const { transport, logger, decided, accuse } = this.#parts
-    for (const { to, message } of ready.messages) transport.send(message, to)
+    const { logger, decided, accuse } = this.#parts
+    this.#send(ready.messages)
     for (const evidence of ready.evidence) {
       const member = evidence.kind === 'votes' ? evidence.first.node : evidence.first.author
       logger.log('warn', 'member-lied', { member })
@@ -248,9 +258,23 @@ export class DagReplica implements AsyncDisposable {
 
   #confirm(ready: DagReady): void {
     if (this.#stopping.signal.aborted) return
-    for (const { to, message } of ready.afterSave) this.#parts.transport.send(message, to)
-    this.#node.saved(ready)
+    this.#send(ready.afterSave)
+    this.#attempt(() => this.#node.saved(ready))
     this.#pump()
+  }
+
+  #send(posts: DagReady['messages']): void {
+    for (const { to, message } of posts)
+      this.#attempt(() => this.#parts.transport.send(message, to))
+  }
+
+  /** For timers and handlers. What they throw would end the process, and the protocol repeats what is lost. */
+  #attempt(work: () => void): void {
+    try {
+      work()
+    } catch (error) {
+      this.#parts.logger.log('error', 'dag-failed', { reason: describeError(error) })
+    }
   }
 
   #diskFailed(cause: unknown): void {

@@ -7,6 +7,7 @@
 
 import { faultyMax, quorumOf } from '../pbft/quorum.ts'
 import type { Contest, Voting } from './contest.ts'
+import { followedRoundMax } from './limits.ts'
 import type { DagVote, Proof, VertexId } from './messages.ts'
 
 /** Rounds grow longer up to this factor, in case that the network is slow. */
@@ -57,7 +58,8 @@ export class Rounds implements Voting {
     if (prefers.reached(this.#round) >= this.#quorum) this.#late += 1
     const { roundTicks, repeatTicks } = this.#contest.parts.options
     const patience = this.#isSplit ? repeatTicks / 2 : roundTicks
-    if (this.#late > patience * this.#length) this.#enter(this.#round + 1)
+    const hasNext = this.#round < Number.MAX_SAFE_INTEGER
+    if (hasNext && this.#late > patience * this.#length) this.#enter(this.#round + 1)
     this.#prefer()
   }
 
@@ -90,7 +92,7 @@ export class Rounds implements Voting {
     const ahead = parts.members
       .map((member) => prefers.of(member)?.round ?? 0)
       .sort((a, b) => b - a)
-    const reached = ahead[faultyMax(parts.members.length)] ?? 0
+    const reached = Math.min(ahead[faultyMax(parts.members.length)] ?? 0, followedRoundMax)
     if (reached > this.#round) this.#enter(reached)
   }
 

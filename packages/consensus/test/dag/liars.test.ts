@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { DagNotary } from '../../src/dag/notary.ts'
 import type { DagMessage, Vertex } from '../../src/index.ts'
-import { encodeOwner } from '../../src/index.ts'
+import { encodeDagMessage, encodeOwner } from '../../src/index.ts'
 import { testKeys } from '../pbft/cluster.ts'
 import { TestSwarm } from './swarm.ts'
 
@@ -110,4 +110,44 @@ test('a member that was restarted says again what it has said, and nothing else'
   // A number that was used before the power failed is not used again.
   swarm.start('a')
   assert.equal(swarm.claim('a', 'y').sequence, 2)
+})
+
+test('a late vote gets an answer only for the member that has sent it itself', () => {
+  const swarm = new TestSwarm()
+  const vertex = swarm.get('a').idOf(swarm.claim('a', 'x'))
+  swarm.run(10)
+  const vote = notaryOf('d').vote({ kind: 'prefer', key: 'name/x', version: 1, round: 0, vertex })
+  const node = swarm.get('b')
+  for (const name of ['/memory/elsewhere', 'c', 'd'])
+    node.step('d', { kind: 'vote', vote: { ...vote, node: name } })
+  assert.deepEqual(
+    node.ready().messages.map(({ to }) => to),
+    ['d'],
+  )
+})
+
+test('the owner of a name cannot give it to an agent that has not claimed it', () => {
+  const swarm = new TestSwarm()
+  const parents = [swarm.get('a').idOf(swarm.claim('a', 'x'))]
+  swarm.run(5)
+  for (const owner of ['c', '\u001b[2J']) {
+    const vertex = vertexOf('a', { sequence: 2, version: 2, parents, value: encodeOwner(owner) })
+    assert.equal(swarm.get('b').step('a', { kind: 'vertex', vertex }), 'dag_rule_broken')
+  }
+})
+
+test('a vote for the last possible round leads to none that cannot be written', () => {
+  // Of two members, none may lie, so each follows the other.
+  const swarm = new TestSwarm(2)
+  swarm.carries = () => false
+  swarm.claim('a', 'x')
+  const notary = new DagNotary({ id: 'b', name: 'test', members: swarm.ids, keys: testKeys('b') })
+  const place = { key: 'name/x', version: 1, round: Number.MAX_SAFE_INTEGER }
+  const vote = notary.vote({ kind: 'prefer', ...place, vertex: '00'.repeat(32) })
+  swarm.get('a').step('b', { kind: 'vote', vote })
+  swarm.run(500)
+  swarm.start('a')
+  swarm.run(500)
+  for (const { message } of swarm.posts) encodeDagMessage(message)
+  assert.ok(swarm.posts.some(({ message }) => message.kind === 'vote' && message.vote.round > 0))
 })

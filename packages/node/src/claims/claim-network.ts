@@ -88,7 +88,7 @@ export class ClaimNetwork implements Disposable {
     if (this.#isSubscribed || mesh === undefined) return
     this.#isSubscribed = true
     const validate = ({ from, payload }: { from: AgentId; payload: unknown }): Verdict => {
-      const fault = this.#take(from, payload as Uint8Array)
+      const fault = this.#take(from, payload)
       if (fault === undefined) return 'accept'
       return isForged.has(fault) ? 'reject' : 'ignore'
     }
@@ -96,7 +96,10 @@ export class ClaimNetwork implements Disposable {
     this.#open.use(mesh.subscribe(this.#topic, () => {}, { validate }))
   }
 
-  #take(from: AgentId, payload: Uint8Array): string | undefined {
+  #take(from: AgentId, payload: unknown): string | undefined {
+    if (!this.#parts.members.includes(from)) return 'dag_author_unknown'
+    // A publisher chooses the message type, so the payload can be anything.
+    if (!(payload instanceof Uint8Array)) return 'dag_malformed'
     // The payload's memory belongs to the session.
     const decoded = decodeDagMessage(payload.slice())
     return decoded.ok ? this.#parts.take(from, decoded.value) : decoded.fault

@@ -28,7 +28,8 @@ export const claimVerify = defineCommand({
       const name = printable(holding.name)
       if (holding.kind === 'budget')
         yield `proved: ${holding.spent} of ${holding.total} were spent from ${name}`
-      else yield `proved: ${holding.owner === undefined ? 'no agent' : holding.owner} has ${name}`
+      else
+        yield `proved: ${holding.owner === undefined ? 'no agent' : printable(holding.owner)} has ${name}`
       yield `${signers.length} of ${members.length} members have signed: ${signers.join(', ')}`
     })
     return 0
