@@ -152,7 +152,13 @@ export { createLogger, type LoggerOptions } from './logs/logger.ts'
 export type { AgentMesh } from './mesh/agent-mesh.ts'
 export type { AgentResources, PressureEvent } from './resources/agent-resources.ts'
 export type { ProcessUsage } from './resources/process-meter.ts'
-export type { AgentVaults, VaultOffer } from './vault/agent-vaults.ts'
+export type {
+  AgentVaults,
+  JoinVaultOptions,
+  ListedVault,
+  VaultOffer,
+} from './vault/agent-vaults.ts'
+export type { VaultFailure } from './vault/vault-names.ts'
 export {
   type AgentWorkerModule,
   type AgentWorkers,

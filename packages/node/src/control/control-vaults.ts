@@ -3,13 +3,20 @@
 import { base64urlDecode, base64urlEncode, emptyBytes } from '@myelin/base'
 import { timeoutSignal } from '@myelin/base/system'
 import type { AgentId } from '@myelin/identity'
-import type { Vault, VaultChange, VaultRight } from '@myelin/vault'
+import type { VaultChange, VaultRight } from '@myelin/vault'
 import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { NodeError } from '../errors.ts'
-import { targetOf } from './control-targets.ts'
+import type { ListedVault, VaultOffer } from '../vault/agent-vaults.ts'
+import { peerFault, quoted } from './control-faults.ts'
+import { anyAgent, targetOf } from './control-targets.ts'
 import { knownName } from './known-name.ts'
-import type { ControlVault, ControlVaultChange, VaultMethods } from './vault-protocol.ts'
+import type {
+  ControlVault,
+  ControlVaultChange,
+  ControlVaultOffer,
+  VaultMethods,
+} from './vault-protocol.ts'
 
 interface CallParts {
   readonly agent: NodeAgent
@@ -23,18 +30,21 @@ export const vaultCalls: {
   ) => Promise<VaultMethods[Method]['result']>
 } = {
   'vault-list': async (_params, { agent }) => ({
-    vaults: (await agent.vault.list()).map(({ name, vault }) => describe(name, vault, agent)),
-    offers: (await agent.vault.offers()).map((offer) => {
-      return { ...offer, fromName: knownName(agent, offer.from) }
-    }),
+    vaults: (await agent.vault.list()).map((listed) => describe(listed, agent)),
+    offers: (await agent.vault.offers()).map((offer) => describeOffer(offer, agent)),
+    unavailable: await agent.vault.unavailable(),
   }),
   'vault-create': async ({ vault: name }, { agent }) =>
-    describe(name, await agent.vault.create(name), agent),
-  'vault-join': async ({ vault: name, timeoutMs }, { agent, signal }) => {
+    describe({ name, vault: await agent.vault.create(name), holdsName: true }, agent),
+  'vault-join': async ({ vault: name, from, timeoutMs }, { agent, signal }) => {
     const limit = timeoutSignal(timeoutMs ?? agent.configuration.request.timeoutMs)
-    const vault = await agent.vault.join(name, { signal: AbortSignal.any([signal, limit]) })
-    return describe(name, vault, agent)
+    const options = { from: founderOf(agent, from), signal: AbortSignal.any([signal, limit]) }
+    const vault = await agent.vault.join(name, options)
+    const listed = (await agent.vault.list()).find((one) => one.vault === vault)
+    return describe(listed ?? { name, vault, holdsName: false }, agent)
   },
+  'vault-decline': async ({ vault, from }, { agent }) =>
+    describeOffer(await agent.vault.decline(vault, { from: founderOf(agent, from) }), agent),
   'vault-forget': async ({ vault }, { agent }) => {
     await agent.vault.forget(vault)
     return {}
@@ -74,7 +84,10 @@ export const vaultCalls: {
   'vault-permit': async (params, { agent }) => {
     const { vault: name, agent: written, rights, prefix, except, purpose, forMs } = params
     const vault = await agent.vault.get(name)
-    const member = [...vault.members().keys()].find((id) => id === written)
+    // A member need not be trusted, and one whose rights have expired can still be revoked.
+    const members =
+      rights.length === 0 ? vault.consents().map((one) => one.recipient) : vault.members().keys()
+    const member = [...members].find((id) => id === written)
     const id = member ?? targetOf(agent, written)
     const untilMs = forMs === undefined ? undefined : Date.now() + forMs
     const rule = { may: rights as VaultRight[], prefix, except, purpose, untilMs }
@@ -95,12 +108,23 @@ export const vaultCalls: {
     await (await agent.vault.get(name)).prove(key),
 }
 
-function describe(name: string, vault: Vault, agent: NodeAgent): ControlVault {
+function founderOf(agent: NodeAgent, written: string | undefined): AgentId | undefined {
+  if (written === undefined) return undefined
+  const founder = anyAgent(agent, written)
+  if (founder !== undefined) return founder
+  throw peerFault(`no trusted agent is called ${quoted(written)}; use the agent id`)
+}
+
+function describeOffer(offer: VaultOffer, agent: NodeAgent): ControlVaultOffer {
+  return { ...offer, fromName: knownName(agent, offer.from) }
+}
+
+function describe({ name, vault, holdsName }: ListedVault, agent: NodeAgent): ControlVault {
   const { id, founder } = vault
   const members = [...vault.members()].map(([member, rules]) => {
     return { agent: member, name: nameOf(member, agent), rules }
   })
-  return { name, id, founder, members }
+  return { name, id, founder, holdsName, members }
 }
 
 function describeChange(change: VaultChange, agent: NodeAgent): ControlVaultChange {

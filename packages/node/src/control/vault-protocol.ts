@@ -4,12 +4,15 @@ import type { AgentId } from '@myelin/identity'
 import type { ConsentRecord, VaultProof, VaultRule, VaultSuspect } from '@myelin/vault'
 import { type Check, checks, type Schema } from '@myelin/wire'
 import type { VaultCheck } from '../vault/agent-vaults.ts'
+import type { VaultFailure } from '../vault/vault-names.ts'
 import { controlTextBytesMax, controlTimeoutMsMax } from './limits.ts'
 
 export interface ControlVault {
   readonly name: string
   readonly id: string
   readonly founder: AgentId
+  /** False if the name means another vault, or several, so that only the id opens this one. */
+  readonly holdsName: boolean
   readonly members: readonly ControlVaultMember[]
 }
 
@@ -45,17 +48,25 @@ interface Named {
   readonly vault: string
 }
 
+interface Offered extends Named {
+  /** The founder, by name or id. */
+  readonly from?: string
+}
+
 export interface VaultMethods {
   'vault-list': {
     params: Record<never, never>
     result: {
       readonly vaults: readonly ControlVault[]
       readonly offers: readonly ControlVaultOffer[]
+      readonly unavailable: readonly VaultFailure[]
     }
   }
   'vault-create': { params: Named; result: ControlVault }
   /** Waits for the offer if it is not here yet. */
-  'vault-join': { params: Named & { readonly timeoutMs?: number }; result: ControlVault }
+  'vault-join': { params: Offered & { readonly timeoutMs?: number }; result: ControlVault }
+  /** Deletes an offer. */
+  'vault-decline': { params: Offered; result: ControlVaultOffer }
   /** Deletes the copy of this agent. */
   'vault-forget': { params: Named; result: Nothing }
   'vault-get': {
@@ -121,7 +132,12 @@ export const vaultSchemas = (
 ): { readonly [Method in keyof VaultMethods]: Schema<VaultMethods[Method]['params']> } => ({
   'vault-list': {},
   'vault-create': { vault: text },
-  'vault-join': { vault: text, timeoutMs: optional(milliseconds(controlTimeoutMsMax)) },
+  'vault-join': {
+    vault: text,
+    from: optional(text),
+    timeoutMs: optional(milliseconds(controlTimeoutMsMax)),
+  },
+  'vault-decline': { vault: text, from: optional(text) },
   'vault-forget': { vault: text },
   'vault-get': { vault: text, key: text },
   'vault-keys': { vault: text, prefix: optional(text) },

@@ -14,7 +14,7 @@ import type { AgentId } from '@myelin/identity'
 import { DataKeys, dataKeyBytes, type VaultStore } from '@myelin/vault'
 import { NodeError } from '../errors.ts'
 
-/** An invitation that was not accepted yet has a file, too. */
+/** `invited`: an offer, as earlier versions have stored them. */
 export type VaultState = 'open' | 'invited'
 
 export interface VaultFile {
@@ -24,6 +24,8 @@ export interface VaultFile {
   readonly state: VaultState
   readonly keys: DataKeys
 }
+
+type KeyOwner = Pick<VaultFile, 'id' | 'name' | 'founder'>
 
 const names = { id: 'id', name: 'name', founder: 'founder', state: 'state', keys: 'keys' } as const
 
@@ -43,12 +45,10 @@ export class VaultFiles {
     if (id === undefined || keys === undefined) return undefined
     const text = (name: string) => utf8Decode(store.record(name) ?? new Uint8Array(0)) ?? ''
     const described = { name: text(names.name), founder: text(names.founder) as AgentId }
-    return {
-      id,
-      ...described,
-      state: text(names.state) as VaultState,
-      keys: this.#openKeys(keys, sealedWith({ id, ...described })),
-    }
+    const state = text(names.state)
+    if (state !== 'open' && state !== 'invited')
+      throw new NodeError('NODE_VAULT', 'its file was changed', { kind: 'usage' })
+    return { id, ...described, state, keys: this.openKeys(keys, { id, ...described }) }
   }
 
   write(store: VaultStore, { id, name, founder, state, keys }: VaultFile): void {
@@ -57,26 +57,27 @@ export class VaultFiles {
       store.keepRecord(names.name, utf8Encode(name))
       store.keepRecord(names.founder, utf8Encode(founder))
       store.keepRecord(names.state, utf8Encode(state))
-      store.keepRecord(names.keys, this.#sealKeys(keys, sealedWith({ id, name, founder })))
+      store.keepRecord(names.keys, this.sealKeys(keys, { id, name, founder }))
     })
   }
 
-  #sealKeys(keys: DataKeys, associated: Uint8Array): Uint8Array {
+  sealKeys(keys: DataKeys, vault: KeyOwner): Uint8Array {
     const writer = new ByteWriter()
     for (const [epoch, key] of keys.entries()) writer.u32(epoch).put(key)
     const nonce = this.#random.fill(new Uint8Array(xchacha20Poly1305.nonceBytes))
-    const sealed = xchacha20Poly1305.seal(this.#homeKey, nonce, writer.finish(), associated)
+    const sealed = xchacha20Poly1305.seal(this.#homeKey, nonce, writer.finish(), sealedWith(vault))
     return concatBytes(nonce, sealed)
   }
 
-  #openKeys(bytes: Uint8Array, associated: Uint8Array): DataKeys {
+  /** Throws `NODE_VAULT`. */
+  openKeys(bytes: Uint8Array, vault: KeyOwner): DataKeys {
     const { nonceBytes } = xchacha20Poly1305
     const nonce = bytes.subarray(0, nonceBytes)
     const plain = xchacha20Poly1305.open(
       this.#homeKey,
       nonce,
       bytes.subarray(nonceBytes),
-      associated,
+      sealedWith(vault),
     )
     if (plain === undefined) {
       const message = 'the keys of the vault belong to another home, or its file was changed'
@@ -90,6 +91,6 @@ export class VaultFiles {
 }
 
 /** Whoever changes the founder in the file could give permissions. */
-function sealedWith({ id, name, founder }: Pick<VaultFile, 'id' | 'name' | 'founder'>): Uint8Array {
+function sealedWith({ id, name, founder }: KeyOwner): Uint8Array {
   return concatBytes(id, utf8Encode(`${founder} ${name}`))
 }

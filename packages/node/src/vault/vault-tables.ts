@@ -43,6 +43,12 @@ export class VaultTables {
 
 function textOf(value: unknown): string {
   if (value instanceof Uint8Array) return `${value.length} bytes`
-  const text = typeof value === 'string' ? value : (JSON.stringify(value) ?? String(value))
+  const text =
+    typeof value === 'string' ? value : (JSON.stringify(value, withDigits) ?? String(value))
   return text.length > valueLengthMax ? `${text.slice(0, valueLengthMax)}…` : text
+}
+
+/** Any member can store an integer that JSON cannot hold. */
+function withDigits(_name: string, value: unknown): unknown {
+  return typeof value === 'bigint' ? value.toString() : value
 }
