@@ -249,6 +249,10 @@ export const commands: readonly CommandEntry[] = [
     load: async () => (await import('./commands/vault/clean.ts')).vaultClean,
   },
   {
+    name: 'vault decline',
+    load: async () => (await import('./commands/vault/decline.ts')).vaultDecline,
+  },
+  {
     name: 'vault forget',
     load: async () => (await import('./commands/vault/forget.ts')).vaultForget,
   },

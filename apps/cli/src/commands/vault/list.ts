@@ -3,7 +3,7 @@
 import { openAgentControl } from '../../agent/agent-control.ts'
 import { agentOptions, loadAgentSettings } from '../../agent/agent-home.ts'
 import { defineCommand } from '../../command.ts'
-import { printable } from '../../terminal/output.ts'
+import { printable, printableReason } from '../../terminal/output.ts'
 
 export const vaultList = defineCommand({
   name: 'vault list',
@@ -15,7 +15,9 @@ export const vaultList = defineCommand({
     await using control = await openAgentControl(settings)
     const found = await control.call('vault-list', {}, signal)
     output.result(found, function* () {
-      if (found.vaults.length + found.offers.length === 0)
+      // A daemon of an earlier version lists none.
+      const { unavailable = [] } = found
+      if (found.vaults.length + found.offers.length + unavailable.length === 0)
         yield 'this agent has no vault; create one with: myelin vault create NAME'
       const rows = found.vaults.flatMap(({ name, id, members }) => [
         [printable(name), id, '', ''],
@@ -32,9 +34,14 @@ export const vaultList = defineCommand({
         ),
       ])
       if (rows.length > 0) yield* output.table([['NAME', 'VAULT', 'AGENT', 'MAY'], ...rows])
-      for (const { name, from, fromName } of found.offers) {
-        const shown = printable(name)
-        yield `${printable(fromName || from)} shares ${shown}; join it with: myelin vault join ${shown}`
+      for (const { name, id, founder, holdsName } of found.vaults)
+        if (holdsName === false)
+          yield `${printable(name)} of ${founder} does not hold its name; use its id, ${id}`
+      for (const { id, reason } of unavailable)
+        yield `${id} is unavailable: ${printableReason(reason)}`
+      for (const { name, id, from, fromName } of found.offers) {
+        const offer = `${printable(fromName || from)} shares ${printable(name)}`
+        yield `${offer}; join it with: myelin vault join ${id} --from ${from}`
       }
     })
     return 0
