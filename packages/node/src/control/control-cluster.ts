@@ -5,7 +5,7 @@ import type { StoredDecision } from '@myelin/consensus'
 import type { AgentId } from '@myelin/identity'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import type { ClusterMethods, ControlCluster, ControlDecision } from './cluster-protocol.ts'
-import { memberOf } from './control-targets.ts'
+import { clusterMemberOf, memberOf } from './control-targets.ts'
 import { knownName } from './known-name.ts'
 
 interface CallParts {
@@ -31,7 +31,7 @@ export const clusterCalls: {
     return { agent: node }
   },
   'cluster-remove': async ({ agent: name }, { agent }) => {
-    const node = memberOf(agent, name)
+    const node = await clusterMemberOf(agent, name)
     await agent.cluster.change([{ kind: 'remove', node }])
     return { agent: node }
   },
