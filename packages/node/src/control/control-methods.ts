@@ -39,6 +39,7 @@ import {
   targetOf,
 } from './control-targets.ts'
 import { vaultCalls } from './control-vaults.ts'
+import { remainingParts } from './remaining-parts.ts'
 
 type Call<Method extends ControlMethod> = (
   params: ControlMethods[Method]['params'],
@@ -267,8 +268,9 @@ async function trustAdd(
 
 async function trustRemove(
   { agent: written }: ControlMethods['trust-remove']['params'],
-  { agent, keeper, clock }: CallParts,
+  parts: CallParts,
 ): Promise<ControlMethods['trust-remove']['result']> {
+  const { agent, keeper, clock } = parts
   const target = anyAgent(agent, written)
   if (target === undefined) {
     const mend = 'see "myelin trust list" for names, or use the agent id'
@@ -290,7 +292,7 @@ async function trustRemove(
   await agent.disconnect(target)
   const { peers } = agent.configuration
   const isConfigured = peers.some((address) => splitPeer(address).peer === target)
-  return { entry, isConfigured }
+  return { entry, isConfigured, ...(await remainingParts(target, parts)) }
 }
 
 /** How long a possible subscriber has to open a session and name its topics. */

@@ -51,6 +51,7 @@ import {
 } from './limits.ts'
 import { type LocalMethods, localSchemas } from './local-protocol.ts'
 import { type OnionMethods, onionSchemas } from './onion-protocol.ts'
+import type { RemainingParts } from './remaining-protocol.ts'
 import { type VaultMethods, vaultSchemas } from './vault-protocol.ts'
 
 export interface ControlStatus {
@@ -197,7 +198,7 @@ export interface ControlMethods
   'trust-remove': {
     /** `agent` is an agent id, or its name in the trust store. */
     params: { readonly agent: string }
-    result: { readonly entry: TrustEntry; readonly isConfigured: boolean }
+    result: { readonly entry: TrustEntry; readonly isConfigured: boolean } & RemainingParts
   }
   restraints: {
     params: Record<never, never>

@@ -1,0 +1,79 @@
+// Where an agent still takes part after its trust has ended. Other members of a vault, cluster,
+// register or group pass on what it signs, so each of these has to be ended by itself.
+
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { describeError } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import type { NodeAgent } from '../agent/node-agent.ts'
+import { within } from './control-deadline.ts'
+import type { CallParts } from './control-parts.ts'
+import { clusterMembers } from './control-targets.ts'
+import type { RemainingPart, RemainingParts } from './remaining-protocol.ts'
+
+type Search = (agent: NodeAgent, removed: AgentId) => Promise<readonly RemainingPart[]>
+
+const searches: readonly (readonly [RemainingPart['kind'], Search])[] = [
+  ['vault', inVaults],
+  ['cluster', inCluster],
+  ['register', inRegister],
+  ['group', inGroups],
+]
+
+/** Never rejects. What cannot be read is listed as unchecked. */
+export async function remainingParts(removed: AgentId, parts: CallParts): Promise<RemainingParts> {
+  const { agent } = parts
+  const remaining: RemainingPart[] = []
+  const unchecked: RemainingParts['unchecked'][number][] = []
+  for (const [kind, search] of searches) {
+    const limit = { timeoutMs: undefined, what: `reading the members of the ${kind}` }
+    try {
+      remaining.push(...(await within(parts, limit, () => search(agent, removed))))
+    } catch (error) {
+      unchecked.push({ kind, reason: describeError(error) })
+    }
+  }
+  for (const { id, reason } of await agent.vault.unavailable().catch(() => []))
+    unchecked.push({ kind: 'vault', reason: `${id}: ${reason}` })
+  return { remaining, unchecked }
+}
+
+async function inVaults(agent: NodeAgent, removed: AgentId): Promise<readonly RemainingPart[]> {
+  return (await agent.vault.list()).flatMap(({ name, vault }) => {
+    const { id, founder } = vault
+    const part = { kind: 'vault', id, name } as const
+    // Nobody can revoke the founder.
+    if (founder === removed) return [{ ...part, command: `myelin vault forget ${id}` }]
+    if (!vault.members().has(removed)) return []
+    return [{ ...part, command: `myelin vault revoke ${id} ${removed}`, ...runBy(founder, agent) }]
+  })
+}
+
+async function inCluster(agent: NodeAgent, removed: AgentId): Promise<readonly RemainingPart[]> {
+  if (!agent.cluster.isMember || !(await clusterMembers(agent)).includes(removed)) return []
+  return [{ kind: 'cluster', command: `myelin cluster remove ${removed}` }]
+}
+
+async function inRegister(agent: NodeAgent, removed: AgentId): Promise<readonly RemainingPart[]> {
+  const isIn = agent.claims.isMember && (await agent.claims.status()).members.includes(removed)
+  return isIn ? [{ kind: 'register' }] : []
+}
+
+async function inGroups(agent: NodeAgent, removed: AgentId): Promise<readonly RemainingPart[]> {
+  const { home } = agent.configuration
+  // Listing them would create their files.
+  if (home !== undefined && !existsSync(join(home, 'groups.sqlite'))) return []
+  return (await agent.groups.list()).flatMap(({ id, name, isMember, members, charter }) => {
+    const all = members.map((member) => member.agent)
+    if (!isMember || !all.includes(removed)) return []
+    const part = { kind: 'group', id, name } as const
+    const admins = charter.admins.filter((admin) => admin !== removed && all.includes(admin))
+    const at = admins.includes(agent.id) ? agent.id : admins[0]
+    if (at === undefined) return [{ ...part, command: `myelin group leave ${id}` }]
+    return [{ ...part, command: `myelin group remove ${id} ${removed}`, ...runBy(at, agent) }]
+  })
+}
+
+function runBy(at: AgentId, agent: NodeAgent): Pick<RemainingPart, 'at'> {
+  return at === agent.id ? {} : { at }
+}
