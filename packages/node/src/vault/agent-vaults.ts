@@ -144,7 +144,7 @@ export class AgentVaults {
       signal?.addEventListener('abort', wake)
       try {
         const found = await shelf.join(name, from)
-        if (found !== undefined) return await this.#filled(found)
+        if (found !== undefined) return await this.#filled(found, signal)
         if (signal?.aborted !== true) await changed
         signal?.throwIfAborted()
       } finally {
@@ -293,9 +293,15 @@ export class AgentVaults {
     })
   }
 
-  /** If the founder is away, the content comes later. */
-  async #filled({ copy, isJoined }: Found): Promise<Vault> {
-    if (isJoined) await copy.meet(copy.founder)
+  /** If the founder is away, or too slow for `signal`, the content comes later. */
+  async #filled({ copy, isJoined }: Found, signal?: AbortSignal): Promise<Vault> {
+    if (!isJoined) return copy.vault
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const stop = () => resolve()
+    copy.meet(copy.founder).then(stop, stop)
+    signal?.addEventListener('abort', stop)
+    if (signal?.aborted !== true) await promise
+    signal?.removeEventListener('abort', stop)
     return copy.vault
   }
 
