@@ -16,10 +16,14 @@ export interface PlantedBug {
   /** What it does to users. */
   readonly what: string
   readonly edits: readonly Edit[]
-  /** What must find it: a scenario of the simulator within `seeds` seeds, or a test. */
+  /**
+   * What must find it: a scenario of the simulator within `seeds` seeds, a test, or the misbehaving
+   * peers, with a finding that contains this text.
+   */
   readonly by:
     | { readonly sim: string; readonly seeds: number }
     | { readonly test: string; readonly title: string }
+    | { readonly finding: string }
 }
 
 const session = 'packages/session/src'

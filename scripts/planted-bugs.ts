@@ -31,6 +31,7 @@ const settings = ['package.json', 'tsconfig*.json', 'layers.json']
 const leftOut = /(?:^|\/)(?:node_modules|dist|\.git)(?:\/|$)|\.tsbuildinfo$/
 /** A bug that makes its finder run for so long is found, too: as a hang. */
 const patienceMs = 900_000
+const liesCount = 10_000
 
 interface Verdict {
   readonly isFound: boolean
@@ -103,6 +104,13 @@ class Copy implements Disposable {
       // What failed is worth a look: a bug that breaks something else on its way shows nothing.
       const error = /^ +error: (?:[|>]-?\s+)?(.*)$/m.exec(output)?.[1] ?? ''
       return { isFound, how: isHang ? 'hangs' : `fails: ${error}`, seconds: seconds() }
+    }
+    if ('finding' in by) {
+      const { output } = this.#node('scripts/misbehave.ts', '--inputs', `${liesCount}`, '--seed', '1')
+      const findings = [...output.matchAll(/^found in scene \d+: (.*)/gm)].map(([, text = '']) => text)
+      if (!/inputs to \d+ targets/.test(output)) throw new Error(`no peer misbehaved:\n${output}`)
+      const how = findings.find((text) => text.includes(by.finding))
+      return { isFound: how !== undefined, how: how ?? findings.join('; '), seconds: seconds() }
     }
     const count = seeds ?? by.seeds
     const { isHang, output } = this.#node(
@@ -184,8 +192,12 @@ function controls(copy: Copy): string[] {
     if ('sim' in bug.by) {
       const needed = Math.max(seeds.get(bug.by.sim)?.[1] ?? 0, verdict.seeds ?? 0)
       seeds.set(bug.by.sim, [bug, needed])
-    } else if (copy.seek(bug).isFound) found.push(`"${bug.by.title}" fails without a bug too`)
+    } else if ('test' in bug.by && copy.seek(bug).isFound)
+      found.push(`"${bug.by.title}" fails without a bug too`)
   }
+  const lied = [...verdicts.keys()].find(({ by }) => 'finding' in by)
+  const unplanted = lied && copy.seek({ ...lied, by: { finding: '' } })
+  if (unplanted?.isFound) found.push(`misbehaving peers find a fault without a bug: ${unplanted.how}`)
   for (const [scenario, [bug, needed]] of seeds) {
     const control = copy.seek(bug, needed)
     if (control.isFound) found.push(`${scenario} fails without a bug too: ${control.how}`)
@@ -195,8 +207,10 @@ function controls(copy: Copy): string[] {
 
 function table(): string[] {
   const rows = [...verdicts].map(([{ name, what, by }, { isFound, how, seconds }]) => {
-    const finder = 'sim' in by ? `simulator, \`${by.sim}\`` : `\`${by.test}\``
-    const where = 'sim' in by ? how : by.title
+    const [finder, where] =
+      'test' in by
+        ? [`\`${by.test}\``, by.title]
+        : ['sim' in by ? `simulator, \`${by.sim}\`` : 'misbehaving peers', how]
     return `| ${name} | ${what} | ${isFound ? finder : '**nothing**'} | ${where} | ${seconds.toFixed(1)} |`
   })
   return [
