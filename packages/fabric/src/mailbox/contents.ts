@@ -4,7 +4,7 @@
 import type { Clock, Logger, Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { DeadLetters } from './dead-letters.ts'
-import { type GivenMail, Handout, type HandoutOptions } from './handout.ts'
+import { type GivenMail, Handout, type HandoutOptions, type HandoutParts } from './handout.ts'
 import { InboxQuota, type QuotaOptions } from './inbox-quota.ts'
 import { IncomingMail, type MailCounts } from './incoming.ts'
 import type { RoutePreference } from './navigator.ts'
@@ -43,6 +43,7 @@ export interface ContentsParts extends MailboxParts {
   readonly counts: MailCounts
   /** Readers that wait for mail without a handler. */
   readonly waiting: Set<() => void>
+  readonly handlerSenders: HandoutParts['handlerSenders']
   /** Sends signed receipts back as mail. */
   post(to: AgentId, receipts: Uint8Array): void
 }

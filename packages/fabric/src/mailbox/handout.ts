@@ -4,6 +4,7 @@
 
 import { type Clock, describeError, type Logger, type Random, type Timer } from '@myelin/base'
 import { backoffMs } from '../connections/backoff.ts'
+import type { SenderFilter } from './backlog.ts'
 import type { DeadLetters } from './dead-letters.ts'
 import type { InboxQuota } from './inbox-quota.ts'
 import * as limits from './limits.ts'
@@ -16,6 +17,7 @@ import {
   mailPriorities,
 } from './ports.ts'
 import type { ReceiptReason } from './receipts.ts'
+import { type Given, Shelf, unreadAt } from './shelf.ts'
 
 export interface HandoutOptions {
   /** Mails of one type whose handlers run at the same time. */
@@ -39,6 +41,8 @@ export interface HandoutParts {
   readonly waiting: Set<() => void>
   /** Whether messages of a type have a handler. */
   handles(type: string): boolean
+  /** The handlers that take mail of some senders only, by type. */
+  readonly handlerSenders: ReadonlyMap<string, SenderFilter>
   /** Gives a mail to its handler, which calls `end` when it is done. */
   handle(given: GivenMail): void
 }
@@ -56,24 +60,6 @@ export interface GivenMail {
    * it has to be delivered again and did not fail.
    */
   end(reason?: ReceiptReason, delayMs?: number): void
-}
-
-/** Unread mail of one type. */
-interface Shelf {
-  readonly type: string
-  /** By priority: mail after this position has not been delivered yet. */
-  readonly positions: number[]
-  /** By priority: cursors before the position whose mail has to be delivered again. */
-  readonly returned: number[][]
-  /** Mails that were delivered and are not finished, by cursor. */
-  readonly given: Map<number, Given>
-  /** Delays of mails that are delivered again. */
-  readonly pauses: Map<number, Timer>
-}
-
-interface Given {
-  readonly mail: InboxMail
-  readonly untilMs: number
 }
 
 export class Handout {
@@ -157,13 +143,14 @@ export class Handout {
    * priority again.
    */
   #giveOne(): boolean {
-    const { handles, handle } = this.#parts
+    const { handles, handle, handlerSenders } = this.#parts
     const priorities = this.#rest === undefined ? mailPriorities : urgentPriorities
     for (let priority = 0; priority < priorities.length; priority += 1) {
       for (const shelf of this.#shelves.values()) {
         const room = this.#handlersMax(priority) - shelf.given.size
         if (room <= 0 || !handles(shelf.type)) continue
-        const mails = this.#take(shelf, priority, Math.min(room, handedAtOnceMax))
+        const wants = handlerSenders.get(shelf.type)
+        const mails = shelf.take(priority, Math.min(room, handedAtOnceMax), wants)
         for (const mail of mails) handle(this.#give(shelf, mail))
         if (mails.length > 0) return true
       }
@@ -181,27 +168,38 @@ export class Handout {
   }
 
   /**
-   * Returns the most urgent mail for a reader: of the types that it names, or of those without a
-   * handler.
+   * Returns the most urgent mail for a reader: of the types that it names, or else mail that no
+   * handler takes. Mail of senders that it does not want stays for others.
    */
-  claim(types: readonly string[] | undefined): GivenMail | undefined {
+  claim(types: readonly string[] | undefined, from?: SenderFilter): GivenMail | undefined {
     if (this.#isStopped) return undefined
     for (let priority = 0; priority < mailPriorities.length; priority += 1) {
       let first: { shelf: Shelf; mail: InboxMail } | undefined
       for (const shelf of this.#shelves.values()) {
-        const isWanted = types?.includes(shelf.type) ?? !this.#parts.handles(shelf.type)
-        const mail = isWanted ? this.#peek(shelf, priority) : undefined
+        const wants = this.#readerSenders(shelf.type, types, from)
+        const mail = wants === 'none' ? undefined : shelf.peek(priority, wants)
         if (mail !== undefined && mail.cursor < (first?.mail.cursor ?? Number.POSITIVE_INFINITY))
           first = { shelf, mail }
       }
       if (first === undefined) continue
       const { shelf, mail } = first
-      const returned = shelf.returned[priority] as number[]
-      if (returned[0] === mail.cursor) returned.shift()
-      else shelf.positions[priority] = mail.cursor
+      shelf.remove(priority, mail)
       return this.#give(shelf, mail)
     }
     return undefined
+  }
+
+  /** Whose mail of a type a reader takes. Undefined stands for all senders. */
+  #readerSenders(
+    type: string,
+    types: readonly string[] | undefined,
+    from: SenderFilter | undefined,
+  ): SenderFilter | 'none' | undefined {
+    if (types !== undefined) return types.includes(type) ? from : 'none'
+    if (!this.#parts.handles(type)) return from
+    const handled = this.#parts.handlerSenders.get(type)
+    if (handled === undefined) return 'none'
+    return (sender) => !handled(sender) && from?.(sender) !== false
   }
 
   /** Calls `wake` whenever there may be mail to claim. */
@@ -215,8 +213,8 @@ export class Handout {
    * unread mail.
    */
   end(cursor: number, reason?: ReceiptReason): boolean {
-    const [mail] = this.#parts.store.history(cursor - 1, one)
-    if (mail?.cursor !== cursor || mail.isRead) return false
+    const mail = unreadAt(this.#parts.store, cursor)
+    if (mail === undefined) return false
     const shelf = this.#shelf(mail.type)
     shelf.given.delete(cursor)
     this.#close(shelf, mail, reason)
@@ -236,44 +234,6 @@ export class Handout {
     this.#rest?.cancel()
     for (const { pauses } of this.#shelves.values())
       for (const pause of pauses.values()) pause.cancel()
-  }
-
-  #peek(shelf: Shelf, priority: number): InboxMail | undefined {
-    const [cursor] = shelf.returned[priority] as number[]
-    if (cursor !== undefined) return this.#parts.store.history(cursor - 1, one)[0]
-    return this.#read(shelf, priority, 1)[0]
-  }
-
-  #take(shelf: Shelf, priority: number, messagesMax: number): readonly InboxMail[] {
-    const returned = shelf.returned[priority] as number[]
-    const cursor = returned.shift()
-    if (cursor !== undefined)
-      return this.#parts.store.history(cursor - 1, one).filter((mail) => mail.cursor === cursor)
-    // If too many mails wait for another attempt, nothing new is delivered.
-    if (shelf.pauses.size >= limits.mailReturnsMax) return []
-    const mails = this.#read(shelf, priority, messagesMax)
-    const last = mails.at(-1)
-    if (last !== undefined) shelf.positions[priority] = last.cursor
-    return mails
-  }
-
-  #read(
-    { type, positions, given }: Shelf,
-    priority: number,
-    messagesMax: number,
-  ): readonly InboxMail[] {
-    const bounds = { messagesMax, bytesMax: limits.mailBatchBytesMax }
-    const place = { type, priority: mailPriorities[priority] as Mail['priority'] }
-    for (;;) {
-      const after = positions[priority] as number
-      const mails = this.#parts.store.unread({ ...place, after }, bounds)
-      const last = mails.at(-1)
-      if (last === undefined || given.size === 0) return mails
-      // Mails that were delivered before the store failed are skipped.
-      const free = mails.filter(({ cursor }) => !given.has(cursor))
-      if (free.length > 0) return free
-      positions[priority] = last.cursor
-    }
   }
 
   #give(shelf: Shelf, mail: InboxMail): GivenMail {
@@ -336,12 +296,10 @@ export class Handout {
     }
   }
 
-  #return(shelf: Shelf, { cursor, priority }: InboxMail, delayMs: number): void {
+  #return(shelf: Shelf, { from, cursor, priority }: InboxMail, delayMs: number): void {
     const back = () => {
       shelf.pauses.delete(cursor)
-      const returned = shelf.returned[mailPriorities.indexOf(priority)] as number[]
-      returned.push(cursor)
-      returned.sort((a, b) => a - b)
+      shelf.putBack({ from, cursor, priority })
       this.pump()
     }
     if (delayMs === 0) back()
@@ -377,13 +335,7 @@ export class Handout {
   #shelf(type: string): Shelf {
     const known = this.#shelves.get(type)
     if (known !== undefined) return known
-    const shelf: Shelf = {
-      type,
-      positions: mailPriorities.map(() => 0),
-      returned: mailPriorities.map(() => []),
-      given: new Map(),
-      pauses: new Map(),
-    }
+    const shelf = new Shelf(type, { store: this.#parts.store, searchLater: () => this.#takeRest() })
     this.#shelves.set(type, shelf)
     return shelf
   }
@@ -396,5 +348,4 @@ const handedAtOnceMax = 32
 /** How long mail is delivered without a pause, in ms. */
 const sliceMs = 1
 const urgentPriorities = mailPriorities.filter(isUrgentPriority)
-const one = { messagesMax: 1, bytesMax: 0 }
 const retryWaits = { firstMs: 500, maxMs: 300_000 }

@@ -73,6 +73,8 @@ export const mailHandlerMs = 900_000
 export const mailAttemptsMax = 5
 /** Mails that wait for another attempt. If there are more, delivery stops. */
 export const mailReturnsMax = 1024
+/** Mails of other senders that a reader passes over before other work runs. */
+export const mailPassedAtOnceMax = 1024
 
 /** Dead letters. If there are more, the oldest of the peer with the most is deleted. */
 export const deadLettersMax = 10_000

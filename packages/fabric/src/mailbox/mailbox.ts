@@ -4,6 +4,7 @@
 import { equalBytes, RecentMap } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { mailReceiptsTypeName } from '@myelin/wire'
+import type { SenderFilter } from './backlog.ts'
 import { type Contents, type MailboxParts, readContents } from './contents.ts'
 import type { MailCounts, MailJudge } from './incoming.ts'
 import { answerPathsMax } from './limits.ts'
@@ -47,6 +48,7 @@ export class Mailbox {
   readonly #counts: MailCounts = { accepted: 0, duplicates: 0, refused: 0 }
   /** Readers that wait for mail without a handler. */
   readonly #waiting = new Set<() => void>()
+  readonly #handlerSenders = new Map<string, SenderFilter>()
   readonly #preferences: ((to: AgentId) => MailPathName | undefined)[] = []
   #contents: Contents
   #epoch: Uint8Array
@@ -113,6 +115,17 @@ export class Mailbox {
     const { store, clock, decode } = this.#parts
     const state = { handout: () => this.#contents.handout, isOver: () => this.#isOver }
     return new MailReader({ store, clock, decode, ...state }, options)
+  }
+
+  /**
+   * Gives the handler of a type only mail of the senders for which `from` returns true, or of all
+   * senders again without it. Other mail waits for a reader. Call it again when `from` has changed
+   * its mind.
+   */
+  limitHandler(type: string, from: ((sender: AgentId) => boolean) | undefined): void {
+    if (from === undefined) this.#handlerSenders.delete(type)
+    else this.#handlerSenders.set(type, from)
+    this.#parts.clock.defer(() => this.handlersChanged())
   }
 
   /** Calls `wake` whenever there may be mail to read. */
@@ -271,6 +284,7 @@ export class Mailbox {
       paths: this.#paths,
       counts: this.#counts,
       waiting: this.#waiting,
+      handlerSenders: this.#handlerSenders,
       post: (to, receipts) => this.returnReceipts(to, receipts),
     })
   }

@@ -12,6 +12,11 @@ import type { InboxMail, MailStore } from './ports.ts'
 export interface ReaderOptions {
   /** Only mail of these types. By default it is all mail that has no handler. */
   readonly types?: readonly string[] | undefined
+  /**
+   * Only mail of the senders for which this returns true. Other mail waits for other readers. If much
+   * of it lies in front, `next` needs a moment to find the first wanted mail.
+   */
+  readonly from?: ((sender: AgentId) => boolean) | undefined
 }
 
 /** Options for one call of `next`. */
@@ -71,15 +76,15 @@ export interface MailReaderParts {
 /** Reads mail with `next` or `for await`. */
 export class MailReader implements AsyncIterable<TakenMail>, Disposable {
   readonly #parts: MailReaderParts
-  readonly #types: readonly string[] | undefined
+  readonly #options: ReaderOptions
   readonly #taken = new Map<number, GivenMail>()
   /** Pending calls of `next`. */
   readonly #waiting = new Set<() => void>()
   #isClosed = false
 
-  constructor(parts: MailReaderParts, { types }: ReaderOptions) {
+  constructor(parts: MailReaderParts, { types, from }: ReaderOptions) {
     this.#parts = parts
-    this.#types = types
+    this.#options = { types, from }
   }
 
   /**
@@ -92,7 +97,7 @@ export class MailReader implements AsyncIterable<TakenMail>, Disposable {
     for (;;) {
       if (this.#isClosed || this.#parts.isOver()) return undefined
       const handout = this.#parts.handout()
-      const given = handout.claim(this.#types)
+      const given = handout.claim(this.#options.types, this.#options.from)
       if (given !== undefined) {
         const taken = this.#taking(given)
         if (taken !== undefined) return taken

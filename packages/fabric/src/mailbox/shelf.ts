@@ -1,0 +1,126 @@
+// The unread mail of one type, and how far its delivery has come. Handlers and readers may want mail of
+// some senders only; the mail of others keeps its place and its order.
+
+import type { Timer } from '@myelin/base'
+import { Backlog, type SenderFilter } from './backlog.ts'
+import { mailBatchBytesMax, mailPassedAtOnceMax, mailReturnsMax } from './limits.ts'
+import { type InboxMail, type Mail, type MailStore, mailPriorities } from './ports.ts'
+
+/** A mail that was delivered and is not finished. */
+export interface Given {
+  readonly mail: InboxMail
+  readonly untilMs: number
+}
+
+export interface ShelfParts {
+  readonly store: MailStore
+  /** A search has only passed over mail so far. It has to be repeated when other work has run. */
+  searchLater(): void
+}
+
+/** Priorities are indexes of `mailPriorities` here. */
+export class Shelf {
+  readonly type: string
+  /** By cursor. */
+  readonly given = new Map<number, Given>()
+  /** Delays of mails that are delivered again. */
+  readonly pauses = new Map<number, Timer>()
+  readonly #parts: ShelfParts
+  /** By priority: mail after this position has not been looked at yet. */
+  readonly #positions: number[] = mailPriorities.map(() => 0)
+  /** By priority: mail before the position that is still to be delivered. */
+  readonly #backlogs: Backlog[] = mailPriorities.map(() => new Backlog())
+
+  constructor(type: string, parts: ShelfParts) {
+    this.type = type
+    this.#parts = parts
+  }
+
+  /** Returns the oldest mail of the wanted senders. It stays until `remove` is called. */
+  peek(priority: number, wants: SenderFilter | undefined): InboxMail | undefined {
+    const earlier = this.#peekBacklog(priority, wants)
+    if (earlier !== undefined) return earlier
+    const [next] = this.#read(priority, 1)
+    if (next === undefined || wants === undefined || wants(next.from)) return next
+    for (const mail of this.#read(priority, mailPassedAtOnceMax)) {
+      if (wants(mail.from)) return mail
+      this.#backlog(priority).add(mail)
+      this.#positions[priority] = mail.cursor
+    }
+    this.#parts.searchLater()
+    return undefined
+  }
+
+  /** Removes the mail that `peek` has just returned. */
+  remove(priority: number, mail: InboxMail): void {
+    if (!this.#backlog(priority).shift(mail)) this.#positions[priority] = mail.cursor
+  }
+
+  /** Removes and returns the oldest mails of the wanted senders. */
+  take(
+    priority: number,
+    messagesMax: number,
+    wants: SenderFilter | undefined,
+  ): readonly InboxMail[] {
+    const earlier = this.#peekBacklog(priority, wants)
+    if (earlier !== undefined) {
+      this.remove(priority, earlier)
+      return [earlier]
+    }
+    // If too many mails wait for another attempt, nothing new is delivered.
+    if (this.pauses.size >= mailReturnsMax) return []
+    const mails = this.#read(priority, messagesMax)
+    const last = mails.at(-1)
+    if (last === undefined) return mails
+    this.#positions[priority] = last.cursor
+    if (wants === undefined) return mails
+    const wanted: InboxMail[] = []
+    for (const mail of mails)
+      if (wants(mail.from)) wanted.push(mail)
+      else this.#backlog(priority).add(mail)
+    if (wanted.length === 0) this.#parts.searchLater()
+    return wanted
+  }
+
+  /** Takes back a mail that has to be delivered again. */
+  putBack(mail: Pick<InboxMail, 'from' | 'cursor' | 'priority'>): void {
+    this.#backlog(mailPriorities.indexOf(mail.priority)).add(mail)
+  }
+
+  #backlog(priority: number): Backlog {
+    return this.#backlogs[priority] as Backlog
+  }
+
+  #peekBacklog(priority: number, wants: SenderFilter | undefined): InboxMail | undefined {
+    const backlog = this.#backlog(priority)
+    for (let first = backlog.first(wants); first !== undefined; first = backlog.first(wants)) {
+      const mail = unreadAt(this.#parts.store, first.cursor)
+      if (mail !== undefined) return mail
+      // It was ended by its cursor in the meantime.
+      backlog.shift(first)
+    }
+    return undefined
+  }
+
+  #read(priority: number, messagesMax: number): readonly InboxMail[] {
+    const { type, given } = this
+    const bounds = { messagesMax, bytesMax: mailBatchBytesMax }
+    const place = { type, priority: mailPriorities[priority] as Mail['priority'] }
+    for (;;) {
+      const after = this.#positions[priority] as number
+      const mails = this.#parts.store.unread({ ...place, after }, bounds)
+      const last = mails.at(-1)
+      if (last === undefined || given.size === 0) return mails
+      // Mails that were delivered before the store failed are skipped.
+      const free = mails.filter(({ cursor }) => !given.has(cursor))
+      if (free.length > 0) return free
+      this.#positions[priority] = last.cursor
+    }
+  }
+}
+
+/** Returns undefined if there is no unread mail with this cursor. */
+export function unreadAt(store: MailStore, cursor: number): InboxMail | undefined {
+  const [mail] = store.history(cursor - 1, { messagesMax: 1, bytesMax: 0 })
+  return mail?.cursor === cursor && !mail.isRead ? mail : undefined
+}
