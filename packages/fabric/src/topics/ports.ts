@@ -17,6 +17,8 @@ export interface PublishOptions extends DeliveryOptions {
    * `FABRIC_NO_SUBSCRIBER`; `ignore` resolves.
    */
   readonly ifUnheard?: 'fail' | 'ignore' | undefined
+  /** Only the subscribers for which this returns true. The others are not counted. */
+  readonly to?: ((subscriber: AgentId) => boolean) | undefined
 }
 
 /** The result of a publication. */

@@ -63,7 +63,7 @@ export class Publisher {
     const letter = { type, about: resourceOfTopic(topic), frame, options }
     const waits: Promise<void>[] = []
     const failed: { agent: AgentId; reason: string }[] = []
-    const subscribers = this.#table.of(topic)
+    const subscribers = among(this.#table.of(topic), options.to)
     for (const subscriber of subscribers) {
       const { agent } = subscriber
       const failure = (error: unknown) => void failed.push({ agent, reason: describeError(error) })
@@ -162,6 +162,10 @@ function post(link: Link, { type, about, frame, options }: Letter): boolean {
   if (link.gate.hears(type, about) !== 'allowed')
     throw new FabricError('FABRIC_FORBIDDEN', `its roles do not let it receive ${about}`)
   return link.session.post(publicationTypeName, frame, options)
+}
+
+function among(all: ReturnType<TopicTable<Subscriber>['of']>, to: PublishOptions['to']) {
+  return to === undefined ? all : new Set([...all].filter(({ agent }) => to(agent)))
 }
 
 function unheard(topic: string, reason: string | undefined): FabricError {
