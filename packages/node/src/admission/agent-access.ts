@@ -236,8 +236,8 @@ export class AgentAccess {
     const { trust } = this.#parts.home
     const source = trust.get(agent)?.source
     if (change === 'removed') void this.shutOut(agent).catch(() => {})
-    // An operator who adds an agent wants it in. A pass that the agent shows itself does not count as such a wish.
-    else if (source !== undefined && source !== 'mesh') {
+    // An operator who adds an agent wants it in. A pass or a token does not count as such a wish.
+    else if (source === 'manual' || source === 'configuration') {
       void this.letIn(agent)
       if (source === 'manual') this.judge.forgetExpired(agent)
     }
