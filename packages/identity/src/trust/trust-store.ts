@@ -181,9 +181,11 @@ function parseEntries(value: unknown): TrustEntry[] {
   if (!Array.isArray(value)) throw damaged('it is not a JSON list')
   if (value.length > trustedAgentsMax)
     throw damaged(`it contains more than ${trustedAgentsMax} agents`)
-  return value.map((entry, index) => {
+  return value.flatMap((entry, index) => {
+    // Trust by a mesh pass lasts only while the pass is seen, so a stored entry counts for nothing.
+    if (entry?.source === 'mesh') return []
     if (!isTrustEntry(entry)) throw damaged(`entry ${index} is malformed`)
-    return entry
+    return [entry]
   })
 }
 
