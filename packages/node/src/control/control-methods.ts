@@ -214,11 +214,11 @@ async function enrol(
 }
 
 async function join(
-  { token, roles = ['member'], timeoutMs }: ControlMethods['join']['params'],
+  { token, roles, timeoutMs }: ControlMethods['join']['params'],
   parts: CallParts,
 ): Promise<ControlPeer> {
   const { agent, keeper } = parts
-  requireRoles(agent, roles)
+  requireRoles(agent, roles ?? [])
   const decoded = decodeJoinToken(token)
   if (!decoded.ok)
     throw parameterFault(`the join token cannot be read (${decoded.fault}); copy all of it`)
