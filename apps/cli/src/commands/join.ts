@@ -22,7 +22,8 @@ export const join = defineCommand({
       short: 'r',
       value: 'ROLE',
       repeats: true,
-      describes: 'Role of the inviting agent here, which says what it may do (default member).',
+      describes:
+        'Role of the inviting agent here, which says what it may do (default: the role that it has, or member).',
     },
     ...timeoutOption,
     ...agentOptions,

@@ -1,9 +1,17 @@
 // How an agent enters a swarm: with a token that one of its members has issued.
 
+import { isDeepStrictEqual } from 'node:util'
 import { type Clock, MyelinError, type Random } from '@myelin/base'
 import type { Fabric } from '@myelin/fabric'
-import { type AgentId, decodeJoinToken, type JoinTokenFault } from '@myelin/identity'
+import {
+  type AgentId,
+  decodeJoinToken,
+  type JoinTokenFault,
+  type TrustEntry,
+} from '@myelin/identity'
 import { splitPeer } from '@myelin/transport'
+import type { AgentAccess } from '../admission/agent-access.ts'
+import { blockOf } from '../admission/peer-facts.ts'
 import { NodeError } from '../errors.ts'
 import type { Home } from '../home/home.ts'
 import type { PeerMemory } from '../home/peer-memory.ts'
@@ -20,8 +28,11 @@ export interface JoinTokenOptions {
 }
 
 export interface JoinOptions {
-  /** What the issuer, and the agents that it introduces, may do here; `member` by default. */
-  readonly roles?: readonly string[]
+  /**
+   * What the issuer, and the agents that it introduces, may do here. By default an issuer that is
+   * trusted already keeps its roles, and any other is a `member`.
+   */
+  readonly roles?: readonly string[] | undefined
   readonly signal?: AbortSignal | undefined
 }
 
@@ -29,6 +40,7 @@ export interface JoiningParts {
   readonly fabric: Fabric
   readonly home: Home
   readonly memory: PeerMemory
+  readonly access: Pick<AgentAccess, 'guard' | 'refresh'>
   readonly clock: Clock
   readonly random: Random
 }
@@ -56,41 +68,84 @@ export function issueJoinToken(
   })
 }
 
-/** Throws `NODE_JOIN` for a token that cannot be used. If joining fails, the issuer is not trusted. */
+/**
+ * Throws `NODE_JOIN` for a token that cannot be used, or whose issuer was removed. If joining fails,
+ * the issuer has the trust that it had before.
+ */
 export async function join(
-  { fabric, home, memory, clock }: JoiningParts,
+  parts: JoiningParts,
   text: string,
-  { roles = ['member'], signal }: JoinOptions = {},
+  { roles, signal }: JoinOptions = {},
 ): Promise<AgentId> {
+  const { fabric, home, memory, access, clock } = parts
   const decoded = decodeJoinToken(text.trim())
   if (!decoded.ok) {
     const message = `the join token cannot be read (${decoded.fault}); ${tokenMends[decoded.fault]}`
     throw new NodeError('NODE_JOIN', message, { kind: 'usage' })
   }
-  const { issuer, staticKey, expiresMs, secret, addresses, isSwarm } = decoded.value
+  const { issuer, staticKey, expiresMs, secret, addresses, isSwarm = false } = decoded.value
   if (clock.wallMs() >= expiresMs) {
     throw new NodeError('NODE_JOIN', 'the join token has expired; ask for a new one', {
       kind: 'usage',
     })
   }
+  // Another process may have removed the issuer a moment ago.
+  home.trust.refresh()
+  access.refresh()
+  requireNotRemoved(parts, issuer)
   const before = home.trust.get(issuer)
-  const named = before?.name === undefined ? {} : { name: before.name }
-  const swarm = isSwarm || before?.swarm === 'host' ? ({ swarm: 'host' } as const) : {}
-  const addedMs = clock.wallMs()
-  await home.trust.add({ agent: issuer, ...named, roles, source: 'token', addedMs, ...swarm })
-  fabric.learn({ agent: issuer, addresses, staticKey })
-  const wasConnected = fabric.isConnected(issuer)
+  const entry = entryAfter(before, { issuer, roles, isSwarm, nowMs: clock.wallMs() })
+  if (entry !== before) await home.trust.add(entry)
   try {
+    fabric.learn({ agent: issuer, addresses, staticKey })
+    const wasConnected = fabric.isConnected(issuer)
     await fabric.connect(issuer, { token: secret, signal })
     // An agent that is connected already shows the token too: it is good for one use, and this is it.
     if (wasConnected) await spend(fabric, issuer, secret, signal)
+    requireNotRemoved(parts, issuer)
   } catch (error) {
-    if (before === undefined) await home.trust.lapse(issuer)
-    else await home.trust.add(before)
+    if (entry !== before) await restore(parts, entry, before)
     throw error
   }
   await memory.remember(fabric.known(issuer) ?? { agent: issuer, addresses }, { isJoined: true })
   return issuer
+}
+
+function requireNotRemoved({ access }: JoiningParts, issuer: AgentId): void {
+  if (blockOf(access.guard, issuer) !== 'removed') return
+  const mend = `to let it in again, run: myelin trust add ${issuer}`
+  throw new NodeError('NODE_JOIN', `the token is of an agent that was removed; ${mend}`, {
+    kind: 'usage',
+  })
+}
+
+/** A token takes nothing from what the operator has decided. Returns `before` if nothing changes. */
+function entryAfter(
+  before: TrustEntry | undefined,
+  joined: Pick<JoinOptions, 'roles'> & { issuer: AgentId; isSwarm: boolean; nowMs: number },
+): TrustEntry {
+  const { issuer: agent, roles = before?.roles ?? ['member'], isSwarm, nowMs: addedMs } = joined
+  const swarm = isSwarm ? ({ swarm: 'host' } as const) : {}
+  // Trust by a pass or an introduction ends with its reason, and that by a token does not.
+  if (before === undefined || before.source === 'mesh' || before.introducedBy !== undefined)
+    return { agent, roles, source: 'token', addedMs, ...swarm }
+  const isSame = roles === before.roles && (!isSwarm || before.swarm === 'host')
+  return isSame ? before : { ...before, roles, ...swarm }
+}
+
+/** Takes back the entry of a join that failed, unless the operator has changed it in the meantime. */
+async function restore(
+  { home: { trust }, access }: JoiningParts,
+  entry: TrustEntry,
+  before: TrustEntry | undefined,
+): Promise<void> {
+  const { agent } = entry
+  if (!isDeepStrictEqual(trust.get(agent), entry)) return
+  const isRemoved = blockOf(access.guard, agent) === 'removed'
+  if (before !== undefined && before.source !== 'mesh' && !isRemoved) return await trust.add(before)
+  await trust.lapse(agent)
+  // Trust by a pass is never stored.
+  if (before?.source === 'mesh' && !isRemoved) trust.lend({ ...before, source: 'mesh' })
 }
 
 /** A refused token takes nothing from an agent that has joined already; the end of its session does. */

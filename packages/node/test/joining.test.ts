@@ -1,0 +1,74 @@
+import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { listening } from './door-world.ts'
+
+function temporaryHome() {
+  const path = mkdtempSync(join(tmpdir(), 'myelin-'))
+  return { path, [Symbol.dispose]: () => rmSync(path, { recursive: true }) }
+}
+
+test('the token of a removed agent does not let it in again, also after a restart', async () => {
+  using home = temporaryHome()
+  await using bob = await listening('bob')
+  {
+    await using host = await listening('host', home.path)
+    await host.join(await bob.invite())
+    await host.trust.remove(bob.id)
+    await assert.rejects(host.join(await bob.invite()), { code: 'NODE_JOIN' })
+  }
+  await using host = await listening('host', home.path)
+  const token = await bob.invite()
+  await assert.rejects(host.join(token, { roles: ['member'] }), /myelin trust add/)
+  await host.trust.add({ agent: bob.id, roles: ['member'], source: 'manual', addedMs: 1 })
+  assert.equal(await host.join(token), bob.id)
+})
+
+test('an agent that is removed while its token is used stays out', async () => {
+  for (const isJoinFirst of [true, false]) {
+    using home = temporaryHome()
+    await using bob = await listening('bob')
+    await using host = await listening('host', home.path)
+    await host.trust.add({ agent: bob.id, roles: ['observer'], source: 'manual', addedMs: 1 })
+    const token = await bob.invite()
+    const steps = [() => host.join(token, { roles: ['member'] }), () => host.trust.remove(bob.id)]
+    await Promise.allSettled((isJoinFirst ? steps : steps.toReversed()).map((step) => step()))
+    assert.equal(host.trust.get(bob.id), undefined)
+    assert.equal(host.security.access.judge.of(bob.id).isAdmitted, false)
+  }
+})
+
+test('an issuer that is trusted already keeps its roles and its name', async () => {
+  await using bob = await listening('bob')
+  await using host = await listening('host')
+  const entry = {
+    agent: bob.id,
+    name: 'b',
+    roles: ['worker'],
+    source: 'manual',
+    addedMs: 1,
+  } as const
+  await host.trust.add(entry)
+  await host.join(await bob.invite())
+  assert.deepEqual(host.trust.get(bob.id), entry)
+})
+
+test('a failed join stores no trust by a pass, and a home that has stored some opens', async () => {
+  using home = temporaryHome()
+  const bob = await listening('bob')
+  const token = await bob.invite()
+  await bob.close()
+  const lent = { agent: bob.id, roles: ['member'], source: 'mesh', addedMs: 1 } as const
+  {
+    await using host = await listening('host', home.path)
+    host.trust.lend(lent)
+    await assert.rejects(host.join(token))
+    assert.deepEqual(host.trust.get(bob.id), lent)
+    await host.trust.add(lent)
+  }
+  await using host = await listening('host', home.path)
+  assert.equal(host.trust.get(bob.id), undefined)
+  await host.trust.add({ ...lent, source: 'manual' })
+})
