@@ -113,6 +113,7 @@ export {
   serveControl,
 } from './control/control-server.ts'
 export { knownName } from './control/known-name.ts'
+export { givenName } from './control/peer-names.ts'
 export { type Daemon, type DaemonOptions, startDaemon } from './daemon/daemon.ts'
 export { type FirewallFormat, type FirewallOptions, firewallRules } from './daemon/firewall.ts'
 export { keepHeapRoomy } from './daemon/heap-room.ts'
