@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parseAgentId } from '@myelin/identity'
-import { narrowRights, sharedRights } from '../src/door/door-rights.ts'
+import { DoorRights } from '../src/door/door-rights.ts'
 import { Inflow } from '../src/door/inflow.ts'
 
 test('frames without credit wait in their order, and go when credit returns', async () => {
@@ -34,17 +34,15 @@ test('what waits for a program that leaves counts as unhandled', async () => {
 })
 
 test('rights only become narrower', () => {
-  const [alice, bob] = ['alice', 'bob'].map((name) => ids[name as keyof typeof ids])
-  const find = (name: string) => ids[name as keyof typeof ids]
-  const first = narrowRights(sharedRights, { types: ['task-*', 'note'] }, find)
-  const second = narrowRights(first, { types: ['task-one', 'data'], peers: ['alice'] }, find)
-  const allowed = ['task-one', 'task-two', 'note', 'data'].filter(second.allowsType)
+  const { alice, bob } = ids
+  const rights = new DoorRights('owner')
+  rights.narrow(['task-*', 'note'], undefined)
+  rights.narrow(['task-one', 'data'], [alice])
+  rights.narrow(undefined, [alice, bob])
+  const allowed = ['task-one', 'task-two', 'note', 'data'].filter((type) => rights.allowsType(type))
   assert.deepEqual(allowed, ['task-one'])
-  assert.deepEqual(
-    [alice, bob].map((one) => second.allowsPeer(one as never)),
-    [true, false],
-  )
-  assert.deepEqual([first.isNarrowed, second.isOwner], [true, false])
+  assert.deepEqual([alice, bob].map(rights.allowsPeer), [true, false])
+  assert.deepEqual([rights.isNarrowed, rights.isOwner], [true, false])
 })
 
 const ids = {

@@ -1,12 +1,17 @@
-// Operations that need no speed: their parameters and results are JSON, as at the control socket,
-// of which these are the ones that concern a program.
+// The calls of a narrowed agent: operations that need no speed. Their parameters and results are JSON,
+// as at the control socket, of which these are the ones that concern a program.
 
+import { jsonDepthMax, parseBoundedJson, utf8Decode } from '@myelin/base'
+import { decodeJoinToken } from '@myelin/identity'
+import type { NodeAgent } from '../agent/node-agent.ts'
 import type { Control } from '../control/control-client.ts'
 import type { ControlMethod, ControlMethods } from '../control/control-protocol.ts'
+import { PeerNames } from '../control/peer-names.ts'
 import { forbidden, misuse } from './door-faults.ts'
-import type { DoorFrame } from './door-frame.ts'
 import type { DoorRights } from './door-rights.ts'
-import { type Answer, json } from './outgoing.ts'
+import { doorCallBytesMax } from './limits.ts'
+
+type Params = Readonly<Record<string, unknown>>
 
 /** Who may call a method: every program, those without narrowed rights, or the owner of the agent. */
 type Caller = 'any' | 'whole' | 'owner'
@@ -37,26 +42,51 @@ export const doorCalls: Readonly<Partial<Record<ControlMethod, Caller>>> = {
   metrics: 'owner',
 }
 
-export async function call(
-  { type, payload }: DoorFrame,
-  { control, rights, signal }: { control: Control; rights: DoorRights; signal: AbortSignal },
-): Promise<Answer> {
-  const method = Object.hasOwn(doorCalls, type) ? (type as ControlMethod) : undefined
-  if (method === undefined)
-    throw misuse(`there is no call "${type}"; use one of ${Object.keys(doorCalls).join(', ')}`)
-  const caller = doorCalls[method]
-  if ((caller === 'whole' && rights.isNarrowed) || (caller === 'owner' && !rights.isOwner))
-    throw forbidden(`call "${method}"`)
-  const params = payload.length === 0 ? {} : parse(payload)
-  return json(
-    await control.call(method, params as ControlMethods[typeof method]['params'], { signal }),
-  )
+/** The roles that a program at a shared agent may give an issuer: the usual one, or less. */
+const sharedRoles: readonly unknown[] = ['member', 'coordinator', 'worker', 'observer']
+
+/** Makes a call for a program, and returns the result as JSON. */
+export async function callFor(
+  { agent, control, rights }: { agent: NodeAgent; control: Control; rights: DoorRights },
+  asked: { readonly method: string; readonly params: Uint8Array; readonly signal: AbortSignal },
+): Promise<string> {
+  if (!Object.hasOwn(doorCalls, asked.method)) {
+    const known = Object.keys(doorCalls).join(', ')
+    throw misuse(`there is no call "${asked.method}"; use one of ${known}`)
+  }
+  const method = asked.method as ControlMethod
+  requireCaller(method, rights)
+  const given = parse(asked.params)
+  const params = method === 'join' && !rights.isOwner ? sharedJoin(agent, given) : given
+  const typed = params as ControlMethods[typeof method]['params']
+  const result = await control.call(method, typed, { signal: asked.signal })
+  // The program may have lost the right while it waited.
+  requireCaller(method, rights)
+  return JSON.stringify(method === 'status' ? result : new PeerNames(agent).within(result))
 }
 
-function parse(payload: Buffer): object {
-  try {
-    const value: unknown = JSON.parse(payload.toString())
-    if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value
-  } catch {}
-  throw misuse('the parameters of a call must be a JSON object')
+function requireCaller(method: ControlMethod, { isNarrowed, isOwner }: DoorRights): void {
+  const caller = doorCalls[method]
+  const isAllowed = caller === 'any' || (caller === 'whole' ? !isNarrowed : isOwner)
+  if (!isAllowed) throw forbidden(`call "${method}"`)
+}
+
+/** Only the owner decides on the roles of a known peer, or gives roles beyond the usual ones. */
+function sharedJoin(agent: NodeAgent, { roles, ...rest }: Params): Params {
+  if (roles === undefined) return rest
+  if (Array.isArray(roles) && !roles.every((role) => sharedRoles.includes(role)))
+    throw forbidden(`give other roles than ${sharedRoles.join(', ')}`)
+  const token = typeof rest.token === 'string' ? decodeJoinToken(rest.token.trim()) : undefined
+  const isStranger = token?.ok === true && agent.trust.get(token.value.issuer) === undefined
+  return isStranger ? { ...rest, roles } : rest
+}
+
+function parse(payload: Uint8Array): Params {
+  if (payload.length === 0) return {}
+  if (payload.length > doorCallBytesMax)
+    throw misuse(`the parameters of a call can have at most ${doorCallBytesMax} bytes`)
+  const parsed = parseBoundedJson(utf8Decode(payload) ?? '')
+  const value = parsed.ok ? parsed.value : undefined
+  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Params
+  throw misuse(`the parameters of a call must be a JSON object, at most ${jsonDepthMax} deep`)
 }

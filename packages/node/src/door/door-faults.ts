@@ -1,8 +1,9 @@
 // The errors of the door, as programs and this agent see them.
 
-import { MyelinError } from '@myelin/base'
+import { MyelinError, parseBoundedJson, utf8Decode } from '@myelin/base'
 import { FabricError, Refusal } from '@myelin/fabric'
 import { NodeError } from '../errors.ts'
+import { doorCallBytesMax } from './limits.ts'
 
 /** What a program reads about an error: the payload of a `fail` frame. */
 export interface DoorFault {
@@ -47,10 +48,9 @@ export function failureOf(payload: Uint8Array): Error {
 
 /** Reads the payload of a `fail` frame. It comes from a program, so it may be anything. */
 export function readFault(payload: Uint8Array): DoorFault {
-  let value: unknown
-  try {
-    value = JSON.parse(Buffer.from(payload.buffer, payload.byteOffset, payload.length).toString())
-  } catch {}
+  const written = payload.length > doorCallBytesMax ? undefined : utf8Decode(payload)
+  const parsed = parseBoundedJson(written ?? '')
+  const value = parsed.ok ? parsed.value : undefined
   const { code, message, kind } = (value ?? {}) as Partial<Record<keyof DoorFault, unknown>>
   const text = (one: unknown, other: string) =>
     typeof one === 'string' ? one.slice(0, messageLengthMax) : other

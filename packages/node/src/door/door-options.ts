@@ -1,5 +1,6 @@
 // The options of frames: JSON objects, mostly absent. Checked strictly, like all parameters. Pure.
 
+import { parseBoundedJson } from '@myelin/base'
 import {
   type MailSendOptions,
   mailPathNames,
@@ -69,10 +70,8 @@ export function readOptions<Name extends keyof DoorOptions>(
   written: string,
 ): DoorOptions[Name] & { readonly credit: number } {
   if (written === '') return { credit: doorCreditBytes } as DoorOptions[Name] & { credit: number }
-  let value: unknown
-  try {
-    value = JSON.parse(written)
-  } catch {}
+  const parsed = parseBoundedJson(written)
+  const value = parsed.ok ? parsed.value : undefined
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     throw misuse(`the options of ${name} must be a JSON object`)
   const schema: Readonly<Record<string, Check<unknown>>> = schemas[name]

@@ -1,43 +1,35 @@
 // One program at the door of an agent: its frames, and what it has opened. docs/door.md specifies the
 // protocol. A frame that breaks it ends the connection; a wrong parameter fails one call.
 
-import { describeError, type Logger } from '@myelin/base'
-import { type AgentId, readAgentId } from '@myelin/identity'
+import { describeError, type Logger, MyelinError } from '@myelin/base'
 import type { ByteStream } from '@myelin/transport'
-import type { NodeAgent } from '../agent/node-agent.ts'
-import type { Control } from '../control/control-client.ts'
-import { targetOf } from '../control/control-targets.ts'
-import { call } from './door-calls.ts'
 import { describeFault, misuse } from './door-faults.ts'
 import { agentNumberMin, type DoorFrame, FrameReader, op } from './door-frame.ts'
 import { readOptions } from './door-options.ts'
 import { DoorOutput } from './door-output.ts'
-import { type DoorRights, narrowRights } from './door-rights.ts'
 import { accept, openStream } from './door-streams.ts'
 import { hear, inbox, listen, subscribe } from './incoming.ts'
 import {
   doorEntriesMax,
   doorFrameBytesMax,
+  doorNameCharactersMax,
   doorUnreadBytesMax,
   doorVersion,
   doorWindowBytes,
 } from './limits.ts'
-import { type Answer, json, publish, request, send, Targets } from './outgoing.ts'
+import type { NarrowedAgent } from './narrowed-agent.ts'
+import { type Answer, call, json, publish, request, send } from './outgoing.ts'
 import { Posts } from './posts.ts'
 import type { Entry, ProgramParts } from './program-parts.ts'
 import { Questions } from './questions.ts'
-import type { SharedTypes } from './shared-types.ts'
 
 export interface DoorProgramParts {
-  readonly agent: NodeAgent
-  readonly control: Control
-  readonly shared: SharedTypes
-  readonly rights: DoorRights
+  readonly agent: NarrowedAgent
   readonly logger: Logger
   onClosed(): void
 }
 
-type Parts = ProgramParts & { readonly targets: Targets; readonly posts: Posts }
+type Parts = ProgramParts & { readonly posts: Posts }
 
 /** Operations that the program starts. They use up its window until they are done. */
 const operations: Readonly<Record<number, (frame: DoorFrame, parts: Parts) => unknown>> = {
@@ -96,12 +88,17 @@ export class DoorProgram {
       if (fault !== undefined) throw misuse(`a frame is invalid: ${fault}`)
       this.#parts?.posts.flush()
     } catch (error) {
-      this.#given.logger.log('warn', 'door-program-refused', { reason: describeError(error) })
-      this.#fail(0, error)
-      this.close()
+      this.#refuse(error)
     }
     // A program that does not read its answers asks no further questions.
     if (this.#output.unreadBytes > doorUnreadBytesMax) this.#stream.pause()
+  }
+
+  /** Ends the connection with a reason. */
+  readonly #refuse = (error: unknown): void => {
+    this.#given.logger.log('warn', 'door-program-refused', { reason: describeError(error) })
+    this.#fail(0, error)
+    this.close()
   }
 
   readonly #take = (frame: DoorFrame): void => {
@@ -139,16 +136,18 @@ export class DoorProgram {
       return
     }
     parts.posts.flush()
-    run(frame, parts).then(
-      (answer) => {
-        this.#done(bytes)
-        if (id !== 0) this.#output.write({ op: op.answer, id, ...answer })
-      },
-      (error) => {
-        this.#done(bytes)
-        this.#fail(id, error, frame)
-      },
-    )
+    run(frame, parts)
+      .then(
+        (answer) => {
+          this.#done(bytes)
+          if (id !== 0) this.#output.write({ op: op.answer, id, ...answer })
+        },
+        (error) => {
+          this.#done(bytes)
+          this.#fail(id, error, frame)
+        },
+      )
+      .catch(this.#refuse)
   }
 
   /** Returns the window a part at a time, so that it costs few frames. */
@@ -161,24 +160,41 @@ export class DoorProgram {
   }
 
   #hello({ id, options }: DoorFrame): void {
-    const { agent, control, shared } = this.#given
+    const { agent } = this.#given
     const { version, types, peers } = readOptions('hello', options)
     if (version !== doorVersion)
       throw misuse(`the agent speaks version ${doorVersion} of the protocol, not ${version}`)
-    const before = this.#parts?.rights ?? this.#given.rights
-    const rights = narrowRights(before, { types, peers }, (peer) => namedPeer(agent, peer))
-    const targets = new Targets({ agent, rights })
-    this.#parts = {
+    // What the program has sent before leaves under the rights that it had then.
+    this.#parts?.posts.flush()
+    this.#parts ??= this.#makeParts()
+    if (types !== undefined || peers !== undefined) {
+      agent.narrow({ types, peers })
+      this.#review()
+    }
+    const { id: agentId, name, addresses } = agent.self
+    const limits = { windowBytes: doorWindowBytes, frameBytesMax: doorFrameBytesMax }
+    const greeting = { version: doorVersion, agent: agentId, name, addresses, ...limits }
+    this.#output.write({ op: op.answer, id, peer: agentId, ...json(greeting) })
+  }
+
+  /** Ends the channels and streams to which the program has lost the right. */
+  #review(): void {
+    for (const [id, entry] of this.#entries) {
+      try {
+        entry.review()
+      } catch (error) {
+        this.#finish(id, error)
+      }
+    }
+  }
+
+  #makeParts(): Parts {
+    const { agent } = this.#given
+    return {
       agent,
-      control,
-      shared,
       questions: this.#questions,
-      rights,
-      targets,
       posts: new Posts({
         agent,
-        rights,
-        targets,
         done: (bytes) => this.#done(bytes),
         failed: (error, about) => this.#fail(0, error, about),
       }),
@@ -188,10 +204,6 @@ export class DoorProgram {
       forget: (number) => void this.#entries.delete(number),
       finish: this.#finish,
     }
-    const { id: agentId, name, addresses } = agent
-    const limits = { windowBytes: doorWindowBytes, frameBytesMax: doorFrameBytesMax }
-    const greeting = { version: doorVersion, agent: agentId, name, addresses, ...limits }
-    this.#output.write({ op: op.answer, id, peer: agentId, ...json(greeting) })
   }
 
   readonly #write: ProgramParts['write'] = (parts) => this.#output.write(parts)
@@ -216,7 +228,10 @@ export class DoorProgram {
 
   /** Without a number, the names tell the program which of its messages failed. */
   #fail(id: number, error: unknown, { peer, type }: Partial<DoorFrame> = {}): void {
-    const names = id === 0 && peer !== undefined && type !== undefined ? { peer, type } : {}
+    if (!(error instanceof MyelinError) && !this.#gone.signal.aborted)
+      this.#given.logger.log('warn', 'door-operation-failed', { reason: describeError(error) })
+    const isNamed = id === 0 && peer !== undefined && type !== undefined
+    const names = isNamed ? { peer: shortened(peer), type: shortened(type) } : {}
     this.#output.write({ op: op.fail, id, ...names, ...json(describeFault(error)) })
   }
 
@@ -230,8 +245,7 @@ export class DoorProgram {
   }
 }
 
-/** An agent that rights name. By its id, it need not be known yet. */
-export function namedPeer(agent: NodeAgent, written: string): AgentId {
-  const read = readAgentId(written)
-  return read?.ok === true ? read.value : targetOf(agent, written)
+/** Bytes that are not UTF-8 grow when they are read as text, and may not fit a frame again. */
+function shortened(name: string): string {
+  return name.slice(0, doorNameCharactersMax)
 }

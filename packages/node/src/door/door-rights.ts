@@ -2,15 +2,8 @@
 // Rights can only be narrowed. Pure.
 
 import type { AgentId } from '@myelin/identity'
-
-export interface DoorRights {
-  /** Whether the program owns the agent, so that it may also invite others. */
-  readonly isOwner: boolean
-  allowsType(type: string): boolean
-  allowsPeer(peer: AgentId): boolean
-  /** Whether some types or peers are shut out, and with them what concerns the whole agent. */
-  readonly isNarrowed: boolean
-}
+import { misuse } from './door-faults.ts'
+import { doorLimitsMax } from './limits.ts'
 
 /** What a program is limited to. What is left out is not limited. */
 export interface DoorLimits {
@@ -20,29 +13,46 @@ export interface DoorLimits {
   readonly peers?: readonly string[] | undefined
 }
 
-export const ownerRights: DoorRights = {
-  isOwner: true,
-  isNarrowed: false,
-  allowsType: () => true,
-  allowsPeer: () => true,
-}
+export class DoorRights {
+  readonly #hasStartedAgent: boolean
+  /** A type has to fit a pattern of each list. */
+  readonly #types: (readonly string[])[] = []
+  #peers: ReadonlySet<AgentId> | undefined
 
-export const sharedRights: DoorRights = { ...ownerRights, isOwner: false }
+  constructor(standing: 'owner' | 'shared') {
+    this.#hasStartedAgent = standing === 'owner'
+  }
 
-/** `find` returns the agent that a text names. */
-export function narrowRights(
-  rights: DoorRights,
-  { types, peers }: DoorLimits,
-  find: (peer: string) => AgentId,
-): DoorRights {
-  if (types === undefined && peers === undefined) return rights
-  const named = peers && new Set(peers.map(find))
-  return {
-    isOwner: false,
-    isNarrowed: true,
-    allowsType: (type) =>
-      rights.allowsType(type) && (types?.some((pattern) => fits(type, pattern)) ?? true),
-    allowsPeer: (peer) => rights.allowsPeer(peer) && (named?.has(peer) ?? true),
+  /** Whether the program owns the agent, so that it may also change the trust store. */
+  get isOwner(): boolean {
+    return this.#hasStartedAgent && !this.isNarrowed
+  }
+
+  /** Whether some types or peers are shut out, and with them what concerns the whole agent. */
+  get isNarrowed(): boolean {
+    return this.limitsPeers || this.#types.length > 0
+  }
+
+  get limitsPeers(): boolean {
+    return this.#peers !== undefined
+  }
+
+  allowsType(type: string): boolean {
+    for (const patterns of this.#types)
+      if (!patterns.some((pattern) => fits(type, pattern))) return false
+    return true
+  }
+
+  readonly allowsPeer = (peer: AgentId): boolean => this.#peers?.has(peer) ?? true
+
+  /** Adds limits to those that hold already. */
+  narrow(types: readonly string[] | undefined, peers: readonly AgentId[] | undefined): void {
+    if (types !== undefined) {
+      if (this.#types.length >= doorLimitsMax)
+        throw misuse(`the types of a program can be limited at most ${doorLimitsMax} times`)
+      this.#types.push(types)
+    }
+    if (peers !== undefined) this.#peers = new Set(peers.filter(this.allowsPeer))
   }
 }
 

@@ -1,75 +1,85 @@
 // Streams between a program and a peer. Both directions have a window of their own, so a slow reader
 // holds up nobody else.
 
-import type { AgentId } from '@myelin/identity'
 import type { SessionStream } from '@myelin/session'
-import { registerBytes } from '../control/byte-types.ts'
-import { forbidden, misuse } from './door-faults.ts'
+import { misuse } from './door-faults.ts'
 import { type DoorFrame, headBytes, op } from './door-frame.ts'
 import { readOptions } from './door-options.ts'
+import { openChannel } from './incoming.ts'
 import { Inflow } from './inflow.ts'
 import { doorCreditBytes } from './limits.ts'
-import type { Targets } from './outgoing.ts'
+import type { PermittedStream } from './narrowed-agent.ts'
 import type { ProgramParts } from './program-parts.ts'
 
 /** Opens a stream to a peer under the number of the frame. */
 export async function openStream(
   { id, peer, type }: DoorFrame,
-  parts: ProgramParts & { readonly targets: Targets },
+  parts: ProgramParts,
 ): Promise<void> {
-  const { agent, rights, targets } = parts
-  if (!rights.allowsType(type)) throw forbidden(`open streams of type "${type}"`)
-  registerBytes(agent, type)
-  const stream = await agent.stream(targets.find(peer), type)
-  void carry(stream, id, parts)
+  const opened = await parts.agent.stream(peer, type)
+  void carry(opened.stream, enter(opened, id, parts), id, parts)
 }
 
 /** Gives the program the streams that peers open with a type. */
 export function accept({ id, type, options }: DoorFrame, parts: ProgramParts): void {
-  const { agent, rights, questions, write } = parts
-  if (!rights.allowsType(type)) throw forbidden(`accept streams of type "${type}"`)
+  const { agent, questions, write } = parts
   readOptions('accept', options)
-  registerBytes(agent, type)
-  const registration = agent.handleStream(type, (stream: SessionStream, from: AgentId) => {
-    if (!rights.allowsPeer(from)) {
-      stream.reset()
-      stream.stop()
-      return undefined
-    }
+  const channel = agent.handleStream(type, (opened) => {
     const number = questions.nextNumber()
-    write({ op: op.stream, id: number, number: id, peer: from, type })
-    return carry(stream, number, parts)
+    const inflow = enter(opened, number, parts)
+    write({ op: op.stream, id: number, number: id, peer: opened.peer, type })
+    return carry(opened.stream, inflow, number, parts)
   })
-  parts.open(id, { close: () => registration[Symbol.dispose]() })
+  openChannel(id, undefined, parts, channel)
 }
 
-/** Carries the bytes of a stream in both directions until both have ended. */
-async function carry(stream: SessionStream, id: number, parts: ProgramParts): Promise<void> {
-  const { write, finish, forget } = parts
+/** Gives a stream its number. If that fails, the stream is cancelled and the error thrown. */
+function enter({ stream, check }: PermittedStream, id: number, parts: ProgramParts): Inflow {
+  const { write } = parts
   const inflow = new Inflow(doorCreditBytes, write)
   const outflow = new Outflow(stream, (bytes) => write({ op: op.credit, id, number: bytes }))
   let isFinished = false
-  parts.open(id, {
-    grant: (bytes) => inflow.grant(bytes),
-    data: (payload) => outflow.take(payload),
-    end: () => {
-      isFinished = true
-      stream.finish()
-    },
-    close: () => {
-      inflow.close()
-      // What the program has finished still arrives.
-      if (!isFinished) stream.reset()
-      stream.stop()
-    },
-  })
+  const close = () => {
+    inflow.close()
+    // What the program has finished still arrives.
+    if (!isFinished) stream.reset()
+    stream.stop()
+  }
+  const end = () => {
+    isFinished = true
+    stream.finish()
+  }
+  try {
+    check()
+    parts.open(id, {
+      grant: (bytes) => inflow.grant(bytes),
+      data: (payload) => outflow.take(payload),
+      end,
+      review: check,
+      close,
+    })
+  } catch (error) {
+    close()
+    throw error
+  }
+  return inflow
+}
+
+/** Carries the bytes of the peer to the program, and waits until both directions have ended. */
+async function carry(
+  stream: SessionStream,
+  inflow: Inflow,
+  id: number,
+  { write, finish, forget }: ProgramParts,
+): Promise<void> {
   try {
     for await (const payload of stream) await inflow.deliver({ op: op.data, id, payload })
+    if (inflow.isClosed) return
     write({ op: op.end, id })
     await stream.closed()
-    forget(id)
+    if (!inflow.isClosed) forget(id)
   } catch (error) {
-    finish(id, error)
+    if (!inflow.isClosed) finish(id, error)
   }
 }
 

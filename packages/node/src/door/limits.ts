@@ -35,4 +35,16 @@ export const doorBlockBytes = 64 * kib
 /** Patterns of types or peers in the rights of a program. */
 export const doorPatternsMax = 64
 
+/** How often the types of a program can be limited. Each message is checked against all limits. */
+export const doorLimitsMax = 16
+
+/** Bytes of JSON in the parameters of a call, and in the reason of a `fail` frame. */
+export const doorCallBytesMax = mib
+
+/** Characters of a peer or type that the agent repeats in a `fail` frame. */
+export const doorNameCharactersMax = 1024
+
+/** Peers that are remembered for one program, so that their ids are not checked again. */
+export const doorTargetsMax = 1024
+
 assert(doorWindowBytes > doorCreditBytes, 'a program must be able to fill a stream')

@@ -1,21 +1,18 @@
 // Messages that the program sends without waiting for an answer. Those that arrive together and have
 // the same type and peer are sent together, which costs a fraction of as many single messages.
 
-import { forbidden } from './door-faults.ts'
 import type { DoorFrame } from './door-frame.ts'
-import type { Targets } from './outgoing.ts'
-import { payloadValue } from './payloads.ts'
-import type { ProgramParts } from './program-parts.ts'
+import type { NarrowedAgent } from './narrowed-agent.ts'
 
 interface Batch {
   readonly peer: string
   readonly type: string
-  readonly values: unknown[]
+  readonly messages: ReturnType<NarrowedAgent['batch']>
   bytes: number
 }
 
-interface PostsParts extends Pick<ProgramParts, 'agent' | 'rights'> {
-  readonly targets: Targets
+interface PostsParts {
+  readonly agent: NarrowedAgent
   /** Called when messages have been sent, or have failed, with the length of their frames. */
   done(bytes: number): void
   failed(error: unknown, about: { readonly peer: string; readonly type: string }): void
@@ -37,9 +34,8 @@ export class Posts {
       batch = undefined
     }
     try {
-      const value = payloadValue(agent, type, payload)
-      batch ??= { peer, type, values: [], bytes: 0 }
-      batch.values.push(value)
+      batch ??= { peer, type, messages: agent.batch(peer, type), bytes: 0 }
+      batch.messages.add(payload)
       batch.bytes += bytes
       this.#batch = batch
     } catch (error) {
@@ -54,18 +50,12 @@ export class Posts {
     if (batch === undefined) return
     this.#batch = undefined
     const { done, failed } = this.#parts
-    this.#send(batch).then(
+    batch.messages.send().then(
       () => done(batch.bytes),
       (error) => {
         done(batch.bytes)
         failed(error, batch)
       },
     )
-  }
-
-  async #send({ peer, type, values }: Batch): Promise<void> {
-    const { agent, rights, targets } = this.#parts
-    if (!rights.allowsType(type)) throw forbidden(`send messages of type "${type}"`)
-    await agent.sendMany(targets.find(peer), type, values)
   }
 }

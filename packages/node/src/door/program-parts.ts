@@ -1,11 +1,8 @@
 // What the parts of a program's connection need of each other.
 
-import type { NodeAgent } from '../agent/node-agent.ts'
-import type { Control } from '../control/control-client.ts'
 import type { FrameParts } from './door-frame.ts'
-import type { DoorRights } from './door-rights.ts'
+import type { NarrowedAgent } from './narrowed-agent.ts'
 import type { Questions } from './questions.ts'
-import type { SharedTypes } from './shared-types.ts'
 
 /** Something that the program has opened or the agent has opened to it, under a number. */
 export interface Entry {
@@ -15,17 +12,15 @@ export interface Entry {
   data?(payload: Buffer): void
   /** The end of the program's direction of a stream. */
   end?(): void
+  /** The program has lost rights. Throws `NODE_DOOR_FORBIDDEN` if this has to end. */
+  review(): void
   /** The program wants no more of it, or has gone. */
   close(): void
 }
 
 export interface ProgramParts {
-  readonly agent: NodeAgent
-  /** The operations that need no speed. */
-  readonly control: Control
-  readonly shared: SharedTypes
+  readonly agent: NarrowedAgent
   readonly questions: Questions
-  readonly rights: DoorRights
   /** Aborts when the program has gone. */
   readonly signal: AbortSignal
   /** Writes a frame and returns its length. */

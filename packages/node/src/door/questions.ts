@@ -3,6 +3,7 @@
 import { programGone } from './door-faults.ts'
 import { agentNumberMin, type DoorFrame, type FrameParts } from './door-frame.ts'
 import type { Inflow } from './inflow.ts'
+import type { Permitted } from './narrowed-agent.ts'
 
 interface Question {
   resolve(answer: DoorFrame): void
@@ -24,13 +25,13 @@ export class Questions {
    * Delivers a message and resolves with the frame that answers it, of op `answer` or `fail`.
    * Rejects if the program leaves before.
    */
-  async ask(parts: FrameParts, inflow: Inflow): Promise<DoorFrame> {
+  async ask(parts: FrameParts, inflow: Inflow, source: Permitted): Promise<DoorFrame> {
     const number = this.nextNumber()
     const answer = new Promise<DoorFrame>((resolve, reject) => {
       this.#open.set(number, { resolve, reject })
     })
     try {
-      await Promise.race([inflow.deliver({ ...parts, number }), answer])
+      await Promise.race([inflow.deliver({ ...parts, number }, source), answer])
       return await answer
     } finally {
       this.#open.delete(number)

@@ -7,15 +7,10 @@ import { systemClock } from '@myelin/base/system'
 import { type ByteStream, ipc, ipcAddress } from '@myelin/transport'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { localControl } from '../control/control-server.ts'
-import { DoorProgram, namedPeer } from './door-program.ts'
-import {
-  type DoorLimits,
-  type DoorRights,
-  narrowRights,
-  ownerRights,
-  sharedRights,
-} from './door-rights.ts'
+import { DoorProgram } from './door-program.ts'
+import { type DoorLimits, DoorRights } from './door-rights.ts'
 import { doorProgramsMax } from './limits.ts'
+import { NarrowedAgent } from './narrowed-agent.ts'
 import { SharedTypes } from './shared-types.ts'
 
 export interface DoorOptions {
@@ -39,28 +34,28 @@ export function openDoor(agent: NodeAgent, { logger = silentLogger }: DoorOption
   const shared = new SharedTypes(agent)
   const programs = new Set<DoorProgram>()
   const resources = new AsyncDisposableStack()
-  const admit = (stream: ByteStream, rights: DoorRights, left: () => void) => {
+  const narrowed = (rights: DoorRights) => new NarrowedAgent({ agent, control, shared, rights })
+  const admit = (stream: ByteStream, own: NarrowedAgent, left: () => void) => {
     const onClosed = () => {
       programs.delete(program)
       left()
     }
-    const program = new DoorProgram(stream, { agent, control, shared, rights, logger, onClosed })
+    const program = new DoorProgram(stream, { agent: own, logger, onClosed })
     programs.add(program)
   }
   return {
     listen: async (path) => {
       const transport = ipc({ mode: 0o600, connectionsMax: doorProgramsMax, logger })
-      const onStream = (stream: ByteStream) => admit(stream, sharedRights, () => {})
+      const onStream = (stream: ByteStream) =>
+        admit(stream, narrowed(new DoorRights('shared')), () => {})
       resources.use(await transport.listen(ipcAddress(path), onStream))
     },
     serve: (stream, only = {}) =>
-      new Promise((left) =>
-        admit(
-          stream,
-          narrowRights(ownerRights, only, (peer) => namedPeer(agent, peer)),
-          left,
-        ),
-      ),
+      new Promise((left) => {
+        const own = narrowed(new DoorRights('owner'))
+        own.narrow(only)
+        admit(stream, own, left)
+      }),
     [Symbol.asyncDispose]: async () => {
       await resources.disposeAsync()
       for (const program of programs) program.close()

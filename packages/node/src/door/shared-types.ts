@@ -2,13 +2,14 @@
 // that agree to share a type take turns.
 
 import { FabricError, type Received } from '@myelin/fabric'
+import type { AgentId } from '@myelin/identity'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { programGone } from './door-faults.ts'
 
 export interface TypeHandler {
   readonly isShared: boolean
   /** Whether the program may have messages of the sender. */
-  takes(message: Received): boolean
+  takes(from: AgentId): boolean
   handle(message: Received): unknown
 }
 
@@ -31,12 +32,21 @@ export class SharedTypes {
     if (known !== undefined) {
       if (!handler.isShared || !known.handlers.every(({ isShared }) => isShared)) throw taken(type)
       known.handlers.push(handler)
-    } else {
-      const handlers = [handler]
+      this.#limitMail(type, known.handlers)
+    } else this.#begin(type, [handler])
+    return { [Symbol.dispose]: () => this.#remove(type, handler) }
+  }
+
+  #begin(type: string, handlers: TypeHandler[]): void {
+    // Mail that waits is delivered as soon as there is a handler.
+    this.#limitMail(type, handlers)
+    try {
       const registration = this.#agent.handle(type, (message) => give(handlers, message))
       this.#types.set(type, { handlers, registration })
+    } catch (error) {
+      this.#agent.mail.box.limitHandler(type, undefined)
+      throw error
     }
-    return { [Symbol.dispose]: () => this.#remove(type, handler) }
   }
 
   #remove(type: string, handler: TypeHandler): void {
@@ -47,13 +57,19 @@ export class SharedTypes {
     if (known.handlers.length > 0) return
     known.registration[Symbol.dispose]()
     this.#types.delete(type)
+    this.#agent.mail.box.limitHandler(type, undefined)
+  }
+
+  /** Mail that no program may have waits in the inbox, and holds up no other. */
+  #limitMail(type: string, handlers: readonly TypeHandler[]): void {
+    this.#agent.mail.box.limitHandler(type, (from) => handlers.some((one) => one.takes(from)))
   }
 }
 
 function give(handlers: TypeHandler[], message: Received): unknown {
   const only = handlers[0]
-  if (handlers.length === 1 && only?.takes(message)) return only.handle(message)
-  const next = handlers.findIndex((handler) => handler.takes(message))
+  if (handlers.length === 1 && only?.takes(message.from)) return only.handle(message)
+  const next = handlers.findIndex((handler) => handler.takes(message.from))
   if (next < 0) throw programGone()
   // The one that takes it goes to the end of the line.
   const [handler] = handlers.splice(next, 1) as [TypeHandler]

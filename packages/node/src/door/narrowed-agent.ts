@@ -1,0 +1,289 @@
+// The agent as one program at the door has it. This is the only place that checks the rights of a
+// program: the operations of the door get this object and never the agent behind it. Payloads are
+// bytes here, so no type is registered or decoded before it has been allowed.
+//
+// Rights can be narrowed at any time. So they are checked when something begins and again when
+// something crosses the door, and what stays open can be asked whether it is still allowed.
+
+import type {
+  MailSendOptions,
+  PublishOptions,
+  PublishOutcome,
+  Receipt,
+  SendOptions,
+  TakenMail,
+} from '@myelin/fabric'
+import { reply } from '@myelin/fabric'
+import type { AgentId } from '@myelin/identity'
+import type { SessionStream } from '@myelin/session'
+import type { NodeAgent } from '../agent/node-agent.ts'
+import { registerBytes } from '../control/byte-types.ts'
+import type { Control } from '../control/control-client.ts'
+import { callFor } from './door-calls.ts'
+import { forbidden } from './door-faults.ts'
+import type { DoorLimits, DoorRights } from './door-rights.ts'
+import { payloadBytes, payloadValue } from './payloads.ts'
+import type { SharedTypes } from './shared-types.ts'
+import { Targets } from './targets.ts'
+
+export interface NarrowedAgentParts {
+  readonly agent: NodeAgent
+  readonly control: Control
+  readonly shared: SharedTypes
+  readonly rights: DoorRights
+}
+
+/** Something that was allowed when it began. */
+export interface Permitted {
+  /** Throws `NODE_DOOR_FORBIDDEN` if the rights of the program do not allow it any more. */
+  check(): void
+}
+
+export interface Parcel {
+  readonly type: string
+  readonly payload: Uint8Array
+}
+
+/** What a peer has sent. */
+export interface Arrival extends Parcel, Permitted {
+  readonly from: AgentId
+}
+
+export interface ArrivedMessage extends Arrival {
+  readonly isRequest: boolean
+  readonly isAwaited: boolean
+  /** Makes the result of a handler from the answer of the program. */
+  reply(answer: Parcel): unknown
+}
+
+export interface ArrivedMail extends Arrival {
+  readonly mail: Omit<TakenMail, 'payload'>
+}
+
+export interface PermittedStream extends Permitted {
+  readonly stream: SessionStream
+  readonly peer: AgentId
+}
+
+export type Channel = Permitted & Disposable
+
+type Group = Awaited<ReturnType<NodeAgent['groups']['open']>>
+type RequestOptions = Parameters<NodeAgent['request']>[3]
+
+/** The type of plain bytes. A topic that is allowed can always carry it. */
+const plainType = 'data'
+
+export class NarrowedAgent {
+  readonly #agent: NodeAgent
+  readonly #parts: NarrowedAgentParts
+  readonly #rights: DoorRights
+  readonly #targets: Targets
+
+  constructor(parts: NarrowedAgentParts) {
+    this.#parts = parts
+    this.#agent = parts.agent
+    this.#rights = parts.rights
+    this.#targets = new Targets(parts.agent)
+  }
+
+  get self(): Pick<NodeAgent, 'id' | 'name' | 'addresses'> {
+    const { id, name, addresses } = this.#agent
+    return { id, name, addresses }
+  }
+
+  /** Takes rights away. Afterwards, `check` everything that is open. */
+  narrow({ types, peers }: DoorLimits): void {
+    const named = peers?.map((peer) => this.#targets.named(peer))
+    this.#rights.narrow(types, named)
+  }
+
+  // ── Sending ────────────────────────────────────────────────────────────────────────────────────────────
+
+  send(to: string, parcel: Parcel, options?: SendOptions): Promise<void> {
+    const target = this.#target(to)
+    return this.#agent.send(target, parcel.type, this.#decode(parcel), options)
+  }
+
+  mail(to: string, parcel: Parcel, options: MailSendOptions): Promise<Receipt | undefined> {
+    const target = this.#target(to)
+    return this.#agent.send(target, parcel.type, this.#decode(parcel), options)
+  }
+
+  /** Begins messages of one type to one peer, which are sent together. Send them in the same turn. */
+  batch(to: string, type: string): { add(payload: Uint8Array): void; send(): Promise<void> } {
+    const target = this.#target(to)
+    this.#requireType(type)
+    const values: unknown[] = []
+    return {
+      add: (payload) => void values.push(payloadValue(this.#agent, type, payload)),
+      send: async () => await this.#agent.sendMany(target, type, values),
+    }
+  }
+
+  async request(to: string, parcel: Parcel, options: RequestOptions): Promise<Arrival> {
+    const target = this.#target(to)
+    const answer = await this.#agent.request(target, parcel.type, this.#decode(parcel), options)
+    const { from, type } = answer
+    const payload = payloadBytes(this.#agent, type, answer.payload)
+    const isConfirmation = type === plainType && payload.length === 0
+    const check = () => this.#require(from, isConfirmation ? parcel.type : type)
+    check()
+    return { from, type, payload, check }
+  }
+
+  async publish(topic: string, parcel: Parcel, options: PublishOptions): Promise<PublishOutcome> {
+    const { type, payload } = parcel
+    this.#requirePublication(topic, type)
+    const value = payloadValue(this.#agent, type, payload) as Uint8Array
+    const to = this.#rights.limitsPeers ? this.#rights.allowsPeer : undefined
+    return await this.#agent.topics.publish(topic, value, { ...options, type, to })
+  }
+
+  async stream(to: string, type: string): Promise<PermittedStream> {
+    const peer = this.#target(to)
+    this.#register(type)
+    const stream = await this.#agent.stream(peer, type)
+    return { stream, peer, check: () => this.#require(peer, type) }
+  }
+
+  // ── Receiving ──────────────────────────────────────────────────────────────────────────────────────────
+
+  handle(type: string, isShared: boolean, take: (message: ArrivedMessage) => unknown): Channel {
+    const { shared } = this.#parts
+    this.#register(type)
+    const registration = shared.add(type, {
+      isShared,
+      takes: this.#rights.allowsPeer,
+      handle: ({ from, payload, kind, isAwaited = false }) => {
+        const check = () => this.#require(from, type)
+        return take({
+          from,
+          type,
+          payload: payloadBytes(this.#agent, type, payload),
+          isRequest: kind === 'request',
+          isAwaited,
+          check,
+          reply: (answer) => {
+            check()
+            return reply(answer.type, this.#decode(answer))
+          },
+        })
+      },
+    })
+    return channel(registration, () => this.#requireType(type))
+  }
+
+  handleStream(type: string, take: (stream: PermittedStream) => unknown): Channel {
+    this.#register(type)
+    const registration = this.#agent.handleStream(type, (stream, peer) => {
+      if (this.#rights.allowsPeer(peer))
+        return take({ stream, peer, check: () => this.#require(peer, type) })
+      stream.reset()
+      stream.stop()
+      return undefined
+    })
+    return channel(registration, () => this.#requireType(type))
+  }
+
+  subscribe(
+    pattern: string,
+    take: (publication: Arrival, topic: string) => unknown,
+  ): Channel & { readonly ready: Promise<void> } {
+    this.#requirePublication(pattern, plainType)
+    const subscription = this.#agent.topics.subscribe(pattern, ({ from, topic, type, payload }) => {
+      if (!this.#rights.allowsPeer(from) || !this.#allowsPublication(topic, type)) return undefined
+      const check = () => {
+        this.#requirePeer(from)
+        this.#requirePublication(topic, type)
+      }
+      return take({ from, type, payload: payloadBytes(this.#agent, type, payload), check }, topic)
+    })
+    const check = () => this.#requirePublication(pattern, plainType)
+    return { ...channel(subscription, check), ready: subscription.ready }
+  }
+
+  /** Mail of other peers stays in the inbox, and nothing is said to its senders. */
+  inbox(
+    types: readonly string[] | undefined,
+  ): Channel & { next(): Promise<ArrivedMail | undefined> } {
+    const check = () => {
+      if (types === undefined) this.#requireWhole('read mail of all types; name some')
+      else for (const type of types) this.#requireType(type)
+    }
+    check()
+    const reader = this.#agent.mail.inbox({ types, from: this.#rights.allowsPeer })
+    const next = async (): Promise<ArrivedMail | undefined> => {
+      const mail = await reader.next()
+      if (mail === undefined) return undefined
+      const { from, type } = mail
+      const payload = payloadBytes(this.#agent, type, mail.payload)
+      return { from, type, payload, mail, check: () => this.#require(from, type) }
+    }
+    return { ...channel(reader, check), next }
+  }
+
+  // ── The whole agent ────────────────────────────────────────────────────────────────────────────────────
+
+  async group(name: string): Promise<Permitted & { readonly group: Group }> {
+    const check = () => this.#requireWhole('take part in groups')
+    check()
+    const group = await this.#agent.groups.open(name)
+    check()
+    return { group, check }
+  }
+
+  /** Calls a method of the control socket, and returns its result as JSON. */
+  call(method: string, params: Uint8Array, signal: AbortSignal): Promise<string> {
+    return callFor(this.#parts, { method, params, signal })
+  }
+
+  // ── Checks ─────────────────────────────────────────────────────────────────────────────────────────────
+
+  /** A program that is limited to some peers learns nothing about others, not even from an error. */
+  #target(written: string): AgentId {
+    if (this.#rights.limitsPeers) this.#requirePeer(this.#targets.identify(written))
+    const target = this.#targets.find(written)
+    this.#requirePeer(target)
+    return target
+  }
+
+  #decode({ type, payload }: Parcel): unknown {
+    this.#requireType(type)
+    return payloadValue(this.#agent, type, payload)
+  }
+
+  #register(type: string): void {
+    this.#requireType(type)
+    registerBytes(this.#agent, type)
+  }
+
+  #require(peer: AgentId, type: string): void {
+    this.#requirePeer(peer)
+    this.#requireType(type)
+  }
+
+  #requirePeer(peer: AgentId | undefined): void {
+    if (peer === undefined || !this.#rights.allowsPeer(peer)) throw forbidden('talk to that peer')
+  }
+
+  #requireType(type: string): void {
+    if (!this.#rights.allowsType(type)) throw forbidden(`use the type "${type}"`)
+  }
+
+  #allowsPublication(topic: string, type: string): boolean {
+    return this.#rights.allowsType(topic) && (type === plainType || this.#rights.allowsType(type))
+  }
+
+  #requirePublication(topic: string, type: string): void {
+    if (!this.#allowsPublication(topic, type))
+      throw forbidden(`use the topic "${topic}" with the type "${type}"`)
+  }
+
+  #requireWhole(what: string): void {
+    if (this.#rights.isNarrowed) throw forbidden(what)
+  }
+}
+
+function channel(registration: Disposable, check: () => void): Channel {
+  return { check, [Symbol.dispose]: () => registration[Symbol.dispose]() }
+}
