@@ -12,12 +12,12 @@ import type {
   McpTokens,
   PageDoor,
 } from '@myelin/gateway/local'
-import type { AgentId } from '@myelin/identity'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { ownVersion } from '../compliance/evidence.ts'
 import { callControlMethod } from '../control/control-methods.ts'
 import { knownName } from '../control/known-name.ts'
 import type { ControlMcpToken, LocalDoors } from '../control/local-protocol.ts'
+import { PeerNames } from '../control/peer-names.ts'
 import { topologyOf } from '../discovery/topology.ts'
 import { NodeError } from '../errors.ts'
 import { VaultTables } from '../vault/vault-tables.ts'
@@ -109,15 +109,20 @@ export class LocalService implements LocalDoors, AsyncDisposable {
     await using resources = new AsyncDisposableStack()
     const tokens = await McpTokens.open({ store, name: tokensName, clock, random })
     const board = resources.use(new ProgressBoard(agent.topics, () => clock.wallMs()))
-    const nameOf = (id: AgentId) => (id === agent.id ? agent.name : knownName(agent, id))
-    const tables = new VaultTables((id) => nameOf(id) || id.slice(-8))
+    let names = new PeerNames(agent)
+    const tables = new VaultTables((id) => names.of(id, knownName(agent, id)) || id.slice(-8))
     const sources = {
       human: () => agent.assistants.human(),
-      mesh: () => topologyOf(agent),
+      mesh: async () => new PeerNames(agent).within(await topologyOf(agent)),
       metrics: () => agent.metrics.families(),
-      vaults: async () => tables.of(await agent.vault.list()),
+      vaults: async () => {
+        names = new PeerNames(agent)
+        return tables.of(await agent.vault.list())
+      },
       work: () =>
-        board.list(clock.wallMs()).map((one) => ({ ...one, name: knownName(agent, one.agent) })),
+        new PeerNames(agent).within(
+          board.list(clock.wallMs()).map((one) => ({ ...one, name: knownName(agent, one.agent) })),
+        ),
     }
     const page = resources.use(pageDoor({ ...this.#parts, sources }))
     const events = resources.use(new NetworkEvents(agent, clock))
