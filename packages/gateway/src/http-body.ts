@@ -1,13 +1,11 @@
-// Reads the bodies of HTTP requests.
-
-import type { IncomingMessage } from 'node:http'
+// Reads the bodies of HTTP requests and answers.
 
 /**
  * Returns undefined for a body that is too long. The bytes gather in one buffer that grows, because
  * a client can send them in very many pieces.
  */
 export async function readRequest(
-  request: IncomingMessage,
+  request: AsyncIterable<Uint8Array>,
   bytesMax: number,
 ): Promise<Uint8Array | undefined> {
   let bytes = new Uint8Array(4096)

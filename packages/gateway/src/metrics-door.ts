@@ -4,11 +4,19 @@
 // metrics, because only requests that address the server by one of its own names are answered.
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
-import { isHttpHostOurs, type Metrics, misdirectedStatus, openMetricsType } from '@myelin/base'
+import type { Socket } from 'node:net'
+import {
+  isHttpHostOurs,
+  type Logger,
+  type Metrics,
+  misdirectedStatus,
+  openMetricsType,
+  silentLogger,
+} from '@myelin/base'
 import { nodeHttp } from '@myelin/base/system'
 import { NetworkList } from '@myelin/guard'
 import { tcpAddress } from '@myelin/transport'
+import { guardRequests, listenHttp } from './http-listener.ts'
 import { metricsConnectionsMax, metricsRequestMs } from './limits.ts'
 
 /** Options of `serveMetrics`. */
@@ -23,6 +31,8 @@ export interface MetricsDoorOptions {
   readonly names?: readonly string[]
   /** Networks from which requests are answered, beside this machine; empty for all. */
   readonly allow?: readonly string[]
+  /** Hears of requests that fail. */
+  readonly logger?: Logger
 }
 
 /** A running metrics server. */
@@ -35,37 +45,33 @@ export interface MetricsDoor extends AsyncDisposable {
 
 /** Starts the metrics server. Rejects with the system's error where the port is taken. */
 export async function serveMetrics(options: MetricsDoorOptions): Promise<MetricsDoor> {
-  const { metrics, host = '127.0.0.1', port, names, allow = [] } = options
+  const { metrics, host = '127.0.0.1', port, names, allow = [], logger = silentLogger } = options
+  const log = { logger, name: 'metrics' }
   const networks = new NetworkList({ allow, deny: [] })
   let bound = host
   const server = nodeHttp().createServer(
     { requestTimeout: metricsRequestMs, headersTimeout: metricsRequestMs },
-    (request, response) => {
+    guardRequests(log, (request, response) => {
       if (isHttpHostOurs(request.headers.host, { address: bound, names }))
         answer(request, response, metrics)
       else response.writeHead(misdirectedStatus, { 'content-type': 'text/plain' }).end(misdirected)
-    },
+    }),
   )
   server.maxConnections = metricsConnectionsMax
   server.on('connection', (socket) => {
-    const { localAddress, remoteAddress = '', remotePort = 0 } = socket
-    // Health checks on this machine come from its own address.
-    const isOwn = remoteAddress === localAddress
-    if (!isOwn && !networks.admits(tcpAddress(remoteAddress, remotePort))) socket.resetAndDestroy()
+    if (socket.remoteAddress === undefined) socket.destroy()
+    else if (!isAdmitted(socket, networks)) socket.resetAndDestroy()
   })
-  const opened = Promise.withResolvers<void>()
-  server.once('error', opened.reject)
-  server.listen(port, host, opened.resolve)
-  await opened.promise
-  const { address, family, port: taken } = server.address() as AddressInfo
-  bound = address
-  const close = async () => {
-    const closed = new Promise<void>((resolve) => server.close(() => resolve()))
-    server.closeAllConnections()
-    await closed
-  }
-  const shown = family === 'IPv6' ? `[${address}]` : address
-  return { url: `http://${shown}:${taken}/metrics`, close, [Symbol.asyncDispose]: close }
+  const listener = await listenHttp(server, { host, port, ...log })
+  bound = listener.address
+  const close = async () => await listener[Symbol.asyncDispose]()
+  return { url: `http://${listener.host}/metrics`, close, [Symbol.asyncDispose]: close }
+}
+
+function isAdmitted(socket: Socket, networks: NetworkList): boolean {
+  const { localAddress, remoteAddress = '', remotePort = 0 } = socket
+  // Health checks on this machine come from its own address.
+  return remoteAddress === localAddress || networks.admits(tcpAddress(remoteAddress, remotePort))
 }
 
 const misdirected =
@@ -77,7 +83,8 @@ function answer({ method, url }: IncomingMessage, response: ServerResponse, metr
   } else if (method !== 'GET' && method !== 'HEAD') {
     response.writeHead(405, { allow: 'GET, HEAD' }).end()
   } else {
+    const text = method === 'HEAD' ? undefined : metrics.text()
     response.writeHead(200, { 'content-type': openMetricsType, 'cache-control': 'no-store' })
-    response.end(method === 'HEAD' ? undefined : metrics.text())
+    response.end(text)
   }
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { get } from 'node:http'
 import { test } from 'node:test'
-import { Metrics } from '@myelin/base'
+import { Metrics, silentLogger } from '@myelin/base'
 import { serveMetrics } from '@myelin/gateway'
 import { verifies } from '@myelin/testkit'
 
@@ -57,4 +57,16 @@ test('only the networks that are allowed, and this machine, get metrics', {
   assert.equal(await statusFor(door.url, 'localhost', '127.0.0.1'), 200)
   assert.equal(await statusFor(door.url, 'localhost', '127.0.0.17'), 200)
   await assert.rejects(statusFor(door.url, 'localhost', '127.0.0.77'), { code: 'ECONNRESET' })
+})
+
+test('metrics that cannot be collected fail one request, which is logged', async () => {
+  const events: string[] = []
+  const logger = {
+    ...silentLogger,
+    log: (_level: string, event: string) => void events.push(event),
+  }
+  const broken = { text: () => assert.fail('a collector has failed') } as unknown as Metrics
+  await using door = await serveMetrics({ metrics: broken, port: 0, logger })
+  assert.equal((await fetch(door.url)).status, 500)
+  assert.ok(events.includes('metrics-request-failed'))
 })

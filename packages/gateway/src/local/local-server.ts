@@ -2,9 +2,9 @@
 // neither other machines nor pages of other origins. What it offers is decided by its doors.
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
-import { describeError, type Logger, misdirectedStatus } from '@myelin/base'
+import { type Logger, misdirectedStatus, parseBoundedJson } from '@myelin/base'
 import { nodeHttp } from '@myelin/base/system'
+import { guardRequests, listenHttp } from '../http-listener.ts'
 import { localBodyBytesMax, localConnectionsMax, localRequestMs } from './limits.ts'
 import { faultOfRequest, type RequestFault } from './request-check.ts'
 
@@ -36,30 +36,21 @@ export async function serveLocally(options: LocalServerOptions): Promise<LocalSe
   const { port, doors, logger } = options
   const address = '127.0.0.1'
   const times = { requestTimeout: localRequestMs, headersTimeout: localRequestMs }
-  const server = nodeHttp().createServer(times, (request, response) => {
-    response.setHeader('cache-control', 'no-store')
-    response.setHeader('x-content-type-options', 'nosniff')
-    const fault = faultOfRequest(request.method, request.headers, address)
-    if (fault !== undefined) refuse(response, ...refusals[fault])
-    else
-      answer(doors, request, response).catch((error: unknown) => {
-        logger.log('debug', 'local-request-failed', { reason: describeError(error) })
-        if (response.headersSent) response.destroy()
-        else refuse(response, 500, 'The agent could not answer. See its log.\n')
-      })
-  })
+  const log = { logger, name: 'local' }
+  const server = nodeHttp().createServer(
+    times,
+    guardRequests(log, async (request, response) => {
+      response.setHeader('cache-control', 'no-store')
+      response.setHeader('x-content-type-options', 'nosniff')
+      const fault = faultOfRequest(request.method, request.headers, address)
+      if (fault !== undefined) refuse(response, ...refusals[fault])
+      else await answer(doors, request, response)
+    }),
+  )
   server.maxConnections = localConnectionsMax
-  const opened = Promise.withResolvers<void>()
-  server.once('error', opened.reject)
-  server.listen(port, address, opened.resolve)
-  await opened.promise
-  const taken = (server.address() as AddressInfo).port
-  const close = async () => {
-    const closed = new Promise<void>((resolve) => server.close(() => resolve()))
-    server.closeAllConnections()
-    await closed
-  }
-  return { url: `http://${address}:${taken}`, port: taken, [Symbol.asyncDispose]: close }
+  const listener = await listenHttp(server, { host: address, port, ...log })
+  const close = async () => await listener[Symbol.asyncDispose]()
+  return { url: `http://${listener.host}`, port: listener.port, [Symbol.asyncDispose]: close }
 }
 
 /** Answers with one line of text. */
@@ -80,15 +71,11 @@ export async function readBody(request: IncomingMessage): Promise<Buffer | undef
   return Buffer.concat(chunks)
 }
 
-/** Returns undefined for a body that is too long or no JSON object. */
+/** Returns undefined for a body that is too long, too deep or no JSON object. */
 export async function readJson(request: IncomingMessage): Promise<object | undefined> {
-  const body = await readBody(request)
-  try {
-    const value: unknown = JSON.parse(String(body))
-    return typeof value === 'object' && value !== null ? value : undefined
-  } catch {
-    return undefined
-  }
+  const parsed = parseBoundedJson(String((await readBody(request)) ?? ''))
+  const value = parsed.ok ? parsed.value : undefined
+  return typeof value === 'object' && value !== null ? value : undefined
 }
 
 async function answer(

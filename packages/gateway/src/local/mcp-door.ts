@@ -4,7 +4,7 @@
 import type { ServerResponse } from 'node:http'
 import { createMcpHandler } from '@modelcontextprotocol/server'
 import type { Desk } from '@myelin/assistants'
-import { type Clock, describeError, type Logger } from '@myelin/base'
+import { type Clock, describeError, isJsonTooDeep, jsonDepthMax, type Logger } from '@myelin/base'
 import { assistantServer } from '../mcp/assistant-server.ts'
 import type { NetworkView } from '../mcp/network-resources.ts'
 import { requestOf, send } from './fetch-bridge.ts'
@@ -63,6 +63,13 @@ export function mcpDoor({ version, tokens, join, network, clock, logger }: McpDo
       const body = await readBody(request)
       if (body === undefined) {
         response.writeHead(413).end()
+        return true
+      }
+      if (isJsonTooDeep(String(body))) {
+        const error = { code: -32_700, message: `JSON can be nested at most ${jsonDepthMax} deep` }
+        response
+          .writeHead(400, { 'content-type': 'application/json' })
+          .end(JSON.stringify({ jsonrpc: '2.0', id: null, error }))
         return true
       }
       using _call = seats.enter(token)

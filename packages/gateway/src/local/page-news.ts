@@ -110,10 +110,12 @@ export class PageNews implements Disposable {
       const { nowMs: _, ...parts } = await (await sources.human()).overview()
       this.#tell(parts)
     })
-    void sources.human().then(
-      (desk) => this.#opened.disposed || this.#opened.use(desk.watch(overview)),
-      () => {},
-    )
+    const opened = this.#opened
+    sources
+      .human()
+      .then((desk) => opened.disposed || opened.use(desk.watch(overview)))
+      // The look at the overview logs why there is no desk.
+      .catch(() => {})
     this.#repeat(meshMs, async () => this.#tell({ mesh: await sources.mesh() }))
     this.#repeat(metricsMs, async () => {
       // The page draws a line through these values, so it needs the equal ones too.

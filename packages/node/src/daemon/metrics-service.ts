@@ -16,7 +16,7 @@ export async function openMetrics(
   const names = [hostname(), ...configuration.metrics.names]
   if (port === 0) return undefined
   try {
-    const door = await serveMetrics({ metrics, host, port, names, allow })
+    const door = await serveMetrics({ metrics, host, port, names, allow, logger })
     const isLocal = host.startsWith('127.') || host === '::1'
     logger.log(isLocal ? 'info' : 'warn', 'metrics-served', { url: door.url, isLocal })
     return door
