@@ -16,5 +16,7 @@ export const linksMax = 16
 export const pagesMax = 32
 /** How long a page stays signed in without a request, in ms. */
 export const pageIdleMs = 12 * 3_600_000
+/** How often the tables of sockets are read for a connection. One that changes meanwhile can skip a row. */
+export const socketLooksMax = 3
 /** How long after its last call an assistant counts as away, in ms. */
 export const mcpIdleMs = 5 * 60_000

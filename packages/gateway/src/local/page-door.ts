@@ -8,7 +8,7 @@ import { type LocalDoor, readJson, refuse } from './local-server.ts'
 import { PageAccess } from './page-access.ts'
 import { pagePolicy, readPageFile } from './page-files.ts'
 import { PageNews, type PageSources } from './page-news.ts'
-import { userOf } from './peer-user.ts'
+import { isOwnUser } from './peer-user.ts'
 
 export interface PageDoorParts {
   readonly sources: PageSources
@@ -69,8 +69,7 @@ async function enter(
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
-  const user = await userOf(request.socket)
-  if (user !== undefined && user !== 0 && user !== process.getuid?.()) {
+  if (!(await isOwnUser(request.socket))) {
     reply(response, 403, { error: 'The agent belongs to another user of this machine.' })
     return
   }
