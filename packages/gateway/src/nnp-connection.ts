@@ -42,6 +42,8 @@ type ConnectionFault =
   | 'nnp_out_of_turn'
   /** Heartbeats, errors and other control messages come faster than messages may. */
   | 'nnp_too_many'
+  /** Something has thrown while this side worked on the connection. */
+  | 'nnp_internal'
 
 /**
  * The code of the error packet for a peer that broke the protocol. Refused messages get the codes
@@ -83,10 +85,11 @@ export class NnpConnection {
     const { stream, decoder, clock, own, isDialler } = parts
     this.#timer = clock.setTimer(limits.nnpHandshakeMs, () => this.#fail('nnp_handshake_timeout'))
     stream.attach({
-      data: (chunk) => {
-        const fault = decoder.push(chunk, (packet) => this.#take(packet))
-        if (fault !== undefined) this.#fail(fault)
-      },
+      data: (chunk) =>
+        this.#guarded(() => {
+          const fault = decoder.push(chunk, (packet) => this.#take(packet))
+          if (fault !== undefined) this.#fail(fault)
+        }),
       drain: () => this.#drained(),
       end: () => this.end('the peer has ended the connection'),
       closed: (error) => this.#closed(error),
@@ -127,8 +130,10 @@ export class NnpConnection {
   /** Asks again whether the peer is admitted, and ends the connection if it is not. */
   recheck(): void {
     const { stream, admission, isDialler } = this.#parts
-    const grant = admission.admit(candidateOf(stream, isDialler))
-    if (!grant.ok) this.#refuse(grant.fault)
+    this.#guarded(() => {
+      const grant = admission.admit(candidateOf(stream, isDialler))
+      if (!grant.ok) this.#refuse(grant.fault)
+    })
   }
 
   /** Sends a disconnect message with the reason, and ends the connection. */
@@ -136,6 +141,17 @@ export class NnpConnection {
     if (this.#isEnded) return
     if (this.#peer !== undefined) this.#write({ type: 'disconnect', payload: { reason } })
     this.#finish(reason)
+  }
+
+  /** Whatever the work throws ends this connection, and nothing else. */
+  #guarded(work: () => void): void {
+    try {
+      work()
+    } catch (error) {
+      const { logger, grant } = this.#parts
+      logger.log('warn', 'nnp-failed', { agent: grant.agent, reason: describeError(error) })
+      this.#fail('nnp_internal')
+    }
   }
 
   #take(packet: NnpPacket): boolean {

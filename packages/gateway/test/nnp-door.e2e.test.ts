@@ -211,3 +211,15 @@ test('who sends faster than handlers work is read no further', async () => {
   }
   await sending
 })
+
+test('what throws while a message is taken ends that connection, and no other', async () => {
+  await using at = placeOf(authority, server)
+  await at.door.listen(address)
+  at.taken.push = () => assert.fail('the receiver has failed')
+  await using from = placeOf(authority, client)
+  const peer = await from.door.connect(addressOf(at))
+  await from.door.send(peer.agent, 'forward-data', data)
+  await eventually(() => from.door.peers().length === 0)
+  assert.equal(at.log.counts['nnp-broken'], 1)
+  assert.equal((await from.door.connect(addressOf(at))).agent, peer.agent)
+})
