@@ -9,9 +9,10 @@ import {
   toRestErrorBody,
   VersionNotSupportedError,
 } from '@a2a-js/sdk/errors'
-import { type Clock, utf8Decode } from '@myelin/base'
+import type { Clock } from '@myelin/base'
 import { readRequest } from '../http-body.ts'
 import { requestBytesMax, streamBeatMs } from './limits.ts'
+import { readJson } from './message-checks.ts'
 import type { StreamedAnswer } from './operations.ts'
 import type { A2aService, Call } from './service.ts'
 
@@ -67,10 +68,7 @@ export async function readBody(request: IncomingMessage): Promise<unknown> {
   const body = await readRequest(request, requestBytesMax)
   if (body === undefined)
     throw new RequestMalformedError(`a request can have at most ${requestBytesMax} bytes`)
-  if (body.length === 0) return undefined
-  const text = utf8Decode(body)
-  if (text === undefined) throw new SyntaxError('the body is not UTF-8')
-  return JSON.parse(text)
+  return body.length === 0 ? undefined : readJson(body)
 }
 
 export function writeJson(

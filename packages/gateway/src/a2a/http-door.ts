@@ -5,9 +5,9 @@ import { createHash } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createServer as createSecureServer, type ServerOptions } from 'node:https'
 import { AgentCard } from '@a2a-js/sdk'
-import { type Clock, describeError, type Logger } from '@myelin/base'
+import type { Clock, Logger } from '@myelin/base'
 import { nodeHttp } from '@myelin/base/system'
-import { listenHttp } from '../http-listener.ts'
+import { guardRequests, listenHttp } from '../http-listener.ts'
 import { visitorFault } from '../http-visitor.ts'
 import type { PublicCardKey } from './card-key.ts'
 import { headerOf, writeJson } from './http-answer.ts'
@@ -46,26 +46,23 @@ export async function openHttpDoor(options: HttpDoorOptions): Promise<HttpDoor> 
   const limits = { requestTimeout: requestMs, headersTimeout: requestMs }
   let bound = host
   let agents: ReadonlyMap<string, A2aService> = new Map()
-  const answer = (request: IncomingMessage, response: ServerResponse) => {
+  const log = { logger, name: 'a2a' }
+  const answer = guardRequests(log, async (request, response) => {
     const fault = visitorFault(request, { address: bound, names })
-    if (fault !== undefined)
-      return writeJson(response, fault.status, problem(fault.status, fault.message))
-    serve(request, response, agents, options).catch((error: unknown) => {
-      // Clients leave streams whenever they like.
-      if (!response.destroyed)
-        logger.log('warn', 'a2a-request-failed', { error: describeError(error) })
-      response.destroy()
-    })
-  }
+    if (fault === undefined) await serve(request, response, agents, options)
+    else writeJson(response, fault.status, problem(fault.status, fault.message))
+  })
   const server = tls
     ? createSecureServer({ ...limits, ...tls, rejectUnauthorized: false }, answer)
     : nodeHttp().createServer(limits, answer)
   server.maxConnections = connectionsMax
-  const listener = await listenHttp(server, { host, port })
+  await using open = new AsyncDisposableStack()
+  const listener = open.use(await listenHttp(server, { host, port, ...log }))
   bound = listener.address
   const url = `${tls ? 'https' : 'http'}://${listener.host}`
   agents = await options.agents(url)
-  return { url, [Symbol.asyncDispose]: () => listener[Symbol.asyncDispose]() }
+  const opened = open.move()
+  return { url, [Symbol.asyncDispose]: () => opened.disposeAsync() }
 }
 
 async function serve(

@@ -81,6 +81,7 @@ export async function answerHttpJson(exchange: Exchange, path: string): Promise<
     const answer = await answers[operation as keyof typeof answers](service, params, call)
     writeJson(response, 200, answer, type)
   } catch (error) {
+    if (!response.destroyed) service.noteFailure(error)
     writeError(response, error, { type })
   }
 }

@@ -21,7 +21,10 @@ export async function answerJsonRpc(exchange: Exchange): Promise<void> {
   const { request, response, service } = exchange
   const outcome = await readBody(request).then(
     (body) => runRpc(body, service, () => readCall(exchange)),
-    (error: unknown) => ({ response: failure(null, error) }),
+    (error: unknown) => {
+      if (!response.destroyed) service.noteFailure(error)
+      return { response: failure(null, error) }
+    },
   )
   if ('response' in outcome) writeJson(response, 200, outcome.response)
   else await writeStream(exchange, outcome.responses)
@@ -39,8 +42,9 @@ export async function runRpc(
     return { response: failure(id, { code: A2A_ERROR_CODE.INVALID_REQUEST, message }) }
   }
   const { id = null, method, params = {} } = body
+  let call: Call | undefined
   try {
-    const call = callOf()
+    call = callOf()
     if (Object.hasOwn(streams, method)) {
       const items = streams[method as keyof typeof streams](service, params as never, call)
       // The first step decides whether there is a stream at all.
@@ -53,6 +57,7 @@ export async function runRpc(
       }
     }
   } catch (error) {
+    if (call?.signal.aborted !== true) service.noteFailure(error)
     return { response: failure(id, error) }
   }
   const known = [...Object.keys(answers), ...Object.keys(streams)].join(', ')

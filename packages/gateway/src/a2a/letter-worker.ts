@@ -77,7 +77,14 @@ export class LetterOffice implements Disposable {
       try {
         const desk = await this.#parts.desk(caller)
         const { letters } = await desk.wait({ waitMs: deskWaitMsMax, signal })
-        for (const letter of letters) await this.#take(desk, letter, book)
+        for (const letter of letters)
+          await this.#take(desk, letter, book).catch((error: unknown) => {
+            // `wait` names each letter once, so one that fails must not take the others with it.
+            logger.log('warn', 'a2a-letter-failed', {
+              letter: letter.id,
+              error: describeError(error),
+            })
+          })
       } catch (error) {
         if (signal.aborted) return
         logger.log('warn', 'a2a-letters-interrupted', { caller, error: describeError(error) })

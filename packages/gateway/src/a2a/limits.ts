@@ -1,6 +1,6 @@
 // The limits of the A2A gateway.
 
-import { mib } from '@myelin/base'
+import { assert, kib, mib } from '@myelin/base'
 
 /** The body of one request. */
 export const requestBytesMax = 4 * mib
@@ -12,6 +12,10 @@ export const connectionsMax = 512
 export const openTasksMax = 1000
 /** Events of one task. A task that has more fails. */
 export const taskEventsMax = 10_000
+/** A task whose JSON is longer takes no further messages, because each one stores all of it again. */
+export const taskBytesMax = 16 * mib
+/** Data of a part that is longer becomes text without indentation, which can multiply its length. */
+export const indentedCharactersMax = 16 * kib
 /** How long an ended task can be read, in ms. */
 export const endedTaskMs = 30 * 86_400_000
 /** How often tasks that are too old are deleted, in ms. */
@@ -21,6 +25,8 @@ export const eventsAtOnce = 64
 /** Tasks on one page of a list. */
 export const pageTasksMax = 100
 export const pageTasksByDefault = 50
+/** A page of a list ends early when its tasks have this much JSON. */
+export const pageBytesMax = 16 * mib
 /** How often a stream without events gets a comment, so that proxies keep it open, in ms. */
 export const streamBeatMs = 15_000
 /** Identifiers that clients choose. */
@@ -39,5 +45,9 @@ export const hookRetryMs = 500
 export const answerBytesMax = 16 * mib
 /** How often an unfinished task of an agent elsewhere is looked at, in ms. */
 export const remoteLookMs = 1000
+/** How long an agent elsewhere may work on one message, in ms. */
+export const remoteTaskMs = 3_600_000
 /** Conversations with an agent elsewhere that are remembered. */
 export const conversationsMax = 1000
+
+assert(taskBytesMax > requestBytesMax, 'a task that began with the longest message can go on')

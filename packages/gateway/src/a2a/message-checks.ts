@@ -14,9 +14,18 @@ import {
   ExtensionSupportRequiredError,
   RequestMalformedError,
 } from '@a2a-js/sdk/errors'
+import { jsonDepthMax, parseBoundedJson, utf8Decode } from '@myelin/base'
 import { idCharactersMax, partsMax } from './limits.ts'
 
 const roles: readonly Role[] = [Role.ROLE_USER, Role.ROLE_AGENT]
+
+/** Throws `SyntaxError` for bytes that are not JSON, and an error of A2A for JSON that is too deep. */
+export function readJson(bytes: Uint8Array): unknown {
+  const parsed = parseBoundedJson(utf8Decode(bytes) ?? '')
+  if (parsed.ok) return parsed.value
+  if (parsed.fault === 'json_malformed') throw new SyntaxError('the body is not JSON')
+  throw new RequestMalformedError(`JSON can be nested at most ${jsonDepthMax} deep`)
+}
 
 /** Decodes an object with a decoder of the SDK. */
 export function readAs<Value>(type: MessageFns<Value>, given: unknown): Value {

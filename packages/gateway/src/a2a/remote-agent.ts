@@ -18,9 +18,10 @@ import {
   JsonRpcTransportFactory,
   RestTransportFactory,
 } from '@a2a-js/sdk/client'
-import { type Clock, describeError, sleep } from '@myelin/base'
+import { type Clock, describeError, isJsonTooDeep, sleep } from '@myelin/base'
 import { GatewayError } from '../errors.ts'
-import { answerBytesMax, remoteLookMs } from './limits.ts'
+import { readRequest } from '../http-body.ts'
+import { answerBytesMax, remoteLookMs, remoteTaskMs } from './limits.ts'
 import { isInterrupted, isTerminal } from './task-events.ts'
 import { textOf, textPart } from './turn.ts'
 
@@ -62,7 +63,7 @@ export class RemoteAgent {
         throw remoteError(`its card points to ${target.origin}, which is not the host of the card`)
       const headers = new Headers(init?.headers)
       if (token !== undefined) headers.set('authorization', `Bearer ${token}`)
-      return limited(await ask(target, { ...init, headers, redirect: 'error' }))
+      return await limited(await ask(target, { ...init, headers, redirect: 'error' }))
     }
     try {
       const base = url.endsWith('/') ? url : `${url}/`
@@ -114,7 +115,9 @@ export class RemoteAgent {
   /** Some agents answer before the task has ended. */
   async #finished(begun: Task, signal: AbortSignal | undefined): Promise<Task> {
     let task = begun
+    const endMs = this.#clock.monotonicMs() + remoteTaskMs
     while (!isTerminal(task.status?.state) && !isInterrupted(task.status?.state)) {
+      if (this.#clock.monotonicMs() > endMs) throw remoteError('its task does not end')
       await sleep(this.#clock, remoteLookMs, signal)
       const options = signal === undefined ? {} : { signal }
       task = await this.#client.getTask({ tenant: '', id: task.id }, options)
@@ -123,17 +126,14 @@ export class RemoteAgent {
   }
 }
 
-/** An answer that is too long fails while it is read. */
-function limited(response: Response): Response {
-  let length = 0
-  const count = new TransformStream<Uint8Array, Uint8Array>({
-    transform: (chunk, controller) => {
-      length += chunk.length
-      if (length > answerBytesMax) controller.error(remoteError('its answer is too long'))
-      else controller.enqueue(chunk)
-    },
-  })
-  return new Response(response.body?.pipeThrough(count) ?? null, response)
+/** Rejects for an answer that is too long or too deep. */
+async function limited(response: Response): Promise<Response> {
+  if (response.body === null) return response
+  const bytes = await readRequest(response.body, answerBytesMax)
+  if (bytes === undefined) throw remoteError('its answer is too long')
+  const text = new TextDecoder().decode(bytes)
+  if (isJsonTooDeep(text)) throw remoteError('its answer is nested too deeply')
+  return new Response(text, response)
 }
 
 function resultOf({ id, contextId, status, artifacts }: Task): RemoteAnswer {

@@ -51,7 +51,7 @@ export async function serveA2a(options: A2aServerOptions): Promise<HttpDoor> {
   const { sessions } = options
   await using open = new AsyncDisposableStack()
   const pathOf = (name: string) => home && join(home, name)
-  const book = new TaskBook(open.use(new TaskDatabase(pathOf('a2a.sqlite'))), clock)
+  const book = new TaskBook(open.use(new TaskDatabase(pathOf('a2a.sqlite'), logger)), clock)
   const key = CardKey.open(pathOf('a2a-card-key.pem'))
   const rules = { resolve: resolveHost, allowed: [], ...options.hooks }
   const hooks = open.use(new PushHooks({ book, logger, rules, post: postHook }))

@@ -25,7 +25,7 @@ import {
 } from '@a2a-js/sdk/errors'
 import { describeError, type Logger } from '@myelin/base'
 import type { CardKey } from './card-key.ts'
-import { openTasksMax } from './limits.ts'
+import { openTasksMax, taskBytesMax, taskEventsMax } from './limits.ts'
 import { requireMessage, withHistory } from './message-checks.ts'
 import type { PushHooks } from './push-hooks.ts'
 import type { TaskBook } from './task-book.ts'
@@ -100,9 +100,21 @@ export class A2aService {
     for (const id of book.database.unfinished(name, states)) {
       const hand = TaskHand.of(book, id)
       if (hand === undefined) continue
-      if (worker.resume === undefined) hand.fail('the agent was restarted; send the message again')
-      else await worker.resume(hand)
+      try {
+        if (worker.resume === undefined)
+          hand.fail('the agent was restarted; send the message again')
+        else await worker.resume(hand)
+      } catch (error) {
+        this.#fail(hand, error)
+      }
     }
+  }
+
+  /** Logs why a call has failed. Refusals have the level debug, because any client can cause them. */
+  noteFailure(error: unknown): void {
+    const isRefusal = error instanceof A2AError || error instanceof SyntaxError
+    const event = isRefusal ? 'a2a-call-refused' : 'a2a-call-failed'
+    this.#parts.logger.log(isRefusal ? 'debug' : 'warn', event, { error: describeError(error) })
   }
 
   /** Answers when the task has ended or waits for the client, or at once if the client asks so. */
@@ -203,7 +215,7 @@ export class A2aService {
   }
 
   async #receive(request: SendMessageRequest, call: Call): Promise<Running> {
-    const { book, worker, logger } = this.#parts
+    const { book } = this.#parts
     const owner = this.owner(call)
     const given = requireMessage(request, this.card, call.extensions)
     const hook = request.configuration?.taskPushNotificationConfig
@@ -223,22 +235,41 @@ export class A2aService {
     // The client may have gone, and then nothing waits for this.
     reply.catch(() => {})
     const turn = new Turn({ book, owner, caller: call.caller, message, reply: resolve })
-    const failed = (error: unknown) => {
-      logger.log('warn', 'a2a-work-failed', { task: turn.id, error: describeError(error) })
-      turn.fail(describeError(error))
-    }
-    const nothing = () => reject(new InvalidAgentResponseError('the agent did not answer'))
-    const work = async () => await worker.receive(turn)
-    void work()
-      .catch(failed)
-      .then(() => turn.task ?? nothing())
+    this.#work(turn).catch(reject)
     return { id: turn.id, after, reply }
   }
 
+  /** Rejects with what the client is told if no event of the task can tell it. */
+  async #work(turn: Turn): Promise<void> {
+    try {
+      await this.#parts.worker.receive(turn)
+    } catch (error) {
+      if (!this.#fail(turn, error)) throw new Error('the task could not be stored')
+    }
+    if (turn.task === undefined) throw new InvalidAgentResponseError('the agent did not answer')
+  }
+
+  /** Ends a task whose work has thrown. Returns false if not even that can be stored. */
+  #fail(hand: TaskHand, error: unknown): boolean {
+    const { logger } = this.#parts
+    logger.log('warn', 'a2a-work-failed', { task: hand.id, error: describeError(error) })
+    try {
+      hand.fail(describeError(error))
+      return true
+    } catch (cause) {
+      logger.log('warn', 'a2a-task-not-stored', { task: hand.id, error: describeError(cause) })
+      return false
+    }
+  }
+
   #continue(message: Message, call: Call): Task {
-    const { task } = this.stored(message.taskId, call)
+    const { task, last, bytes } = this.stored(message.taskId, call)
     if (isTerminal(task.status?.state))
       throw new UnsupportedOperationError(`the task ${task.id} has ended; begin another`)
+    if (last >= taskEventsMax || bytes > taskBytesMax)
+      throw new UnsupportedOperationError(
+        `the task ${task.id} is full; cancel it and begin another`,
+      )
     if (message.contextId !== '' && message.contextId !== task.contextId)
       throw new RequestMalformedError(`the task ${task.id} belongs to another contextId`)
     return task

@@ -3,12 +3,13 @@
 // stream of the type `a2a`, with messages of JSON-RPC 2.0, one per line.
 
 import type { AgentInterface } from '@a2a-js/sdk'
-import { VersionNotSupportedError } from '@a2a-js/sdk/errors'
-import { utf8Decode, utf8Encode } from '@myelin/base'
+import { RequestMalformedError, VersionNotSupportedError } from '@a2a-js/sdk/errors'
+import { utf8Encode } from '@myelin/base'
 import type { Agent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { failure, runRpc } from './json-rpc.ts'
 import { answerBytesMax, requestBytesMax } from './limits.ts'
+import { readJson } from './message-checks.ts'
 import type { A2aService, Call } from './service.ts'
 
 export const sessionBinding = 'urn:myelin:a2a:session:1'
@@ -46,8 +47,8 @@ async function answer(
   const gone = new AbortController()
   try {
     const lines = linesOf(stream, requestBytesMax)
-    const request = ((await lines.next()).value ?? null) as { a2a?: SessionParameters } | null
-    const { version = '', extensions = [], agent = '', lastEvent } = request?.a2a ?? {}
+    const request: unknown = (await lines.next()).value
+    const { version, extensions, agent, lastEvent } = readParameters(request)
     const service = services.get(agent)
     if (service === undefined) throw new SyntaxError('there is no such agent')
     // Nothing more comes, so the end of the stream means that the client has gone.
@@ -63,35 +64,51 @@ async function answer(
     if ('response' in outcome) await write(stream, outcome.response)
     else for await (const { json } of outcome.responses) await write(stream, json)
   } catch (error) {
-    if (!gone.signal.aborted) await write(stream, failure(null, error))
+    if (gone.signal.aborted) return
+    // All agents of a server have one log.
+    services.values().next().value?.noteFailure(error)
+    await write(stream, failure(null, error))
   } finally {
     stream.finish()
   }
+}
+
+function readParameters(request: unknown) {
+  const given = (request as { a2a?: Partial<Record<keyof SessionParameters, unknown>> } | null)?.a2a
+  const { version = '', extensions = [], agent = '', lastEvent } = given ?? {}
+  const isText = (value: unknown) => typeof value === 'string'
+  if (isText(version) && isText(agent) && Array.isArray(extensions) && extensions.every(isText)) {
+    const last = Number.isSafeInteger(lastEvent) ? (lastEvent as number) : undefined
+    return { version, extensions, agent, lastEvent: last }
+  }
+  throw new RequestMalformedError('a2a.version, a2a.agent and a2a.extensions must be strings')
 }
 
 async function write(stream: SessionStream, json: unknown): Promise<void> {
   if (!stream.write(utf8Encode(`${JSON.stringify(json)}\n`))) await stream.drained()
 }
 
-/** Reads JSON documents, one per line. Throws `SyntaxError`. */
+/** Reads JSON documents, one per line. Throws `SyntaxError` and errors of A2A. */
 export async function* linesOf(
   stream: AsyncIterable<Uint8Array>,
   bytesMax: number = answerBytesMax,
 ): AsyncGenerator<unknown> {
   let parts: Uint8Array[] = []
   let length = 0
+  const add = (part: Uint8Array) => {
+    length += part.length
+    if (length > bytesMax) throw new SyntaxError(`a line can have at most ${bytesMax} bytes`)
+    parts.push(part)
+  }
   for await (const chunk of stream) {
     let start = 0
     for (let end = chunk.indexOf(10); end >= 0; end = chunk.indexOf(10, start)) {
-      parts.push(chunk.subarray(start, end))
-      yield JSON.parse(utf8Decode(Buffer.concat(parts)) ?? '')
+      add(chunk.subarray(start, end))
+      yield readJson(Buffer.concat(parts))
       parts = []
       length = 0
       start = end + 1
     }
-    const rest = chunk.subarray(start)
-    length += rest.length
-    if (length > bytesMax) throw new SyntaxError(`a line can have at most ${bytesMax} bytes`)
-    parts.push(rest)
+    add(chunk.subarray(start))
   }
 }

@@ -80,8 +80,13 @@ export class TaskBook {
           return
         }
       }
-      if (events.length === 0) await changed.promise
-      else changed.cancel()
+      if (events.length > 0) changed.cancel()
+      else if (last === 0 || this.get(id) !== undefined) await changed.promise
+      else {
+        // The task was damaged, and has been set aside.
+        changed.cancel()
+        return
+      }
     }
   }
 

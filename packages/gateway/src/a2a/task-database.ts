@@ -1,11 +1,15 @@
 // The tasks of an A2A server with all their events, in one SQLite file. What is stored here
-// survives a crash, so clients can continue where they were.
+// survives a crash, so clients can continue where they were. A task with a row that cannot be read is
+// moved to the tables whose names begin with `damaged_`, and counts as unknown from then on.
 
-import { DatabaseSync, type SQLOutputValue } from 'node:sqlite'
+import { DatabaseSync } from 'node:sqlite'
 import { StreamResponse, Task, TaskPushNotificationConfig } from '@a2a-js/sdk'
+import { describeError, type Logger, silentLogger } from '@myelin/base'
 import { databaseSyncPragmas, makeDatabaseFile } from '@myelin/base/system'
 import { GatewayError } from '../errors.ts'
-import type { TaskEvent } from './task-events.ts'
+import { pageBytesMax } from './limits.ts'
+import { openStates, type TaskEvent } from './task-events.ts'
+import { readEvent, readHook, readTask } from './task-rows.ts'
 
 const formatVersion = 1
 
@@ -35,6 +39,8 @@ export interface StoredTask {
   readonly task: Task
   /** The number of its last event. */
   readonly last: number
+  /** The length of its JSON. */
+  readonly bytes: number
 }
 
 export interface StoredEvent {
@@ -63,14 +69,26 @@ export interface TaskFilter {
   readonly limit: number
 }
 
+export interface TaskPage {
+  readonly tasks: Task[]
+  /** The tasks on all pages. */
+  readonly total: number
+  readonly hasMore: boolean
+}
+
+/** The tables with rows of a task, and the columns that name it. */
+const taskColumns = { task: 'id', event: 'task', hook: 'task', mark: 'task' } as const
+
 export class TaskDatabase implements Disposable {
   readonly #database: DatabaseSync
+  readonly #logger: Logger
 
   /**
    * Without a path, everything is in memory. Throws `GATEWAY_TASKS` if another process has the
    * file.
    */
-  constructor(path: string | undefined) {
+  constructor(path: string | undefined, logger: Logger = silentLogger) {
+    this.#logger = logger
     this.#database = path === undefined ? new DatabaseSync(':memory:') : openFile(path)
     const version = this.#get('PRAGMA user_version')?.user_version
     if (version === 0) this.#database.exec(`BEGIN; ${schema} COMMIT`)
@@ -79,6 +97,9 @@ export class TaskDatabase implements Disposable {
       const message = `${path} has the format ${version}, which this version cannot read; move the file away`
       throw new GatewayError('GATEWAY_TASKS', message, { kind: 'fatal' })
     }
+    // Tasks that have ended are checked when they are read.
+    const open = this.#all(`SELECT id FROM task WHERE state IN (${openStates.join()})`)
+    for (const { id } of open) this.get(id as string)
   }
 
   /** False after the end of the server. Work that goes on then changes nothing. */
@@ -92,7 +113,10 @@ export class TaskDatabase implements Disposable {
       id,
     )
     if (row === undefined) return undefined
-    return { owner: row.owner as string, task: readTask(row), last: row.last as number }
+    const document = row.document as string
+    const task = this.#read(id, () => readTask(id, document))
+    const bytes = Buffer.byteLength(document)
+    return task && { owner: row.owner as string, task, last: row.last as number, bytes }
   }
 
   /** Stores an event with the task that results from it. Returns its number. */
@@ -100,8 +124,7 @@ export class TaskDatabase implements Disposable {
     const { id, contextId, status } = task
     const document = JSON.stringify(Task.toJSON(task))
     const written = JSON.stringify(StreamResponse.toJSON({ payload: event }))
-    this.#database.exec('BEGIN IMMEDIATE')
-    try {
+    return this.#transaction(() => {
       this.#run(
         `INSERT INTO task VALUES (?, ?, ?, ?, ?, ?) ON CONFLICT (id) DO UPDATE
          SET state = excluded.state, changed = excluded.changed, document = excluded.document`,
@@ -113,12 +136,8 @@ export class TaskDatabase implements Disposable {
         id,
         written,
       )
-      this.#database.exec('COMMIT')
       return row?.number as number
-    } catch (error) {
-      this.#database.exec('ROLLBACK')
-      throw error
-    }
+    })
   }
 
   /** The events after a number, oldest first. */
@@ -127,25 +146,38 @@ export class TaskDatabase implements Disposable {
       'SELECT number, document FROM event WHERE task = ? AND number > ? ORDER BY number LIMIT ?',
       ...[task, after, limit],
     )
-    return rows.flatMap(({ number, document }) => {
-      const { payload } = StreamResponse.fromJSON(JSON.parse(document as string))
-      return payload === undefined ? [] : [{ number: number as number, event: payload }]
-    })
+    const read = () =>
+      rows.map((row) => ({
+        number: row.number as number,
+        event: readEvent(row.document as string),
+      }))
+    return this.#read(task, read) ?? []
   }
 
   /** The tasks of an owner, the one that changed last first. */
-  list(owner: TaskOwner, filter: TaskFilter): { readonly tasks: Task[]; readonly total: number } {
+  list(owner: TaskOwner, filter: TaskFilter): TaskPage {
     const { context = null, state = null, changedAfter = null, after, limit } = filter
     const where = `owner = ? AND (?2 IS NULL OR context = ?2) AND (?3 IS NULL OR state = ?3)
       AND (?4 IS NULL OR changed > ?4)`
     const values = [owner, context, state, changedAfter]
-    const total = this.#get(`SELECT count(*) AS total FROM task WHERE ${where}`, ...values)?.total
     const rows = this.#all(
-      `SELECT document FROM task WHERE ${where} AND (?5 IS NULL OR (changed, id) < (?5, ?6))
+      `SELECT id FROM task WHERE ${where} AND (?5 IS NULL OR (changed, id) < (?5, ?6))
        ORDER BY changed DESC, id DESC LIMIT ?7`,
-      ...[...values, after?.changed ?? null, after?.id ?? null, limit],
+      ...[...values, after?.changed ?? null, after?.id ?? null, limit + 1],
     )
-    return { tasks: rows.map(readTask), total: total as number }
+    const tasks: Task[] = []
+    let bytes = 0
+    let taken = 0
+    for (; taken < Math.min(rows.length, limit) && bytes < pageBytesMax; taken += 1) {
+      const stored = this.get(rows[taken]?.id as string)
+      if (stored !== undefined) tasks.push(stored.task)
+      bytes += stored?.bytes ?? 0
+    }
+    const hasMore = taken < rows.length
+    // All tasks of this page were damaged, so none can name where the next one begins.
+    if (hasMore && tasks.length === 0) return this.list(owner, filter)
+    const total = this.#get(`SELECT count(*) AS total FROM task WHERE ${where}`, ...values)?.total
+    return { tasks, total: total as number, hasMore }
   }
 
   /** How many tasks of an owner are in one of these states. */
@@ -157,10 +189,9 @@ export class TaskDatabase implements Disposable {
 
   hooks(task: string): StoredHook[] {
     const rows = this.#all('SELECT document, sent FROM hook WHERE task = ? ORDER BY id', task)
-    return rows.map(({ document, sent }) => ({
-      config: TaskPushNotificationConfig.fromJSON(JSON.parse(document as string)),
-      sent: sent as number,
-    }))
+    const read = () =>
+      rows.map((row) => ({ config: readHook(row.document as string), sent: row.sent as number }))
+    return this.#read(task, read) ?? []
   }
 
   tasksWithHooks(): string[] {
@@ -218,6 +249,36 @@ export class TaskDatabase implements Disposable {
     this.#database.close()
   }
 
+  /** Returns undefined if `read` throws, and sets the task aside then. */
+  #read<Value>(task: string, read: () => Value): Value | undefined {
+    try {
+      return read()
+    } catch (error) {
+      this.#transaction(() => {
+        for (const [table, column] of Object.entries(taskColumns)) {
+          this.#run(`CREATE TABLE IF NOT EXISTS damaged_${table} AS SELECT * FROM ${table} LIMIT 0`)
+          this.#run(`INSERT INTO damaged_${table} SELECT * FROM ${table} WHERE ${column} = ?`, task)
+          this.#run(`DELETE FROM ${table} WHERE ${column} = ?`, task)
+        }
+      })
+      this.#logger.log('warn', 'a2a-task-set-aside', { task, reason: describeError(error) })
+      return undefined
+    }
+  }
+
+  #transaction<Value>(work: () => Value): Value {
+    this.#database.exec('BEGIN IMMEDIATE')
+    try {
+      const value = work()
+      this.#database.exec('COMMIT')
+      return value
+    } catch (error) {
+      // SQLite ends the transaction by itself after some errors, such as a full disk.
+      if (this.#database.isTransaction) this.#database.exec('ROLLBACK')
+      throw error
+    }
+  }
+
   #get(query: string, ...values: (string | number | null)[]) {
     return this.#database.prepare(query).get(...values)
   }
@@ -229,10 +290,6 @@ export class TaskDatabase implements Disposable {
   #run(query: string, ...values: (string | number | null)[]) {
     this.#database.prepare(query).run(...values)
   }
-}
-
-function readTask({ document }: Record<string, SQLOutputValue>): Task {
-  return Task.fromJSON(JSON.parse(document as string))
 }
 
 function openFile(path: string): DatabaseSync {

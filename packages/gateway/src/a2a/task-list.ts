@@ -18,17 +18,16 @@ export function listTasks(service: A2aService, request: ListTasksRequest, call: 
     throw new RequestMalformedError('status must be the name of a task state')
   if (after !== undefined && Number.isNaN(Date.parse(after)))
     throw new RequestMalformedError('statusTimestampAfter must be a time in ISO 8601')
-  const { tasks, total } = service.book.database.list(service.owner(call), {
+  const { tasks, total, hasMore } = service.book.database.list(service.owner(call), {
     context: contextId || undefined,
     state: status || undefined,
     changedAfter: after && new Date(after).toISOString(),
     after: pageToken === '' ? undefined : readToken(pageToken),
-    limit: pageSize + 1,
+    limit: pageSize,
   })
-  const page = tasks.slice(0, pageSize)
-  const last = tasks.length > pageSize ? page.at(-1) : undefined
+  const last = hasMore ? tasks.at(-1) : undefined
   return {
-    tasks: page.map((task) => {
+    tasks: tasks.map((task) => {
       const { artifacts = [], ...rest } = Task.toJSON(withHistory(task, historyLength)) as {
         artifacts?: unknown[]
       }

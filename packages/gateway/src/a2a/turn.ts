@@ -3,6 +3,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { type Artifact, type Message, type Part, Role, type Task, TaskState } from '@a2a-js/sdk'
+import { indentedCharactersMax } from './limits.ts'
 import type { TaskBook } from './task-book.ts'
 import type { TaskOwner } from './task-database.ts'
 
@@ -115,7 +116,6 @@ export class Turn extends TaskHand {
   /** Makes a task of the message. Changing the state or adding an artifact does this, too. */
   begin(): void {
     if (this.#isBegun) return
-    this.#isBegun = true
     const status = {
       state: TaskState.TASK_STATE_SUBMITTED,
       message: undefined,
@@ -124,6 +124,7 @@ export class Turn extends TaskHand {
     const { id, contextId, message } = this
     const value = { id, contextId, status, artifacts: [], history: [message], metadata: undefined }
     super.add({ $case: 'task', value })
+    this.#isBegun = true
   }
 
   protected override add(event: Parameters<TaskBook['add']>[2]): void {
@@ -142,11 +143,16 @@ export function textOf(parts: readonly Part[]): string {
   return parts
     .map(({ content, filename }) => {
       if (content?.$case === 'text') return content.value
-      if (content?.$case === 'data') return JSON.stringify(content.value, undefined, 2)
+      if (content?.$case === 'data') return dataText(content.value)
       if (content?.$case === 'url') return content.value
       return `[file ${filename || 'without a name'}, ${content?.value.length ?? 0} bytes]`
     })
     .join('\n')
+}
+
+function dataText(value: unknown): string {
+  const compact = JSON.stringify(value) ?? ''
+  return compact.length > indentedCharactersMax ? compact : JSON.stringify(value, undefined, 2)
 }
 
 function agentMessage(task: { id: string; contextId: string }, parts: readonly Part[]): Message {

@@ -146,7 +146,7 @@ function httpClient(url: string): TestClient {
       const response = await ask(operation, params, headers)
       const body = (await response.json()) as Json
       const { error } = body
-      const reason = error?.details?.[0].reason ?? error?.status
+      const reason = error?.details?.[0]?.reason ?? error?.status
       return { result: error ? undefined : body, reason, message: error?.message, response }
     },
     stream: async (operation, params, headers) =>

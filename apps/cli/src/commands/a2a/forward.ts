@@ -4,6 +4,7 @@ import { withSdk } from '../../a2a/with-sdk.ts'
 import { bridgeAgentOptions, runBridgeAgent } from '../../bridges/bridge-agent.ts'
 import { defineCommand } from '../../command.ts'
 import { usageError } from '../../errors.ts'
+import { printable } from '../../terminal/output.ts'
 
 const tokenVariable = 'A2A_TOKEN'
 
@@ -29,7 +30,10 @@ export const a2aForward = defineCommand({
       const remote = await RemoteAgent.open({ url: operands.url, token, clock })
       const forwarding = forwardRequests(agent, remote, signal)
       const { name, description } = remote.card
-      output.record({ event: 'forward', agent: name, description }, () => `requests go to ${name}`)
+      output.record(
+        { event: 'forward', agent: name, description },
+        () => `requests go to ${printable(name)}`,
+      )
       return { [Symbol.asyncDispose]: async () => forwarding[Symbol.dispose]() }
     })
     return 0
