@@ -2,16 +2,15 @@
 // that speak another protocol.
 
 import assert from 'node:assert/strict'
-import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { silentLogger } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
 import { serveA2a, textPart } from '@myelin/gateway/a2a'
-import { eventually, skipWithoutTool, verifies } from '@myelin/testkit'
+import { skipWithoutTool, verifies } from '@myelin/testkit'
+import { freePort, startBroker } from './brokers.ts'
 import { type RunningMyelin, runMyelin, startMyelin } from './run-myelin.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-bridges-'))
@@ -42,45 +41,21 @@ async function start(name: string, words: readonly string[], environment = {}) {
   return agent
 }
 
-/** Lets a bridge and bob know each other. Bob gives the bridge a role. */
-async function introduce(name: string, role = 'member'): Promise<void> {
+/** Lets a bridge and bob know each other. Bob gives the bridge a role, and the bridge gives bob his name. */
+async function introduce(name: string, role = 'member'): Promise<string> {
   const { stdout } = await myelin('bob', 'invite', '--role', role)
-  const { code, stderr } = await myelin(name, 'join', stdout.trim())
-  assert.equal(code, 0, stderr)
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer()
-  await new Promise<void>((done) => server.listen(0, '127.0.0.1', done))
-  const { port } = server.address() as { port: number }
-  await new Promise((done) => server.close(done))
-  return port
-}
-
-/** Starts a broker and waits until its port answers. */
-async function startBroker(command: string, words: readonly string[], port: number) {
-  const child: ChildProcess = spawn(command, words, { stdio: 'ignore' })
-  const exit = new Promise((done) => child.once('exit', done))
-  opened.push({
-    [Symbol.asyncDispose]: async () => {
-      child.kill('SIGKILL')
-      await exit
-    },
-  })
-  const { connect } = await import('node:net')
-  const answers = () =>
-    new Promise<boolean>((done) => {
-      const socket = connect(port, '127.0.0.1', () => done(true))
-      socket.once('connect', () => socket.destroy()).once('error', () => done(false))
-    })
-  await eventually(() => answers())
+  const joined = await myelin(name, 'join', stdout.trim(), '--json')
+  assert.equal(joined.code, 0, joined.stderr)
+  const { agent } = JSON.parse(joined.stdout) as { agent: string }
+  await myelin(name, 'trust', 'add', agent, '--name', 'bob')
+  return agent
 }
 
 test('programs that speak HTTP send, ask and hear', async () => {
   verifies('R117')
   const bridge = await start('web', ['bridge', 'http', '--port', '0'])
   const url = (await bridge.line(/^bridge at/)).replace('bridge at ', '').trim()
-  await introduce('web')
+  const agent = await introduce('web')
   const post = (path: string, body: string, headers = {}) =>
     fetch(`${url}${path}`, { method: 'POST', body, headers })
   const echoed = await post('/ask/bob/echo', 'hello')
@@ -98,6 +73,7 @@ test('programs that speak HTTP send, ask and hear', async () => {
   const sending = myelin('bob', 'send', 'web', 'data', 'good morning')
   assert.deepEqual(await next(), {
     from: 'bob',
+    agent,
     type: 'data',
     payload: 'good morning',
     encoding: 'text',
@@ -138,7 +114,7 @@ test('programs at an MQTT broker send, ask and hear', {
   const port = await freePort()
   const config = join(folder, 'mosquitto.conf')
   writeFileSync(config, `listener ${port} 127.0.0.1\nallow_anonymous true\n`)
-  await startBroker('mosquitto', ['-c', config], port)
+  opened.push(await startBroker('mosquitto', ['-c', config], port))
   const address = `mqtt://127.0.0.1:${port}`
   const bridge = await start('sensors', ['bridge', 'mqtt', address])
   await bridge.line(/^bridge to/)
@@ -176,7 +152,7 @@ test('programs at a NATS server send, ask and hear', {
   skip: skipWithoutTool('nats-server'),
 }, async () => {
   const port = await freePort()
-  await startBroker('nats-server', ['-a', '127.0.0.1', '-p', String(port)], port)
+  opened.push(await startBroker('nats-server', ['-a', '127.0.0.1', '-p', String(port)], port))
   const bridge = await start('plant', ['bridge', 'nats', `nats://127.0.0.1:${port}`])
   await bridge.line(/^bridge to/)
   await introduce('plant')

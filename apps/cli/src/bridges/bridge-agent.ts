@@ -1,6 +1,7 @@
 // Runs an agent whose only work is a bridge. Peers know it by its own name and key, and give it a
 // role, so a bridge never has more rights than its role.
 
+import type { Logger } from '@myelin/base'
 import type { Crossing } from '@myelin/gateway/bridges'
 import type { NodeAgent } from '@myelin/node'
 import { daemonOptions, runDaemon, settingFlags } from '../agent/agent-daemon.ts'
@@ -56,12 +57,21 @@ export async function runBridgeAgent(
   if (failed.signal.aborted) throw failed.signal.reason
 }
 
+/** Writes the warnings of a bridge to the standard error. */
+export async function bridgeLogger({ environment, output }: Context): Promise<Logger> {
+  const { createLogger, streamSink } = await import('@myelin/node')
+  const sink = streamSink(process.stderr, environment)
+  return createLogger({ level: 'warn', format: output.isJson ? 'json' : 'pretty', sink })
+}
+
 export async function crossingOf(agent: NodeAgent, types: readonly string[]): Promise<Crossing> {
   const { Crossing } = await import('@myelin/gateway/bridges')
-  const { knownName } = await import('@myelin/node')
+  const { givenName } = await import('@myelin/node')
   return new Crossing({
     agent,
     types: types.length > 0 ? [...new Set(types)] : ['data'],
-    nameOf: (id) => knownName(agent, id),
+    nameOf: (id) => givenName(agent, id),
+    peerOf: (name) =>
+      agent.trust.list().find((one) => name !== '' && givenName(agent, one.agent) === name)?.agent,
   })
 }

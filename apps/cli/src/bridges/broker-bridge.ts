@@ -1,9 +1,15 @@
 // What `myelin bridge mqtt` and `myelin bridge nats` have in common.
 
-import type { Bus } from '@myelin/gateway/bridges'
+import type { BrokerOptions, Bus } from '@myelin/gateway/bridges'
 import type { OptionSpecs } from '../command.ts'
 import { usageError } from '../errors.ts'
-import { bridgeAgentOptions, crossingOf, crossingOptions, runBridgeAgent } from './bridge-agent.ts'
+import {
+  bridgeAgentOptions,
+  bridgeLogger,
+  crossingOf,
+  crossingOptions,
+  runBridgeAgent,
+} from './bridge-agent.ts'
 
 export const brokerOptions = {
   user: { kind: 'text', value: 'NAME', describes: 'User name for the broker.' },
@@ -35,11 +41,7 @@ interface Broker {
   readonly url: string
   /** The schemes that the address may have. */
   readonly schemes: readonly string[]
-  connect(options: {
-    readonly url: string
-    readonly user: string | undefined
-    readonly password: string | undefined
-  }): Promise<Bus>
+  connect(options: BrokerOptions): Promise<Bus>
 }
 
 /** The password comes from the environment, where other users cannot read it. */
@@ -54,11 +56,14 @@ export async function runBrokerBridge(context: Context, { url, schemes, connect 
     )
   await runBridgeAgent(context, async (agent) => {
     const { bridgeBus } = await import('@myelin/gateway/bridges')
-    const { createLogger, streamSink } = await import('@myelin/node')
-    const sink = streamSink(process.stderr, environment)
-    const logger = createLogger({ level: 'warn', format: output.isJson ? 'json' : 'pretty', sink })
+    const logger = await bridgeLogger(context)
     const crossing = await crossingOf(agent, options.type)
-    const bus = await connect({ url, user: options.user, password: environment[passwordVariable] })
+    const bus = await connect({
+      url,
+      user: options.user,
+      password: environment[passwordVariable],
+      logger,
+    })
     const { prefix, topic: topics } = options
     const bridge = await bridgeBus({ bus, crossing, logger, prefix, topics })
     const place = {

@@ -7,13 +7,19 @@
 //   myelin/topic/TOPIC       a publication of a peer
 
 import { describeError, type Logger } from '@myelin/base'
-import type { Arrival, Crossing } from './crossing.ts'
-import { bridgeError } from './crossing.ts'
+import type { AgentId } from '@myelin/identity'
+import { type Arrival, bridgeError, type Crossing } from './crossing.ts'
+import { errorCharactersMax } from './limits.ts'
+
+/** The second parts of the addresses of a bridge. */
+const ownWords = ['to', 'from', 'publish', 'topic']
 
 export interface BusMessage {
   /** The parts of the address. */
   readonly path: readonly string[]
   readonly payload: Uint8Array
+  /** The parts of the address for the answer. */
+  readonly answerPath?: readonly string[] | undefined
   /** Undefined if the sender expects no answer. */
   readonly answer?: ((result: BusAnswer) => void) | undefined
 }
@@ -24,9 +30,10 @@ export type BusAnswer = { readonly payload: Uint8Array } | { readonly error: str
 export interface Bus extends AsyncDisposable {
   /** Receives everything below an address. */
   listen(path: readonly string[], take: (message: BusMessage) => void): Promise<void>
-  publish(path: readonly string[], payload: Uint8Array): Promise<void>
+  /** `author` is the peer that has written the payload. Its id travels beside the payload. */
+  publish(path: readonly string[], payload: Uint8Array, author?: AgentId): Promise<void>
   /** Rejects if no program answers. */
-  request(path: readonly string[], payload: Uint8Array): Promise<Uint8Array>
+  request(path: readonly string[], payload: Uint8Array, author?: AgentId): Promise<Uint8Array>
 }
 
 export interface BusBridgeOptions {
@@ -44,35 +51,55 @@ export async function bridgeBus(options: BusBridgeOptions): Promise<AsyncDisposa
   const { bus, crossing, logger, prefix = 'myelin', topics = [] } = options
   await using open = new AsyncDisposableStack()
   open.use(bus)
-  const failed = (error: unknown, message: BusMessage) => {
-    const { answer, path } = message
-    if (answer !== undefined) answer({ error: describeError(error) })
-    else logger.log('warn', 'bridge-refused', { to: path.join('/'), error: describeError(error) })
+  const taking = (work: (message: BusMessage) => Promise<void>) => (message: BusMessage) => {
+    // An answer at an address of the bridge would be a message in the name of the bridge or of a peer.
+    const [first, second = ''] = message.answerPath ?? []
+    const isOwn = first === prefix && ownWords.includes(second)
+    const safe = isOwn ? { ...message, answer: undefined } : message
+    work(safe).catch((error: unknown) => refuse(safe, error, logger))
   }
-  const take = (message: BusMessage) =>
-    void toPeer(message, crossing).catch((error: unknown) => failed(error, message))
-  await bus.listen([prefix, 'to'], take)
-  await bus.listen([prefix, 'publish'], (message) => {
-    const [, , ...topic] = message.path
-    const publishing = crossing.publish(topic.join('/'), message.payload)
-    publishing.catch((error: unknown) => failed(error, message))
-  })
+  await bus.listen(
+    [prefix, 'to'],
+    taking((message) => toPeer(message, crossing)),
+  )
+  await bus.listen(
+    [prefix, 'publish'],
+    taking(({ path, payload }) => crossing.publish(path.slice(2).join('/'), payload)),
+  )
   open.use(
-    crossing.receive(async ({ from, type, payload, isRequest }: Arrival) => {
+    crossing.receive(async ({ from, agent, type, payload, isRequest }: Arrival) => {
       const path = [prefix, 'from', from, type]
-      if (isRequest) return await bus.request(path, payload)
-      await bus.publish(path, payload)
+      if (isRequest) return await bus.request(path, payload, agent)
+      await bus.publish(path, payload, agent)
       return undefined
     }),
   )
   for (const topic of topics)
     open.use(
-      crossing.subscribe(topic, (name, payload) =>
-        bus.publish([prefix, 'topic', ...name.split('/')], payload),
+      crossing.subscribe(topic, (name, payload, { agent }) =>
+        bus.publish([prefix, 'topic', ...name.split('/')], payload, agent),
       ),
     )
   const opened = open.move()
   return { [Symbol.asyncDispose]: () => opened.disposeAsync() }
+}
+
+/** Never throws. */
+function refuse({ path, answer }: BusMessage, error: unknown, logger: Logger): void {
+  const fields = { to: plainText(path.join('/')), error: plainText(describeError(error)) }
+  logger.log(answer === undefined ? 'warn' : 'debug', 'bridge-refused', fields)
+  try {
+    answer?.({ error: fields.error })
+  } catch (cause) {
+    logger.log('warn', 'bridge-answer-failed', { to: fields.to, error: describeError(cause) })
+  }
+}
+
+/** Brokers end a connection on which they get control characters in a text (MQTT 5.0 §1.5.4). */
+function plainText(text: string): string {
+  return text
+    .slice(0, errorCharactersMax)
+    .replace(/[\p{Cc}\p{Cs}\p{Noncharacter_Code_Point}]+/gu, ' ')
 }
 
 async function toPeer({ path, payload, answer }: BusMessage, crossing: Crossing): Promise<void> {

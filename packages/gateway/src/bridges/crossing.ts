@@ -3,9 +3,9 @@
 
 import { type Err, MyelinError, ok } from '@myelin/base'
 import { type Agent, Refusal } from '@myelin/fabric'
-import type { AgentId } from '@myelin/identity'
+import { type AgentId, readAgentId } from '@myelin/identity'
 import { GatewayError } from '../errors.ts'
-import { answerMs, crossingMax } from './limits.ts'
+import { answerMs, crossingMax, passingTypesMax } from './limits.ts'
 
 /** What a bridge uses of its agent. */
 export type BridgeAgent = Pick<
@@ -13,10 +13,16 @@ export type BridgeAgent = Pick<
   'id' | 'types' | 'handle' | 'send' | 'request' | 'publish' | 'subscribe'
 >
 
-/** A message that has arrived for the other side. */
-export interface Arrival {
-  /** The name of the sender, or its agent id if it has none. */
+/** Who has written something. */
+export interface Author {
+  /** The id that its session has proved. */
+  readonly agent: AgentId
+  /** The name that the operator gave it, or else its id. */
   readonly from: string
+}
+
+/** A message that has arrived for the other side. */
+export interface Arrival extends Author {
   readonly type: string
   readonly payload: Uint8Array
   readonly isRequest: boolean
@@ -29,11 +35,19 @@ export interface CrossingOptions {
   readonly agent: BridgeAgent
   /** The message types that cross the bridge to the other side. */
   readonly types: readonly string[]
+  /**
+   * The name that you have given a peer, or an empty text. Never return the name that a peer gives
+   * itself: programs would take it for the peer of that name.
+   */
   readonly nameOf: (agent: AgentId) => string
+  /** The peer that you have given a name. It comes before peers that give themselves that name. */
+  readonly peerOf?: ((name: string) => AgentId | undefined) | undefined
 }
 
 export class Crossing {
   readonly #options: CrossingOptions
+  /** The types that programs have made up, the one that was used last at the end. */
+  readonly #passing = new Set<string>()
   #underway = 0
 
   constructor(options: CrossingOptions) {
@@ -46,14 +60,14 @@ export class Crossing {
     const value = this.#decode(type, payload)
     const { agent } = this.#options
     const limits = { delivery: 'at-least-once', ttlMs: answerMs } as const
-    await this.#counted(() => agent.send(to, type, value, limits))
+    await this.#counted(() => agent.send(this.#target(to), type, value, limits))
   }
 
   async request(to: string, type: string, payload: Uint8Array): Promise<Uint8Array> {
     const value = this.#decode(type, payload)
     const { agent } = this.#options
     const answer = await this.#counted(() =>
-      agent.request(to, type, value, { timeoutMs: answerMs }),
+      agent.request(this.#target(to), type, value, { timeoutMs: answerMs }),
     )
     return this.#encode(answer.type, answer.payload)
   }
@@ -64,15 +78,22 @@ export class Crossing {
   }
 
   /** Calls back for each publication under a topic, which may end in `*`. */
-  subscribe(topic: string, heard: (topic: string, payload: Uint8Array) => unknown): Disposable {
+  subscribe(
+    topic: string,
+    heard: (topic: string, payload: Uint8Array, author: Author) => unknown,
+  ): Disposable {
     return this.#options.agent.subscribe(topic, (publication) =>
-      heard(publication.topic, this.#encode(publication.type, publication.payload)),
+      heard(
+        publication.topic,
+        this.#encode(publication.type, publication.payload),
+        this.#author(publication.from),
+      ),
     )
   }
 
   /** Passes the messages of peers on until disposed. */
   receive(handOver: HandOver): Disposable {
-    const { agent, types, nameOf } = this.#options
+    const { agent, types } = this.#options
     const open = new DisposableStack()
     for (const type of types)
       open.use(
@@ -80,7 +101,7 @@ export class Crossing {
           const isRequest = kind === 'request'
           const bytes = this.#encode(type, payload)
           const answer = await handOver({
-            from: nameOf(from) || from,
+            ...this.#author(from),
             type,
             payload: bytes,
             isRequest,
@@ -91,6 +112,15 @@ export class Crossing {
         }),
       )
     return open
+  }
+
+  #author(agent: AgentId): Author {
+    const name = this.#options.nameOf(agent)
+    return { agent, from: name === '' || readAgentId(name) !== undefined ? agent : name }
+  }
+
+  #target(to: string): string {
+    return (readAgentId(to) === undefined ? this.#options.peerOf?.(to) : undefined) ?? to
   }
 
   async #counted<Value>(work: () => Promise<Value>): Promise<Value> {
@@ -112,8 +142,20 @@ export class Crossing {
     return types.register<Uint8Array>({ name: type, encode, decode: ok })
   }
 
-  #decode(type: string, payload: Uint8Array): unknown {
+  /** Programs can name any type, and must not fill the registry of the agent with them. */
+  #registerPassing(type: string): void {
+    const { types } = this.#options.agent
+    if (types.get(type) !== undefined && !this.#passing.delete(type)) return
     this.#register(type)
+    this.#passing.add(type)
+    const [oldest = type] = this.#passing
+    if (this.#passing.size <= passingTypesMax) return
+    this.#passing.delete(oldest)
+    types.unregister(oldest)
+  }
+
+  #decode(type: string, payload: Uint8Array): unknown {
+    this.#registerPassing(type)
     const decoded = this.#options.agent.types.get(type)?.decode(payload) ?? ok(payload)
     if (decoded.ok) return decoded.value
     throw bridgeError(

@@ -13,13 +13,15 @@ import {
   base64Encode,
   type Clock,
   describeError,
+  type Logger,
   MyelinError,
+  silentLogger,
   utf8Decode,
   withDeadline,
 } from '@myelin/base'
 import { nodeHttp } from '@myelin/base/system'
 import { readRequest } from '../http-body.ts'
-import { listenHttp } from '../http-listener.ts'
+import { guardRequests, listenHttp } from '../http-listener.ts'
 import { visitorFault } from '../http-visitor.ts'
 import { type Arrival, bridgeError, type Crossing } from './crossing.ts'
 import { EventReaders } from './event-readers.ts'
@@ -34,6 +36,8 @@ export interface HttpBridgeOptions {
   readonly names?: readonly string[] | undefined
   /** Whether a request may use the bridge. */
   readonly admits: (request: IncomingMessage) => boolean
+  /** Hears of requests that fail. */
+  readonly logger?: Logger | undefined
 }
 
 export interface HttpBridge extends AsyncDisposable {
@@ -61,12 +65,23 @@ const statuses: Readonly<Record<string, number>> = {
   FABRIC_TIMEOUT: 504,
   BASE_DEADLINE: 504,
   GATEWAY_BRIDGE: 400,
+  FABRIC_TOPIC: 400,
   WIRE_PAYLOAD_INVALID: 400,
+  WIRE_TYPE_INVALID: 400,
 }
 
 /** Resolves when the bridge answers. Rejects with the error of the system if the port is taken. */
 export async function httpBridge(options: HttpBridgeOptions): Promise<HttpBridge> {
-  const { crossing, clock, host = '127.0.0.1', port, names, admits } = options
+  const {
+    crossing,
+    clock,
+    host = '127.0.0.1',
+    port,
+    names,
+    admits,
+    logger = silentLogger,
+  } = options
+  const log = { logger, name: 'bridge' }
   await using open = new AsyncDisposableStack()
   const readers = open.use(new EventReaders(clock))
   const answers: Answers = new Map()
@@ -74,14 +89,15 @@ export async function httpBridge(options: HttpBridgeOptions): Promise<HttpBridge
   const routes = routesOf(crossing, readers, answers)
   let bound = host
   const limits = { requestTimeout: httpRequestMs, headersTimeout: httpRequestMs }
-  const server = nodeHttp().createServer(limits, async (request, response) => {
+  const answer = guardRequests(log, async (request, response) => {
     const fault = visitorFault(request, { address: bound, names })
     if (fault !== undefined) fail(response, fault.status, fault.message)
     else if (!admits(request)) fail(response, 401, 'send "Authorization: Bearer TOKEN"')
     else await serve(request, response, routes)
   })
+  const server = nodeHttp().createServer(limits, answer)
   server.maxConnections = httpConnectionsMax
-  const listener = open.use(await listenHttp(server, { host, port }))
+  const listener = open.use(await listenHttp(server, { host, port, ...log }))
   bound = listener.address
   const all = open.move()
   return { url: `http://${listener.host}`, [Symbol.asyncDispose]: () => all.disposeAsync() }
@@ -89,10 +105,10 @@ export async function httpBridge(options: HttpBridgeOptions): Promise<HttpBridge
 
 /** Passes a message of a peer on to all readers. A request waits for the first answer. */
 async function tellReaders(
-  { payload, isRequest, from, type }: Arrival,
+  { payload, isRequest, from, agent, type }: Arrival,
   { readers, answers, clock }: { readers: EventReaders; answers: Answers; clock: Clock },
 ): Promise<Uint8Array | undefined> {
-  const event = { from, type, ...written(payload) }
+  const event = { from, agent, type, ...written(payload) }
   if (!isRequest) {
     await readers.tell('from', event)
     return undefined
@@ -146,20 +162,22 @@ function routesOf(
       response.writeHead(204).end()
     },
     'POST answers': async ({ request, response, rest: [id = ''] }) => {
+      const payload = await readBytes(request)
       const answer = answers.get(id)
       if (answer === undefined) return fail(response, 404, 'nobody waits for this answer any more')
-      answer(await readBytes(request))
+      answers.delete(id)
+      answer(payload)
       response.writeHead(204).end()
     },
     'GET from': async ({ response }) => void readers.add('from', response),
     'GET topic': async ({ response, rest }) => {
       const topic = rest.join('/')
       const key = randomUUID()
-      const subscription = crossing.subscribe(topic, (name, payload) =>
-        readers.tell(key, { topic: name, ...written(payload) }),
+      const subscription = crossing.subscribe(topic, (name, payload, { from, agent }) =>
+        readers.tell(key, { topic: name, from, agent, ...written(payload) }),
       )
-      readers.add(key, response)
       response.once('close', () => subscription[Symbol.dispose]())
+      readers.add(key, response)
     },
   }
 }

@@ -16,6 +16,7 @@
 export { type Bus, type BusBridgeOptions, type BusMessage, bridgeBus } from './bus-bridge.ts'
 export {
   type Arrival,
+  type Author,
   type BridgeAgent,
   Crossing,
   type CrossingOptions,

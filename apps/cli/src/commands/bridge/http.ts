@@ -4,6 +4,7 @@ import type { IncomingHttpHeaders } from 'node:http'
 import { numberOption } from '../../arguments.ts'
 import {
   bridgeAgentOptions,
+  bridgeLogger,
   crossingOf,
   crossingOptions,
   runBridgeAgent,
@@ -44,7 +45,8 @@ export const bridgeHttp = defineCommand({
       const crossing = await crossingOf(agent, options.type)
       const admits = ({ headers }: { headers: IncomingHttpHeaders }) =>
         token === '' || isSameToken(headers.authorization, token)
-      const bridge = await httpBridge({ crossing, clock, host, port, admits })
+      const logger = await bridgeLogger(context)
+      const bridge = await httpBridge({ crossing, clock, host, port, admits, logger })
       output.record({ event: 'bridge', url: bridge.url }, () => `bridge at ${bridge.url}`)
       return bridge
     })
