@@ -17,8 +17,8 @@ export interface PublishOptions extends DeliveryOptions {
    * `FABRIC_NO_SUBSCRIBER`; `ignore` resolves.
    */
   readonly ifUnheard?: 'fail' | 'ignore' | undefined
-  /** Only the subscribers for which this returns true. The others are not counted. */
-  readonly to?: ((subscriber: AgentId) => boolean) | undefined
+  /** Chooses among the subscribers. The others get nothing, and do not count in the result. */
+  readonly isFor?: ((subscriber: AgentId) => boolean) | undefined
 }
 
 /** The result of a publication. */

@@ -63,9 +63,14 @@ export class Publisher {
     const letter = { type, about: resourceOfTopic(topic), frame, options }
     const waits: Promise<void>[] = []
     const failed: { agent: AgentId; reason: string }[] = []
-    const subscribers = among(this.#table.of(topic), options.to)
+    const subscribers = this.#table.of(topic)
+    let skipped = 0
     for (const subscriber of subscribers) {
       const { agent } = subscriber
+      if (options.isFor?.(agent) === false) {
+        skipped += 1
+        continue
+      }
       const failure = (error: unknown) => void failed.push({ agent, reason: describeError(error) })
       try {
         const wait = this.#give(subscriber, letter)
@@ -76,7 +81,7 @@ export class Publisher {
     }
     if (waits.length > 0) await Promise.all(waits)
     options.signal?.throwIfAborted()
-    const delivered = subscribers.size - failed.length
+    const delivered = subscribers.size - skipped - failed.length
     if (delivered <= 0 && options.ifUnheard !== 'ignore') throw unheard(topic, failed[0]?.reason)
     return { delivered, failed }
   }
@@ -162,10 +167,6 @@ function post(link: Link, { type, about, frame, options }: Letter): boolean {
   if (link.gate.hears(type, about) !== 'allowed')
     throw new FabricError('FABRIC_FORBIDDEN', `its roles do not let it receive ${about}`)
   return link.session.post(publicationTypeName, frame, options)
-}
-
-function among(all: ReturnType<TopicTable<Subscriber>['of']>, to: PublishOptions['to']) {
-  return to === undefined ? all : new Set([...all].filter(({ agent }) => to(agent)))
 }
 
 function unheard(topic: string, reason: string | undefined): FabricError {

@@ -135,8 +135,8 @@ export class NarrowedAgent {
     const { type, payload } = parcel
     this.#requirePublication(topic, type)
     const value = payloadValue(this.#agent, type, payload) as Uint8Array
-    const to = this.#rights.limitsPeers ? this.#rights.allowsPeer : undefined
-    return await this.#agent.topics.publish(topic, value, { ...options, type, to })
+    const isFor = this.#rights.limitsPeers ? this.#rights.allowsPeer : undefined
+    return await this.#agent.topics.publish(topic, value, { ...options, type, isFor })
   }
 
   async stream(to: string, type: string): Promise<PermittedStream> {
