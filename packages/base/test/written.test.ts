@@ -52,8 +52,16 @@ test('a shell reads a quoted word back as it was', { skip: process.platform === 
     'a\nb;c',
     '小红',
     'a\u202eb',
+    "/home/o'brien/it's",
+    "-n \u001b[2J'\\c%s\t7",
+    'ends\n\n',
+    'a\tb\n',
+    '',
   ]
   const command = `printf '%s\\0' ${words.map(shellWord).join(' ')}`
-  const read = execFileSync('bash', ['-c', command], { encoding: 'utf8' })
-  assert.deepEqual(read.split('\0').slice(0, -1), words)
+  for (const shell of ['sh', 'bash']) {
+    const read = execFileSync(shell, ['-c', command], { encoding: 'utf8' })
+    assert.deepEqual(read.split('\0').slice(0, -1), words, shell)
+  }
+  assert.doesNotMatch(command, /\$'|(?!\n)[\p{Cc}\p{Cf}]/u)
 })
