@@ -3,11 +3,7 @@
 
 /** Whether there can be a path that both patterns match. */
 export function patternsOverlap(a: string, b: string): boolean {
-  return sequencesOverlap(partsOf(a), partsOf(b), {
-    wildcard: '**',
-    isEqual: wordsOverlap,
-    hasMoreInside: true,
-  })
+  return partsOverlap(partsOf(a), partsOf(b))
 }
 
 /** Removes what makes the same path look different: `./src//api/` is `src/api`. */
@@ -20,49 +16,42 @@ function partsOf(pattern: string): string[] {
   return parts.length === 0 ? ['**'] : parts
 }
 
+/** Takes time in proportion to the lengths, because others choose the words. */
 function wordsOverlap(a: string, b: string): boolean {
-  if (!a.includes('*') && !b.includes('*')) return a === b
-  return sequencesOverlap([...a], [...b], {
-    wildcard: '*',
-    isEqual: (one, other) => one === other,
-    hasMoreInside: false,
-  })
+  if (!a.includes('*')) return b.includes('*') ? wordMatches(b, a) : a === b
+  if (!b.includes('*')) return wordMatches(a, b)
+  // Whatever stands between the stars of one fits into a star of the other.
+  const [headA, headB] = [a.slice(0, a.indexOf('*')), b.slice(0, b.indexOf('*'))]
+  const [tailA, tailB] = [a.slice(a.lastIndexOf('*') + 1), b.slice(b.lastIndexOf('*') + 1)]
+  return (
+    (headA.startsWith(headB) || headB.startsWith(headA)) &&
+    (tailA.endsWith(tailB) || tailB.endsWith(tailA))
+  )
 }
 
-interface SequenceRules {
-  /** Stands for any number of items. */
-  readonly wildcard: string
-  isEqual(a: string, b: string): boolean
-  /** True if a sequence that has ended also stands for everything that begins with it. */
-  readonly hasMoreInside: boolean
-}
-
-/** Whether there is a sequence that both match. Each pair of places is looked at once. */
-function sequencesOverlap(
-  a: readonly string[],
-  b: readonly string[],
-  rules: SequenceRules,
-): boolean {
-  const { wildcard, isEqual, hasMoreInside } = rules
-  const width = b.length + 1
-  const known = new Uint8Array((a.length + 1) * width)
-  for (let i = a.length; i >= 0; i -= 1) {
-    for (let j = b.length; j >= 0; j -= 1) {
-      const [left, right] = [a[i], b[j]]
-      const after = (x: number, y: number) =>
-        x <= a.length && y <= b.length && known[x * width + y] === 1
-      let isFound: boolean
-      if (left === undefined || right === undefined) {
-        const isOnlyWild =
-          left === undefined
-            ? right === wildcard && after(i, j + 1)
-            : left === wildcard && after(i + 1, j)
-        isFound = hasMoreInside || (left === right ? true : isOnlyWild)
-      } else if (left === wildcard || right === wildcard)
-        isFound = after(i + 1, j) || after(i, j + 1)
-      else isFound = isEqual(left, right) && after(i + 1, j + 1)
-      known[i * width + j] = isFound ? 1 : 0
-    }
+/** `pattern` has at least one star. */
+function wordMatches(pattern: string, word: string): boolean {
+  const [head = '', ...pieces] = pattern.split('*')
+  const tail = pieces.pop() ?? ''
+  if (!word.startsWith(head) || !word.endsWith(tail)) return false
+  let at = head.length
+  for (const piece of pieces) {
+    const found = word.indexOf(piece, at)
+    if (found === -1) return false
+    at = found + piece.length
   }
-  return known[0] === 1
+  return at <= word.length - tail.length
+}
+
+/**
+ * Whether there is a path that both match. A pattern that has ended stands for everything in it.
+ * After a `**`, the rest of its pattern can therefore always follow the whole of the other one.
+ */
+function partsOverlap(a: readonly string[], b: readonly string[]): boolean {
+  for (const [i, left] of a.entries()) {
+    const right = b[i]
+    if (right === undefined || left === '**' || right === '**') return true
+    if (!wordsOverlap(left, right)) return false
+  }
+  return true
 }

@@ -58,6 +58,17 @@ test('patterns overlap if and only if some path matches both', () => {
   fc.assert(property, { seed: 7, numRuns: 150 })
 })
 
+test('stars within a name overlap if and only if some name matches both', () => {
+  const word = fc.string({ unit: fc.constantFrom('a', 'b', '*'), minLength: 1, maxLength: 4 })
+  const single = word.filter((one) => one !== '**')
+  const names = pathsOf(['a', 'b'], 7).map((path) => path.replaceAll('/', ''))
+  const property = fc.property(single, single, (one, other) => {
+    const expected = names.some((name) => matches(one, name) && matches(other, name))
+    assert.equal(patternsOverlap(one, other), expected, `${one} and ${other}`)
+  })
+  fc.assert(property, { seed: 7, numRuns: 300 })
+})
+
 test('one path has one pattern, however it is written', () => {
   for (const written of ['src/api', './src//api/', 'src\\api', 'src/./api'])
     assert.equal(normalPattern(written), 'src/api')
