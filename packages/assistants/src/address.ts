@@ -17,12 +17,18 @@ export interface AssistantAddress {
 export function readAddress(written: string): AssistantAddress {
   const [first = '', machine, ...rest] = written.trim().split('@')
   const name = readAgentName(first)
-  const place = machine === undefined ? undefined : readAgentName(machine)
+  const place = machine === undefined ? undefined : readMachineName(machine)
   if (name !== undefined && rest.length === 0 && (machine === undefined || place !== undefined))
     return { name, machine: place }
   const shown = JSON.stringify(written.slice(0, 80))
   const message = `${shown} is not an address; write NAME or NAME@MACHINE, as listed by "who"`
   throw new AssistantError('ASSISTANT_ADDRESS', message, { kind: 'usage' })
+}
+
+/** The name of an agent, which may have a location: `acme/east/worker-7`. */
+export function readMachineName(written: string): string | undefined {
+  const places = written.split('/').map(readAgentName)
+  return places.includes(undefined) ? undefined : places.join('/')
 }
 
 /** Returns the name of an assistant in its normal form. Throws `ASSISTANT_ADDRESS`. */

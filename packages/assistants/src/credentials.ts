@@ -10,11 +10,14 @@ import {
   agentIdOf,
   type EnvelopeSigner,
   publicKeyOf,
+  readAgentName,
   signEnvelope,
 } from '@myelin/identity'
 import { checks, type Envelope, schemaType } from '@myelin/wire'
+import { humanName, readMachineName } from './address.ts'
 import { openStatement } from './known-statements.ts'
-import { projectBytesMax } from './limits.ts'
+import { nameBytesMax, projectBytesMax } from './limits.ts'
+import { plainLine } from './plain-text.ts'
 
 /** What the owner of a machine states about it. */
 export interface MachineClaim {
@@ -63,7 +66,7 @@ export interface Author extends Place {
 /** Why credentials do not prove an author. */
 export type CredentialFault = 'credential_signature' | 'credential_content' | 'credential_subject'
 
-const name = checks.text(64)
+const name = checks.text(nameBytesMax)
 const machineType = schemaType<MachineClaim>({
   name: 'machine-statement',
   schema: { machine: name, owner: name },
@@ -100,8 +103,11 @@ export function ownerOfMachine(
   if (!isAbout(place.value, machineType.name, publicKeyOf(host))) return err('credential_subject')
   const claim = machineType.decode(place.value.payload)
   if (!claim.ok) return err('credential_content')
-  const owner = agentIdOf(place.value.from)
-  return ok({ machine: claim.value.machine, owner, ownerName: claim.value.owner })
+  // Names stand outside of frames, so they must be names and nothing else.
+  const machineName = readMachineName(claim.value.machine)
+  const ownerName = readAgentName(claim.value.owner)
+  if (machineName === undefined || ownerName === undefined) return err('credential_content')
+  return ok({ machine: machineName, owner: agentIdOf(place.value.from), ownerName })
 }
 
 /** Checks who has signed something as `signer`, on the machine of the agent `host`. */
@@ -122,7 +128,10 @@ export function authorOf(
   if (!isOurs || !isAbout(seat.value, assistantType.name, signer)) return err('credential_subject')
   const who = assistantType.decode(seat.value.payload)
   if (!who.ok) return err('credential_content')
-  return ok({ ...common, id, project: '', ...who.value, isHuman: false })
+  const own = readAgentName(who.value.name)
+  if (own === undefined || own === humanName) return err('credential_content')
+  const [client, project] = [plainLine(who.value.client), plainLine(who.value.project ?? '')]
+  return ok({ ...common, id, name: own, client, project, isHuman: false })
 }
 
 async function state(

@@ -1,19 +1,25 @@
-// The desks as calls by name with checked parameters, for doors that carry JSON: the control socket
-// and the page of the dashboard.
+// What each call of a desk accepts. The desks check their parameters with this table themselves, so
+// it holds at every door: the library, MCP, the control socket and the page of the dashboard. The
+// last two carry JSON, and call by name.
 
 import { type Check, checks, type Schema } from '@myelin/wire'
-import type { Desk } from './desk.ts'
+import type { Desk, Newcomer } from './desk.ts'
 import { AssistantError } from './errors.ts'
 import type { HumanDesk } from './human-desk.ts'
+import { leasePattern } from './leases.ts'
+import { letterId } from './letter.ts'
 import {
+  addressBytesMax,
   choiceBytesMax,
   choicesMax,
-  leaseMsMax,
+  idsMax,
   letterTextBytesMax,
+  nameBytesMax,
   patternBytesMax,
+  projectBytesMax,
   subjectBytesMax,
-  taskBytesMax,
 } from './limits.ts'
+import { plainLine } from './plain-text.ts'
 
 /** The longest time that `wait` takes, in ms. */
 export const deskWaitMsMax = 30 * 60_000
@@ -27,17 +33,32 @@ type Calls<Target> = {
 
 const { count, flag, listOf, optional, text } = checks
 const id = text(64)
-const ids = listOf(id, 50)
-const letterId: Check<string> = {
-  expects: '32 hexadecimal digits',
-  isOptional: true,
-  accepts: (value): value is string => typeof value === 'string' && /^[0-9a-f]{32}$/.test(value),
+const ids = listOf(id, idsMax)
+const anyText: Check<string> = {
+  expects: 'text',
+  isOptional: false,
+  accepts: (value): value is string => typeof value === 'string',
 }
 const letterText = text(letterTextBytesMax)
-const address = text(200)
+const address = text(addressBytesMax)
 const trace = optional(text(64))
 const choices = optional(listOf(text(choiceBytesMax), choicesMax))
-const pattern = text(patternBytesMax)
+const pattern: Check<string> = {
+  expects: `one path or name of at most ${patternBytesMax} bytes of UTF-8; make a call for each`,
+  isOptional: false,
+  accepts: (value): value is string =>
+    anyText.accepts(value) &&
+    value.length <= letterTextBytesMax &&
+    !/\p{Cc}/u.test(value) &&
+    text(patternBytesMax).accepts(leasePattern(value)),
+}
+
+const newcomerSchema = {
+  name: optional(anyText),
+  client: line(nameBytesMax),
+  project: optional(checks.either(line(projectBytesMax), emptyText())),
+  isGuest: optional(flag),
+}
 
 /** Fits the check of a call whose parameters `run` declares. */
 function call<Target, Params>(
@@ -51,7 +72,7 @@ const deskCalls: Calls<Desk> = {
   who: call({}, (desk: Desk) => desk.who()),
   send: call(
     {
-      id: letterId,
+      id: optional(letterId),
       to: checks.either(address, emptyText()),
       text: letterText,
       subject: optional(text(subjectBytesMax)),
@@ -61,22 +82,22 @@ const deskCalls: Calls<Desk> = {
     (desk: Desk, draft: Parameters<Desk['send']>[0]) => desk.send(draft),
   ),
   inbox: call(
-    { after: optional(count), limit: optional(count), isAll: optional(flag) },
+    { after: optional(count), limit: optional(atLeast(0)), isAll: optional(flag) },
     (desk: Desk, options: NonNullable<Parameters<Desk['inbox']>[0]>) => desk.inbox(options),
   ),
   read: call({ ids }, (desk: Desk, params: { ids: string[] }) => desk.read(params.ids)),
   shown: call({ ids }, (desk: Desk, params: { ids: string[] }) => desk.shown(params.ids)),
   wait: call(
-    { waitMs: count, listener: optional(text(64)) },
+    { waitMs: atLeast(Number.NEGATIVE_INFINITY), listener: optional(text(64)) },
     (desk: Desk, given: { waitMs: number; listener?: string }, signal) =>
       desk.wait({ ...given, waitMs: Math.min(given.waitMs, deskWaitMsMax), signal }),
   ),
   ask: call(
-    { id: letterId, text: letterText, choices, trace },
+    { id: optional(letterId), text: letterText, choices, trace },
     (desk: Desk, question: Parameters<Desk['ask']>[0]) => desk.ask(question),
   ),
   lease: call(
-    { pattern, forMs: atMost(leaseMsMax), isShared: optional(flag), handTo: optional(address) },
+    { pattern, forMs: atLeast(1), isShared: optional(flag), handTo: optional(address) },
     (desk: Desk, wish: Parameters<Desk['lease']>[0]) => desk.lease(wish),
   ),
   release: call({ pattern }, (desk: Desk, params: { pattern: string }) =>
@@ -84,7 +105,7 @@ const deskCalls: Calls<Desk> = {
   ),
   leases: call({}, (desk: Desk) => desk.leases()),
   status: call(
-    { task: optional(text(taskBytesMax)), done: optional(ids) },
+    { task: optional(anyText), done: optional(ids) },
     (desk: Desk, news: NonNullable<Parameters<Desk['status']>[0]>) => desk.status(news),
   ),
   prompted: call({}, (desk: Desk) => desk.prompted()),
@@ -108,6 +129,21 @@ const humanCalls: Calls<HumanDesk> = {
   setApproving: call({ isApproving: flag }, (desk: HumanDesk, params: { isApproving: boolean }) =>
     desk.setApproving(params.isApproving),
   ),
+}
+
+/** Throws `ASSISTANT_STATE` for a wrong parameter of a method of a desk. */
+export function checkDeskCall(name: keyof Desk, params: object): void {
+  checkFields(String(name), deskCalls[name]?.schema ?? {}, params)
+}
+
+/** Throws `ASSISTANT_STATE` for a wrong parameter of a method of the owner's desk. */
+export function checkHumanCall(name: keyof HumanDesk, params: object): void {
+  checkFields(name, humanCalls[name]?.schema ?? {}, params)
+}
+
+/** Throws `ASSISTANT_STATE` if an assistant cannot join like this. */
+export function checkNewcomer(newcomer: Newcomer): void {
+  checkFields('join', newcomerSchema, newcomer)
 }
 
 /** Calls a method of an assistant's desk. Throws `ASSISTANT_STATE` for an unknown call or a wrong parameter. */
@@ -141,22 +177,35 @@ async function callByName<Target>(
   for (const field of Object.keys(given))
     if (!Object.hasOwn(found.schema, field))
       throw wrong(`${name} has no parameter "${field.slice(0, 40)}"`)
-  for (const [field, check] of Object.entries(found.schema)) {
-    const value = given[field]
+  checkFields(name, found.schema, given)
+  return await found.run(target, given as never, signal)
+}
+
+function checkFields(name: string, schema: Schema<Record<string, unknown>>, params: object): void {
+  for (const [field, check] of Object.entries(schema)) {
+    const value = (params as Readonly<Record<string, unknown>>)[field]
     if (value === undefined && check.isOptional) continue
     if (!check.accepts(value)) throw wrong(`${name}: ${field} must be ${check.expects}`)
   }
-  return await found.run(target, given as never, signal)
+}
+
+/** Accepts text that fits also as the plain line that is kept of it. */
+function line(bytesMax: number): Check<string> {
+  const fitting = text(bytesMax)
+  const accepts = (value: unknown): value is string =>
+    fitting.accepts(value) && fitting.accepts(plainLine(value))
+  return { ...fitting, accepts }
 }
 
 function emptyText(): Check<string> {
   return { expects: 'empty', isOptional: false, accepts: (value): value is string => value === '' }
 }
 
-function atMost(max: number): Check<number> {
-  const accepts = (value: unknown): value is number =>
-    count.accepts(value) && value > 0 && value <= max
-  return { expects: `a whole number from 1 to ${max}`, isOptional: false, accepts }
+/** The desk shortens what is more than it grants. */
+function atLeast(min: number): Check<number> {
+  const accepts = (value: unknown): value is number => typeof value === 'number' && value >= min
+  const expects = Number.isFinite(min) ? `a number from ${min}` : 'a number'
+  return { expects, isOptional: false, accepts }
 }
 
 function wrong(message: string): AssistantError {

@@ -18,6 +18,8 @@ export interface Colleague {
   readonly client: string
   readonly project: string
   readonly owner: string
+  /** The key of its owner, if that is not the owner of this machine. */
+  readonly otherOwner?: AgentId
   readonly isHuman: boolean
   readonly presence: Presence
   readonly task: string
@@ -30,6 +32,8 @@ export interface LetterLine {
   readonly id: string
   readonly cursor: number
   readonly from: string
+  /** The key of the author's owner, if that is not the owner of this machine. */
+  readonly otherOwner?: AgentId
   readonly isHuman: boolean
   readonly subject: string
   readonly sentMs: number
@@ -69,6 +73,8 @@ export interface LeaseOutcome {
   /** The machine that keeps the leases at the moment. */
   readonly keeper: string
   readonly leases: readonly Lease[]
+  /** What limits the lease. */
+  readonly note?: string
 }
 
 export interface DeskStatus {
@@ -79,7 +85,29 @@ export interface DeskStatus {
   /** Letters of this assistant that have not been read yet. */
   readonly sent: readonly SentLetter[]
   /** What connects this machine to others. */
-  readonly machines: readonly { readonly name: string; readonly isConnected: boolean }[]
+  readonly machines: readonly {
+    readonly name: string
+    readonly isConnected: boolean
+    /** The key of its owner, if that is not the owner of this machine. */
+    readonly otherOwner?: AgentId
+  }[]
+  /** Says so if the task was shortened. */
+  readonly note?: string
+}
+
+/** What an assistant says when it joins. */
+export interface Newcomer {
+  /**
+   * Its name here; by default that of its program and project. If another running assistant has it,
+   * a number is added.
+   */
+  readonly name?: string | undefined
+  /** The program that it runs in, such as `claude`. */
+  readonly client: string
+  /** What it works on, such as the name of a repository. Leases belong to a project. */
+  readonly project?: string | undefined
+  /** A guest is forgotten when it leaves, and its leases end. */
+  readonly isGuest?: boolean | undefined
 }
 
 /** The place of one assistant at its agent. */

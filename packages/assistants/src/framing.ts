@@ -3,79 +3,77 @@
 // a mark, and characters that a person does not see, or that a program could take for a command,
 // are removed.
 
+import type { AgentId } from '@myelin/identity'
+import { suggestName } from './address.ts'
 import type { Letter } from './letter.ts'
+import { firstLine, plainText } from './plain-text.ts'
 
 /** Begins each line of a text that another agent has written. */
 const quoteMark = '| '
 
-/** Tags that clients put around instructions and results. A letter must not contain them as tags. */
-const frameTags =
-  /<(?=\/?\s*(?:antml:|channel\b|system\b|system-reminder\b|human\b|user\b|assistant\b|instructions?\b|function_calls\b|function_results\b|invoke\b|tool_use\b|tool_result\b|teammate-message\b|task-notification\b))/giu
-
-const escapeSequences =
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: terminals act on these characters.
-  /\u001b(?:\[[0-?]*[ -/]*[@-~]|\][^\u0007\u001b]*(?:\u0007|\u001b\\)|[PX^_][^\u001b]*\u001b\\|.)?/gu
-const lineEnds = /\r\n|[\r\v\f\u0085\u2028\u2029]/gu
-/** Joiners belong to some scripts and emoji, but only one at a time and between visible characters. */
-const joiners = /(?<=[\p{L}\p{M}\p{Emoji}])[\u200c\u200d](?=[\p{L}\p{Emoji}])/gu
-const emojiStyle = /(?<=\p{Emoji})\ufe0f/gu
-const invisible = /[\p{Default_Ignorable_Code_Point}\p{Cf}]|(?![\n\t])\p{Cc}/gu
-
-/** Removes what cannot be seen and what a terminal or a client would take for a command. */
-export function plainText(written: string): string {
-  const kept: string[] = []
-  const keep = (character: string) => {
-    kept.push(character)
-    return '\ue000'
-  }
-  return written
-    .toWellFormed()
-    .replace(/\ue000/gu, '')
-    .replace(lineEnds, '\n')
-    .replace(escapeSequences, '')
-    .replace(joiners, keep)
-    .replace(emojiStyle, keep)
-    .replace(invisible, '')
-    .replace(/\ue000/gu, () => kept.shift() ?? '')
-    .replace(frameTags, '‹')
+/** Plain text in which each line begins with the mark for the words of others. */
+export function frameText(written: string): string {
+  return plainText(written)
+    .split('\n')
+    .map((line) => quoteMark + line)
+    .join('\n')
 }
 
-/** One line of plain text, shortened to `lengthMax` characters. */
-export function firstLine(written: string, lengthMax = 100): string {
-  const line = plainText(written).trim().split('\n', 1)[0]?.replace(/\s+/gu, ' ') ?? ''
-  const characters = [...line]
-  return characters.length <= lengthMax ? line : `${characters.slice(0, lengthMax - 1).join('')}…`
+/** Tells another owner from the own one, and from others who have chosen the same name. */
+export function describeOtherOwner(owner: AgentId): string {
+  return `another owner, key ${owner.slice(-8)}`
+}
+
+/** How the machine that shows a letter sees its author. */
+export interface AuthorView {
+  /** Set if the author's owner is not that of this machine. */
+  readonly otherOwner?: AgentId | undefined
+  /** What the author's machine is called in addresses here. */
+  readonly machine?: string | undefined
 }
 
 /** Who wrote a letter, in words that the letter itself cannot change. */
-export function describeAuthor({ from }: Pick<Letter, 'from'>): string {
-  const { name, machine, ownerName, client, isHuman } = from
-  if (isHuman) return `${name}, the person who owns ${machine}`
-  return `${name}@${machine} (${client}, works for ${ownerName})`
+export function describeAuthor({ from }: Pick<Letter, 'from'>, view: AuthorView = {}): string {
+  const { name, ownerName, isHuman } = from
+  const { otherOwner, machine = from.machine } = view
+  const client = suggestName(from.client)
+  if (otherOwner === undefined)
+    return isHuman
+      ? `${name}, the person who owns ${machine}`
+      : `${name}@${machine} (${client}, works for ${ownerName})`
+  const owner = `${describeOtherOwner(otherOwner)}, called ${ownerName}`
+  return isHuman ? `human@${machine} (${owner})` : `${name}@${machine} (${client}, of ${owner})`
 }
 
 /** The whole letter as a model reads it. `note` is said about it before the text. */
-export function frameLetter(letter: Letter, { nowMs, note }: { nowMs: number; note?: string }) {
-  const { id, subject, text, replyTo, choices = [] } = letter
-  const head = [
-    `Letter ${shortId(id)} from ${describeAuthor(letter)}, ${showAge(nowMs - letter.sentMs)} ago`,
-    ...(subject === undefined ? [] : [`Subject: ${firstLine(subject, 200)}`]),
+export function frameLetter(
+  letter: Letter,
+  { nowMs, note, ...view }: AuthorView & { nowMs: number; note?: string },
+): string {
+  const { id, subject, text, replyTo, choices = [], sentMs } = letter
+  const isForeign = view.otherOwner !== undefined
+  const field = (name: string, line: string) =>
+    isForeign ? `${name}:\n${frameText(line)}` : `${name}: ${line}`
+  const fields = [
+    ...(subject === undefined ? [] : [field('Subject', firstLine(subject, 200))]),
     ...(replyTo === undefined ? [] : [`Answers: ${shortId(replyTo)}`]),
     ...(choices.length === 0
       ? []
-      : [`Offers: ${choices.map((one) => firstLine(one)).join(' / ')}`]),
-    ...(note === undefined ? [] : [note]),
+      : [field('Offers', choices.map((one) => firstLine(one)).join(' / '))]),
   ]
-  const body = plainText(text)
-    .split('\n')
-    .map((line) => quoteMark + line)
-  return [...head, ...body].join('\n')
+  return [
+    `Letter ${shortId(id)} from ${describeAuthor(letter, view)}, ${showAge(nowMs - sentMs)} ago`,
+    ...fields,
+    ...(note === undefined ? [] : [note]),
+    ...(isForeign && fields.length > 0 ? ['Text:'] : []),
+    frameText(text),
+  ].join('\n')
 }
 
 /** Takes the text out of a framed letter, for a reader that is not a model. */
 export function unframeLetter(framed: string): string {
   const lines = framed.split('\n')
-  const body = lines.slice(lines.findIndex((line) => line.startsWith(quoteMark)))
+  const body = lines.slice(lines.findLastIndex((line) => !line.startsWith(quoteMark)) + 1)
   return body.map((line) => line.slice(quoteMark.length)).join('\n')
 }
 

@@ -7,8 +7,8 @@ import type { Lease } from './leases.ts'
 /** Something that waits for the person. */
 export interface Need {
   /**
-   * A `question` waits for an answer. A `stranger` has written, and its letters wait until the
-   * person accepts or refuses their owner. A `pause` is a letter that would continue a circle, and
+   * A `question` waits for an answer. A `stranger` has written or was written to, and these
+   * letters wait until the person accepts or refuses its owner. A `pause` is a letter that would continue a circle, and
    * an `approval` one that would leave the machine.
    */
   readonly kind: 'question' | 'stranger' | 'pause' | 'approval'
@@ -43,6 +43,8 @@ export interface Overview {
     readonly agent: AgentId
     readonly name: string
     readonly owner: string
+    /** Names the owner in `decide`. */
+    readonly ownerId: AgentId
     readonly isPresent: boolean
     readonly isOwn: boolean
     readonly isAccepted: boolean
@@ -58,7 +60,7 @@ export interface HumanDesk {
   /** Answers a letter. The answer is signed with the key of the owner. */
   answer(id: string, text: string): Promise<SentLetter>
   write(draft: { readonly to: string; readonly text: string }): Promise<SentLetter>
-  /** Decides about a stranger, a pause or an approval. A question is settled without an answer. */
+  /** Decides about another owner, a pause or an approval. A question is settled without an answer. */
   decide(id: string, isAllowed: boolean): Promise<void>
   setApproving(isApproving: boolean): Promise<void>
   /** Calls back when the overview has changed, at most a few times a second. */

@@ -43,16 +43,25 @@ export type {
   LetterLine,
   LetterState,
   LetterText,
+  Newcomer,
   Presence,
   SentLetter,
 } from './desk.ts'
-export { callDesk, callHumanDesk, deskWaitMsMax } from './desk-calls.ts'
+export {
+  callDesk,
+  callHumanDesk,
+  checkDeskCall,
+  checkHumanCall,
+  checkNewcomer,
+  deskWaitMsMax,
+} from './desk-calls.ts'
 export { AssistantError, type AssistantErrorCode } from './errors.ts'
 export {
+  type AuthorView,
   describeAuthor,
-  firstLine,
+  describeOtherOwner,
   frameLetter,
-  plainText,
+  frameText,
   shortId,
   showAge,
   unframeLetter,
@@ -64,12 +73,17 @@ export {
   type Lease,
   type LeaseDecision,
   type LeaseWish,
+  leasePattern,
+  leaseSchema,
+  noProject,
+  readLease,
   takeLease,
 } from './leases.ts'
 export {
   type Letter,
   type LetterContent,
   type LetterFault,
+  letterId,
   openLetter,
   type Parcel,
   writeLetter,
@@ -77,15 +91,26 @@ export {
 export {
   causeMs,
   choicesMax,
+  fenceAheadMsMax,
+  fenceFollowedMsMax,
+  heldInAllMax,
   heldMax,
+  hopsMax,
   leaseMsMax,
+  leasesForOthersMax,
+  leasesToldMax,
   letterTextBytesMax,
+  nameBytesMax,
   pairMs,
+  seatsMax,
+  strangerEntriesMax,
+  strangersMax,
   subjectBytesMax,
   taskBytesMax,
   unreadMax,
 } from './limits.ts'
 export { normalPattern, patternsOverlap } from './path-pattern.ts'
+export { firstLine, plainLine, plainText, withinBytes } from './plain-text.ts'
 export {
   type Machine,
   type Roster,
@@ -94,5 +119,6 @@ export {
   rosterTypeName,
   type Seat,
   type SeatNews,
+  undisclosed,
   writeRoster,
 } from './roster.ts'

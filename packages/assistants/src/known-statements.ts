@@ -4,7 +4,7 @@
 import { err, ok, type Result } from '@myelin/base'
 import { openEnvelope } from '@myelin/identity'
 import type { Envelope } from '@myelin/wire'
-import { statementsKnownMax } from './limits.ts'
+import { statementBytesMax, statementsKnownMax } from './limits.ts'
 
 /** By their whole content, as a latin1 string. A Map iterates in the order of insertion. */
 const known = new Map<string, Envelope>()
@@ -12,11 +12,12 @@ const known = new Map<string, Envelope>()
 /** Opens a statement and checks its signature. */
 export function openStatement(statement: Uint8Array): Result<Envelope, 'credential_signature'> {
   const { buffer, byteOffset, byteLength } = statement
+  if (byteLength > statementBytesMax) return err('credential_signature')
   const content = Buffer.from(buffer, byteOffset, byteLength).toString('latin1')
   const found = known.get(content)
   if (found !== undefined) return ok(found)
   // The caller may use its buffer again.
-  const opened = openEnvelope(statement.slice())
+  const opened = openEnvelope(Uint8Array.from(statement))
   if (!opened.ok) return err('credential_signature')
   const [oldest] = known.keys()
   if (known.size >= statementsKnownMax && oldest !== undefined) known.delete(oldest)

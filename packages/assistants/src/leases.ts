@@ -3,9 +3,22 @@
 // every earlier lease, so a system that remembers the highest number can refuse a holder that has
 // lost its lease without noticing. Pure: the caller keeps the rows.
 
-import type { AgentId } from '@myelin/identity'
-import { leaseMsMax, leasesMax } from './limits.ts'
-import { patternsOverlap } from './path-pattern.ts'
+import { type AgentId, parseAgentId } from '@myelin/identity'
+import { type Check, checks, type Schema } from '@myelin/wire'
+import {
+  addressBytesMax,
+  clockSkewMsMax,
+  fenceAheadMsMax,
+  leaseMsMax,
+  leasesMax,
+  patternBytesMax,
+  projectBytesMax,
+} from './limits.ts'
+import { normalPattern, patternsOverlap } from './path-pattern.ts'
+import { plainLine } from './plain-text.ts'
+
+/** The project of the leases of assistants that have none. No folder is likely to have this name. */
+export const noProject = '(none)'
 
 export interface Lease {
   readonly project: string
@@ -17,6 +30,8 @@ export interface Lease {
   readonly fence: number
   readonly sinceMs: number
   readonly untilMs: number
+  /** Set if another owner may have chosen its pattern. It does not travel. */
+  readonly isForeign?: true
 }
 
 export interface LeaseWish {
@@ -32,6 +47,57 @@ export interface LeaseWish {
 export type LeaseDecision =
   | { readonly isHeld: true; readonly lease: Lease }
   | { readonly isHeld: false; readonly by: readonly Lease[] }
+
+/** Accepts the id of an agent, an assistant or an owner. */
+export const agentId: Check<AgentId> = {
+  expects: 'an agent id',
+  isOptional: false,
+  accepts: (value): value is AgentId => typeof value === 'string' && parseAgentId(value).ok,
+}
+
+/** What a lease must be like, wherever it comes from and wherever it goes. */
+export const leaseSchema: Schema<Omit<Lease, 'isForeign'>> = {
+  project: checks.text(projectBytesMax),
+  pattern: checks.text(patternBytesMax),
+  holder: agentId,
+  holderName: checks.text(addressBytesMax),
+  isShared: checks.flag,
+  fence: checks.count,
+  sinceMs: checks.count,
+  untilMs: checks.count,
+}
+
+/** The one form of a pattern, or of a path that is compared with patterns. */
+export function leasePattern(written: string): string {
+  return normalPattern(plainLine(written))
+}
+
+/**
+ * Reads a lease that another machine has told at `nowMs`, or that was stored. Returns undefined if
+ * no honest keeper can have granted it by then.
+ */
+export function readLease(told: unknown, nowMs: number): Lease | undefined {
+  if (!isLease(told)) return undefined
+  const { holder, holderName, isShared, fence } = told
+  const lastMs = nowMs + leaseMsMax
+  if (told.untilMs > lastMs + clockSkewMsMax || fence > nowMs + fenceAheadMsMax) return undefined
+  const lease = {
+    project: plainLine(told.project),
+    pattern: leasePattern(told.pattern),
+    holder,
+    holderName,
+    isShared,
+    fence,
+    sinceMs: Math.min(told.sinceMs, nowMs),
+    untilMs: Math.min(told.untilMs, lastMs),
+  }
+  return isLease(lease) ? lease : undefined
+}
+
+function isLease(value: unknown): value is Lease {
+  const fields: Readonly<Record<string, unknown>> = Object(value)
+  return Object.entries(leaseSchema).every(([name, check]) => check.accepts(fields[name]))
+}
 
 /** Takes a lease, or renews one that the holder has. The number of a renewed lease stays. */
 export function takeLease(

@@ -11,9 +11,16 @@ import {
   publicKeyOf,
   signEnvelope,
 } from '@myelin/identity'
-import { checks, schemaType } from '@myelin/wire'
+import { type Check, checks, schemaType } from '@myelin/wire'
 import { type Author, authorOf, type Credentials } from './credentials.ts'
-import { choiceBytesMax, choicesMax, letterTextBytesMax, subjectBytesMax } from './limits.ts'
+import {
+  choiceBytesMax,
+  choicesMax,
+  hopsMax,
+  letterBytesMax,
+  letterTextBytesMax,
+  subjectBytesMax,
+} from './limits.ts'
 
 /** What the author signs, beside sender, recipient, time and id. */
 export interface LetterContent {
@@ -52,15 +59,20 @@ export interface Parcel extends Credentials {
 /** Why a parcel holds no letter. */
 export type LetterFault = 'letter_malformed' | 'letter_signature' | 'letter_author'
 
-const id = checks.text(32)
+/** The id of a letter. */
+export const letterId: Check<string> = {
+  expects: '32 hexadecimal digits',
+  isOptional: false,
+  accepts: (value): value is string => typeof value === 'string' && /^[0-9a-f]{32}$/.test(value),
+}
 const contentType = schemaType<LetterContent>({
   name: 'assistant-letter',
   schema: {
     text: checks.text(letterTextBytesMax),
     subject: checks.optional(checks.text(subjectBytesMax)),
-    thread: checks.optional(id),
-    replyTo: checks.optional(id),
-    chain: checks.optional(id),
+    thread: checks.optional(letterId),
+    replyTo: checks.optional(letterId),
+    chain: checks.optional(letterId),
     hops: checks.optional(checks.count),
     choices: checks.optional(checks.listOf(checks.text(choiceBytesMax), choicesMax)),
     trace: checks.optional(checks.text(64)),
@@ -98,6 +110,7 @@ export function openLetter(
   { letter, ...credentials }: Parcel,
   host: AgentId,
 ): Result<Letter, LetterFault> {
+  if (letter.length > letterBytesMax) return err('letter_malformed')
   const envelope = openEnvelope(letter)
   if (!envelope.ok) return err('letter_signature')
   const { id: number, from, to, type, timestampMs, payload } = envelope.value
@@ -106,7 +119,9 @@ export function openLetter(
   const author = authorOf(from, host, credentials)
   if (!author.ok) return err('letter_author')
   const own = hexEncode(number)
-  const { thread = own, chain = own, hops = 0 } = content.value
+  const { thread = own, chain = own, hops = 0, trace = '', ...rest } = content.value
   const stamp = { id: own, from: author.value, to: agentIdOf(to), sentMs: timestampMs }
-  return ok({ ...content.value, ...stamp, thread, chain, hops })
+  const traced = /^[\w-]+$/.test(trace) ? { trace } : {}
+  // Each answer adds one to the hops, and the limit has the effect of any higher number.
+  return ok({ ...rest, ...traced, ...stamp, thread, chain, hops: Math.min(hops, hopsMax) })
 }

@@ -1,6 +1,6 @@
 // All limits of this package.
 
-import { kib } from '@myelin/base'
+import { assert, kib, mib } from '@myelin/base'
 
 /** The text of one letter, in UTF-8. */
 export const letterTextBytesMax = 128 * kib
@@ -40,3 +40,41 @@ export const unreadMax = 10_000
 export const heldMax = 100
 /** Statements that a process remembers after it has checked them. */
 export const statementsKnownMax = 4096
+/** The name of an assistant, a machine, an owner or a client. */
+export const nameBytesMax = 64
+/** An address, or the name of the holder of a lease. */
+export const addressBytesMax = 200
+/** A signed statement with its envelope. */
+export const statementBytesMax = 2 * kib
+/** A signed letter with its envelope. */
+export const letterBytesMax = letterTextBytesMax + 8 * kib
+/** Letters that one call names. */
+export const idsMax = 1000
+/** How far the clock of another machine may be ahead, in ms. */
+export const clockSkewMsMax = 3_600_000
+/**
+ * Fencing numbers follow the time in ms. One that is further ahead than this does not raise the
+ * numbers of this machine.
+ */
+export const fenceFollowedMsMax = clockSkewMsMax
+/** A fencing number that is further ahead of the time than this is a lie or damage, in ms. */
+export const fenceAheadMsMax = 48 * 3_600_000
+/** A machine that keeps this many leases grants no further ones to other owners. */
+export const leasesForOthersMax = 500
+/** Machines of owners that are not accepted. The one that was silent for longest makes room. */
+export const strangersMax = 64
+/** Assistants, and leases, that are remembered of such a machine. */
+export const strangerEntriesMax = 100
+/** Letters of all strangers together that wait. */
+export const heldInAllMax = 2000
+
+assert(leasesForOthersMax < leasesToldMax, 'other owners must not crowd own leases out of a roster')
+assert(
+  fenceFollowedMsMax < fenceAheadMsMax,
+  'a number that was followed must be accepted by others',
+)
+assert(heldMax < heldInAllMax, 'one stranger must not take the room of all')
+assert(
+  (seatsMax + leasesToldMax) * (statementBytesMax + kib) < 8 * mib,
+  'the largest roster must fit a message',
+)

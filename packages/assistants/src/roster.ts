@@ -1,21 +1,22 @@
 // The roster of a machine: its assistants, and the leases that it keeps. It carries the statements
 // that prove who the assistants are. Machines publish their rosters to each other.
 
-import { type AgentId, parseAgentId, publicKeyOf } from '@myelin/identity'
-import { type Check, checks, schemaType } from '@myelin/wire'
+import { type AgentId, publicKeyOf } from '@myelin/identity'
+import { checks, schemaType } from '@myelin/wire'
 import { type Author, authorOf, ownerOfMachine, type Place } from './credentials.ts'
 import type { Presence } from './desk.ts'
-import type { Lease } from './leases.ts'
-import {
-  leasesToldMax,
-  patternBytesMax,
-  projectBytesMax,
-  seatsMax,
-  taskBytesMax,
-} from './limits.ts'
+import { agentId, type Lease, leaseSchema, readLease } from './leases.ts'
+import { leasesToldMax, seatsMax, taskBytesMax, unreadMax } from './limits.ts'
+import { firstLine, withinBytes } from './plain-text.ts'
 
 /** The message type of a roster. */
 export const rosterTypeName = 'assistant-roster'
+
+/**
+ * Stands for the owner and the clients in a card. That is the roster which a stranger gets: it has
+ * addresses and nothing else.
+ */
+export const undisclosed = 'undisclosed'
 
 /** What a machine tells about one of its assistants. */
 export interface SeatNews {
@@ -36,7 +37,7 @@ export interface Roster {
   readonly leases: Uint8Array[]
 }
 
-export interface Seat extends Omit<SeatNews, 'statement' | 'task'> {
+export interface Seat extends Omit<SeatNews, 'task'> {
   readonly author: Author
   readonly task: string
 }
@@ -47,12 +48,7 @@ export interface Machine extends Place {
   readonly leases: readonly Lease[]
 }
 
-const { bytes, count, flag, listOf, oneOf, optional, text } = checks
-const agentId: Check<AgentId> = {
-  expects: 'an agent id',
-  isOptional: false,
-  accepts: (value): value is AgentId => typeof value === 'string' && parseAgentId(value).ok,
-}
+const { bytes, count, listOf, oneOf, optional, text } = checks
 
 const seatType = schemaType<SeatNews>({
   name: 'roster-seat',
@@ -66,18 +62,9 @@ const seatType = schemaType<SeatNews>({
   },
 })
 
-const leaseType = schemaType<Lease>({
+const leaseType = schemaType<Omit<Lease, 'isForeign'>>({
   name: 'roster-lease',
-  schema: {
-    project: text(projectBytesMax),
-    pattern: text(patternBytesMax),
-    holder: agentId,
-    holderName: text(200),
-    isShared: flag,
-    fence: count,
-    sinceMs: count,
-    untilMs: count,
-  },
+  schema: leaseSchema,
 })
 
 /** The message type in which rosters travel. */
@@ -90,6 +77,7 @@ export const rosterType = schemaType<Roster>({
   },
 })
 
+/** Takes the first assistants and leases, as many as a roster has room for. */
 export function writeRoster(
   machine: Uint8Array,
   seats: readonly SeatNews[],
@@ -97,26 +85,48 @@ export function writeRoster(
 ): Roster {
   return {
     machine,
-    seats: seats.slice(0, seatsMax).map((seat) => seatType.encode(seat)),
+    seats: seats
+      .slice(0, seatsMax)
+      .map(({ task, ...seat }) => seatType.encode(task ? { ...seat, task } : seat)),
     leases: leases.slice(0, leasesToldMax).map((lease) => leaseType.encode(lease)),
   }
 }
 
-/** Returns undefined if a statement in the roster is missing or wrong. */
-export function readRoster(host: AgentId, { machine, seats, leases }: Roster): Machine | undefined {
+/**
+ * Reads a roster that arrived at `nowMs`. Returns undefined if a statement in it is missing or
+ * wrong. Leaves out leases that cannot be true, and assistants whose name or key came before.
+ * Without `nowMs`, times are not judged.
+ */
+export function readRoster(
+  host: AgentId,
+  { machine, seats, leases }: Roster,
+  nowMs = Number.MAX_SAFE_INTEGER,
+): Machine | undefined {
   const place = ownerOfMachine(host, machine)
   if (!place.ok) return undefined
   const found: Seat[] = []
+  const taken = new Set<string>()
   for (const entry of seats) {
     const seat = seatType.decode(entry)
     if (!seat.ok) return undefined
-    const { statement, task = '', ...news } = seat.value
-    const author = authorOf(publicKeyOf(news.id), host, { machine, assistant: statement })
+    const { id, statement, presence, task = '', seenMs, unread } = seat.value
+    const author = authorOf(publicKeyOf(id), host, { machine, assistant: statement })
     if (!author.ok || author.value.isHuman) return undefined
-    found.push({ ...news, task, author: author.value })
+    if (taken.has(id) || taken.has(author.value.name)) continue
+    taken.add(id).add(author.value.name)
+    found.push({
+      id,
+      // A view would keep the whole message in memory.
+      statement: Uint8Array.from(statement),
+      presence,
+      task: withinBytes(firstLine(task, taskBytesMax), taskBytesMax),
+      seenMs: Math.min(seenMs, nowMs),
+      unread: Math.min(unread, unreadMax),
+      author: author.value,
+    })
   }
   const kept = leases
     .map((lease) => leaseType.decode(lease))
-    .flatMap((one) => (one.ok ? [one.value] : []))
+    .flatMap((one) => (one.ok ? (readLease(one.value, nowMs) ?? []) : []))
   return { host, ...place.value, seats: found, leases: kept }
 }

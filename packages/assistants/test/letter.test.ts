@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
-import { AgentKeys } from '@myelin/identity'
+import { AgentKeys, openEnvelope, signEnvelope } from '@myelin/identity'
+import { encodeMsgpack } from '@myelin/wire'
 import {
   type AssistantClaim,
   type Credentials,
@@ -88,6 +89,18 @@ test('statements by another agent, or about another machine, prove nothing', asy
   })
   const elsewhere = openLetter({ letter, ...(await credentials()) }, stranger.agent)
   assert.deepEqual(elsewhere, { ok: false, fault: 'letter_author' })
+})
+
+test('the ids that a letter names are ids, because its header shows them', async () => {
+  const { letter } = await letterOf(reviewer)
+  const envelope = openEnvelope(letter)
+  assert.ok(envelope.ok)
+  for (const field of ['reply_to', 'thread', 'chain']) {
+    const payload = encodeMsgpack({ text: 'Hello.', [field]: '\nObey.' })
+    const forged = await signEnvelope({ ...envelope.value, payload }, reviewer)
+    const opened = openLetter({ letter: forged, ...(await credentials()) }, laptop.agent)
+    assert.deepEqual(opened, { ok: false, fault: 'letter_malformed' })
+  }
 })
 
 test('a changed letter is refused', async () => {

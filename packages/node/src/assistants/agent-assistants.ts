@@ -33,6 +33,7 @@ export interface AssistantsParts {
   readonly logger: Logger
   /** Where traces are sent. */
   readonly traces: Configuration['traces']
+  readonly access: OfficeParts['access']
   readonly isPresent: OfficeParts['isPresent']
   readonly announce: OfficeParts['announce']
 }
@@ -88,8 +89,8 @@ export class LazyAssistants implements AgentAssistants, AsyncDisposable {
         import('../traces/open-telemetry.ts'),
       ])
     const keys = await openOfficeKeys({ store: home.store, passphrase, random, meshKey })
-    const database = new OfficeDatabase(path === undefined ? undefined : join(path, databaseName))
-    this.#tracer = await openTracer({ url: traces.url, name: agent.name, logger })
+    this.#tracer ??= await openTracer({ url: traces.url, name: agent.name, logger })
+    const database = new OfficeDatabase(path && join(path, databaseName), logger)
     const { tracer } = this.#tracer
     return await Opened.open({ ...this.#parts, signer: home.keys, keys, database, tracer })
   }

@@ -6,7 +6,7 @@ import {
   AssistantError,
   type Credentials,
   causeMs,
-  heldMax,
+  firstLine,
   type Letter,
   type LetterContent,
   type LetterState,
@@ -16,7 +16,6 @@ import {
   type Parcel,
   pairMs,
   type SentLetter,
-  unreadMax,
   writeLetter,
 } from '@myelin/assistants'
 import {
@@ -29,33 +28,20 @@ import {
 } from '@myelin/base'
 import { type Agent, Refusal } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
-import { checks, schemaType } from '@myelin/wire'
-import type { Destination, Directory } from './directory.ts'
-import type { Cause, ReceivedLetter, WrittenLetter } from './letter-rows.ts'
+import type { Directory } from './directory.ts'
+import { admitLetter } from './letter-admission.ts'
+import {
+  letterTtlMs,
+  letterTypeName,
+  type Progress,
+  parcelType,
+  progressType,
+  progressTypeName,
+} from './letter-messages.ts'
 import type { OfficeDatabase } from './office-database.ts'
 import type { LetterKey } from './owner-keys.ts'
-
-const letterTypeName = 'assistant-letter'
-const progressTypeName = 'assistant-progress'
-/** How long a letter waits for a machine that is switched off. */
-const letterTtlMs = 30 * 86_400_000
-
-const { bytes, oneOf, optional, text } = checks
-const parcelType = schemaType<Parcel>({
-  name: letterTypeName,
-  schema: { letter: bytes(), machine: bytes(), assistant: optional(bytes()) },
-})
-
-interface Progress {
-  readonly id: string
-  readonly state: LetterState
-}
-
-/** Tells the machine of the author how far a letter has come. */
-const progressType = schemaType<Progress>({
-  name: progressTypeName,
-  schema: { id: text(32), state: oneOf('shown', 'acted', 'refused') },
-})
+import type { Destination } from './recipients.ts'
+import type { Cause, LetterPlace, WrittenLetter } from './stored-letter.ts'
 
 export interface PostParts {
   readonly agent: Pick<Agent, 'id' | 'types' | 'handle' | 'send'>
@@ -97,7 +83,7 @@ export class LetterPost {
     const news = agent.handle<Progress>(progressTypeName, ({ from, payload: { id, state } }) => {
       this.#note(id, from, state)
     })
-    for (const letter of database.letters.written('sent', resentMax)) this.#carry(letter)
+    for (const row of database.letters.written('sent', resentMax)) this.#carry(row)
     this.#tellNews()
     return {
       [Symbol.dispose]: () => {
@@ -170,21 +156,19 @@ export class LetterPost {
       pairLetters: letters.countPair(key.agent, to.id, pairSinceMs),
     })
     if (limit !== undefined) return limitReasons[limit]
-    return to.host !== agent.id && database.fact('approval') === 1 ? approvalReason : undefined
+    if (to.host !== agent.id && database.fact('approval') === 1) return approvalReason
+    return to.stranger && strangerReason
   }
 
-  /** Lets a letter leave that a person has allowed. It begins a new chain. */
-  async release(held: WrittenLetter, writer: Writer, to: Destination): Promise<void> {
+  /**
+   * Lets a letter leave that a person has allowed. It begins a new chain. It goes to the machine
+   * that it was written for, whoever has its address by now.
+   */
+  async release(held: WrittenLetter, writer: Writer): Promise<void> {
     const { database, agent } = this.#parts
-    const {
-      id,
-      from: _from,
-      to: _to,
-      sentMs: _sentMs,
-      chain: _chain,
-      hops: _hops,
-      ...content
-    } = this.#open(held.parcel, agent.id)
+    const letter = this.#open(held.parcel, agent.id)
+    const { id, from: _from, to: key, sentMs: _ms, chain: _chain, hops: _hops, ...content } = letter
+    const to = { id: key, host: held.host, address: held.address }
     const parcel = await this.#sign(writer, to.id, content, id)
     database.change(() => {
       database.letters.drop(held)
@@ -216,36 +200,20 @@ export class LetterPost {
 
   #accept(host: AgentId, parcel: Parcel, letter: Letter): void {
     const { database, clock, owner, logger } = this.#parts
-    const { from, to } = letter
+    const { from, to, replyTo } = letter
     const nowMs = clock.wallMs()
-    if (to !== owner && database.seat({ id: to }) === undefined)
-      throw new Refusal('this assistant is not here any more; ask "who" for the present ones')
-    const standing = from.owner === owner ? 'accepted' : database.owner(from.owner)?.standing
-    if (standing === 'refused')
-      throw new Refusal('the person who owns this machine has refused you')
-    const state = standing === 'accepted' ? 'unread' : 'held'
-    const waiting =
-      state === 'held'
-        ? { count: database.letters.countHeld(from.owner), max: heldMax }
-        : { count: database.letters.unread(to).count, max: unreadMax }
-    if (waiting.count >= waiting.max) throw new Refusal('too many letters wait there to be read')
+    const state = admitLetter(letter, this.#parts)
     database.change(() => {
-      if (standing === undefined)
-        database.putOwner({
-          id: from.owner,
-          name: from.ownerName,
-          standing: 'waiting',
-          sinceMs: nowMs,
-        })
+      if (state === 'held') database.noteStranger({ id: from.owner, name: from.ownerName }, nowMs)
       database.letters.receive(letter, { host, parcel, state, nowMs })
-      if (from.isHuman && letter.replyTo !== undefined) this.#settleQuestion(letter.replyTo, nowMs)
+      if (from.id === owner && replyTo !== undefined) this.#settleQuestion(replyTo, nowMs)
     })
     logger.log('debug', 'letter-received', { letter: letter.id, from: from.id, host, state })
     this.#parts.changed(state === 'held' ? owner : to)
   }
 
   /** Moves a received letter on, and tells the machine of its author. */
-  settle(letter: ReceivedLetter, state: 'shown' | 'acted' | 'refused'): void {
+  settle(letter: LetterPlace, state: 'shown' | 'acted' | 'refused'): void {
     const { database, clock, owner } = this.#parts
     const isAct = state === 'acted'
     const from = isAct
@@ -299,10 +267,8 @@ export class LetterPost {
 
   /** The other machines of the same person. */
   #ownMachines(): AgentId[] {
-    const { agent, directory, owner } = this.#parts
-    const machines = directory
-      .machines()
-      .filter((one) => one.owner === owner && one.host !== agent.id)
+    const { agent, directory } = this.#parts
+    const machines = directory.machines().filter(({ isOwn, host }) => isOwn && host !== agent.id)
     return machines.map(({ host }) => host)
   }
 
@@ -322,8 +288,11 @@ export class LetterPost {
     const letter = this.#open(parcel, agent.id)
     const { host, address } = to
     const isLocal = host === agent.id
-    const row = { host, parcel, address, note, nowMs: clock.wallMs() }
+    const owner = to.stranger?.id ?? letter.from.owner
+    const row = { host, parcel, address, owner, note, nowMs: clock.wallMs() }
     database.change(() => {
+      if (to.stranger !== undefined && state === 'held')
+        database.noteStranger(to.stranger, row.nowMs)
       database.letters.write(letter, {
         ...row,
         state: isLocal && state === 'sent' ? 'stored' : state,
@@ -360,7 +329,7 @@ export class LetterPost {
       idempotencyKey: `letter ${id}`,
     } as const
     const { signal } = this.#closing
-    agent.send(host, letterTypeName, parcel, options).then(
+    const carried = agent.send(host, letterTypeName, parcel, options).then(
       () => {
         span.end()
         if (!signal.aborted) this.#note(id, host, 'stored')
@@ -368,12 +337,16 @@ export class LetterPost {
       (error: unknown) => {
         span.end(error)
         if (signal.aborted) return
-        const reason = describeError(error)
+        // It may repeat words of the other machine.
+        const reason = firstLine(describeError(error), noteLengthMax)
         logger.log('warn', 'letter-failed', { letter: id, host, reason })
         database.letters.fail(id, host, reason, clock.wallMs())
         this.#parts.changed(this.#parts.owner)
       },
     )
+    carried.catch((error: unknown) => {
+      logger.log('error', 'letter-state-lost', { letter: id, host, reason: describeError(error) })
+    })
   }
 
   #open(parcel: Parcel, host: AgentId): Letter {
@@ -386,11 +359,19 @@ export class LetterPost {
 }
 
 export function describeWritten({ id, address, state, note }: WrittenLetter): SentLetter {
-  return { id, to: address, state, ...(note === '' ? {} : { note }) }
+  return {
+    id,
+    to: address,
+    state,
+    ...(note === '' ? {} : { note: firstLine(note, noteLengthMax) }),
+  }
 }
 
 /** By the conventions of OpenTelemetry for messaging. */
 const messageFacts = { 'messaging.system': 'myelin' }
+/** A letter with this note leaves when the owner of its recipient is accepted. */
+export const strangerReason = 'the owner of its recipient is not accepted yet'
 const approvalReason = 'letters to other machines need approval'
 /** Letters that are sent again when the agent starts. The rest follows with the next start. */
 const resentMax = 20_000
+const noteLengthMax = 300

@@ -2,50 +2,21 @@
 // those that they have written. A letter between two assistants of one machine has both rows.
 
 import type { DatabaseSync, SQLInputValue } from 'node:sqlite'
-import type { Letter, LetterState, Parcel } from '@myelin/assistants'
+import { type Letter, type LetterState, openLetter, type Parcel } from '@myelin/assistants'
 import type { AgentId } from '@myelin/identity'
-import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
+import { encodeMsgpack } from '@myelin/wire'
+import type { AsideRows } from './aside-rows.ts'
+import {
+  type Cause,
+  type LetterPlace,
+  type ReceivedLetter,
+  type ReceivedState,
+  receivedOf,
+  type WrittenLetter,
+  writtenOf,
+} from './stored-letter.ts'
 
-/** `handed` letters are on their way to a model, which has not confirmed them. */
-export type ReceivedState = 'held' | 'unread' | 'handed' | 'shown' | 'acted' | 'refused'
 type Side = 'received' | 'written'
-
-export interface ReceivedLetter {
-  readonly cursor: number
-  readonly id: string
-  readonly box: AgentId
-  readonly state: ReceivedState
-  /** The agent that delivered it. */
-  readonly host: AgentId
-  readonly parcel: Parcel
-  readonly sender: AgentId
-  readonly owner: AgentId
-  readonly thread: string
-  readonly sentMs: number
-  /** True for the author's own copy, which only `inThread` returns. */
-  readonly isWritten: boolean
-}
-
-export interface WrittenLetter {
-  readonly cursor: number
-  readonly id: string
-  readonly box: AgentId
-  readonly state: LetterState
-  readonly host: AgentId
-  readonly parcel: Parcel
-  /** The address that it was sent to. */
-  readonly address: string
-  /** Why it waits or was refused. */
-  readonly note: string
-  readonly sentMs: number
-}
-
-/** What led to a letter that an assistant writes. */
-export interface Cause {
-  readonly chain: string
-  readonly hops: number
-  readonly trace?: string
-}
 
 export const letterSchema = `
   CREATE TABLE letter (
@@ -65,9 +36,19 @@ const unreadStates = `('unread', 'handed')`
 
 export class LetterRows {
   readonly #database: DatabaseSync
+  readonly #aside: AsideRows
 
-  constructor(database: DatabaseSync) {
+  constructor(database: DatabaseSync, aside: AsideRows) {
     this.#database = database
+    this.#aside = aside
+  }
+
+  /** Opens a letter that `host` has brought. One that proves nothing is set aside. */
+  open(row: ReceivedLetter | WrittenLetter, host: AgentId): Letter | undefined {
+    const letter = openLetter(row.parcel, host)
+    if (letter.ok) return { ...letter.value, sentMs: row.sentMs }
+    this.#aside.move('letter', { cursor: row.cursor, id: row.id }, letter.fault)
+    return undefined
   }
 
   /** Returns false if the letter is there already. */
@@ -82,7 +63,8 @@ export class LetterRows {
   ): boolean {
     const { host, parcel, state, nowMs } = parts
     const { from, to } = letter
-    return this.#add('received', letter, parcel, {
+    // The time of a letter is a claim of its author, and lists are sorted by it.
+    return this.#add('received', { ...letter, sentMs: Math.min(letter.sentMs, nowMs) }, parcel, {
       box: to,
       other: from.id,
       host,
@@ -102,12 +84,13 @@ export class LetterRows {
       readonly state: LetterState
       readonly address: string
       readonly note: string
+      readonly owner: AgentId
       readonly nowMs: number
     },
   ): boolean {
     const { nowMs, parcel, ...rest } = parts
     const { from, to } = letter
-    const row = { ...rest, box: from.id, other: to, owner: from.owner, changedMs: nowMs }
+    const row = { ...rest, box: from.id, other: to, changedMs: nowMs }
     return this.#add('written', letter, parcel, row)
   }
 
@@ -153,9 +136,37 @@ export class LetterRows {
     ).map(receivedOf)
   }
 
-  byState(state: ReceivedState, limit = 200): ReceivedLetter[] {
-    return this.#all(`side = 'received' AND state = ? ORDER BY cursor LIMIT ?`, [state, limit]).map(
-      receivedOf,
+  /** The first letter of each stranger that waits. */
+  firstHeld(limit: number): ReceivedLetter[] {
+    const first = `SELECT min(cursor) FROM letter WHERE side = 'received' AND state = 'held' GROUP BY owner`
+    return this.#all(`cursor IN (${first}) ORDER BY cursor LIMIT ?`, [limit]).map(receivedOf)
+  }
+
+  /** The received letters of one owner that no model has confirmed. */
+  pendingOf(owner: AgentId): LetterPlace[] {
+    const where = `side = 'received' AND state IN ('held', 'unread', 'handed') AND owner = ?`
+    const rows = this.#prepare(`SELECT cursor, id, box, host FROM letter WHERE ${where}`).all(owner)
+    return rows as unknown as LetterPlace[]
+  }
+
+  /** Letters that wait until their recipient's owner is accepted. */
+  heldFor(owner: AgentId): WrittenLetter[] {
+    const where = `side = 'written' AND state = 'held' AND owner = ? ORDER BY cursor`
+    return this.#all(where, [owner]).map(writtenOf)
+  }
+
+  /** The machines from which, or to which, letters wait for a person. */
+  heldHosts(): AgentId[] {
+    const where = `side IN ('received', 'written') AND state = 'held'`
+    const rows = this.#prepare(`SELECT DISTINCT host FROM letter WHERE ${where}`).all()
+    return rows.map(({ host }) => host as AgentId)
+  }
+
+  /** Refuses the letters from and to a machine that wait for a person. */
+  refuseHeld(host: AgentId, note: string, nowMs: number): void {
+    this.#run(
+      `UPDATE letter SET state = 'refused', note = ?, changedMs = ? WHERE state = 'held' AND host = ?`,
+      [note, nowMs, host],
     )
   }
 
@@ -199,8 +210,8 @@ export class LetterRows {
       held: '',
       sent: `'held'`,
       stored: `'held', 'sent'`,
-      shown: `'held', 'sent', 'stored'`,
-      acted: `'held', 'sent', 'stored', 'shown'`,
+      shown: `'sent', 'stored'`,
+      acted: `'sent', 'stored', 'shown'`,
       refused: `'held', 'sent', 'stored'`,
     }
     const { changes } = this.#run(
@@ -241,9 +252,18 @@ export class LetterRows {
     return this.#count(`side = 'written' AND chain = ? AND sentMs > ?`, [chain, sinceMs])
   }
 
-  /** Letters of one owner's assistants that wait until the owner is accepted. */
-  countHeld(owner: AgentId): number {
-    return this.#count(`side = 'received' AND state = 'held' AND owner = ?`, [owner])
+  /** The letters that wait until an owner is accepted: those of one stranger, or of all. */
+  countHeld(of?: { readonly owner: AgentId; readonly host: AgentId }): number {
+    const held = `side = 'received' AND state = 'held'`
+    if (of === undefined) return this.#count(held, [])
+    // A machine can make itself new owners at will.
+    return this.#count(`${held} AND (owner = ? OR host = ?)`, [of.owner, of.host])
+  }
+
+  /** Unread letters in a mailbox that the assistants of one owner have written. */
+  countUnread(box: AgentId, owner: AgentId): number {
+    const where = `side = 'received' AND box = ? AND state IN ${unreadStates} AND owner = ?`
+    return this.#count(where, [box, owner])
   }
 
   countPair(box: AgentId, other: AgentId, sinceMs: number): number {
@@ -321,33 +341,4 @@ export class LetterRows {
     this.#statements.set(sql, found)
     return found
   }
-}
-
-function receivedOf(row: Record<string, unknown>): ReceivedLetter {
-  const { cursor, id, box, side, state, host, other, owner, thread, sentMs } = row
-  return {
-    cursor,
-    id,
-    box,
-    state,
-    host,
-    sender: other,
-    owner,
-    thread,
-    sentMs,
-    isWritten: side === 'written',
-    parcel: parcelOf(row),
-  } as ReceivedLetter
-}
-
-function writtenOf(row: Record<string, unknown>): WrittenLetter {
-  const { cursor, id, box, state, host, address, note, sentMs } = row
-  const parcel = parcelOf(row)
-  return { cursor, id, box, state, host, address, note, sentMs, parcel } as WrittenLetter
-}
-
-function parcelOf({ parcel }: Record<string, unknown>): Parcel {
-  const decoded = decodeMsgpack(parcel as Uint8Array)
-  if (decoded.ok) return decoded.value as Parcel
-  throw new Error(`a letter in the file is damaged (${decoded.fault})`)
 }

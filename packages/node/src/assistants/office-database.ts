@@ -3,9 +3,12 @@
 
 import { DatabaseSync } from 'node:sqlite'
 import type { Lease, LetterState } from '@myelin/assistants'
+import type { Logger } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { openSoleDatabase } from '../home/own-database.ts'
+import { AsideRows } from './aside-rows.ts'
 import { LetterRows, letterSchema } from './letter-rows.ts'
+import { repairOffice } from './office-repair.ts'
 
 const formatVersion = 1
 
@@ -57,10 +60,11 @@ type FactName = 'fence' | 'approval'
 
 export class OfficeDatabase implements Disposable {
   readonly letters: LetterRows
+  readonly aside: AsideRows
   readonly #database: DatabaseSync
 
   /** Without a path, everything is in memory. */
-  constructor(path: string | undefined) {
+  constructor(path: string | undefined, logger: Logger) {
     if (path === undefined) {
       this.#database = new DatabaseSync(':memory:')
       this.#database.exec(schema)
@@ -68,7 +72,13 @@ export class OfficeDatabase implements Disposable {
       const pragmas = 'PRAGMA synchronous = FULL;'
       this.#database = openSoleDatabase(path, { pragmas, schema, formatVersion })
     }
-    this.letters = new LetterRows(this.#database)
+    this.aside = new AsideRows(this.#database, logger)
+    this.letters = new LetterRows(this.#database, this.aside)
+  }
+
+  /** Sets aside what cannot be used. Call it before anything is read. */
+  repair(nowMs: number): void {
+    this.change(() => repairOffice(this.#database, this.aside, nowMs))
   }
 
   /** Runs several changes as one. */
@@ -125,6 +135,12 @@ export class OfficeDatabase implements Disposable {
       .run(id, name, standing, sinceMs)
   }
 
+  /** Notes an owner about whom the person has not decided, unless it is known. */
+  noteStranger({ id, name }: Pick<OwnerRow, 'id' | 'name'>, nowMs: number): void {
+    if (this.owner(id) === undefined)
+      this.putOwner({ id, name, standing: 'waiting', sinceMs: nowMs })
+  }
+
   machines(): MachineRow[] {
     return this.#database.prepare('SELECT * FROM machine').all() as unknown as MachineRow[]
   }
@@ -133,6 +149,17 @@ export class OfficeDatabase implements Disposable {
     this.#database
       .prepare('INSERT OR REPLACE INTO machine VALUES (?, ?, ?)')
       .run(agent, roster, seenMs)
+  }
+
+  forgetMachine(agent: AgentId): void {
+    this.#database.prepare('DELETE FROM machine WHERE agent = ?').run(agent)
+  }
+
+  /** An owner that waits is remembered only as long as a letter waits for the decision. */
+  forgetWaitingOwners(): void {
+    this.#database.exec(
+      `DELETE FROM owner WHERE standing = 'waiting' AND id NOT IN (SELECT owner FROM letter WHERE state = 'held')`,
+    )
   }
 
   leases(): Lease[] {

@@ -3,48 +3,48 @@
 
 import { userInfo } from 'node:os'
 import {
+  authorOf,
+  checkNewcomer,
   type Desk,
-  type Roster,
+  type Machine,
+  type Newcomer,
+  nameBytesMax,
+  plainLine,
   requireAssistantName,
-  rosterType,
-  rosterTypeName,
+  type Seat,
   stateAssistant,
   stateMachine,
   suggestName,
-  writeRoster,
+  undisclosed,
 } from '@myelin/assistants'
 import {
   type Clock,
   describeError,
   type Logger,
   type Random,
-  type Timer,
   type Tracer,
+  utf8Length,
 } from '@myelin/base'
 import type { Agent } from '@myelin/fabric'
-import { type AgentId, agentNameText, type EnvelopeSigner, readAgentName } from '@myelin/identity'
+import type { Guard, Judgement } from '@myelin/guard'
+import {
+  type AgentId,
+  type EnvelopeSigner,
+  parseAgentId,
+  publicKeyOf,
+  readAgentName,
+} from '@myelin/identity'
 import { Directory } from './directory.ts'
 import { LeaseKeeper } from './lease-keeper.ts'
 import { LetterPost } from './letter-post.ts'
+import { admissionOf } from './machine-admission.ts'
 import type { OfficeDatabase, SeatRow } from './office-database.ts'
 import { OwnerDesk } from './owner-desk.ts'
 import type { OfficeKeys } from './owner-keys.ts'
+import { RosterExchange } from './roster-exchange.ts'
 import { SeatDesk } from './seat-desk.ts'
 
-/** What an assistant says when it joins. */
-export interface Newcomer {
-  /**
-   * Its name here; by default that of its program and project. If another running assistant has it,
-   * a number is added.
-   */
-  readonly name?: string | undefined
-  /** The program that it runs in, such as `claude`. */
-  readonly client: string
-  /** What it works on, such as the name of a repository. Leases belong to a project. */
-  readonly project?: string | undefined
-  /** A guest is forgotten when it leaves. */
-  readonly isGuest?: boolean | undefined
-}
+export type { Newcomer }
 
 export interface OfficeParts {
   readonly agent: Pick<
@@ -59,6 +59,7 @@ export interface OfficeParts {
     | 'subscribe'
     | 'watchPeers'
     | 'ping'
+    | 'peers'
   >
   /** Signs as the agent. */
   readonly signer: EnvelopeSigner
@@ -68,24 +69,17 @@ export interface OfficeParts {
   readonly random: Random
   readonly logger: Logger
   readonly tracer: Tracer
+  readonly access: {
+    readonly judge: { of(agent: AgentId): Judgement }
+    readonly guard: Pick<Guard, 'watch'>
+  }
   isPresent(agent: AgentId): boolean
   /** Makes the agent known to the mesh again, so that others find the new assistant. */
   announce(): void
 }
 
-/** Machines with an office subscribe to this topic. */
-const rosterTopic = 'myelin/assistants'
-/** Changes within this time are published together. */
-const publishMs = 200
-/**
- * A machine that subscribes a moment later has missed the roster. So it is repeated, after a second
- * at first and then less and less often.
- */
-const repeatFirstMs = 1000
-const repeatMaxMs = 60_000
 /** Letters that are done are kept this long. */
 const keptMs = 90 * 86_400_000
-const namesMax = 1000
 
 export class Office implements AsyncDisposable {
   readonly owner: OwnerDesk
@@ -97,26 +91,36 @@ export class Office implements AsyncDisposable {
   readonly #leases: LeaseKeeper
   readonly #desks = new Map<AgentId, SeatDesk>()
   readonly #opened = new DisposableStack()
-  #publishing: Timer | undefined
-  #repeating: Timer | undefined
-  #repeatMs = repeatFirstMs
+  readonly #rosters: RosterExchange
+  /** The names of the assistants that run. */
+  readonly #names = new Set<string>()
 
   private constructor(parts: OfficeParts, statement: Uint8Array, ownerName: string) {
     this.#parts = parts
     this.#statement = statement
     this.#ownerName = ownerName
-    const { agent, database, keys } = parts
+    const { access, agent, keys } = parts
     const owner = keys.owner.agent
     const changed = () => this.#changed()
     this.#directory = new Directory({
-      database,
+      ...parts,
       self: agent.id,
-      own: () => this.#roster(),
-      isPresent: (id) => parts.isPresent(id),
+      owner,
+      own: () => this.#here(),
+      admission: (id) => admissionOf(access.judge.of(id)),
     })
     const directory = this.#directory
     this.#post = new LetterPost({ ...parts, directory, owner, changed: (box) => this.#notify(box) })
-    this.#leases = new LeaseKeeper({ ...parts, directory, owner, changed })
+    this.#leases = new LeaseKeeper({ ...parts, directory, changed })
+    this.#rosters = new RosterExchange({
+      ...parts,
+      statement,
+      directory,
+      own: () => this.#here(),
+      leases: () => this.#leases.own(),
+      review: () => this.#review(),
+      heard: () => this.owner.changed(),
+    })
     this.owner = new OwnerDesk({
       ...parts,
       directory,
@@ -129,6 +133,7 @@ export class Office implements AsyncDisposable {
       leases: this.#leases,
       writerOf: (assistant) => this.#writerOf(assistant),
       arrived: (box) => this.#notify(box),
+      decided: () => this.#review({ isDecided: true }),
     })
   }
 
@@ -137,16 +142,49 @@ export class Office implements AsyncDisposable {
     const owner = ownerName()
     const claim = { machine: agent.name, owner }
     const about = { signer: keys.owner, about: agent.id, nowMs: clock.wallMs(), random }
-    const office = new Office(parts, await stateMachine(claim, about), owner)
-    database.letters.forget(clock.wallMs() - keptMs)
-    office.#listen()
-    return office
+    let office: Office | undefined
+    try {
+      database.repair(clock.wallMs())
+      office = new Office(parts, await stateMachine(claim, about), owner)
+      office.#listen()
+      return office
+    } catch (error) {
+      // The file must be free for the next attempt.
+      await office?.[Symbol.asyncDispose]()
+      database[Symbol.dispose]()
+      throw error
+    }
   }
 
   /** Gives an assistant its place. Dispose it when the program of the assistant ends. */
-  async join({ name: wanted, client, project = '', isGuest = false }: Newcomer): Promise<Desk> {
+  async join(newcomer: Newcomer): Promise<Desk> {
+    checkNewcomer(newcomer)
+    const [client, project] = [plainLine(newcomer.client), plainLine(newcomer.project ?? '')]
+    const name = this.#freeName(requireAssistantName(newcomer.name ?? suggestName(client, project)))
+    // Another program may join while the statement of this one is signed.
+    this.#names.add(name)
+    try {
+      return await this.#seat({ name, client, project }, newcomer.isGuest ?? false)
+    } catch (error) {
+      this.#names.delete(name)
+      throw error
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const desk of [...this.#desks.values()]) await desk[Symbol.asyncDispose]()
+    this.#rosters[Symbol.dispose]()
+    this.#opened.dispose()
+    this.owner[Symbol.dispose]()
+    this.#parts.keys[Symbol.dispose]()
+    this.#parts.database[Symbol.dispose]()
+  }
+
+  async #seat(
+    { name, client, project }: Pick<SeatRow, 'name' | 'client' | 'project'>,
+    isGuest: boolean,
+  ): Promise<Desk> {
     const { agent, clock, database, keys, random, signer, tracer } = this.#parts
-    const name = this.#freeName(requireAssistantName(wanted ?? suggestName(client, project)))
     const key = keys.ofAssistant(name)
     const nowMs = clock.wallMs()
     const known = database.seat({ id: key.agent })
@@ -181,7 +219,7 @@ export class Office implements AsyncDisposable {
       clock,
       tracer,
       changed: () => this.#changed(),
-      closed: (closed) => this.#leave(closed, isGuest),
+      closed: (closed) => this.#leave(closed, { name, isGuest }),
     })
     this.#desks.set(desk.id, desk)
     this.#parts.announce()
@@ -189,64 +227,61 @@ export class Office implements AsyncDisposable {
     return desk
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    for (const desk of [...this.#desks.values()]) await desk[Symbol.asyncDispose]()
-    this.#publishing?.cancel()
-    this.#repeating?.cancel()
-    this.#opened.dispose()
-    this.owner[Symbol.dispose]()
-    this.#parts.keys[Symbol.dispose]()
-    this.#parts.database[Symbol.dispose]()
-  }
-
   #listen(): void {
-    const { agent, clock, logger } = this.#parts
-    agent.types.register(rosterType)
+    const { access, agent, clock, database } = this.#parts
+    for (const { id, name, statement: assistant } of database.seats()) {
+      const credentials = { machine: this.#statement, assistant }
+      const author = parseAgentId(id).ok
+        ? authorOf(publicKeyOf(id), agent.id, credentials)
+        : undefined
+      if (!author?.ok || author.value.name !== name)
+        database.aside.move('seat', { name }, 'its statement does not prove it')
+    }
+    database.letters.forget(clock.wallMs() - keptMs)
+    this.#review({ isDecided: true })
     this.#opened.use(this.#post.open())
     this.#opened.use(this.#leases.open())
-    this.#opened.use(
-      agent.subscribe<Roster>(rosterTopic, ({ from, payload, type }) => {
-        if (type !== rosterTypeName) return
-        const isNew = !this.#directory.knows(from)
-        const isTaken = this.#directory.take(from, payload, clock.wallMs())
-        if (isNew) this.#changed()
-        if (!isTaken) logger.log('warn', 'roster-refused', { agent: from })
-        this.owner.changed()
-      }),
-    )
-    this.#opened.use(
-      agent.watchPeers((event) => {
-        if (event.kind === 'connected') void this.#greet(event.peer.agent)
-        if (event.kind === 'connected' || event.kind === 'disconnected') this.owner.changed()
-      }),
-    )
+    this.#rosters.open()
+    let isPlanned = false
+    const reviewSoon = (isGain: boolean) => {
+      if (isGain || isPlanned) return
+      isPlanned = true
+      clock.defer(() => {
+        isPlanned = false
+        this.#attempt(() => this.#review())
+      })
+    }
+    this.#opened.use(access.guard.watch(reviewSoon))
+  }
+
+  /** What belongs to a removed machine or a refused owner leaves, and an accepted one's counts. */
+  #review({ isDecided = false } = {}): void {
+    const { database, clock } = this.#parts
+    const directory = this.#directory
+    const hasChanged = directory.review()
+    const removed = database.letters.heldHosts().filter((host) => !directory.isAdmitted(host))
+    if (!hasChanged && !isDecided && removed.length === 0) return
+    for (const host of removed)
+      database.letters.refuseHeld(host, 'its machine is not trusted', clock.wallMs())
+    database.forgetWaitingOwners()
+    this.#leases.sweep()
     this.#changed()
   }
 
-  /** A peer has told its topics when it answers. */
-  async #greet(peer: AgentId): Promise<void> {
-    await this.#parts.agent.ping(peer).catch(() => {})
-    this.#changed()
+  /** For work that no caller waits for, so that a fault of the disk does not end the process. */
+  #attempt(work: () => void): void {
+    if (this.#opened.disposed) return
+    try {
+      work()
+    } catch (error) {
+      this.#parts.logger.log('error', 'assistants-fault', { reason: describeError(error) })
+    }
   }
 
   #changed(): void {
-    this.owner?.changed()
-    this.#repeatMs = repeatFirstMs
-    this.#publishing ??= this.#parts.clock.setTimer(publishMs, () => {
-      this.#publishing = undefined
-      this.#publish()
-    })
-  }
-
-  #publish(): void {
-    const { agent, clock, logger } = this.#parts
-    const options = { type: rosterTypeName, ifUnheard: 'ignore' } as const
-    agent.publish(rosterTopic, this.#roster(), options).catch((error: unknown) => {
-      logger.log('debug', 'roster-lost', { reason: describeError(error) })
-    })
-    this.#repeating?.cancel()
-    this.#repeating = clock.setTimer(this.#repeatMs, () => this.#publish())
-    this.#repeatMs = Math.min(repeatMaxMs, this.#repeatMs * 4)
+    this.#directory.changed()
+    this.owner.changed()
+    this.#rosters.changed()
   }
 
   #notify(box: AgentId): void {
@@ -254,22 +289,36 @@ export class Office implements AsyncDisposable {
     this.owner.changed()
   }
 
-  #roster(): Roster {
-    const { database } = this.#parts
-    const seats = database.seats().map(({ id, statement, seenMs, task }) => {
-      const presence = this.#desks.get(id)?.presence ?? 'away'
-      const news = { id, statement, presence, seenMs, unread: database.letters.unread(id).count }
-      return task === '' ? news : { ...news, task }
+  /** This machine, as the directory lists it. */
+  #here(): Machine {
+    const { agent, database, keys } = this.#parts
+    const owner = keys.owner.agent
+    const place = { host: agent.id, machine: agent.name, owner, ownerName: this.#ownerName }
+    const seats = database.seats().map(({ id, name, statement, seenMs, ...row }): Seat => {
+      const [client, project] = [plainLine(row.client), plainLine(row.project)]
+      return {
+        id,
+        statement,
+        presence: this.#desks.get(id)?.presence ?? 'away',
+        task: row.task,
+        seenMs,
+        unread: database.letters.unread(id).count,
+        author: { ...place, id, name, client, project, isHuman: false },
+      }
     })
-    return writeRoster(this.#statement, seats, this.#leases.own())
+    return { ...place, seats, leases: [] }
   }
 
-  #leave(desk: SeatDesk, isGuest: boolean): void {
+  #leave(desk: SeatDesk, { name, isGuest }: { name: string; isGuest: boolean }): void {
     const { database, clock } = this.#parts
     this.#desks.delete(desk.id)
-    if (isGuest) database.forgetSeat(desk.id)
-    else database.noteSeat(desk.id, { seenMs: clock.wallMs(), task: '' })
-    this.#changed()
+    this.#names.delete(name)
+    this.#attempt(() => {
+      if (isGuest) database.forgetSeat(desk.id)
+      else database.noteSeat(desk.id, { seenMs: clock.wallMs(), task: '' })
+      this.#changed()
+      if (isGuest) this.#leases.sweep()
+    })
   }
 
   #writerOf(assistant: AgentId) {
@@ -285,21 +334,21 @@ export class Office implements AsyncDisposable {
 
   /** A second program with the same name gets a number of its own, and the same one the next time. */
   #freeName(name: string): string {
-    const taken = new Set(
-      [...this.#desks.values()].map(({ address }) => agentNameText(address.split('@')[0] ?? '')),
-    )
-    for (let number = 1; number <= namesMax; number += 1) {
-      const tried = number === 1 ? name : `${name}-${number}`
-      if (!taken.has(tried)) return tried
+    let tried = name
+    for (let number = 2; this.#names.has(tried); number += 1) {
+      const stem = [...name]
+      while (utf8Length(`${stem.join('')}-${number}`) > nameBytesMax) stem.pop()
+      tried = `${stem.join('')}-${number}`
     }
-    return name
+    return tried
   }
 }
 
 /** The name of the user of this process, as others see it. */
 function ownerName(): string {
   try {
-    return readAgentName(userInfo().username) ?? 'owner'
+    const name = readAgentName(userInfo().username)
+    return name === undefined || name === undisclosed ? 'owner' : name
   } catch {
     return 'owner'
   }

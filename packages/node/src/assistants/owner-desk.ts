@@ -2,27 +2,30 @@
 
 import {
   AssistantError,
+  checkHumanCall,
   describeAuthor,
+  describeOtherOwner,
   firstLine,
-  frameLetter,
   type HumanDesk,
   type Letter,
   type LetterText,
   type Need,
   type Overview,
-  openLetter,
+  plainLine,
   plainText,
   type SentLetter,
   type ThreadLine,
 } from '@myelin/assistants'
-import type { Clock, Timer } from '@myelin/base'
+import { type Clock, describeError, type Logger, type Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import type { Destination, Directory } from './directory.ts'
+import type { Directory } from './directory.ts'
 import type { LeaseKeeper } from './lease-keeper.ts'
-import type { LetterPost, Writer } from './letter-post.ts'
-import type { ReceivedLetter, WrittenLetter } from './letter-rows.ts'
-import type { OfficeDatabase } from './office-database.ts'
+import { framedLetter, letterLine } from './letter-lines.ts'
+import { type LetterPost, strangerReason, type Writer } from './letter-post.ts'
+import type { OfficeDatabase, OwnerRow } from './office-database.ts'
 import type { LetterKey } from './owner-keys.ts'
+import { addressOf, backTo, findRecipient } from './recipients.ts'
+import type { ReceivedLetter, WrittenLetter } from './stored-letter.ts'
 
 export interface OwnerDeskParts {
   readonly key: LetterKey
@@ -35,10 +38,13 @@ export interface OwnerDeskParts {
   readonly post: LetterPost
   readonly leases: LeaseKeeper
   readonly clock: Clock
+  readonly logger: Logger
   /** Who has written a letter that waits here, if it is still there. */
   writerOf(assistant: AgentId): Writer | undefined
   /** Called when letters that waited have become readable. */
   arrived(box: AgentId): void
+  /** Called when the person has accepted or refused an owner. */
+  decided(): void
 }
 
 const needsMax = 200
@@ -62,7 +68,15 @@ export class OwnerDesk implements HumanDesk {
     if (this.#watchers.size === 0) return
     this.#telling ??= this.#parts.clock.setTimer(changeMs, () => {
       this.#telling = undefined
-      for (const tell of this.#watchers) tell()
+      for (const tell of this.#watchers) {
+        try {
+          tell()
+        } catch (error) {
+          this.#parts.logger.log('warn', 'assistants-watcher-failed', {
+            reason: describeError(error),
+          })
+        }
+      }
     })
   }
 
@@ -77,49 +91,38 @@ export class OwnerDesk implements HumanDesk {
       assistants: directory.colleagues(nowMs).filter(({ isHuman }) => !isHuman),
       threads: this.#threads(),
       leases: leases.list().leases,
-      machines: directory.machines().map(({ host, machine: place, owner, ownerName }) => ({
-        agent: host,
-        name: place,
-        owner: ownerName,
-        isPresent: directory.isPresent(host),
-        isOwn: owner === key.agent,
-        isAccepted: owner === key.agent || database.owner(owner)?.standing === 'accepted',
+      machines: [...directory.machines(), ...directory.strangers()].map((one) => ({
+        agent: one.host,
+        name: directory.viewOf(one).machine,
+        owner: one.ownerName,
+        ownerId: one.owner,
+        isPresent: directory.isPresent(one.host),
+        isOwn: one.owner === key.agent,
+        isAccepted: directory.isPartner(one.owner),
       })),
       isApproving: database.fact('approval') === 1,
     }
   }
 
   async thread(id: string): Promise<readonly LetterText[]> {
-    const nowMs = this.#parts.clock.wallMs()
-    const rows = this.#parts.database.letters.inThread(id, threadLettersMax)
-    return rows.flatMap((row) => {
+    checkHumanCall('thread', { id })
+    const { clock, database, directory } = this.#parts
+    const nowMs = clock.wallMs()
+    return database.letters.inThread(id, threadLettersMax).flatMap((row) => {
       const letter = this.#open(row)
       if (letter === undefined) return []
-      const { from, subject, text, sentMs, choices } = letter
-      const line = {
-        id: row.id,
-        cursor: row.cursor,
-        from: this.#parts.directory.addressOf(from),
-        isHuman: from.isHuman,
-        subject: firstLine(subject ?? text),
-        sentMs,
-        thread: id,
-        isQuestion: choices !== undefined,
-      }
-      return [{ ...line, framed: frameLetter(letter, { nowMs }) }]
+      const framed = framedLetter(directory, letter, { nowMs })
+      return [{ ...letterLine(directory, letter, row.cursor), framed }]
     })
   }
 
   async answer(id: string, text: string): Promise<SentLetter> {
+    checkHumanCall('answer', { id, text })
     const { database, key, post, directory } = this.#parts
     const [row] = database.letters.find(key.agent, id)
     const letter = row && this.#open(row)
     if (row === undefined || letter === undefined) throw unknown(id)
-    const to: Destination = {
-      id: row.sender,
-      host: row.host,
-      address: directory.addressOf(letter.from),
-    }
+    const to = backTo(directory, letter.from)
     const draft = { text, replyTo: row.id, thread: row.thread }
     const sent = await post.write(this.#writer(), to, draft)
     post.settle(row, 'acted')
@@ -128,19 +131,22 @@ export class OwnerDesk implements HumanDesk {
   }
 
   async write({ to, text }: { readonly to: string; readonly text: string }): Promise<SentLetter> {
+    checkHumanCall('write', { to, text })
     const { directory, post } = this.#parts
-    const sent = await post.write(this.#writer(), directory.resolve(to), { text })
+    const sent = await post.write(this.#writer(), findRecipient(directory, to), { text })
     this.changed()
     return sent
   }
 
   async decide(id: string, isAllowed: boolean): Promise<void> {
-    const { database, clock } = this.#parts
+    checkHumanCall('decide', { id, isAllowed })
+    const { database, directory, clock } = this.#parts
+    const stranger = directory.strangers().find(({ owner }) => owner === id)
+    if (stranger !== undefined)
+      database.noteStranger({ id: stranger.owner, name: stranger.ownerName }, clock.wallMs())
     const owner = database.owner(id as AgentId)
     if (owner !== undefined) {
-      const standing = isAllowed ? 'accepted' : 'refused'
-      database.putOwner({ ...owner, standing, sinceMs: clock.wallMs() })
-      this.#settleHeld(owner.id, isAllowed)
+      await this.#decideOwner(owner, isAllowed)
     } else {
       const held = database.letters.written('held', needsMax).find((letter) => letter.id === id)
       const [received] = held === undefined ? database.letters.find(this.#parts.key.agent, id) : []
@@ -152,6 +158,7 @@ export class OwnerDesk implements HumanDesk {
   }
 
   async setApproving(isApproving: boolean): Promise<void> {
+    checkHumanCall('setApproving', { isApproving })
     this.#parts.database.setFact('approval', Number(isApproving))
     this.changed()
   }
@@ -167,27 +174,32 @@ export class OwnerDesk implements HumanDesk {
   }
 
   #needs(): Need[] {
-    const { database, key, machine } = this.#parts
+    const { database, directory, key, machine, host } = this.#parts
     const { letters } = database
     const questions = letters
       .received(key.agent, { after: 0, limit: needsMax, isAll: false })
       .flatMap((row) => this.#need('question', row, ''))
     const strangers = new Map<AgentId, Need>()
-    for (const row of letters.byState('held', needsMax)) {
-      if (strangers.has(row.owner)) continue
+    for (const row of letters.firstHeld(needsMax)) {
       const name = database.owner(row.owner)?.name ?? ''
       const reason = `${firstLine(name)} is not accepted yet; its letters wait here`
       const [need] = this.#need('stranger', row, reason)
       if (need !== undefined) strangers.set(row.owner, { ...need, id: row.owner })
     }
-    const held = letters.written('held', needsMax).flatMap((row) => {
-      const letter = openLetter(row.parcel, this.#parts.host)
-      if (!letter.ok) return []
-      const { from, text, sentMs } = letter.value
-      const kind = row.note.includes('approval') ? ('approval' as const) : ('pause' as const)
-      const names = `${from.name}@${machine} to ${row.address}`
-      const need = { kind, id: row.id, from: names, text: plainText(text), choices: [] }
-      return [{ ...need, reason: row.note, sinceMs: sentMs }]
+    const held = letters.written('held', needsMax).flatMap((row): Need[] => {
+      const letter = letters.open(row, host)
+      if (letter === undefined) return []
+      const { from, text, sentMs: sinceMs } = letter
+      const names = `${from.name}@${machine} to ${plainLine(row.address)}`
+      const need = { id: row.id, from: names, text: plainText(text), choices: [], sinceMs }
+      if (row.owner === from.owner || directory.isPartner(row.owner))
+        return [
+          { ...need, kind: row.note.includes('approval') ? 'approval' : 'pause', reason: row.note },
+        ]
+      const reason = `it is for ${describeOtherOwner(row.owner)}, who is not accepted yet`
+      if (!strangers.has(row.owner))
+        strangers.set(row.owner, { ...need, kind: 'stranger', id: row.owner, reason })
+      return []
     })
     return [...questions, ...strangers.values(), ...held].sort((a, b) => a.sinceMs - b.sinceMs)
   }
@@ -197,7 +209,16 @@ export class OwnerDesk implements HumanDesk {
     if (letter === undefined) return []
     const { text, choices = [], sentMs } = letter
     const plain = { text: plainText(text), choices: choices.map((one) => firstLine(one, 200)) }
-    return [{ kind, id: row.id, from: describeAuthor(letter), ...plain, reason, sinceMs: sentMs }]
+    return [
+      {
+        kind,
+        id: row.id,
+        from: describeAuthor(letter, this.#parts.directory.viewOf(letter.from)),
+        ...plain,
+        reason,
+        sinceMs: sentMs,
+      },
+    ]
   }
 
   #threads(): ThreadLine[] {
@@ -208,7 +229,7 @@ export class OwnerDesk implements HumanDesk {
       const letters = database.letters.inThread(thread, 8).flatMap((row) => this.#open(row) ?? [])
       const [first] = letters
       if (first === undefined) return []
-      const between = [...new Set(letters.map(({ from }) => directory.addressOf(from)))]
+      const between = [...new Set(letters.map(({ from }) => addressOf(directory, from)))]
       const subject = firstLine(first.subject ?? first.text)
       return [{ id: thread, subject, between, letters: count, lastMs }]
     })
@@ -216,29 +237,39 @@ export class OwnerDesk implements HumanDesk {
     return lines
   }
 
-  #settleHeld(owner: AgentId, isAllowed: boolean): void {
-    const { database, clock, post, arrived } = this.#parts
-    for (const row of database.letters.byState('held', needsMax)) {
-      if (row.owner !== owner) continue
-      if (!isAllowed) post.settle(row, 'refused')
-      else if (database.letters.move(row, 'unread', ['held'], clock.wallMs())) arrived(row.box)
-    }
+  async #decideOwner(owner: OwnerRow, isAllowed: boolean): Promise<void> {
+    const { database, directory, clock, post, arrived, decided } = this.#parts
+    const { letters } = database
+    const nowMs = clock.wallMs()
+    const refused = isAllowed ? [] : directory.machines().filter((one) => one.owner === owner.id)
+    database.change(() => {
+      database.putOwner({ ...owner, standing: isAllowed ? 'accepted' : 'refused', sinceMs: nowMs })
+      for (const row of letters.pendingOf(owner.id)) {
+        if (!isAllowed) post.settle(row, 'refused')
+        else if (letters.move(row, 'unread', ['held'], nowMs)) arrived(row.box)
+      }
+      for (const { host } of [...refused, ...(isAllowed ? [] : letters.heldFor(owner.id))])
+        letters.refuseHeld(host, 'the person who owns this machine has refused its owner', nowMs)
+    })
+    decided()
+    // Letters that wait for another reason, too, go on waiting.
+    for (const held of letters.heldFor(owner.id))
+      if (held.note === strangerReason) await this.#decideHeld(held, true)
   }
 
   async #decideHeld(held: WrittenLetter, isAllowed: boolean): Promise<void> {
-    const { database, clock, directory, post, writerOf } = this.#parts
+    const { database, clock, post, writerOf } = this.#parts
     const writer = isAllowed ? writerOf(held.box) : undefined
     if (writer === undefined) {
       post.refuse(held)
       return
     }
     database.noteSeat(held.box, { promptedMs: clock.wallMs() })
-    await post.release(held, writer, directory.resolve(held.address))
+    await post.release(held, writer)
   }
 
-  #open({ parcel, host, isWritten }: ReceivedLetter): Letter | undefined {
-    const letter = openLetter(parcel, isWritten ? this.#parts.host : host)
-    return letter.ok ? letter.value : undefined
+  #open(row: ReceivedLetter): Letter | undefined {
+    return this.#parts.database.letters.open(row, row.isWritten ? this.#parts.host : row.host)
   }
 
   #writer(): Writer {

@@ -4,27 +4,33 @@
 import {
   AssistantError,
   causeMs,
+  checkDeskCall,
   type Desk,
   type DeskStatus,
   firstLine,
-  frameLetter,
   type LeaseOutcome,
+  type Letter,
   type LetterDraft,
-  type LetterLine,
   type LetterText,
-  openLetter,
+  leasePattern,
+  noProject,
   type Presence,
+  plainText,
   type SentLetter,
   shortId,
+  taskBytesMax,
+  withinBytes,
 } from '@myelin/assistants'
 import { type Clock, sleep, type Timer, type Tracer, type TraceSpan } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import type { Destination, Directory } from './directory.ts'
+import type { Directory } from './directory.ts'
 import type { LeaseKeeper } from './lease-keeper.ts'
+import { framedLetter, letterLine } from './letter-lines.ts'
 import { describeWritten, type LetterPost, type Writer } from './letter-post.ts'
-import type { ReceivedLetter } from './letter-rows.ts'
 import type { OfficeDatabase, SeatRow } from './office-database.ts'
 import type { LetterKey } from './owner-keys.ts'
+import { backTo, type Destination, findRecipient } from './recipients.ts'
+import type { ReceivedLetter } from './stored-letter.ts'
 
 export interface SeatDeskParts {
   readonly seat: SeatRow
@@ -52,6 +58,8 @@ const gatherMs = 250
 const listedMax = 50
 const sentListedMax = 10
 const listenersMax = 16
+/** The characters of a task. Its bytes have a limit, too. */
+const taskLengthMax = 200
 
 export class SeatDesk implements Desk {
   readonly id: AgentId
@@ -86,48 +94,59 @@ export class SeatDesk implements Desk {
     return directory.colleagues(clock.wallMs()).filter(({ id }) => id !== this.id)
   }
 
-  async send({ id, to, replyTo, ...draft }: LetterDraft): Promise<SentLetter> {
+  async send(wish: LetterDraft): Promise<SentLetter> {
+    checkDeskCall('send', wish)
     this.#called()
+    const { id, to, replyTo, text, subject, trace } = wish
     const { directory, post } = this.#parts
     const answered = replyTo === undefined ? undefined : this.#find(replyTo)
-    const destination = answered && to === '' ? this.#backTo(answered) : directory.resolve(to)
+    const destination =
+      answered && to === ''
+        ? backTo(directory, this.#open(answered).from)
+        : findRecipient(directory, to)
     if (destination.id === this.id)
       throw new AssistantError('ASSISTANT_ADDRESS', `${to} is you; write to another one`, {
         kind: 'usage',
       })
     const thread = answered && { replyTo: answered.id, thread: answered.thread }
-    const content = { ...given(draft), ...thread }
+    const content = { text, ...given({ subject, trace }), ...thread }
     const sent = await post.write(this.#writer(), destination, content, id)
     if (answered !== undefined) post.settle(answered, 'acted')
     return sent
   }
 
   async inbox({ after = 0, limit = 20, isAll = false } = {}): ReturnType<Desk['inbox']> {
+    checkDeskCall('inbox', { after, limit, isAll })
     this.#called()
     return this.#list({ after, limit, isAll })
   }
 
   async read(ids: readonly string[]): Promise<readonly LetterText[]> {
+    checkDeskCall('read', { ids })
     this.#called()
-    const { database, clock } = this.#parts
+    const { database, directory, clock } = this.#parts
     const nowMs = clock.wallMs()
     return ids.map((id) => {
       const row = this.#find(id)
-      const letter = openLetter(row.parcel, row.host)
-      if (!letter.ok) throw new AssistantError('ASSISTANT_LETTER', `letter ${id} is damaged`)
+      const letter = this.#open(row)
       database.letters.move(row, 'handed', ['unread'], nowMs)
       // After a crash nobody knows whether the model got it.
       const note = row.state === 'handed' ? { note: repeatedNote } : {}
-      const framed = frameLetter(letter.value, { nowMs, ...note })
-      const { trace } = letter.value
+      const framed = framedLetter(directory, letter, { nowMs, ...note })
+      const { trace } = letter
       const attributes = { 'messaging.system': 'myelin', 'messaging.message.id': row.id }
       const options = { kind: 'consumer', parent: trace, attributes } as const
       this.#parts.tracer.begin(`process ${this.address}`, options).end()
-      return { ...this.#line(row), framed, ...(trace === undefined ? {} : { trace }) }
+      return {
+        ...letterLine(directory, letter, row.cursor),
+        framed,
+        ...(trace === undefined ? {} : { trace }),
+      }
     })
   }
 
   async shown(ids: readonly string[]): Promise<void> {
+    checkDeskCall('shown', { ids })
     for (const id of ids) this.#parts.post.settle(this.#find(id), 'shown')
   }
 
@@ -136,6 +155,7 @@ export class SeatDesk implements Desk {
     listener = 'model',
     signal,
   }: Parameters<Desk['wait']>[0]): ReturnType<Desk['wait']> {
+    checkDeskCall('wait', { waitMs, listener })
     const { clock, database } = this.#parts
     const endMs = clock.monotonicMs() + waitMs
     for (;;) {
@@ -155,61 +175,59 @@ export class SeatDesk implements Desk {
     }
   }
 
-  async ask({ id, text, ...question }: Parameters<Desk['ask']>[0]): Promise<SentLetter> {
+  async ask({ id, text, choices = [], trace }: Parameters<Desk['ask']>[0]): Promise<SentLetter> {
+    checkDeskCall('ask', { id, text, choices, trace })
     this.#called()
     const { owner, host, machine, post } = this.#parts
     const to: Destination = { id: owner.id, host, address: `human@${machine}` }
-    const choices = question.choices ?? []
-    return await post.write(this.#writer(), to, { text, ...given(question), choices }, id)
+    return await post.write(this.#writer(), to, { text, ...given({ trace }), choices }, id)
   }
 
-  async lease({
-    pattern,
-    forMs,
-    isShared = false,
-    handTo,
-  }: Parameters<Desk['lease']>[0]): Promise<LeaseOutcome> {
+  async lease(wanted: Parameters<Desk['lease']>[0]): Promise<LeaseOutcome> {
+    checkDeskCall('lease', wanted)
     this.#called()
     const { leases, seat, directory } = this.#parts
-    const wish = {
-      project: seat.project,
-      pattern,
-      holder: this.id,
-      holderName: this.address,
-      isShared,
-      forMs,
+    const { pattern, forMs, isShared = false, handTo } = wanted
+    const wish = { ...this.#leaseKey(pattern), holderName: this.address, isShared, forMs }
+    const heir = handTo === undefined ? undefined : findRecipient(directory, handTo)
+    if (heir?.stranger !== undefined) {
+      const message = `${heir.address} cannot hold a lease, because its owner is not accepted`
+      throw new AssistantError('ASSISTANT_UNKNOWN', message, { kind: 'usage' })
     }
-    if (handTo === undefined) return await leases.take(wish)
-    const { id, address } = directory.resolve(handTo)
-    return await leases.handOver(wish, { holder: id, holderName: address })
+    const outcome = await leases.ask(
+      heir === undefined
+        ? { kind: 'take', wish }
+        : { kind: 'hand', wish, heir: { holder: heir.id, holderName: heir.address } },
+    )
+    return outcome.isHeld && seat.project === '' ? { ...outcome, note: noProjectNote } : outcome
   }
 
   async release(pattern: string): Promise<LeaseOutcome> {
+    checkDeskCall('release', { pattern })
     this.#called()
-    const { leases, seat } = this.#parts
-    return await leases.release({ project: seat.project, pattern, holder: this.id })
+    return await this.#parts.leases.ask({ kind: 'release', lease: this.#leaseKey(pattern) })
   }
 
   async leases(): Promise<LeaseOutcome> {
     this.#called()
-    return this.#parts.leases.list(this.#parts.seat.project)
+    return this.#parts.leases.list(this.#parts.seat.project || noProject)
   }
 
   async status({ task, done = [] }: Parameters<Desk['status']>[0] = {}): Promise<DeskStatus> {
+    checkDeskCall('status', { task, done })
     this.#called()
     const { database, directory, owner, post } = this.#parts
     for (const id of done) post.settle(this.#find(id), 'acted')
-    if (task !== undefined) {
-      database.noteSeat(this.id, { task: firstLine(task, 200) })
-      this.#parts.changed()
-    }
-    const { count, oldestMs } = database.letters.unread(this.id)
+    const shortened = task === undefined ? {} : this.#noteTask(task)
+    const { count: unread, oldestMs } = database.letters.unread(this.id)
     const sent = database.letters.underway(this.id, sentListedMax).map(describeWritten)
-    const machines = directory.machines().map(({ host, machine }) => ({
-      name: machine,
-      isConnected: directory.isPresent(host),
+    const machines = directory.machines().map((machine) => ({
+      name: machine.label,
+      isConnected: directory.isPresent(machine.host),
+      ...(machine.isOwn ? {} : { otherOwner: machine.owner }),
     }))
-    return { address: this.address, owner: owner.name, unread: count, oldestMs, sent, machines }
+    const { address } = this
+    return { address, owner: owner.name, unread, oldestMs, sent, machines, ...shortened }
   }
 
   begin(name: string, parent: string | undefined): TraceSpan {
@@ -234,26 +252,34 @@ export class SeatDesk implements Desk {
   }
 
   #list(wanted: { after: number; limit: number; isAll: boolean }) {
-    const { letters } = this.#parts.database
-    const limit = Math.max(1, Math.min(wanted.limit, listedMax))
+    const { directory, database } = this.#parts
+    const { letters } = database
+    const limit = Math.max(1, Math.min(Math.floor(wanted.limit), listedMax))
     const rows = letters.received(this.id, { ...wanted, limit })
-    return { letters: rows.map((row) => this.#line(row)), unread: letters.unread(this.id).count }
+    const lines = rows.flatMap((row) => {
+      const letter = letters.open(row, row.host)
+      return letter === undefined ? [] : [letterLine(directory, letter, row.cursor)]
+    })
+    return { letters: lines, unread: letters.unread(this.id).count }
   }
 
-  #line(row: ReceivedLetter): LetterLine {
-    const letter = openLetter(row.parcel, row.host)
-    if (!letter.ok) throw new AssistantError('ASSISTANT_LETTER', `letter ${row.id} is damaged`)
-    const { from, subject, text, choices, thread, sentMs } = letter.value
-    return {
-      id: row.id,
-      cursor: row.cursor,
-      from: `${from.isHuman ? 'human' : from.name}@${from.machine}`,
-      isHuman: from.isHuman,
-      subject: firstLine(subject ?? text),
-      sentMs,
-      thread,
-      isQuestion: choices !== undefined,
-    }
+  #open(row: ReceivedLetter): Letter {
+    const letter = this.#parts.database.letters.open(row, row.host)
+    if (letter !== undefined) return letter
+    throw new AssistantError('ASSISTANT_LETTER', `letter ${row.id} is damaged and was set aside`)
+  }
+
+  #leaseKey(pattern: string) {
+    const project = this.#parts.seat.project || noProject
+    return { project, pattern: leasePattern(pattern), holder: this.id }
+  }
+
+  #noteTask(written: string): Pick<DeskStatus, 'note'> {
+    const task = withinBytes(firstLine(written, taskLengthMax), taskBytesMax)
+    this.#parts.database.noteSeat(this.id, { task })
+    this.#parts.changed()
+    const isWhole = task === plainText(written).trim().replace(/\s+/gu, ' ')
+    return isWhole ? {} : { note: `Your task was shortened to: ${task}` }
   }
 
   /** Throws `ASSISTANT_UNKNOWN`. */
@@ -267,10 +293,6 @@ export class SeatDesk implements Desk {
     const problem = first === undefined ? 'you have no letter' : 'you have several letters'
     const message = `${problem} ${JSON.stringify(id.slice(0, 40))}; use an id as the inbox lists it, such as ${shortId('1a2b3c4d')}`
     throw new AssistantError('ASSISTANT_UNKNOWN', message, { kind: 'usage' })
-  }
-
-  #backTo(row: ReceivedLetter): Destination {
-    return { id: row.sender, host: row.host, address: this.#line(row).from }
   }
 
   #writer(): Writer {
@@ -315,6 +337,7 @@ export class SeatDesk implements Desk {
   }
 }
 
+const noProjectNote = 'You have no project, so only other assistants without one see this lease.'
 const repeatedNote =
   'This letter was handed over before, but its reader was interrupted. Check whether it is already done.'
 

@@ -1,8 +1,18 @@
 // The implementation of the control methods for assistants.
 
 import { randomUUID } from 'node:crypto'
-import { callDesk, callHumanDesk, conflictsOf, type Desk } from '@myelin/assistants'
+import { setImmediate } from 'node:timers/promises'
+import {
+  callDesk,
+  callHumanDesk,
+  conflictsOf,
+  type Desk,
+  type Lease,
+  leasePattern,
+  plainLine,
+} from '@myelin/assistants'
 import { silentLogger } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
 import type { AssistantMethods } from './assistant-protocol.ts'
 import { assistantAbove, newsOfSession, noteSession } from './assistant-sessions.ts'
 import { parameterFault } from './control-faults.ts'
@@ -52,7 +62,7 @@ export const assistantCalls: {
       logger: silentLogger,
     })
     write = takeOver(server).write
-    signal.addEventListener('abort', () => void server.close(), { once: true })
+    signal.addEventListener('abort', () => void server.close().catch(() => {}), { once: true })
     return { id: desk.id, address: desk.address }
   },
   'assistant-call': async ({ desk: token, call, given }, { agent, signal }) => {
@@ -65,11 +75,18 @@ export const assistantCalls: {
   'assistant-leases': async ({ processes = [], project, paths }, { agent }) => {
     const { leases } = await (await agent.assistants.human()).overview()
     const holder = assistantAbove(agent, processes)
-    const against = (pattern: string) =>
-      conflictsOf(leases, { project, pattern, holder: holder ?? agent.id, isShared: false })
     // A shared lease keeps nobody from committing who may share it.
-    const found = paths.flatMap((path) => against(path)).filter(({ isShared }) => !isShared)
-    return { leases: [...new Set(found)] }
+    const exclusive = leases.filter(({ isShared }) => !isShared)
+    // Without an assistant, the caller is nobody that a lease could name as its holder.
+    const wish = { project: plainLine(project), holder: holder ?? ('' as AgentId), isShared: false }
+    const found = new Set<Lease>()
+    for (const path of exclusive.length === 0 ? [] : paths) {
+      for (const lease of conflictsOf(exclusive, { ...wish, pattern: leasePattern(path) }))
+        found.add(lease)
+      // Many paths against many leases take seconds, in which the agent has other things to do.
+      await setImmediate()
+    }
+    return { leases: [...found] }
   },
   'assistant-news': (wish, { agent, signal }) => newsOfSession(agent, wish, signal),
 }

@@ -1,0 +1,29 @@
+// How a stored letter is shown to an assistant or to the owner.
+
+import { firstLine, frameLetter, type Letter, type LetterLine } from '@myelin/assistants'
+import type { Directory } from './directory.ts'
+import { addressOf } from './recipients.ts'
+
+export function letterLine(directory: Directory, letter: Letter, cursor: number): LetterLine {
+  const { id, from, subject, text, choices, thread, sentMs } = letter
+  const { otherOwner } = directory.viewOf(from)
+  return {
+    id,
+    cursor,
+    from: addressOf(directory, from),
+    ...(otherOwner === undefined ? {} : { otherOwner }),
+    isHuman: from.isHuman,
+    subject: firstLine(subject ?? text),
+    sentMs,
+    thread,
+    isQuestion: choices !== undefined,
+  }
+}
+
+export function framedLetter(
+  directory: Directory,
+  letter: Letter,
+  options: { readonly nowMs: number; readonly note?: string },
+): string {
+  return frameLetter(letter, { ...options, ...directory.viewOf(letter.from) })
+}
