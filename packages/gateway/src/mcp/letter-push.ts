@@ -32,7 +32,10 @@ export function pushLetters(
       try {
         const { letters, unread } = await (await desk()).wait({ waitMs, listener: 'push', signal })
         if (letters.length === 0) continue
-        const senders = [...new Set(letters.map(({ from }) => from))].join(', ')
+        const names = letters.map(({ from, otherOwner }) =>
+          otherOwner === undefined ? from : `${from} (another owner)`,
+        )
+        const senders = [...new Set(names)].join(', ')
         const content = `${unread} unread from ${senders}. Call inbox when it suits you.`
         const params = { content, meta: { unread: String(unread) } }
         await server.server.notification({ method: channelMethod, params } as never)

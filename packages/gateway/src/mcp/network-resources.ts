@@ -1,7 +1,9 @@
 // The network as MCP resources: peers, topology and events. They are JSON, for programs that show
-// or check them.
+// or check them. Peers choose their names, and a client may show them to its model, so all texts are
+// plain lines.
 
 import type { McpServer } from '@modelcontextprotocol/server'
+import { plainLine } from '@myelin/assistants'
 
 /** What a door may see of the network of its agent. */
 export interface NetworkView {
@@ -25,7 +27,10 @@ export function addNetworkResources(server: McpServer, view: NetworkView): void 
     const config = { description, mimeType: 'application/json' }
     server.registerResource(name, uri, config, async () => {
       const value = await view[name as keyof NetworkView]()
-      return { contents: [{ uri, mimeType: 'application/json', text: JSON.stringify(value) }] }
+      const text = JSON.stringify(value, (_key, one: unknown) =>
+        typeof one === 'string' ? plainLine(one) : one,
+      )
+      return { contents: [{ uri, mimeType: 'application/json', text }] }
     })
   }
 }
