@@ -123,9 +123,11 @@ const announcement = 'The tool "inbox" of Myelin lists '
 
 /** Facts, not orders: clients warn the model of texts that read like commands. */
 function announce({ letters, unread }: News): string {
-  const senders = [
-    ...new Set(letters.map(({ from, isHuman }) => (isHuman ? `${from} (a person)` : from))),
-  ]
+  const names = letters.map(({ from, isHuman, otherOwner }) => {
+    if (otherOwner !== undefined) return `${from} (another owner)`
+    return isHuman ? `${from} (a person)` : from
+  })
+  const senders = [...new Set(names)]
   const count = unread === 1 ? '1 unread letter' : `${unread} unread letters`
   const them = unread === 1 ? 'it' : 'them'
   return `${count}, new from ${senders.join(', ')}. ${announcement}${them}.`

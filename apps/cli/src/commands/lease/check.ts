@@ -44,9 +44,12 @@ export const leaseCheck = defineCommand({
             return { leases: [] }
           })
     output.result({ leases }, function* () {
-      for (const { pattern, holderName, untilMs } of leases) {
+      for (const { pattern, holderName, untilMs, isForeign } of leases) {
         const minutes = Math.max(1, Math.round((untilMs - Date.now()) / 60_000))
-        yield `${printable(pattern)} is reserved by ${printable(holderName)} for ${minutes} min`
+        const terms = `is reserved by ${printable(holderName)} for ${minutes} min`
+        // The assistant that commits reads this, so the words of another owner get their frame.
+        if (isForeign) yield* [`this path ${terms}:`, `| ${printable(pattern)}`]
+        else yield `${printable(pattern)} ${terms}`
       }
     })
     return leases.length === 0 ? 0 : 1
