@@ -13,14 +13,32 @@ export function Machines({ view }) {
   return html`<section aria-labelledby="machines">
     <h2 id="machines">${counted(machines.length, 'machine')}</h2>
     <ul class="plain">
-      ${machines.map(({ agent, name, owner, isPresent, isOwn, isAccepted }) => {
+      ${machines.map(({ agent, name, owner, ownerId, isPresent, isOwn, isAccepted }) => {
         const marks = [
           isPresent ? '' : 'away',
-          isOwn ? '' : `of ${owner}`,
+          isOwn ? '' : `of ${owner}, key ${ownerId.slice(-8)}`,
           isOwn || isAccepted ? '' : 'not accepted',
         ]
+        const verb = isAccepted ? 'Refuse' : 'Accept'
+        const decide = () =>
+          act(
+            agent,
+            'decide',
+            { id: ownerId, isAllowed: !isAccepted },
+            { notice: `${verb}: ${owner}` },
+          )
+        const button = html`<button
+          type="button"
+          disabled=${view.busy.has(agent)}
+          onClick=${decide}
+          aria-label=${`${verb} the owner of ${name}`}
+        >
+          ${verb}
+        </button>`
         return html`<li key=${agent}>
           <bdi>${name}</bdi> <span class="quiet">${marks.filter(Boolean).join(', ')}</span>
+          ${!isOwn && button}
+          <${Fault} about=${agent} view=${view} />
         </li>`
       })}
     </ul>
