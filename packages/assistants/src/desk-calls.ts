@@ -133,12 +133,12 @@ const humanCalls: Calls<HumanDesk> = {
 
 /** Throws `ASSISTANT_STATE` for a wrong parameter of a method of a desk. */
 export function checkDeskCall(name: keyof Desk, params: object): void {
-  checkFields(String(name), deskCalls[name]?.schema ?? {}, params)
+  checkFields(String(name), withoutLetter(deskCalls[name]?.schema), params)
 }
 
 /** Throws `ASSISTANT_STATE` for a wrong parameter of a method of the owner's desk. */
 export function checkHumanCall(name: keyof HumanDesk, params: object): void {
-  checkFields(name, humanCalls[name]?.schema ?? {}, params)
+  checkFields(name, withoutLetter(humanCalls[name]?.schema), params)
 }
 
 /** Throws `ASSISTANT_STATE` if an assistant cannot join like this. */
@@ -179,6 +179,12 @@ async function callByName<Target>(
       throw wrong(`${name} has no parameter "${field.slice(0, 40)}"`)
   checkFields(name, found.schema, given)
   return await found.run(target, given as never, signal)
+}
+
+/** `writeLetter` checks the parts of a letter by the same limits, and throws `WIRE_PAYLOAD_INVALID`. */
+function withoutLetter(schema: Schema<Record<string, unknown>> = {}) {
+  const { text: _text, subject: _subject, choices: _choices, trace: _trace, ...rest } = schema
+  return rest
 }
 
 function checkFields(name: string, schema: Schema<Record<string, unknown>>, params: object): void {

@@ -11,6 +11,7 @@ import { callTool, folderOf, openLaptop, openLiar } from './assistants-scene.ts'
 const slow = { tags: ['slow'] }
 const minute = { forMs: 60_000 }
 const refused = { code: 'ASSISTANT_STATE' }
+const invalid = { code: 'WIRE_PAYLOAD_INVALID' }
 const longTask = '入力の検証を直しています。'.repeat(12)
 
 test('a task is shortened to what a roster holds, and the model is told', async (t) => {
@@ -38,8 +39,8 @@ test('what does not fit is refused at every door, before it is stored', async (t
   }
   for (const forMs of [Number.NaN, 0, -1])
     await assert.rejects(coder.lease({ pattern: 'a', forMs }), refused)
-  await assert.rejects(coder.send({ to: 'human', text: 'a', subject: 'я'.repeat(101) }), refused)
-  await assert.rejects(human.write({ to: 'coder', text: '' }), refused)
+  await assert.rejects(coder.send({ to: 'human', text: 'a', subject: 'я'.repeat(101) }), invalid)
+  await assert.rejects(human.write({ to: 'coder', text: '' }), invalid)
   for (const wrong of [{ client: '' }, { client: '\u200b' }, { project: 'я'.repeat(101) }])
     await assert.rejects(agent.assistants.join({ name: 'x', client: 'kit', ...wrong }), refused)
   const { leases, assistants, needs } = await human.overview()
