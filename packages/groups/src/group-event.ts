@@ -1,8 +1,8 @@
 // The events of a group, and what can be wrong with received frames.
 
 import type { AgentId } from '@myelin/identity'
+import type { StateFault } from './branches/state-judgement.ts'
 import type { EpochFault } from './epochs/epochs.ts'
-import type { StateFault } from './epochs/reunion.ts'
 import type { JoinFault } from './joining/joining.ts'
 
 /** Why a received frame was not accepted. */
@@ -16,7 +16,13 @@ export type GroupFault =
   | 'group_frame_kind'
   | 'group_not_a_member'
   | StateFault
+  | WelcomeFault
+
+/** Why a further Welcome to a group was not accepted. */
+export type WelcomeFault =
   | 'group_welcome_known'
+  /** It changes more than its sender may. */
+  | 'group_welcome_unproved'
 
 /** What happens in a group. */
 export type GroupEvent =

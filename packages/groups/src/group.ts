@@ -4,14 +4,17 @@ import { hexEncode, type Result, utf8Encode } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { ClientState } from 'ts-mls/clientState.js'
 import { type CiphersuiteImpl, ciphersuites } from 'ts-mls/crypto/ciphersuite.js'
+import type { WelcomeOrigin } from './branches/second-welcome.ts'
 import type { Change } from './epochs/change.ts'
 import type { Charter } from './epochs/charter.ts'
 import type { Epochs } from './epochs/epochs.ts'
-import { Membership, type MembershipState } from './epochs/membership.ts'
+import { Membership } from './epochs/membership.ts'
+import type { MembershipState, OpenedLetter } from './epochs/membership-parts.ts'
 import { GroupError } from './errors.ts'
-import type { GroupEvent, GroupFault } from './group-event.ts'
+import type { GroupEvent, GroupFault, WelcomeFault } from './group-event.ts'
 import type { InviteOptions } from './joining/invitation-book.ts'
 import { messageBytesMax, messageTypeBytesMax, removedMax } from './limits.ts'
+import { Listeners, shielded } from './listeners.ts'
 import type { GroupMember } from './member.ts'
 import { type AlertLevel, alertType, encodeAlert } from './messages/alert.ts'
 import type { GroupFrame } from './messages/frame.ts'
@@ -26,8 +29,14 @@ export interface GroupState extends MembershipState {
   invite(group: Group, agent: AgentId, options: InviteOptions | undefined): Promise<void>
 }
 
-/** Handles messages of its types before they reach the inbox. */
-export type LetterHandler = (message: GroupMessage) => void
+/**
+ * Handles messages of its types before they reach the inbox. `isRoster` says whether a list names
+ * exactly the members to whom the message was written.
+ */
+export type LetterHandler = (
+  message: GroupMessage,
+  isRoster: (agents: readonly AgentId[]) => boolean,
+) => void
 
 /** A group with end-to-end encrypted messages. */
 export class Group {
@@ -41,7 +50,7 @@ export class Group {
   readonly #inbox: Inbox
   readonly #membership: Membership
   readonly #invite: GroupState['invite']
-  readonly #listeners = new Set<(event: GroupEvent) => void>()
+  readonly #listeners: Listeners<GroupEvent>
   readonly #handlers = new Map<string, LetterHandler>()
 
   constructor(parts: GroupParts, state: GroupState) {
@@ -52,15 +61,16 @@ export class Group {
     this.#suite = suite
     this.#epochs = epochs
     this.#records = records
+    this.#listeners = new Listeners(parts.logger)
     this.#inbox = new Inbox(records, loaded)
     this.#membership = new Membership(parts, state, {
-      tell: (event) => {
-        for (const listener of this.#listeners) listener(event)
-      },
-      opened: (from, plaintext, changes) => this.#opened(from, plaintext, changes),
+      tell: (event) => this.#listeners.tell(event),
+      opened: (letter, changes) => this.#opened(letter, changes),
       saved: () => this.#inbox.announce(),
     })
-    this.ballots = new Ballots({ group: this, ...parts }, loaded)
+    this.ballots = new Ballots({ group: this, ...parts }, (decode) =>
+      records.decoded(loaded, 'ballots', decode),
+    )
   }
 
   /** The number of the group's cipher suite. */
@@ -157,8 +167,7 @@ export class Group {
 
   /** Calls `listener` for each event of the group. */
   watch(listener: (event: GroupEvent) => void): Disposable {
-    this.#listeners.add(listener)
-    return { [Symbol.dispose]: () => void this.#listeners.delete(listener) }
+    return this.#listeners.watch(listener)
   }
 
   /** Handles messages of a type before readers get them. */
@@ -242,8 +251,8 @@ export class Group {
   }
 
   /** Continues from another welcome, because the commit that had added this agent was undone. */
-  restart(state: ClientState): Promise<Result<'done', 'group_welcome_known'>> {
-    return this.#membership.restart(state)
+  restart(state: ClientState, origin?: WelcomeOrigin): Promise<Result<'done', WelcomeFault>> {
+    return this.#membership.restart(state, origin)
   }
 
   /** Stops the group. It stays in the store. */
@@ -258,16 +267,19 @@ export class Group {
     this.#inbox.interrupt()
   }
 
-  #opened(from: AgentId, plaintext: Uint8Array, changes: Changes): GroupFault | undefined {
+  #opened({ from, plaintext, epoch }: OpenedLetter, changes: Changes): GroupFault | undefined {
     const letter = decodeLetter(plaintext)
     if (!letter.ok) return letter.fault
-    if (!this.#inbox.isNew(letter.value.id, changes)) return 'group_letter_known'
     const message = { ...letter.value, from }
+    if (!this.#inbox.isNew(message, changes)) return 'group_letter_known'
     const handler = this.#handlers.get(message.type)
     const type = handler === undefined ? message.type : undefined
     if (this.#parts.hears?.(from, type, plaintext.length) === false) return 'group_letter_forbidden'
     if (handler === undefined) this.#inbox.add(message, changes)
-    else handler(message)
+    else
+      shielded(this.#parts.logger, () =>
+        handler(message, (agents) => this.#epochs.isRoster(agents, epoch)),
+      )
     return undefined
   }
 }

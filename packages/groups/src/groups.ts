@@ -10,33 +10,24 @@ import {
   hexEncode,
   ok,
   type Result,
-  utf8Decode,
   utf8Encode,
 } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { type ClientState, createGroup } from 'ts-mls/clientState.js'
 import type { CiphersuiteImpl } from 'ts-mls/crypto/ciphersuite.js'
-import { ciphersuites } from 'ts-mls/crypto/ciphersuite.js'
-import { encodeMlsMessage } from 'ts-mls/message.js'
-import { type CreateGroupOptions, decodeCharter, encodeCharter } from './epochs/charter.ts'
+import { type CreateGroupOptions, encodeCharter } from './epochs/charter.ts'
 import { clientConfig } from './epochs/client-config.ts'
-import { epochId } from './epochs/epochs.ts'
-import { encodeKeyPackage, readMessage } from './epochs/mls-message.ts'
-import { decodeState } from './epochs/reunion.ts'
 import { GroupError } from './errors.ts'
 import type { Group } from './group.ts'
 import type { GroupsEvent, GroupsFault } from './groups-event.ts'
-import { decodeInvitation, encodeInvitation, type Invitation } from './joining/invitation.ts'
-import {
-  InvitationBook,
-  type InvitationRecords,
-  type InviteOptions,
-} from './joining/invitation-book.ts'
-import { joinByCommit, joinByWelcome, type OwnKeys } from './joining/joining.ts'
-import { type KeysRecord, OpenKeysBook } from './joining/open-keys.ts'
-import { isCurrent, makeOwnKeys } from './joining/own-keys.ts'
-import { epochKeptMs, groupNameBytesMax } from './limits.ts'
-import { memberOf } from './member.ts'
+import { Entrance } from './joining/entrance.ts'
+import { Host } from './joining/host.ts'
+import { decodeInvitation, type Invitation } from './joining/invitation.ts'
+import { InvitationBook } from './joining/invitation-book.ts'
+import { OpenKeysBook } from './joining/open-keys.ts'
+import { makeOwnKeys } from './joining/own-keys.ts'
+import { groupNameBytesMax } from './limits.ts'
+import { Listeners } from './listeners.ts'
 import {
   decodeFrame,
   encodeFrame,
@@ -46,7 +37,7 @@ import {
 } from './messages/frame.ts'
 import type { GroupMessage } from './messages/inbox.ts'
 import type { GroupParts } from './ports.ts'
-import { documentOf } from './storage/group-records.ts'
+import { type Book, readBook, writeBook } from './storage/group-book.ts'
 import { agentSuites, defaultSuite, GroupShelf } from './storage/group-shelf.ts'
 
 /** Sent in a group whose members continue in another one. */
@@ -58,31 +49,51 @@ export class Groups implements AsyncDisposable {
   readonly #shelf: GroupShelf
   readonly #invitations: InvitationBook
   readonly #openKeys: OpenKeysBook
+  readonly #entrance: Entrance
+  readonly #host: Host
   /**
    * Open groups that this agent wants to join: the member that was asked, and what to do if it
    * refuses.
    */
   readonly #entering = new Map<string, { readonly via: AgentId; refuse(error: Error): void }>()
-  readonly #listeners = new Set<(event: GroupsEvent) => void>()
+  readonly #listeners: Listeners<GroupsEvent>
   /** Frames of groups that are not open are handled one after the other. */
   readonly #turns = new Map<string, Promise<void>>()
 
-  private constructor(parts: GroupParts, { keys, ...invitations }: Omit<BookRecord, 'groups'>) {
+  /** The book is not written before all groups are open, because it lists them. */
+  #isLoaded = false
+  #isDirty = false
+
+  private constructor(parts: GroupParts, { keys, ...invitations }: Omit<Book, 'groups'>) {
     this.#parts = parts
+    this.#listeners = new Listeners(parts.logger)
     this.#shelf = new GroupShelf(parts, {
-      invite: (group, agent, options) => this.#invite(group, agent, options),
+      invite: (group, agent, options) => this.#host.invite(group, agent, options),
       prepare: (group) => this.#watchSuccessor(group),
     })
-    this.#invitations = new InvitationBook(parts.clock, invitations)
+    this.#invitations = new InvitationBook(parts, invitations)
     this.#openKeys = new OpenKeysBook(parts.clock, keys, (number) => this.#shelf.suite(number))
+    this.#host = new Host(parts, this.#invitations, () => this.#save())
+    this.#entrance = new Entrance(parts, {
+      shelf: this.#shelf,
+      openKeys: this.#openKeys,
+      begin: (id, suite, state) => this.#begin(id, suite, state),
+      save: () => this.#save(),
+      joined: async (group) => {
+        this.#invitations.close(group.id)
+        await this.#save()
+        this.#listeners.tell({ kind: 'joined', group })
+      },
+    })
   }
 
   /** Opens all groups of a store. */
   static async open(parts: GroupParts): Promise<Groups> {
-    const records = new Map(await parts.store.read('book'))
-    const book = documentOf<BookRecord>(records, 'book') ?? emptyBook
+    const book = await readBook(parts.store, parts.logger)
     const groups = new Groups(parts, book)
-    for (const [id, suite] of book.groups) await groups.#shelf.load(id, suite)
+    for (const [id] of book.groups) await groups.#shelf.load(id)
+    groups.#isLoaded = true
+    if (groups.#isDirty || groups.#invitations.sweep()) await groups.#save()
     parts.store.watchRecovery?.(() => groups.#resume())
     return groups
   }
@@ -100,8 +111,7 @@ export class Groups implements AsyncDisposable {
 
   /** Calls `listener` for each event. */
   watch(listener: (event: GroupsEvent) => void): Disposable {
-    this.#listeners.add(listener)
-    return { [Symbol.dispose]: () => void this.#listeners.delete(listener) }
+    return this.#listeners.watch(listener)
   }
 
   /** Creates a group whose only member and first admin is this agent. */
@@ -122,7 +132,7 @@ export class Groups implements AsyncDisposable {
     const suite = this.#shelf.suite(number)
     const everyAdmin = [...new Set([self.agent, ...admins])]
     const charter = { name, admins: everyAdmin, invites, isOpen, removed }
-    const { keyPackage, secrets } = await this.#makeKeys(suite)
+    const { keyPackage, secrets } = await makeOwnKeys(self, suite, this.#parts.clock.wallMs())
     const state = await createGroup(
       random.fill(new Uint8Array(16)),
       keyPackage,
@@ -156,17 +166,36 @@ export class Groups implements AsyncDisposable {
     return this.#invitations.open
   }
 
-  /** Accepts an invitation. Resolves with the group when a member has added this agent. */
-  async accept(id: string, { signal }: { readonly signal?: AbortSignal } = {}): Promise<Group> {
-    const invitation = this.#invitations.find(id)
-    const { group, from } = invitation
-    this.#shelf.requireRoom()
-    const suite = this.#shelf.suite(invitation.suite)
-    const keys = await this.#makeKeys(suite)
+  /** Deletes the invitations of agents that `isShut` names. Call it when its answers may have changed. */
+  async review(): Promise<void> {
+    if (this.#invitations.sweep()) await this.#save()
+  }
+
+  /**
+   * Accepts an invitation. Resolves with the group when a member has added this agent. If several
+   * agents have invited it to the group, the first invitation counts, or the one of `from`.
+   */
+  async accept(
+    id: string,
+    {
+      signal,
+      from: inviter,
+    }: { readonly signal?: AbortSignal | undefined; readonly from?: AgentId | undefined } = {},
+  ): Promise<Group> {
+    const invitation = this.#invitations.find(id, inviter)
+    const { group, from, name } = invitation
+    if (
+      id !== group &&
+      inviter === undefined &&
+      this.list().some((own) => own.isMember && own.name === name)
+    ) {
+      const message = `this agent is in a group of that name already; to join the one of ${from} as well, use its id ${group}`
+      throw new GroupError('GROUP_INPUT', message, { kind: 'usage' })
+    }
+    const keys = await this.#entrance.offerKeys(group, invitation.suite, from)
     const joined = this.#joined(group, signal)
-    this.#openKeys.set(group, { keys, suite, inviter: from })
     await this.#answer(invitation)
-    await this.#post(from, group, 'acceptance', encodeKeyPackage(keys.keyPackage))
+    await this.#post(from, group, 'acceptance', keys)
     return await joined
   }
 
@@ -207,7 +236,7 @@ export class Groups implements AsyncDisposable {
 
   /** The invitation is open again if the answer cannot be stored. */
   async #answer(invitation: Invitation): Promise<void> {
-    this.#invitations.close(invitation.group)
+    this.#invitations.close(invitation.group, invitation.from)
     try {
       await this.#save()
     } catch (error) {
@@ -243,10 +272,11 @@ export class Groups implements AsyncDisposable {
     from: AgentId,
     frame: GroupFrame,
   ): Promise<Result<'done' | 'waiting', GroupsFault>> {
-    this.#requireStore()
+    const { failure } = this.#parts.store
+    if (failure !== undefined) throw failure
     const { kind, group: id, body } = frame
     if (kind === 'invitation') return await this.#invitedBy(from, id, body)
-    if (kind === 'welcome') return await this.#welcomed(from, id, body)
+    if (kind === 'welcome') return await this.#entrance.welcome(from, id, body)
     const entering = this.#entering.get(id)
     if (kind === 'refusal' && entering?.via === from) {
       const message =
@@ -255,18 +285,22 @@ export class Groups implements AsyncDisposable {
       return ok('done')
     }
     const group = this.#shelf.get(id)
-    if (group === undefined && kind === 'state') return await this.#entered(from, id, body)
     if (group === undefined) {
-      // Messages from members may arrive before the Welcome.
-      const isExpected = this.#openKeys.get(id) !== undefined
-      return isExpected ? await this.#shelf.keepEarly(from, frame) : err('group_unknown')
+      const inviter = this.#openKeys.get(id)?.inviter
+      // An invited agent gets a state if it is a member already and has lost the group.
+      if (kind === 'state' && entering?.via !== from && inviter !== from)
+        return err('group_state_unasked')
+      if (kind === 'state') return await this.#entrance.enter(id, body)
+      // Frames of members may arrive before the Welcome.
+      const isEarly = inviter !== undefined && ['commit', 'message', 'departure'].includes(kind)
+      return isEarly ? await this.#shelf.keepEarly(from, frame) : err('group_unknown')
     }
-    if (kind === 'acceptance') return await this.#accepted(from, group, body)
+    if (kind === 'acceptance') return await this.#host.accepted(from, group, body)
     if (kind !== 'refusal') return await group.receive(from, frame)
     const answered = this.#invitations.answered(id, from)
     if (!answered.ok) return answered
     await this.#save()
-    this.#tell({ kind: 'refused', group: id, by: from })
+    this.#listeners.tell({ kind: 'refused', group: id, by: from })
     return ok('done')
   }
 
@@ -274,6 +308,7 @@ export class Groups implements AsyncDisposable {
    * Deletes a group and its keys on this agent. The others are not informed; see `leave` for that.
    */
   async forget(group: Group): Promise<void> {
+    this.#openKeys.delete(group.id)
     await this.#shelf.remove(group)
     await this.#save()
   }
@@ -295,11 +330,6 @@ export class Groups implements AsyncDisposable {
       })
   }
 
-  #requireStore(): void {
-    const { failure } = this.#parts.store
-    if (failure !== undefined) throw failure
-  }
-
   /** Resolves with the group when this agent has joined it. */
   #joined(id: string, signal: AbortSignal | undefined): Promise<Group> {
     const { promise, resolve, reject } = Promise.withResolvers<Group>()
@@ -313,57 +343,13 @@ export class Groups implements AsyncDisposable {
     return promise
   }
 
-  /**
-   * This agent has requested the state of an open group, or has accepted an invitation to a group
-   * of which it is a member without having its state.
-   */
-  async #entered(
-    from: AgentId,
-    id: string,
-    body: Uint8Array,
-  ): Promise<Result<'done', GroupsFault>> {
-    const isAsked = this.#entering.get(id)?.via === from || this.#openKeys.get(id)?.inviter === from
-    if (!isAsked) return err('group_state_unasked')
-    const state = decodeState(body)
-    if (state === undefined) return err('group_state_malformed')
-    const { groupContext } = state.info
-    const number = ciphersuites[groupContext.cipherSuite]
-    if (!agentSuites.includes(number)) return err('group_suite_unknown')
-    if (hexEncode(groupContext.groupId) !== id || !decodeCharter(groupContext.extensions).ok)
-      return err('group_state_malformed')
-    const suite = this.#shelf.suite(number)
-    const keys = await this.#makeKeys(suite)
-    const joined = await joinByCommit(state.info, keys, suite)
-    if (!joined.ok) return joined
-    const group = await this.#begin(id, suite, joined.value.state)
-    const parent = epochId({ ...joined.value.state, groupContext })
-    const commit = encodeMlsMessage(joined.value.commit)
-    const frame = encodeFrame({ kind: 'commit', group: id, epoch: parent, body: commit })
-    for (const { agent } of group.members)
-      if (agent !== this.#parts.self.agent) await this.#parts.post(agent, frame)
-    this.#tell({ kind: 'joined', group })
-    return ok('done')
-  }
-
   /** An admin of a group has created a new one for its members. */
-  async #succeed(old: Group, { from, payload }: GroupMessage): Promise<void> {
-    const successor = JSON.parse(utf8Decode(payload) ?? 'null') as {
-      readonly group?: unknown
-      readonly suite?: unknown
-    } | null
-    const { group, suite: number } = successor ?? {}
-    const isSound =
-      typeof group === 'string' &&
-      hexDecode(group)?.length === 16 &&
-      agentSuites.includes(Number(number)) &&
-      old.charter.admins.includes(from)
-    if (!isSound || this.#shelf.get(group) !== undefined) return
-    this.#shelf.requireRoom()
-    const suite = this.#shelf.suite(Number(number))
-    const keys = await this.#makeKeys(suite)
-    this.#openKeys.set(group, { keys, suite, inviter: from })
+  async #succeed(old: Group, message: GroupMessage): Promise<void> {
+    const next = this.#entrance.successorOf(old, message)
+    if (next === undefined) return
+    const keys = await this.#entrance.offerKeys(next.group, next.suite, message.from)
     await this.#save()
-    await this.#post(from, group, 'acceptance', encodeKeyPackage(keys.keyPackage))
+    await this.#post(message.from, next.group, 'acceptance', keys)
   }
 
   #watchSuccessor(group: Group): void {
@@ -385,89 +371,11 @@ export class Groups implements AsyncDisposable {
     if (!agentSuites.includes(terms.value.suite)) return err('group_suite_unknown')
     // The inviting agent does not know whether this one still has the group.
     if (this.#shelf.get(group)?.isMember) return ok('done')
-    const invitation = { ...terms.value, group, from }
-    const added = this.#invitations.add(invitation)
+    const added = this.#invitations.add({ ...terms.value, group, from })
     if (!added.ok) return added
     await this.#save()
-    this.#tell({ kind: 'invited', invitation })
+    this.#listeners.tell({ kind: 'invited', invitation: added.value })
     return ok('done')
-  }
-
-  async #accepted(
-    from: AgentId,
-    group: Group,
-    body: Uint8Array,
-  ): Promise<Result<'done', GroupsFault>> {
-    const answered = this.#invitations.answered(group.id, from)
-    if (!answered.ok) return answered
-    const message = readMessage(body)
-    if (message?.wireformat !== 'mls_key_package') return err('group_keys_foreign')
-    const { keyPackage } = message
-    const isOwn = memberOf(keyPackage.leafNode).agent === from
-    if (!isOwn || ciphersuites[keyPackage.cipherSuite] !== group.suite)
-      return err('group_keys_foreign')
-    if (!isCurrent(keyPackage, this.#parts.clock.wallMs())) return err('group_keys_expired')
-    const reason = this.#parts.objects?.(memberOf(keyPackage.leafNode))
-    if (reason !== undefined) {
-      this.#parts.logger.log('warn', 'group-newcomer-refused', { agent: from, reason })
-      return err('group_newcomer_refused')
-    }
-    try {
-      if (group.members.some(({ agent }) => agent === from)) await group.help(from)
-      else await group.change({ kind: 'add', keyPackages: [keyPackage] })
-    } catch (error) {
-      this.#requireStore()
-      // The library refuses keys with invalid signatures.
-      this.#parts.logger.log('warn', 'group-keys-refused', { from, reason: describeError(error) })
-      return err('group_keys_foreign')
-    }
-    await this.#save()
-    return ok('done')
-  }
-
-  async #welcomed(
-    from: AgentId,
-    id: string,
-    body: Uint8Array,
-  ): Promise<Result<'done', GroupsFault>> {
-    const open = this.#openKeys.get(id)
-    const message = readMessage(body)
-    if (open === undefined || message?.wireformat !== 'mls_welcome')
-      return err('group_welcome_foreign')
-    const { suite, keys } = open
-    // Everyone who sees the commit knows these keys, but only the inviting agent may use them.
-    if (open.inviter !== from) return err('group_welcome_foreign')
-    const joined = await joinByWelcome(message.welcome, keys, suite)
-    if (!joined.ok) return joined
-    const { groupContext } = joined.value
-    if (hexEncode(groupContext.groupId) !== id) return err('group_welcome_foreign')
-    if (!decodeCharter(groupContext.extensions).ok) return err('group_commit_charter')
-    const known = this.#shelf.get(id)
-    // The commit that had added this agent was undone and made again.
-    if (known !== undefined) return await known.restart(joined.value)
-    const group = await this.#begin(id, suite, joined.value)
-    this.#openKeys.joined(id)
-    await this.#save()
-    this.#parts.clock.setTimer(epochKeptMs + 1, () => {
-      this.#save().catch(() => {})
-    })
-    this.#tell({ kind: 'joined', group })
-    return ok('done')
-  }
-
-  async #invite(group: Group, agent: AgentId, options: InviteOptions = {}): Promise<void> {
-    if (agent === this.#parts.self.agent) return
-    // A member may have lost the group, and any member may invite it again.
-    if (!group.members.some((member) => member.agent === agent)) requireRight(group, agent)
-    const expiresMs = this.#invitations.ask(group.id, agent, options)
-    await this.#save()
-    const { name, suite, members } = group
-    const terms = { name, suite, members: members.length, expiresMs, text: options.text ?? '' }
-    await this.#post(agent, group.id, 'invitation', encodeInvitation(terms))
-  }
-
-  #makeKeys(suite: CiphersuiteImpl): Promise<OwnKeys> {
-    return makeOwnKeys(this.#parts.self, suite, this.#parts.clock.wallMs())
   }
 
   async #begin(id: string, suite: CiphersuiteImpl, state: ClientState): Promise<Group> {
@@ -483,40 +391,21 @@ export class Groups implements AsyncDisposable {
     }
   }
 
-  #tell(event: GroupsEvent): void {
-    for (const listener of this.#listeners) listener(event)
-  }
-
   async #post(to: AgentId, group: string, kind: FrameKind, body: Uint8Array): Promise<void> {
     await this.#parts.post(to, encodeFrame({ kind, group, epoch: noEpoch, body }))
   }
 
   async #save(): Promise<void> {
-    const book: BookRecord = {
+    this.#isDirty = !this.#isLoaded
+    if (this.#isDirty) return
+    const expired = this.#openKeys.sweep()
+    await writeBook(this.#parts.store, {
       ...this.#invitations.records,
       groups: this.list().map(({ id, suite }) => [id, suite]),
       keys: this.#openKeys.records,
-    }
-    await this.#parts.store.write(new Map([['book', utf8Encode(JSON.stringify(book))]]))
+    })
+    for (const id of expired) await this.#shelf.dropEarly(id)
   }
 }
 
 const ignore = () => {}
-
-/** Throws `GROUP_FORBIDDEN` if this agent may not invite the other. */
-function requireRight({ charter, isAdmin }: Group, agent: AgentId): void {
-  if (isAdmin) return
-  if (charter.invites === 'admins')
-    throw new GroupError('GROUP_FORBIDDEN', 'only admins of this group may invite')
-  if (charter.isOpen && charter.removed.includes(agent)) {
-    const message = `an admin has removed ${agent} from this group; only admins may invite it`
-    throw new GroupError('GROUP_FORBIDDEN', message, { kind: 'usage' })
-  }
-}
-
-interface BookRecord extends InvitationRecords {
-  readonly groups: readonly (readonly [id: string, suite: number])[]
-  readonly keys: readonly KeysRecord[]
-}
-
-const emptyBook: BookRecord = { groups: [], keys: [], invitations: [], invited: [] }

@@ -13,6 +13,13 @@ export const invitationsMax = 256
 /** Invitations from one agent. */
 export const invitationsPerAgentMax = 16
 export const invitationLifetimeMs = 7 * 24 * 60 * 60_000
+/** How long an invitation is kept at most, whatever its sender asks for, in ms. */
+export const invitationLifetimeMsMax = 365 * 24 * 60 * 60_000
+/** Welcomes that are taken for one acceptance. There is another whenever the last one was undone. */
+export const welcomesMax = 64
+
+/** The latest time that another member may claim: the end of ECMAScript's `Date`, in Unix ms. */
+export const timeMsMax = 8.64e15
 
 /**
  * Past epochs that are kept to compare concurrent commits and to read late messages. Older ones are
@@ -30,11 +37,18 @@ export const ratchetStepsMax = 10_000
 /** Epochs whose names are remembered, to find out where members have parted. */
 export const lineageLengthMax = 256
 export const rankBytesMax = 128
+export const lineageBytesMax = 64 * kib
+/** The signed commits of those epochs that a group keeps as the proof of its branch, in bytes. */
+export const historyBytesMax = 6 * mib
+/** Waiting commits that are tried to see whether a rival branch has caught up. */
+export const rivalCommitsMax = 64
 /**
  * How long a frame of an unknown epoch waits for the commit that begins it, in ms. Then its sender
  * is asked where the two have parted.
  */
 export const strayMs = 30_000
+/** How long it is remembered that a member was asked, in ms. */
+export const answerMs = 10 * strayMs
 
 /**
  * When a member leaves, the others remove it in turn: each waits this much longer than the one
@@ -71,6 +85,10 @@ export const choicesMax = 16
 export const choiceBytesMax = 256
 export const questionBytesMax = 4 * kib
 export const voteDeadlineMs = 300_000
+/** How much earlier than its deadline a vote may be closed, for clocks that differ, in ms. */
+export const voteSkewMs = 10_000
 
 assert(messageBytesMax < frameBytesMax, 'a message must fit a frame')
 assert(adminsMax <= membersMax, 'there are no more admins than members')
+assert(lineageLengthMax * (18 + rankBytesMax) <= lineageBytesMax, 'a lineage must fit its field')
+assert(2 * historyBytesMax < frameBytesMax, 'a proof must leave room for the tree in a frame')

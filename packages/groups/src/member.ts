@@ -63,3 +63,7 @@ export function membersOf(tree: RatchetTree): Map<number, GroupMember> {
   }
   return members
 }
+
+export function agentsOf(tree: RatchetTree): Set<AgentId> {
+  return new Set([...membersOf(tree).values()].map(({ agent }) => agent))
+}

@@ -46,6 +46,8 @@ export interface GroupParts {
    * certificate.
    */
   readonly objects?: ((newcomer: GroupMember) => string | undefined) | undefined
+  /** Whether the owner has shut an agent out. Its invitations are dropped; see `Groups.review`. */
+  readonly isShut?: ((agent: AgentId) => boolean) | undefined
   /**
    * Whether a member may send messages of this type to this agent, as in a session. Without a type,
    * it is about votes and proposals. By default everything is allowed.

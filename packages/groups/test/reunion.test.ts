@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { patientMs } from '@myelin/testkit'
+import { deliver, keyPackageOf, team, viewOf } from './liar.ts'
 import { bytes, type Guest, groupOf, Room, read } from './room.ts'
 
 /** Two halves that hear nothing of each other; what is sent across is lost. */
@@ -67,3 +68,125 @@ test('a member that missed a commit comes back by itself', async () => {
   await room.settle()
   assert.equal(groupOf(bob, id).authenticator, groupOf(carol, id).authenticator)
 })
+
+const slow = { tags: ['slow'] }
+
+/** Everybody speaks, and those who cannot read each other compare their branches. */
+async function talk(room: Room, id: string, guests: readonly Guest[]): Promise<void> {
+  for (let round = 0; round < 6; round += 1) {
+    for (const guest of guests) await groupOf(guest, id).send('note', bytes('hello'))
+    await room.reunite()
+  }
+}
+
+test(
+  'a member that has missed changes of members and admins follows the proof of a plain member',
+  slow,
+  async () => {
+    const { room, id, alice, bob, dave, mallory } = await team()
+    bob.isOnline = false
+    const carol = await room.enter()
+    await groupOf(alice, id).remove(mallory.agent)
+    await room.add(alice, carol, id)
+    await groupOf(alice, id).amend({ name: 'den', admins: [carol.agent] })
+    await room.settle()
+    await groupOf(alice, id).leave()
+    await room.reunite()
+    await groupOf(carol, id).update()
+    await room.settle()
+    await room.clock.advance(3_600_000)
+    await room.restart(dave)
+    room.flights.clear()
+    bob.isOnline = true
+    await groupOf(dave, id).send('note', bytes('where is bob?'))
+    await room.reunite()
+    assert.deepEqual(viewOf(bob, id), viewOf(carol, id))
+    assert.equal(groupOf(bob, id).members.length, 3)
+  },
+)
+
+test(
+  'the half with a removal stays, whatever the ranks are and although its admin is away',
+  slow,
+  async () => {
+    const { room, id, alice, bob, dave, mallory } = await team()
+    await groupOf(dave, id).update()
+    await groupOf(alice, id).remove(mallory.agent)
+    await settleApart(room, [
+      [alice, bob],
+      [dave, mallory],
+    ])
+    await room.clock.advance(3_600_000)
+    alice.isOnline = false
+    await talk(room, id, [bob, dave])
+    assert.deepEqual(viewOf(dave, id), viewOf(bob, id))
+    assert.deepEqual(groupOf(dave, id).charter.removed, [mallory.agent])
+  },
+)
+
+test(
+  'if admins of both halves have decided something, all of it holds in the end',
+  slow,
+  async () => {
+    const { room, id, alice, bob, dave, mallory } = await team()
+    await groupOf(alice, id).amend({ admins: [alice.agent, dave.agent] })
+    await room.settle()
+    await groupOf(dave, id).amend({ name: 'den' })
+    await groupOf(alice, id).remove(mallory.agent)
+    await settleApart(room, [
+      [alice, bob],
+      [dave, mallory],
+    ])
+    await room.clock.advance(3_600_000)
+    alice.isOnline = false
+    await talk(room, id, [bob, dave])
+    assert.ok(bob.faults.includes('group_state_held'))
+    assert.equal(groupOf(bob, id).members.length, 3)
+    alice.isOnline = true
+    await talk(room, id, [alice, bob, dave])
+    for (const guest of [bob, dave]) assert.deepEqual(viewOf(guest, id), viewOf(alice, id))
+    const { name, removed } = groupOf(bob, id).charter
+    assert.deepEqual([name, removed, groupOf(bob, id).members.length], ['den', [mallory.agent], 3])
+  },
+)
+
+test(
+  'if the commits are not stored, as by earlier versions, the word of an admin brings a member back',
+  slow,
+  async () => {
+    const { room, id, alice, bob, dave, mallory } = await team()
+    const commit = await room.intercept(() => groupOf(alice, id).update())
+    for (const guest of [dave, mallory]) await deliver(commit, guest)
+    for (const guest of [alice, bob, dave]) {
+      for (const key of guest.records.keys()) if (key.includes('/step/')) guest.records.delete(key)
+      await room.restart(guest)
+    }
+    room.flights.clear()
+    await groupOf(dave, id).send('note', bytes('where is bob?'))
+    await room.reunite()
+    assert.ok(bob.faults.includes('group_state_unproved'))
+    assert.deepEqual(viewOf(bob, id), viewOf(alice, id))
+  },
+)
+
+test(
+  'if plain members of both halves have added agents, the half of the admin stays',
+  slow,
+  async () => {
+    const { room, id, alice, bob, dave, mallory } = await team()
+    for (const host of [bob, dave]) {
+      const guest = await room.enter()
+      guest.isOnline = false
+      await groupOf(host, id).change({ kind: 'add', keyPackages: [await keyPackageOf(guest)] })
+    }
+    await settleApart(room, [
+      [alice, bob],
+      [dave, mallory],
+    ])
+    await room.clock.advance(3_600_000)
+    const { members } = viewOf(alice, id)
+    await talk(room, id, [alice, bob, dave, mallory])
+    for (const guest of [bob, dave, mallory]) assert.deepEqual(viewOf(guest, id), viewOf(alice, id))
+    assert.deepEqual(viewOf(dave, id).members.slice(0, members.length), members)
+  },
+)

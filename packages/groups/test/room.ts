@@ -1,10 +1,16 @@
 // Agents in one process, with a network that keeps the order of each pair and no other.
 
-import { silentLogger } from '@myelin/base'
+import { hexDecode, type Logger, type Random } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
 import { type AgentId, AgentKeys } from '@myelin/identity'
 import { eventually, VirtualClock } from '@myelin/testkit'
-import { type CommitOrder, Groups, type GroupsFault, memoryGroupStore } from '../src/index.ts'
+import {
+  type CommitOrder,
+  type CreateGroupOptions,
+  Groups,
+  type GroupsFault,
+  memoryGroupStore,
+} from '../src/index.ts'
 
 export interface Guest {
   readonly agent: AgentId
@@ -16,7 +22,7 @@ export interface Guest {
   readonly faults: GroupsFault[]
 }
 
-interface Flight {
+export interface Flight {
   readonly from: AgentId
   readonly to: AgentId
   readonly frame: Uint8Array
@@ -34,6 +40,13 @@ export class Room {
   /** Everything that was ever sent. */
   readonly sent: Flight[] = []
 
+  /** The events that any agent has logged, with their fields. */
+  readonly logged: Record<string, unknown>[] = []
+  readonly logger: Logger = {
+    log: (_level, event, fields) => void this.logged.push({ event, ...fields }),
+    child: () => this.logger,
+  }
+
   constructor(order?: CommitOrder) {
     this.#order = order
   }
@@ -47,13 +60,17 @@ export class Room {
     return guest
   }
 
-  open(keys: AgentKeys, records: Map<string, Uint8Array>): Promise<Groups> {
+  open(
+    keys: AgentKeys,
+    records: Map<string, Uint8Array>,
+    random: Random = systemRandom,
+  ): Promise<Groups> {
     return Groups.open({
       self: keys,
       store: memoryGroupStore(records),
       clock: this.clock,
-      random: systemRandom,
-      logger: silentLogger,
+      random,
+      logger: this.logger,
       order: this.#order,
       post: async (to, frame) => {
         if (keys.agent === this.silenced) return await new Promise<never>(() => {})
@@ -63,6 +80,46 @@ export class Room {
         this.flights.set(key, [...(this.flights.get(key) ?? []), flight])
       },
     })
+  }
+
+  /** The same agent a second time, with what it knows at this moment. It receives nothing by itself. */
+  async twin(guest: Guest): Promise<Guest> {
+    const records = new Map([...guest.records].map(([key, value]) => [key, value.slice()]))
+    for (const key of records.keys()) if (key.includes('/outgoing/')) records.delete(key)
+    return { ...guest, records, groups: await this.open(guest.keys, records), faults: [] }
+  }
+
+  /** The same agent with nothing but a group of its own under the id of another. */
+  async impostor(guest: Guest, id: string, options: CreateGroupOptions = {}): Promise<Guest> {
+    const records = new Map<string, Uint8Array>()
+    const groups = await this.open(guest.keys, records, firstIdIs(id))
+    await groups.create('room', { suite: 1, ...options })
+    return { ...guest, records, groups, faults: [] }
+  }
+
+  /** Returns what `work` sends, instead of delivering it. */
+  async intercept(work: () => Promise<unknown>): Promise<Flight[]> {
+    const start = this.sent.length
+    await work()
+    const caught = this.sent.slice(start)
+    for (const [key, queue] of this.flights)
+      this.flights.set(
+        key,
+        queue.filter((flight) => !caught.includes(flight)),
+      )
+    return caught
+  }
+
+  /** Lets the time pass in which members that miss an epoch ask for it, `rounds` times. */
+  async reunite(rounds = 1): Promise<void> {
+    for (let round = 0; round < rounds; round += 1) {
+      await this.settle()
+      await this.clock.advance(31_000)
+      // This waits for the work that timers have begun.
+      for (const { groups } of this.guests.values())
+        for (const group of groups.list()) await group.keep()
+    }
+    await this.settle()
   }
 
   /** Starts an agent again from what it had stored. */
@@ -90,19 +147,33 @@ export class Room {
   }
 
   /** A group of `count` agents, all of whom were invited by the first and said yes. */
-  async group(count: number, options: { readonly suite?: number } = { suite: 1 }) {
+  async group(count: number, options: CreateGroupOptions = { suite: 1 }) {
     const guests: Guest[] = []
     for (let i = 0; i < count; i += 1) guests.push(await this.enter())
     const [host, ...others] = guests as [Guest, ...Guest[]]
     const group = await host.groups.create('room', options)
     for (const guest of others) {
-      await group.invite(guest.agent)
-      await this.settle()
-      const joined = guest.groups.accept(group.id)
-      await this.until(joined)
+      await this.add(host, guest, group.id)
     }
-    await this.settle()
     return { id: group.id, guests }
+  }
+
+  async add(host: Guest, guest: Guest, id: string): Promise<void> {
+    await groupOf(host, id).invite(guest.agent)
+    await this.settle()
+    await this.until(guest.groups.accept(id))
+    await this.settle()
+  }
+
+  /** Accepts an invitation. Returns the acceptance, which is not delivered, and the promise of the group. */
+  async answer(guest: Guest, id: string): Promise<[Flight[], Promise<unknown>]> {
+    const start = this.sent.length
+    let joined: Promise<unknown> = Promise.resolve()
+    const acceptance = await this.intercept(() => {
+      joined = guest.groups.accept(id)
+      return eventually(() => this.sent.length > start, { everyMs: 0 })
+    })
+    return [acceptance, joined]
   }
 
   /** Delivers until the promise is settled. */
@@ -118,6 +189,20 @@ export class Room {
     }
     await eventually(deliver, { what: 'a promise to settle in the room', everyMs: 0 })
     return await promise
+  }
+}
+
+/** Random bytes, except that the first 16 that are asked for at once are `id`. */
+export function firstIdIs(id: string): Random {
+  let isNaming = true
+  return {
+    ...systemRandom,
+    fill: (target) => {
+      if (!isNaming || target.length !== 16) return systemRandom.fill(target)
+      isNaming = false
+      target.set(hexDecode(id) as Uint8Array)
+      return target
+    },
   }
 }
 

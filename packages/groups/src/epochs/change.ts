@@ -8,12 +8,23 @@ import type { ClientState } from 'ts-mls/clientState.js'
 import type { KeyPackage } from 'ts-mls/keyPackage.js'
 import type { Proposal } from 'ts-mls/proposal.js'
 import { memberOf, membersOf } from '../member.ts'
-import { amendCharter, type Charter, decodeCharter, encodeCharter } from './charter.ts'
+import {
+  amendCharter,
+  type Charter,
+  decodeCharter,
+  encodeCharter,
+  isSameCharter,
+} from './charter.ts'
 import { encodeKeyPackage, readMessage } from './mls-message.ts'
 
 export type Change =
   /** The new members have agreed and sent the keys with which they are added. */
-  | { readonly kind: 'add'; readonly keyPackages: readonly KeyPackage[] }
+  | {
+      readonly kind: 'add'
+      readonly keyPackages: readonly KeyPackage[]
+      /** False if it must not bring back an agent that was removed in the meantime. */
+      readonly isPardon?: boolean
+    }
   | { readonly kind: 'remove'; readonly agents: readonly AgentId[] }
   /**
    * `before` is the charter that the change was based on. Changes that earlier versions have stored
@@ -38,7 +49,12 @@ export function proposalsOf(change: Change, state: ClientState): Proposal[] | un
   const self = members.find(([leaf]) => leaf === state.privatePath.leafIndex)?.[1].agent
   const isAdmin = self !== undefined && charter.admins.includes(self)
   if (change.kind === 'add') {
-    const added = change.keyPackages.filter(({ leafNode }) => !isMember(memberOf(leafNode).agent))
+    const isBarred = (agent: AgentId) =>
+      change.isPardon === false && charter.removed.includes(agent)
+    const added = change.keyPackages.filter(({ leafNode }) => {
+      const { agent } = memberOf(leafNode)
+      return !isMember(agent) && !isBarred(agent)
+    })
     if (added.length === 0) return undefined
     const agents = new Set(added.map(({ leafNode }) => memberOf(leafNode).agent))
     const removed = charter.removed.filter((agent) => !agents.has(agent))
@@ -54,6 +70,13 @@ export function proposalsOf(change: Change, state: ClientState): Proposal[] | un
   return proposals.length === 0 ? undefined : proposals
 }
 
+/** Whether a change that is made again would leave the charter as it is. */
+export function isAmendedAlready(change: Change, today: Charter): boolean {
+  if (change.kind !== 'charter') return false
+  const { before = today, charter: wanted } = change
+  return isSameCharter(today, amendCharter(today, before, { ...before, ...wanted }))
+}
+
 function charterProposal(charter: Charter, { groupContext }: ClientState): Proposal {
   const extensions = encodeCharter(charter, groupContext.extensions)
   return { proposalType: 'group_context_extensions', groupContextExtensions: { extensions } }
@@ -61,8 +84,9 @@ function charterProposal(charter: Charter, { groupContext }: ClientState): Propo
 
 /**
  * Encodes a change for the store: key packages as MLS messages in hexadecimal, the rest unchanged.
+ * `order` is its place among this agent's changes.
  */
-export function encodeChange(change: Change): Uint8Array {
+export function encodeChange(change: Change, order: number): Uint8Array {
   const plain =
     change.kind === 'add'
       ? {
@@ -70,15 +94,18 @@ export function encodeChange(change: Change): Uint8Array {
           keyPackages: change.keyPackages.map((one) => hexEncode(encodeKeyPackage(one))),
         }
       : change
-  return utf8Encode(JSON.stringify(plain))
+  return utf8Encode(JSON.stringify({ ...plain, order }))
 }
 
-export function decodeChange(bytes: Uint8Array): Change {
-  const plain = JSON.parse(utf8Decode(bytes) ?? '') as Change & { keyPackages?: string[] }
-  if (plain.kind !== 'add') return plain
+/** Throws if the record is damaged. Records of earlier versions have no order. */
+export function decodeChange(bytes: Uint8Array): { change: Change; order: number } {
+  const { order = 0, ...rest } = JSON.parse(utf8Decode(bytes) ?? '') as { order?: number }
+  const plain = rest as Change & { keyPackages?: string[] }
+  if (!['add', 'remove', 'charter', 'update'].includes(plain.kind)) throw new TypeError('no change')
+  if (plain.kind !== 'add') return { change: plain, order }
   const keyPackages = (plain.keyPackages as string[]).flatMap((text) => {
     const message = readMessage(hexDecode(text) ?? new Uint8Array(0))
     return message?.wireformat === 'mls_key_package' ? [message.keyPackage] : []
   })
-  return { kind: 'add', keyPackages }
+  return { change: { ...plain, keyPackages }, order }
 }

@@ -86,6 +86,21 @@ export function decodeCharter(extensions: readonly Extension[]): Result<Charter,
   return known
 }
 
+/** Returns the charter of an epoch that has been checked. */
+export function charterOf(state: {
+  readonly groupContext: { readonly extensions: readonly Extension[] }
+}): Charter {
+  const charter = decodeCharter(state.groupContext.extensions)
+  if (!charter.ok) throw new TypeError(charter.fault)
+  return charter.value
+}
+
+export function isSameCharter(one: Charter, other: Charter): boolean {
+  const textOf = ({ name, invites, isOpen, admins, removed }: Charter): string =>
+    JSON.stringify([name, invites, isOpen, [...admins].sort(), [...removed].sort()])
+  return textOf(one) === textOf(other)
+}
+
 function readCharter(extensions: readonly Extension[]): Result<Charter, CharterFault> {
   const found = extensions.find(({ extensionType }) => extensionType === charterExtension)
   if (found === undefined) return err('group_charter_missing')

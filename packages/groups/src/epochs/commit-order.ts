@@ -7,9 +7,11 @@
 // - Then a hash of epoch and committer decides, so it is useless to create many commits until one
 //   wins.
 
-import { concatBytes } from '@myelin/base'
+import { concatBytes, hexDecode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import { type AgentId, publicKeyOf } from '@myelin/identity'
+import type { Charter } from './charter.ts'
+import type { CommitFacts } from './commit-rules.ts'
 
 /** What determines the rank of a commit. */
 export interface CommitClaim {
@@ -19,7 +21,10 @@ export interface CommitClaim {
   readonly isByAdmin: boolean
   /** Whether it removes another member. */
   readonly isRemoval: boolean
-  /** SHA-256 of the commit as it was sent. */
+  /**
+   * SHA-256 of the commit as it was sent. Members that compare branches after a separation have no
+   * keys for that, and use the hash of its signature.
+   */
   readonly hash: Uint8Array
 }
 
@@ -36,3 +41,24 @@ export const deterministicOrder: CommitOrder = ({ epoch, by, isByAdmin, isRemova
     sha256(concatBytes(epoch, publicKeyOf(by))),
     hash,
   )
+
+interface RankedCommit {
+  /** The epoch on which it builds, and its charter. */
+  readonly parent: string
+  readonly charter: Charter
+  readonly facts: CommitFacts
+  readonly hash: Uint8Array
+}
+
+export function rankOf(
+  order: CommitOrder,
+  { parent, charter, facts, hash }: RankedCommit,
+): Uint8Array {
+  return order({
+    epoch: hexDecode(parent) as Uint8Array,
+    by: facts.by,
+    isByAdmin: charter.admins.includes(facts.by),
+    isRemoval: facts.removed.length > 0,
+    hash,
+  })
+}

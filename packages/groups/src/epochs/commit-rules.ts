@@ -15,7 +15,7 @@ export type CommitFault =
   /** A kind of change that groups do not support, or kinds that must not be combined. */
   | 'group_commit_proposal'
   | 'group_commit_forbidden'
-  /** An agent that an admin has removed tries to join by itself. */
+  /** An agent that an admin has removed tries to join by itself, or through a plain member. */
   | 'group_commit_removed'
   | 'group_commit_full'
   | 'group_commit_charter'
@@ -29,9 +29,12 @@ export interface CommitFacts {
   readonly isJoin: boolean
 }
 
+/** What an agent can know of an epoch without its keys. */
+export type PublicState = Pick<ClientState, 'groupContext' | 'ratchetTree'>
+
 export interface CommitView {
   /** The state on which it builds. */
-  readonly state: ClientState
+  readonly state: PublicState
   /** The committer's leaf; undefined for an agent that joins with it. */
   readonly leaf: number | undefined
   /** The agent that joins. */
@@ -64,19 +67,28 @@ export function judgeCommit(view: CommitView): Result<CommitFacts, CommitFault> 
       if (!isAdmin) return err('group_commit_forbidden')
     } else if (proposal.proposalType !== 'external_init') return err('group_commit_proposal')
   }
+  // The library treats a commit by its proposals, whoever has sent it.
+  const inits = proposals.filter(({ proposalType }) => proposalType === 'external_init').length
+  const isWellFormed =
+    leaf === undefined ? inits === 1 && proposals.length === 1 + removed.length : inits === 0
+  if (!isWellFormed) return err('group_commit_proposal')
   // If a new member took the leaf of a removed one, the removed one would not notice its removal.
   if (added.length > 0 && removed.length > 0) return err('group_commit_proposal')
-  if (members.size + added.length > membersMax) return err('group_commit_full')
+  const entering = leaf === undefined ? 1 - removed.length : added.length
+  if (members.size + entering > membersMax) return err('group_commit_full')
   if (leaf === undefined) {
     const isReturn = removed.length === 1 && removed[0] === by
     if (!isReturn && charter.value.removed.includes(by)) return err('group_commit_removed')
-    const isNew = removed.length === 0 && charter.value.isOpen
+    const isMember = [...members.values()].some(({ agent }) => agent === by)
+    const isNew = removed.length === 0 && charter.value.isOpen && !isMember
     return isReturn || isNew
       ? ok({ by, added: isReturn ? [] : [by], removed: [], isJoin: true })
       : err('group_commit_forbidden')
   }
   if (added.length > 0 && charter.value.invites === 'admins' && !isAdmin)
     return err('group_commit_forbidden')
+  if (!isAdmin && added.some((agent) => charter.value.removed.includes(agent)))
+    return err('group_commit_removed')
   const departed = isAdmin ? undefined : departuresIn(view)
   if (!isAdmin && !removed.every((agent) => departed?.has(agent)))
     return err('group_commit_forbidden')
@@ -111,7 +123,7 @@ function departuresIn({ state, departures }: CommitView): Set<AgentId> {
   const members = membersOf(ratchetTree)
   const departed = new Set<AgentId>()
   const reader = new ByteReader(departures)
-  while (reader.isValid && reader.remaining > 0) {
+  for (let count = 0; count < members.size && reader.isValid && reader.remaining > 0; count += 1) {
     const [leaf, signature] = [reader.u32(), reader.take(64)]
     const agent = members.get(leaf)?.agent
     if (agent === undefined) continue

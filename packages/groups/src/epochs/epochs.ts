@@ -5,63 +5,52 @@
 // Every epoch except the first has the commit that began it. If another commit for the same
 // previous epoch arrives, the two are ranked (commit-order.ts). If the new one wins, everything
 // after it is dropped and the group continues from there. The library's states are immutable
-// values, so an old epoch can be continued.
+// values, so an old epoch can be continued. A winner that would undo a decision of an admin is held
+// until its branch has that decision, too (branch.ts).
 //
 // Only one call may run at a time. The owner has to make sure of that.
 
-import {
-  type Clock,
-  compareBytes,
-  emptyBytes,
-  err,
-  hexDecode,
-  hexEncode,
-  ok,
-  type Result,
-} from '@myelin/base'
+import { type Clock, compareBytes, err, ok, type Result } from '@myelin/base'
 import { sha256, wipe } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import type { ClientState } from 'ts-mls/clientState.js'
 import { createCommit } from 'ts-mls/createCommit.js'
-import { createApplicationMessage } from 'ts-mls/createMessage.js'
 import type { CiphersuiteImpl } from 'ts-mls/crypto/ciphersuite.js'
-import { encodeGroupContext } from 'ts-mls/groupContext.js'
-import { encodeMlsMessage, type MLSMessage } from 'ts-mls/message.js'
-import { decryptSenderData } from 'ts-mls/privateMessage.js'
+import type { Extension } from 'ts-mls/extension.js'
+import { encodeMlsMessage } from 'ts-mls/message.js'
 import { processMessage } from 'ts-mls/processMessages.js'
 import type { Proposal } from 'ts-mls/proposal.js'
 import { emptyPskIndex } from 'ts-mls/pskIndex.js'
 import type { Welcome } from 'ts-mls/welcome.js'
-import { epochKeptMs, epochsKeptMax, leavesKeptMax } from '../limits.ts'
-import { type GroupMember, memberOf, membersOf } from '../member.ts'
-import { type Charter, decodeCharter } from './charter.ts'
-import type { CommitOrder } from './commit-order.ts'
+import { type Branch, debtsOf, hasLeft, isOverruled, repairsOf } from '../branches/branch.ts'
+import { type Step, stepOf } from '../branches/step.ts'
+import { epochKeptMs, epochsKeptMax, leavesKeptMax, rivalCommitsMax } from '../limits.ts'
+import { agentsOf, type GroupMember, membersOf } from '../member.ts'
+import type { MessageFault } from '../messages/sealing.ts'
+import type { Change } from './change.ts'
+import { type Charter, charterOf } from './charter.ts'
+import { type CommitOrder, rankOf } from './commit-order.ts'
 import { type CommitFacts, type CommitFault, judgeCommit } from './commit-rules.ts'
+import { type Epoch, type EpochId, epochOf, type Origin, secretsOf } from './epoch.ts'
 import { readMessage } from './mls-message.ts'
+import { judgeSigned, openCommit, type SignedCommit } from './signed-commit.ts'
 
-/** The name of an epoch: 16 bytes of the hash of its group context, in hexadecimal. */
-export type EpochId = string
-
-export interface Epoch {
-  readonly id: EpochId
-  state: ClientState
-  readonly sinceMs: number
-  /** Undefined for the first known epoch. */
-  readonly origin: Origin | undefined
-}
-
-export interface Origin {
-  readonly rank: Uint8Array
-  readonly hash: Uint8Array
-  readonly facts: CommitFacts
+/** An epoch that a commit has begun. */
+export interface Entered {
+  readonly epoch: Epoch
+  readonly origin: Origin
+  readonly step: Step
 }
 
 /** Describes the move to another epoch. */
 export interface Advance {
-  readonly epoch: Epoch
-  readonly facts: CommitFacts
+  readonly parent: EpochId
+  /** The epochs after `parent`. There are several if a branch that was held has caught up. */
+  readonly entered: readonly Entered[]
   /** Epochs that are not valid any more because their commits have lost, oldest first. */
   readonly dropped: readonly Epoch[]
+  /** Decisions of admins in the dropped epochs, which this admin has to make again at once. */
+  readonly repairs: readonly Change[]
 }
 
 export type EpochFault =
@@ -71,10 +60,13 @@ export type EpochFault =
   | 'group_commit_known'
   /** Another commit on the same epoch has precedence. */
   | 'group_commit_outranked'
+  /** Its branch lacks a decision of an admin. It counts when an admin has made it there, too. */
+  | 'group_commit_held'
   | 'group_commit_invalid'
-  | 'group_message_malformed'
-  /** It is not from a member, was changed, or was already decrypted, so that its key is gone. */
-  | 'group_message_invalid'
+  | MessageFault
+
+/** Returns the commits that wait for an epoch. */
+export type WaitingCommits = (epoch: EpochId) => readonly Uint8Array[]
 
 export interface EpochParts {
   readonly suite: CiphersuiteImpl
@@ -92,8 +84,12 @@ export class Epochs {
     this.#epochs = [...epochs]
   }
 
-  static async begin(parts: EpochParts, state: ClientState): Promise<Epochs> {
-    return new Epochs(parts, [await epochOf(parts, state, undefined)])
+  static begin(parts: EpochParts, state: ClientState): Epochs {
+    return new Epochs(parts, [epochOf(state, undefined, parts.clock.wallMs())])
+  }
+
+  get parts(): EpochParts {
+    return this.#parts
   }
 
   get current(): Epoch {
@@ -108,10 +104,36 @@ export class Epochs {
     return [...membersOf(this.current.state.ratchetTree).values()]
   }
 
+  get agents(): Set<AgentId> {
+    return agentsOf(this.current.state.ratchetTree)
+  }
+
   get charter(): Charter {
-    const charter = decodeCharter(this.current.state.groupContext.extensions)
-    if (!charter.ok) throw new TypeError(charter.fault)
-    return charter.value
+    return charterOf(this.current.state)
+  }
+
+  /**
+   * Whether `agents` are the members of an epoch, or those before their last change, which may have
+   * crossed a message. An agent that an admin has removed does not count.
+   */
+  isRoster(agents: readonly AgentId[], epoch: Epoch): boolean {
+    const claimed = new Set(agents)
+    const isOf = ({ state }: Epoch): boolean => {
+      const members = agentsOf(state.ratchetTree)
+      return members.size === agents.length && [...members].every((agent) => claimed.has(agent))
+    }
+    if (isOf(epoch)) return true
+    const changed = this.#epochs
+      .slice(0, this.#epochs.indexOf(epoch) + 1)
+      .findLastIndex(
+        ({ origin }) => origin && origin.facts.added.length + origin.facts.removed.length > 0,
+      )
+    const before = this.#epochs[changed - 1]
+    return (
+      before !== undefined &&
+      isOf(before) &&
+      !this.charter.removed.some((agent) => claimed.has(agent))
+    )
   }
 
   /** False if a commit has removed this agent. */
@@ -126,98 +148,61 @@ export class Epochs {
    */
   async commit(
     proposals: readonly Proposal[],
-    departures: Uint8Array = emptyBytes,
+    { departures, proof }: { readonly departures: Uint8Array; readonly proof: Extension[] },
   ): Promise<Result<Advance & { commit: Uint8Array; welcome: Welcome | undefined }, CommitFault>> {
-    const { state, id } = this.current
+    const parent = this.current
+    const { state } = parent
+    const { suite } = this.#parts
     const leaf = state.privatePath.leafIndex
     const facts = judgeCommit({ state, leaf, joiner: undefined, proposals, departures })
     if (!facts.ok) return facts
     const made = await createCommit(
-      { state, cipherSuite: this.#parts.suite, pskIndex: emptyPskIndex },
+      { state, cipherSuite: suite, pskIndex: emptyPskIndex },
       {
         extraProposals: [...proposals],
         ratchetTreeExtension: true,
         authenticatedData: departures,
+        groupInfoExtensions: proof,
       },
     )
     const commit = encodeMlsMessage(made.commit)
-    const origin = this.#originOf(id, state, facts.value, commit)
-    const advance = await this.#enter(this.#epochs.length, made.newState, origin)
-    return ok({ ...advance, commit, welcome: made.welcome })
+    const signed = (await openCommit(made.commit, state, suite)) as SignedCommit
+    const next = this.#next(parent, made.newState, { signed, facts: facts.value, commit })
+    return ok({ ...this.#enter(parent, [next]), commit, welcome: made.welcome })
   }
 
   /** Takes a commit of another member on the epoch `id`. */
-  async take(id: EpochId, commit: Uint8Array): Promise<Result<Advance, EpochFault>> {
+  async take(
+    id: EpochId,
+    commit: Uint8Array,
+    waiting: WaitingCommits,
+  ): Promise<Result<Advance, EpochFault>> {
     const at = this.#epochs.findIndex((epoch) => epoch.id === id)
     const parent = this.#epochs[at]
     if (parent === undefined) return err('group_epoch_unknown')
     const rival = this.#epochs[at + 1]?.origin
-    const hash = sha256(commit)
-    if (rival !== undefined && compareBytes(rival.hash, hash) === 0)
+    if (rival !== undefined && compareBytes(rival.hash, sha256(commit)) === 0)
       return err('group_commit_known')
-    const message = readMessage(commit)
-    if (message === undefined) return err('group_message_malformed')
-    const processed = await this.#process(parent.state, message)
-    if (!processed.ok) return processed
-    const { state, facts } = processed.value
-    const origin = this.#originOf(id, parent.state, facts, commit)
-    if (rival !== undefined && compareBytes(rival.rank, origin.rank) < 0)
-      return err('group_commit_outranked')
-    return ok(await this.#enter(at + 1, state, origin))
+    const next = await this.#follow(parent, commit)
+    if (!next.ok) return next
+    if (rival === undefined) return ok(this.#enter(parent, [next.value]))
+    if (compareBytes(rival.rank, next.value.origin.rank) < 0) return err('group_commit_outranked')
+    return await this.#cross(parent, next.value, waiting)
   }
 
   /**
    * Replaces everything by the state from a welcome, or from this agent's own commit on the epoch
-   * `parent`.
+   * `parent`. Returns the epochs that were dropped.
    */
-  async restart(
+  restart(
     state: ClientState,
     own?: { readonly parent: EpochId; readonly facts: CommitFacts; readonly commit: Uint8Array },
-  ): Promise<readonly Epoch[]> {
+  ): readonly Epoch[] {
     const dropped = this.#epochs
     const origin = own && this.#originOf(own.parent, state, own.facts, own.commit)
-    this.#epochs = [await epochOf(this.#parts, state, origin)]
+    this.#epochs = [epochOf(state, origin, this.#parts.clock.wallMs())]
     this.#wipe(dropped)
     return dropped
-  }
-
-  /** Encrypts for the members of the present epoch. */
-  async seal(plaintext: Uint8Array): Promise<Uint8Array> {
-    const epoch = this.current
-    const made = await createApplicationMessage(epoch.state, plaintext, this.#parts.suite)
-    epoch.state = made.newState
-    for (const secret of made.consumed) wipe(secret)
-    const { privateMessage } = made
-    return encodeMlsMessage({ version: 'mls10', wireformat: 'mls_private_message', privateMessage })
-  }
-
-  /** Decrypts a message, and deletes its key. */
-  async open(
-    id: EpochId,
-    sealed: Uint8Array,
-  ): Promise<Result<{ from: AgentId; leaf: number; plaintext: Uint8Array }, EpochFault>> {
-    const epoch = this.#epochs.find((known) => known.id === id)
-    if (epoch === undefined) return err('group_epoch_unknown')
-    const message = readMessage(sealed)
-    if (message?.wireformat !== 'mls_private_message') return err('group_message_malformed')
-    const { privateMessage } = message
-    if (privateMessage.contentType !== 'application') return err('group_message_malformed')
-    const { suite } = this.#parts
-    const { state } = epoch
-    try {
-      const { senderDataSecret } = state.keySchedule
-      const sender = await decryptSenderData(privateMessage, senderDataSecret, suite)
-      const opened = await processMessage(message, state, emptyPskIndex, () => 'reject', suite)
-      const node = sender && state.ratchetTree[2 * sender.leafIndex]
-      if (opened.kind !== 'applicationMessage' || node?.nodeType !== 'leaf')
-        return err('group_message_invalid')
-      epoch.state = opened.newState
-      for (const secret of opened.consumed) wipe(secret)
-      const { agent } = memberOf(node.leaf)
-      return ok({ from: agent, leaf: sender?.leafIndex ?? 0, plaintext: opened.message })
-    } catch {
-      return err('group_message_invalid')
-    }
   }
 
   /** Wipes expired past epochs and returns them. */
@@ -237,65 +222,85 @@ export class Epochs {
     return gone
   }
 
-  async #process(
-    state: ClientState,
-    message: MLSMessage,
-  ): Promise<Result<{ state: ClientState; facts: CommitFacts }, EpochFault>> {
-    const isPublic = message.wireformat === 'mls_public_message'
-    if (!isPublic && message.wireformat !== 'mls_private_message')
-      return err('group_message_malformed')
-    const content = isPublic ? message.publicMessage.content : undefined
+  /** Moves to the branch that begins with `first`, as soon as no decision of an admin is lost. */
+  async #cross(
+    parent: Epoch,
+    first: Entered,
+    waiting: WaitingCommits,
+  ): Promise<Result<Advance, EpochFault>> {
+    const ours = branchOf(this.#epochs.slice(this.#epochs.indexOf(parent)))
+    // An agent that has left or was removed still has the keys of the epochs before.
+    if (hasLeft(first.origin.facts.by, ours)) return err('group_commit_outranked')
+    const { ratchetTree, privatePath } = parent.state
+    const self = membersOf(ratchetTree).get(privatePath.leafIndex)?.agent as AgentId
+    const chain = [first]
+    for (let tries = rivalCommitsMax; ; ) {
+      const theirs = branchOf([parent, ...chain.map(({ epoch }) => epoch)])
+      const debts = debtsOf(ours, theirs)
+      const mayRepair = theirs.charter.admins.includes(self) && theirs.members.has(self)
+      if (!isOverruled(theirs, ours) && (debts.length === 0 || (mayRepair && this.isMember)))
+        return ok({ ...this.#enter(parent, chain), repairs: repairsOf(debts, theirs.charter) })
+      const tip = (chain.at(-1) as Entered).epoch
+      const rivals: Entered[] = []
+      for (const commit of waiting(tip.id).slice(0, tries)) {
+        tries -= 1
+        const next = await this.#follow(tip, commit)
+        if (next.ok) rivals.push(next.value)
+      }
+      const [best] = rivals.sort((a, b) => compareBytes(a.origin.rank, b.origin.rank))
+      if (best === undefined) return err('group_commit_held')
+      chain.push(best)
+    }
+  }
+
+  /** Returns the epoch that a commit begins. Nothing changes. */
+  async #follow(parent: Epoch, commit: Uint8Array): Promise<Result<Entered, EpochFault>> {
+    const { state } = parent
+    const { suite } = this.#parts
+    const message = readMessage(commit)
     if (
-      (content ?? (message as { privateMessage?: { contentType: string } }).privateMessage)
-        ?.contentType !== 'commit'
+      message?.wireformat !== 'mls_public_message' &&
+      message?.wireformat !== 'mls_private_message'
     )
       return err('group_message_malformed')
-    const path = content?.contentType === 'commit' ? content.commit.path : undefined
-    const departures = isPublic
-      ? message.publicMessage.content.authenticatedData
-      : message.privateMessage.authenticatedData
-    let judged: Result<CommitFacts, CommitFault> | undefined
     try {
-      const result = await processMessage(
-        message,
-        state,
-        emptyPskIndex,
-        (incoming) => {
-          if (incoming.kind !== 'commit') return 'reject'
-          const leaf = incoming.senderLeafIndex
-          const joiner = leaf === undefined && path ? memberOf(path.leafNode).agent : undefined
-          const proposals = incoming.proposals.map(({ proposal }) => proposal)
-          judged = judgeCommit({ state, leaf, joiner, proposals, departures })
-          return judged.ok ? 'accept' : 'reject'
-        },
-        this.#parts.suite,
-      )
-      if (judged === undefined) return err('group_commit_invalid')
-      return judged.ok ? ok({ state: result.newState, facts: judged.value }) : judged
+      const signed = await openCommit(message, state, suite)
+      if (signed === undefined) return err('group_message_malformed')
+      const facts = judgeSigned(state, signed)
+      // A refusal can make an admin act, so it counts only after the library has checked the signature.
+      const verdict = facts.ok ? 'accept' : 'reject'
+      const { newState } = await processMessage(message, state, emptyPskIndex, () => verdict, suite)
+      return facts.ok
+        ? ok(this.#next(parent, newState, { signed, facts: facts.value, commit }))
+        : facts
     } catch {
       return err('group_commit_invalid')
     }
   }
 
-  #originOf(id: EpochId, state: ClientState, facts: CommitFacts, commit: Uint8Array): Origin {
-    const charter = decodeCharter(state.groupContext.extensions)
+  #next(
+    parent: Epoch,
+    state: ClientState,
+    { signed, facts, commit }: { signed: SignedCommit; facts: CommitFacts; commit: Uint8Array },
+  ): Entered {
+    const { groupContext, confirmationTag, ratchetTree } = parent.state
+    const origin = this.#originOf(parent.id, parent.state, facts, commit)
+    const link = { groupContext, confirmationTag, commit: signed }
+    const step = stepOf(link, ratchetTree, state.ratchetTree)
+    return { epoch: epochOf(state, origin, this.#parts.clock.wallMs()), origin, step }
+  }
+
+  #originOf(parent: EpochId, state: ClientState, facts: CommitFacts, commit: Uint8Array): Origin {
     const hash = sha256(commit)
-    const rank = this.#parts.order({
-      epoch: idBytes(id),
-      by: facts.by,
-      isByAdmin: charter.ok && charter.value.admins.includes(facts.by),
-      isRemoval: facts.removed.length > 0,
-      hash,
-    })
+    const rank = rankOf(this.#parts.order, { parent, charter: charterOf(state), facts, hash })
     return { rank, hash, facts }
   }
 
-  async #enter(at: number, state: ClientState, origin: Origin): Promise<Advance> {
-    const epoch = await epochOf(this.#parts, state, origin)
-    const dropped = this.#epochs.splice(at)
-    this.#epochs.push(epoch)
+  #enter(parent: Epoch, entered: readonly Entered[]): Advance {
+    const dropped = this.#epochs.splice(this.#epochs.indexOf(parent) + 1)
+    this.#epochs.push(...entered.map(({ epoch }) => epoch))
     this.#wipe(dropped)
-    return { epoch, facts: origin.facts, dropped }
+    return { parent: parent.id, entered, dropped, repairs: [] }
   }
 
   /** Overwrites the secrets of dropped epochs, except for those that remaining epochs still use. */
@@ -307,31 +312,13 @@ export class Epochs {
   }
 }
 
-async function epochOf(
-  { clock }: EpochParts,
-  state: ClientState,
-  origin: Origin | undefined,
-): Promise<Epoch> {
-  // Past epochs are kept here completely.
-  const own = { ...state, historicalReceiverData: new Map() }
-  return { id: epochId(state), state: own, sinceMs: clock.wallMs(), origin }
-}
-
-export function epochId({ groupContext, groupActiveState }: ClientState): EpochId {
-  const id = hexEncode(sha256(encodeGroupContext(groupContext)).subarray(0, 16))
-  // A removed member does not learn the name of the next epoch.
-  return groupActiveState.kind === 'active' ? id : `${id}-left`
-}
-
-export function idBytes(id: EpochId): Uint8Array {
-  return hexDecode(id.slice(0, 32)) as Uint8Array
-}
-
-function* secretsOf(state: ClientState): Generator<Uint8Array> {
-  yield* Object.values(state.keySchedule)
-  yield* Object.values(state.privatePath.privateKeys)
-  for (const { application, handshake } of state.secretTree) {
-    yield application.secret
-    yield handshake.secret
-  }
+/** Describes the epochs after the first one. */
+function branchOf(epochs: readonly Epoch[]): Branch {
+  const moves = epochs.slice(1).map(({ state, origin }, i) => ({
+    facts: (origin as Origin).facts,
+    before: charterOf((epochs[i] as Epoch).state),
+    after: charterOf(state),
+  }))
+  const { state } = epochs.at(-1) as Epoch
+  return { moves, charter: charterOf(state), members: agentsOf(state.ratchetTree) }
 }

@@ -1,7 +1,6 @@
 // The epochs through which a member has come, without their secrets. Two members that have parted
-// compare their lineages. The branch whose commit has the better rank at the fork is valid, and a
-// member on the other one returns by its own commit. If a member has only missed commits, its
-// lineage is the beginning of the other's.
+// compare their lineages to find the fork. The lineage of another is a claim: its ranks only count
+// if an admin has sent it without a proof, and for members with an earlier version.
 //
 //   count × ( epoch (16) · bytes16 rank )
 

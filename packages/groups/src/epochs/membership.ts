@@ -6,81 +6,62 @@
 // keep the same commit (commit-order.ts). The others make their changes again, and encrypt their
 // messages again, in the epoch that has won.
 
-import { describeError, emptyBytes, err, hexEncode, ok, type Result } from '@myelin/base'
+import { describeError, emptyBytes, err, ok, type Result } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { ClientState } from 'ts-mls/clientState.js'
-import type { CiphersuiteImpl } from 'ts-mls/crypto/ciphersuite.js'
 import { encodeMlsMessage } from 'ts-mls/message.js'
+import { History } from '../branches/history.ts'
+import { encodeProof } from '../branches/link.ts'
+import { isWelcomeSound, type WelcomeOrigin } from '../branches/second-welcome.ts'
 import { GroupError } from '../errors.ts'
-import type { GroupEvent, GroupFault } from '../group-event.ts'
-import { joinByCommit } from '../joining/joining.ts'
-import { makeOwnKeys } from '../joining/own-keys.ts'
-import { departureStepMs, epochKeptMs, strayMs } from '../limits.ts'
-import { membersOf } from '../member.ts'
+import type { GroupFault, WelcomeFault } from '../group-event.ts'
+import { epochKeptMs, strayMs } from '../limits.ts'
 import { encodeFrame, type FrameKind, type GroupFrame } from '../messages/frame.ts'
 import { Postbag } from '../messages/postbag.ts'
+import { openLetter, sealLetter } from '../messages/sealing.ts'
 import type { GroupParts } from '../ports.ts'
 import type { Changes, GroupRecords } from '../storage/group-records.ts'
 import { WorkLine } from '../work-line.ts'
-import { type Change, proposalsOf } from './change.ts'
-import { type Departure, departureOf, departureText, encodeDepartures } from './commit-rules.ts'
-import { type Advance, type EpochFault, type Epochs, epochId } from './epochs.ts'
-import { OwnWork } from './own-work.ts'
-import { Reunion } from './reunion.ts'
-import { encodeWaiting, loadWaiting, WaitingFrames, waitingKey } from './waiting-frames.ts'
+import { type Change, isAmendedAlready, proposalsOf } from './change.ts'
+import { Departures } from './departures.ts'
+import { epochId } from './epoch.ts'
+import type { Advance, Epochs } from './epochs.ts'
+import type { MembershipEvents, MembershipState } from './membership-parts.ts'
+import { OwnWork, type SentLetter } from './own-work.ts'
+import { type Answer, Reunion } from './reunion.ts'
+import { type WaitingFrame, WaitingFrames } from './waiting-frames.ts'
 
-export interface MembershipState {
-  readonly id: string
-  readonly suite: CiphersuiteImpl
-  readonly epochs: Epochs
-  readonly records: GroupRecords
-  /** The records in the store; empty for a new group. */
-  readonly loaded: ReadonlyMap<string, Uint8Array>
-  readonly lineage: readonly { readonly id: string; readonly rank: Uint8Array }[]
-}
-
-/** The events of a membership. */
-export interface MembershipEvents {
-  tell(event: GroupEvent): void
-  /** Called when a message was decrypted. Its content is written together with `changes`. */
-  opened(from: AgentId, plaintext: Uint8Array, changes: Changes): GroupFault | undefined
-  /** Called when the decrypted messages are in the store. */
-  saved(): void
-}
+type Taken = Result<'done' | 'waiting', GroupFault>
 
 export class Membership {
   readonly line: WorkLine
   readonly #id: string
   readonly #parts: GroupParts
   readonly #events: MembershipEvents
-  readonly #suite: CiphersuiteImpl
+  readonly #history: History
   readonly #epochs: Epochs
   readonly #records: GroupRecords
   readonly #reunion: Reunion
   readonly #own: OwnWork
   readonly #postbag: Postbag
-  readonly #waiting = new WaitingFrames()
-  readonly #departures = new Map<number, Departure>()
-  #waited = 0
+  readonly #waiting: WaitingFrames
+  readonly #departures: Departures
   #outrankedMs = Number.NEGATIVE_INFINITY
 
   constructor(parts: GroupParts, state: MembershipState, events: MembershipEvents) {
-    const { id, suite, epochs, records, loaded, lineage } = state
+    const { id, epochs, records, loaded } = state
     this.line = new WorkLine(parts)
     this.#id = id
     this.#parts = parts
     this.#events = events
-    this.#suite = suite
     this.#epochs = epochs
     this.#records = records
-    this.#reunion = new Reunion(parts.clock, lineage)
+    this.#history = new History(records, loaded, epochs.current.id)
+    this.#reunion = new Reunion(parts.self, { parts: epochs.parts, epochs, history: this.#history })
     this.#own = new OwnWork(records, loaded, epochs.all)
     this.#postbag = new Postbag(parts, records, loaded)
-    if (lineage.length === 0) this.#reunion.enter(epochs.current, [])
-    for (const waiting of loadWaiting(loaded, parts.clock.wallMs())) {
-      this.#waiting.add(waiting)
-      this.#waited = Number.parseInt(waiting.key.slice(8), 10) + 1
-    }
+    this.#waiting = new WaitingFrames(records, loaded)
+    this.#departures = new Departures(parts.self)
   }
 
   /**
@@ -92,7 +73,7 @@ export class Membership {
   }
 
   async send(id: string, plaintext: Uint8Array): Promise<void> {
-    await this.#act(() => this.#seal(id, plaintext))
+    await this.#act(() => this.#seal(id, { plaintext }))
   }
 
   async change(change: Change): Promise<void> {
@@ -102,22 +83,15 @@ export class Membership {
   async leave(): Promise<void> {
     await this.#act(async () => {
       const { state, id } = this.#epochs.current
-      const leaf = state.privatePath.leafIndex
-      const text = departureText(state.groupContext.groupId, state.ratchetTree, leaf)
-      const signature = await this.#parts.self.sign(text)
       const changes: Changes = new Map()
-      this.#post(
-        this.#others(),
-        'departure',
-        { epoch: id, changes },
-        encodeDepartures([{ leaf, signature }]),
-      )
+      const request = await this.#departures.sign(state)
+      this.#post(this.#others(), 'departure', { epoch: id, changes }, request)
       await this.#save(changes)
     })
   }
 
   /** Takes a frame from another agent. When this resolves, its content is stored. */
-  receive(from: AgentId, frame: GroupFrame): Promise<Result<'done' | 'waiting', GroupFault>> {
+  receive(from: AgentId, frame: GroupFrame): Promise<Taken> {
     return this.#act(async () => {
       const changes: Changes = new Map()
       const result = await this.#take(from, frame, changes)
@@ -129,63 +103,80 @@ export class Membership {
   /** Tells a member that has lost the group how to return with its own commit. */
   async help(agent: AgentId): Promise<void> {
     await this.#act(async () => {
-      const { current } = this.#epochs
       const changes: Changes = new Map()
-      const state = await this.#reunion.help(current, this.#suite)
-      this.#post([agent], 'state', { epoch: current.id, changes }, state)
+      this.#answer([await this.#reunion.help(agent)], changes)
       await this.#save(changes)
     })
   }
 
-  /** Continues from another welcome, because the commit that had added this agent was undone. */
-  restart(state: ClientState): Promise<Result<'done', 'group_welcome_known'>> {
+  /** Continues from another welcome. Without its origin, the caller vouches for it. */
+  restart(state: ClientState, origin?: WelcomeOrigin): Promise<Result<'done', WelcomeFault>> {
     return this.#act(async () => {
+      const { current, isMember, parts } = this.#epochs
       // An old state would lead back to keys that were already used.
-      if (this.#reunion.lineage.some(({ id }) => id === epochId(state)))
-        return err('group_welcome_known')
-      this.#own.undo(await this.#epochs.restart(state))
-      this.#reunion.enter(this.#epochs.current, [])
-      await this.#settleAndSave(new Map())
+      if (this.#history.has(epochId(state))) return err('group_welcome_known')
+      if (origin && !(await isWelcomeSound(current.state, { ...origin, state }, parts.suite)))
+        return err('group_welcome_unproved')
+      const changes: Changes = new Map()
+      this.#own.undo(this.#epochs.restart(state), changes)
+      if (!isMember) this.#own.clear(changes)
+      this.#history.enter(undefined, [{ id: this.#epochs.current.id, rank: emptyBytes }])
+      await this.#settleAndSave(changes)
       return ok('done')
     })
   }
 
-  async #take(
-    from: AgentId,
-    frame: GroupFrame,
-    changes: Changes,
-  ): Promise<Result<'done' | 'waiting', GroupFault>> {
-    const { kind, epoch, body } = frame
-    if (kind === 'commit') {
-      const taken = await this.#epochs.take(epoch, body)
-      if (taken.ok) this.#entered(taken.value)
-      else if (taken.fault === 'group_commit_removed') this.#outrank(epoch)
-      return taken.ok ? ok('done') : this.#wait({ from, frame, fault: taken.fault }, changes)
-    }
-    if (kind === 'message') {
-      const opened = await this.#epochs.open(epoch, body)
-      if (!opened.ok) return this.#wait({ from, frame, fault: opened.fault }, changes)
-      const { from: sender, plaintext } = opened.value
-      const refused = this.#events.opened(sender, plaintext, changes)
-      return refused === undefined ? ok('done') : err(refused)
-    }
+  async #take(from: AgentId, frame: GroupFrame, changes: Changes): Promise<Taken> {
+    const { kind, body } = frame
+    if (kind === 'commit') return await this.#takeCommit(from, frame, changes)
+    if (kind === 'message') return await this.#takeMessage(from, frame, changes)
+    const { agents, charter, isMember, current } = this.#epochs
     // Any agent may join an open group or return to it, unless an admin has removed it.
-    const isStranger = !this.#epochs.members.some(({ agent }) => agent === from)
-    const { isOpen, removed } = this.#epochs.charter
-    if (isStranger && !(kind === 'lineage' && isOpen)) return err('group_not_a_member')
-    if (isStranger && removed.includes(from)) {
-      this.#post([from], 'refusal', { epoch: this.#epochs.current.id, changes }, emptyBytes)
+    const isStranger = !agents.has(from)
+    if (!isMember || (isStranger && !(kind === 'lineage' && charter.isOpen)))
+      return err('group_not_a_member')
+    if (isStranger && charter.removed.includes(from)) {
+      this.#post([from], 'refusal', { epoch: current.id, changes }, emptyBytes)
       return err('group_commit_removed')
     }
     if (kind === 'departure') return this.#depart(from, body)
-    if (kind === 'lineage') return await this.#meet(from, body, changes)
     if (kind === 'state') return await this.#return(from, body, changes)
-    return err('group_frame_kind')
+    if (kind !== 'lineage') return err('group_frame_kind')
+    this.#answer(await this.#reunion.meet(from, body), changes)
+    return ok('done')
+  }
+
+  async #takeCommit(from: AgentId, frame: GroupFrame, changes: Changes): Promise<Taken> {
+    const heldFor = new Set<string>()
+    const taken = await this.#epochs.take(frame.epoch, frame.body, (epoch) => {
+      heldFor.add(epoch)
+      return this.#waiting.commitsOn(epoch)
+    })
+    if (taken.ok) this.#entered(taken.value, changes)
+    else if (taken.fault === 'group_commit_removed') this.#outrank(frame.epoch)
+    else if (taken.fault === 'group_epoch_unknown') return this.#wait({ from, frame }, changes)
+    else if (taken.fault === 'group_commit_held')
+      return this.#wait({ from, frame, heldFor }, changes)
+    return taken.ok ? ok('done') : taken
+  }
+
+  async #takeMessage(from: AgentId, frame: GroupFrame, changes: Changes): Promise<Taken> {
+    const { all, current, charter, parts } = this.#epochs
+    const epoch = all.find(({ id }) => id === frame.epoch)
+    if (epoch === undefined) return this.#wait({ from, frame }, changes)
+    const opened = await openLetter(epoch, frame.body, parts.suite)
+    if (!opened.ok) return opened
+    // A removed agent still has the keys of the epochs before its removal.
+    const { from: sender } = opened.value
+    if (epoch !== current && charter.removed.includes(sender) && !this.#epochs.agents.has(sender))
+      return err('group_not_a_member')
+    const refused = this.#events.opened({ ...opened.value, epoch }, changes)
+    return refused === undefined ? ok('done') : err(refused)
   }
 
   /**
-   * A removed agent was let in by a member with an earlier version. An admin's commit on the same
-   * epoch has precedence and brings that member back.
+   * An admin confirms its branch with a commit. That brings back members with an earlier version
+   * that have let a removed agent in, and decides between two branches of plain members.
    */
   #outrank(epoch: string): void {
     const { current, charter, isMember } = this.#epochs
@@ -200,16 +191,9 @@ export class Membership {
     )
   }
 
-  #wait(
-    { from, frame, fault }: { from: AgentId; frame: GroupFrame; fault: EpochFault },
-    changes: Changes,
-  ): Result<'waiting', GroupFault> {
-    if (fault !== 'group_epoch_unknown' || !this.#epochs.isMember) return err(fault)
-    const key = waitingKey(this.#waited)
-    this.#waited += 1
-    this.#records.bytes(key, encodeWaiting(from, encodeFrame(frame)), changes)
-    const waiting = { key, from, frame, sinceMs: this.#parts.clock.wallMs() }
-    for (const gone of this.#waiting.add(waiting)) this.#records.bytes(gone.key, undefined, changes)
+  #wait(waiting: Omit<WaitingFrame, 'key'>, changes: Changes): Taken {
+    if (!this.#epochs.isMember) return err('group_epoch_unknown')
+    this.#waiting.add(waiting, changes)
     if (!this.line.isPlanned('stray')) this.line.plan('stray', strayMs, () => this.#seekOthers())
     return ok('waiting')
   }
@@ -226,9 +210,8 @@ export class Membership {
     for (let isDone = false; !isDone; ) {
       isDone = true
       for (const { id } of this.#epochs.all) {
-        for (const { key, from, frame } of this.#waiting.take(id)) {
+        for (const { from, frame } of this.#waiting.take(id, changes)) {
           isDone = false
-          this.#records.bytes(key, undefined, changes)
           const result = await this.#take(from, frame, changes)
           if (!result.ok) this.#report(from, result.fault)
         }
@@ -236,16 +219,22 @@ export class Membership {
     }
   }
 
-  #entered({ epoch, facts, dropped }: Advance): void {
-    this.#reunion.enter(epoch, dropped)
-    this.#own.undo(dropped)
-    const { by, added, removed } = facts
-    const undone = dropped.length
-    const number = epoch.state.groupContext.epoch
-    this.#events.tell({ kind: 'epoch', epoch: number, by, added, removed, undone })
-    const leaves = membersOf(epoch.state.ratchetTree)
-    for (const leaf of this.#departures.keys()) if (!leaves.has(leaf)) this.#departures.delete(leaf)
-    if (!this.#epochs.isMember) this.#events.tell({ kind: 'left', by })
+  #entered({ parent, entered, dropped, repairs }: Advance, changes: Changes): void {
+    const passages = entered.map(({ epoch, origin, step }) => ({
+      id: epoch.id,
+      rank: origin.rank,
+      step,
+    }))
+    this.#history.enter(parent, passages)
+    this.#own.undo(dropped, changes)
+    this.#own.owe(repairs, changes)
+    for (const [i, { epoch, origin }] of entered.entries()) {
+      const { by, added, removed } = origin.facts
+      const [number, undone] = [epoch.state.groupContext.epoch, i === 0 ? dropped.length : 0]
+      this.#events.tell({ kind: 'epoch', epoch: number, by, added, removed, undone })
+      if (epoch.state.groupActiveState.kind !== 'active') this.#events.tell({ kind: 'left', by })
+    }
+    this.#departures.sweep(this.#epochs.current.state)
     this.line.plan('forget', epochKeptMs + 1, () => this.#act(() => this.#save()))
   }
 
@@ -255,62 +244,64 @@ export class Membership {
       const change = this.#own.nextChange()
       if (change === undefined) break
       try {
-        await this.#commit(change)
+        if (!isAmendedAlready(change, this.#epochs.charter)) await this.#commit(change, true)
       } catch (error) {
         this.#parts.logger.log('warn', 'group-change-lost', { reason: describeError(error) })
       }
     }
-    for (const [id, plaintext] of this.#own.letters())
-      if (this.#epochs.isMember) await this.#seal(id, plaintext)
+    while (this.#epochs.isMember) {
+      const letter = this.#own.nextLetter()
+      if (letter === undefined) break
+      await this.#seal(...letter)
+    }
   }
 
-  async #seal(id: string, plaintext: Uint8Array): Promise<void> {
+  async #seal(id: string, letter: Omit<SentLetter, 'epoch'>): Promise<void> {
     this.#requireMembership()
-    const { id: epoch } = this.#epochs.current
-    const sealed = await this.#epochs.seal(plaintext)
-    const changes: Changes = new Map()
-    this.#own.sent(id, { epoch, plaintext }, changes)
-    this.#post(this.#others(), 'message', { epoch, changes }, sealed)
-    await this.#save(changes)
+    const { current, parts } = this.#epochs
+    const sealed = await sealLetter(current, letter, parts.suite)
+    const at = { epoch: current.id, changes: new Map() }
+    this.#own.sent(id, { ...letter, epoch: current.id }, at.changes)
+    for (const { to, body } of sealed) this.#post(to, 'message', at, body)
+    await this.#save(at.changes)
   }
 
-  async #commit(change: Change): Promise<void> {
+  async #commit(change: Change, isRepeated = false): Promise<void> {
     this.#requireMembership()
     const { state, id } = this.#epochs.current
     const proposals = proposalsOf(change, state)
     if (proposals === undefined) return
     const others = this.#others()
-    const made = await this.#epochs.commit(
-      proposals,
-      change.kind === 'remove' ? encodeDepartures([...this.#departures.values()]) : emptyBytes,
-    )
+    // A second Welcome has to show who has changed the charter since the first.
+    const amendment = isRepeated && change.kind === 'add' && this.#history.lastAmendment()
+    const made = await this.#epochs.commit(proposals, {
+      departures: change.kind === 'remove' ? this.#departures.encoded : emptyBytes,
+      proof: encodeProof(amendment ? [amendment] : []),
+    })
     if (!made.ok) {
       const message = `the charter of the group does not allow this: ${made.fault}`
       throw new GroupError('GROUP_FORBIDDEN', message, { kind: 'usage' })
     }
-    const { epoch, facts, commit, welcome } = made.value
+    const { commit, welcome } = made.value
+    const epoch = this.#epochs.current
     const changes: Changes = new Map()
     this.#own.changed(epoch.id, change, changes)
-    this.#entered(made.value)
+    this.#entered(made.value, changes)
     this.#post(others, 'commit', { epoch: id, changes }, commit)
     if (welcome !== undefined) {
       const message = { version: 'mls10' as const, wireformat: 'mls_welcome' as const, welcome }
-      this.#post(facts.added, 'welcome', { epoch: epoch.id, changes }, encodeMlsMessage(message))
+      const added = epoch.origin?.facts.added ?? []
+      this.#post(added, 'welcome', { epoch: epoch.id, changes }, encodeMlsMessage(message))
     }
     await this.#save(changes)
   }
 
   #depart(from: AgentId, body: Uint8Array): Result<'done', GroupFault> {
-    const { state } = this.#epochs.current
-    const departure = departureOf(body, state, from)
-    if (departure === undefined) return err('group_departure_invalid')
-    this.#departures.set(departure.leaf, departure)
-    const remaining = this.#epochs.members.filter(({ agent }) => agent !== from)
-    const place = remaining.findIndex(({ agent }) => agent === this.#parts.self.agent)
-    // The first member does it at once. The others only do it if that did not work.
-    this.line.plan(`departure ${from}`, place * departureStepMs, () =>
+    const waitMs = this.#departures.take(from, body, this.#epochs.current.state)
+    if (waitMs === undefined) return err('group_departure_invalid')
+    this.line.plan(`departure ${from}`, waitMs, () =>
       this.#act(async () => {
-        if (this.#departures.has(departure.leaf) && this.#epochs.isMember)
+        if (this.#departures.has(from) && this.#epochs.isMember)
           await this.#commit({ kind: 'remove', agents: [from] })
       }),
     )
@@ -319,64 +310,47 @@ export class Membership {
 
   async #seekOthers(): Promise<void> {
     await this.#act(async () => {
-      const oldest = this.#waiting.oldest
-      if (oldest === undefined || !this.#epochs.isMember) return
-      const body = this.#reunion.ask(oldest.from)
+      if (this.#waiting.size === 0 || !this.#epochs.isMember) return
+      const { senders } = this.#waiting
       const changes: Changes = new Map()
-      const { id: epoch } = this.#epochs.current
-      if (body !== undefined) this.#post([oldest.from], 'lineage', { epoch, changes }, body)
-      // The next time, another member is asked.
-      this.#waiting.shift()
-      this.#records.bytes(oldest.key, undefined, changes)
+      // A sender that is no member here may have joined on the other branch.
+      const { agents } = this.#epochs
+      const isKnown = senders.some((sender) => agents.has(sender))
+      this.#answer(isKnown ? this.#reunion.ask(senders) : this.#reunion.askAdmin(), changes)
+      this.#waiting.shift(senders[0], changes)
       await this.#save(changes)
       if (this.#waiting.size > 0) this.line.plan('stray', strayMs, () => this.#seekOthers())
     })
   }
 
-  async #meet(
-    from: AgentId,
-    body: Uint8Array,
-    changes: Changes,
-  ): Promise<Result<'done', GroupFault>> {
-    const { current } = this.#epochs
-    const at = { epoch: current.id, changes }
-    const isNew = body.length === 0 && this.#epochs.charter.isOpen
-    const found = isNew ? 'help' : this.#reunion.judge(body)
-    if (found === 'help')
-      this.#post([from], 'state', at, await this.#reunion.help(current, this.#suite))
-    const question = found === 'ask' ? this.#reunion.ask(from) : undefined
-    if (question !== undefined) this.#post([from], 'lineage', at, question)
+  async #return(from: AgentId, body: Uint8Array, changes: Changes): Promise<Taken> {
+    const returned = await this.#reunion.accept(from, body)
+    if (!returned.ok) {
+      const { fault } = returned
+      if (fault === 'group_state_unproved') this.#answer(this.#reunion.askAdmin(), changes)
+      if (fault === 'group_state_tied') this.#outrank(this.#epochs.current.id)
+      if (['group_state_unproved', 'group_state_held', 'group_state_tied'].includes(fault))
+        this.#parts.logger.log('warn', 'group-state-refused', { group: this.#id, from, fault })
+      return returned
+    }
+    const { parent, commit, dropped, repairs } = returned.value
+    this.#own.undo(dropped, changes, (epoch) => this.#history.has(epoch))
+    this.#own.owe(repairs, changes)
+    this.#post(this.#others(), 'commit', { epoch: parent, changes }, commit)
+    this.#events.tell({ kind: 'returned' })
     return ok('done')
   }
 
-  async #return(
-    from: AgentId,
-    body: Uint8Array,
-    changes: Changes,
-  ): Promise<Result<'done', GroupFault>> {
-    const info = this.#reunion.accept(from, body)
-    if (!info.ok) return info
-    if (hexEncode(info.value.groupContext.groupId) !== this.#id) return err('group_state_malformed')
-    const keys = await makeOwnKeys(this.#parts.self, this.#suite, this.#parts.clock.wallMs())
-    const joined = await joinByCommit(info.value, keys, this.#suite)
-    if (!joined.ok) return joined
-    const { state, commit } = joined.value
-    const parent = epochId({ ...state, groupContext: info.value.groupContext })
-    const facts = { by: this.#parts.self.agent, added: [], removed: [], isJoin: true }
-    const sent = encodeMlsMessage(commit)
-    this.#own.undo(await this.#epochs.restart(state, { parent, facts, commit: sent }))
-    this.#reunion.enter(this.#epochs.current, [])
-    this.#post(this.#others(), 'commit', { epoch: parent, changes }, sent)
-    this.#events.tell({ kind: 'returned' })
-    return ok('done')
+  #answer(answers: readonly Answer[], changes: Changes): void {
+    const { id: epoch } = this.#epochs.current
+    for (const { to, kind, body } of answers) this.#post([to], kind, { epoch, changes }, body)
   }
 
   async #save(changes: Changes = new Map()): Promise<void> {
     this.#own.settle(this.#epochs.forget(), changes)
     this.#postbag.sweep(changes)
     this.#records.epochs(this.#epochs.all, changes)
-    const lineage = this.#reunion.lineage.map(({ id, rank }) => [id, hexEncode(rank)])
-    if (changes.has(`${this.#id}/epochs`)) this.#records.document('lineage', lineage, changes)
+    this.#history.save(changes)
     if (changes.size === 0) return
     try {
       await this.#parts.store.write(changes)

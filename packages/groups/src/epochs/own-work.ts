@@ -1,21 +1,25 @@
 // This agent's changes and messages in epochs that another commit may still undo. If that happens,
 // both are repeated, even after the process was killed in between: records in the store that belong
-// to no known epoch still have to be repeated.
+// to no known epoch still have to be repeated. A message is only repeated for the agents that could
+// read it the first time.
 
 import { concatBytes, hexDecode, hexEncode } from '@myelin/base'
+import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
+import { agentsOf } from '../member.ts'
 import type { Changes, GroupRecords } from '../storage/group-records.ts'
 import { type Change, decodeChange, encodeChange } from './change.ts'
+import type { Epoch } from './epoch.ts'
 
-interface SentLetter {
+export interface SentLetter {
   readonly epoch: string
   readonly plaintext: Uint8Array
+  /** The members of the epoch in which it was first sent, once that was undone. */
+  readonly readers?: ReadonlySet<AgentId> | undefined
 }
-
-type EpochName = { readonly id: string }
 
 export class OwnWork {
   readonly #records: GroupRecords
-  /** By the epoch that they began. */
+  /** By the epoch that they began, in the order in which they were made. */
   readonly #changes = new Map<string, Change>()
   /** By the id of the message. */
   readonly #letters = new Map<string, SentLetter>()
@@ -23,28 +27,49 @@ export class OwnWork {
   #undone: string[] = []
   /** Epochs whose change was made again, so that the record can be deleted. */
   #redone: string[] = []
-  #unsent: string[] = []
+  readonly #unsent = new Set<string>()
+  #count = 0
 
   constructor(
     records: GroupRecords,
     loaded: ReadonlyMap<string, Uint8Array>,
-    epochs: readonly EpochName[],
+    epochs: readonly Epoch[],
   ) {
     this.#records = records
-    for (const [name, bytes] of loaded) {
-      if (name.startsWith('change/')) this.#changes.set(name.slice(7), decodeChange(bytes))
-      if (!name.startsWith('sent/')) continue
-      const epoch = hexEncode(bytes.subarray(0, 16))
-      this.#letters.set(name.slice(5), { epoch, plaintext: bytes.subarray(16) })
-    }
     const known = new Set(epochs.map(({ id }) => id))
-    this.#undone = [...this.#changes.keys()].filter((epoch) => !known.has(epoch))
-    this.#unsent = [...this.#letters].flatMap(([id, { epoch }]) => (known.has(epoch) ? [] : [id]))
+    const found = []
+    for (const [name, bytes] of loaded) {
+      const stored = name.startsWith('change/') && records.decoded(loaded, name, decodeChange)
+      if (stored) found.push({ ...stored, epoch: name.slice(7) })
+      if (!name.startsWith('sent/')) continue
+      const [id, epoch] = [name.slice(5), hexEncode(bytes.subarray(0, 16))]
+      const readers = records.decoded(loaded, `readers/${id}`, decodeReaders)
+      this.#letters.set(id, { epoch, plaintext: bytes.subarray(16), readers })
+      if (known.has(epoch)) continue
+      // If it is not known for whom it was written, it is sent to no one.
+      this.#letters.set(id, { epoch, plaintext: bytes.subarray(16), readers: readers ?? new Set() })
+      this.#unsent.add(id)
+    }
+    for (const { epoch, change, order } of found.sort((a, b) => a.order - b.order)) {
+      this.#changes.set(epoch, change)
+      this.#count = order + 1
+      if (!known.has(epoch)) this.#undone.push(epoch)
+    }
   }
 
   changed(epoch: string, change: Change, changes: Changes): void {
     this.#changes.set(epoch, change)
-    this.#records.bytes(`change/${epoch}`, encodeChange(change), changes)
+    this.#records.bytes(`change/${epoch}`, encodeChange(change, this.#count), changes)
+    this.#count += 1
+  }
+
+  /** Adds changes that have to be made after those that were undone. */
+  owe(repairs: readonly Change[], changes: Changes): void {
+    for (const change of repairs) {
+      const name = `owed-${this.#count}`
+      this.changed(name, change, changes)
+      this.#undone.push(name)
+    }
   }
 
   sent(id: string, letter: SentLetter, changes: Changes): void {
@@ -53,25 +78,37 @@ export class OwnWork {
     this.#records.bytes(`sent/${id}`, record, changes)
   }
 
-  /** Call this when epochs are not valid any more. */
-  undo(epochs: readonly EpochName[]): void {
-    const lost = new Set(epochs.map(({ id }) => id))
-    for (const id of lost) if (this.#changes.has(id)) this.#undone.push(id)
-    for (const [id, { epoch }] of this.#letters) if (lost.has(epoch)) this.#unsent.push(id)
+  /** Call this when epochs were dropped. The changes in those for which `isValid` holds stay made. */
+  undo(epochs: readonly Epoch[], changes: Changes, isValid?: (epoch: string) => boolean): void {
+    for (const { id: epoch, state } of epochs) {
+      if (this.#changes.has(epoch)) (isValid?.(epoch) ? this.#redone : this.#undone).push(epoch)
+      let readers: Set<AgentId> | undefined
+      for (const [id, letter] of this.#letters) {
+        if (letter.epoch !== epoch) continue
+        this.#unsent.add(id)
+        if (letter.readers !== undefined) continue
+        readers ??= agentsOf(state.ratchetTree)
+        this.#letters.set(id, { ...letter, readers })
+        this.#records.bytes(`readers/${id}`, concatBytes(...[...readers].map(publicKeyOf)), changes)
+      }
+    }
   }
 
   /** Call this when epochs cannot be undone any more. */
-  settle(epochs: readonly EpochName[], changes: Changes): void {
+  settle(epochs: readonly Epoch[], changes: Changes): void {
     const settled = new Set(epochs.map(({ id }) => id))
     for (const id of [...settled, ...this.#redone.splice(0)]) {
       if (!this.#changes.delete(id)) continue
       this.#records.bytes(`change/${id}`, undefined, changes)
     }
-    for (const [id, { epoch }] of this.#letters) {
-      if (!settled.has(epoch)) continue
-      this.#letters.delete(id)
-      this.#records.bytes(`sent/${id}`, undefined, changes)
-    }
+    for (const [id, { epoch }] of this.#letters) if (settled.has(epoch)) this.#drop(id, changes)
+  }
+
+  /** Call this when a membership has ended and another begins. */
+  clear(changes: Changes): void {
+    this.#undone = []
+    this.#redone = [...this.#changes.keys()]
+    for (const id of this.#letters.keys()) this.#drop(id, changes)
   }
 
   /** Returns the next change to repeat. Its record is deleted with the next write. */
@@ -79,14 +116,28 @@ export class OwnWork {
     const epoch = this.#undone.shift()
     if (epoch === undefined) return undefined
     this.#redone.push(epoch)
-    return this.#changes.get(epoch)
+    return this.#changes.get(epoch) ?? this.nextChange()
   }
 
-  /** Returns the messages to encrypt again. */
-  letters(): (readonly [id: string, plaintext: Uint8Array])[] {
-    return this.#unsent.splice(0).flatMap((id) => {
-      const letter = this.#letters.get(id)
-      return letter === undefined ? [] : [[id, letter.plaintext] as const]
-    })
+  /** Returns the next message to encrypt again. */
+  nextLetter(): readonly [id: string, letter: SentLetter] | undefined {
+    const [id] = this.#unsent
+    if (id === undefined) return undefined
+    this.#unsent.delete(id)
+    return [id, this.#letters.get(id) as SentLetter]
   }
+
+  #drop(id: string, changes: Changes): void {
+    if (this.#letters.get(id)?.readers) this.#records.bytes(`readers/${id}`, undefined, changes)
+    this.#records.bytes(`sent/${id}`, undefined, changes)
+    this.#letters.delete(id)
+    this.#unsent.delete(id)
+  }
+}
+
+function decodeReaders(bytes: Uint8Array): Set<AgentId> {
+  const count = Math.ceil(bytes.length / 32)
+  return new Set(
+    Array.from({ length: count }, (_, i) => agentIdOf(bytes.slice(32 * i, 32 * i + 32))),
+  )
 }

@@ -1,102 +1,149 @@
 // How members find together again after a long separation or a lost commit. A member that has
-// frames of an epoch that stays unknown sends its lineage to their sender. The two compare them.
-// The one on the valid branch sends the group's public state, and the other returns with its own
-// commit.
+// frames of an epoch that stays unknown sends its lineage to their sender. The answer is the
+// group's public state with the signed commits since the last common epoch. If it passes
+// (state-judgement.ts), the member returns with its own commit.
 //
-// Only members of the present epoch are accepted, so a removed agent cannot lure others to its
-// branch.
+// Only members of the present epoch are asked, and only their answers count.
 
-import { ByteReader, ByteWriter, type Clock, concatBytes, err, ok, type Result } from '@myelin/base'
+import { ByteReader, ByteWriter, concatBytes, err, ok, type Result } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import type { ClientState } from 'ts-mls/clientState.js'
 import { createGroupInfoWithExternalPubAndRatchetTree } from 'ts-mls/createCommit.js'
-import type { CiphersuiteImpl } from 'ts-mls/crypto/ciphersuite.js'
-import type { GroupInfo } from 'ts-mls/groupInfo.js'
 import { encodeMlsMessage } from 'ts-mls/message.js'
-import { lineageLengthMax, strayMs } from '../limits.ts'
-import type { Epoch } from './epochs.ts'
-import { type Ancestor, compareLineages, decodeLineage, encodeLineage } from './lineage.ts'
+import { encodeProof } from '../branches/link.ts'
+import {
+  type Crossing,
+  judgeState,
+  type OfferedState,
+  type Standpoint,
+  type StateFault,
+} from '../branches/state-judgement.ts'
+import { stepOf } from '../branches/step.ts'
+import { type JoinFault, joinByCommit } from '../joining/joining.ts'
+import { makeOwnKeys } from '../joining/own-keys.ts'
+import { answerMs, lineageBytesMax, strayMs } from '../limits.ts'
+import type { GroupIdentity } from '../member.ts'
+import { contextId, type Epoch, type EpochId } from './epoch.ts'
+import { decodeLineage, encodeLineage } from './lineage.ts'
 import { readMessage } from './mls-message.ts'
+import { publicCommitOf, type SignedCommit } from './signed-commit.ts'
 
-const lineageBytesMax = 64 * 1024
-/** How long an answer to a sent lineage is accepted, in ms. */
-const answerMs = 10 * strayMs
+/** A frame to send. */
+export interface Answer {
+  readonly to: AgentId
+  readonly kind: 'lineage' | 'state'
+  readonly body: Uint8Array
+}
+
+/** This agent is on the other branch. The others still have to get `commit`. */
+export interface Return extends Pick<Crossing, 'repairs'> {
+  readonly parent: EpochId
+  readonly commit: Uint8Array
+  readonly dropped: readonly Epoch[]
+}
 
 export class Reunion {
-  #lineage: Ancestor[]
-  readonly #clock: Clock
+  readonly #own: Standpoint
+  readonly #identity: GroupIdentity
   /** The agents that got this one's lineage, and when. */
-  readonly #asked = new Map<AgentId, number>()
+  readonly #asked = new Map<AgentId, { readonly atMs: number; isAnswered: boolean }>()
 
-  constructor(clock: Clock, lineage: readonly Ancestor[]) {
-    this.#clock = clock
-    this.#lineage = [...lineage]
+  constructor(identity: GroupIdentity, own: Omit<Standpoint, 'self'>) {
+    this.#identity = identity
+    this.#own = { ...own, self: identity.agent }
   }
 
-  get lineage(): readonly Ancestor[] {
-    return this.#lineage
+  /** Asks the member among `agents` whose turn it is, unless all were asked recently. */
+  ask(agents: readonly AgentId[]): Answer[] {
+    const { self, parts, epochs, history } = this.#own
+    const nowMs = parts.clock.wallMs()
+    for (const [agent, { atMs }] of this.#asked)
+      if (nowMs - atMs > answerMs) this.#asked.delete(agent)
+    const askedMs = (agent: AgentId): number => this.#asked.get(agent)?.atMs ?? nowMs - 2 * answerMs
+    const members = epochs.agents
+    const [to] = agents
+      .filter((agent) => agent !== self && members.has(agent))
+      .sort((a, b) => askedMs(a) - askedMs(b))
+    if (to === undefined || nowMs - askedMs(to) < strayMs) return []
+    this.#asked.set(to, { atMs: nowMs, isAnswered: false })
+    return [{ to, kind: 'lineage', body: encodeLineage(history.lineage) }]
   }
 
-  enter({ id, origin }: Epoch, dropped: readonly Epoch[]): void {
-    const lost = new Set(dropped.map((epoch) => epoch.id))
-    const kept = this.#lineage.filter((ancestor) => !lost.has(ancestor.id))
-    const next = { id, rank: origin?.rank ?? new Uint8Array(0) }
-    this.#lineage = [...kept, next].slice(-lineageLengthMax)
+  /** Asks an admin, whose word counts where a proof is missing. */
+  askAdmin(): Answer[] {
+    return this.ask(this.#own.epochs.charter.admins)
   }
 
-  /** Returns the question for `agent`; undefined if it was asked recently. */
-  ask(agent: AgentId): Uint8Array | undefined {
-    const nowMs = this.#clock.wallMs()
-    for (const [other, atMs] of this.#asked) if (nowMs - atMs > answerMs) this.#asked.delete(other)
-    if (nowMs - (this.#asked.get(agent) ?? Number.NEGATIVE_INFINITY) < strayMs) return undefined
-    this.#asked.set(agent, nowMs)
-    return encodeLineage(this.#lineage)
+  /**
+   * Answers a lineage. If both sides have commits that the other lacks, each gets the other's state
+   * and judges for itself.
+   */
+  async meet(from: AgentId, body: Uint8Array): Promise<Answer[]> {
+    const { self, epochs, history } = this.#own
+    const { isOpen, admins } = epochs.charter
+    const theirs = decodeLineage(body)
+    if (!theirs.ok) return []
+    if (theirs.value.length === 0) return isOpen ? [await this.help(from)] : []
+    const common = theirs.value.findLast(({ id }) => history.has(id))?.id
+    if (common === undefined) {
+      if (admins.includes(self)) return [await this.help(from), ...this.ask([from])]
+      return epochs.agents.has(from) ? [...this.ask([from]), ...this.askAdmin()] : []
+    }
+    const help = common === epochs.current.id ? [] : [await this.help(from, common)]
+    return common === theirs.value.at(-1)?.id ? help : [...help, ...this.ask([from])]
   }
 
-  /** Decides from a member's lineage whether to help it, or to ask it for help. */
-  judge(bytes: Uint8Array): 'help' | 'ask' | 'nothing' {
-    const theirs = decodeLineage(bytes)
-    if (!theirs.ok) return 'nothing'
-    const found = compareLineages(this.#lineage, theirs.value)
-    return found === 'ours' ? 'help' : found === 'theirs' ? 'ask' : 'nothing'
-  }
-
-  async help(epoch: Epoch, suite: CiphersuiteImpl): Promise<Uint8Array> {
-    return concatBytes(
-      new ByteWriter().bytes32(encodeLineage(this.#lineage)).finish(),
-      await encodePublicState(epoch, suite),
+  /**
+   * Returns the lineage and a GroupInfo with which an agent can join by its own commit (RFC 9420
+   * §12.4.3.2). It holds the commits after the epoch `since`.
+   */
+  async help(to: AgentId, since?: EpochId): Promise<Answer> {
+    const { parts, epochs, history } = this.#own
+    const steps = since === undefined ? [] : (history.stepsAfter(since) ?? [])
+    const groupInfo = await createGroupInfoWithExternalPubAndRatchetTree(
+      epochs.current.state,
+      encodeProof(steps.map(({ link }) => link)),
+      parts.suite,
     )
+    const body = concatBytes(
+      new ByteWriter().bytes32(encodeLineage(history.lineage)).finish(),
+      encodeMlsMessage({ version: 'mls10', wireformat: 'mls_group_info', groupInfo }),
+    )
+    return { to, kind: 'state', body }
   }
 
-  /** Takes the state of the valid branch from a member that was asked for it. */
-  accept(from: AgentId, body: Uint8Array): Result<GroupInfo, StateFault> {
-    if (!this.#asked.delete(from)) return err('group_state_unasked')
-    const state = decodeState(body)
-    if (state === undefined) return err('group_state_malformed')
-    if (compareLineages(this.#lineage, state.lineage) !== 'theirs') return err('group_state_lesser')
-    this.#lineage = [...state.lineage]
-    return ok(state.info)
+  /** Takes the state of a member that was asked for it. After a fault, nothing has changed. */
+  async accept(from: AgentId, body: Uint8Array): Promise<Result<Return, StateFault | JoinFault>> {
+    const { self, parts, epochs, history } = this.#own
+    const asked = this.#asked.get(from)
+    if (asked === undefined || asked.isAnswered) return err('group_state_unasked')
+    asked.isAnswered = true
+    const offered = decodeState(body)
+    if (offered === undefined) return err('group_state_malformed')
+    const crossing = await judgeState(this.#own, from, offered)
+    if (!crossing.ok) return crossing
+    const keys = await makeOwnKeys(this.#identity, parts.suite, parts.clock.wallMs())
+    const joined = await joinByCommit(offered.info, keys, parts.suite)
+    if (!joined.ok) return joined
+    const { target, fork, passages, repairs } = crossing.value
+    const state: ClientState = joined.value.state
+    const parent = contextId(target.groupContext)
+    const facts = { by: self, added: [], removed: [], isJoin: true }
+    const commit = encodeMlsMessage(joined.value.commit)
+    const dropped = epochs.restart(state, { parent, facts, commit })
+    const { id, origin } = epochs.current
+    const link = { ...offered.info, commit: publicCommitOf(joined.value.commit) as SignedCommit }
+    const step = stepOf(link, target.ratchetTree, state.ratchetTree)
+    history.enter(fork, [...passages, { id, rank: origin?.rank as Uint8Array, step }])
+    return ok({ parent, commit, dropped, repairs })
   }
 }
-
-export type StateFault = 'group_state_unasked' | 'group_state_malformed' | 'group_state_lesser'
 
 /** Decodes the body of a `state` frame. */
-export function decodeState(
-  body: Uint8Array,
-): { readonly lineage: readonly Ancestor[]; readonly info: GroupInfo } | undefined {
+export function decodeState(body: Uint8Array): OfferedState | undefined {
   const reader = new ByteReader(body)
   const lineage = decodeLineage(reader.bytes32(lineageBytesMax))
-  const info = decodePublicState(reader.rest())
-  return lineage.ok && info !== undefined ? { lineage: lineage.value, info } : undefined
-}
-
-/** Returns a GroupInfo with which an agent can join by its own commit (RFC 9420 §12.4.3.2). */
-export async function encodePublicState(epoch: Epoch, suite: CiphersuiteImpl): Promise<Uint8Array> {
-  const groupInfo = await createGroupInfoWithExternalPubAndRatchetTree(epoch.state, [], suite)
-  return encodeMlsMessage({ version: 'mls10', wireformat: 'mls_group_info', groupInfo })
-}
-
-export function decodePublicState(bytes: Uint8Array): GroupInfo | undefined {
-  const message = readMessage(bytes)
-  return message?.wireformat === 'mls_group_info' ? message.groupInfo : undefined
+  const message = readMessage(reader.rest())
+  if (!lineage.ok || message?.wireformat !== 'mls_group_info') return undefined
+  return { lineage: lineage.value, info: message.groupInfo }
 }

@@ -1,77 +1,97 @@
 // Frames of epochs that are not known yet, because their commit comes from another sender and is
-// still on its way. Their number and bytes are limited, and the oldest are dropped first.
+// still on its way, and commits that are held. Their number and bytes are limited. The sender that
+// takes the most room loses its oldest frame first, so that it cannot push out those of others.
 
 import { concatBytes } from '@myelin/base'
 import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
 import { waitingBytesMax, waitingFramesMax } from '../limits.ts'
-import { decodeFrame, type GroupFrame } from '../messages/frame.ts'
+import { decodeFrame, encodeFrame, type GroupFrame } from '../messages/frame.ts'
+import type { Changes, GroupRecords } from '../storage/group-records.ts'
 
 export interface WaitingFrame {
-  /** The key of its record in the store. */
+  /** The name of its record in the store. */
   readonly key: string
   readonly from: AgentId
   readonly frame: GroupFrame
-  readonly sinceMs: number
+  /** For a commit that is held: the epochs of its branch. It is due when one gets another commit. */
+  heldFor?: ReadonlySet<string> | undefined
 }
 
 export class WaitingFrames {
+  readonly #records: GroupRecords
   #frames: WaitingFrame[] = []
-  #bytes = 0
+  #count = 0
+
+  /** Begins with the frames that were waiting when the agent was last stopped. */
+  constructor(records: GroupRecords, loaded: ReadonlyMap<string, Uint8Array>) {
+    this.#records = records
+    for (const key of [...loaded.keys()].filter((name) => name.startsWith('waiting/')).sort()) {
+      this.#count = Math.max(this.#count, Number.parseInt(key.slice(8), 10) + 1 || 0)
+      const found = records.decoded(loaded, key, (bytes) => {
+        const frame = decodeFrame(bytes.subarray(32))
+        return frame.ok
+          ? { key, from: agentIdOf(bytes.slice(0, 32)), frame: frame.value }
+          : undefined
+      })
+      if (found !== undefined) this.#frames.push(found)
+    }
+  }
 
   get size(): number {
     return this.#frames.length
   }
 
-  get oldest(): WaitingFrame | undefined {
-    return this.#frames[0]
+  /** The senders, beginning with that of the oldest frame. */
+  get senders(): AgentId[] {
+    return [...new Set(this.#frames.map(({ from }) => from))]
   }
 
-  /** Returns the frames that were dropped to make room. */
-  add(waiting: WaitingFrame): WaitingFrame[] {
-    this.#frames.push(waiting)
-    this.#bytes += waiting.frame.body.length
-    const gone: WaitingFrame[] = []
-    while (this.#frames.length > waitingFramesMax || this.#bytes > waitingBytesMax)
-      gone.push(this.shift() as WaitingFrame)
+  add(waiting: Omit<WaitingFrame, 'key'>, changes: Changes): void {
+    const { from, frame } = waiting
+    const key = `waiting/${String(this.#count).padStart(12, '0')}`
+    this.#count += 1
+    this.#records.bytes(key, concatBytes(publicKeyOf(from), encodeFrame(frame)), changes)
+    if (frame.kind === 'commit' && waiting.heldFor === undefined)
+      for (const other of this.#frames)
+        if (other.heldFor?.has(frame.epoch)) other.heldFor = undefined
+    this.#frames.push({ ...waiting, key })
+    this.#trim(() => 1, waitingFramesMax, changes)
+    this.#trim(({ body }) => body.length, waitingBytesMax, changes)
+  }
+
+  /** Drops the oldest frame of a sender. */
+  shift(sender: AgentId | undefined, changes: Changes): void {
+    const oldest = this.#frames.find(({ from }) => from === sender)
+    this.#remove((waiting) => waiting === oldest, changes)
+  }
+
+  /** Removes and returns the frames that are due in the epoch, in the order in which they have arrived. */
+  take(epoch: string, changes: Changes): WaitingFrame[] {
+    return this.#remove(
+      ({ frame, heldFor }) => frame.epoch === epoch && heldFor === undefined,
+      changes,
+    )
+  }
+
+  commitsOn(epoch: string): Uint8Array[] {
+    return this.#frames.flatMap(({ frame }) =>
+      frame.kind === 'commit' && frame.epoch === epoch ? [frame.body] : [],
+    )
+  }
+
+  #remove(isGone: (waiting: WaitingFrame) => boolean, changes: Changes): WaitingFrame[] {
+    const gone = this.#frames.filter(isGone)
+    if (gone.length > 0) this.#frames = this.#frames.filter((waiting) => !isGone(waiting))
+    for (const { key } of gone) this.#records.bytes(key, undefined, changes)
     return gone
   }
 
-  shift(): WaitingFrame | undefined {
-    const first = this.#frames.shift()
-    this.#bytes -= first?.frame.body.length ?? 0
-    return first
+  #trim(sizeOf: (frame: GroupFrame) => number, max: number, changes: Changes): void {
+    while (this.#frames.reduce((sum, { frame }) => sum + sizeOf(frame), 0) > max) {
+      const shares = new Map<AgentId, number>()
+      for (const { from, frame } of this.#frames)
+        shares.set(from, (shares.get(from) ?? 0) + sizeOf(frame))
+      this.shift([...shares].sort((a, b) => b[1] - a[1])[0]?.[0], changes)
+    }
   }
-
-  /** Removes and returns the frames of the epoch, in the order in which they have arrived. */
-  take(epoch: string): WaitingFrame[] {
-    const due = this.#frames.filter(({ frame }) => frame.epoch === epoch)
-    if (due.length === 0) return due
-    this.#frames = this.#frames.filter(({ frame }) => frame.epoch !== epoch)
-    for (const { frame } of due) this.#bytes -= frame.body.length
-    return due
-  }
-}
-
-/** Encodes a frame for the store. */
-export function encodeWaiting(from: AgentId, frame: Uint8Array): Uint8Array {
-  return concatBytes(publicKeyOf(from), frame)
-}
-
-export function waitingKey(number: number): string {
-  return `waiting/${String(number).padStart(12, '0')}`
-}
-
-/** Reads the frames that were waiting when the agent was last stopped, in order. */
-export function loadWaiting(
-  records: ReadonlyMap<string, Uint8Array>,
-  sinceMs: number,
-): WaitingFrame[] {
-  const found: WaitingFrame[] = []
-  for (const [key, bytes] of records) {
-    if (!key.startsWith('waiting/')) continue
-    const frame = decodeFrame(bytes.subarray(32))
-    if (frame.ok)
-      found.push({ key, from: agentIdOf(bytes.slice(0, 32)), frame: frame.value, sinceMs })
-  }
-  return found.sort((a, b) => (a.key < b.key ? -1 : 1))
 }

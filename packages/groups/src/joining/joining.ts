@@ -50,12 +50,18 @@ export type JoinFault =
   | 'group_info_external'
   | TreeFault
 
+export interface Welcomed {
+  readonly state: ClientState
+  /** Those of the GroupInfo. */
+  readonly extensions: GroupInfo['extensions']
+}
+
 /** Returns the state of a member that was added. */
 export async function joinByWelcome(
   welcome: Welcome,
   keys: OwnKeys,
   suite: CiphersuiteImpl,
-): Promise<Result<ClientState, JoinFault>> {
+): Promise<Result<Welcomed, JoinFault>> {
   return (await attempt(enterByWelcome(welcome, keys, suite))) ?? err('group_welcome_secrets')
 }
 
@@ -63,7 +69,7 @@ async function enterByWelcome(
   welcome: Welcome,
   { keyPackage, secrets }: OwnKeys,
   suite: CiphersuiteImpl,
-): Promise<Result<ClientState, JoinFault>> {
+): Promise<Result<Welcomed, JoinFault>> {
   const reference = await makeKeyPackageRef(keyPackage, suite.hash)
   const initKey = await suite.hpke.importPrivateKey(secrets.initPrivateKey)
   const opened = await attempt(decryptGroupSecrets(initKey, reference, welcome, suite.hpke))
@@ -100,7 +106,7 @@ async function enterByWelcome(
     suite.kdf,
   )
   for (const secret of [encryptionSecret, joinerSecret]) wipe(secret)
-  return ok({
+  const state: ClientState = {
     groupContext: info.groupContext,
     ratchetTree: tree.value,
     privatePath,
@@ -112,7 +118,8 @@ async function enterByWelcome(
     historicalReceiverData: new Map(),
     groupActiveState: { kind: 'active' },
     clientConfig,
-  })
+  }
+  return ok({ state, extensions: info.extensions })
 }
 
 /**

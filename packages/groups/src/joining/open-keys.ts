@@ -16,6 +16,8 @@ export interface OpenKeys {
   /** The agent that may use them. */
   readonly inviter: AgentId
   readonly joinedMs?: number | undefined
+  /** The epochs that this agent has entered with them. */
+  readonly welcomes?: readonly string[] | undefined
   /** When they were created. The default is the time of `set`. */
   readonly madeMs?: number | undefined
 }
@@ -25,6 +27,7 @@ export interface KeysRecord {
   readonly suite: number
   readonly inviter: AgentId
   readonly joinedMs?: number | undefined
+  readonly welcomes?: readonly string[] | undefined
   /** Missing in records of older versions. The time of reading is used for those. */
   readonly madeMs?: number | undefined
   readonly keyPackage: string
@@ -42,7 +45,7 @@ export class OpenKeysBook {
     suiteOf: (number: number) => CiphersuiteImpl,
   ) {
     this.#clock = clock
-    for (const { group, suite, inviter, joinedMs, madeMs, ...encoded } of records) {
+    for (const { group, suite, inviter, joinedMs, madeMs, welcomes, ...encoded } of records) {
       const message = readMessage(bytesOf(encoded.keyPackage))
       if (message?.wireformat !== 'mls_key_package') continue
       const secrets = {
@@ -51,7 +54,7 @@ export class OpenKeysBook {
         signaturePrivateKey: emptyBytes,
       }
       const keys = { keyPackage: message.keyPackage, secrets }
-      this.set(group, { keys, suite: suiteOf(suite), inviter, joinedMs, madeMs })
+      this.set(group, { keys, suite: suiteOf(suite), inviter, joinedMs, madeMs, welcomes })
     }
   }
 
@@ -65,33 +68,48 @@ export class OpenKeysBook {
     this.#open.set(group, { ...open, madeMs })
   }
 
-  /** Call this when the agent has joined. From then on the keys expire. */
-  joined(group: string): void {
-    const open = this.#open.get(group)
-    if (open !== undefined) this.#open.set(group, { ...open, joinedMs: this.#clock.wallMs() })
+  delete(group: string): void {
+    this.#open.delete(group)
   }
 
-  /** The records without expired ones. */
+  /** The number of groups to which an agent may still add this one. */
+  countOf(agent: AgentId): number {
+    const isOpen = (open: OpenKeys): boolean => open.joinedMs === undefined && this.#isCurrent(open)
+    return [...this.#open.values()].filter((open) => open.inviter === agent && isOpen(open)).length
+  }
+
+  /** Call this when the agent has entered an epoch by a Welcome. From the first one on, the keys expire. */
+  joined(group: string, epoch: string): void {
+    const open = this.#open.get(group)
+    if (open === undefined) return
+    const { joinedMs = this.#clock.wallMs(), welcomes = [] } = open
+    this.#open.set(group, { ...open, joinedMs, welcomes: [...welcomes, epoch] })
+  }
+
+  /** Deletes expired keys, and returns their groups. */
+  sweep(): string[] {
+    const expired = [...this.#open.keys()].filter((group) => this.get(group) === undefined)
+    for (const group of expired) this.#open.delete(group)
+    return expired
+  }
+
   get records(): KeysRecord[] {
-    const nowMs = this.#clock.wallMs()
-    for (const [group, open] of this.#open) {
-      const { joinedMs = nowMs } = open
-      if (nowMs - joinedMs > epochKeptMs || !this.#isCurrent(open)) this.#open.delete(group)
-    }
-    return [...this.#open].map(([group, { keys, suite, inviter, joinedMs, madeMs }]) => ({
+    return [...this.#open].map(([group, { keys, suite, inviter, joinedMs, madeMs, welcomes }]) => ({
       group,
       suite: ciphersuites[suite.name],
       inviter,
       joinedMs,
       madeMs,
+      welcomes,
       keyPackage: hexEncode(encodeKeyPackage(keys.keyPackage)),
       init: hexEncode(keys.secrets.initPrivateKey),
       leaf: hexEncode(keys.secrets.hpkePrivateKey),
     }))
   }
 
-  #isCurrent({ madeMs = 0 }: OpenKeys): boolean {
-    return this.#clock.wallMs() - madeMs <= ownKeysLifetimeMs
+  #isCurrent({ madeMs = 0, joinedMs }: OpenKeys): boolean {
+    const nowMs = this.#clock.wallMs()
+    return nowMs - madeMs <= ownKeysLifetimeMs && nowMs - (joinedMs ?? nowMs) <= epochKeptMs
   }
 }
 

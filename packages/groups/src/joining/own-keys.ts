@@ -7,11 +7,12 @@ import type { CiphersuiteImpl } from 'ts-mls/crypto/ciphersuite.js'
 import { generateKeyPackageWithKey, type KeyPackage } from 'ts-mls/keyPackage.js'
 import { charterExtension } from '../epochs/charter.ts'
 import { credentialOf, type GroupIdentity } from '../member.ts'
+import { personalLetters } from '../messages/personal-letter.ts'
 import type { OwnKeys } from './joining.ts'
 
 const capabilities: Omit<Capabilities, 'ciphersuites'> = {
   versions: ['mls10'],
-  extensions: [charterExtension],
+  extensions: [charterExtension, personalLetters],
   proposals: [],
   credentials: ['basic', 'x509'],
 }

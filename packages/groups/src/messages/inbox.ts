@@ -32,14 +32,15 @@ export class Inbox {
 
   constructor(records: GroupRecords, loaded: ReadonlyMap<string, Uint8Array>) {
     this.#records = records
-    for (const [name, bytes] of [...loaded].sort(([a], [b]) => (a < b ? -1 : 1))) {
+    for (const name of [...loaded.keys()].sort()) {
       if (name.startsWith('seen/')) this.#seen.add(name.slice(5))
       if (!name.startsWith('inbox/')) continue
-      const letter = decodeLetter(bytes.subarray(32))
-      if (!letter.ok) continue
-      const from = agentIdOf(bytes.slice(0, 32))
-      this.#unread.push({ key: name, message: { ...letter.value, from } })
-      this.#sequence = Number.parseInt(name.slice(6), 10) + 1
+      this.#sequence = Math.max(this.#sequence, Number.parseInt(name.slice(6), 10) + 1 || 0)
+      const message = records.decoded(loaded, name, (bytes) => {
+        const letter = decodeLetter(bytes.subarray(32))
+        return letter.ok ? { ...letter.value, from: agentIdOf(bytes.slice(0, 32)) } : undefined
+      })
+      if (message !== undefined) this.#unread.push({ key: name, message })
     }
   }
 
@@ -48,8 +49,10 @@ export class Inbox {
   }
 
   /** Returns false if the message was received before. */
-  isNew(id: string, changes: Changes): boolean {
-    if (this.#seen.has(id)) return false
+  isNew({ from, id: claimed }: GroupMessage, changes: Changes): boolean {
+    // Otherwise a member could use up the id of another's message. Earlier versions stored it alone.
+    const id = `${claimed}-${from}`
+    if (this.#seen.has(id) || this.#seen.has(claimed)) return false
     this.#seen.add(id)
     this.#records.bytes(`seen/${id}`, new Uint8Array(0), changes)
     if (this.#seen.size > seenMessagesMax) {

@@ -13,7 +13,7 @@ import {
   utf8Decode,
   utf8Encode,
 } from '@myelin/base'
-import { messageTypeBytesMax } from '../limits.ts'
+import { messageBytesMax, messageTypeBytesMax, timeMsMax } from '../limits.ts'
 
 export interface Letter {
   /**
@@ -41,6 +41,11 @@ export function decodeLetter(bytes: Uint8Array): Result<Letter, 'group_letter_ma
   const sentMs = reader.u53()
   const type = utf8Decode(reader.bytes16(messageTypeBytesMax))
   const payload = reader.rest().slice()
-  const isSound = reader.isValid && number === version && type !== undefined
+  const isSound =
+    reader.isValid &&
+    number === version &&
+    !!type &&
+    sentMs <= timeMsMax &&
+    payload.length <= messageBytesMax
   return isSound ? ok({ id, sentMs, type, payload }) : err('group_letter_malformed')
 }

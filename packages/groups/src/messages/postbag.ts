@@ -4,7 +4,7 @@
 
 import { ByteReader, ByteWriter, describeError, type Logger } from '@myelin/base'
 import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
-import { frameBytesMax } from '../limits.ts'
+import { frameBytesMax, membersMax } from '../limits.ts'
 import type { GroupPost } from '../ports.ts'
 import type { Changes, GroupRecords } from '../storage/group-records.ts'
 
@@ -31,12 +31,17 @@ export class Postbag {
     this.#records = records
     this.#post = parts.post
     this.#logger = parts.logger
-    for (const [key, bytes] of [...loaded].sort(([a], [b]) => (a < b ? -1 : 1))) {
-      if (!key.startsWith('outgoing/')) continue
-      const reader = new ByteReader(bytes)
-      const to = Array.from({ length: reader.u32() }, () => agentIdOf(reader.take(32).slice()))
-      this.#waiting.push({ key, to, frame: reader.bytes32(frameBytesMax) })
-      this.#number = Number.parseInt(key.slice(9), 10) + 1
+    for (const key of [...loaded.keys()].filter((name) => name.startsWith('outgoing/')).sort()) {
+      this.#number = Math.max(this.#number, Number.parseInt(key.slice(9), 10) + 1 || 0)
+      const box = records.decoded(loaded, key, (bytes) => {
+        const reader = new ByteReader(bytes)
+        const count = reader.u32()
+        if (count > membersMax) return undefined
+        const to = Array.from({ length: count }, () => agentIdOf(reader.take(32).slice()))
+        const frame = reader.bytes32(frameBytesMax)
+        return reader.isComplete ? { key, to, frame } : undefined
+      })
+      if (box !== undefined) this.#waiting.push(box)
     }
   }
 

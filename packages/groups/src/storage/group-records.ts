@@ -4,7 +4,7 @@
 //
 // The library's states are immutable values, so an object that is the same has not changed.
 
-import { hexDecode, hexEncode, utf8Decode, utf8Encode } from '@myelin/base'
+import { hexDecode, hexEncode, type Logger, utf8Decode, utf8Encode } from '@myelin/base'
 import {
   type ClientState,
   decodeGroupStateWithoutTree,
@@ -18,13 +18,17 @@ import {
   type SecretTreeNode,
   secretTreeEncoder,
 } from 'ts-mls/secretTree.js'
+import { charterOf } from '../epochs/charter.ts'
 import { clientConfig } from '../epochs/client-config.ts'
 import type { CommitFacts } from '../epochs/commit-rules.ts'
-import type { Epoch } from '../epochs/epochs.ts'
+import type { Epoch } from '../epochs/epoch.ts'
 import { GroupError } from '../errors.ts'
 import type { GroupStore } from '../ports.ts'
 
 const leavesPerBlock = 16
+
+/** Damaged records are kept under their key with this before it. */
+export const asidePrefix = 'aside/'
 
 export type Changes = Map<string, Uint8Array | undefined>
 
@@ -39,12 +43,41 @@ export class GroupRecords {
   /** What the store contains for each epoch. */
   readonly #written = new Map<string, ClientState>()
 
-  constructor(group: string) {
+  readonly #logger: Logger
+  /** Moves damaged records aside with the next write. */
+  readonly #damaged: Changes = new Map()
+
+  constructor(group: string, logger: Logger) {
     this.#prefix = `${group}/`
+    this.#logger = logger
+  }
+
+  /** Reads a record without which the group can go on. If `decode` fails, it is set aside. */
+  decoded<Value>(
+    loaded: ReadonlyMap<string, Uint8Array>,
+    name: string,
+    decode: (bytes: Uint8Array) => Value | undefined,
+  ): Value | undefined {
+    const bytes = loaded.get(name)
+    if (bytes === undefined) return undefined
+    try {
+      const value = decode(bytes)
+      if (value !== undefined) return value
+    } catch {
+      // The error may quote the record, so it is not logged.
+    }
+    const record = `${this.#prefix}${name}`
+    this.#logger.log('warn', 'group-record-set-aside', { record })
+    this.#damaged.set(`${asidePrefix}${record}`, bytes)
+    // The record of the ballots holds sound ones, too, and is replaced at their next change.
+    if (name !== 'ballots') this.#damaged.set(record, undefined)
+    return undefined
   }
 
   /** Adds what has changed in the epochs since the last call. */
   epochs(epochs: readonly Epoch[], changes: Changes): void {
+    for (const [key, value] of this.#damaged) if (!changes.has(key)) changes.set(key, value)
+    this.#damaged.clear()
     const kept = new Set(epochs.map(({ id }) => id))
     let isListed = true
     for (const [id, state] of this.#written) {
@@ -83,19 +116,32 @@ export class GroupRecords {
   /** Deletes everything of the group. */
   async remove(store: GroupStore): Promise<void> {
     const records = await store.read(this.#prefix)
-    await store.write(new Map(records.map(([key]) => [key, undefined])))
+    const aside = await store.read(`${asidePrefix}${this.#prefix}`)
+    await store.write(new Map([...records, ...aside].map(([key]) => [key, undefined])))
   }
 
-  async load(store: GroupStore): Promise<LoadedGroup> {
-    const records = new Map(
-      (await store.read(this.#prefix)).map(([key, value]) => [
-        key.slice(this.#prefix.length),
-        value,
-      ]),
-    )
+  /** Returns all records of the group, by name. */
+  async read(store: GroupStore): Promise<Map<string, Uint8Array>> {
+    const found = await store.read(this.#prefix)
+    return new Map(found.map(([key, value]) => [key.slice(this.#prefix.length), value]))
+  }
+
+  /** Moves all records of a group that cannot be opened out of the way of a new membership. */
+  async setAside(store: GroupStore, records: ReadonlyMap<string, Uint8Array>): Promise<void> {
+    const changes: Changes = new Map()
+    for (const [name, bytes] of records)
+      changes
+        .set(`${asidePrefix}${this.#prefix}${name}`, bytes)
+        .set(`${this.#prefix}${name}`, undefined)
+    await store.write(changes)
+  }
+
+  /** Throws if a record of an epoch is missing or damaged. */
+  loadEpochs(records: ReadonlyMap<string, Uint8Array>): Epoch[] {
     const list = documentOf<EpochRecord[]>(records, 'epochs') ?? []
-    const epochs = list.map((record): Epoch => {
+    return list.map((record): Epoch => {
       const state = stateOf(records, record.id)
+      charterOf(state)
       this.#written.set(record.id, state)
       const { rank, hash, facts } = record.origin ?? {}
       return {
@@ -108,18 +154,11 @@ export class GroupRecords {
             : undefined,
       }
     })
-    return { epochs, records }
   }
 
   #key(epoch: string, name: string): string {
     return `${this.#prefix}epoch/${epoch}/${name}`
   }
-}
-
-export interface LoadedGroup {
-  readonly epochs: readonly Epoch[]
-  /** All records of the group, by name. */
-  readonly records: ReadonlyMap<string, Uint8Array>
 }
 
 export function documentOf<Value>(

@@ -1,19 +1,20 @@
 // The groups of an agent in memory and in the store: it creates, opens and removes them.
 
-import { err, hexDecode, ok, type Result } from '@myelin/base'
+import { ok, type Result } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { ClientState } from 'ts-mls/clientState.js'
-import type { CiphersuiteImpl } from 'ts-mls/crypto/ciphersuite.js'
+import { type CiphersuiteImpl, ciphersuites } from 'ts-mls/crypto/ciphersuite.js'
 import { deterministicOrder } from '../epochs/commit-order.ts'
+import type { Epoch } from '../epochs/epoch.ts'
 import { type EpochParts, Epochs } from '../epochs/epochs.ts'
-import { encodeWaiting, waitingKey } from '../epochs/waiting-frames.ts'
+import { WaitingFrames } from '../epochs/waiting-frames.ts'
 import { GroupError } from '../errors.ts'
 import { Group, type GroupState } from '../group.ts'
-import { groupsMax, waitingFramesMax } from '../limits.ts'
-import { encodeFrame, type GroupFrame } from '../messages/frame.ts'
+import { groupsMax } from '../limits.ts'
+import type { GroupFrame } from '../messages/frame.ts'
 import type { GroupParts } from '../ports.ts'
 import { cipherSuite } from '../suite/cipher-suite.ts'
-import { documentOf, GroupRecords } from './group-records.ts'
+import { type Changes, GroupRecords } from './group-records.ts'
 
 /** X-Wing, so that quantum computers cannot decrypt recorded messages later. */
 export const defaultSuite = 83
@@ -26,7 +27,8 @@ export class GroupShelf {
   /** Called with each group before it is used. */
   readonly #prepare: (group: Group) => void
   readonly #groups = new Map<string, Group>()
-  #waited = 0
+  /** Frames of groups that this agent is about to join. */
+  readonly #early = new Map<string, WaitingFrames>()
 
   constructor(
     parts: GroupParts,
@@ -47,38 +49,42 @@ export class GroupShelf {
 
   /** Adds a new group, with the frames that have arrived for it before. */
   async begin(id: string, suite: CiphersuiteImpl, state: ClientState): Promise<Group> {
-    const epochs = await Epochs.begin(this.#epochParts(suite), state)
-    const records = new GroupRecords(id)
-    const early = await this.#parts.store.read(`${id}/`)
-    const loaded = new Map(early.map(([key, value]) => [key.slice(id.length + 1), value]))
-    const invite = this.#invite
+    const epochs = Epochs.begin(this.#epochParts(suite), state)
+    const records = new GroupRecords(id, this.#parts.logger)
+    const loaded = await records.read(this.#parts.store)
     const group = new Group(this.#parts, {
       id,
       suite,
       epochs,
       records,
       loaded,
-      lineage: [],
-      invite,
+      invite: this.#invite,
     })
     this.#prepare(group)
     await group.keep()
     this.#groups.set(id, group)
+    this.#early.delete(id)
     return group
   }
 
-  async load(id: string, number: number): Promise<void> {
-    const suite = this.suite(number)
-    const records = new GroupRecords(id)
-    const { epochs, records: loaded } = await records.load(this.#parts.store)
+  /** Opens a stored group. One whose keys are damaged is set aside, so that the others open. */
+  async load(id: string): Promise<void> {
+    const { store, logger } = this.#parts
+    const records = new GroupRecords(id, logger)
+    const loaded = await records.read(store)
     // Creating this group was interrupted.
-    if (epochs.length === 0) return
-    const known = documentOf<[string, string][]>(loaded, 'lineage') ?? []
-    const lineage = known.map(([name, rank]) => ({ id: name, rank: hexDecode(rank) as Uint8Array }))
-    const kept = new Epochs(this.#epochParts(suite), epochs)
-    const invite = this.#invite
-    const state = { id, suite, epochs: kept, records, loaded, lineage, invite }
-    const group = new Group(this.#parts, state)
+    if (![...loaded.keys()].some((name) => name.startsWith('epoch'))) return
+    let group: Group
+    try {
+      const known = records.loadEpochs(loaded)
+      const suite = this.suite(ciphersuites[(known[0] as Epoch).state.groupContext.cipherSuite])
+      const epochs = new Epochs(this.#epochParts(suite), known)
+      group = new Group(this.#parts, { id, suite, epochs, records, loaded, invite: this.#invite })
+    } catch {
+      const advice = 'its records are damaged; ask a member to invite this agent again'
+      logger.log('error', 'group-set-aside', { group: id, advice })
+      return await records.setAside(store, loaded)
+    }
     this.#prepare(group)
     this.#groups.set(id, group)
     await group.keep()
@@ -88,16 +94,33 @@ export class GroupShelf {
   async remove(group: Group): Promise<void> {
     await group.close()
     this.#groups.delete(group.id)
-    await new GroupRecords(group.id).remove(this.#parts.store)
+    await new GroupRecords(group.id, this.#parts.logger).remove(this.#parts.store)
   }
 
   /** Keeps a frame for a group that this agent is about to join. */
-  async keepEarly(from: AgentId, frame: GroupFrame): Promise<Result<'waiting', 'group_unknown'>> {
-    if (this.#waited >= waitingFramesMax) return err('group_unknown')
-    const key = `${frame.group}/${waitingKey(this.#waited)}`
-    this.#waited += 1
-    await this.#parts.store.write(new Map([[key, encodeWaiting(from, encodeFrame(frame))]]))
+  async keepEarly(from: AgentId, frame: GroupFrame): Promise<Result<'waiting', never>> {
+    const changes: Changes = new Map()
+    const waiting = await this.#earlyOf(frame.group)
+    waiting.add({ from, frame }, changes)
+    await this.#parts.store.write(changes)
     return ok('waiting')
+  }
+
+  /** Deletes the frames of a group that this agent will not join after all. */
+  async dropEarly(id: string): Promise<void> {
+    if (this.#groups.has(id)) return
+    this.#early.delete(id)
+    const frames = await this.#parts.store.read(`${id}/waiting/`)
+    if (frames.length > 0)
+      await this.#parts.store.write(new Map(frames.map(([key]) => [key, undefined])))
+  }
+
+  async #earlyOf(id: string): Promise<WaitingFrames> {
+    const records = new GroupRecords(id, this.#parts.logger)
+    const waiting =
+      this.#early.get(id) ?? new WaitingFrames(records, await records.read(this.#parts.store))
+    this.#early.set(id, waiting)
+    return waiting
   }
 
   suite(number: number): CiphersuiteImpl {

@@ -1,37 +1,58 @@
 // Encrypts the records of groups before they are written to a disk. Each is bound to its key, so
 // that none can replace another.
 
-import { concatBytes, type Random, utf8Encode } from '@myelin/base'
+import { concatBytes, type Logger, type Random, utf8Encode } from '@myelin/base'
 import { xchacha20Poly1305 } from '@myelin/crypto'
 import { GroupError } from '../errors.ts'
 import type { GroupStore } from '../ports.ts'
+import { asidePrefix } from './group-records.ts'
 
 const nonceBytes = 24
 
 /**
  * `key` has 32 bytes and still belongs to the caller. Reading throws `GROUP_STATE` for a record
- * that was changed.
+ * that was changed. With a `logger`, such a record is set aside and named there instead, unless no
+ * record at all can be decrypted, which means that the key is wrong.
  */
-export function sealedGroupStore(store: GroupStore, key: Uint8Array, random: Random): GroupStore {
+export function sealedGroupStore(
+  store: GroupStore,
+  key: Uint8Array,
+  random: Random,
+  logger?: Logger,
+): GroupStore {
+  const open = (name: string, sealed: Uint8Array): Uint8Array | undefined => {
+    if (sealed.length < nonceBytes) return undefined
+    const [nonce, body] = [sealed.subarray(0, nonceBytes), sealed.subarray(nonceBytes)]
+    return xchacha20Poly1305.open(key, nonce, body, utf8Encode(name))
+  }
+  const setAside = async (name: string, sealed: Uint8Array): Promise<void> => {
+    if (logger === undefined || !(await store.read('')).some((record) => open(...record))) {
+      const message = `the group record ${name} was changed or is damaged; restore the home from a backup`
+      throw new GroupError('GROUP_STATE', message)
+    }
+    logger.log('warn', 'group-record-set-aside', { record: name })
+    await store.write(
+      new Map([
+        [`${asidePrefix}${name}`, sealed],
+        [name, undefined],
+      ]),
+    )
+  }
   return {
     get failure() {
       return store.failure
     },
     ...(store.watchRecovery && { watchRecovery: store.watchRecovery.bind(store) }),
-    read: async (prefix) =>
-      (await store.read(prefix)).map(([name, sealed]) => {
-        const nonce = sealed.subarray(0, nonceBytes)
-        const body = sealed.subarray(nonceBytes)
-        const value =
-          sealed.length < nonceBytes
-            ? undefined
-            : xchacha20Poly1305.open(key, nonce, body, utf8Encode(name))
-        if (value !== undefined) return [name, value] as const
-        throw new GroupError(
-          'GROUP_STATE',
-          `the group record ${name} was changed or is damaged; restore the home from a backup`,
-        )
-      }),
+    read: async (prefix) => {
+      const records: (readonly [string, Uint8Array])[] = []
+      for (const [name, sealed] of await store.read(prefix)) {
+        const value = open(name, sealed)
+        if (value !== undefined) records.push([name, value])
+        else if (name.startsWith(asidePrefix)) records.push([name, sealed])
+        else await setAside(name, sealed)
+      }
+      return records
+    },
     write: async (changes) => {
       const sealed = new Map<string, Uint8Array | undefined>()
       for (const [name, value] of changes) {

@@ -13,7 +13,7 @@ import {
 } from '@myelin/base'
 import { sha256, verifyEd25519 } from '@myelin/crypto'
 import { type AgentId, parseAgentId, publicKeyOf } from '@myelin/identity'
-import { choiceBytesMax, choicesMax, membersMax, questionBytesMax } from '../limits.ts'
+import { choiceBytesMax, choicesMax, membersMax, questionBytesMax, timeMsMax } from '../limits.ts'
 
 /** A question with its choices and voters. */
 export interface Proposal {
@@ -63,6 +63,8 @@ export type BallotFault =
   | 'group_ballot_malformed'
   | 'group_ballot_unknown'
   | 'group_ballot_closed'
+  /** The voters of a proposal are not the members of the group. */
+  | 'group_ballot_voters'
   | 'group_vote_repeated'
   | 'group_vote_stranger'
   | 'group_vote_signature'
@@ -123,7 +125,10 @@ export function decodeVote(bytes: Uint8Array): Result<Vote, BallotFault> {
 
 /** Decodes a tally. */
 export function decodeTally(bytes: Uint8Array): Result<Tally, BallotFault> {
-  const { proposal, votes } = parse(bytes)
+  return tallyOf(parse(bytes))
+}
+
+export function tallyOf({ proposal, votes }: Fields): Result<Tally, BallotFault> {
   const about = proposalOf(isRecord(proposal) ? proposal : {})
   if (!about.ok) return about
   if (!Array.isArray(votes) || votes.length > membersMax) return err('group_ballot_malformed')
@@ -147,8 +152,10 @@ function proposalOf(fields: Fields): Result<Proposal, BallotFault> {
     isText(question, questionBytesMax) &&
     isList(choices, choicesMax, (choice): choice is string => isText(choice, choiceBytesMax)) &&
     choices.length >= 2 &&
+    new Set(choices).size === choices.length &&
     isTime(deadlineMs) &&
-    isList(voters, membersMax, isAgent)
+    isList(voters, membersMax, isAgent) &&
+    new Set(voters).size === voters.length
   return isSound
     ? ok({ id, group, by, question, choices, deadlineMs, voters })
     : err('group_ballot_malformed')
@@ -191,7 +198,7 @@ function isText(value: unknown, bytesMax: number): value is string {
 }
 
 function isTime(value: unknown): value is number {
-  return Number.isSafeInteger(value) && (value as number) >= 0
+  return Number.isSafeInteger(value) && (value as number) >= 0 && (value as number) <= timeMsMax
 }
 
 function isList<Item>(

@@ -2,14 +2,21 @@
 // the proposer sends the tally with all signatures. Each member verifies it, and adds the votes
 // that it has and the tally lacks.
 
-import { type Clock, type Logger, type Random, type Timer, utf8Encode } from '@myelin/base'
+import {
+  type Clock,
+  type Logger,
+  type Random,
+  type Timer,
+  utf8Decode,
+  utf8Encode,
+} from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { GroupError } from '../errors.ts'
-import { ballotsMax, choicesMax, questionBytesMax, voteDeadlineMs } from '../limits.ts'
+import { ballotsMax, choicesMax, questionBytesMax, voteDeadlineMs, voteSkewMs } from '../limits.ts'
+import { Listeners } from '../listeners.ts'
 import type { GroupIdentity } from '../member.ts'
 import { type GroupMessage, randomId } from '../messages/inbox.ts'
 import type { GroupStore } from '../ports.ts'
-import { documentOf } from '../storage/group-records.ts'
 import {
   type BallotFault,
   checkVote,
@@ -22,6 +29,7 @@ import {
   type Proposal,
   signatureText,
   type Tally,
+  tallyOf,
   type Vote,
   voteText,
 } from './ballot.ts'
@@ -56,13 +64,17 @@ interface Entry {
   readonly proposal: Proposal
   readonly votes: Map<AgentId, Vote>
   isDecided: boolean
+  /** The proposer has sent a tally before the deadline, although not all have voted. */
+  isTallied?: boolean
 }
+
+type IsRoster = (agents: readonly AgentId[]) => boolean
 
 /** The group that votes. */
 export interface BallotGroup {
   readonly id: string
   readonly members: readonly { readonly agent: AgentId }[]
-  handle(type: string, handler: (message: GroupMessage) => void): void
+  handle(type: string, handler: (message: GroupMessage, isRoster: IsRoster) => void): void
   send(type: string, payload: Uint8Array): Promise<unknown>
 }
 
@@ -79,31 +91,34 @@ export interface BallotParts {
 export class Ballots implements Disposable {
   readonly #parts: BallotParts
   readonly #entries = new Map<string, Entry>()
-  readonly #timers = new Set<Timer>()
-  readonly #listeners = new Set<(event: BallotEvent) => void>()
+  readonly #timers = new Map<string, Timer>()
+  readonly #listeners: Listeners<BallotEvent>
   /** Proposals for which this agent's vote is being sent. */
   readonly #voting = new Set<string>()
 
-  constructor(parts: BallotParts, loaded: ReadonlyMap<string, Uint8Array>) {
+  /** `stored` hands the record of the ballots to a decoder, and sets it aside if that fails. */
+  constructor(parts: BallotParts, stored: (decode: (bytes: Uint8Array) => unknown) => unknown) {
     this.#parts = parts
+    this.#listeners = new Listeners(parts.logger)
     const { group } = parts
-    for (const { isDecided, ...tally } of documentOf<(Tally & { isDecided: boolean })[]>(
-      loaded,
-      'ballots',
-    ) ?? []) {
-      const votes = new Map(tally.votes.map((vote) => [vote.by, vote]))
-      this.#open({ proposal: tally.proposal, votes, isDecided })
-    }
-    const take = (type: string, read: (message: GroupMessage) => BallotFault | undefined) => {
-      group.handle(type, (message) => {
-        const fault = read(message)
+    stored((bytes) => {
+      const found: (Entry | undefined)[] = JSON.parse(utf8Decode(bytes) ?? '').map(entryOf)
+      for (const entry of found) if (entry !== undefined) this.#open(entry)
+      return found.includes(undefined) ? undefined : found
+    })
+    const take = (
+      type: string,
+      read: (message: GroupMessage, isRoster: IsRoster) => BallotFault | undefined,
+    ) => {
+      group.handle(type, (message, isRoster) => {
+        const fault = read(message, isRoster)
         const { from } = message
         if (fault) parts.logger.log('debug', 'group-ballot-refused', { from, fault })
       })
     }
-    take(ballotTypes.proposal, (message) => this.#proposed(message))
+    take(ballotTypes.proposal, (message, isRoster) => this.#proposed(message, isRoster))
     take(ballotTypes.vote, (message) => this.#voted(message))
-    take(ballotTypes.tally, (message) => this.#tallied(message))
+    take(ballotTypes.tally, (message, isRoster) => this.#tallied(message, isRoster))
   }
 
   /** Lists all known votes. */
@@ -118,8 +133,7 @@ export class Ballots implements Disposable {
 
   /** Calls `listener` for each event. */
   watch(listener: (event: BallotEvent) => void): Disposable {
-    this.#listeners.add(listener)
-    return { [Symbol.dispose]: () => void this.#listeners.delete(listener) }
+    return this.#listeners.watch(listener)
   }
 
   /** Makes a proposal to the group. Throws `GROUP_INPUT` if it is not valid. */
@@ -135,7 +149,7 @@ export class Ballots implements Disposable {
       deadlineMs: clock.wallMs() + forMs,
       voters: group.members.map(({ agent }) => agent),
     }
-    if (!decodeProposal(encodeBallot(proposal)).ok || new Set(choices).size !== choices.length) {
+    if (!decodeProposal(encodeBallot(proposal)).ok) {
       const message = `a proposal needs a question of up to ${questionBytesMax} bytes and 2 to ${choicesMax} different choices`
       throw new GroupError('GROUP_INPUT', message, { kind: 'usage' })
     }
@@ -183,19 +197,20 @@ export class Ballots implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    for (const timer of this.#timers) timer.cancel()
+    for (const timer of this.#timers.values()) timer.cancel()
   }
 
-  #proposed({ from, payload }: GroupMessage): BallotFault | undefined {
+  #proposed({ from, payload }: GroupMessage, isRoster: IsRoster): BallotFault | undefined {
     const proposal = decodeProposal(payload)
     if (!proposal.ok) return proposal.fault
     const { id, by, group } = proposal.value
     if (by !== from || group !== this.#parts.group.id) return 'group_ballot_malformed'
     if (this.#entries.has(id)) return undefined
+    if (!isRoster(proposal.value.voters)) return 'group_ballot_voters'
     const entry = { proposal: proposal.value, votes: new Map(), isDecided: false }
     this.#open(entry)
     this.#keep()
-    this.#tell({ kind: 'proposed', ballot: describe(entry) })
+    this.#listeners.tell({ kind: 'proposed', ballot: describe(entry) })
     return undefined
   }
 
@@ -211,7 +226,7 @@ export class Ballots implements Disposable {
     return undefined
   }
 
-  #tallied({ from, payload }: GroupMessage): BallotFault | undefined {
+  #tallied({ from, payload }: GroupMessage, isRoster: IsRoster): BallotFault | undefined {
     const tally = decodeTally(payload)
     if (!tally.ok) return tally.fault
     const outcome = countVotes(tally.value)
@@ -219,12 +234,18 @@ export class Ballots implements Disposable {
     const { proposal, votes } = tally.value
     if (proposal.by !== from || proposal.group !== this.#parts.group.id)
       return 'group_vote_stranger'
+    if (!this.#entries.has(proposal.id) && !isRoster(proposal.voters)) return 'group_ballot_voters'
     const entry =
       this.#entries.get(proposal.id) ?? this.#open({ proposal, votes: new Map(), isDecided: false })
     // A proposer that tells members different things is not trusted.
     if (JSON.stringify(entry.proposal) !== JSON.stringify(proposal)) return 'group_ballot_malformed'
     for (const vote of votes) if (!entry.votes.has(vote.by)) entry.votes.set(vote.by, vote)
-    this.#decide(entry)
+    // The proposer must not end the vote while it is ahead.
+    const isOver = this.#parts.clock.wallMs() + voteSkewMs >= proposal.deadlineMs
+    entry.isTallied = true
+    if (isOver || entry.votes.size === proposal.voters.length) this.#decide(entry)
+    else this.#plan(entry)
+    this.#keep()
     return undefined
   }
 
@@ -237,24 +258,34 @@ export class Ballots implements Disposable {
   }
 
   #open(entry: Entry): Entry {
-    const { clock, self } = this.#parts
-    const { proposal } = entry
-    this.#entries.set(proposal.id, entry)
-    for (const [id, { isDecided }] of this.#entries)
-      if (this.#entries.size > ballotsMax && (isDecided || id !== proposal.id))
-        this.#entries.delete(id)
-    if (entry.isDecided || proposal.by !== self.agent) return entry
-    const timer = clock.setTimer(Math.max(0, proposal.deadlineMs - clock.wallMs()), () => {
-      this.#timers.delete(timer)
-      this.#close(entry)
-    })
-    this.#timers.add(timer)
+    this.#entries.set(entry.proposal.id, entry)
+    if (this.#entries.size > ballotsMax) {
+      const { id } = spareOf([...this.#entries.values()]).proposal
+      this.#entries.delete(id)
+      this.#timers.get(id)?.cancel()
+      this.#timers.delete(id)
+    }
+    if (entry.isTallied || entry.proposal.by === this.#parts.self.agent) this.#plan(entry)
     return entry
+  }
+
+  #plan(entry: Entry): void {
+    const { clock } = this.#parts
+    const { id, deadlineMs } = entry.proposal
+    if (entry.isDecided || this.#timers.has(id)) return
+    const waitMs = Math.max(0, deadlineMs - clock.wallMs())
+    const timer = clock.setTimer(Math.min(waitMs, voteDeadlineMs), () => {
+      this.#timers.delete(id)
+      if (waitMs > voteDeadlineMs) this.#plan(entry)
+      else this.#close(entry)
+    })
+    this.#timers.set(id, timer)
   }
 
   /** The proposer sends the result to the others. */
   #close(entry: Entry): void {
     const { group, self, logger } = this.#parts
+    if (entry.isTallied) this.#decide(entry)
     if (entry.isDecided || entry.proposal.by !== self.agent) return
     const tally = { proposal: entry.proposal, votes: [...entry.votes.values()] }
     group.send(ballotTypes.tally, encodeBallot(tally)).catch((error: Error) => {
@@ -267,11 +298,7 @@ export class Ballots implements Disposable {
     if (entry.isDecided) return
     entry.isDecided = true
     this.#keep()
-    this.#tell({ kind: 'decided', ballot: describe(entry) })
-  }
-
-  #tell(event: BallotEvent): void {
-    for (const listener of this.#listeners) listener(event)
+    this.#listeners.tell({ kind: 'decided', ballot: describe(entry) })
   }
 
   #keep(): void {
@@ -282,11 +309,28 @@ export class Ballots implements Disposable {
 
   async #save(): Promise<void> {
     const { store, group } = this.#parts
-    const ballots = [...this.#entries.values()].map(({ proposal, votes, isDecided }) => {
-      return { proposal, votes: [...votes.values()], isDecided }
+    const ballots = [...this.#entries.values()].map((entry) => {
+      return { ...entry, votes: [...entry.votes.values()] }
     })
     await store.write(new Map([[`${group.id}/ballots`, utf8Encode(JSON.stringify(ballots))]]))
   }
+}
+
+/** The oldest ballot of the member that has proposed the most, and a decided one if there is one. */
+function spareOf(entries: readonly Entry[]): Entry {
+  const countOf = ({ proposal }: Entry): number =>
+    entries.filter((other) => other.proposal.by === proposal.by).length
+  const most = Math.max(...entries.map(countOf))
+  const theirs = entries.filter((entry) => countOf(entry) === most)
+  return theirs.find(({ isDecided }) => isDecided) ?? (theirs[0] as Entry)
+}
+
+function entryOf(stored: Readonly<Record<string, unknown>> | null): Entry | undefined {
+  const tally = tallyOf(stored ?? {})
+  if (!tally.ok || !countVotes(tally.value).ok) return undefined
+  const votes = new Map(tally.value.votes.map((vote) => [vote.by, vote]))
+  const [isDecided, isTallied] = [stored?.isDecided === true, stored?.isTallied === true]
+  return { proposal: tally.value.proposal, votes, isDecided, isTallied }
 }
 
 function describe({ proposal, votes, isDecided }: Entry): Ballot {

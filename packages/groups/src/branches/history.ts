@@ -1,0 +1,105 @@
+// The epochs through which this member has come, and the signed commits between them. It holds no
+// secrets. With it the member proves its branch to others, and judges theirs. Epochs that an
+// earlier version has passed are known by name only.
+
+import { ByteReader, ByteWriter, emptyBytes, hexDecode, hexEncode } from '@myelin/base'
+import type { Ancestor } from '../epochs/lineage.ts'
+import { proposalsIn } from '../epochs/signed-commit.ts'
+import { epochsKeptMax, historyBytesMax, lineageLengthMax } from '../limits.ts'
+import { type Changes, documentOf, type GroupRecords } from '../storage/group-records.ts'
+import { decodeLink } from './link.ts'
+import type { Step } from './step.ts'
+
+/** An epoch, with the commit that began it if that is known. */
+export interface Passage extends Ancestor {
+  readonly step?: Step | undefined
+}
+
+export class History {
+  readonly #records: GroupRecords
+  #passages: readonly Passage[] = []
+  /** What the store contains. */
+  #written: readonly Passage[] | undefined
+
+  /** `current` is the present epoch, with which the history has to end. */
+  constructor(records: GroupRecords, loaded: ReadonlyMap<string, Uint8Array>, current: string) {
+    this.#records = records
+    const passages = records.decoded(loaded, 'lineage', () =>
+      (documentOf<[string, string][]>(loaded, 'lineage') ?? []).map(([id, rank]) => {
+        const step = records.decoded(loaded, `step/${id}`, decodeStep)
+        return { id, rank: hexDecode(rank) ?? emptyBytes, step }
+      }),
+    )
+    this.#passages = passages?.filter(isNamed) ?? []
+    this.#written = this.#passages
+    if (this.#passages.at(-1)?.id !== current)
+      this.enter(undefined, [{ id: current, rank: emptyBytes }])
+  }
+
+  get lineage(): readonly Ancestor[] {
+    return this.#passages
+  }
+
+  has(id: string): boolean {
+    return this.#passages.some((passage) => passage.id === id)
+  }
+
+  /** Replaces what came after the epoch `parent`, or everything. */
+  enter(parent: string | undefined, next: readonly Passage[]): void {
+    const kept = this.#passages.slice(0, this.#passages.findIndex(({ id }) => id === parent) + 1)
+    const passages = [...kept, ...next.filter(isNamed)].slice(-lineageLengthMax)
+    let bytes = 0
+    for (let i = passages.length - 1; i >= 0; i -= 1) {
+      const { id, rank, step } = passages[i] as Passage
+      bytes += step === undefined ? 0 : step.link.length + step.replaced.length
+      if (bytes > historyBytesMax) passages[i] = { id, rank }
+    }
+    this.#passages = passages
+  }
+
+  /** The commits since an epoch; undefined if one of them is not known. */
+  stepsAfter(id: string): Step[] | undefined {
+    const at = this.#passages.findIndex((passage) => passage.id === id)
+    const steps = this.#passages.slice(at + 1).flatMap(({ step }) => step ?? [])
+    return at >= 0 && steps.length === this.#passages.length - at - 1 ? steps : undefined
+  }
+
+  /** The link of the last change of the charter, if it is recent. */
+  lastAmendment(): Uint8Array | undefined {
+    return this.#passages.slice(-epochsKeptMax).findLast(({ step }) => {
+      const link = step && decodeLink(step.link)
+      const proposals = link === undefined ? [] : proposalsIn(link.commit)
+      return proposals.some(({ proposalType }) => proposalType === 'group_context_extensions')
+    })?.step?.link
+  }
+
+  /** Adds what has changed since the last call. */
+  save(changes: Changes): void {
+    if (this.#written === this.#passages) return
+    const before = new Map(this.#written?.map(({ id, step }) => [id, step]))
+    for (const { id, step } of this.#passages) {
+      if (before.get(id) !== step)
+        this.#records.bytes(`step/${id}`, step && encodeStep(step), changes)
+      before.delete(id)
+    }
+    for (const id of before.keys()) this.#records.bytes(`step/${id}`, undefined, changes)
+    const lineage = this.#passages.map(({ id, rank }) => [id, hexEncode(rank)])
+    this.#records.document('lineage', lineage, changes)
+    this.#written = this.#passages
+  }
+}
+
+/** A removed member does not learn the name of the next epoch. */
+function isNamed({ id }: Passage): boolean {
+  return hexDecode(id)?.length === 16
+}
+
+function encodeStep({ link, replaced }: Step): Uint8Array {
+  return new ByteWriter().bytes32(link).put(replaced).finish()
+}
+
+function decodeStep(bytes: Uint8Array): Step | undefined {
+  const reader = new ByteReader(bytes)
+  const step = { link: reader.bytes32(historyBytesMax), replaced: reader.rest() }
+  return reader.isValid ? step : undefined
+}

@@ -1,0 +1,133 @@
+// The side of an agent that joins: it makes keys for one group and one inviting agent, and takes a
+// Welcome or a public state only from the agent that it has asked.
+
+import { err, hexEncode, ok, type Result, utf8Decode } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import type { ClientState } from 'ts-mls/clientState.js'
+import { type CiphersuiteImpl, ciphersuites } from 'ts-mls/crypto/ciphersuite.js'
+import { encodeMlsMessage } from 'ts-mls/message.js'
+import { decodeCharter } from '../epochs/charter.ts'
+import { contextId, epochId } from '../epochs/epoch.ts'
+import { encodeKeyPackage, readMessage } from '../epochs/mls-message.ts'
+import { decodeState } from '../epochs/reunion.ts'
+import type { Group } from '../group.ts'
+import type { GroupsFault } from '../groups-event.ts'
+import { epochKeptMs, invitationsPerAgentMax, welcomesMax } from '../limits.ts'
+import { encodeFrame } from '../messages/frame.ts'
+import type { GroupMessage } from '../messages/inbox.ts'
+import type { GroupParts } from '../ports.ts'
+import { agentSuites, type GroupShelf } from '../storage/group-shelf.ts'
+import { joinByCommit, joinByWelcome } from './joining.ts'
+import type { OpenKeysBook } from './open-keys.ts'
+import { makeOwnKeys } from './own-keys.ts'
+
+/** What joining needs from the groups of the agent. */
+export interface EntranceParts {
+  readonly shelf: GroupShelf
+  readonly openKeys: OpenKeysBook
+  /** Adds a new group and stores the book. */
+  begin(id: string, suite: CiphersuiteImpl, state: ClientState): Promise<Group>
+  save(): Promise<void>
+  joined(group: Group): Promise<void>
+}
+
+export class Entrance {
+  readonly #parts: GroupParts
+  readonly #groups: EntranceParts
+
+  constructor(parts: GroupParts, groups: EntranceParts) {
+    this.#parts = parts
+    this.#groups = groups
+  }
+
+  /** Makes keys that `inviter` may use, and returns the body of the acceptance. */
+  async offerKeys(group: string, number: number, inviter: AgentId): Promise<Uint8Array> {
+    const { shelf, openKeys } = this.#groups
+    shelf.requireRoom()
+    const suite = shelf.suite(number)
+    const keys = await makeOwnKeys(this.#parts.self, suite, this.#parts.clock.wallMs())
+    openKeys.set(group, { keys, suite, inviter })
+    return encodeKeyPackage(keys.keyPackage)
+  }
+
+  /** Reads the message in which an admin names a new group for the members of `old`. */
+  successorOf(
+    old: Group,
+    { from, payload }: GroupMessage,
+  ): { group: string; suite: number } | undefined {
+    const { shelf, openKeys } = this.#groups
+    const { group, suite } = JSON.parse(utf8Decode(payload) ?? 'null') ?? {}
+    const isSound =
+      typeof group === 'string' &&
+      /^[0-9a-f]{32}$/.test(group) &&
+      agentSuites.includes(suite) &&
+      old.charter.admins.includes(from)
+    // It must not take the place of a group that this agent has, or has agreed to join.
+    if (!isSound || shelf.get(group) !== undefined || openKeys.get(group) !== undefined)
+      return undefined
+    return openKeys.countOf(from) < invitationsPerAgentMax ? { group, suite } : undefined
+  }
+
+  /** Joins by this agent's own commit on the public state that it has asked for. */
+  async enter(id: string, body: Uint8Array): Promise<Result<'done', GroupsFault>> {
+    const { self, clock, post } = this.#parts
+    const { shelf, openKeys, begin, joined } = this.#groups
+    const state = decodeState(body)
+    if (state === undefined) return err('group_state_malformed')
+    const { groupContext } = state.info
+    const number = ciphersuites[groupContext.cipherSuite]
+    if (!agentSuites.includes(number)) return err('group_suite_unknown')
+    if (hexEncode(groupContext.groupId) !== id || !decodeCharter(groupContext.extensions).ok)
+      return err('group_state_malformed')
+    const suite = shelf.suite(number)
+    const made = await joinByCommit(
+      state.info,
+      await makeOwnKeys(self, suite, clock.wallMs()),
+      suite,
+    )
+    if (!made.ok) return made
+    const group = await begin(id, suite, made.value.state)
+    openKeys.delete(id)
+    const commit = encodeMlsMessage(made.value.commit)
+    const frame = encodeFrame({
+      kind: 'commit',
+      group: id,
+      epoch: contextId(groupContext),
+      body: commit,
+    })
+    for (const { agent } of group.members) if (agent !== self.agent) await post(agent, frame)
+    await joined(group)
+    return ok('done')
+  }
+
+  async welcome(from: AgentId, id: string, body: Uint8Array): Promise<Result<'done', GroupsFault>> {
+    const { shelf, openKeys, begin, save, joined } = this.#groups
+    const open = openKeys.get(id)
+    const message = readMessage(body)
+    // Everyone who sees the commit knows these keys, but only the inviting agent may use them.
+    if (open?.inviter !== from || message?.wireformat !== 'mls_welcome')
+      return err('group_welcome_foreign')
+    const { suite, keys, welcomes = [] } = open
+    const welcomed = await joinByWelcome(message.welcome, keys, suite)
+    if (!welcomed.ok) return welcomed
+    const { state, extensions } = welcomed.value
+    if (hexEncode(state.groupContext.groupId) !== id) return err('group_welcome_foreign')
+    if (!decodeCharter(state.groupContext.extensions).ok) return err('group_commit_charter')
+    // A state that was taken before would lead back to keys that were already used.
+    if (welcomes.includes(epochId(state)) || welcomes.length >= welcomesMax)
+      return err('group_welcome_known')
+    const known = shelf.get(id)
+    // Either the commit that had added this agent was undone, or it has accepted a new invitation.
+    const isAgain = known !== undefined && (known.isMember || open.joinedMs !== undefined)
+    if (known !== undefined) {
+      if (known.suite !== ciphersuites[suite.name]) return err('group_welcome_suite')
+      const restarted = await known.restart(state, isAgain ? { from, extensions } : undefined)
+      if (!restarted.ok) return restarted
+    }
+    const group = known ?? (await begin(id, suite, state))
+    openKeys.joined(id, epochId(state))
+    await (isAgain ? save() : joined(group))
+    if (!isAgain) this.#parts.clock.setTimer(epochKeptMs + 1, () => void save().catch(() => {}))
+    return ok('done')
+  }
+}
