@@ -75,3 +75,14 @@ test('a group outlives its agents, sealed on their disks', async (t) => {
   assert.equal(reopened.authenticator, authenticator)
   assert.equal(await next(reopened), 'before')
 })
+
+test('the invitations of a peer leave with it, and do not return when it is trusted again', async () => {
+  const agents = await swarm([undefined, undefined])
+  await using alice = agents[0] as NodeAgent
+  await using bob = agents[1] as NodeAgent
+  await (await alice.groups.create('lure', { suite: 1 })).invite(bob.id)
+  await eventually(async () => (await bob.groups.invitations()).length === 1)
+  await bob.trust.remove(alice.id)
+  await bob.trust.add({ agent: alice.id, roles: ['member'], source: 'manual', addedMs: Date.now() })
+  assert.deepEqual(await bob.groups.invitations(), [])
+})

@@ -35,8 +35,14 @@ const frameRetryMs = 1000
 export interface AgentGroups {
   /** Creates a group with this agent as its only member. Use `invite` to add others. */
   create(name: string, options?: CreateGroupOptions): Promise<Group>
-  /** Accepts an invitation, by the id or name of the group. Resolves when a member has added this agent. */
-  join(group: string, options?: { readonly signal?: AbortSignal | undefined }): Promise<Group>
+  /**
+   * Accepts an invitation, by the id or name of the group: the first one, or the one of `from`.
+   * Resolves when a member has added this agent.
+   */
+  join(
+    group: string,
+    options?: { readonly signal?: AbortSignal | undefined; readonly from?: AgentId | undefined },
+  ): Promise<Group>
   /** Joins an open group by its id, with the help of one of its members. */
   enter(
     group: string,
@@ -66,7 +72,7 @@ export interface AgentGroupsParts {
   /** The folder of the home. Undefined keeps groups in memory. */
   readonly path: string | undefined
   readonly passphrase: string | undefined
-  readonly access: Pick<AgentAccess, 'judge'>
+  readonly access: Pick<AgentAccess, 'judge' | 'guard'>
   readonly certificates: AgentCertificates
   readonly clock: Clock
   readonly random: Random
@@ -109,10 +115,12 @@ export class LazyGroups implements AgentGroups {
 
   async join(
     group: string,
-    options: { readonly signal?: AbortSignal | undefined } = {},
+    options: {
+      readonly signal?: AbortSignal | undefined
+      readonly from?: AgentId | undefined
+    } = {},
   ): Promise<Group> {
-    const { signal } = options
-    return await (await this.#load()).accept(group, signal === undefined ? {} : { signal })
+    return await (await this.#load()).accept(group, options)
   }
 
   async enter(
@@ -207,6 +215,7 @@ export class LazyGroups implements AgentGroups {
       random,
       logger,
       objects: (newcomer) => objection(newcomer, judge, certificates),
+      isShut: (peer) => judge.isShut(peer),
       hears: (member, type, bytes) => {
         const gate = judge.gateOf(member)
         return gate?.incoming(type ?? groupFrameType, bytes) === 'allowed'
@@ -219,7 +228,13 @@ export class LazyGroups implements AgentGroups {
       close()
       throw error
     })
+    const watching = access.guard.watch(() => {
+      groups.review().catch((error) => {
+        logger.log('warn', 'group-invitations-kept', { reason: describeError(error) })
+      })
+    })
     const closeAll = async () => {
+      watching[Symbol.dispose]()
       await groups.close()
       close()
     }
@@ -237,7 +252,7 @@ export class LazyGroups implements AgentGroups {
       database.close()
       wipe(key)
     }
-    return { store: sealedGroupStore(database, key, random), close }
+    return { store: sealedGroupStore(database, key, random, logger), close }
   }
 }
 
