@@ -17,13 +17,24 @@ import { GroupRecords } from '../src/storage/group-records.ts'
 import { keyPackageOf, offer, suiteOf, team, viewOf } from './liar.ts'
 import { type Guest, groupOf } from './room.ts'
 
-/** Commits without asking the charter. */
-async function forge(liar: Guest, id: string, propose: (state: ClientState) => Proposal[]) {
+/** Commits without asking the charter, and under another leaf if one is given. */
+async function forge(
+  liar: Guest,
+  id: string,
+  propose: (state: ClientState) => Proposal[],
+  leaf?: number,
+) {
   const records = new GroupRecords(id, silentLogger)
   const loaded = await records.read(memoryGroupStore(liar.records))
   const { id: epoch, state } = records.loadEpochs(loaded).at(-1) as Epoch
   const suite = suiteOf(liar)
-  const made = await createCommit({ state, cipherSuite: suite }, { extraProposals: propose(state) })
+  const privatePath = { ...state.privatePath, leafIndex: leaf ?? state.privatePath.leafIndex }
+  const made = await createCommit(
+    { state: { ...state, privatePath }, cipherSuite: suite },
+    { extraProposals: propose(state), wireAsPublicMessage: true },
+  )
+  const next =
+    leaf === undefined ? made.newState : { ...made.newState, privatePath: state.privatePath }
   const commit = (await openCommit(made.commit, state, suite)) as SignedCommit
   const frame = encodeFrame({
     kind: 'commit',
@@ -32,7 +43,7 @@ async function forge(liar: Guest, id: string, propose: (state: ClientState) => P
     body: encodeMlsMessage(made.commit),
   })
   /** The state after it, with any commit as its proof. */
-  const infoWith = async (signed: SignedCommit, next = made.newState): Promise<Uint8Array> => {
+  const infoWith = async (signed: SignedCommit): Promise<Uint8Array> => {
     const proof = encodeProof([encodeLink({ ...state, commit: signed })])
     const groupInfo = await createGroupInfoWithExternalPubAndRatchetTree(next, proof, suite)
     return encodeMlsMessage({ version: 'mls10', wireformat: 'mls_group_info', groupInfo })
@@ -44,19 +55,21 @@ test('a proof counts only if each commit is signed, allowed, and leads to the st
   tags: ['slow'],
 }, async () => {
   const { room, id, bob, dave } = await team()
-  const coup = await forge(dave, id, (state) => {
+  const seize = (state: ClientState): Proposal[] => {
     const extensions = encodeCharter({ ...charterOf(state), admins: [dave.agent] })
     return [{ proposalType: 'group_context_extensions', groupContextExtensions: { extensions } }]
-  })
+  }
+  const [coup, asAdmin] = [await forge(dave, id, seize), await forge(dave, id, seize, 0)]
   const update = await forge(dave, id, () => [])
-  const asAdmin = {
-    ...coup.commit.content,
-    sender: { senderType: 'member', leafIndex: 0 },
-  } as const
   const view = viewOf(bob, id)
   const pair = { liar: dave, victim: bob, id }
-  for (const signed of [coup.commit, { ...coup.commit, content: asAdmin }, update.commit])
-    assert.equal(await offer(room, pair, await coup.infoWith(signed)), 'group_state_unproved')
+  const lies = [
+    coup.infoWith(coup.commit),
+    asAdmin.infoWith(asAdmin.commit),
+    coup.infoWith(update.commit),
+  ]
+  for (const info of await Promise.all(lies))
+    assert.equal(await offer(room, pair, info), 'group_state_unproved')
   assert.deepEqual(viewOf(bob, id), view)
   assert.equal(await offer(room, pair, await update.infoWith(update.commit)), 'taken')
 })
