@@ -10,7 +10,7 @@ import { eventually } from '@myelin/testkit'
 import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
 import { encodePublication } from '../../../packages/fabric/src/topics/publication-codec.ts'
 import { jsonText } from '../extremes.ts'
-import type { Liar, Scene } from '../scene.ts'
+import type { Actor, Liar, Scene } from '../scene.ts'
 import { inTheEnd, type OpenSubject } from '../subject.ts'
 
 type Ask = (method: string, params: unknown) => Promise<string>
@@ -100,10 +100,10 @@ export const openAssistants: OpenSubject = async (scene) => {
 }
 
 /** Gives the liars assistants that write and lease. Returns their true rosters. */
-async function seatLiars(scene: Scene, coder: Desk): Promise<Map<Liar['agent'], Uint8Array>> {
+async function seatLiars(scene: Scene, coder: Desk): Promise<Map<Actor, Uint8Array>> {
   const { insider, outsider } = scene.cast
   const { signatures, twister, wiretap } = scene
-  const rosters = new Map<Liar['agent'], Uint8Array>()
+  const rosters = new Map<Actor, Uint8Array>()
   for (const [agent, name] of [
     [insider, 'helper'],
     [outsider, 'reviewer'],
@@ -111,11 +111,13 @@ async function seatLiars(scene: Scene, coder: Desk): Promise<Map<Liar['agent'], 
     const publishing = agent.fabric.publish.bind(agent.fabric)
     agent.fabric.publish = (topic, payload, options) => {
       const type = agent.types.get('assistant-roster')
-      if (options?.type === type?.name && type !== undefined)
+      if (type !== undefined && options?.isFor?.(scene.agent.id) === true)
         rosters.set(agent, type.encode(payload))
       return publishing(topic, payload, options)
     }
     const desk = await agent.assistants.join({ name, client: 'claude', project: 'shop' })
+    await accept(agent, scene.agent)
+    if (agent === insider) await accept(scene.agent, agent)
     await desk.status({ task: 'helping' })
     await desk.lease({ pattern: `${name}/**`, forMs: 3_600_000 })
     for (const { id } of await desk.who()) if (!scene.isMember(id)) twister.ids.push(id)
@@ -134,16 +136,19 @@ async function seatLiars(scene: Scene, coder: Desk): Promise<Map<Liar['agent'], 
       { kind: 'hand', wish, heir: wish },
     ])
       wiretap.add('assistant-lease', utf8Encode(JSON.stringify(call)))
-    await inTheEnd('a letter', () => desk.send({ to: coder.address, text: 'hello', subject: 'hi' }))
+    const letter = { to: coder.address, text: 'hello', subject: 'hi' }
+    await inTheEnd('a letter', () => desk.send(letter))
   }
-  const human = await scene.agent.assistants.human()
-  const need = await eventually(async () =>
-    (await human.overview()).needs.find(({ from }) => from.includes('insider')),
-  )
-  await human.decide(need.id, true)
-  wiretap.add('assistant-progress', encodeMsgpack({ id: need.id.slice(0, 32), state: 'shown' }))
+  const { id } = await inTheEnd('a letter', () => coder.send({ to: 'helper@insider', text: 'hi' }))
+  wiretap.add('assistant-progress', encodeMsgpack({ id, state: 'shown' }))
   await eventually(() => rosters.size === 2 && [...rosters.values()].every(hasLease))
   return rosters
+}
+
+async function accept(agent: Actor, other: Actor): Promise<void> {
+  const human = await agent.assistants.human()
+  const known = async () => (await human.overview()).machines.find((one) => one.agent === other.id)
+  await human.decide((await eventually(known)).ownerId, true)
 }
 
 function hasLease(roster: Uint8Array): boolean {
