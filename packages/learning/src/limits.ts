@@ -46,6 +46,10 @@ export const taskBatchSizeMax = 4_096
 export const taskLearningRateMax = 10
 export const taskNoiseMax = 1_000_000
 export const taskProximalMax = 1
+/** The smallest norm at which a task may cut gradients off. Far below it, 32-bit floats lose the noise. */
+export const taskClipMin = 1e-6
+/** An example counts as zero if the square of the norm of its gradient is larger: the largest 32-bit float. */
+export const gradientSquaresMax = 3.4e38
 /** The most shards that a data set may be split into. */
 export const shardCountMax = 4_096
 
@@ -60,6 +64,21 @@ export const updateWeightRmsMax = 4
  * some by 0.5, and later ones less.
  */
 export const changeRange = 2
+
+/** Each kind of use costs a Fourier transform. A ledger with more kinds counts by Rényi divergences alone. */
+export const lossKindsMax = 16
+/** The most uses with different noise or sampling in the account of a worker. */
+export const accountKindsMax = 256
+/** How often one worker may make a training pay for a task that has to be repeated. */
+export const repeatsPerWorkerMax = 2
+/** Deadlines follow the slowest worker, but not further than this, in ms. */
+export const roundDeadlineMsMax = 3_600_000
+export const modelDeadlineMsMax = 24 * 3_600_000
+/** The most names of metrics that one worker adds to a training of your own model, and that all of them add. */
+export const workerMetricsMax = 64
+export const trainingMetricsMax = 256
+/** A metric beyond this does not count. So every mean and every difference of two is finite. */
+export const metricValueMax = 1e100
 
 /** The most shares of one secret: the numbers of GF(256) without 0, which is the secret. */
 export const sharesMax = 255
@@ -76,12 +95,23 @@ export const stageRowsMax = 4_096
 export const uploadsMin = 3
 /** The most uploads of one round with two servers. */
 export const uploadsMax = 4_096
+/** The most values of an upload. Each takes 16 bytes in the half of the first server. */
+export const uploadValuesMax = 2 ** 20
+/** The most values of all uploads that the second server keeps for a round. They take about a gigabyte. */
+export const uploadValuesHeldMax = 2 ** 25
 /** How much an upload can change one weight. */
 export const uploadRange = 0.15
 /** The most members of one secure aggregation. */
 export const aggregationMembersMax = 1_000
+/** Up to so many members of an aggregation, everybody is a neighbour of everybody. */
+export const fullGraphMembersMax = 64
 
 assert(idxBytesMax < 256 * mib, 'an unpacked data file must fit the memory of a small agent')
+assert(
+  Math.sqrt(gradientSquaresMax) * 2 ** -149 < 1e-12 * taskClipMin,
+  'a delta that is rounded to the smallest float must not carry an example beyond its limit',
+)
+assert(uploadsMin * uploadValuesMax <= uploadValuesHeldMax, 'the largest uploads must give a sum')
 assert(digitSide % edgeCellSide === 0, 'the squares must cover a picture')
 assert(networkUnitsMax >= digitPixels, 'a picture must fit the input layer')
 assert(

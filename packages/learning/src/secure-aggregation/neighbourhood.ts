@@ -6,7 +6,7 @@
 import { compareBytes } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import { LearningError } from '../errors.ts'
-import { sharesMax } from '../limits.ts'
+import { fullGraphMembersMax, sharesMax } from '../limits.ts'
 import { findGraphDegree } from './graph-degree.ts'
 
 /** The members with whom each member shares masks and secrets. */
@@ -17,8 +17,6 @@ export interface Neighbourhoods {
   of(member: number): readonly number[]
 }
 
-/** Up to this number, everybody is a neighbour of everybody. */
-const fullGraphMembersMax = 64
 /** What larger groups withstand. `quorumOf` allows no more dropouts than this. */
 const risk = { corrupted: 0.2, dropped: 0.33 }
 
