@@ -19,6 +19,7 @@ import {
   networkLayersMax,
   shardCountMax,
   taskBatchSizeMax,
+  taskClipMin,
   taskEpochsMax,
   taskLearningRateMax,
   taskNoiseMax,
@@ -192,7 +193,7 @@ function readPrivacy({
   if (clip === undefined && noise === undefined) return ok({})
   const isNumber = (value: unknown): value is number =>
     typeof value === 'number' && value > 0 && value <= taskNoiseMax
-  return isNumber(clip) && isNumber(noise)
+  return isNumber(clip) && clip >= taskClipMin && isNumber(noise)
     ? ok({ privacy: { clip, noise } })
     : err('task_number_out_of_bounds')
 }

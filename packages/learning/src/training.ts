@@ -5,34 +5,15 @@
 
 import type { Random } from '@myelin/base'
 import type { Dataset } from './dataset.ts'
+import { createBench, hiddenSteps, type Totals, trainBatch } from './dense-trainer.ts'
 import { demand } from './errors.ts'
-import type { Layer } from './layer.ts'
-import {
-  type BatchLoss,
-  backwardLayer,
-  createSparseColumns,
-  loadPixels,
-  type SparseColumns,
-  type StepRates,
-  softmaxLoss,
-  transpose,
-  updateLayer,
-} from './layer-kernels.ts'
 import { taskBatchSizeMax, taskEpochsMax, taskLearningRateMax } from './limits.ts'
 import type { Backend } from './models/backend.ts'
 import { ModelTrainer } from './models/model-trainer.ts'
 import type { OptimiserName } from './models/optimiser.ts'
 import { vectorBackend } from './models/vector-backend.ts'
-import {
-  type Activations,
-  createActivations,
-  forward,
-  layersOf,
-  modelOf,
-  type Network,
-  requireFit,
-} from './network.ts'
-import { clipRows, drawSample, type ExamplePrivacy, sampleMax } from './privacy/example-privacy.ts'
+import { modelOf, type Network, requireFit } from './network.ts'
+import { drawSample, type ExamplePrivacy, sampleMax } from './privacy/example-privacy.ts'
 import { GaussianNoise } from './privacy/gaussian-noise.ts'
 import type { SeededRandom } from './seeded-random.ts'
 import { lendVectors } from './vectors/vector-network.ts'
@@ -152,11 +133,6 @@ export function* trainSteps(
   return report(epochTotals, order.length, steps, true)
 }
 
-/** What batches have measured, each before its step. */
-interface Totals extends BatchLoss {
-  readonly rows: number
-}
-
 const noTotals: Totals = { loss: 0, correct: 0, rows: 0 }
 
 /** Makes one step for each batch, and writes the weights back when it is disposed. */
@@ -187,140 +163,38 @@ function batchTrainer(
   }
   const sizeMax = sampleMax(batchSize, order.length)
   const rows = privacy === undefined ? batchSize : sizeMax
+  const hiding = privacy && {
+    ...{ ...rates, ...privacy, divisor: batchSize, normal: new GaussianNoise(privacy.random) },
+    draw: () => drawSample(order, { batchSize, sizeMax, random: privacy.random }),
+  }
   const lease =
     proximal === undefined
-      ? lendVectors(weights, { shape, rows, hasMomentum: momentum > 0 })
+      ? lendVectors(weights, {
+          shape,
+          rows,
+          hasMomentum: momentum > 0,
+          isPrivate: privacy !== undefined,
+        })
       : undefined
   if (lease === undefined) {
     const bench = createBench(network, data, options, order)
-    return { step: (start) => trainBatch(bench, start), [Symbol.dispose]: () => {} }
+    const step = hiding ? hiddenSteps(bench, hiding) : (start: number) => trainBatch(bench, start)
+    return { step, [Symbol.dispose]: () => {} }
   }
   const vectors = lease.network
-  const hiding = privacy && {
-    ...{ clip: privacy.clip, deviation: privacy.noise, divisor: batchSize },
-    noise: new GaussianNoise(privacy.random),
-  }
   return {
     step: (start) => {
-      if (privacy === undefined || hiding === undefined) {
+      if (hiding === undefined) {
         const size = Math.min(batchSize, order.length - start)
         return { ...vectors.step(data, order, start, size, rates), rows: size }
       }
-      const size = drawSample(order, { batchSize, sizeMax, random: privacy.random })
-      return { ...vectors.step(data, order, 0, size, rates, hiding), rows: size }
+      const size = hiding.draw()
+      return { ...vectors.hiddenStep(data, order, size, hiding), rows: size }
     },
     [Symbol.dispose]: () => {
       lease.network.save(weights)
       lease[Symbol.dispose]()
     },
-  }
-}
-
-/** A network with all the memory that its training writes to. */
-interface Bench {
-  readonly weights: Float32Array
-  readonly velocity: Float32Array
-  readonly layers: readonly Layer[]
-  readonly data: Dataset
-  readonly order: Uint32Array
-  readonly batchSize: number
-  readonly rates: StepRates
-  readonly activations: Activations
-  readonly columns: readonly SparseColumns[]
-  /** The gradients for the input of each layer except the first. */
-  readonly deltas: readonly Float64Array[]
-  readonly gradient: Float64Array
-  /** The weights to which `force` pulls back. */
-  readonly origin: Float32Array | undefined
-  readonly force: number
-  readonly privacy: TrainingOptions['privacy']
-  readonly noise: GaussianNoise | undefined
-}
-
-function createBench(
-  network: Network,
-  data: Dataset,
-  options: TrainingOptions,
-  order: Uint32Array,
-): Bench {
-  const layers = layersOf(network.shape)
-  const batchSize = Math.min(options.batchSize, order.length)
-  const { privacy } = options
-  const rowsMax = privacy === undefined ? batchSize : sampleMax(batchSize, order.length)
-  return {
-    weights: network.weights,
-    velocity: new Float32Array(network.weights.length),
-    layers,
-    data,
-    order,
-    batchSize,
-    rates: { learningRate: options.learningRate, momentum: options.momentum },
-    activations: createActivations(network.shape, rowsMax),
-    columns: layers.map((layer) => createSparseColumns(rowsMax, layer.inputs)),
-    deltas: layers.map((layer, index) =>
-      index === 0 ? new Float64Array(0) : new Float64Array(rowsMax * layer.inputs),
-    ),
-    gradient: new Float64Array(Math.max(...network.shape)),
-    origin: options.proximal === undefined ? undefined : network.weights.slice(),
-    force: options.proximal ?? 0,
-    privacy,
-    noise: privacy && new GaussianNoise(privacy.random),
-  }
-}
-
-/** Makes one step on the batch at `start`. */
-function trainBatch(bench: Bench, start: number): Totals {
-  const { weights, velocity, layers, data, order, activations, rates, gradient, privacy } = bench
-  const rows =
-    privacy === undefined ? Math.min(bench.batchSize, order.length - start) : sample(bench, privacy)
-  const first = privacy === undefined ? start : 0
-  loadPixels(data, order, first, rows, activations.inputs[0]!)
-  const output = forward(weights, layers, activations, rows)
-  const classes = layers.at(-1)!.outputs
-  const batch = softmaxLoss(output, rows, classes, data.labels, order, first)
-  // The delta of a layer is the gradient for its outputs, which are the inputs of the next one.
-  const deltas = layers.map((_, index) => bench.deltas[index + 1] ?? output)
-  // The size of a sample says something about the data, so the noisy sum is divided by a fixed one.
-  const divisor = privacy === undefined ? rows : bench.batchSize
-  for (let at = 0; at < rows * classes; at += 1) output[at]! /= divisor
-  for (let index = layers.length - 1; index > 0; index -= 1) {
-    const input = activations.inputs[index]!
-    backwardLayer(weights, layers[index]!, input, rows, deltas[index]!, deltas[index - 1]!)
-  }
-  if (privacy !== undefined) {
-    const parts = layers.map((layer, index) => {
-      return { layer, input: activations.inputs[index]!, delta: deltas[index]! }
-    })
-    clipRows(parts, rows, privacy.clip / divisor)
-  }
-  for (const [index, layer] of layers.entries()) {
-    const columns = bench.columns[index]!
-    transpose(activations.inputs[index]!, rows, layer.inputs, layer.outputs, columns)
-    updateLayer(weights, velocity, layer, columns, rows, deltas[index]!, rates, gradient)
-  }
-  pullBack(bench)
-  if (privacy !== undefined) addNoise(bench, (privacy.noise * privacy.clip) / divisor)
-  return { ...batch, rows }
-}
-
-function pullBack({ weights, origin, force, rates }: Bench): void {
-  if (origin === undefined) return
-  const share = rates.learningRate * force
-  for (let at = 0; at < weights.length; at += 1)
-    weights[at]! -= share * (weights[at]! - origin[at]!)
-}
-
-function sample({ order, batchSize }: Bench, { random }: { readonly random: Random }): number {
-  return drawSample(order, { batchSize, sizeMax: sampleMax(batchSize, order.length), random })
-}
-
-/** Adds noise to the gradient of the last step, which is a part of the velocity. */
-function addNoise({ weights, velocity, noise, rates }: Bench, deviation: number): void {
-  if (noise === undefined) return
-  for (let at = 0; at < weights.length; at += 1) {
-    const change = deviation * noise.next()
-    velocity[at]! += change
-    weights[at]! -= rates.learningRate * change
   }
 }
 

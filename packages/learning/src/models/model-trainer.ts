@@ -3,7 +3,13 @@
 import type { Random } from '@myelin/base'
 import type { Dataset } from '../dataset.ts'
 import { type BatchLoss, type StepRates, softmaxLoss } from '../layer-kernels.ts'
-import { drawSample, type ExamplePrivacy, sampleMax } from '../privacy/example-privacy.ts'
+import {
+  clipScale,
+  drawSample,
+  type ExamplePrivacy,
+  hideSum,
+  sampleMax,
+} from '../privacy/example-privacy.ts'
 import { GaussianNoise } from '../privacy/gaussian-noise.ts'
 import type { Backend } from './backend.ts'
 import { type Model, ModelPass } from './model.ts'
@@ -125,11 +131,11 @@ export class ModelTrainer {
       correct += measured.correct
       single.fill(0)
       this.#gauge.pass.backward(weights, this.#gauge.delta(1, 1), 1, single)
-      const scale = Math.min(1, clip / normOf(single))
+      const scale = clipScale(squaresOf(single), clip)
+      if (scale === 0) continue
       for (let at = 0; at < single.length; at += 1) gradient[at]! += scale * single[at]!
     }
-    for (let at = 0; at < gradient.length; at += 1)
-      gradient[at] = (gradient[at]! + noise * clip * this.#noise!.next()) / batchSize
+    hideSum(gradient, { clip, noise, divisor: batchSize, normal: this.#noise! })
     this.#change()
     return { loss, correct, rows }
   }
@@ -147,8 +153,8 @@ export class ModelTrainer {
   }
 }
 
-function normOf(values: Float32Array): number {
+function squaresOf(values: Float32Array): number {
   let squares = 0
   for (let at = 0; at < values.length; at += 1) squares += values[at]! * values[at]!
-  return Math.sqrt(squares)
+  return squares
 }

@@ -3,7 +3,7 @@
 // refuses them.
 
 import { err, ok, type Result } from '@myelin/base'
-import { shardCountMax, taskNoiseMax } from '../limits.ts'
+import { shardCountMax, taskClipMin, taskNoiseMax } from '../limits.ts'
 import type { Shard } from '../shard.ts'
 
 /** Asks for the sum of the gradients, each cut off at the norm `clip`. */
@@ -37,7 +37,7 @@ export function decodeRequest(
   const { clip, sumNoise, partIndex, partCount, noise: other } = parameters
   if (!isGradientTask(parameters)) return ok(undefined)
   const isRequest =
-    isBetween(clip, Number.MIN_VALUE, taskNoiseMax) &&
+    isBetween(clip, taskClipMin, taskNoiseMax) &&
     isBetween(sumNoise, 0, taskNoiseMax) &&
     other === undefined
   if (!isRequest) return err('task_number_out_of_bounds')

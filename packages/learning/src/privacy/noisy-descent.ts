@@ -1,5 +1,7 @@
 // What the coordinator does with noisy gradients: steps with momentum, in which much of the noise cancels out.
 
+import { taskClipMin, taskNoiseMax } from '../limits.ts'
+
 /** How fast the limit for gradients follows, and the share of the examples that should lie below it. */
 const clipRate = 0.2
 const clipQuantile = 0.5
@@ -45,8 +47,12 @@ export class NoisyDescent {
       this.#velocity[at] = velocity
       return weight - rate * velocity
     })
-    if (privacy?.isClipAdaptive === true)
-      this.#clip *= Math.exp(-clipRate * (Math.min(1, Math.max(0, shortShare)) - clipQuantile))
+    if (privacy?.isClipAdaptive === true) {
+      const share = Math.min(1, Math.max(0, shortShare))
+      // The share is the word of the workers, which must not lead to a task that all of them refuse.
+      const clip = this.#clip * Math.exp(-clipRate * (share - clipQuantile))
+      this.#clip = Math.min(taskNoiseMax, Math.max(taskClipMin, clip))
+    }
     return next
   }
 }

@@ -36,6 +36,11 @@ function levelMax(members: number): number {
   return Math.floor((2 ** 32 - 1) / members)
 }
 
+/** Cuts a change off. One that is no number counts as none, so that it sets no member apart. */
+export function withinRange(change: number, range: number): number {
+  return Number.isNaN(change) ? 0 : Math.min(range, Math.max(-range, change))
+}
+
 /** Writes the change of a member that trained on so many examples. */
 export function quantise(
   change: Float32Array | Float64Array,
@@ -48,7 +53,7 @@ export function quantise(
   const share = counted / examplesMax
   const words = wordsOf(random.fill(new Uint8Array(4 * wordsFor(change.length))))
   for (let at = 0; at < change.length; at += 1) {
-    const clipped = Math.min(range, Math.max(-range, change[at]!)) * share
+    const clipped = withinRange(change[at]!, range) * share
     const chance = words[at]! / 2 ** 32
     words[at] = Math.min(top, Math.floor(((clipped + range) / (2 * range)) * top + chance))
   }
@@ -69,10 +74,13 @@ export function meanOfSum(
   const examples = sum.at(-1) ?? 0
   if (examples < vectors || examples > vectors * examplesMax) return err('sum_examples_invalid')
   const shares = examples / examplesMax
+  // A mean of changes is within their range, but for the rounding of each member.
+  const changeMax = range * (1 + (4 * vectors) / top / shares)
   const change = new Float64Array(sum.length - 1)
   for (let at = 0; at < change.length; at += 1) {
     if (sum[at]! > vectors * top) return err('sum_out_of_range')
     change[at] = ((sum[at]! * 2 * range) / top - vectors * range) / shares
+    if (Math.abs(change[at]!) > changeMax) return err('sum_out_of_range')
   }
   return ok({ change, examples })
 }

@@ -5,7 +5,9 @@ import { base64Decode, type Random } from '@myelin/base'
 import { sealHpke } from '@myelin/crypto'
 import { type AgentId, agentIdOf } from '@myelin/identity'
 import { LearningError } from '../errors.ts'
+import { uploadValuesMax } from '../limits.ts'
 import { nonceBytes } from '../prio3/prio3-sum-vec.ts'
+import { withinRange } from '../secure-aggregation/quantise.ts'
 import {
   isGenuine,
   levelMax,
@@ -29,6 +31,7 @@ export function protectChange(
   if (!read.ok || read.value.values !== change.length || !(read.value.range > 0))
     throw refusal('its terms cannot be read')
   const { id, values, range, ...key } = read.value
+  if (values > uploadValuesMax) throw refusal('its network is too large for two servers')
   const owner = agentIdOf(key.publicKey)
   if (!isGenuine(key, owner)) throw refusal('the second server has not signed its key')
   if (secondServer !== undefined && secondServer !== owner)
@@ -51,8 +54,7 @@ export function protectChange(
 function levelsOf(change: Float32Array, { range }: UploadTerms, random: Random): number[] {
   const chances = new Uint32Array(random.fill(new Uint8Array(4 * change.length)).buffer)
   return Array.from(change, (value, at) => {
-    const clipped = Math.min(range, Math.max(-range, value))
-    const level = ((clipped + range) / (2 * range)) * levelMax
+    const level = ((withinRange(value, range) / range + 1) / 2) * levelMax
     return Math.min(levelMax, Math.floor(level + chances[at]! / 2 ** 32))
   })
 }

@@ -6,6 +6,7 @@ import type { Dataset } from '../dataset.ts'
 import type { Layer } from '../layer.ts'
 import { type BatchLoss, type StepRates, softmaxLoss } from '../layer-kernels.ts'
 import { layersOf, type NetworkShape } from '../network.ts'
+import { clipScale, hideSum, layerSquares, type StepPrivacy } from '../privacy/example-privacy.ts'
 import { blockBytes, encodeVectorModule, entryBytes, type VectorModule } from './vector-module.ts'
 
 const pageBytes = 65_536
@@ -18,23 +19,14 @@ interface Places {
   readonly matrix: number
   readonly velocity: number
   readonly hasVelocity: boolean
+  /** The sum of the gradients of a private step, in the form of the matrix. */
+  readonly sum: number
   /** The inputs that are not zero, row by row, and the same column by column. */
   readonly rowStarts: number
   readonly rowEntries: number
   readonly columnStarts: number
   readonly columnEntries: number
   readonly outputs: number
-}
-
-/** What a private step needs. */
-export interface StepPrivacy {
-  /** The norm at which the gradient of an example is cut off. */
-  readonly clip: number
-  /** The number of examples that a sample has on average. */
-  readonly divisor: number
-  /** The standard deviation of the noise, divided by `clip`. */
-  readonly deviation: number
-  readonly noise: { next(): number }
 }
 
 /** What of `WebAssembly` is used here. Web pages may forbid it, and old machines may lack vectors. */
@@ -54,6 +46,8 @@ export interface VectorNetworkOptions {
   /** The most examples of a batch. */
   readonly rows: number
   readonly hasMomentum: boolean
+  /** Whether there is room for `hiddenStep`. */
+  readonly isPrivate?: boolean
 }
 
 /** A network that can be used until it is disposed. */
@@ -66,7 +60,7 @@ export function lendVectors(
   weights: Float32Array,
   options: VectorNetworkOptions,
 ): VectorLease | undefined {
-  const key = `${options.shape.join('-')} ${options.rows} ${options.hasMomentum}`
+  const key = `${options.shape.join('-')} ${options.rows} ${options.hasMomentum} ${options.isPrivate}`
   const at = idle.findIndex((one) => one.key === key)
   const network = at < 0 ? vectorNetwork(options) : idle.splice(at, 1)[0]!.network
   if (network === undefined) return undefined
@@ -78,13 +72,9 @@ export function lendVectors(
   return { network, [Symbol.dispose]: giveBack }
 }
 
-function vectorNetwork({
-  shape,
-  rows,
-  hasMomentum,
-}: VectorNetworkOptions): VectorNetwork | undefined {
+function vectorNetwork(options: VectorNetworkOptions): VectorNetwork | undefined {
   const host: WebAssemblyHost | undefined = Reflect.get(globalThis, 'WebAssembly')
-  const { places, rates, end } = plan(shape, rows, hasMomentum)
+  const { places, rates, end } = plan(options)
   try {
     const bytes = encodeVectorModule(Math.ceil(end / pageBytes))
     if (host === undefined || !host.validate(bytes)) return undefined
@@ -95,7 +85,7 @@ function vectorNetwork({
   }
 }
 
-function plan(shape: NetworkShape, rows: number, hasMomentum: boolean) {
+function plan({ shape, rows, hasMomentum, isPrivate = false }: VectorNetworkOptions) {
   let end = blockBytes
   const reserve = (bytes: number) => {
     const at = end
@@ -110,6 +100,7 @@ function plan(shape: NetworkShape, rows: number, hasMomentum: boolean) {
       ...{ layer, width, hasVelocity: hasMomentum },
       matrix: reserve((inputs + 1) * width),
       velocity: reserve(hasMomentum ? (inputs + 1) * width : 0),
+      sum: reserve(isPrivate ? (inputs + 1) * width : 0),
       rowStarts: reserve(4 * (rows + 1)),
       rowEntries: reserve(entryBytes * rows * inputs),
       columnStarts: reserve(4 * (inputs + 2)),
@@ -142,6 +133,8 @@ export class VectorNetwork {
     for (const { layer, matrix, velocity, hasVelocity, width } of this.#places) {
       const velocityBytes = hasVelocity ? (layer.inputs + 1) * width : 0
       this.#floats.fill(0, velocity >> 2, (velocity + velocityBytes) >> 2)
+      // An overflow in an earlier training may have left no numbers between the rows.
+      this.#floats.fill(0, matrix >> 2, (matrix + (layer.inputs + 1) * width) >> 2)
       for (let row = 0; row <= layer.inputs; row += 1) {
         const from = layer.matrixAt + row * layer.outputs
         this.#floats.set(weights.subarray(from, from + layer.outputs), (matrix + row * width) >> 2)
@@ -161,7 +154,13 @@ export class VectorNetwork {
   }
 
   /** Measures the examples `order[start]`, `order[start + 1]`, … and leaves the weights as they are. */
-  measure(data: Dataset, order: Uint32Array, start: number, rows: number): BatchLoss {
+  measure(
+    data: Dataset,
+    order: Uint32Array,
+    start: number,
+    rows: number,
+    divisor = rows,
+  ): BatchLoss {
     this.#loadPixels(data, order, start, rows)
     for (const [index, place] of this.#places.entries()) {
       if (index > 0) this.#rectify(this.#places[index - 1]!, place, rows)
@@ -169,85 +168,103 @@ export class VectorNetwork {
       const biases = matrix + layer.inputs * width
       this.#module.forward(rows, rowStarts, matrix, biases, outputs, width)
     }
-    return this.#loss(data, order, start, rows)
+    return this.#loss(data, order, start, rows, divisor)
   }
 
-  /** Makes one step of SGD. `privacy` hides each example, as `trainSteps` describes it. */
+  /** Makes one step of SGD. */
   step(
     data: Dataset,
     order: Uint32Array,
     start: number,
     rows: number,
-    { learningRate, momentum }: StepRates,
-    privacy?: StepPrivacy,
+    rates: StepRates,
   ): BatchLoss {
     const measured = this.measure(data, order, start, rows)
     const module = this.#module
-    this.#floats[this.#rates >> 2] = learningRate
-    this.#floats[(this.#rates >> 2) + 1] = momentum
-    for (let index = this.#places.length - 1; index > 0; index -= 1) {
-      const { matrix, outputs: delta, width, rowStarts } = this.#places[index]!
-      const before = this.#places[index - 1]!
-      // The outputs of the layer before are in the entries, so their place takes the gradient.
-      this.#floats.fill(0, before.outputs >> 2, (before.outputs + rows * before.width) >> 2)
-      module.backward(rows, rowStarts, matrix, delta, width, before.outputs, before.width)
-    }
-    if (privacy !== undefined) this.#clipRows(rows, privacy)
+    this.#floats[this.#rates >> 2] = rates.learningRate
+    this.#floats[(this.#rates >> 2) + 1] = rates.momentum
+    this.#backward(rows)
     for (const place of this.#places) {
       const { matrix, outputs: delta, width, layer, columnStarts, velocity } = place
       this.#transpose(place, rows)
       const inputs = layer.inputs + 1
-      if (momentum === 0) module.step(inputs, columnStarts, delta, matrix, width, this.#rates)
+      if (rates.momentum === 0) module.step(inputs, columnStarts, delta, matrix, width, this.#rates)
       else
         module.stepWithMomentum(
           ...([inputs, columnStarts, delta, matrix, width, this.#rates, velocity] as const),
         )
     }
-    if (privacy !== undefined) this.#addNoise(privacy, learningRate)
     return measured
   }
 
-  /**
-   * Cuts off the gradient of each row, which is the product of its inputs and its delta. The gradients are
-   * those of the mean loss, but the mean of a private step has a fixed divisor.
-   */
-  #clipRows(rows: number, { clip, divisor }: StepPrivacy): void {
-    const floats = this.#floats
-    for (let row = 0; row < rows; row += 1) {
-      let squares = 0
-      for (const { rowStarts, outputs, width, layer } of this.#places) {
-        const [first, last] = [
-          this.#words[(rowStarts >> 2) + row]!,
-          this.#words[(rowStarts >> 2) + row + 1]!,
-        ]
-        // The bias has an input of 1.
-        let inputs = 1
-        for (let at = first >> 2; at < last >> 2; at += 2) inputs += floats[at + 1]! ** 2
-        const from = (outputs + row * width) >> 2
-        let deltas = 0
-        for (let at = from; at < from + layer.outputs; at += 1) deltas += floats[at]! ** 2
-        squares += inputs * deltas
-      }
-      const scale = Math.min(rows, clip / Math.sqrt(squares)) / divisor
-      for (const { outputs, width, layer } of this.#places) {
-        const from = (outputs + row * width) >> 2
-        for (let at = from; at < from + layer.outputs; at += 1) floats[at]! *= scale
-      }
+  /** Makes one step that hides each of the first `rows` examples, by the rules of example-privacy.ts. */
+  hiddenStep(
+    data: Dataset,
+    order: Uint32Array,
+    rows: number,
+    how: StepRates & StepPrivacy,
+  ): BatchLoss {
+    const measured = this.measure(data, order, 0, rows, 1)
+    this.#backward(rows)
+    for (let row = 0; row < rows; row += 1) this.#clipRow(row, how.clip)
+    // A step from zero with a rate of -1 leaves the sum of the gradients.
+    this.#floats[this.#rates >> 2] = -1
+    for (const place of this.#places) {
+      const { sum, outputs: delta, width, layer, columnStarts } = place
+      this.#transpose(place, rows)
+      this.#floats.fill(0, sum >> 2, (sum + (layer.inputs + 1) * width) >> 2)
+      this.#module.step(layer.inputs + 1, columnStarts, delta, sum, width, this.#rates)
+      this.#descendNoisily(place, how)
+    }
+    return measured
+  }
+
+  #backward(rows: number): void {
+    for (let index = this.#places.length - 1; index > 0; index -= 1) {
+      const { matrix, outputs: delta, width, rowStarts } = this.#places[index]!
+      const before = this.#places[index - 1]!
+      // The outputs of the layer before are in the entries, so their place takes the gradient.
+      this.#floats.fill(0, before.outputs >> 2, (before.outputs + rows * before.width) >> 2)
+      this.#module.backward(rows, rowStarts, matrix, delta, width, before.outputs, before.width)
     }
   }
 
-  /** The noise is a part of the gradient, so the velocity takes it too. */
-  #addNoise({ clip, divisor, deviation, noise }: StepPrivacy, learningRate: number): void {
+  /** Cuts off the gradient of a row, which is the product of its inputs and its delta. */
+  #clipRow(row: number, clip: number): void {
+    const [words, floats] = [this.#words, this.#floats]
+    let squares = 0
+    for (const { rowStarts, outputs, width, layer } of this.#places) {
+      const start = (rowStarts >> 2) + row
+      // The bias has an input of 1.
+      let inputs = 1
+      for (let at = words[start]! >> 2; at < words[start + 1]! >> 2; at += 2)
+        inputs += floats[at + 1]! ** 2
+      const from = (outputs + row * width) >> 2
+      let deltas = 0
+      for (let at = from; at < from + layer.outputs; at += 1) deltas += floats[at]! ** 2
+      squares += layerSquares(inputs, deltas)
+    }
+    const scale = clipScale(squares, clip)
+    for (const { rowStarts, outputs, width, layer } of this.#places) {
+      const [from, start] = [(outputs + row * width) >> 2, (rowStarts >> 2) + row]
+      if (scale === 0) {
+        floats.fill(0, from, from + (width >> 2))
+        for (let at = words[start]! >> 2; at < words[start + 1]! >> 2; at += 2) floats[at + 1] = 0
+      } else for (let at = from; at < from + layer.outputs; at += 1) floats[at]! *= scale
+    }
+  }
+
+  #descendNoisily(place: Places, how: StepRates & StepPrivacy): void {
+    const { matrix, velocity, hasVelocity, sum, width, layer } = place
     const floats = this.#floats
-    const size = (deviation * clip) / divisor
-    for (const { matrix, velocity, hasVelocity, width, layer } of this.#places) {
-      for (let row = 0; row <= layer.inputs; row += 1) {
-        const [weights, speeds] = [(matrix + row * width) >> 2, (velocity + row * width) >> 2]
-        for (let at = 0; at < layer.outputs; at += 1) {
-          const change = size * noise.next()
-          if (hasVelocity) floats[speeds + at]! += change
-          floats[weights + at]! -= learningRate * change
-        }
+    for (let row = 0; row <= layer.inputs; row += 1) {
+      const [weights, speeds] = [(matrix + row * width) >> 2, (velocity + row * width) >> 2]
+      const from = (sum + row * width) >> 2
+      hideSum(floats.subarray(from, from + layer.outputs), how)
+      for (let at = 0; at < layer.outputs; at += 1) {
+        const change = floats[from + at]! + (hasVelocity ? how.momentum * floats[speeds + at]! : 0)
+        if (hasVelocity) floats[speeds + at] = change
+        floats[weights + at]! -= how.learningRate * change
       }
     }
   }
@@ -289,8 +306,14 @@ export class VectorNetwork {
     words[(rowStarts >> 2) + rows] = entry << 2
   }
 
-  /** Replaces the outputs by the gradient of the mean loss. */
-  #loss(data: Dataset, order: Uint32Array, start: number, rows: number): BatchLoss {
+  /** Replaces the outputs by the gradient of the loss, divided by `divisor`. */
+  #loss(
+    data: Dataset,
+    order: Uint32Array,
+    start: number,
+    rows: number,
+    divisor: number,
+  ): BatchLoss {
     const { outputs, width, layer } = this.#places.at(-1)!
     const { outputs: classes } = layer
     if (this.#output.length < rows * classes) this.#output = new Float64Array(rows * classes)
@@ -303,7 +326,7 @@ export class VectorNetwork {
     for (let row = 0; row < rows; row += 1) {
       const base = (outputs + row * width) >> 2
       for (let at = 0; at < classes; at += 1)
-        this.#floats[base + at] = output[row * classes + at]! / rows
+        this.#floats[base + at] = output[row * classes + at]! / divisor
     }
     return measured
   }

@@ -40,3 +40,9 @@ test('changes beyond the range are cut off, and an impossible sum is refused', (
   assert.equal(faultOf(meanOfSum(Uint32Array.of(0, 0, 301), 3, scale)), 'sum_examples_invalid')
   assert.equal(faultOf(meanOfSum(Uint32Array.of(2 ** 32 - 1, 0, 2), 1, scale)), 'sum_out_of_range')
 })
+
+test('a member that claims fewer examples than none cannot make the change larger than its range', () => {
+  const scale = { range: 2, examplesMax: 1_000, members: 3 }
+  const sum = Uint32Array.of(2 ** 32 - 4, 3)
+  assert.deepEqual(meanOfSum(sum, 3, scale), { ok: false, fault: 'sum_out_of_range' })
+})
