@@ -4,6 +4,7 @@
 
 import { err, ok, type Result } from '@myelin/base'
 import { demand } from '../errors.ts'
+import { lossKindsMax } from '../limits.ts'
 import { epsilonOfLosses } from './loss-distribution.ts'
 import { epsilonOf, type GaussianSteps, renyiDivergences, renyiOrders } from './renyi.ts'
 import { type SkellamSteps, skellamDivergence } from './skellam.ts'
@@ -47,9 +48,9 @@ export class PrivacyLedger {
     return this.#account.uses
   }
 
-  /** Enters a use that has happened, also beyond the budget. */
-  charge(use: PrivacyUse): void {
-    this.#account = entered(this.#account, use)
+  /** Enters uses that have happened, also beyond the budget. */
+  charge(...uses: readonly PrivacyUse[]): void {
+    this.#account = uses.reduce(entered, this.#account)
     this.#spent = epsilonSpent(this.#account, this.budget.delta)
   }
 
@@ -65,15 +66,20 @@ export class PrivacyLedger {
 }
 
 function entered({ uses, divergences }: Account, use: PrivacyUse): Account {
+  if (use.steps === 0) return { uses, divergences }
   const cost = isShared(use)
     ? renyiOrders.map((order) => skellamDivergence(use, order))
     : renyiDivergences(use)
   const { steps, ...kind } = use
+  const isPossible = steps >= 0 && use.noise >= 0 && (isShared(use) || use.rate >= 0)
+  // What cannot be computed costs everything, and rounding never gives anything back.
+  const costAt = (at: number) =>
+    isPossible && !Number.isNaN(cost[at]) ? Math.max(0, cost[at]!) : Number.POSITIVE_INFINITY
   const same = uses.find((other) => isSameKind(other, kind))
   const others = uses.filter((other) => other !== same)
   return {
     uses: [...others, { ...use, steps: steps + (same?.steps ?? 0) }],
-    divergences: divergences.map((one, at) => one + cost[at]!),
+    divergences: divergences.map((one, at) => one + costAt(at)),
   }
 }
 
@@ -92,8 +98,9 @@ function epsilonSpent({ uses, divergences }: Account, delta: number): number {
   const epsilon = epsilonOf(divergences, delta)
   const gaussian = uses.flatMap((use) => (isShared(use) || use.rate === 0 ? [] : [use]))
   // Of Skellam noise, only the divergences are known.
-  const isKnown = Number.isFinite(epsilon) && !uses.some(isShared)
-  return isKnown ? Math.min(epsilon, epsilonOfLosses(gaussian, delta)) : epsilon
+  const isKnown = Number.isFinite(epsilon) && !uses.some(isShared) && uses.length <= lossKindsMax
+  const tighter = isKnown ? epsilonOfLosses(gaussian, delta) : epsilon
+  return tighter < epsilon ? tighter : epsilon
 }
 
 /** How much of the budget may stay unused, as a share of ε. */

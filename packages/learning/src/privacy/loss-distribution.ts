@@ -143,5 +143,5 @@ function epsilonOfChances(chances: Float64Array, { low, width }: Grid, delta: nu
     chance += chances[point]!
     allowed += chances[point]! * Math.exp(-loss)
   }
-  return Math.max(0, Math.log((chance - delta) / allowed))
+  return chance <= delta ? 0 : Math.max(0, Math.log((chance - delta) / allowed))
 }

@@ -20,6 +20,12 @@ export const renyiOrders: readonly number[] = [
   ...Array.from({ length: 52 }, (_, index) => index + 12),
 ]
 
+/** Less noise hides nothing, and its square would become 0. */
+const noiseMin = 1e-100
+/** With more noise and below this order, the series for fractions may need a million terms. */
+const slowSeries = { noise: 100, order: 4 } as const
+const termsMax = 100_000
+
 /** Returns the Rényi divergence at each order, which adds up over everything that is done. */
 export function renyiDivergences({ rate, noise, steps }: GaussianSteps): Float64Array {
   return Float64Array.from(renyiOrders, (order) => steps * renyiDivergence(rate, noise, order))
@@ -38,12 +44,15 @@ export function epsilonOf(divergences: Float64Array, delta: number): number {
 /** Returns the divergence of one step at an order above 1. */
 export function renyiDivergence(rate: number, noise: number, order: number): number {
   if (rate === 0) return 0
-  if (noise === 0) return Number.POSITIVE_INFINITY
+  if (!(noise >= noiseMin)) return Number.POSITIVE_INFINITY
   if (rate === 1) return order / (2 * noise * noise)
-  const lnMoment = Number.isInteger(order)
-    ? lnMomentOfInteger(rate, noise, order)
-    : lnMomentOfFraction(rate, noise, order)
-  return lnMoment / (order - 1)
+  if (Number.isInteger(order)) return lnMomentOfInteger(rate, noise, order) / (order - 1)
+  const isSlow = noise > slowSeries.noise && order < slowSeries.order
+  const lnMoment = isSlow ? Number.NaN : lnMomentOfFraction(rate, noise, order)
+  // A divergence grows with its order, so that of the next whole one is a bound.
+  return Number.isNaN(lnMoment)
+    ? renyiDivergence(rate, noise, Math.ceil(order))
+    : lnMoment / (order - 1)
 }
 
 /** The binomial sum for whole orders. */
@@ -61,13 +70,13 @@ function lnMomentOfInteger(rate: number, noise: number, order: number): number {
 /** Terms below e^-30 no longer change the sum. */
 const lnNegligible = -30
 
-/** The series for other orders, whose binomial coefficients change their signs. */
+/** The series for other orders, whose binomial coefficients change their signs. NaN if it does not end. */
 function lnMomentOfFraction(rate: number, noise: number, order: number): number {
   const terms = new SignedSum()
   const middle = noise * noise * Math.log(1 / rate - 1) + 0.5
   const width = Math.SQRT2 * noise
   let binomial = 1
-  for (let i = 0; ; i += 1) {
+  for (let i = 0; i < termsMax; i += 1) {
     const j = order - i
     const lnBinomial = Math.log(Math.abs(binomial))
     const below = i * Math.log(rate) + j * Math.log1p(-rate) + lnErfc((i - middle) / width)
@@ -79,6 +88,7 @@ function lnMomentOfFraction(rate: number, noise: number, order: number): number 
     if (Math.max(lnBelow, lnAbove) < lnNegligible) return terms.ln()
     binomial *= j / (i + 1)
   }
+  return Number.NaN
 }
 
 /** Adds terms that are given as logarithms with a sign. */
