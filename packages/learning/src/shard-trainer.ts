@@ -43,6 +43,8 @@ export interface ReceivedTask {
   /** The agent that gets the reports. */
   readonly coordinator: AgentId
   readonly signal: AbortSignal
+  /** In a secure aggregation, the part of the variance of shared noise on which this worker can rely. */
+  readonly noiseShare?: number
 }
 
 /** The result of a task, with what it began from. */
@@ -127,7 +129,11 @@ export class ShardTrainer {
         'LEARNING_TASK_INVALID',
         `task ${taskId} has no usable weights: ${weights.fault}`,
       )
-    await this.#parts.account?.enter(task.value, this.#dataOf(task.value).count)
+    await this.#parts.account?.enter(
+      task.value,
+      this.#dataOf(task.value).count,
+      received.noiseShare,
+    )
     return { task: task.value, weights: weights.value, length }
   }
 

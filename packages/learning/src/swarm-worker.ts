@@ -13,8 +13,9 @@ import type { AgentId } from '@myelin/identity'
 import type { NeuralUpdate, TaskAssignment } from '@myelin/wire'
 import { ErrorFeedback } from './compression/error-feedback.ts'
 import type { Dataset } from './dataset.ts'
-import { LearningError } from './errors.ts'
+import { demand, LearningError } from './errors.ts'
 import { farewellKind } from './farewell.ts'
+import { digitClasses } from './limits.ts'
 import { swarmModel } from './plan.ts'
 import { isGradientTask } from './privacy/gradient-request.ts'
 import type { PrivacyBudget } from './privacy/ledger.ts'
@@ -54,6 +55,11 @@ export interface SwarmWorkerOptions {
   readonly secondServer?: AgentId | undefined
   /** What may become known about one example of this worker. It ends at a task that would tell more. */
   readonly budget?: PrivacyBudget | undefined
+  /**
+   * The other workers that this one trusts to keep to the rules of private rounds. It refuses rounds with too many
+   * strangers, and its `budget` counts on the noise of its fellows. Without them, only its own noise counts.
+   */
+  readonly fellows?: readonly AgentId[] | undefined
   /** Keeps what has been spent of the budget. Without it, each start has the whole budget again. */
   readonly store?: Store | undefined
   /** Changes each update before it is sent, to test what a training withstands. */
@@ -78,6 +84,13 @@ export interface WorkerPrivacy {
  */
 export async function runSwarmWorker(options: SwarmWorkerOptions): Promise<void> {
   if (options.budget === undefined) return await work(options)
+  // A task that failed on such a label would tell the coordinator in which shard it is.
+  const areDigits = options.whole?.labels.every((label) => label < digitClasses) ?? true
+  demand(
+    areDigits,
+    'LEARNING_DATASET_INVALID',
+    `a label is ${digitClasses} or more; use labels below that`,
+  )
   const account = await TaskAccount.open(options.budget, options.store)
   await work({ ...options, account, signal: AbortSignal.any([options.signal, account.refused]) })
   account.refused.throwIfAborted()
@@ -89,16 +102,26 @@ async function work(
   const { agent, coordinator, clock, random, logger, signal, backoff, privacy, onEvent } = options
   const trainer = new ShardTrainer(options)
   const receipts = privacy && new ReceiptChecker(privacy.signer.publicKey, onEvent)
-  const parts = { trainer, clock, random, signal, onEvent }
-  using _private = receipts && new PrivateWorker({ ...privacy, ...parts, receipts })
-  const feedback = new ErrorFeedback()
   const tellRefusal = refusalTeller(logger, signal)
-  const isFixed = typeof coordinator === 'string'
+  let chosen: AgentId | undefined
+  using _private =
+    receipts &&
+    new PrivateWorker({
+      ...{ ...privacy, trainer, receipts, clock, random, signal, onEvent },
+      coordinator: () => chosen,
+      fellows: options.fellows,
+      onRefusal: tellRefusal,
+    })
+  const feedback = new ErrorFeedback()
+  const connect: WorkerAgent['connect'] = async (_, how) => {
+    const target = typeof coordinator === 'string' ? coordinator : coordinator()
+    const peer = await agent.connect(target, how)
+    chosen = peer.agent
+    return peer
+  }
   await workLoop({
-    agent: isFixed
-      ? agent
-      : { ...membersOf(agent), connect: (_, how) => agent.connect(coordinator(), how) },
-    coordinator: isFixed ? coordinator : '',
+    agent: { ...membersOf(agent), connect },
+    coordinator: '',
     clock,
     random,
     logger,
@@ -107,20 +130,20 @@ async function work(
     work: async (task, client) => {
       if (task.kind === farewellKind) return onEvent?.({ kind: 'training-ended' })
       const tools = { ...options, trainer, receipts, feedback }
-      await sendUpdate(task, client.coordinator, tools).catch(tellRefusal)
+      await sendUpdate(task, client.coordinator, tools).catch((error) => {
+        if (error instanceof LearningError) tellRefusal(error.message)
+        throw error
+      })
     },
   })
 }
 
-/** Logs why the worker refuses a task, and throws again. The same task returns, so each reason is told once. */
-function refusalTeller(logger: Logger, signal: AbortSignal): (error: unknown) => never {
+/** Logs why the worker refuses a task. The same task returns, so each reason is told once. */
+function refusalTeller(logger: Logger, signal: AbortSignal): (reason: string) => void {
   let told = ''
-  return (error) => {
-    if (error instanceof LearningError && error.message !== told && !signal.aborted) {
-      told = error.message
-      logger.log('warn', 'task-refused', { reason: told })
-    }
-    throw error
+  return (reason) => {
+    if (reason !== told && !signal.aborted) logger.log('warn', 'task-refused', { reason })
+    told = reason
   }
 }
 
@@ -140,7 +163,7 @@ async function sendUpdate(
   },
 ): Promise<void> {
   const { agent, clock, onEvent, signal, trainer, privacy } = options
-  const isHalved = parameters.upload !== undefined
+  const isHalved = typeof parameters.upload === 'string' && !isGradientTask(parameters)
   if (privacy?.isRequired === true && !(isHalved && options.secondServer !== undefined)) {
     const message = `task ${taskId} would show the coordinator this worker's update`
     throw new LearningError('LEARNING_TASK_INVALID', `${message}; start it with --private`)
@@ -148,11 +171,7 @@ async function sendUpdate(
   onEvent?.({ kind: 'task-started', taskId })
   const startedMs = clock.monotonicMs()
   const received = { taskId, parameters, body, coordinator, signal }
-  const {
-    measured = {},
-    confirm,
-    ...encoded
-  } = isGradientTask(parameters)
+  const { measured, confirm, ...encoded } = isGradientTask(parameters)
     ? await gradientUpdate(received, trainer)
     : await trainedUpdate(received, options)
   const neuralUpdate = { model: swarmModel, taskId, round, ...encoded }
@@ -166,8 +185,9 @@ async function sendUpdate(
   if (verdict === 'accepted') confirm?.()
   const seconds = (clock.monotonicMs() - startedMs) / 1000
   onEvent?.({ kind: 'task-finished', taskId, verdict, seconds })
-  const metrics = { ...measured, seconds }
-  await agent.send(coordinator, 'status-update', { state: 'done', taskId, progress: 1, metrics })
+  // The time of a training depends on its examples, too.
+  const report = measured && { metrics: { ...measured, seconds } }
+  await agent.send(coordinator, 'status-update', { state: 'done', taskId, progress: 1, ...report })
 }
 
 /** What a worker sends for a task, and what it may report about it. */

@@ -47,5 +47,5 @@ test('a worker that hides its examples does not report how well it has learned t
   assert.match(await sentWith(), /neural-update.*"loss":/)
   const hidden = await sentWith({ noise: 2 })
   assert.match(hidden, /neural-update/)
-  assert.doesNotMatch(hidden, /loss|accuracy/)
+  assert.doesNotMatch(hidden, /loss|accuracy|seconds/)
 })

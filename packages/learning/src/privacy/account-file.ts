@@ -1,42 +1,53 @@
-// What a worker has spent of its privacy budget, as it is kept between two runs:
-// `{ "version": 1, "uses": [ … ] }` in JSON, with the uses of its ledger.
+// What has been spent of a privacy budget, as it is kept between two runs: a JSON object with a `version`, and with
+// the SHA-256 of all other fields as `hash`. A damaged account is never taken for an empty one, which would give the
+// whole budget again.
 
-import { type Store, utf8Decode, utf8Encode } from '@myelin/base'
+import { hexEncode, type Store, utf8Decode, utf8Encode } from '@myelin/base'
+import { sha256 } from '@myelin/crypto'
 import { LearningError } from '../errors.ts'
-import type { PrivacyUse } from './ledger.ts'
 
-const version = 1
-const accountKey = 'privacy-account.json'
-const gaussianFields = ['rate', 'noise', 'steps']
-const skellamFields = ['scale', 'values', 'noise', 'steps']
+/** The fields of a stored account, which nobody has checked yet. */
+export type AccountFields = Readonly<Record<string, unknown>>
 
-export async function saveUses(store: Store, uses: readonly PrivacyUse[]): Promise<void> {
-  await store.put(accountKey, utf8Encode(JSON.stringify({ version, uses })))
+/** Where an account is, and how it is read. */
+export interface AccountFormat<Account> {
+  readonly key: string
+  /** What a user can do about a damaged account. */
+  readonly mend: string
+  /** Returns undefined for a damaged account. `isWhole` says whether the hash is right. */
+  read(fields: AccountFields, isWhole: boolean): Account | undefined
 }
 
-/** Throws `LEARNING_OPTION_INVALID` for a damaged account, since an empty one would give the whole budget again. */
-export async function loadUses(store: Store): Promise<readonly PrivacyUse[]> {
-  const bytes = await store.get(accountKey)
-  const uses = bytes === undefined ? [] : decodeUses(bytes)
-  if (uses !== undefined) return uses
-  const mend = 'restore it, or delete it to begin with the whole budget again'
-  throw new LearningError(
-    'LEARNING_OPTION_INVALID',
-    `${accountKey} of this worker is damaged; ${mend}`,
-  )
+export async function saveAccount(store: Store, key: string, fields: AccountFields): Promise<void> {
+  await store.put(key, utf8Encode(JSON.stringify({ ...fields, hash: hashOf(fields) })))
 }
 
-function decodeUses(bytes: Uint8Array): readonly PrivacyUse[] | undefined {
+/** Resolves to undefined if there is no account. Throws `LEARNING_OPTION_INVALID` for a damaged one. */
+export async function loadAccount<Account>(
+  store: Store,
+  format: AccountFormat<Account>,
+): Promise<Account | undefined> {
+  const bytes = await store.get(format.key)
+  if (bytes === undefined) return undefined
+  const account = decodeAccount(bytes, format)
+  if (account !== undefined) return account
+  const message = `the privacy account ${format.key} is damaged; ${format.mend}`
+  throw new LearningError('LEARNING_OPTION_INVALID', message)
+}
+
+function decodeAccount<Account>(
+  bytes: Uint8Array,
+  format: AccountFormat<Account>,
+): Account | undefined {
   try {
-    const account = JSON.parse(utf8Decode(bytes) ?? '')
-    return account.version === version && account.uses.every(isUse) ? account.uses : undefined
+    const { hash, ...fields } = JSON.parse(utf8Decode(bytes) ?? '')
+    const isWhole = hash === hashOf(fields)
+    return isWhole || hash === undefined ? format.read(fields, isWhole) : undefined
   } catch {
     return undefined
   }
 }
 
-function isUse(use: Readonly<Record<string, unknown>>): boolean {
-  const fields = 'scale' in use ? skellamFields : gaussianFields
-  const arePositive = fields.every((name) => typeof use[name] === 'number' && use[name] > 0)
-  return arePositive && !(Number(use.rate) > 1)
+function hashOf(fields: AccountFields): string {
+  return hexEncode(sha256(utf8Encode(JSON.stringify(fields))))
 }

@@ -3,19 +3,21 @@
 
 import type { Store } from '@myelin/base'
 import { LearningError } from '../errors.ts'
+import { accountKindsMax } from '../limits.ts'
 import { parameterCount } from '../network.ts'
 import type { TrainingTask } from '../task.ts'
-import { loadUses, saveUses } from './account-file.ts'
 import { type PrivacyBudget, PrivacyLedger, type PrivacyUse } from './ledger.ts'
 import { sumCost } from './summed-gradients.ts'
+import { loadUses, saveUses } from './worker-uses.ts'
+
+/** The latest entry into each store. Entries follow each other, also those of several workers with one store. */
+const entries = new WeakMap<object, Promise<unknown>>()
 
 /** Keeps the account of one worker. */
 export class TaskAccount {
-  readonly #ledger: PrivacyLedger
+  #ledger: PrivacyLedger
   readonly #store: Store | undefined
   readonly #refusal = new AbortController()
-  /** Writes follow each other, so that an older account never replaces a newer one. */
-  #saved: Promise<unknown> = Promise.resolve()
 
   private constructor(ledger: PrivacyLedger, store: Store | undefined) {
     this.#ledger = ledger
@@ -24,43 +26,62 @@ export class TaskAccount {
 
   /** Continues the account in the store. Without a store, it begins with the whole budget. */
   static async open(budget: PrivacyBudget, store?: Store): Promise<TaskAccount> {
-    const ledger = new PrivacyLedger(budget)
-    for (const use of store === undefined ? [] : await loadUses(store)) ledger.charge(use)
-    return new TaskAccount(ledger, store)
+    const account = new TaskAccount(new PrivacyLedger(budget), store)
+    await account.#load()
+    return account
   }
 
-  /** Aborts with the error of the first task that is refused. */
+  /** Aborts with the error of the first task that is refused, or that cannot be stored. */
   get refused(): AbortSignal {
     return this.#refusal.signal
   }
 
   /**
-   * Enters a task on so many examples, and resolves when that is stored. Throws
-   * `LEARNING_TASK_INVALID` if the worker should not do it.
+   * Enters a task on so many examples, and resolves when that is stored. `noiseShare` is the part of the variance of
+   * shared noise on which the worker can rely. Throws `LEARNING_TASK_INVALID` if the worker should not do the task.
    */
-  async enter(task: TrainingTask, examples: number): Promise<void> {
-    const use = useOf(task, examples)
-    if (use === undefined)
-      throw this.#refuse('the task does not hide the examples of this worker from the coordinator')
-    if (!this.#ledger.spend(use).ok) {
-      const { spent, budget } = this.#ledger
-      const state = `${spent.toFixed(2)} of ${budget.epsilon} is spent`
-      throw this.#refuse(`the task would exceed the budget of this worker: ${state}`)
+  async enter(task: TrainingTask, examples: number, noiseShare = 0): Promise<void> {
+    const queue = this.#store ?? this
+    const enter = () => this.#enter(useOf(task, examples, noiseShare))
+    const entered = (entries.get(queue) ?? Promise.resolve()).then(enter, enter)
+    entries.set(queue, entered)
+    try {
+      await entered
+    } catch (error) {
+      this.#refusal.abort(error)
+      throw error
     }
-    const save = async () => this.#store && (await saveUses(this.#store, this.#ledger.uses))
-    this.#saved = this.#saved.then(save, save)
-    await this.#saved
   }
 
-  #refuse(reason: string): LearningError {
-    const error = new LearningError('LEARNING_TASK_INVALID', reason)
-    this.#refusal.abort(error)
-    return error
+  async #enter(use: PrivacyUse): Promise<void> {
+    await this.#load()
+    const ledger = this.#ledger
+    if (ledger.uses.length >= accountKindsMax)
+      throw refusal(`the account of this worker is full: it has ${accountKindsMax} kinds of tasks`)
+    if (!ledger.spend(use).ok) {
+      const state = `${ledger.spent.toFixed(2)} of ${ledger.budget.epsilon} is spent`
+      throw refusal(`the task would exceed the budget of this worker: ${state}`)
+    }
+    if (this.#store !== undefined) await saveUses(this.#store, ledger.uses)
+  }
+
+  /** Another training may have used the same examples in the meantime. */
+  async #load(): Promise<void> {
+    const uses = this.#store && (await loadUses(this.#store))
+    if (uses === undefined || JSON.stringify(uses) === JSON.stringify(this.#ledger.uses)) return
+    const stored = new PrivacyLedger(this.#ledger.budget)
+    stored.charge(...uses)
+    // An older copy of the file gives nothing back.
+    if (stored.spent >= this.#ledger.spent) this.#ledger = stored
   }
 }
 
-function useOf(task: TrainingTask, examples: number): PrivacyUse | undefined {
+/** Throws for a task whose cost is unknown. */
+function useOf(task: TrainingTask, examples: number, noiseShare: number): PrivacyUse {
   const { privacy, gradient, epochs, shape, model } = task
+  // One other label would move many examples into the shard or out of it.
+  if (task.source === 'idx' && task.classesPerShard > 0)
+    throw refusal('the task chooses the examples of this worker by their labels')
   const batchSize = Math.min(task.batchSize, examples)
   if (privacy !== undefined)
     return {
@@ -68,7 +89,13 @@ function useOf(task: TrainingTask, examples: number): PrivacyUse | undefined {
       steps: epochs * Math.ceil(examples / batchSize),
       noise: privacy.noise,
     }
+  const noise = (gradient?.noise ?? 0) * Math.sqrt(noiseShare)
   // Without noise by the members, the coordinator sees the gradient.
-  if (gradient === undefined || gradient.noise === 0) return undefined
-  return { ...sumCost(parameterCount(shape, model), task.examples), noise: gradient.noise }
+  if (noise === 0)
+    throw refusal('the task does not hide the examples of this worker from the coordinator')
+  return { ...sumCost(parameterCount(shape, model), task.examples), noise }
+}
+
+function refusal(reason: string): LearningError {
+  return new LearningError('LEARNING_TASK_INVALID', reason)
 }

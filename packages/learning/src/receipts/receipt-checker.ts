@@ -53,13 +53,12 @@ export class ReceiptChecker {
   }
 
   /** Reports whether a receipt confirms one of the updates. */
-  take({ payload, from }: Received<Coordination>): void {
+  take({ payload }: Received<Coordination>): void {
     const proven = receiptMessage.decode(payload.body)
     if (!proven.ok) throw new Refusal(`the receipt cannot be read: ${proven.fault}`)
-    const coordinator = publicKeyOf(from)
     let fault: ReceiptFault = 'update_not_counted'
     for (const own of this.#sent) {
-      const checked = checkReceipt(proven.value, { ...own, coordinator })
+      const checked = checkReceipt(proven.value, own)
       if (checked.ok) {
         this.#sent = this.#sent.filter((other) => other !== own)
         const { round, participants } = checked.value

@@ -1,10 +1,10 @@
-// The worker's side of private rounds. It answers the steps of a coordinator, and sends it only masked
-// updates. If the coordinator begins another aggregation, the worker gives the old one up.
+// The worker's side of private rounds. It answers the steps of its coordinator and of nobody else, and sends it only
+// masked updates. If the coordinator begins another aggregation, the worker gives the old one up.
 
 import type { Clock, Random, Result } from '@myelin/base'
 import { equalBytes } from '@myelin/base'
 import { type Agent, type Received, Refusal } from '@myelin/fabric'
-import type { AgentId } from '@myelin/identity'
+import { type AgentId, agentIdOf } from '@myelin/identity'
 import type { Coordination } from '@myelin/wire'
 import { datasetExamplesMax, networkParametersMax } from '../limits.ts'
 import { isGradientTask } from '../privacy/gradient-request.ts'
@@ -12,6 +12,7 @@ import { hideGradient } from '../privacy/summed-gradients.ts'
 import { type ReceiptChecker, receiptAction } from '../receipts/receipt-checker.ts'
 import type { ReceivedTask, ShardTrainer } from '../shard-trainer.ts'
 import type { WorkerEvent } from '../swarm-events.ts'
+import { reliableMembers } from './fellows.ts'
 import { bytesOfWords } from './masks.ts'
 import { AggregationMember, type StatementSigner } from './member.ts'
 import {
@@ -33,6 +34,10 @@ import { quantise, type ValueScale } from './quantise.ts'
 /** What private rounds need of a worker. */
 export interface PrivateWorkerParts {
   readonly agent: Pick<Agent, 'handle'>
+  /** Returns the coordinator for which the worker works at present. */
+  readonly coordinator: () => AgentId | undefined
+  /** The other workers that this one trusts. */
+  readonly fellows?: readonly AgentId[] | undefined
   readonly signer: StatementSigner
   readonly trainer: ShardTrainer
   readonly receipts: ReceiptChecker
@@ -41,6 +46,8 @@ export interface PrivateWorkerParts {
   /** Stops the training when it aborts. */
   readonly signal: AbortSignal
   readonly onEvent?: ((event: WorkerEvent) => void) | undefined
+  /** Called with the reason if the worker refuses a roster. */
+  readonly onRefusal?: (reason: string) => void
 }
 
 /** The aggregation in which the worker takes part. */
@@ -49,6 +56,8 @@ interface Participation {
   readonly terms: AggregationTerms
   readonly member: AggregationMember
   readonly ended: AbortController
+  /** What `reliableMembers` says about the roster. It is there from the roster until the task begins. */
+  reliable?: number | undefined
 }
 
 type Answer = (body: Uint8Array, from: AgentId) => Promise<Uint8Array> | Uint8Array
@@ -71,10 +80,7 @@ export class PrivateWorker implements Disposable {
 
   readonly #steps: Readonly<Record<AggregationStep, Answer>> = {
     terms: (body, from) => this.#enter(taken(termsMessage.decode(body)), from),
-    roster: (body, from) => {
-      const { members } = taken(rosterMessage.decode(body))
-      return offerMessage.encode(taken(this.#with(from).member.shareKeys(members)))
-    },
+    roster: (body, from) => this.#share(body, this.#with(from)),
     task: (body, from) => this.#train(body, this.#with(from)),
     attendance: async (body, from) => {
       const { member } = this.#with(from)
@@ -89,6 +95,7 @@ export class PrivateWorker implements Disposable {
   async #answer(message: Received<Coordination>): Promise<Coordination | undefined> {
     const { payload, from } = message
     const { action, body } = payload
+    if (from !== this.#parts.coordinator()) throw new Refusal('this worker has another coordinator')
     if (action === receiptAction) {
       this.#parts.receipts.take(message)
       return undefined
@@ -116,19 +123,38 @@ export class PrivateWorker implements Disposable {
     throw new Refusal('this worker takes part in no aggregation of yours; send terms first')
   }
 
-  async #train(body: Uint8Array, { terms, member, coordinator, ended }: Participation) {
+  #share(body: Uint8Array, participation: Participation): Uint8Array {
+    const { member } = participation
+    const { signer, fellows } = this.#parts
+    const offer = taken(member.shareKeys(taken(rosterMessage.decode(body)).members))
+    const reliable = reliableMembers(member.roster!, { self: agentIdOf(signer.publicKey), fellows })
+    if (!reliable.ok) {
+      this.#leave()
+      this.#parts.onRefusal?.(
+        'too many members of the round are not among the fellows of this worker',
+      )
+    }
+    participation.reliable = taken(reliable)
+    return offerMessage.encode(offer)
+  }
+
+  async #train(body: Uint8Array, participation: Participation) {
+    const { terms, member, coordinator, ended, reliable } = participation
     const { clock, signal, onEvent } = this.#parts
     const { taskId, parameters, weights, members, sealed } = taken(taskMessage.decode(body))
     if (!equalBytes(commonPart({ parameters, weights }), terms.task))
       throw new Refusal('the task is not the one that all members have agreed to')
+    if (reliable === undefined) throw new Refusal('an aggregation has one task, after its roster')
+    participation.reliable = undefined
+    const roster = member.roster!.members.length
     onEvent?.({ kind: 'task-started', taskId })
     const startedMs = clock.monotonicMs()
     const task: ReceivedTask = {
       ...{ taskId, parameters, coordinator },
       body: weights,
       signal: AbortSignal.any([signal, ended.signal]),
+      noiseShare: reliable / quorumOf(roster),
     }
-    const roster = member.roster?.members.length ?? 0
     const vector = await (isGradientTask(parameters)
       ? this.#gradientVector(task, roster)
       : this.#changeVector(task, { ...terms, members: roster }))

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { utf8Encode } from '@myelin/base'
+import { utf8Decode, utf8Encode } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
+import { sumCost } from '../../src/privacy/summed-gradients.ts'
 import { TaskAccount } from '../../src/privacy/task-account.ts'
 import type { TrainingTask } from '../../src/task.ts'
 
@@ -45,10 +46,57 @@ test('a damaged account is not taken for an empty one', async () => {
   for (const text of [
     ...texts,
     use('"rate":1,"noise":4,"steps":-1'),
+    use('"rate":1,"noise":1e999,"steps":1'),
     use('"rate":2,"noise":4,"steps":1'),
   ]) {
     const store = memoryStore()
     await store.put('privacy-account.json', utf8Encode(text))
     await assert.rejects(TaskAccount.open(budget, store), { message: /is damaged/ }, text)
   }
+})
+
+test('an account in which a digit has changed is damaged', async () => {
+  const store = memoryStore()
+  await (await TaskAccount.open(budget, store)).enter(task, examples)
+  const text = utf8Decode((await store.get('privacy-account.json'))!)!
+  await store.put('privacy-account.json', utf8Encode(text.replace('"noise":4', '"noise":9')))
+  await assert.rejects(TaskAccount.open(budget, store), { message: /is damaged/ })
+})
+
+test('two trainings at once have one budget', async () => {
+  const store = memoryStore()
+  const accounts = [await TaskAccount.open(budget, store), await TaskAccount.open(budget, store)]
+  const entered = await Promise.allSettled(accounts.map((one) => one.enter(task, examples)))
+  assert.deepEqual(
+    entered.map(({ status }) => status),
+    ['fulfilled', 'rejected'],
+  )
+})
+
+const summed = { ...openTask, gradient: { clip: 1, noise: 4 } }
+
+test('shared noise counts only as far as the worker can rely on it', async () => {
+  const enter = async (share?: number) =>
+    (await TaskAccount.open(budget)).enter(summed, examples, share)
+  await enter(1)
+  await assert.rejects(enter(1 / 2), exceeded)
+  await assert.rejects(enter(), { message: /does not hide/ })
+})
+
+test('an account of version 1 goes on, and its shared noise counts as the smallest share', async () => {
+  const open = async (use: object, epsilon: number) => {
+    const store = memoryStore()
+    await store.put('privacy-account.json', utf8Encode(JSON.stringify({ version: 1, uses: [use] })))
+    return await TaskAccount.open({ ...budget, epsilon }, store)
+  }
+  const own = { rate: 1, noise: 4, steps: 1 }
+  await (await open(own, 1.4)).enter(task, examples)
+  await assert.rejects((await open(own, 1.2)).enter(task, examples), exceeded)
+  const shared = { ...sumCost(7850, examples), noise: 4 }
+  await assert.rejects((await open(shared, 8)).enter(task, examples), exceeded)
+})
+
+test('a worker with a budget does not let the coordinator choose its examples by their labels', async () => {
+  const byLabel = { ...task, source: 'idx' as const, classesPerShard: 2 }
+  await assert.rejects((await TaskAccount.open(budget)).enter(byLabel, examples), /by their labels/)
 })

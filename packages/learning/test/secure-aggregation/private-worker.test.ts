@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Clock } from '@myelin/base'
-import { AgentKeys } from '@myelin/identity'
+import { type AgentId, AgentKeys } from '@myelin/identity'
 import { Aggregation, AggregationMember, weightsToBytes } from '@myelin/learning'
 import { SeededRandom, VirtualClock, verifies } from '@myelin/testkit'
 import { ReceiptChecker } from '../../src/receipts/receipt-checker.ts'
+import { reliableMembers } from '../../src/secure-aggregation/fellows.ts'
 import {
   aggregationActions,
   commonPart,
@@ -14,7 +15,7 @@ import {
   termsMessage,
 } from '../../src/secure-aggregation/messages.ts'
 import { PrivateWorker } from '../../src/secure-aggregation/private-worker.ts'
-import type { ShardTrainer } from '../../src/shard-trainer.ts'
+import type { ReceivedTask, ShardTrainer } from '../../src/shard-trainer.ts'
 import { signerOf, termsOf, unwrap } from './cohort.ts'
 
 const random = new SeededRandom('private worker')
@@ -25,7 +26,9 @@ const weights = weightsToBytes(Float32Array.of(1, 2, 3))
 type Answer = { readonly body: Uint8Array }
 
 /** A worker that has shared its secrets with two others, and awaits its task. */
-async function workerBeforeTask() {
+async function workerBeforeTask(fellowsOf?: (others: readonly AgentId[]) => readonly AgentId[]) {
+  const otherKeys = [AgentKeys.generate(random), AgentKeys.generate(random)]
+  const shown: ReceivedTask[] = []
   const parameters = { learningRate: 0.1, shardIndex: 0 }
   const terms = { ...termsOf(3), task: commonPart({ parameters, weights }) }
   const aggregation = new Aggregation(terms)
@@ -38,17 +41,22 @@ async function workerBeforeTask() {
     },
   }
   const trained = { weights: Float32Array.of(1.5, 2, 3), examples: 10 }
-  const trainer = { train: async () => ({ update: trained, before: Float32Array.of(1, 2, 3) }) }
+  const train = async (received: ReceivedTask) => {
+    shown.push(received)
+    return { update: trained, before: Float32Array.of(1, 2, 3) }
+  }
   const worker = new PrivateWorker({
     agent: agent as never,
-    trainer: trainer as unknown as ShardTrainer,
+    trainer: { train } as unknown as ShardTrainer,
+    coordinator: () => coordinator,
+    fellows: fellowsOf?.(otherKeys.map((other) => other.agent)),
     receipts: new ReceiptChecker(keys.publicKey),
     ...{ signer: signerOf(keys), clock, random, signal: new AbortController().signal },
   })
   const ask = async (step: keyof typeof aggregationActions, body: Uint8Array, from = coordinator) =>
     ((await handler({ payload: { action: aggregationActions[step], body }, from })) as Answer).body
   unwrap(aggregation.takeKeys(keys.publicKey, await ask('terms', termsMessage.encode(terms))))
-  const others = [AgentKeys.generate(random), AgentKeys.generate(random)].map((other) => {
+  const others = otherKeys.map((other) => {
     return { other, member: new AggregationMember({ terms, random, signer: signerOf(other) }) }
   })
   for (const { other, member } of others)
@@ -61,7 +69,7 @@ async function workerBeforeTask() {
   unwrap(offerMessage.decode(await ask('roster', rosterMessage.encode(roster))))
   const shares = aggregation.sharesFor(aggregation.numberOf(keys.publicKey))
   const task = { taskId: 'one', parameters, weights, ...shares }
-  return { worker, ask, task }
+  return { worker, ask, task, terms, shown }
 }
 
 test('a worker trains only the task that all members have agreed to', async () => {
@@ -82,5 +90,47 @@ test('a worker trains only the task that all members have agreed to', async () =
 test('a worker answers no other agent in the middle of an aggregation', async () => {
   const { ask, task } = await workerBeforeTask()
   const stranger = AgentKeys.generate(random).agent
-  await assert.rejects(ask('task', taskMessage.encode(task), stranger), /no aggregation of yours/)
+  await assert.rejects(ask('task', taskMessage.encode(task), stranger), /another coordinator/)
+})
+
+test('a worker begins no aggregation for a peer that is not its coordinator, and keeps the one it has', async () => {
+  const { ask, task, terms } = await workerBeforeTask()
+  const fellow = AgentKeys.generate(random).agent
+  await assert.rejects(ask('terms', termsMessage.encode(terms), fellow), /another coordinator/)
+  assert.equal((await ask('task', taskMessage.encode(task))).length, 4 * 4)
+})
+
+test('a worker trains once in an aggregation, and only after its roster', async () => {
+  const { ask, task, terms, shown } = await workerBeforeTask()
+  await Promise.allSettled([1, 2, 3].map(() => ask('task', taskMessage.encode(task))))
+  await ask('terms', termsMessage.encode(terms))
+  await assert.rejects(ask('task', taskMessage.encode(task)), /one task, after its roster/)
+  assert.equal(shown.length, 1)
+})
+
+test('a worker relies on its own share of the noise, and on more only among its fellows', async () => {
+  const shareWith = async (...fellows: Parameters<typeof workerBeforeTask>) => {
+    const { ask, task, shown } = await workerBeforeTask(...fellows)
+    await ask('task', taskMessage.encode(task))
+    return shown[0]?.noiseShare
+  }
+  assert.equal(await shareWith(), 1 / 2)
+  assert.equal(await shareWith((others) => others), 1)
+  await assert.rejects(
+    shareWith((others) => others.slice(1)),
+    /strangers_too_many/,
+  )
+})
+
+test('each stranger in a roster takes the place of a fellow in the quorum', () => {
+  const keys = Array.from({ length: 10 }, () => AgentKeys.generate(random))
+  const [self, ...others] = keys.map(({ agent }) => agent)
+  const found = [0, 1, 3, 4].map((strangers) => {
+    const reliable = reliableMembers(
+      { members: keys as never },
+      { self: self!, fellows: others.slice(strangers) },
+    )
+    return reliable.ok ? reliable.value : reliable.fault
+  })
+  assert.deepEqual(found, [7, 6, 4, 'strangers_too_many'])
 })
