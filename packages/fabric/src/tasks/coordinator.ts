@@ -40,6 +40,11 @@ export interface CoordinatorOptions {
   readonly taskWaitMs?: number
   /** Decides which workers may register. By default all may. */
   readonly mayRegister?: (worker: AgentId) => boolean
+  /**
+   * Called each time before a task leaves, also for a worker that asks for its task again. The task waits for the
+   * result. It is given up unless the result is true.
+   */
+  readonly beforeTask?: (worker: AgentId, task: TaskAssignment) => Promise<boolean> | boolean
   /** Called for each event of workers and tasks. */
   readonly onEvent?: (event: CoordinatorEvent) => void
 }
@@ -86,6 +91,11 @@ export class Coordinator implements Disposable {
     return [...this.#workers.values()]
   }
 
+  /** Whether an agent is a registered worker. */
+  has(worker: AgentId): boolean {
+    return this.#workers.has(worker)
+  }
+
   /** The number of tasks in each state. */
   get counts(): BoardCounts {
     return this.#board.counts
@@ -98,8 +108,9 @@ export class Coordinator implements Disposable {
 
   /** Adds tasks. Workers that are waiting get them at once. */
   submit(tasks: readonly TaskAssignment[]): void {
+    // Those who wait for earlier tasks go on waiting for the same promise.
+    if (this.#board.isSettled) this.#settled = Promise.withResolvers<void>()
     for (const task of tasks) this.#board.add(task)
-    this.#settled = Promise.withResolvers<void>()
     this.#distribute()
   }
 
@@ -107,6 +118,11 @@ export class Coordinator implements Disposable {
   settled(): Promise<void> {
     if (this.#board.isSettled) return Promise.resolve()
     return this.#settled.promise
+  }
+
+  /** What `report` would say. Ask this before you spend time on a result. */
+  verdictOn(worker: AgentId, taskId: string): ReportVerdict {
+    return this.#board.verdictOn(worker, taskId)
   }
 
   /** Call this when you have accepted a worker's result for a task. */
@@ -123,6 +139,8 @@ export class Coordinator implements Disposable {
   reject(worker: AgentId, taskId: string, reason: string): void {
     this.#options.logger.log('warn', 'result-rejected', { worker, taskId, reason })
     this.#board.reject(worker, taskId)
+    // The id of the task is the word of the worker, which may hold another one.
+    this.#board.workerLost(worker)
     this.#workers.delete(worker)
     this.#distribute()
     this.#check()
@@ -168,9 +186,25 @@ export class Coordinator implements Disposable {
     if (!this.#workers.has(from))
       throw new Refusal('this worker is not registered; send register first')
     const task = this.#assign(from) ?? (await this.#wait(from))
-    return task === undefined
-      ? { action: 'no-task', body: emptyBytes }
-      : reply('task-assignment', task)
+    return task !== undefined && (await this.#mayLeave(from, task))
+      ? reply('task-assignment', task)
+      : { action: 'no-task', body: emptyBytes }
+  }
+
+  async #mayLeave(worker: AgentId, task: TaskAssignment): Promise<boolean> {
+    const { beforeTask } = this.#options
+    if (beforeTask === undefined || task === this.#dismissal?.task) return true
+    const isOpen = () => this.#board.verdictOn(worker, task.taskId) === 'accepted'
+    let isAllowed = false
+    try {
+      isAllowed = isOpen() && (await beforeTask(worker, task))
+    } finally {
+      if (!isAllowed) {
+        this.#board.giveUp(task.taskId)
+        this.#check()
+      }
+    }
+    return isAllowed && isOpen()
   }
 
   #register(worker: AgentId, metadata: Uint8Array): void {

@@ -92,13 +92,28 @@ export class TaskBoard {
     return free.task
   }
 
-  report(worker: AgentId, taskId: string): ReportVerdict {
+  /** What `report` would say. */
+  verdictOn(worker: AgentId, taskId: string): ReportVerdict {
     const entry = this.#entries.get(taskId)
     if (entry === undefined || !entry.workers.has(worker)) return 'not-assigned'
-    if (entry.state === 'done') return 'duplicate'
+    return entry.state === 'done' ? 'duplicate' : 'accepted'
+  }
+
+  report(worker: AgentId, taskId: string): ReportVerdict {
+    const verdict = this.verdictOn(worker, taskId)
+    const entry = this.#entries.get(taskId)
+    if (verdict !== 'accepted' || entry === undefined) return verdict
     entry.state = 'done'
     entry.worker = worker
-    return 'accepted'
+    return verdict
+  }
+
+  /** Gives up a task that is not done, so that no other worker gets it. */
+  giveUp(taskId: string): void {
+    const entry = this.#entries.get(taskId)
+    if (entry === undefined || entry.state === 'done') return
+    entry.state = 'failed'
+    entry.worker = undefined
   }
 
   /** Rejects a worker's result, so that another worker gets the task. */
