@@ -106,6 +106,8 @@ export class AsynchronousRounds implements RoundTrainer {
     const { taskId = '', round } = payload
     const task = this.#tasks.get(taskId)
     if (task === undefined) return updateAnswer('too-late')
+    const standing = this.#refused.standing(from, taskId)
+    if (standing !== 'accepted') return updateAnswer(standing)
     if (round !== task.round) return this.#refused.refuse(from, taskId, 'update_round_invalid')
     const range = shardRange(plan.examples, { index: 0, count: plan.workers })
     const bounds = { length: task.before.length, examplesMax: range.end - range.start + 1 }

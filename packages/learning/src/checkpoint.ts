@@ -41,7 +41,10 @@ export async function saveCheckpoint(
   plan: SwarmPlan,
   checkpoint: Checkpoint,
 ): Promise<void> {
-  const writer = new ByteWriter(1024).u8(version).put(digest(plan)).u32(checkpoint.rounds.length)
+  const writer = new ByteWriter(1024)
+    .u8(version)
+    .put(planDigest(plan))
+    .u32(checkpoint.rounds.length)
   for (const { accuracy, bytes, messages } of checkpoint.rounds)
     writer.f64(accuracy).u53(bytes).u53(messages)
   writer.put(weightsToBytes(checkpoint.weights))
@@ -60,7 +63,7 @@ export async function loadCheckpoint(
   const bytes = await store.get(checkpointPath)
   if (bytes === undefined) return undefined
   const reader = new ByteReader(bytes)
-  const isOurs = reader.u8() === version && equalBytes(reader.take(32), digest(plan))
+  const isOurs = reader.u8() === version && equalBytes(reader.take(32), planDigest(plan))
   const count = reader.u32()
   if (!isOurs || count > taskRoundMax) return undefined
   const rounds: RoundResult[] = []
@@ -77,6 +80,7 @@ export async function dropCheckpoint(store: Store): Promise<void> {
   await store.delete(checkpointPath)
 }
 
-function digest(plan: SwarmPlan): Uint8Array {
+/** Tells one training from another. */
+export function planDigest(plan: SwarmPlan): Uint8Array {
   return createHash('sha256').update(JSON.stringify(plan)).digest()
 }

@@ -5,7 +5,7 @@
 // An update comes from a peer, so `checkUpdate` refuses values that would ruin the average. It
 // cannot recognise a careful lie, but it limits what one update can do.
 
-import { err, ok, type Result } from '@myelin/base'
+import { err, type Logger, ok, type Result } from '@myelin/base'
 import { demand } from './errors.ts'
 import { datasetExamplesMax, networkParametersMax, updateWeightRmsMax } from './limits.ts'
 import { releaseSum, vectorMean, vectorSum } from './vectors/vector-sum.ts'
@@ -176,6 +176,13 @@ export function averageWeights(updates: readonly WeightUpdate[]): Float32Array {
     demand(added.ok, 'LEARNING_WEIGHTS_INVALID', `${fault}; check each update with checkUpdate`)
   }
   return average.finish()
+}
+
+/** Returns the result of a round, or the old weights if it has overflowed, since no checkpoint of it could be read. */
+export function finiteOr(next: Float32Array, old: Float32Array, logger: Logger): Float32Array {
+  if (next.every(Number.isFinite)) return next
+  logger.log('warn', 'round-discarded', { reason: 'weights_not_finite' })
+  return old
 }
 
 /** Returns the weights as little-endian 32-bit floats (IEEE 754), in new memory. */

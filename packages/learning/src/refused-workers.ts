@@ -1,21 +1,33 @@
 // Workers that have sent an update which cannot be used. They are removed, and their task goes to another worker at once.
 
-import { reply } from '@myelin/fabric'
+import { type ReportVerdict, reply } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
-import type { RoundParts } from './swarm-events.ts'
+import type { RoundParts, SwarmEvent } from './swarm-events.ts'
+
+interface RefusedWorkersParts extends Pick<RoundParts, 'coordinator'> {
+  readonly tell: (event: Extract<SwarmEvent, { readonly kind: 'update-rejected' }>) => void
+}
 
 export class RefusedWorkers {
-  readonly #parts: Pick<RoundParts, 'coordinator' | 'tell'>
+  readonly #parts: RefusedWorkersParts
   readonly #workers = new Set<AgentId>()
   /** How many updates were refused. */
   updates = 0
 
-  constructor(parts: Pick<RoundParts, 'coordinator' | 'tell'>) {
+  constructor(parts: RefusedWorkersParts) {
     this.#parts = parts
   }
 
   has(worker: AgentId): boolean {
     return this.#workers.has(worker)
+  }
+
+  /** What would become of a usable update. Agents that are no workers of the training cannot even be refused. */
+  standing(worker: AgentId, taskId: string): ReportVerdict | 'rejected' {
+    const { coordinator } = this.#parts
+    if (this.#workers.has(worker)) return 'rejected'
+    const verdict = coordinator.verdictOn(worker, taskId)
+    return verdict === 'not-assigned' && !coordinator.has(worker) ? 'rejected' : verdict
   }
 
   /** Returns the answer for the worker. */

@@ -3,13 +3,15 @@
 // next one goes on after the last finished round.
 //
 // A leader that was cut off may not know yet that it has been replaced. It stores a checkpoint only
-// if nobody else has stored one since its last, so no finished round is replaced by an older one.
+// if nobody else has stored one since its last, so no finished round is replaced by an older one. The same
+// holds for the account of a privacy budget, so no leader spends what another one has spent.
 
 import { type Store, sleep, utf8Decode, utf8Encode } from '@myelin/base'
 import { Refusal } from '@myelin/fabric'
 import { checkpointPath, loadCheckpoint } from './checkpoint.ts'
 import { LearningError } from './errors.ts'
 import { firstNetwork } from './plan.ts'
+import { accountPath } from './swarm-budget.ts'
 import {
   runSwarmCoordinator,
   type SwarmCoordinatorOptions,
@@ -95,6 +97,8 @@ export async function runReplicatedCoordinator(
       const told = utf8Encode(JSON.stringify(outcome))
       await whenDecided(options, () => cluster.put(outcomeKey, told))
       await whenDecided(options, () => cluster.delete(checkpointPath))
+      if (options.plan.privacy !== undefined)
+        await whenDecided(options, () => cluster.delete(accountPath(options.plan)))
       return outcome
     } catch (error) {
       signal.throwIfAborted()
@@ -104,7 +108,7 @@ export async function runReplicatedCoordinator(
   }
 }
 
-/** Another coordinator has stored a checkpoint since the last one of this coordinator. */
+/** Another coordinator has stored a value since this coordinator has seen it. */
 class Replaced extends LearningError {
   constructor() {
     super('LEARNING_SWARM_FAILED', 'another coordinator has taken over')
@@ -136,18 +140,21 @@ async function whenDecided<Value>(
 /** The part of a store that a training uses, over values of the cluster. */
 async function checkpointStore(options: ReplicatedCoordinatorOptions): Promise<Store> {
   const { cluster, plan } = options
-  const stored = await whenDecided(options, () => cluster.get(checkpointPath))
-  let revision = stored?.revision ?? 0
+  const values = new Map<string, Awaited<ReturnType<TrainingCluster['get']>>>()
+  const keys = [checkpointPath, ...(plan.privacy === undefined ? [] : [accountPath(plan)])]
+  for (const key of keys) values.set(key, await whenDecided(options, () => cluster.get(key)))
+  const stored = values.get(checkpointPath)
   const store: Store = {
-    get: async () => stored?.value,
+    get: async (key) => values.get(key)?.value,
     put: async (key, value) => {
+      const revision = values.get(key)?.revision ?? 0
       const put = await whenDecided(options, () => cluster.put(key, value, { if: revision }))
       if (!put.isDone) throw new Replaced()
-      revision = put.revision
+      values.set(key, { value, revision: put.revision })
     },
-    // The others need the checkpoint until they know the outcome.
+    // The others need the values until they know the outcome.
     delete: async () => {},
-    list: async () => (stored === undefined ? [] : [checkpointPath]),
+    list: async () => keys.filter((key) => values.get(key) !== undefined),
   }
   const isOurs = await loadCheckpoint(store, plan, firstNetwork(plan).weights.length)
   if (stored === undefined || isOurs !== undefined) return store

@@ -10,10 +10,10 @@ import { AsynchronousRounds } from './asynchronous-rounds.ts'
 import { dropCheckpoint, loadCheckpoint, type RoundResult, saveCheckpoint } from './checkpoint.ts'
 import type { Dataset } from './dataset.ts'
 import { fitInputs } from './edges.ts'
-import { demand } from './errors.ts'
+import { demand, LearningError } from './errors.ts'
 import { evaluate } from './evaluation.ts'
 import { dismissWorkers } from './farewell.ts'
-import { weightsToBytes } from './federated.ts'
+import { finiteOr, weightsToBytes } from './federated.ts'
 import { type Network, networkFromWeights } from './network.ts'
 import { firstNetwork, type SwarmPlan } from './plan.ts'
 import { receiptAction, receiptMessage } from './receipts/receipt-checker.ts'
@@ -36,7 +36,7 @@ export interface SwarmCoordinatorOptions {
   readonly random?: Random
   /** Signs a receipt for each round, with which the workers check that their updates counted. */
   readonly signer?: StatementSigner
-  /** Keeps the checkpoints. */
+  /** Keeps the checkpoints, and the account of a training with a privacy budget. */
   readonly store: Store
   /** The training to run. */
   readonly plan: SwarmPlan
@@ -46,11 +46,13 @@ export interface SwarmCoordinatorOptions {
   readonly signal: AbortSignal
   /** How long the first round waits for the next worker, until all are there, in ms. */
   readonly gatherMs?: number
+  /** The ε that an earlier run of this training has reported. The account begins with no less. */
+  readonly epsilonBefore?: number | undefined
   /** Called for each event of the training. */
   readonly onEvent?: (event: SwarmEvent) => void
   /**
-   * Called before each round of a training with a privacy budget. The round begins when the result is there, and the
-   * training fails if it rejects.
+   * Called before each round of a training with a privacy budget, and before a round or a task is repeated. The work
+   * begins when the result is there, and the training fails if it rejects.
    */
   readonly onBudget?: (entry: BudgetEntry) => Promise<void> | void
   /** Called with the trained network at the end. */
@@ -78,7 +80,7 @@ const gatherStepMs = 20
 
 /**
  * Runs the training to its end. Rejects with `LEARNING_SWARM_FAILED` if a round has no usable
- * update.
+ * update, or if failed attempts have used up the privacy budget before the first round.
  */
 export async function runSwarmCoordinator(options: SwarmCoordinatorOptions): Promise<SwarmOutcome> {
   using training = new SwarmTraining(options)
@@ -96,15 +98,20 @@ class SwarmTraining implements Disposable {
   readonly #optimiser: ServerOptimiser
   readonly #refusals = new Map<string, number>()
   readonly #budget: SwarmBudget | undefined
+  /** Aborts with the error of a repetition that could not be entered. */
+  readonly #failure = new AbortController()
+  /** Whether the budget has refused a repetition. */
+  #isShort = false
 
   constructor(options: SwarmCoordinatorOptions) {
     this.#options = options
-    const { agent, clock, logger, plan, random, signal } = options
+    const { agent, clock, logger, plan, random } = options
+    const signal = AbortSignal.any([options.signal, this.#failure.signal])
     this.#network = firstNetwork(plan)
     this.#test = fitInputs(options.test, plan.shape)
     this.#optimiser = new ServerOptimiser({ strategy: plan.strategy ?? 'fedavg' })
     const { privacy } = plan
-    this.#budget = privacy && new SwarmBudget({ ...plan, privacy })
+    this.#budget = privacy && new SwarmBudget({ ...plan, privacy }, options.store)
     const tell = (event: SwarmEvent) => this.#tell(event)
     this.#coordinator = this.#resources.use(
       new Coordinator({
@@ -113,9 +120,11 @@ class SwarmTraining implements Disposable {
         logger,
         onEvent: tell,
         mayRegister: (worker) => this.#trainer.accepts(worker),
+        beforeTask: (worker, task) => this.#trainer.releases?.(worker, task) ?? true,
       }),
     )
-    const parts = { agent, coordinator: this.#coordinator, clock, plan, signal, tell }
+    const payRepeat = (round: number) => this.#payRepeat(round + 1)
+    const parts = { agent, coordinator: this.#coordinator, clock, plan, signal, tell, payRepeat }
     const needsRandom = plan.isPrivate === true || plan.hasSecondServer === true
     const mend = 'private rounds need a source of randomness; pass random'
     demand(!needsRandom || random !== undefined, 'LEARNING_OPTION_INVALID', mend)
@@ -132,9 +141,10 @@ class SwarmTraining implements Disposable {
       this.#trainer = this.#resources.use(new AsynchronousRounds(parts))
     else this.#trainer = this.#resources.use(new TaskRounds({ ...parts, random }))
     this.#resources.use(
-      agent.handle('status-update', ({ payload, from }) =>
-        this.#tell({ kind: 'status', worker: from, status: payload }),
-      ),
+      agent.handle('status-update', ({ payload, from }) => {
+        if (this.#coordinator.has(from))
+          this.#tell({ kind: 'status', worker: from, status: payload })
+      }),
     )
   }
 
@@ -145,13 +155,19 @@ class SwarmTraining implements Disposable {
     while (this.#rounds.length < plan.rounds) {
       signal.throwIfAborted()
       if (!(await this.#isAffordable())) break
-      await this.#runRound(this.#rounds.length)
+      await this.#runRound(this.#rounds.length).catch((error) => {
+        this.#failure.signal.throwIfAborted()
+        // A round that could not afford to repeat its tasks is refused when it is entered again.
+        if (!this.#isShort || error?.code !== 'LEARNING_SWARM_FAILED') throw error
+      })
     }
     await this.#options.onNetwork?.(this.#network)
-    await dropCheckpoint(store)
     // The second server serves other trainings, too.
     if (plan.hasSecondServer !== true)
       await dismissWorkers(this.#coordinator, this.#rounds.length, this.#options)
+    // These come last, because a start without them is another training.
+    await dropCheckpoint(store)
+    await this.#budget?.drop()
     const accuracy = this.#rounds.at(-1)?.accuracy ?? 0
     return {
       accuracy,
@@ -165,12 +181,28 @@ class SwarmTraining implements Disposable {
 
   /** Enters the next round into the account of the examples, unless it would exceed the budget. */
   async #isAffordable(): Promise<boolean> {
-    const entry = this.#budget?.enter(this.#rounds.length + 1)
+    const entry = await this.#budget?.enter(this.#rounds.length + 1)
     if (entry === undefined) return true
     await this.#options.onBudget?.(entry)
     const { isAllowed, round, epsilon } = entry
-    if (!isAllowed) this.#tell({ kind: 'budget-spent', round, epsilon })
-    return isAllowed
+    if (isAllowed) return true
+    this.#tell({ kind: 'budget-spent', round, epsilon })
+    if (round > 1) return false
+    const spent = `attempts at the first round have spent the privacy budget (epsilon ${epsilon.toFixed(2)})`
+    const mend = 'begin another training in another folder'
+    throw new LearningError('LEARNING_SWARM_FAILED', `${spent}; ${mend}`)
+  }
+
+  async #payRepeat(round: number): Promise<boolean> {
+    try {
+      const entry = await this.#budget?.enter(round)
+      if (entry?.isAllowed === true) await this.#options.onBudget?.(entry)
+      this.#isShort ||= entry?.isAllowed === false
+      return entry?.isAllowed ?? true
+    } catch (error) {
+      this.#failure.abort(error)
+      return false
+    }
   }
 
   #spent(): { readonly epsilon?: number } {
@@ -182,13 +214,12 @@ class SwarmTraining implements Disposable {
   }
 
   async #resume(): Promise<void> {
-    const { store, plan } = this.#options
+    const { store, plan, epsilonBefore } = this.#options
     const checkpoint = await loadCheckpoint(store, plan, this.#network.weights.length)
+    await this.#budget?.resume(checkpoint?.rounds.length ?? 0, epsilonBefore)
     if (checkpoint === undefined) return
     this.#network = networkFromWeights(plan.shape, checkpoint.weights, plan.model)
     this.#rounds = [...checkpoint.rounds]
-    // Workers may have sent updates for the round that was interrupted, too.
-    this.#budget?.resume(this.#rounds.length)
     this.#tell({ kind: 'resumed', round: this.#rounds.length })
   }
 
@@ -220,12 +251,13 @@ class SwarmTraining implements Disposable {
   async #runRound(round: number): Promise<void> {
     const { plan, agent, store } = this.#options
     const before = agent.traffic()
-    const { reassigned } = this.#coordinator
-    this.#tell({ kind: 'round-started', round: round + 1, rounds: plan.rounds })
+    this.#tell({ kind: 'round-started', round: round + 1, rounds: plan.rounds, ...this.#spent() })
     const old = this.#network.weights
     const { weights: mean, updates, sent } = await this.#trainer.train(round, old)
-    const weights = plan.strategy === undefined ? mean : this.#optimiser.step(old, mean)
-    this.#budget?.repeat(this.#coordinator.reassigned - reassigned)
+    this.#failure.signal.throwIfAborted()
+    this.#isShort = false
+    const next = plan.strategy === undefined ? mean : this.#optimiser.step(old, mean)
+    const weights = finiteOr(next, old, this.#options.logger)
     this.#network = networkFromWeights(plan.shape, weights, plan.model)
     const { accuracy } = evaluate(this.#network, this.#test)
     const after = agent.traffic()

@@ -3,7 +3,7 @@
 import type { Clock } from '@myelin/base'
 import type { Agent, Coordinator, CoordinatorEvent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
-import type { StatusUpdate } from '@myelin/wire'
+import type { StatusUpdate, TaskAssignment } from '@myelin/wire'
 import type { RoundResult } from './checkpoint.ts'
 import type { SwarmPlan } from './plan.ts'
 
@@ -12,7 +12,13 @@ export type SwarmEvent =
   | CoordinatorEvent
   | { readonly kind: 'resumed'; readonly round: number }
   | { readonly kind: 'waiting'; readonly workers: number; readonly wanted: number }
-  | { readonly kind: 'round-started'; readonly round: number; readonly rounds: number }
+  | {
+      readonly kind: 'round-started'
+      readonly round: number
+      readonly rounds: number
+      /** How much may be known about one example after this round, in a training with a privacy budget. */
+      readonly epsilon?: number
+    }
   | { readonly kind: 'status'; readonly worker: AgentId; readonly status: StatusUpdate }
   | {
       readonly kind: 'update-accepted'
@@ -68,6 +74,8 @@ export interface RoundParts {
   readonly plan: SwarmPlan
   readonly signal: AbortSignal
   readonly tell: (event: SwarmEvent) => void
+  /** Pays for training round `round`, from 0, once more. Resolves to false if the privacy budget is too small. */
+  readonly payRepeat: (round: number) => Promise<boolean>
 }
 
 /** An update that went into a round. */
@@ -92,6 +100,8 @@ export interface RoundTrainer extends Disposable {
   readonly rejected: number
   /** Whether a worker may register. */
   accepts(worker: AgentId): boolean
+  /** Whether a task may leave for this worker. By default, it may. */
+  releases?(worker: AgentId, task: TaskAssignment): Promise<boolean> | boolean
   /** Trains round `round`, from 0. Rejects with `LEARNING_SWARM_FAILED` if it gives no update. */
   train(round: number, weights: Float32Array): Promise<TrainedRound>
 }

@@ -16,6 +16,7 @@ import { ControlVariates } from './sessions/control-variates.ts'
 import { shardRange } from './shard.ts'
 import type { RoundParts, RoundTrainer, SentUpdate, TrainedRound } from './swarm-events.ts'
 import { encodeTask, type TrainingTask } from './task.ts'
+import { TaskRepeats } from './task-repeats.ts'
 import { halvedUpdates } from './two-servers/halved-updates.ts'
 import { openCollector, type UpdateCollector } from './update-collector.ts'
 
@@ -27,6 +28,8 @@ interface OpenRound {
   readonly tasks: Map<string, TrainingTask>
   readonly startedMs: number
   readonly sent: SentUpdate[]
+  /** The workers of which an update is being read. */
+  readonly reading: Set<AgentId>
   updates: number
   slowestMs: number
 }
@@ -46,6 +49,8 @@ export class TaskRounds implements RoundTrainer {
   #variates: ControlVariates | undefined
   /** Adds noise if the coordinator has to. */
   readonly #noisy: NoisyUpdates | undefined
+  /** Counts repeated tasks if the workers add the noise. */
+  readonly #repeats: TaskRepeats | undefined
   #open: OpenRound | undefined
 
   constructor(parts: TaskRoundsParts) {
@@ -56,7 +61,8 @@ export class TaskRounds implements RoundTrainer {
       const mend = 'noise needs a source of randomness; pass random'
       demand(random !== undefined, 'LEARNING_OPTION_INVALID', mend)
       this.#noisy = new NoisyUpdates(plan, random)
-    }
+    } else if (plan.privacy !== undefined)
+      this.#repeats = new TaskRepeats(parts.payRepeat, this.#refused)
     this.#handler = parts.agent.handle('neural-update', (message) => this.#takeUpdate(message))
   }
 
@@ -68,15 +74,20 @@ export class TaskRounds implements RoundTrainer {
     return !this.#refused.has(worker)
   }
 
+  releases(worker: AgentId, task: TaskAssignment): Promise<boolean> | boolean {
+    return this.#repeats?.allows(worker, task) ?? true
+  }
+
   async train(round: number, weights: Float32Array): Promise<TrainedRound> {
     const { clock, signal, coordinator } = this.#parts
     const collector = await this.#collector(round, weights)
     const startedMs = clock.monotonicMs()
     const open: OpenRound = {
       ...{ round, collector, before: weights, tasks: new Map(), startedMs, sent: [] },
-      ...{ updates: 0, slowestMs: 0 },
+      ...{ reading: new Set(), updates: 0, slowestMs: 0 },
     }
     this.#open = open
+    this.#repeats?.begin()
     coordinator.submit(this.#tasksOf(open))
     const settled = Promise.race([coordinator.settled(), collector.failed ?? pending])
     await withDeadline(settled, { clock, signal, what: 'the round' })
@@ -133,8 +144,15 @@ export class TaskRounds implements RoundTrainer {
     const taskId = payload.taskId ?? ''
     const open = this.#open
     if (open === undefined || payload.round < open.round) return updateAnswer('too-late')
+    const standing = this.#refused.standing(from, taskId)
+    if (standing === 'rejected') return updateAnswer(standing)
     if (payload.round > open.round)
       return this.#refused.refuse(from, taskId, 'update_round_invalid')
+    // With two servers, each reading takes a place at the second one, so a worker has one at a time.
+    if (standing !== 'accepted') return updateAnswer(standing)
+    if (open.reading.has(from)) return updateAnswer('duplicate')
+    open.reading.add(from)
+    using _reading = { [Symbol.dispose]: () => void open.reading.delete(from) }
     // The update is checked before the task counts as done, since another worker has to train what
     // cannot be averaged.
     const update = await open.collector.read(payload)

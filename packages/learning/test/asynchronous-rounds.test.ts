@@ -32,7 +32,16 @@ function openRounds() {
   const coordinator = new Coordinator({ agent, clock, logger: silentLogger })
   const signal = new AbortController().signal
   const tell = (event: SwarmEvent) => void events.push(event)
-  const rounds = new AsynchronousRounds({ agent, coordinator, clock, plan, signal, tell })
+  const payRepeat = async () => true
+  const rounds = new AsynchronousRounds({
+    agent,
+    coordinator,
+    clock,
+    plan,
+    signal,
+    tell,
+    payRepeat,
+  })
   const call = async (from: string, type: string, payload: unknown) => {
     const answer = await handlers.get(type)!({ payload, from: from as AgentId })
     return answer as { readonly payload: unknown }

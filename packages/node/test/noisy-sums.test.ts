@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { silentLogger } from '@myelin/base'
 import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
-import { publicKeyOf } from '@myelin/identity'
+import type { Agent } from '@myelin/fabric'
+import { type AgentId, publicKeyOf } from '@myelin/identity'
 import {
   type BudgetEntry,
   defaultPlan,
@@ -19,6 +20,7 @@ import {
 } from '@myelin/learning'
 import { createAgent } from '@myelin/node'
 import { verifies } from '@myelin/testkit'
+import type { Coordination } from '@myelin/wire'
 
 const ports = { clock: systemClock, random: systemRandom, logger: silentLogger }
 const workers = 4
@@ -34,23 +36,32 @@ const budget = { epsilon: 20, delta: 1e-5, noise: 3, clip: 1 }
 async function trained(
   name: string,
   plan: SwarmPlan,
-  { isLeaving = false, epsilon = Number.POSITIVE_INFINITY } = {},
+  {
+    isLeaving = false,
+    epsilon = Number.POSITIVE_INFINITY,
+    hasFellows = false,
+    spoiledAt = -1,
+  } = {},
 ) {
   await using chief = await createAgent({ name, listen: [`/memory/${name}`] })
   await using open = new AsyncDisposableStack()
   const stop = new AbortController()
   const leaving = new AbortController()
+  const ids: AgentId[] = []
   const working = Array.from({ length: workers }, async (_, at) => {
     const agent = open.use(await createAgent({ name: `worker-${at}` }))
+    ids.push(agent.id)
     const coordinator = await agent.join(await chief.invite({ roles: ['worker'] }), {
       roles: ['coordinator'],
     })
     const signer = { publicKey: publicKeyOf(agent.id), sign: agent.security.sign }
     const signal = at === 0 ? AbortSignal.any([stop.signal, leaving.signal]) : stop.signal
-    const privacy = { agent, signer, isRequired: plan.isPrivate === true }
+    const answering = at === 1 && spoiledAt >= 0 ? spoiling(agent, spoiledAt) : agent
+    const privacy = { agent: answering, signer, isRequired: plan.isPrivate === true }
     // Only the first worker keeps an account of its own.
     const own = at === 0 && Number.isFinite(epsilon) ? { budget: { epsilon, delta: 1e-5 } } : {}
-    return () => runSwarmWorker({ agent, coordinator, signal, privacy, ...own, ...ports })
+    const fellows = hasFellows ? ids : undefined
+    return () => runSwarmWorker({ agent, coordinator, signal, privacy, fellows, ...own, ...ports })
   })
   const running = (await Promise.all(working)).map((work) => work().catch((error) => error))
   const events: SwarmEvent[] = []
@@ -70,6 +81,38 @@ async function trained(
   assert.equal(refusal !== undefined, Number.isFinite(epsilon))
   return { outcome, events, entries, refusal }
 }
+
+/** Adds 2^30 to one word of each masked vector, counted from its end. */
+function spoiling(agent: Pick<Agent, 'handle'>, fromEnd: number): Pick<Agent, 'handle'> {
+  const handle = (type: string, handler: (message: unknown) => Promise<Coordination | undefined>) =>
+    agent.handle(type, async (message) => {
+      const answer = await handler(message)
+      if (answer?.action === 'aggregation-task')
+        answer.body[answer.body.length - 1 - 4 * fromEnd]! += 64
+      return answer
+    })
+  return { handle } as Pick<Agent, 'handle'>
+}
+
+for (const [what, spoiledAt] of [
+  ['number of examples', 0],
+  ['gradient', 5],
+] as const)
+  test(`a member with a false ${what} is left out, and each attempt is paid for`, {
+    tags: ['slow'],
+  }, async () => {
+    const privacy: PlanPrivacy = { ...budget, noiseBy: 'members' }
+    const plan = { ...base, rounds: 2, examples: 400, isPrivate: true as const, privacy }
+    const { outcome, events } = await trained(`spoiled-${spoiledAt}`, plan, { spoiledAt })
+    const updates = events.flatMap((event) =>
+      event.kind === 'round-finished' ? [event.updates] : [],
+    )
+    assert.deepEqual(updates, [3, 3])
+    const repeated = events.filter(({ kind }) => kind === 'round-repeated').length
+    const ledger = new PrivacyLedger(budget)
+    ledger.charge(privacyUse(plan, 2 + repeated))
+    assert.ok(repeated >= 2 && Math.abs(outcome.epsilon! - ledger.spent) < 1e-9)
+  })
 
 test('members that share the noise learn, and go on when one of them leaves', {
   tags: ['slow'],
@@ -107,12 +150,19 @@ test('a worker with a budget of its own leaves the rounds that would exceed it',
   const plan = { ...base, isPrivate: true as const, privacy }
   const ledger = new PrivacyLedger(budget)
   ledger.charge(privacyUse(plan, 3))
-  const { events, refusal } = await trained('careful', plan, { epsilon: 1.01 * ledger.spent })
-  const updates = events.flatMap((event) =>
-    event.kind === 'round-finished' ? [event.updates] : [],
-  )
-  assert.deepEqual(updates, [4, 4, 4, 3, 3, 3])
-  assert.match(String(refusal), /exceed the budget of this worker/)
+  // Among strangers, its own third of the noise counts, with which each round costs as much as three.
+  for (const [hasFellows, expected] of [
+    [true, [4, 4, 4, 3, 3, 3]],
+    [false, [4, 3, 3, 3, 3, 3]],
+  ] as const) {
+    const own = { epsilon: 1.01 * ledger.spent, hasFellows }
+    const { events, refusal } = await trained(`careful-${hasFellows}`, plan, own)
+    const updates = events.flatMap((event) =>
+      event.kind === 'round-finished' ? [event.updates] : [],
+    )
+    assert.deepEqual(updates, expected)
+    assert.match(String(refusal), /exceed the budget of this worker/)
+  }
 })
 
 test('each round is entered before it begins, and the one that would exceed the budget is refused', {

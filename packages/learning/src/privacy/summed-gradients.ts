@@ -83,20 +83,21 @@ export function hideGradient(
   return words
 }
 
-/** Reads the sum of what members have written. */
+/** Reads the sum of what members have written. Refuses one that no members who keep to the rules would give. */
 export function readNoisySum(
   words: Uint32Array,
-  { clip, examples: all }: Pick<SumPrivacy, 'clip' | 'examples'>,
-): Result<NoisyStep, 'sum_examples_invalid'> {
+  { clip, noise, examples: all }: Omit<SumPrivacy, 'quorum'>,
+  examplesMin = 1,
+): Result<NoisyStep, 'sum_examples_invalid' | 'sum_out_of_range'> {
   const examples = words.at(-1)!
-  if (examples < 1 || examples > all) return err('sum_examples_invalid')
+  if (examples < Math.max(1, examplesMin) || examples > all) return err('sum_examples_invalid')
   const scale = gradientScale(all)
   const numbers = new Int32Array(words.buffer, words.byteOffset, words.length - 1)
-  return ok(
-    readCounted(
-      Float64Array.from(numbers, (one) => one / scale),
-      examples,
-      clip,
-    ),
-  )
+  const values = Float64Array.from(numbers, (one) => one / scale)
+  const norm = Math.sqrt(values.reduce((sum, one) => sum + one * one, 0))
+  // All members together add less than twice the noise, and round by less than 1. The norm of normal numbers exceeds
+  // the root of their number by 10 with a chance below 2^-64.
+  const noiseNorm = (2 * noise + 1) * (Math.sqrt(values.length) + 10)
+  if (norm > exampleReach * (examples + noiseNorm)) return err('sum_out_of_range')
+  return ok(readCounted(values, examples, clip))
 }

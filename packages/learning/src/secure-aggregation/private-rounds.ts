@@ -34,11 +34,12 @@ import {
   termsMessage,
 } from './messages.ts'
 import { meanOfSum } from './quantise.ts'
+import { Suspects, suspectParts } from './suspects.ts'
 
 /** How long a worker has for a step without training, in ms. */
 const stepMs = 20_000
 /** How often a round is tried, and how long the coordinator waits for workers in between. */
-const attemptsMax = 5
+const attemptsMax = 2 + suspectParts
 const retryMs = 1_000
 /** How often the coordinator looks whether there are enough workers. */
 const gatherStepMs = 100
@@ -55,10 +56,13 @@ interface GroupSum {
 export class PrivateRounds implements RoundTrainer {
   readonly #parts: RoundParts & { readonly random: Random }
   readonly #deadline = new RoundDeadline()
+  readonly #suspects = new Suspects()
   /** A worker keeps its shard, since the data stays where it is. */
   readonly #shards = new Map<AgentId, number>()
   /** Makes steps of gradients if the members share the noise, instead of training by themselves. */
   readonly #descent: NoisyDescent | undefined
+  /** Whether tasks have left since the round was last paid for. */
+  #hasTrained = false
   rejected = 0
 
   constructor(parts: RoundParts & { readonly random: Random }) {
@@ -72,7 +76,7 @@ export class PrivateRounds implements RoundTrainer {
   }
 
   async train(round: number, weights: Float32Array): Promise<TrainedRound> {
-    const { clock, signal, tell } = this.#parts
+    const { clock, signal, tell, payRepeat } = this.#parts
     await this.#gather()
     let reason = ''
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
@@ -80,9 +84,17 @@ export class PrivateRounds implements RoundTrainer {
         tell({ kind: 'round-repeated', round: round + 1, reason })
         await sleep(clock, retryMs, signal)
         await this.#gather()
+        // An attempt can fail after its sum is known.
+        if (this.#hasTrained && !(await payRepeat(round))) break
       }
-      const trained = await this.#attempt(round, weights)
-      if (trained.ok) return trained.value
+      this.#hasTrained = false
+      const cohort = this.#cohort()
+      const trained = await this.#attempt(round, weights, this.#members(cohort))
+      if (trained.ok) {
+        this.#suspects.succeeded()
+        return trained.value
+      }
+      this.#suspects.failed(cohort)
       reason = trained.fault
     }
     const mend = 'a private round needs three workers, of which most stay to the end'
@@ -92,7 +104,27 @@ export class PrivateRounds implements RoundTrainer {
 
   [Symbol.dispose](): void {}
 
-  async #attempt(round: number, weights: Float32Array): Promise<Result<TrainedRound, string>> {
+  get #membersMin(): number {
+    return this.#parts.plan.rule === undefined ? aggregationMembersMin : robustMembersMin
+  }
+
+  #members(cohort: readonly AgentId[]): readonly AgentId[] {
+    const members = this.#suspects.without(cohort, this.#membersMin)
+    for (const worker of cohort.filter((one) => !members.includes(one)))
+      this.#parts.tell({
+        kind: 'member-dropped',
+        worker,
+        step: 'terms',
+        reason: 'member_suspected',
+      })
+    return members
+  }
+
+  async #attempt(
+    round: number,
+    weights: Float32Array,
+    members: readonly AgentId[],
+  ): Promise<Result<TrainedRound, string>> {
     const { plan, random, clock } = this.#parts
     const shard = shardRange(plan.examples, { index: 0, count: plan.workers })
     const tasks = this.#tasks(round, weights)
@@ -105,7 +137,7 @@ export class PrivateRounds implements RoundTrainer {
       examplesMax: shard.end - shard.start + 1,
     })
     const startedMs = clock.monotonicMs()
-    const groups = this.#groups()
+    const groups = this.#groups(members)
     const sums = await Promise.all(
       groups.map((workers) => this.#aggregate(new Aggregation(terms()), tasks, workers)),
     )
@@ -129,8 +161,7 @@ export class PrivateRounds implements RoundTrainer {
    * One group, or several small ones for a robust rule, which then compares their sums. They are drawn
    * anew in each round.
    */
-  #groups(): AgentId[][] {
-    const workers = this.#cohort()
+  #groups(workers: readonly AgentId[]): (readonly AgentId[])[] {
     if (this.#parts.plan.rule === undefined) return [workers]
     const count = Math.floor(workers.length / aggregationMembersMin)
     const chances = new Uint32Array(workers.length)
@@ -161,6 +192,7 @@ export class PrivateRounds implements RoundTrainer {
           aggregation.takeShares(numberOf(worker), offer),
         ),
     })
+    this.#hasTrained ||= sharing.length > 0
     const commitments = new Map<AgentId, Uint8Array>()
     const trained = await this.#ask(
       'task',
@@ -197,8 +229,11 @@ export class PrivateRounds implements RoundTrainer {
     if (!sum.ok) return sum
     const sent = trained.map((worker) => ({ worker, commitment: commitments.get(worker)! }))
     if (this.#descent !== undefined) {
-      const { examples } = this.#parts.plan
-      const noisy = readNoisySum(sum.value, { clip: this.#descent.clip, examples })
+      const { examples, workers: shards, privacy } = this.#parts.plan
+      // Shards differ a little. A member that claims far fewer examples makes the step far longer.
+      const examplesMin = (trained.length * Math.floor(examples / shards)) / 2
+      const hiding = { clip: this.#descent.clip, noise: privacy!.noise, examples }
+      const noisy = readNoisySum(sum.value, hiding, examplesMin)
       if (!noisy.ok) return noisy
       const { gradient, shortShare } = noisy.value
       return ok({ change: Float32Array.from(gradient), shortShare, sent })
@@ -211,8 +246,8 @@ export class PrivateRounds implements RoundTrainer {
 
   /** Waits until an aggregation is possible, as long as that takes. */
   async #gather(): Promise<void> {
-    const { clock, signal, tell, plan } = this.#parts
-    const wanted = plan.rule === undefined ? aggregationMembersMin : robustMembersMin
+    const { clock, signal, tell } = this.#parts
+    const wanted = this.#membersMin
     let seen = -1
     for (;;) {
       const workers = this.#cohort().length
