@@ -1,6 +1,8 @@
 // How long the workers have for a round. The first one takes a fixed time at most, and each later one a
 // multiple of the slowest worker of the round before.
 
+import { roundDeadlineMsMax } from './limits.ts'
+
 /** How long the first task of a worker may take, in ms. */
 const firstDeadlineMs = 60_000
 /** A task is late when it takes this many times as long as the slowest task of the round before. */
@@ -18,6 +20,6 @@ export class RoundDeadline {
 
   /** Sets the next deadline by what the slowest worker needed. */
   learn(slowestMs: number): void {
-    this.#ms = Math.max(deadlineMsMin, lateFactor * slowestMs)
+    this.#ms = Math.min(roundDeadlineMsMax, Math.max(deadlineMsMin, lateFactor * slowestMs))
   }
 }

@@ -1,8 +1,9 @@
 // The state of a training between two rounds: the weights as a safetensors file, which has the results of the
 // rounds among its texts. So the checkpoint is also the file that a user takes away.
 
-import type { Store } from '@myelin/base'
+import type { Logger, Store } from '@myelin/base'
 import { safetensorsMetadata } from '../tensors/safetensors.ts'
+import { isMetric } from './metric-means.ts'
 import { type Model, modelToFile, weightsOfModel } from './model.ts'
 import type { ModelRound } from './model-events.ts'
 
@@ -24,11 +25,18 @@ export async function saveModel(
 export async function loadModel(
   store: Store,
   { shapes }: Model,
+  logger?: Logger,
 ): Promise<{ readonly model: Model; readonly rounds: readonly ModelRound[] } | undefined> {
   const file = await store.get(modelCheckpointPath)
   if (file === undefined) return undefined
   const weights = weightsOfModel(file, { shapes })
   const text = safetensorsMetadata(file)[roundsKey]
   if (!weights.ok || text === undefined) return undefined
-  return { model: { shapes, weights: weights.value }, rounds: JSON.parse(text) as ModelRound[] }
+  const rounds = (JSON.parse(text) as ModelRound[]).map((result) => {
+    const all = Object.entries(result.metrics)
+    const usable = all.filter(([, value]) => isMetric(value))
+    if (usable.length < all.length) logger?.log('warn', 'metric-skipped', { round: result.round })
+    return { ...result, metrics: Object.fromEntries(usable) }
+  })
+  return { model: { shapes, weights: weights.value }, rounds }
 }

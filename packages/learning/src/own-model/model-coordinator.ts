@@ -7,6 +7,8 @@ import { Coordinator } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { LearningError } from '../errors.ts'
 import { dismissWorkers } from '../farewell.ts'
+import { finiteOr } from '../federated.ts'
+import { modelDeadlineMsMax } from '../limits.ts'
 import { ServerOptimiser } from '../sessions/server-optimiser.ts'
 import { type Model, modelToFile } from './model.ts'
 import { loadModel, saveModel } from './model-checkpoint.ts'
@@ -61,7 +63,7 @@ class ModelTraining implements Disposable {
 
   async run(): Promise<ModelOutcome> {
     const { plan, store, signal, onEvent } = this.#options
-    const saved = await loadModel(store, this.#model)
+    const saved = await loadModel(store, this.#model, this.#options.logger)
     if (saved !== undefined) {
       this.#model = saved.model
       this.#rounds = saved.rounds
@@ -113,7 +115,10 @@ class ModelTraining implements Disposable {
       throw new LearningError('LEARNING_SWARM_FAILED', message)
     }
     const next = plan.strategy === undefined ? mean : this.#optimiser.step(weights, mean)
-    this.#model = { shapes: this.#model.shapes, weights: next }
+    this.#model = {
+      shapes: this.#model.shapes,
+      weights: finiteOr(next, weights, this.#options.logger),
+    }
     await this.#finish(round, await this.#measured(before, updates, round))
   }
 
@@ -146,7 +151,10 @@ class ModelTraining implements Disposable {
     await withDeadline(this.#coordinator.settled(), { clock, signal, what: 'the round' })
     this.#coordinator.clear()
     const tookMs = clock.monotonicMs() - startedMs
-    this.#deadlines[kind] = Math.max(deadlineMsMin, lateFactor * tookMs)
+    this.#deadlines[kind] = Math.min(
+      modelDeadlineMsMax,
+      Math.max(deadlineMsMin, lateFactor * tookMs),
+    )
   }
 
   #traffic(): Traffic {

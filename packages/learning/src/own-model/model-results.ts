@@ -2,13 +2,15 @@
 // the task of a lost one.
 
 import { err, ok } from '@myelin/base'
-import { type Agent, type Coordinator, type Received, reply } from '@myelin/fabric'
+import type { Agent, Coordinator, Received } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { NeuralUpdate, StatusUpdate } from '@myelin/wire'
 import { checkUpdate, type UpdateBounds, type WeightAverage, weightAverage } from '../federated.ts'
 import { datasetExamplesMax, updateWeightRmsMax } from '../limits.ts'
+import { RefusedWorkers, updateAnswer } from '../refused-workers.ts'
 import { robustAverage } from '../robust/robust-average.ts'
 import type { RobustRule } from '../robust/rules.ts'
+import { MetricMeans } from './metric-means.ts'
 import { type Model, weightsOfModel } from './model.ts'
 import type { ModelEvent } from './model-events.ts'
 
@@ -35,25 +37,30 @@ interface OpenStep {
   readonly average: WeightAverage | undefined
   readonly memory: DisposableStack
   readonly counted: Set<AgentId>
-  readonly sums: Map<string, { sum: number; examples: number }>
 }
 
 export class ModelResults implements Disposable {
   readonly #parts: ModelResultsParts
   readonly #handlers = new DisposableStack()
-  readonly #banned = new Set<AgentId>()
+  readonly #refused: RefusedWorkers
+  readonly #means = new MetricMeans()
   #open: OpenStep | undefined
-  rejected = 0
 
   constructor(parts: ModelResultsParts) {
     this.#parts = parts
+    this.#refused = new RefusedWorkers(parts)
     const { agent } = parts
     this.#handlers.use(agent.handle('neural-update', (message) => this.#takeUpdate(message)))
     this.#handlers.use(agent.handle('status-update', (message) => this.#takeStatus(message)))
   }
 
+  /** How many updates were refused. */
+  get rejected(): number {
+    return this.#refused.updates
+  }
+
   accepts(worker: AgentId): boolean {
-    return !this.#banned.has(worker)
+    return !this.#refused.has(worker)
   }
 
   /** Begins a step, whose tasks contain these weights. */
@@ -67,7 +74,7 @@ export class ModelResults implements Disposable {
     const makeAverage = () =>
       rule === undefined ? memory.use(weightAverage(bounds)) : robustAverage(rule, bounds)
     const average = kind === 'train' ? makeAverage() : undefined
-    this.#open = { kind, round, bounds, average, memory, counted: new Set(), sums: new Map() }
+    this.#open = { kind, round, bounds, average, memory, counted: new Set() }
   }
 
   /** Ends a step. `mean` is missing if no worker has sent a usable update. */
@@ -82,9 +89,8 @@ export class ModelResults implements Disposable {
 
   /** Ends a step. Each worker counts by its number of examples. */
   metrics(): Record<string, number> {
-    const sums = [...(this.#open?.sums ?? [])]
     this.#open = undefined
-    return Object.fromEntries(sums.map(([name, { sum, examples }]) => [name, sum / examples]))
+    return this.#means.finish()
   }
 
   [Symbol.dispose](): void {
@@ -94,16 +100,18 @@ export class ModelResults implements Disposable {
   #takeUpdate({ payload, from }: Received<NeuralUpdate>): unknown {
     const open = this.#open
     const taskId = payload.taskId ?? ''
-    if (open?.kind !== 'train' || payload.round !== open.round) return answer('too-late')
+    if (open?.kind !== 'train' || payload.round !== open.round) return updateAnswer('too-late')
+    const standing = this.#refused.standing(from, taskId)
+    if (standing !== 'accepted') return updateAnswer(standing)
     const read = this.#read(payload)
     const update = read.ok ? checkUpdate(read.value, open.bounds) : read
-    if (!update.ok) return this.#reject(from, taskId, update.fault)
+    if (!update.ok) return this.#refused.refuse(from, taskId, update.fault)
     const verdict = this.#parts.coordinator.report(from, taskId)
-    if (verdict !== 'accepted') return answer(verdict)
+    if (verdict !== 'accepted') return updateAnswer(verdict)
     if (!open.counted.has(from)) open.average?.add(update.value)
     open.counted.add(from)
     this.#parts.tell({ kind: 'update-accepted', worker: from, round: open.round, taskId })
-    return answer('accepted')
+    return updateAnswer('accepted')
   }
 
   #read({ model, kind, encoding, data, examples }: NeuralUpdate) {
@@ -113,31 +121,14 @@ export class ModelResults implements Disposable {
     return weights.ok ? ok({ weights: weights.value, examples }) : weights
   }
 
-  #reject(worker: AgentId, taskId: string, reason: string): unknown {
-    this.rejected += 1
-    this.#banned.add(worker)
-    this.#parts.tell({ kind: 'update-rejected', worker, taskId, reason })
-    this.#parts.coordinator.reject(worker, taskId, reason)
-    return answer('rejected')
-  }
-
   #takeStatus({ payload, from }: Received<StatusUpdate>): void {
     const open = this.#open
+    if (!this.#parts.coordinator.has(from)) return
     this.#parts.tell({ kind: 'status', worker: from, status: payload })
     if (open?.kind !== 'evaluate' || payload.state !== 'done') return
     const verdict = this.#parts.coordinator.report(from, payload.taskId ?? '')
     if (verdict !== 'accepted' || open.counted.has(from)) return
     open.counted.add(from)
-    const { examples = 1, ...metrics } = payload.metrics ?? {}
-    if (!(examples >= 1 && examples <= datasetExamplesMax)) return
-    for (const [name, value] of Object.entries(metrics)) {
-      const before = open.sums.get(name) ?? { sum: 0, examples: 0 }
-      const after = { sum: before.sum + examples * value, examples: before.examples + examples }
-      open.sums.set(name, after)
-    }
+    this.#means.add(from, payload.metrics ?? {})
   }
-}
-
-function answer(action: string): unknown {
-  return reply('coordination', { action, body: new Uint8Array(0) })
 }

@@ -98,7 +98,25 @@ export class RemoteStage implements Stage {
     const { agent, servers, signal, timeoutMs = timeoutMsDefault } = this.#options
     const server = servers[this.#turn] as PeerTarget
     const answer = await agent.request(server, type, payload, { signal, timeoutMs })
-    return answer.payload as StageMessage
+    if (answer.type === type && this.#fits(payload, answer.payload as StageMessage))
+      return answer.payload as StageMessage
+    throw new LearningError('LEARNING_SWARM_FAILED', `the answer to ${type} does not fit the layer`)
+  }
+
+  /** A server that answers with other sizes, or with no numbers, counts as lost. */
+  #fits(asked: StageMessage, answer: StageMessage): boolean {
+    const { weights, biases } = this.#options.weights
+    const [inputs, outputs] = [weights.length / biases.length, biases.length]
+    const has = (values: Float32Array, length: number) =>
+      values.length === length && values.every(Number.isFinite)
+    if ('values' in asked)
+      return has((answer as ForwardData).values, (asked.values.length / inputs) * outputs)
+    if ('gradients' in asked)
+      return has((answer as BackwardData).gradients, (asked.gradients.length / outputs) * inputs)
+    const given = answer as WeightSync
+    return (
+      asked.weights.length > 0 || (has(given.weights, weights.length) && has(given.biases, outputs))
+    )
   }
 
   /** Gives a server the known weights, and all that was sent since. */

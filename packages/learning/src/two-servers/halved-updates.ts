@@ -31,13 +31,19 @@ export interface HalvedUpdatesParts {
   readonly signal: AbortSignal
 }
 
+/** The second server that each coordinator has found first. No worker can take its place later. */
+const chosen = new WeakMap<object, AgentId>()
+
 /** Returns the second server among the workers, if it is there. */
 export function findSecondServer(
   coordinator: Pick<Coordinator, 'workers'>,
 ): { readonly agent: AgentId; readonly key: SecondServerKey } | undefined {
   for (const { agent, metadata } of coordinator.workers) {
-    const key = metadata.length === 0 ? undefined : keyMessage.decode(metadata)
-    if (key?.ok && isGenuine(key.value, agent)) return { agent, key: key.value }
+    if (metadata.length === 0 || agent !== (chosen.get(coordinator) ?? agent)) continue
+    const key = keyMessage.decode(metadata)
+    if (!key.ok || !isGenuine(key.value, agent)) continue
+    chosen.set(coordinator, agent)
+    return { agent, key: key.value }
   }
   return undefined
 }
@@ -103,8 +109,11 @@ export async function halvedUpdates(
     finish: async () => {
       const other = await ask(uploadActions.total, totalMessage.encode({ id: terms.id, nonces }))
       const total = sums.total([sums.sum(shares), other])
-      if (!total.ok)
-        throw new LearningError('LEARNING_SWARM_FAILED', `there is no sum: ${total.fault}`)
+      // A share of the second server that is made up gives numbers that no uploads add up to.
+      if (!total.ok || total.value.some((sum) => sum > levelMax * nonces.length)) {
+        const fault = total.ok ? 'sum_out_of_range' : total.fault
+        throw new LearningError('LEARNING_SWARM_FAILED', `there is no sum: ${fault}`)
+      }
       const { range } = terms
       return before.map((weight, at) => {
         const level = total.value[at]! / nonces.length

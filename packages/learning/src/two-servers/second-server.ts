@@ -3,7 +3,7 @@
 
 import { err, hexEncode, ok, type Random, type Result } from '@myelin/base'
 import { openHpke, wipe, XWingKeyPair, xWingSeedBytes } from '@myelin/crypto'
-import { networkParametersMax, uploadsMax, uploadsMin } from '../limits.ts'
+import { uploadsMax, uploadsMin, uploadValuesHeldMax, uploadValuesMax } from '../limits.ts'
 import type { Prio3SumVec, ReportFault } from '../prio3/prio3-sum-vec.ts'
 import type { StatementSigner } from '../secure-aggregation/member.ts'
 import {
@@ -55,7 +55,7 @@ export class SecondServer implements Disposable {
   /** Begins a round in place of the last one, and returns the secret that both servers check with. */
   begin(terms: UploadTerms): Result<Uint8Array, SecondServerFault> {
     const { values, range } = terms
-    const isPossible = values > 0 && values <= networkParametersMax && range > 0
+    const isPossible = values > 0 && values <= uploadValuesMax && range > 0
     if (!isPossible) return err('terms_out_of_bounds')
     const verifyKey = this.#random.fill(new Uint8Array(32))
     const shares = new Map<string, readonly bigint[]>()
@@ -71,7 +71,8 @@ export class SecondServer implements Disposable {
     const { nonce, publicShare, sealedShare, verifier } = upload
     const name = hexEncode(nonce)
     if (seen.has(name)) return err('upload_repeated')
-    if (seen.size >= uploadsMax) return err('uploads_too_many')
+    const isFull = seen.size >= uploadsMax || (shares.size + 1) * terms.values > uploadValuesHeldMax
+    if (isFull) return err('uploads_too_many')
     seen.add(name)
     const inputShare = openHpke(this.#keys, sealedShare, sealContext(terms, upload))
     if (inputShare === undefined) return err('share_not_readable')

@@ -103,3 +103,22 @@ test('without another agent, or with a message that is refused, the training end
   const wrong = stages[0]!.forward(new Float32Array(783))
   await assert.rejects(wrong, { code: 'LEARNING_SWARM_FAILED', message: /rows_invalid/ })
 })
+
+test('a server whose answers do not fit its layer is replaced', async () => {
+  const weights = splitWeights(first)[1]!
+  const inputs = new Float32Array(weights.weights.length / weights.biases.length).fill(0.5)
+  const right = await localStage(weights, options).forward(inputs)
+  for (const values of [right.slice(1), right.map(() => Number.NaN)]) {
+    const servers = new Servers()
+    const request = (to: string, type: string, payload: object) =>
+      to === 'liar' ? { type, payload: { layer: 1, values } } : servers.request(to, type, payload)
+    const agent = { request: request as never }
+    const stage = new RemoteStage({
+      agent,
+      servers: ['liar', servers.add('one')],
+      layer: 1,
+      weights,
+    })
+    assert.deepEqual(await stage.forward(inputs), right)
+  }
+})
