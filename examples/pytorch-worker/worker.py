@@ -55,11 +55,11 @@ def hide_examples(
 
     detached = {name: value.detach() for name, value in parameters.items()}
     each = vmap(grad(loss), (None, 0, 0))(detached, images[chosen], labels[chosen])
-    norms = sum(one.flatten(1).square().sum(1) for one in each.values()) ** 0.5
-    scales = (budget.clip / norms).clamp(max=1)
-    for name, value in parameters.items():
-        noise = torch.from_numpy(privacy.noise(value.numel(), budget)).float().reshape(value.shape)
-        value.grad = (torch.tensordot(scales, each[name], 1) + noise) / size
+    rows = torch.cat([one.flatten(1) for one in each.values()], 1)
+    mean = torch.from_numpy(privacy.noisy_sum(rows.numpy(), budget) / size).float()
+    sizes = [value.numel() for value in parameters.values()]
+    for value, part in zip(parameters.values(), mean.split(sizes), strict=True):
+        value.grad = part.reshape(value.shape)
 
 
 class Trainer:
@@ -74,7 +74,7 @@ class Trainer:
 
     def data(self, task: Task) -> tuple[torch.Tensor, torch.Tensor]:
         """The part of this worker, which is usually the same in all rounds."""
-        key = (*task.shard, task.shape[0])
+        key = (*task.shard, task.shape[0], task.parameters["examples"], task.parameters["dataSeed"])
         if self.part is None or self.part[0] != key:
             chosen = torch.from_numpy(task.examples())
             images = self.pixels[chosen]

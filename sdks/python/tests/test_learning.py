@@ -82,6 +82,15 @@ class Learning(unittest.IsolatedAsyncioTestCase):
         self.assertAlmostEqual(np.mean(sizes), 100, delta=5)
         self.assertGreater(np.std(sizes), 5)
 
+    def test_an_example_that_overflows_counts_as_zero(self):
+        faint = privacy.Privacy(clip=1, noise=1e-12)
+        ordinary = [[3, 4], [0.1, 0], [0, 0]]
+        for odd in ([np.nan, 1], [np.inf, 0], [-np.inf, np.inf], [3e38, 3e38], [1e200, 0]):
+            with np.errstate(all="raise"):
+                total = privacy.noisy_sum(np.array([odd, *ordinary]), faint)
+            np.testing.assert_allclose(total, [0.7, 0.8], atol=1e-9)
+        self.assertEqual(privacy.noisy_sum(np.zeros((0, 2)), faint).shape, (2,))
+
     async def test_a_budget_is_not_ignored(self):
         coordinator = Coordinator(
             self, "swarm", "coordinate", "--agents", "1", "--rounds", "2", "--epsilon", "8"

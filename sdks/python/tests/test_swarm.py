@@ -43,6 +43,29 @@ class Swarm(unittest.IsolatedAsyncioTestCase):
             with self.assertRaisesRegex(myelin.MyelinError, "only TypeScript workers"):
                 worker._require_able(task)
 
+    def test_a_task_whose_noise_would_hide_nothing_is_refused(self):
+        worker = swarm._Worker(None, "", None, None, hides_examples=True)
+        for clip, noise in ((1, None), (None, 1), (1, 0), (1, -1), (1e-45, 1), (1e300, 1), ("1", 1)):
+            task = swarm.Task("", 0, (), np.zeros(0), (0, 1), {"clip": clip, "noise": noise})
+            with self.assertRaisesRegex(myelin.MyelinError, "would not hide"):
+                worker._require_able(task)
+
+    async def test_a_task_that_cannot_be_read_does_not_end_the_worker(self):
+        worker = swarm._Worker(None, "", None, None, hides_examples=False)
+        shard = {"shardIndex": 0, "shardCount": 1}
+        for parameters in (
+            {},
+            {"shape": 1},
+            {"shape": "x"},
+            {"shape": "1-1"},
+            {"shape": "1-1", **shard},
+            shard,
+        ):
+            task = {"kind": "train", "task_id": "a", "round": 0, "parameters": parameters, "body": b"abc"}
+            with self.assertRaises(myelin.MyelinError) as raised:
+                await worker.work_on(task)
+            self.assertEqual(raised.exception.kind, "recoverable")
+
     async def test_a_function_trains(self):
         folder = self.data()
         images = swarm.read_idx(folder / "train-images-idx3-ubyte").reshape(300, 784) / 255

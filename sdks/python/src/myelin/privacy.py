@@ -2,6 +2,8 @@
 
 A step that hides its examples takes a random :func:`sample`, cuts the gradient of each example off at the
 norm ``clip``, adds :func:`noise` to the sum, and divides it by the batch size (https://arxiv.org/abs/1607.00133).
+:func:`noisy_sum` does the two steps in the middle. If you do them yourself, count a gradient that is not
+finite as zero: the coordinator can choose weights that overflow for one example only.
 
 The randomness is that of the operating system, because an attacker could compute other noise again."""
 
@@ -13,6 +15,9 @@ from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     import numpy as np
+
+# A gradient counts as zero if the square of its norm is beyond the largest 32-bit float.
+_SQUARES_MAX = 3.4e38
 
 
 @dataclass(frozen=True)
@@ -40,6 +45,21 @@ def noise(size: int, privacy: Privacy) -> np.ndarray:
     radius = np.sqrt(-2 * np.log(1 - _uniform(size)))
     normal = radius * np.cos(2 * np.pi * _uniform(size))
     return np.asarray(privacy.noise * privacy.clip * normal)
+
+
+def noisy_sum(gradients: np.ndarray, privacy: Privacy) -> np.ndarray:
+    """The sum of gradients, one row for each example, in which no single one can be recognised.
+
+    Each row is cut off at the norm ``privacy.clip``. One that overflows or is not finite counts as zero."""
+    import numpy as np
+
+    # A warning, or the error that a program has made of it, would depend on a single example.
+    with np.errstate(all="ignore"):
+        rows = np.asarray(gradients, np.float64)
+        squares = np.square(rows).sum(1)
+        usable = squares <= _SQUARES_MAX
+        scales = np.minimum(1, privacy.clip / np.sqrt(squares[usable]))
+        return np.asarray(scales @ rows[usable] + noise(rows.shape[1], privacy))
 
 
 def _uniform(size: int) -> np.ndarray:

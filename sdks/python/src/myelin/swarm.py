@@ -12,6 +12,7 @@ from __future__ import annotations
 import asyncio
 import inspect
 import logging
+import math
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
@@ -33,6 +34,9 @@ log = logging.getLogger("myelin")
 # The coordinator answers after 20 seconds if there is no task.
 _TASK_SECONDS = 60
 _RETRY_SECONDS_MAX = 2.0
+# The bounds of ``clip`` and ``noise``, as in the workers in TypeScript.
+_CLIP_MIN = 1e-6
+_NOISE_MAX = 1e6
 _MODEL = "digits-mlp"
 # The names of a model that only the workers know, and of the form of its weights.
 _OWN_MODEL = "own"
@@ -164,7 +168,12 @@ class _Worker:
         """Returns what the coordinator says to the result. None if the training has ended."""
         if assignment["kind"] == "end":
             return None
-        task = _read_task(assignment)
+        try:
+            task = _read_task(assignment)
+        except (AttributeError, KeyError, OverflowError, TypeError, ValueError) as error:
+            raise MyelinError(
+                "LEARNING_TASK_INVALID", f"a task cannot be read: {error!r}", "recoverable"
+            ) from error
         self._require_able(task)
         if assignment["kind"] == "evaluate":
             return await self._measure(task)
@@ -177,7 +186,7 @@ class _Worker:
             "examples": int(update.examples),
         }
         # A loss says something about the examples.
-        if update.loss is not None and task.privacy is None:
+        if update.loss is not None and task.privacy is None and math.isfinite(update.loss):
             message["loss"] = float(update.loss)
         answer = await self.agent.request(self.coordinator, "neural-update", message | _write(update))
         return str(answer.value["action"])
@@ -188,6 +197,8 @@ class _Worker:
         foreign = next((what for name, what in _typescript_only.items() if name in task.parameters), None)
         if foreign is not None:
             reason = f"this training {foreign}, which only TypeScript workers can do"
+        elif not _is_budget_usable(task.parameters):
+            reason = "this training asks for noise or a limit that would not hide the examples"
         elif task.privacy is not None and not self.hides_examples:
             reason = (
                 "this training has a privacy budget, so each worker must add noise; do what Task.privacy "
@@ -197,14 +208,26 @@ class _Worker:
             raise MyelinError("LEARNING_TASK_INVALID", reason, "usage")
 
     async def _measure(self, task: Task) -> str:
-        found = Measurement(1, {}) if self.evaluate is None else await _call(self.evaluate, task)
-        metrics = {name: float(value) for name, value in found.metrics.items()}
+        # A measurement has no noise, so there is none where examples are hidden.
+        evaluate = self.evaluate if task.privacy is None else None
+        found = Measurement(1, {}) if evaluate is None else await _call(evaluate, task)
+        metrics = {name: float(value) for name, value in found.metrics.items() if math.isfinite(value)}
         metrics["examples"] = float(found.examples)
         await self._tell({"state": "done", "task_id": task.id, "progress": 1.0, "metrics": metrics})
         return "measured"
 
     async def _tell(self, status: dict[str, Any]) -> None:
         await self.agent.send(self.coordinator, "status-update", status)
+
+
+def _is_budget_usable(parameters: Mapping[str, Any]) -> bool:
+    """A task with only one of the two numbers would be trained without noise."""
+    clip, noise = parameters.get("clip"), parameters.get("noise")
+    if clip is None and noise is None:
+        return True
+    if not isinstance(clip, int | float) or not isinstance(noise, int | float):
+        return False
+    return _CLIP_MIN <= clip <= _NOISE_MAX and 0 < noise <= _NOISE_MAX
 
 
 async def _call(function: Callable[[Task], Any], task: Task) -> Any:
