@@ -47,6 +47,13 @@ export const workerOptions = {
     describes:
       'Leave at the first task with which more could be learned about one example of this worker. With --home, earlier runs count, too.',
   },
+  fellow: {
+    kind: 'text',
+    repeats: true,
+    value: 'AGENT',
+    describes:
+      'Another worker that you trust. Private rounds with too many others are refused, and --epsilon counts on the noise of fellows.',
+  },
 } as const satisfies OptionSpecs
 
 export interface WorkerOptions extends SwarmMeshOptions {
@@ -58,6 +65,7 @@ export interface WorkerOptions extends SwarmMeshOptions {
   readonly 'second-server': string | undefined
   readonly private: boolean
   readonly epsilon: string | undefined
+  readonly fellow: readonly string[]
 }
 
 export interface WorkerParts {
@@ -91,7 +99,10 @@ export async function workOnTraining(
     options.data === undefined
       ? undefined
       : (await import('./idx-data.ts')).readIdx(options.data, 'train')
-  const secondServer = agentOf(options['second-server'], parseAgentId)
+  const { 'second-server': second } = options
+  const secondServer =
+    second === undefined ? undefined : agentOf('second-server', parseAgentId(second))
+  const fellows = options.fellow.map((text) => agentOf('fellow', parseAgentId(text)))
   const logger = createLogger({
     level: 'warn',
     format: 'pretty',
@@ -140,6 +151,7 @@ export async function workOnTraining(
       isRequired: options.private || secondServer !== undefined,
     },
     secondServer,
+    fellows: fellows.length === 0 ? undefined : fellows,
     budget: epsilon === undefined ? undefined : { epsilon, delta: defaultPrivacy.delta },
     store: options.home === undefined ? undefined : fileStore(options.home),
     tamper: options.reverse ? reversed : undefined,
@@ -148,14 +160,10 @@ export async function workOnTraining(
   })
 }
 
-function agentOf(
-  text: string | undefined,
-  parse: (text: string) => Result<AgentId, string>,
-): AgentId | undefined {
-  const agent = text === undefined ? undefined : parse(text)
-  if (agent?.ok === false)
-    throw usageError('--second-server takes an agent id, as "myelin swarm second-server" prints it')
-  return agent?.value
+function agentOf(option: 'fellow' | 'second-server', agent: Result<AgentId, string>): AgentId {
+  if (agent.ok) return agent.value
+  const command = option === 'fellow' ? 'work' : option
+  throw usageError(`--${option} takes an agent id, as "myelin swarm ${command}" prints it`)
 }
 
 /** An update that undoes what the others learn. */
