@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { progressPicture } from '../src/learn/progress-picture.ts'
 import { progressTable } from '../src/learn/progress-table.ts'
 import { enter, type TrainingRecord } from '../src/learn/training-record.ts'
 import { trainingLines } from '../src/learn/training-view.ts'
@@ -46,4 +47,25 @@ test('names that others choose cannot control the terminal or add columns to a t
 test('a training whose process is gone has stopped, whatever it has written last', () => {
   const gone = { ...recordOf([]), processId: 2 ** 22 + 1 }
   assert.match(trainingLines(gone, 'my folder')[0] ?? '', /^stopped: .*--home 'my folder'$/)
+})
+
+test('a name of a metric is neither a formula nor a terminal code in an export', () => {
+  const titleOf = (name: string) =>
+    progressTable(recordOf([{ [name]: -1 }]))
+      .split('\r\n')[0]
+      ?.slice(26)
+  for (const name of ['=1+1', '+1', '-1', '@A1', ' =1']) assert.equal(titleOf(name), `'${name}`)
+  assert.equal(titleOf('a;=1'), "a;'=1")
+  assert.equal(titleOf('\t=1\u001b[2J'), '\\u0009=1\\u001b[2J')
+  assert.match(progressTable(recordOf([{ loss: -1 }])), /,-1\r\n$/)
+  assert.ok(!progressPicture(recordOf([{ '\u001b[2J': 1 }])).includes('\u001b'))
+})
+
+test('a metric may have a name that every object has', () => {
+  const record = recordOf([{}, { constructor: 1 }])
+  assert.doesNotMatch(
+    progressTable(record) + trainingLines(record, 'training').join(),
+    /native|NaN/,
+  )
+  assert.match(progressPicture(record), /round 1: 1.000/)
 })

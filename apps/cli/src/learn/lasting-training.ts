@@ -6,7 +6,7 @@ import { usageError } from '../errors.ts'
 import { Child, reasonOf } from '../swarm/child.ts'
 import { coordinateTraining, trainingOf } from '../swarm/coordinate-training.ts'
 import { liveBlock } from '../terminal/live-block.ts'
-import type { Output } from '../terminal/output.ts'
+import { type Output, printable } from '../terminal/output.ts'
 import { coordinateModel } from './coordinate-model.ts'
 import { isOwnModel, type LearnOptionValues, modelPlanOf, trainingValues } from './learn-options.ts'
 import {
@@ -64,6 +64,7 @@ export class LastingTraining {
       ...{ rounds: plan.rounds, wanted: plan.workers, results: before?.results ?? [] },
       workers: (before?.workers ?? []).map((worker) => ({ ...worker, state: 'away' })),
       ...(digits && { plan: digits.plan }),
+      ...(before?.epsilon !== undefined && { epsilon: before.epsilon }),
     }
     if (before !== undefined) await recoverResults(home, record)
     const here = options.here ?? (hasModel ? 0 : 1)
@@ -92,7 +93,8 @@ export class LastingTraining {
     const coordinator = { home, listen: this.#record.listen, tokens: String(this.#tokens) }
     const noMesh = { discovery: undefined, bootstrap: [], 'mesh-key': undefined }
     const alone = { standbys: undefined, join: undefined }
-    const parts = { say: (line: TrainingLine) => this.#hear(line), signal, gatherMs }
+    const say = (line: TrainingLine) => this.#hear(line)
+    const parts = { say, signal, gatherMs, epsilonBefore: this.#record.epsilon }
     const beat = setInterval(() => this.#save(), heartbeatMs)
     try {
       if (isOwnModel(given.model)) {
@@ -173,7 +175,8 @@ export class LastingTraining {
 
   /** One line for each round, where nothing can be redrawn. */
   #tellPlainly(line: TrainingLine): void {
-    if (line.event === 'connected') this.#note(`${line.name} has joined as ${line.agent}`)
+    if (line.event === 'connected')
+      this.#note(`${printable(line.name, 40)} has joined as ${line.agent}`)
     if (line.event !== 'swarm') return
     if (line.swarm.kind === 'round-finished' || line.swarm.kind === 'model-measured') {
       const { round, metrics, updates } = this.#record.results.at(-1) ?? { round: 0, updates: 0 }

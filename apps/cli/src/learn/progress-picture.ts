@@ -1,7 +1,8 @@
 // A chart of a training as an SVG file that needs no scripts or fonts, and follows the reader's light or dark setting.
 
+import { printable } from '../terminal/output.ts'
 import { escapeText } from '../topology/svg-graph.ts'
-import type { TrainingRecord } from './training-record.ts'
+import { metricOf, type TrainingRecord } from './training-record.ts'
 import { formatMetric, mainMetric } from './training-view.ts'
 
 const [width, height] = [720, 400]
@@ -10,9 +11,9 @@ const linesCount = 5
 
 export function progressPicture(record: Pick<TrainingRecord, 'results'>): string {
   const metric = mainMetric(record) ?? 'no results yet'
-  const points = record.results.flatMap(({ round, metrics }) => {
-    const value = metrics[metric]
-    return value === undefined ? [] : [{ round, value }]
+  const points = record.results.flatMap((result) => {
+    const value = metricOf(result, metric)
+    return value === undefined ? [] : [{ round: result.round, value }]
   })
   const values = points.map(({ value }) => value)
   const [least, most] = points.length === 0 ? [0, 1] : [Math.min(...values), Math.max(...values)]
@@ -35,9 +36,10 @@ export function progressPicture(record: Pick<TrainingRecord, 'results'>): string
     const title = `round ${round}: ${formatMetric(metric, value)}`
     return `<circle cx="${x}" cy="${y}" r="4"><title>${escapeText(title)}</title></circle>`
   })
+  const name = escapeText(printable(metric))
   const under = height - edge.bottom + 30
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" role="img">
-<title>${escapeText(metric)} by round</title>
+<title>${name} by round</title>
 <style>
   :root { color-scheme: light dark; --ink: #1f2933; --line: #cbd2d9 }
   @media (prefers-color-scheme: dark) { :root { --ink: #e4e7eb; --line: #3e4c59 } }
@@ -47,7 +49,7 @@ export function progressPicture(record: Pick<TrainingRecord, 'results'>): string
   polyline { fill: none; stroke: #2186eb; stroke-width: 2.5 }
   circle { fill: #2186eb }
 </style>
-<text x="${edge.left}" y="24">${escapeText(metric)}</text>
+<text x="${edge.left}" y="24">${name}</text>
 ${lines.join('\n')}
 <text x="${edge.left}" y="${under}">round ${first}</text>
 <text class="value" x="${width - edge.right}" y="${under}">round ${last}</text>

@@ -79,9 +79,20 @@ export async function readRecord(home = trainingHome): Promise<TrainingRecord> {
   }
   try {
     const record = JSON.parse(await readFile(path, 'utf8')) as TrainingRecord
-    if (record.version === 1) return record
+    if (record.version === 1) return { ...record, results: record.results.map(withNumbers) }
   } catch {}
   throw new CliError('CLI_HOME', `${path} cannot be read; it may be of a newer version of Myelin`)
+}
+
+/** JSON stores a mean that has overflowed as null. */
+function withNumbers(result: MeasuredRound): MeasuredRound {
+  const usable = Object.entries(result.metrics).filter(([, value]) => Number.isFinite(value))
+  return { ...result, metrics: Object.fromEntries(usable) }
+}
+
+/** Workers choose the names, and a round may lack one that every object has, such as `constructor`. */
+export function metricOf({ metrics }: MeasuredRound, name: string): number | undefined {
+  return Object.hasOwn(metrics, name) ? metrics[name] : undefined
 }
 
 export async function readRecordIfAny(home: string): Promise<TrainingRecord | undefined> {
@@ -134,6 +145,7 @@ export function enter(record: TrainingRecord, line: TrainingLine): boolean {
 
 function enterEvent(record: TrainingRecord, event: SwarmEvent | ModelEvent): boolean {
   const worker = 'worker' in event ? record.workers.find((one) => one.agent === event.worker) : null
+  if ('epsilon' in event && event.epsilon !== undefined) record.epsilon = event.epsilon
   switch (event.kind) {
     case 'round-started':
       record.state = 'training'
@@ -157,9 +169,8 @@ function enterEvent(record: TrainingRecord, event: SwarmEvent | ModelEvent): boo
       if (worker?.state === 'idle' || worker?.state === 'busy') worker.state = 'away'
       return true
     case 'round-finished': {
-      const { round, updates, accuracy, bytes, epsilon } = event
+      const { round, updates, accuracy, bytes } = event
       addResult(record, { round, updates, metrics: { accuracy }, bytes, endedMs: Date.now() })
-      if (epsilon !== undefined) record.epsilon = epsilon
       return true
     }
     case 'model-measured': {

@@ -5,7 +5,7 @@ import { shellWord } from '@myelin/base'
 import { chartLines } from '../terminal/chart.ts'
 import { printable } from '../terminal/output.ts'
 import { alignColumns, shortenIds } from '../terminal/table.ts'
-import { stateOf, type TrainingRecord } from './training-record.ts'
+import { metricOf, stateOf, type TrainingRecord } from './training-record.ts'
 
 const barCells = 12
 
@@ -45,7 +45,7 @@ export function trainingLines(
     const counted = record.options.private === true ? '-' : String(updates)
     return [printable(name, 24), shortenIds(agent), shown, counted]
   })
-  const values = metric === undefined ? [] : results.map(({ metrics }) => metrics[metric] ?? 0)
+  const values = metric === undefined ? [] : results.map((result) => metricOf(result, metric) ?? 0)
   const ends = [`round ${results[0]?.round}`, `${results.at(-1)?.round}`] as const
   const format = (value: number) => formatMetric(metric ?? '', value)
   return [

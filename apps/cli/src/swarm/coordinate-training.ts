@@ -35,12 +35,14 @@ export interface CoordinatorParts {
   readonly signal: AbortSignal
   /** How long the first round waits for the next worker, until all are there. */
   readonly gatherMs?: number
+  /** What an earlier run of the training has reported as spent. */
+  readonly epsilonBefore?: number | undefined
 }
 
 /** Trains digits to the end of the plan. */
 export async function coordinateTraining(
   options: TrainingCoordinatorOptions,
-  { say, signal, gatherMs }: CoordinatorParts,
+  { say, signal, gatherMs, epsilonBefore }: CoordinatorParts,
 ): Promise<void> {
   const standbys = standbysOf(options)
   const [{ shareProgress }, system, learning, { publicKeyOf }] = await Promise.all([
@@ -62,6 +64,7 @@ export async function coordinateTraining(
     signer: { publicKey: publicKeyOf(agent.id), sign: agent.security.sign },
     ...{ agent, clock: systemClock, random: systemRandom, logger, plan, test, signal },
     ...(gatherMs !== undefined && { gatherMs }),
+    epsilonBefore,
     onEvent: (swarm: SwarmEvent | LeadershipEvent) => {
       say({ event: 'swarm', swarm })
       const status = progressOf(swarm, plan.rounds)

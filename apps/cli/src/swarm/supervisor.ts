@@ -315,7 +315,7 @@ class Supervisor {
       case 'update-rejected':
         if (worker !== undefined) worker.state = 'sent away'
         this.#note(
-          `${worker?.label ?? event.worker} sent an invalid result for ${event.taskId} (${printable(event.reason)}) and is removed`,
+          `${worker?.label ?? event.worker} sent an invalid result for ${printable(event.taskId)} (${printable(event.reason)}) and is removed`,
         )
         break
       case 'round-finished':

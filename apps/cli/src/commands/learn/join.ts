@@ -3,6 +3,7 @@
 import { defineCommand } from '../../command.ts'
 import type { WorkerLine } from '../../swarm/events.ts'
 import { workerOptions, workOnTraining } from '../../swarm/work-on-training.ts'
+import { printableReason } from '../../terminal/output.ts'
 
 export const learnJoin = defineCommand({
   name: 'learn join',
@@ -24,7 +25,7 @@ export const learnJoin = defineCommand({
     const ended = new AbortController()
     let counted = 0
     const say = (line: WorkerLine) => {
-      output.record(line, () => lineText(line))
+      output.record(line, () => printableReason(lineText(line)))
       if (line.event !== 'work') return
       if (line.work.kind === 'update-confirmed') counted += 1
       if (line.work.kind === 'training-ended') ended.abort()
@@ -37,6 +38,7 @@ export const learnJoin = defineCommand({
   },
 })
 
+/** The coordinator chooses the ids of tasks and its verdicts. */
 function lineText(line: WorkerLine): string {
   if (line.event === 'joined') return `joined as ${line.agent} (${line.security})`
   const { work } = line

@@ -3,6 +3,7 @@
 import { defineCommand } from '../../command.ts'
 import type { WorkerLine } from '../../swarm/events.ts'
 import { workerOptions, workOnTraining } from '../../swarm/work-on-training.ts'
+import { printableReason } from '../../terminal/output.ts'
 
 export const swarmWork = defineCommand({
   name: 'swarm work',
@@ -25,12 +26,13 @@ export const swarmWork = defineCommand({
   },
   examples: ['myelin swarm work --token -', 'myelin swarm work --discovery mdns'],
   run: async ({ options, output, signal }) => {
-    const say = (line: WorkerLine) => output.record(line, () => lineText(line))
+    const say = (line: WorkerLine) => output.record(line, () => printableReason(lineText(line)))
     await workOnTraining(options, { say, output, signal })
     return 0
   },
 })
 
+/** The coordinator chooses the ids of tasks and its verdicts. */
 function lineText(line: WorkerLine): string {
   if (line.event === 'joined')
     return `joined as ${line.agent} in ${line.handshakeMs.toFixed(1)} ms (${line.security})`
