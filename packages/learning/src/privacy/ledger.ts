@@ -49,8 +49,8 @@ export class PrivacyLedger {
   }
 
   /** Enters uses that have happened, also beyond the budget. */
-  charge(...uses: readonly PrivacyUse[]): void {
-    this.#account = uses.reduce(entered, this.#account)
+  charge(use: PrivacyUse, ...more: readonly PrivacyUse[]): void {
+    this.#account = [use, ...more].reduce(entered, this.#account)
     this.#spent = epsilonSpent(this.#account, this.budget.delta)
   }
 

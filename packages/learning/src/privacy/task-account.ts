@@ -67,10 +67,11 @@ export class TaskAccount {
 
   /** Another training may have used the same examples in the meantime. */
   async #load(): Promise<void> {
-    const uses = this.#store && (await loadUses(this.#store))
-    if (uses === undefined || JSON.stringify(uses) === JSON.stringify(this.#ledger.uses)) return
+    const uses = (this.#store && (await loadUses(this.#store))) ?? []
+    const [first, ...others] = uses
+    if (first === undefined || JSON.stringify(uses) === JSON.stringify(this.#ledger.uses)) return
     const stored = new PrivacyLedger(this.#ledger.budget)
-    stored.charge(...uses)
+    stored.charge(first, ...others)
     // An older copy of the file gives nothing back.
     if (stored.spent >= this.#ledger.spent) this.#ledger = stored
   }

@@ -62,7 +62,7 @@ test('the members that stay add enough noise, although a third of them has left'
 })
 
 test('a sum with an impossible number of examples is refused', () => {
-  const privacy = { clip: 1, examples: 100 }
+  const privacy = { clip: 1, noise: 1, examples: 100 }
   for (const examples of [0, 101])
     assert.deepEqual(readNoisySum(Uint32Array.of(1, 2, examples), privacy), {
       ok: false,
