@@ -80,7 +80,7 @@ test('an example whose gradient overflows adds nothing to a sum of gradients', (
   const deep = [2, 2, 2, 2, 2, 2, 2, 2]
   const weights = Float32Array.from(deep.slice(1).flatMap(() => [3e38, 0, 0, 1, 0, 0]))
   const sumOf = (pixels: readonly number[]) => {
-    const data = dataset(Uint8Array.from(pixels), new Uint8Array(pixels.length / 2).fill(1))
+    const data = dataset(Uint8Array.from(pixels), Uint8Array.of(1, 0).slice(0, pixels.length / 2))
     return clippedGradient({ shape: deep, weights }, data, { clip: 10 })
   }
   assert.deepEqual(sumOf([0, 200, 255, 0]), sumOf([0, 200]))
