@@ -61,9 +61,13 @@ export class Gate {
   }
   /** Messages often have the same type as the one before. */
   readonly #last: Record<Direction, Ruling | undefined> = { sends: undefined, receives: undefined }
+  /** Decisions about messages that are not addressed to the peer, by type and resource. */
+  readonly #tellings = new Map<string, Map<string | undefined, boolean>>()
   #aboutsCount = 0
   #revision = -1
   #rights: readonly Right[] = []
+  /** The rights that also cover what is not addressed to the peer. */
+  #audienceRights: readonly Right[] = []
   #meters!: Meters
 
   constructor(parts: GateParts) {
@@ -77,12 +81,23 @@ export class Gate {
     return this.#parts.book.capabilitiesOf(this.#rights)
   }
 
+  /** False for a peer that gets only what is addressed to it, and for one that has lost all rights. */
+  get isInAudience(): boolean {
+    this.#refresh()
+    return this.#audienceRights.length > 0 && !this.#isExpired()
+  }
+
   /** Whether the peer may send this. Every refusal is counted and logged. */
   incoming(type: string, bytes: number): Verdict {
     if (this.#isExpired()) return this.#refuse('expired', 'sends', type)
     const { verdict, allowance } = this.#ruling('sends', type)
     if (verdict !== 'allowed') return this.#refuse(verdict, 'sends', type)
     return this.#take(type, bytes, allowance) ? 'allowed' : 'rate-limited'
+  }
+
+  /** Whether `incoming` would allow the type, apart from rates. Nothing is counted or logged. */
+  maySend(type: string): boolean {
+    return !this.#isExpired() && this.#ruling('sends', type).verdict === 'allowed'
   }
 
   /**
@@ -118,6 +133,30 @@ export class Gate {
   }
 
   /**
+   * Whether the peer may get a message that is not addressed to it: a publication, a broadcast, or
+   * news of the network. A refusal is not logged, because the peer has done nothing.
+   */
+  mayBeTold(type: string, resource?: string): boolean {
+    if (!this.isInAudience) return false
+    const known = this.#tellings.get(type)?.get(resource)
+    if (known !== undefined) return known
+    if (this.#aboutsCount >= verdictsCachedMax) this.#forgetAbouts()
+    const verdict = this.#parts.book.judge(this.#audienceRights, 'receives', type, resource)
+    const ofType = this.#tellings.get(type) ?? new Map<string | undefined, boolean>()
+    this.#tellings.set(type, ofType.set(resource, verdict === 'allowed'))
+    this.#aboutsCount += 1
+    return verdict === 'allowed'
+  }
+
+  /**
+   * Whether the peer may learn that this agent wants messages about a resource, or about all that
+   * begin with `prefix*`. It may if it could send one.
+   */
+  mayBeAsked(pattern: string): boolean {
+    return this.isInAudience && this.#parts.book.reaches(this.#audienceRights, pattern)
+  }
+
+  /**
    * Two lookups are faster than one with a joined name, and publications need this for each
    * subscriber.
    */
@@ -141,6 +180,7 @@ export class Gate {
   #forgetAbouts(): void {
     this.#abouts.sends.clear()
     this.#abouts.receives.clear()
+    this.#tellings.clear()
     this.#aboutsCount = 0
   }
 
@@ -187,6 +227,7 @@ export class Gate {
     if (revision === this.#revision) return
     this.#revision = revision
     this.#rights = book.rightsOf(agent, grant)
+    this.#audienceRights = this.#rights.filter((right) => right.isAddressedOnly !== true)
     this.#meters = meters()
     this.#rulings.sends.clear()
     this.#rulings.receives.clear()

@@ -36,6 +36,11 @@ export interface GuardOptions extends RuleChanges {
    * count either.
    */
   readonly isShut?: ((agent: AgentId) => boolean) | undefined
+  /**
+   * Whether a peer gets only what is addressed to it, whatever its roles allow: no publications,
+   * broadcasts or news of the network. Call `refresh` when the answer changes.
+   */
+  readonly isAddressedOnly?: ((agent: AgentId) => boolean) | undefined
   /** Makes the final decision about each new session. */
   readonly engine?: PolicyEngine | undefined
   /** Called when a peer sends a message type for the first time in a session or under new rules. */
@@ -73,7 +78,16 @@ export class Guard {
 
   /** Throws `GUARD_POLICY` if the policy is not valid. */
   constructor(options: GuardOptions) {
-    const { clock, log, types, self, used, engine, ...others } = options
+    const {
+      clock,
+      log,
+      types,
+      self,
+      used,
+      engine,
+      isAddressedOnly = () => false,
+      ...others
+    } = options
     const { grantOf = () => undefined, isShut = () => false, ...rules } = others
     this.#used = used
     this.#engine = engine
@@ -87,6 +101,7 @@ export class Guard {
       self,
       grantOf,
       isShut,
+      isAddressedOnly,
       admissionChanged: () => this.#tell(),
     })
   }

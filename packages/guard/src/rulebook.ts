@@ -10,7 +10,8 @@ import {
   noCapabilities,
 } from '@myelin/identity'
 import { NetworkList } from './policy/network-list.ts'
-import { allows, checkPolicy, type Direction, maskOf, ruleOf } from './policy/policy.ts'
+import { isNetworkPattern, networkTypes } from './policy/network-types.ts'
+import { allows, checkPolicy, type Direction, maskOf, matches, ruleOf } from './policy/policy.ts'
 import { requiredCapabilities, type TypeRegister } from './policy/required-capabilities.ts'
 import type { Rules } from './policy/rules.ts'
 import { Restraints } from './response/restraints.ts'
@@ -34,6 +35,8 @@ export interface Right {
   readonly within: string
   /** The issuer of the token, which has to be allowed the same. */
   readonly lender: Right | undefined
+  /** It covers no message to many, and nothing that this agent tells by itself. */
+  readonly isAddressedOnly?: boolean
 }
 
 export type TypeVerdict = 'allowed' | 'forbidden' | 'incapable'
@@ -50,6 +53,8 @@ export interface RulebookParts {
    * count either.
    */
   isShut(agent: AgentId): boolean
+  /** Whether the own roles of a peer cover only messages that are addressed to it. */
+  isAddressedOnly(agent: AgentId): boolean
   /** Called when some peers may have lost or gained the right to a session. */
   admissionChanged(): void
 }
@@ -111,7 +116,8 @@ export class Rulebook {
     const restraint = this.restraints.get(agent)?.kind
     if (restraint === 'block') return []
     const ceiling = restraint === 'quarantine' ? noCapabilities : capabilities
-    const own = { roles, ceiling, within: '', lender: undefined }
+    const isAddressedOnly = this.#parts.isAddressedOnly(agent)
+    const own = { roles, ceiling, within: '', lender: undefined, isAddressedOnly }
     if (restraint === 'quarantine') return [own]
     const lent = this.loans.of(agent).flatMap((access) => this.#lentBy(access, ceiling) ?? [])
     return [own, ...lent]
@@ -145,16 +151,44 @@ export class Rulebook {
       : 'incapable'
   }
 
+  /** Whether the rights let a peer send anything about a resource, or about one that begins with `prefix*`. */
+  reaches(rights: readonly Right[], pattern: string): boolean {
+    return rights.some((right) =>
+      this.#samplesOf(right, pattern).some((resource) => this.#sendsAbout(right, resource)),
+    )
+  }
+
   close(): void {
     this.loans.close()
     this.restraints.close()
   }
 
   #allows(right: Right, direction: Direction, type: string, resource?: string): boolean {
-    const { roles, within, lender } = right
+    const { roles, within, lender, isAddressedOnly } = right
+    const isNetwork = () => networkTypes.some((pattern) => matches(pattern, type))
+    if (isAddressedOnly === true && direction === 'receives' && isNetwork()) return false
     if (resource !== undefined && !coversResource(within, resource)) return false
     if (!allows(this.#rules.policy, roles, direction, type, resource)) return false
     return lender === undefined || this.#allows(lender, direction, type, resource)
+  }
+
+  /** Limits are names or prefixes. If several allow a common resource, the longest of them is one. */
+  #samplesOf({ roles, within, lender }: Right, pattern: string): readonly string[] {
+    if (!pattern.endsWith('*')) return [pattern]
+    const limits = [...roles, ...(lender?.roles ?? [])].flatMap(
+      (role) => ruleOf(this.#rules.policy, role)?.resources ?? [],
+    )
+    const samples = [pattern, within, `${within}/`, ...limits].map((one) => one.replace('*', ''))
+    return samples.filter((resource) => matches(pattern, resource))
+  }
+
+  #sendsAbout({ roles, within, lender }: Right, resource: string): boolean {
+    const isSender = (role: string) => {
+      const { sends = [], resources = ['*'] } = ruleOf(this.#rules.policy, role) ?? {}
+      return !sends.every(isNetworkPattern) && resources.some((one) => matches(one, resource))
+    }
+    if (!coversResource(within, resource) || !roles.some(isSender)) return false
+    return lender === undefined || this.#sendsAbout(lender, resource)
   }
 
   #maskOf({ roles, ceiling, lender }: Right): CapabilityMask {

@@ -101,9 +101,9 @@ export const defaultPolicy: Policy = {
    * it.
    */
   relay: { sends: ['relay-*'], receives: ['relay-*'] },
-  /** Calls an agent in a dark domain. */
+  /** Calls an agent in a dark domain. It gets only what is addressed to it (gate.ts). */
   guest: { sends: ['*'], receives: ['*'] },
-  /** A dark domain that this agent calls. It answers, and sends nothing by itself. */
+  /** A dark domain that this agent calls. It answers, and gets only what is addressed to it. */
   service: { sends: [], receives: ['*'] },
   /** Only observes. */
   observer: {
@@ -174,7 +174,7 @@ export function ruleOf(policy: Policy, role: string): RoleRules | undefined {
   return Object.hasOwn(policy, role) ? policy[role] : undefined
 }
 
-function matches(pattern: string, name: string): boolean {
+export function matches(pattern: string, name: string): boolean {
   return pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : pattern === name
 }
 

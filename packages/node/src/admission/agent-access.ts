@@ -79,6 +79,7 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
     self: home.keys.agent,
     grantOf: (issuer) => judge.grantOf(issuer),
     isShut: (agent) => judge.isShut(agent),
+    isAddressedOnly: (agent) => judge.isAddressedOnly(agent),
     used: (agent, type) => watching.anomalies?.used(agent, type, clock.monotonicMs()),
   })
   const revoked = await keepRevokedAgents(guard, home.store, logger)

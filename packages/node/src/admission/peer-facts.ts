@@ -46,21 +46,38 @@ export interface Shown {
 }
 
 export function factsOf(parts: FactParts, shown: Shown, withLoans = true): PeerFacts {
-  const { self, guard, trust, meshTrust, certificates, vouch } = parts
+  const { self, guard, meshTrust, certificates, vouch } = parts
   const { agent, record } = shown
   const block = blockOf(guard, agent)
   // The mesh pass of a blocked agent does not create an entry in the trust store.
   if (block === undefined && record !== undefined) meshTrust?.admit(record)
-  const entry = trust.get(agent)
-  const isVouched = entry !== undefined && isIntroducerGood(parts, entry)
   return {
     isSelf: agent === self,
     block,
-    trusted: isVouched ? { by: voucherOf(entry), roles: entry.roles } : vouch?.(agent),
+    trusted: trustOf(parts, agent) ?? vouch?.(agent),
     certificate: block === undefined ? certificateOf(parts, shown) : { state: 'unneeded' },
     certifiedRoles: certificates?.roles ?? [],
     hasLoan: withLoans && guard.hasAccess(agent),
   }
+}
+
+/**
+ * Whether the roles of a peer come from a dark name. A session keeps its roles until it is reviewed,
+ * so a peer that has lost its entry in the trust store counts as one of these, too.
+ */
+export function isAddressedOnly(parts: FactParts, agent: AgentId): boolean {
+  if (trustOf(parts, agent) !== undefined) return false
+  if (parts.vouch?.(agent) !== undefined) return true
+  return parts.certificates === undefined || parts.known?.get(agent) === undefined
+}
+
+function trustOf(parts: FactParts, agent: AgentId): PeerFacts['trusted'] {
+  const entry = parts.trust.get(agent)
+  if (entry === undefined || !isIntroducerGood(parts, entry)) return undefined
+  const granted = entry.introducedBy && parts.trust.get(entry.introducedBy)?.roles
+  // An introducer passes on its roles, so those that it has lost are lost for the others, too.
+  const isCovered = granted === undefined || entry.roles.every((role) => granted.includes(role))
+  return { by: voucherOf(entry), roles: isCovered ? entry.roles : granted }
 }
 
 function voucherOf({ source, introducedBy }: TrustEntry): Voucher {

@@ -19,7 +19,14 @@ import type { AgentId, CapabilityMask, JoinTokenBook, PeerRecord, Redeemed } fro
 import type { Admission, Candidate, Credentials, Session } from '@myelin/session'
 import type { HybridPins } from './hybrid-pins.ts'
 import { explainPeer, type PeerExplanation } from './peer-explanation.ts'
-import { blockOf, certificateOf, type FactParts, factsOf, isRevoked } from './peer-facts.ts'
+import {
+  blockOf,
+  certificateOf,
+  type FactParts,
+  factsOf,
+  isAddressedOnly,
+  isRevoked,
+} from './peer-facts.ts'
 import { expulsionOf, refusalKind, refusalOf } from './refusals.ts'
 
 export interface PeerJudgeParts extends FactParts {
@@ -167,6 +174,11 @@ export class PeerJudge {
     const { guard } = this.#parts
     if (blockOf(guard, agent) !== undefined) return true
     return isRevoked(certificateOf(this.#parts, { agent, isPresent: false }))
+  }
+
+  /** True for a peer that nothing supports but a dark name: its own, or that of this agent. */
+  isAddressedOnly(agent: AgentId): boolean {
+    return isAddressedOnly(this.#parts, agent)
   }
 
   /** True if an open session still has the grounds on which it was admitted. */
