@@ -160,6 +160,13 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
     isNeeded: (agent) => deliverySender.hasPending(agent),
     sessionEnded: (link) => datagrams.sessionEnded(link),
   })
+  // A gain takes nothing from peers that have a session, and a mesh of thousands has many.
+  const rights = guard.watch((isGain) => {
+    if (isGain) return
+    subscriptions.rightsChanged()
+    datagrams.rightsChanged()
+  })
+  closing.addEventListener('abort', () => rights[Symbol.dispose](), { once: true })
   const reception = new Reception({
     environment,
     guard,

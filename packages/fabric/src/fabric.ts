@@ -2,7 +2,7 @@
 // sessions of `Connections`; peers come in through `Reception`. `DeliverySender` and
 // `DeliveryReceiver` handle acknowledged messages.
 
-import { type Clock, describeError, withDeadline } from '@myelin/base'
+import { type Clock, withDeadline } from '@myelin/base'
 import type { Gate, Guard } from '@myelin/guard'
 import { type AgentId, parseAgentId } from '@myelin/identity'
 import type { RequestOptions, Session, SessionErrorCode, SessionStream } from '@myelin/session'
@@ -34,6 +34,7 @@ import type { Mailbox } from './mailbox/mailbox.ts'
 import type { PathExplanation } from './mailbox/path-choice.ts'
 import type { MailReader, ReaderOptions } from './mailbox/reader.ts'
 import type { Receipt } from './mailbox/receipt.ts'
+import { Audience, type TellOptions } from './messages/audience.ts'
 import { CircuitPath, type HiddenRoutes } from './messages/circuit-path.ts'
 import type { Deliverable, DispatchCounts, Dispatcher } from './messages/dispatcher.ts'
 import { offerEarly } from './messages/early.ts'
@@ -55,7 +56,6 @@ import {
   postMany,
   requireAllowed,
 } from './messages/posting.ts'
-import { passedOver, roomOf } from './messages/room.ts'
 import type { Shedding } from './messages/shedding.ts'
 import type {
   PublicationHandler,
@@ -95,6 +95,8 @@ export class Fabric implements Agent {
   readonly mailbox: Mailbox
   /** What the agent refuses while its process is short of memory. */
   readonly shedding: Shedding
+  /** The peers that may get what is not addressed to them. */
+  readonly audience: Audience
   readonly #clock: Clock
   readonly #guard: Guard
   readonly #connections: Connections
@@ -123,6 +125,7 @@ export class Fabric implements Agent {
     this.mailbox = works.mailbox
     this.shedding = works.shedding
     this.#connections = works.connections
+    this.audience = new Audience({ clock: this.#clock, connections: works.connections })
     this.#reception = works.reception
     this.#dispatcher = works.dispatcher
     this.#deliverySender = works.deliverySender
@@ -397,25 +400,16 @@ export class Fabric implements Agent {
     options: DeliveryOptions = {},
   ): Promise<BroadcastOutcome> {
     this.shedding.requireRoom(options.priority, () => false)
-    const bytes = this.#encode(type, payload)
-    const delivered: AgentId[] = []
-    const failed: { agent: AgentId; reason: string }[] = []
-    const attempt = async (agent: AgentId) => {
-      try {
-        if (this.#connections.links.get(agent) === undefined)
-          throw new FabricError('FABRIC_UNREACHABLE', 'the session is closing')
-        const link = this.#connections.openLink(agent)
-        if (link?.isStuck === true) throw passedOver()
-        if (link === undefined) await this.#postLater(agent, type, bytes, options)
-        else if (!post(link, type, bytes, options))
-          await roomOf(link, { clock: this.#clock, signal: options.signal })
-        delivered.push(agent)
-      } catch (error) {
-        failed.push({ agent, reason: describeError(error) })
-      }
-    }
-    await Promise.all(this.#connections.links.agents.map(attempt))
-    return { delivered, failed }
+    return await this.audience.broadcast(type, this.#encode(type, payload), options)
+  }
+
+  /**
+   * Sends one peer encoded bytes that are not addressed to it, such as a message to many that this
+   * agent passes on. Rejects with `FABRIC_FORBIDDEN` if the peer may not be told.
+   */
+  async tell(to: AgentId, type: string, bytes: Uint8Array, options: TellOptions): Promise<void> {
+    this.#requireMemory(to, options)
+    await this.audience.tell(this.#other(to), type, bytes, options)
   }
 
   async publish(
@@ -472,11 +466,12 @@ export class Fabric implements Agent {
     )
   }
 
-  /** Tells a connected peer about other agents. Returns false if it is not connected. */
+  /** Tells a connected peer about other agents. Returns false if it is not connected, or may not be told. */
   introduce(to: AgentId, payload: Uint8Array): boolean {
     const link = this.#connections.links.get(to)
-    link?.session.post(introductionsTypeName, payload)
-    return link !== undefined
+    if (link?.gate.isInAudience !== true) return false
+    link.session.post(introductionsTypeName, payload)
+    return true
   }
 
   async disconnect(agent: AgentId): Promise<void> {

@@ -139,6 +139,7 @@ export {
   topicsOf,
   udpOf,
 } from './member-groups.ts'
+export type { Audience, Subject, TellOptions } from './messages/audience.ts'
 export type { HiddenRoutes } from './messages/circuit-path.ts'
 export type { Deliverable, DispatchCounts } from './messages/dispatcher.ts'
 export type {

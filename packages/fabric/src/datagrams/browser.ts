@@ -41,6 +41,8 @@ export class Datagrams implements Members {
     message.release()
   }
 
+  rightsChanged(): void {}
+
   sessionEnded(): void {}
 
   async close(): Promise<void> {}

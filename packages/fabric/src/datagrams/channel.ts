@@ -73,7 +73,6 @@ export class Channel implements DatagramChannel {
   readonly #batch: TurnBatch
   readonly #inbox: Inbox<ReceivedDatagram>
   readonly #arrivals = new Arrivals()
-  readonly #maySend: boolean
   readonly #ready = Promise.withResolvers<void>()
   readonly #closed = Promise.withResolvers<string>()
   readonly #counts: DatagramStats = emptyStats()
@@ -92,7 +91,6 @@ export class Channel implements DatagramChannel {
     const sealer = new DatagramSealer(suite, parts.sendSecret)
     this.#sealer = new MeteredSealer(sealer)
     this.#opener = new DatagramOpener(suite, parts.receiveSecret)
-    this.#maySend = parts.gate.outgoing(this.type) === 'allowed'
     this.#inbox = new Inbox(parts.logger, parts.receivedBytesMax)
     this.#batch = new TurnBatch({
       clock,
@@ -122,7 +120,7 @@ export class Channel implements DatagramChannel {
   }
 
   send(payload: unknown): boolean {
-    if (!this.#maySend) {
+    if (this.#parts.gate.outgoing(this.type) !== 'allowed') {
       const message = `${this.peer} may not receive "${this.type}"; change its roles or the policy`
       throw new FabricError('FABRIC_FORBIDDEN', message)
     }

@@ -25,6 +25,7 @@ import {
   encodeControl,
   saltBytes,
 } from './control-codec.ts'
+import { tellControl } from './control-post.ts'
 import { channelHeaderBytes, channelKind, idOf } from './frames.ts'
 import type { Group } from './group.ts'
 import type { GroupOwner } from './group-owner.ts'
@@ -185,6 +186,11 @@ export class Datagrams {
     } finally {
       message.release()
     }
+  }
+
+  /** Called when the rights of any peer may have changed. Channels ask their gates for each message. */
+  rightsChanged(): void {
+    this.groups.rightsChanged()
   }
 
   sessionEnded(link: DatagramLink): void {
@@ -349,8 +355,7 @@ export class Datagrams {
         this.#channels.delete(id)
         this.#count(agent, -1)
         link.datagramUses -= 1
-        if (isOurs && session.isOpen)
-          session.post(datagramControlTypeName, encodeControl({ kind: 'close', channel: remoteId }))
+        if (isOurs) tellControl(link, encodeControl({ kind: 'close', channel: remoteId }), logger)
       },
     })
     this.#channels.set(id, { channel, link })

@@ -36,6 +36,8 @@ export class GroupOwner implements OwnedGroup {
   readonly #parts: GroupOwnerParts
   readonly #group: Group
   readonly #members = new Map<AgentId, DatagramLink>()
+  /** The members that may send, too. */
+  readonly #senders = new Set<AgentId>()
   readonly #membersMax: number
   #secret: Uint8Array
   #generation = 0
@@ -74,7 +76,10 @@ export class GroupOwner implements OwnedGroup {
     this.#members.set(agent, link)
     link.datagramUses += 1
     const sender = isListener ? undefined : this.#nextSender
-    if (!isListener) this.#nextSender += 1
+    if (!isListener) {
+      this.#nextSender += 1
+      this.#senders.add(agent)
+    }
     return encodeControl({
       kind: 'welcome',
       group: id,
@@ -101,10 +106,20 @@ export class GroupOwner implements OwnedGroup {
   remove(agent: AgentId): boolean {
     const link = this.#members.get(agent)
     if (link === undefined) return false
-    this.#forget(agent)
-    this.#parts.tell(link, encodeControl({ kind: 'leave', group: this.#parts.id }))
+    this.#dismiss(agent, link)
     this.#replaceKey(0)
     return true
+  }
+
+  /** Removes the members that would not be admitted any more. */
+  review(): void {
+    const { type } = this
+    const isOut = ([agent, { gate }]: readonly [AgentId, DatagramLink]) =>
+      !gate.mayBeTold(type) || (this.#senders.has(agent) && !gate.maySend(type))
+    const out = [...this.#members].filter(isOut)
+    // All of them go before the key is replaced, so that none gets the new one.
+    for (const [agent, link] of out) this.#dismiss(agent, link)
+    if (out.length > 0) this.#replaceKey(0)
   }
 
   rekey(): void {
@@ -142,10 +157,16 @@ export class GroupOwner implements OwnedGroup {
     wipe(this.#secret)
   }
 
+  #dismiss(agent: AgentId, link: DatagramLink): void {
+    this.#forget(agent)
+    this.#parts.tell(link, encodeControl({ kind: 'leave', group: this.#parts.id }))
+  }
+
   #forget(agent: AgentId): void {
     const link = this.#members.get(agent)
     if (link !== undefined) link.datagramUses -= 1
     this.#members.delete(agent)
+    this.#senders.delete(agent)
   }
 
   // ── The group itself ───────────────────────────────────────────────────────────────────────────────────

@@ -1,6 +1,5 @@
 // The multicast groups of an agent: those that it owns and those that it has joined.
 
-import { describeError } from '@myelin/base'
 import { wipe } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage, PlainSuite } from '@myelin/session'
@@ -17,6 +16,7 @@ import {
   decodeControl,
   encodeControl,
 } from './control-codec.ts'
+import { tellControl } from './control-post.ts'
 import { idOf } from './frames.ts'
 import { Group } from './group.ts'
 import { GroupOwner, ownerSender } from './group-owner.ts'
@@ -186,6 +186,10 @@ export class Groups {
     return true
   }
 
+  rightsChanged(): void {
+    for (const owner of this.#owned.values()) owner.review()
+  }
+
   sessionEnded(link: DatagramLink): void {
     for (const owner of this.#owned.values()) owner.gone(link)
     for (const { group, link: theirs } of [...this.#joined.values()])
@@ -202,7 +206,9 @@ export class Groups {
     const { type } = owner
     const { gate } = link
     const isAllowed =
-      gate.outgoing(type) === 'allowed' && (isListener || gate.incoming(type, 0) === 'allowed')
+      gate.outgoing(type) === 'allowed' &&
+      gate.mayBeTold(type) &&
+      (isListener || gate.incoming(type, 0) === 'allowed')
     if (!isAllowed || !owner.allows(link)) return 'FABRIC_FORBIDDEN'
     return owner.isFull ? 'FABRIC_RATE_LIMITED' : undefined
   }
@@ -237,13 +243,8 @@ export class Groups {
     throw new FabricError('FABRIC_TYPE_UNKNOWN', message, { kind: 'usage' })
   }
 
-  #tell({ session }: DatagramLink, bytes: Uint8Array): void {
-    try {
-      if (session.isOpen) session.post(datagramControlTypeName, bytes)
-    } catch (error) {
-      // A member that takes no messages misses the key, and so loses the group.
-      this.#parts.logger.log('warn', 'datagram-control-failed', { reason: describeError(error) })
-    }
+  #tell(link: DatagramLink, bytes: Uint8Array): void {
+    tellControl(link, bytes, this.#parts.logger)
   }
 }
 

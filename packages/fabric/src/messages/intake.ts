@@ -44,7 +44,7 @@ export interface IntakeParts {
   readonly receiver: DeliveryReceiver
   readonly datagrams: Datagrams
   readonly publisher: Pick<Publisher, 'take'>
-  readonly subscriptions: Pick<Subscriptions, 'take'>
+  readonly subscriptions: Pick<Subscriptions, 'changed' | 'take'>
   /** Takes a batch of mail and answers it; undefined if the agent has no mailbox. */
   readonly mail: ((message: IncomingMessage, link: Link) => void) | undefined
   /** Returns the connections, which are made with these handlers. */
@@ -126,6 +126,8 @@ async function takeToken(message: IncomingMessage, link: Link, parts: IntakePart
   const taken = await parts
     .takeToken(agent, message.payload)
     .catch(() => ({ ok: false, fault: 'token_not_kept' }) as const)
+  // The list goes first, so that the peer can publish as soon as it has the answer.
+  if (taken.ok) parts.subscriptions.changed(agent)
   if (!taken.ok) message.fail(failureNumbers.FABRIC_FORBIDDEN, taken.fault)
   else if (!answered(message, 'data'))
     endBadSession(link, parts.log, 'a token whose answer is not read')

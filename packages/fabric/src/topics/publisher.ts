@@ -9,8 +9,7 @@ import type { Connections } from '../connections/connections.ts'
 import type { Link } from '../connections/links.ts'
 import { FabricError } from '../errors.ts'
 import { subscriptionsMax } from '../limits.ts'
-import { requireAllowed } from '../messages/posting.ts'
-import { passedOver, roomOf } from '../messages/room.ts'
+import { postToAudience } from '../messages/audience.ts'
 import type { PublishOptions, PublishOutcome } from './ports.ts'
 import { encodePublication, type SubscriptionsFrame } from './publication-codec.ts'
 import { requireTopic, resourceOfTopic, TopicTable } from './topic.ts'
@@ -23,13 +22,6 @@ interface Subscriber {
   version: number
   /** When the session began in which the complete list arrived. */
   openedMs: number
-}
-
-interface Letter {
-  readonly type: string
-  readonly about: string
-  readonly frame: Uint8Array
-  readonly options: PublishOptions
 }
 
 export interface PublisherParts {
@@ -59,21 +51,21 @@ export class Publisher {
     requireTopic(topic)
     options.signal?.throwIfAborted()
     const { type } = options
-    const frame = encodePublication({ topic, type, payload })
-    const letter = { type, about: resourceOfTopic(topic), frame, options }
+    const bytes = encodePublication({ topic, type, payload })
+    const subject = { type, about: resourceOfTopic(topic) }
+    const letter = { subject, carrier: publicationTypeName, bytes, options }
+    const parts = { clock: this.#parts.clock, connections: this.#parts.connections() }
     const waits: Promise<void>[] = []
     const failed: { agent: AgentId; reason: string }[] = []
-    const subscribers = this.#table.of(topic)
-    let skipped = 0
-    for (const subscriber of subscribers) {
-      const { agent } = subscriber
-      if (options.isFor?.(agent) === false) {
-        skipped += 1
-        continue
-      }
+    let subscribers = 0
+    for (const { agent } of this.#table.of(topic)) {
+      // Its list is kept, because it counts as soon as the peer is trusted.
+      if (parts.connections.links.any(agent)?.gate.isInAudience === false) continue
+      if (options.isFor?.(agent) === false) continue
+      subscribers += 1
       const failure = (error: unknown) => void failed.push({ agent, reason: describeError(error) })
       try {
-        const wait = this.#give(subscriber, letter)
+        const wait = postToAudience(parts, agent, letter)
         if (wait !== undefined) waits.push(wait.catch(failure))
       } catch (error) {
         failure(error)
@@ -81,7 +73,7 @@ export class Publisher {
     }
     if (waits.length > 0) await Promise.all(waits)
     options.signal?.throwIfAborted()
-    const delivered = subscribers.size - skipped - failed.length
+    const delivered = subscribers - failed.length
     if (delivered <= 0 && options.ifUnheard !== 'ignore') throw unheard(topic, failed[0]?.reason)
     return { delivered, failed }
   }
@@ -133,24 +125,6 @@ export class Publisher {
     for (const pattern of known.patterns) this.#remove(known, pattern)
   }
 
-  /** Returns undefined if the publication was accepted and there is room for more. */
-  #give(subscriber: Subscriber, letter: Letter): Promise<void> | undefined {
-    const { agent } = subscriber
-    const { clock } = this.#parts
-    const { signal } = letter.options
-    const connections = this.#parts.connections()
-    const link = connections.openLink(agent)
-    if (link !== undefined) {
-      if (link.isStuck) throw passedOver()
-      // The session has accepted the publication. The next one waits until the peer reads, but not
-      // forever.
-      return post(link, letter) ? undefined : roomOf(link, { clock, signal })
-    }
-    return connections
-      .through(agent, { signal }, (opened) => (post(opened, letter) ? undefined : opened))
-      .then((full) => (full === undefined ? undefined : roomOf(full, { clock, signal })))
-  }
-
   #add(subscriber: Subscriber, pattern: string): void {
     subscriber.patterns.add(pattern)
     this.#table.add(pattern, subscriber)
@@ -160,13 +134,6 @@ export class Publisher {
     subscriber.patterns.delete(pattern)
     this.#table.remove(pattern, subscriber)
   }
-}
-
-function post(link: Link, { type, about, frame, options }: Letter): boolean {
-  requireAllowed(link, type)
-  if (link.gate.hears(type, about) !== 'allowed')
-    throw new FabricError('FABRIC_FORBIDDEN', `its roles do not let it receive ${about}`)
-  return link.session.post(publicationTypeName, frame, options)
 }
 
 function unheard(topic: string, reason: string | undefined): FabricError {

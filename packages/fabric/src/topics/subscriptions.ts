@@ -1,10 +1,9 @@
-// The subscribing side: it tells connected peers what this agent subscribes to, and gives their
-// publications to the handlers. A new session gets the complete list, open ones get the changes.
+// The subscribing side: it gives the publications of peers to the handlers. `SubscriptionList` tells
+// the peers what this agent subscribes to.
 
-import { AsyncQueue, type Clock, hexEncode, type Random } from '@myelin/base'
+import { AsyncQueue, type Clock, type Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage } from '@myelin/session'
-import { subscriptionsTypeName } from '@myelin/wire'
 import type { Connections } from '../connections/connections.ts'
 import type { Link } from '../connections/links.ts'
 import { FabricError } from '../errors.ts'
@@ -12,17 +11,9 @@ import { publicationsUnreadMax, subscriptionsMax } from '../limits.ts'
 import type { Deliverable, Dispatcher } from '../messages/dispatcher.ts'
 import type { Received } from '../messages/message.ts'
 import type { Publication, PublicationHandler, Subscription, TopicReader } from './ports.ts'
-import {
-  decodePublication,
-  encodeSubscriptions,
-  epochBytes,
-  type PublicationFrame,
-  type SubscriptionsFrame,
-} from './publication-codec.ts'
+import { decodePublication, type PublicationFrame } from './publication-codec.ts'
+import { SubscriptionList } from './subscription-list.ts'
 import { requireTopicPattern, resourceOfTopic, TopicTable } from './topic.ts'
-
-/** How long after a failure the list is sent to a peer again, while the session lives. */
-const tellAgainMs = 1000
 
 export interface SubscriptionParts {
   readonly clock: Clock
@@ -38,18 +29,13 @@ interface Listener {
 export class Subscriptions {
   readonly #parts: SubscriptionParts
   readonly #table = new TopicTable<Listener>()
-  readonly #epoch: string
-  #version = 0
-  /** Sessions whose peers know everything except `#changes`. */
-  readonly #told = new WeakSet<Link>()
-  readonly #changes = new Map<string, 'added' | 'removed'>()
-  #telling: Promise<void> = Promise.resolve()
+  readonly #list: SubscriptionList
   /** Functions that end the readers. */
   readonly #readers = new Set<() => void>()
 
   constructor(parts: SubscriptionParts) {
     this.#parts = parts
-    this.#epoch = hexEncode(parts.random.fill(new Uint8Array(epochBytes)))
+    this.#list = new SubscriptionList({ ...parts, patterns: () => this.#table.patterns })
   }
 
   subscribe(pattern: string, handler: PublicationHandler<unknown>): Subscription {
@@ -59,11 +45,11 @@ export class Subscriptions {
       throw new FabricError('FABRIC_SUBSCRIPTIONS_FULL', message, { kind: 'usage' })
     }
     const listener = { handler }
-    if (this.#table.add(pattern, listener)) this.#change(pattern, 'added')
+    if (this.#table.add(pattern, listener)) this.#list.change(pattern, 'added')
     const end = () => {
-      if (this.#table.remove(pattern, listener)) this.#change(pattern, 'removed')
+      if (this.#table.remove(pattern, listener)) this.#list.change(pattern, 'removed')
     }
-    return { ready: this.#telling, [Symbol.dispose]: end }
+    return { ready: this.#list.telling, [Symbol.dispose]: end }
   }
 
   /**
@@ -135,70 +121,19 @@ export class Subscriptions {
     return true
   }
 
-  /** Called for new sessions, which get the complete list. */
+  /** Called when a peer has a new session or new rights. */
   changed(agent: AgentId): void {
-    if (this.#table.size === 0) return
-    for (const link of this.#parts.connections().links.all(agent))
-      if (!this.#told.has(link)) void this.#tellAllOfIt(link)
+    this.#list.review(agent)
+  }
+
+  /** Called when the rights of any peer may have changed. */
+  rightsChanged(): void {
+    this.#list.review()
   }
 
   close(): void {
     for (const end of this.#readers) end()
     this.#readers.clear()
-  }
-
-  /** Changes of one turn of the event loop are sent together. */
-  #change(pattern: string, change: 'added' | 'removed'): void {
-    if (this.#changes.size === 0) {
-      const { promise, resolve } = Promise.withResolvers<void>()
-      this.#telling = promise
-      this.#parts.clock.defer(() => void this.#tellChanges().then(resolve))
-    }
-    this.#changes.set(pattern, change)
-  }
-
-  async #tellChanges(): Promise<void> {
-    const frames: SubscriptionsFrame[] = []
-    for (const kind of ['added', 'removed'] as const) {
-      const patterns = [...this.#changes].filter((entry) => entry[1] === kind).map(([name]) => name)
-      if (patterns.length === 0) continue
-      this.#version += 1
-      frames.push({ kind, epoch: this.#epoch, version: this.#version, patterns })
-    }
-    this.#changes.clear()
-    const links = this.#parts.connections().links.all()
-    await Promise.all(
-      links.map((link) =>
-        this.#told.has(link) ? this.#tell(link, frames) : this.#tellAllOfIt(link),
-      ),
-    )
-  }
-
-  async #tellAllOfIt(link: Link): Promise<void> {
-    this.#told.add(link)
-    const version = this.#version
-    await this.#tell(link, [
-      { kind: 'whole', epoch: this.#epoch, version, patterns: this.#table.patterns },
-    ])
-  }
-
-  async #tell(link: Link, frames: readonly SubscriptionsFrame[]): Promise<void> {
-    const { session } = link
-    if (!session.isOpen) return
-    try {
-      await Promise.all(
-        frames.map(async (frame) => {
-          const answer = await session.request(subscriptionsTypeName, encodeSubscriptions(frame))
-          answer.release()
-        }),
-      )
-    } catch {
-      // The peer reads too slowly. It gets the complete list later, so that nothing is missing.
-      this.#told.delete(link)
-      this.#parts.clock.setTimer(tellAgainMs, () => {
-        if (session.isOpen && !this.#told.has(link)) void this.#tellAllOfIt(link)
-      })
-    }
   }
 }
 

@@ -1,0 +1,132 @@
+// The peers that get what is not addressed to them: broadcasts, publications, and what features of
+// the agent tell by themselves. Whatever goes through all peers, or passes on a message to many,
+// does it here or with `postToAudience`, so that the gate of each peer decides.
+
+import { type Clock, describeError, withDeadline } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import type { BroadcastOutcome } from '../agent.ts'
+import type { Connections } from '../connections/connections.ts'
+import type { Link } from '../connections/links.ts'
+import { FabricError } from '../errors.ts'
+import type { DeliveryOptions } from './message.ts'
+import { requireAllowed } from './posting.ts'
+import { passedOver, roomOf } from './room.ts'
+
+/** What the rules of a recipient have to allow. */
+export interface Subject {
+  readonly type: string
+  /** The name of a resource in permission rules, such as `topic/news`. */
+  readonly about?: string | undefined
+}
+
+/** Options of `tell`. */
+export interface TellOptions extends DeliveryOptions {
+  /** The message inside, if this one only carries it. The peer has to be allowed both. */
+  readonly carries?: Subject | undefined
+}
+
+export interface AudienceParts {
+  readonly clock: Clock
+  readonly connections: Connections
+}
+
+/** The peers that may get messages which are not addressed to them. */
+export class Audience {
+  readonly #parts: AudienceParts
+
+  constructor(parts: AudienceParts) {
+    this.#parts = parts
+  }
+
+  /** Whether a peer may be told this. Undefined if it has no session. */
+  includes(agent: AgentId, { type, about }: Subject): boolean | undefined {
+    return this.#parts.connections.links.any(agent)?.gate.mayBeTold(type, about)
+  }
+
+  /** Sends to one peer, in a new session if necessary. Rejects with `FABRIC_FORBIDDEN` if it may not be told. */
+  async tell(to: AgentId, type: string, bytes: Uint8Array, options: TellOptions): Promise<void> {
+    const { clock, connections } = this.#parts
+    const { carries, signal } = options
+    const give = (link: Link) => {
+      requireAudience(link, { type })
+      if (carries !== undefined) requireAudience(link, carries)
+      return link.session.post(type, bytes, options) ? undefined : link
+    }
+    const open = connections.openLink(to)
+    const full = open === undefined ? await connections.through(to, { signal }, give) : give(open)
+    if (full !== undefined)
+      await withDeadline(full.drained(), { clock, signal, what: 'the peer to read' })
+  }
+
+  /** Peers that get only what is addressed to them appear in neither list of the outcome. */
+  async broadcast(
+    type: string,
+    bytes: Uint8Array,
+    options: DeliveryOptions,
+  ): Promise<BroadcastOutcome> {
+    const { links } = this.#parts.connections
+    const delivered: AgentId[] = []
+    const failed: { agent: AgentId; reason: string }[] = []
+    const letter = { subject: { type }, carrier: type, bytes, options }
+    const attempt = async (agent: AgentId) => {
+      try {
+        if (links.get(agent) === undefined)
+          throw new FabricError('FABRIC_UNREACHABLE', 'the session is closing')
+        const wait = postToAudience(this.#parts, agent, letter)
+        if (wait !== undefined) await wait
+        delivered.push(agent)
+      } catch (error) {
+        failed.push({ agent, reason: describeError(error) })
+      }
+    }
+    const agents = links.agents.filter((agent) => links.any(agent)?.gate.isInAudience !== false)
+    await Promise.all(agents.map(attempt))
+    return { delivered, failed }
+  }
+}
+
+/** A message to many, encoded once for all of them. */
+export interface Letter {
+  readonly subject: Subject
+  /** The type under which it travels in a session. */
+  readonly carrier: string
+  readonly bytes: Uint8Array
+  readonly options: DeliveryOptions
+}
+
+/**
+ * Gives one peer its copy. Returns undefined if the session has accepted it and has room for more.
+ * Otherwise the promise waits until the peer reads, but not forever.
+ */
+export function postToAudience(
+  { clock, connections }: AudienceParts,
+  agent: AgentId,
+  letter: Letter,
+): Promise<void> | undefined {
+  const { signal } = letter.options
+  const link = connections.openLink(agent)
+  if (link !== undefined) {
+    if (link.isStuck) throw passedOver()
+    return postCopy(link, letter) ? undefined : roomOf(link, { clock, signal })
+  }
+  return connections
+    .through(agent, { signal }, (opened) => (postCopy(opened, letter) ? undefined : opened))
+    .then((full) => (full === undefined ? undefined : roomOf(full, { clock, signal })))
+}
+
+/** The program wanted to reach this peer, so a refusal by its roles is logged. */
+function postCopy(link: Link, { subject, carrier, bytes, options }: Letter): boolean {
+  const { type, about } = subject
+  if (link.gate.mayBeTold(type, about)) return link.session.post(carrier, bytes, options)
+  requireAllowed(link, type)
+  if (about !== undefined) link.gate.hears(type, about)
+  throw notTold(subject)
+}
+
+function requireAudience({ gate }: Link, subject: Subject): void {
+  if (!gate.mayBeTold(subject.type, subject.about)) throw notTold(subject)
+}
+
+function notTold({ type, about }: Subject): FabricError {
+  return new FabricError('FABRIC_FORBIDDEN', `its roles do not let it receive ${about ?? type}`)
+}
