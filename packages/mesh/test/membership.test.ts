@@ -235,3 +235,23 @@ test('who finds many members at once calls a few of them, and those it knows not
   membership.join(ben.agent)
   assert.equal(sent.length, 0)
 })
+
+test('an accusation cannot choose the incarnation of the accused', () => {
+  const { membership, hear, nowMs } = scene()
+  for (const incarnation of [2 ** 53 - 1, 2 ** 53 - 2, nowMs + 3_600_000, nowMs + 1]) {
+    assert.equal(hear(eve, accusation(ann, incarnation, eve)), 'ok')
+    assert.equal(membership.incarnation, nowMs)
+  }
+  // A presence that it signed once while its clock was wrong.
+  assert.equal(hear(eve, presence(ann, 2 ** 53 - 1)), 'ok')
+  membership.announce()
+  assert.equal(membership.incarnation, nowMs + 1)
+})
+
+test('a peer cannot drive an incarnation into the future by accusing each next one', () => {
+  const { membership, hear, nowMs } = scene()
+  hear(eve, ...Array.from({ length: 100 }, (_, step) => accusation(ann, nowMs + step, eve)))
+  assert.equal(membership.incarnation, nowMs + 20)
+  hear(ben, accusation(ann, nowMs + 20, ben))
+  assert.equal(membership.incarnation, nowMs + 21, 'others are still answered')
+})

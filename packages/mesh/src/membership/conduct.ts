@@ -3,9 +3,21 @@
 
 import { type Rate, RecentMap, TokenBucket } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { accusationRate, exchangeRate, faultRate, ledgerPeersMax, muteMs } from './limits.ts'
+import {
+  accusationRate,
+  exchangeRate,
+  faultRate,
+  ledgerPeersMax,
+  muteMs,
+  refutationRate,
+} from './limits.ts'
 
-const rates = { fault: faultRate, exchange: exchangeRate, accusation: accusationRate } as const
+const rates = {
+  fault: faultRate,
+  exchange: exchangeRate,
+  accusation: accusationRate,
+  refutation: refutationRate,
+} as const
 export type Deed = keyof typeof rates
 
 interface Conduct {

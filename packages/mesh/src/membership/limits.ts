@@ -61,6 +61,8 @@ export const faultRate = { burst: 10, perSecond: 0.1 } as const
 export const muteMs = 60_000
 /** Accusations that one member may make. An honest one probes once per second. */
 export const accusationRate = { burst: 20, perSecond: 1 } as const
+/** Accusations against this agent that one peer may bring. Each costs a signature and an incarnation. */
+export const refutationRate = { burst: 20, perSecond: 1 } as const
 /** Complete comparisons that one peer may request. */
 export const exchangeRate = { burst: 4, perSecond: 0.2 } as const
 

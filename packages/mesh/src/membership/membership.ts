@@ -11,6 +11,7 @@ import { accusationSigningBytes, sealAccusation } from './accusation.ts'
 import { ClaimBook, type ClaimFault, isAccusation } from './claims.ts'
 import { Ledger } from './conduct.ts'
 import { Exchange } from './exchange.ts'
+import { clockSkewMs } from './limits.ts'
 import { LocalHealth } from './local-health.ts'
 import { type Entry, isLiving, MemberTable, memberOf } from './member-table.ts'
 import { decodeMessage, type MembershipMessage } from './message.ts'
@@ -185,7 +186,7 @@ export class Membership {
     const message = decodeMessage(bytes)
     // All others already know what a new member is told at first.
     this.#isNews = !message.ok || message.value.kind !== 'state' || nowMs >= this.#settledMs
-    const learnt = message.ok ? this.#learn(message.value) : message
+    const learnt = message.ok ? this.#learn(from, message.value) : message
     this.#isNews = true
     if (learnt.ok && message.ok) this.#answer(from, message.value, nowMs)
     else this.#ledger.fault(from, nowMs)
@@ -198,24 +199,33 @@ export class Membership {
     for (const entry of [...this.#table.entries()]) this.#register.remove(entry)
   }
 
-  #learn({ claims }: MembershipMessage): Result<undefined, ClaimFault> {
+  #learn(from: AgentId, { claims }: MembershipMessage): Result<undefined, ClaimFault> {
     for (const { bytes, isAccusation: isOfAccusation } of claims) {
       const opened = this.#book.open(bytes, isOfAccusation)
       if (!opened.ok) return opened
       const claim = opened.value
-      const isOfUs = (isAccusation(claim) ? claim.accused : claim.agent) === this.#parts.agent
-      if (isOfUs) this.#hearOfOurselves(claim.incarnation, isAccusation(claim))
-      else if (isAccusation(claim)) this.#register.accuse(claim)
+      const { agent } = this.#parts
+      if (isAccusation(claim)) {
+        if (claim.accused === agent) this.#hearAccusation(from, claim.incarnation)
+        else this.#register.accuse(claim)
+      } else if (claim.agent === agent) this.#hearOfOurselves(claim)
       else this.#register.present(claim)
     }
     return ok(undefined)
   }
 
-  /** Handles an accusation against this agent, or an old presence from an earlier run. */
-  #hearOfOurselves(incarnation: number, isAccused: boolean): void {
-    const current = this.#own.current?.incarnation ?? 0
-    if (!isAccused && incarnation <= current) return
-    if (this.#own.refute(incarnation) && isAccused) this.#health.change(1)
+  /** Anyone can name any incarnation in an accusation, so only the present one is refuted. */
+  #hearAccusation(from: AgentId, incarnation: number): void {
+    const nowMs = this.#parts.clock.monotonicMs()
+    if (!this.#own.isLatest(incarnation) || !this.#ledger.allows(from, 'refutation', nowMs)) return
+    this.#own.refute(incarnation)
+    this.#health.change(1)
+  }
+
+  /** Handles a presence from an earlier run. One that no member would accept needs no answer. */
+  #hearOfOurselves({ incarnation }: Presence): void {
+    const isTimely = incarnation <= this.#parts.clock.wallMs() + 2 * clockSkewMs
+    if (isTimely && incarnation > this.incarnation) this.#own.refute(incarnation)
   }
 
   #answer(from: AgentId, { kind, number, body }: MembershipMessage, nowMs: number): void {

@@ -63,12 +63,16 @@ export class OwnPresence {
     adopt(signature)
   }
 
-  /** Answers an accusation. Returns true if an answer was necessary. */
-  refute(incarnation: number): boolean {
-    if (incarnation < this.#incarnation) return false
+  /** Whether no later incarnation was signed or is being signed. */
+  isLatest(incarnation: number): boolean {
+    return incarnation === this.#incarnation
+  }
+
+  /** Signs a presence above an incarnation that this agent has signed, in this run or an earlier one. */
+  refute(incarnation: number): void {
+    if (incarnation < this.#incarnation) return
     this.#incarnation = incarnation
     this.announce(this.#current?.isLeaving)
-    return true
   }
 
   close(): void {
