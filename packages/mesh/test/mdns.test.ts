@@ -8,6 +8,7 @@ import { mdns } from '@myelin/mesh'
 import { VirtualClock } from '@myelin/testkit'
 import { decode, encode } from 'dns-packet'
 import fc from 'fast-check'
+import { decodeDnsSd } from '../src/discovery/dns-sd.ts'
 import { Lan, Listener } from './lan.ts'
 
 const key = MeshKey.generate(systemRandom)
@@ -168,4 +169,11 @@ test('no packet makes it throw', async () => {
     { numRuns: 2000 },
   )
   await speaker[Symbol.asyncDispose]()
+})
+
+test('a query cannot make its answer long by asking about other names, too', () => {
+  const ours = { type: 'PTR', name: '_myelin._udp.local', class: 'IN' } as const
+  const other = { type: 'A', name: `${'x'.repeat(63)}.local` } as const
+  const heard = decodeDnsSd(encode({ type: 'query', questions: [other, ours, other, ours] }))
+  assert.deepEqual(heard.ok && heard.value.questions, [ours])
 })

@@ -145,13 +145,12 @@ export function decodeDnsSd(bytes: Uint8Array): Result<HeardPacket, DnsSdFault> 
     if (!heard.ok) return heard
     agents.push(heard.value)
   }
-  const isQuestion =
-    packet.type === 'query' &&
-    questions.some(({ name, type }) => {
-      const isAsked = [service, allServices].includes(name.toLowerCase())
-      return isAsked && ['PTR', 'ANY'].includes(type)
-    })
-  return ok({ isQuestion, id, questions, agents })
+  // An answer repeats the question. Others are left out, so that a query cannot choose its size.
+  const asked = (packet.type === 'query' ? questions : []).find(({ name, type }) => {
+    const isAsked = [service, allServices].includes(name.toLowerCase())
+    return isAsked && ['PTR', 'ANY'].includes(type)
+  })
+  return ok({ isQuestion: asked !== undefined, id, questions: asked ? [asked] : [], agents })
 }
 
 function readAgent(
