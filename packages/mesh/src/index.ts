@@ -41,6 +41,7 @@ export {
 export { Gossip } from './gossip/gossip.ts'
 export type { GossipFault } from './gossip/gossip-fault.ts'
 export {
+  type Content,
   type Delivery,
   type GossipOptions,
   type GossipParts,

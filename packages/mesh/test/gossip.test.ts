@@ -239,3 +239,37 @@ test('a mesh that is full enough takes in others all the same, so that halves gr
   await clock.advance(12_000)
   assert.ok(gossip.meshOf(newsTag).some((peer) => near.some(({ agent }) => agent === peer)))
 })
+
+test('a validator that throws refuses one message', () => {
+  let isBroken = true
+  const validate = () => (isBroken ? assert.fail('an odd payload') : 'accept')
+  const { gossip, heard, say } = scene({}, { validate })
+  assert.equal(say(ben, envelope()), 'ok')
+  assert.deepEqual([heard.length, gossip.scoreOf(ben.agent) >= 0], [0, true])
+  isBroken = false
+  say(ben, envelope())
+  assert.equal(heard.length, 1)
+  gossip.close()
+})
+
+test('a peer that may not receive a message cannot get it by asking', async () => {
+  const own = new VirtualClock()
+  const { gossip, sentOf } = scene({
+    clock: own,
+    candidates: () => [ben.agent, cem.agent],
+    mayReceive: (peer, { type }) => peer === ben.agent && type === 'data',
+  })
+  gossip.publish(newsTag, envelope())
+  await own.advance(1000)
+  const [offer, ...others] = sentOf('have')
+  const decoded = decodeGossip(offer?.message ?? assert.fail())
+  assert.ok(decoded.ok && decoded.value.kind === 'have')
+  assert.deepEqual([offer?.to, others], [ben.agent, []])
+  for (const { agent } of [ben, cem])
+    gossip.receive(agent, encodeGossip({ kind: 'want', ids: decoded.value.ids }))
+  assert.deepEqual(
+    sentOf('message').map(({ to }) => to),
+    [ben.agent, ben.agent],
+  )
+  gossip.close()
+})

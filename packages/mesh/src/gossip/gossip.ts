@@ -8,6 +8,7 @@
 
 import { err, ok, RecentMap, type Result, type Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import { decodeEnvelope } from '@myelin/wire'
 import { fraction, someOf } from '../choice.ts'
 import type { GossipFault } from './gossip-fault.ts'
 import { History } from './history.ts'
@@ -23,7 +24,14 @@ import {
 } from './limits.ts'
 import { decodeGossip, encodeGossip, type GossipMessage, isBatched } from './message.ts'
 import { Offers } from './offers.ts'
-import { type GossipOptions, type GossipParts, gossipDefaults, type Listener } from './ports.ts'
+import {
+  type Content,
+  type GossipOptions,
+  type GossipParts,
+  gossipDefaults,
+  type Listener,
+} from './ports.ts'
+import { Recipients } from './recipients.ts'
 import { Scores, thresholds } from './scores.ts'
 import { Seen } from './seen.ts'
 import { type TopicTag, tagOf } from './topic.ts'
@@ -42,6 +50,7 @@ export class Gossip {
   readonly #history: History
   readonly #offers: Offers
   readonly #intake: Intake
+  readonly #recipients: Recipients
   readonly #topics = new Map<TopicTag, TopicMesh>()
   /** The receivers of messages for topics to which this agent does not subscribe. */
   readonly #fanouts = new RecentMap<TopicTag, Set<AgentId>>(fanoutTopicsMax)
@@ -54,6 +63,7 @@ export class Gossip {
     const scores = new Scores(parts.networkOf ?? (() => undefined))
     this.#scores = scores
     this.#history = new History(this.#options.historyLength)
+    this.#recipients = new Recipients({ ...parts, meshN: this.#options.meshN })
     this.#offers = new Offers({ scores, seen: this.#seen, send })
     this.#intake = new Intake({
       clock,
@@ -118,9 +128,11 @@ export class Gossip {
     const nowMs = this.#nowMs()
     this.#seen.add(id, nowMs)
     this.#known.add(mark, nowMs)
-    this.#history.add(id, tag, frame)
+    const read = decodeEnvelope(envelope)
+    const content = { tag, type: read.ok ? read.value.type : '' }
+    this.#history.add(id, content, frame)
     this.counts.published += 1
-    return this.#pass(frame, this.#audience(tag))
+    return this.#pass(frame, content, this.#audience(tag))
   }
 
   /** Returns the number of peers to which a message would be sent at once. */
@@ -164,7 +176,9 @@ export class Gossip {
     if (message.kind === 'want') {
       const isDeaf = this.#scores.of(from, nowMs) < thresholds.gossip
       const found = isDeaf ? [] : message.ids.map((id) => this.#history.give(id, from))
-      for (const one of found) if (one !== undefined && this.#reads(from, one)) send(from, one)
+      for (const kept of found)
+        if (kept !== undefined && this.#recipients.includes(from, kept, kept.message))
+          send(from, kept.message, kept)
       return
     }
     const { tag } = message
@@ -206,20 +220,25 @@ export class Gossip {
     const nowMs = this.#nowMs()
     this.#known.add(mark, nowMs)
     this.#scores.broughtNew(by, nowMs)
-    this.#history.add(id, tagOf(envelope.to), frame)
+    const content = { tag: tagOf(envelope.to), type: envelope.type }
+    this.#history.add(id, content, frame)
     this.counts.delivered += 1
-    this.#pass(frame, topic.peers, by, author)
+    this.#pass(frame, content, topic.peers, [by, author])
     for (const listener of topic.listeners) listener.handle(taken)
   }
 
   /** Sends it to all of them except those that already have it. */
-  #pass(message: Uint8Array, peers: Iterable<AgentId>, ...having: AgentId[]): number {
+  #pass(
+    message: Uint8Array,
+    content: Content,
+    peers: Iterable<AgentId>,
+    having: readonly AgentId[] = [],
+  ): number {
     const nowMs = this.#nowMs()
     let sent = 0
-    for (const peer of peers) {
+    for (const peer of this.#recipients.among(peers, content, message)) {
       if (having.includes(peer) || !this.#mayHear(peer, nowMs)) continue
-      if (!this.#reads(peer, message)) continue
-      this.#parts.send(peer, message)
+      this.#parts.send(peer, message, content)
       sent += 1
     }
     this.counts.sent += sent
@@ -228,10 +247,6 @@ export class Gossip {
 
   #mayHear(peer: AgentId, nowMs: number): boolean {
     return this.#scores.of(peer, nowMs) >= thresholds.publish
-  }
-
-  #reads(peer: AgentId, message: Uint8Array): boolean {
-    return !isBatched(message) || this.#parts.readsBatches?.(peer) !== false
   }
 
   /**
@@ -261,7 +276,7 @@ export class Gossip {
   }
 
   #heartbeat(): void {
-    const { clock, send, readsBatches } = this.#parts
+    const { clock, send } = this.#parts
     const { heartbeatMs, historyGossip, meshN } = this.#options
     const nowMs = this.#nowMs()
     this.#scores.refresh(heartbeatMs / 1000, this.#allMeshes())
@@ -269,17 +284,15 @@ export class Gossip {
     for (const [tag, topic] of this.#topics) {
       topic.refresh(nowMs)
       const newcomers = topic.takeNewcomers()
-      const offerOf = (withBatched: boolean) => {
-        const ids = this.#history.latest(tag, historyGossip, withBatched).slice(-idsInFrameMax)
-        return ids.length === 0 ? undefined : encodeGossip({ kind: 'have', tag, ids })
-      }
-      const offers = { all: offerOf(true), signedAlone: offerOf(false) }
-      if (offers.all === undefined) continue
+      const latest = this.#history.latest(tag, historyGossip)
+      if (latest.length === 0) continue
       for (const peer of [...newcomers, ...topic.others(meshN, nowMs)]) {
-        const offer = readsBatches?.(peer) === false ? offers.signedAlone : offers.all
-        if (offer !== undefined) send(peer, offer)
+        const offered = latest.filter((kept) => this.#recipients.includes(peer, kept, kept.message))
+        const ids = offered.slice(-idsInFrameMax).map(({ id }) => id)
+        if (ids.length > 0) send(peer, encodeGossip({ kind: 'have', tag, ids }))
       }
     }
+    this.#recipients.refresh()
     this.#history.shift()
     this.#timer = clock.setTimer(heartbeatMs, () => this.#heartbeat())
   }

@@ -3,12 +3,12 @@
 
 import type { AgentId } from '@myelin/identity'
 import { historyBytesMax, historyMessagesMax, repeatsMax } from './limits.ts'
-import { isBatched, type MessageId } from './message.ts'
+import type { MessageId } from './message.ts'
+import type { Content } from './ports.ts'
 import type { TopicTag } from './topic.ts'
 
-interface Kept {
+export interface Kept extends Content {
   readonly id: MessageId
-  readonly tag: TopicTag
   readonly message: Uint8Array
   /** How often each peer has requested it. */
   readonly asked: Map<AgentId, number>
@@ -26,10 +26,10 @@ export class History {
   }
 
   /** Returns false if there is no room. The message is then not offered to others. */
-  add(id: MessageId, tag: TopicTag, message: Uint8Array): boolean {
+  add(id: MessageId, { tag, type }: Content, message: Uint8Array): boolean {
     const isFull = this.#kept.size >= historyMessagesMax
     if (isFull || this.#bytes + message.length > historyBytesMax) return false
-    const kept = { id, tag, message, asked: new Map<AgentId, number>() }
+    const kept = { id, tag, type, message, asked: new Map<AgentId, number>() }
     this.#kept.set(id, kept)
     this.#windows[0]?.push(kept)
     this.#bytes += message.length
@@ -40,21 +40,18 @@ export class History {
    * Returns a requested message. Undefined if it is too old, or was requested too often by this
    * peer.
    */
-  give(id: MessageId, peer: AgentId): Uint8Array | undefined {
+  give(id: MessageId, peer: AgentId): Kept | undefined {
     const kept = this.#kept.get(id)
     const times = (kept?.asked.get(peer) ?? 0) + 1
     if (kept === undefined || times > repeatsMax) return undefined
     kept.asked.set(peer, times)
-    return kept.message
+    return kept
   }
 
-  /**
-   * Returns the messages of a topic from the latest heartbeats, with or without those of batches.
-   */
-  latest(tag: TopicTag, heartbeats: number, withBatched: boolean): MessageId[] {
-    const isOffered = (kept: Kept) => kept.tag === tag && (withBatched || !isBatched(kept.message))
+  /** Returns the messages of a topic from the latest heartbeats. */
+  latest(tag: TopicTag, heartbeats: number): Kept[] {
     const windows = this.#windows.slice(0, heartbeats)
-    return windows.flatMap((kept) => kept.filter(isOffered).map(({ id }) => id))
+    return windows.flatMap((kept) => kept.filter((one) => one.tag === tag))
   }
 
   /** Call this after each heartbeat. */

@@ -7,7 +7,7 @@ import { decodeEnvelope } from '@myelin/wire'
 import type { IntakeFault } from './gossip-fault.ts'
 import type { Letter } from './letter.ts'
 import { authorRate, authorsMax, batchedShare, messageLifetimeMs, validatingMax } from './limits.ts'
-import type { Delivery, GossipParts, Verdict } from './ports.ts'
+import type { Delivery, GossipParts, Listener, Verdict } from './ports.ts'
 import type { Scores } from './scores.ts'
 import { Signatures } from './signatures.ts'
 import { type TopicTag, tagOf } from './topic.ts'
@@ -123,7 +123,7 @@ export class Intake {
     if (this.#validating >= validatingMax) return err('validators_busy')
     const verdicts: Promise<Verdict>[] = []
     for (const { validate } of topic.listeners) {
-      const verdict = validate?.(taken) ?? 'accept'
+      const verdict = verdictOf(validate, taken)
       if (verdict instanceof Promise) verdicts.push(verdict)
       else if (verdict !== 'accept') return this.#refuse(taken, verdict)
     }
@@ -138,8 +138,7 @@ export class Intake {
     verdicts: readonly Promise<Verdict>[],
   ): Promise<void> {
     this.#validating += 1
-    // A validator that fails has not said that the message is wrong.
-    const all = await Promise.all(verdicts).catch((): Verdict[] => ['ignore'])
+    const all = await Promise.all(verdicts)
     this.#validating -= 1
     const refusal = all.find((verdict) => verdict !== 'accept')
     if (refusal === undefined) this.#parts.accepted(topic, taken)
@@ -150,5 +149,15 @@ export class Intake {
     const { scores, clock } = this.#parts
     if (verdict === 'reject') scores.broughtFalse(by, clock.monotonicMs())
     return verdict === 'reject' ? err('message_rejected') : ok(undefined)
+  }
+}
+
+/** A validator that fails has not said that the message is wrong. An author can make it fail. */
+function verdictOf(validate: Listener['validate'], taken: Taken): Verdict | Promise<Verdict> {
+  try {
+    const verdict = validate?.(taken) ?? 'accept'
+    return verdict instanceof Promise ? verdict.catch((): Verdict => 'ignore') : verdict
+  } catch {
+    return 'ignore'
   }
 }

@@ -5,6 +5,8 @@ import { assert } from '@myelin/base'
 /** Topics to which one agent subscribes, and topics to which it only publishes. */
 export const topicsMax = 1024
 export const fanoutTopicsMax = 256
+/** Pairs of topic and type for which other recipients are sought in one heartbeat. */
+export const standInListsMax = 64
 /**
  * How long a message is valid before and after its time of sending, in ms, because clocks differ.
  */

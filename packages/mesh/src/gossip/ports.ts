@@ -63,6 +63,12 @@ export const gossipDefaults = {
   meshHigh: 12,
 } as const satisfies Required<GossipOptions>
 
+/** What a message is about, for the rules of the peers that would get it. */
+export interface Content {
+  readonly tag: TopicTag
+  readonly type: string
+}
+
 /** What gossip needs from the agent. */
 export interface GossipParts {
   readonly clock: Clock
@@ -82,8 +88,15 @@ export interface GossipParts {
    * gets none.
    */
   readsBatches?(peer: AgentId): boolean
-  /** Sends a message, which may be lost. Opens a session if there is none. */
-  send(to: AgentId, message: Uint8Array): void
+  /** Whether a peer may get a message, or be offered it. By default all may. */
+  mayReceive?(peer: AgentId, content: Content): boolean
+  /** Returns all reachable subscribers of a topic, to take the place of peers that may not get a message. */
+  reserves?(tag: TopicTag): readonly AgentId[]
+  /**
+   * Sends a message, which may be lost. Opens a session if there is none. `content` is given for
+   * messages of authors, so that you can check them again when the peer has shown who it is.
+   */
+  send(to: AgentId, message: Uint8Array, content?: Content): void
   /**
    * Verifies a signature. The default is `verifyEnvelope`; simulations may replace it to save time.
    */

@@ -48,7 +48,7 @@ export async function openFeatures(parts: FeatureParts): Promise<void> {
   if (configuration.mesh.isOn) {
     await agent.listen(tunnelAddress(agent.id))
     agent.mesh = agent.use(new AgentMesh({ agent, ...state }))
-    tellLinks(named)
+    tellLinks(named, agent.fabric.audience)
     agent.onion?.serve(configuration.onion.isOn)
     if (configuration.mix.isOn && agent.onion !== undefined) {
       const { openAgentMix } = await import('../privacy/mix/agent-mix.ts')

@@ -1,6 +1,7 @@
 // Shows which agents are available and which are connected. Each member of a mesh reports its own
 // sessions. Of other agents, only the sessions with this agent are known.
 
+import { type Audience, Refusal } from '@myelin/fabric'
 import { type AgentId, parseAgentId } from '@myelin/identity'
 import type { FoundBy, MemberState } from '@myelin/mesh'
 import { checks, schemaType } from '@myelin/wire'
@@ -41,10 +42,13 @@ const linksType = schemaType<Links>({
   schema: { agents: checks.listOf(checks.text(64), linksMax) },
 })
 
-/** Reports this agent's sessions to other members that ask. */
-export function tellLinks(agent: NodeAgent): void {
+/** Reports this agent's sessions to the peers that ask and may receive `mesh-links`. */
+export function tellLinks(agent: NodeAgent, audience: Pick<Audience, 'includes'>): void {
   agent.types.register(linksType)
-  agent.handle(typeName, () => ({ agents: linksOf(agent) }))
+  agent.handle(typeName, ({ from }) => {
+    if (audience.includes(from, { type: typeName }) === true) return { agents: linksOf(agent) }
+    throw new Refusal(`your roles do not let you receive "${typeName}"`)
+  })
 }
 
 /** Connected agents, discovered agents and members of the mesh, including failed ones. */

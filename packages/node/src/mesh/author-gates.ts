@@ -28,7 +28,12 @@ export class AuthorGates {
   receive(delivery: Delivery, to?: AboutHandler): void {
     const { author } = delivery
     if (this.#give(delivery, to) || !this.#isMendable(author)) return
-    void this.#papers.fetch(author).then((hasNews) => hasNews && this.#give(delivery, to))
+    const retry = (hasNews: boolean) => hasNews && this.#give(delivery, to)
+    // Without papers the author stays refused, which the judge has logged.
+    this.#papers
+      .fetch(author)
+      .then(retry)
+      .catch(() => {})
   }
 
   #give(delivery: Delivery, to: AboutHandler | undefined): boolean {

@@ -1,7 +1,7 @@
 // Sends messages that may be lost. What a member does not accept in time is dropped, because newer
 // messages will follow. The first message to a member without a session opens one.
 
-import type { Agent } from '@myelin/fabric'
+import type { Fabric, Subject } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { Priority } from '@myelin/session'
 
@@ -15,17 +15,18 @@ export interface LossySenderOptions {
 
 export class LossySender {
   dropped = 0
-  readonly #agent: Pick<Agent, 'send'>
+  readonly #agent: Pick<Fabric, 'tell'>
   readonly #options: LossySenderOptions
   readonly #waiting = new Map<AgentId, number>()
   #bytes = 0
 
-  constructor(agent: Pick<Agent, 'send'>, options: LossySenderOptions) {
+  constructor(agent: Pick<Fabric, 'tell'>, options: LossySenderOptions) {
     this.#agent = agent
     this.#options = options
   }
 
-  send(to: AgentId, message: Uint8Array): void {
+  /** The peer gets it only if it may be told this type, and what the message `carries`. */
+  send(to: AgentId, message: Uint8Array, carries?: Subject): void {
     const { type, priority, messagesMax, bytesMax } = this.#options
     const before = this.#waiting.get(to) ?? 0
     if (before >= messagesMax || this.#bytes + message.length > bytesMax) {
@@ -40,6 +41,6 @@ export class LossySender {
       if (left > 0) this.#waiting.set(to, left)
       else this.#waiting.delete(to)
     }
-    this.#agent.send(to, type, message, { priority }).then(done, done)
+    this.#agent.tell(to, type, message, { priority, carries }).then(done, done)
   }
 }

@@ -1,8 +1,8 @@
 // Messages between members: to all, to the subscribers of a topic, to some, or to one. Messages to
 // many are signed by their author and forwarded by members. Each recipient judges them as if the
-// author had sent them in a session.
+// author had sent them in a session, and each member sends them only to those that may receive them.
 
-import { type Clock, choreClock, ok, type Random, type Rate } from '@myelin/base'
+import { type Clock, choreClock, ok, type Random, type Rate, RecentMap } from '@myelin/base'
 import {
   FabricError,
   type Publication,
@@ -10,10 +10,13 @@ import {
   type Received,
   requireTopic,
   resourceOfTopic,
+  type Subject,
 } from '@myelin/fabric'
+import { allows } from '@myelin/guard'
 import { type AgentId, AgentKeys, signEnvelope, verifyEnvelopeApart } from '@myelin/identity'
 import {
   type Balance,
+  type Content,
   type Delivery,
   everybody,
   everybodyTag,
@@ -69,6 +72,8 @@ const payloadBytesMax = 1024 * 1024
 const waiting = { messagesMax: 1024, bytesMax: 64 * 1024 * 1024 } as const
 /** Number of subscribers from which the mesh of a topic is chosen. */
 const candidatesMax = 32
+/** Topics without a subscription whose latest messages can be offered again. */
+const publishedMax = 1024
 
 export class MeshGossip implements Disposable {
   readonly #parts: MeshGossipParts
@@ -81,8 +86,9 @@ export class MeshGossip implements Disposable {
   readonly #everybody: Disposable | undefined
   readonly #gates: AuthorGates
   readonly #turns: Turns
-  /** The topics of this agent, with the number of its own subscriptions to each. */
-  readonly #topics = new Map<TopicTag, number>()
+  /** The topics of this agent, with their names in rules and the number of its own subscriptions. */
+  readonly #topics = new Map<TopicTag, { readonly about: string; readonly count: number }>()
+  readonly #published = new RecentMap<TopicTag, string>(publishedMax)
 
   constructor(parts: MeshGossipParts) {
     const { agent, home, clock, random, options, membership } = parts
@@ -105,8 +111,10 @@ export class MeshGossip implements Disposable {
       verifyApart: verifyEnvelopeApart,
       refused: (by, fault) => this.#refused(by, fault),
       readsBatches: (peer) => membership.member(peer)?.readsBatches === true,
-      send: (to, message) => {
-        if (!parts.isSilent(to)) sender.send(to, message)
+      mayReceive: (peer, content) => this.#mayReceive(peer, content),
+      reserves: (tag) => this.#reachable(tag).map((member) => member.agent),
+      send: (to, message, content) => {
+        if (!parts.isSilent(to)) sender.send(to, message, content && this.#subjectOf(content))
       },
     })
     this.#gossip = gossip
@@ -154,7 +162,9 @@ export class MeshGossip implements Disposable {
 
   async publish(topic: string, payload: unknown, type = 'data'): Promise<number> {
     requireTopic(topic)
-    return await this.#publish(topicId(topic), type, payload)
+    const to = topicId(topic)
+    this.#published.take(tagOf(to), () => resourceOfTopic(topic))
+    return await this.#publish(to, type, payload)
   }
 
   subscribe(
@@ -176,11 +186,11 @@ export class MeshGossip implements Disposable {
         'FABRIC_SUBSCRIPTIONS_FULL',
         'there are too many topics; unsubscribe from others first',
       )
-    this.#count(tag, 1)
+    this.#count(tag, about, 1)
     return {
       [Symbol.dispose]: () => {
         listening[Symbol.dispose]()
-        this.#count(tag, -1)
+        this.#count(tag, about, -1)
       },
     }
   }
@@ -192,18 +202,19 @@ export class MeshGossip implements Disposable {
     payload: unknown,
     { balance = 'nearest', ...options }: AnycastOptions = {},
   ): Promise<Received> {
-    const { agent, membership, canCall } = this.#parts
+    const { agent } = this.#parts
     requireTopic(topic)
-    const listeners = membership.listeners(tagOf(topicId(topic)))
-    const callable = listeners.filter((member) => canCall(member.agent))
+    const subject = { type, about: resourceOfTopic(topic) }
     let cause: unknown
-    for (const member of this.#turns.order(callable, balance)) {
+    for (const member of this.#turns.order(this.#reachable(tagOf(topicId(topic))), balance)) {
       try {
         await agent.fabric.connect(member.agent, options)
       } catch (error) {
         cause = error
         continue
       }
+      // Any member can announce any topic.
+      if (agent.fabric.audience.includes(member.agent, subject) !== true) continue
       // From here on, the request may have been handled, so no other subscriber is asked.
       using _asked = this.#turns.ask(member.agent)
       return await agent.fabric.request(member.agent, type, payload, options)
@@ -261,20 +272,48 @@ export class MeshGossip implements Disposable {
 
   /** Members that subscribe to the topic and can be reached: neighbours, and some others. */
   #candidates(tag: TopicTag): AgentId[] {
-    const { membership, random, canCall } = this.#parts
-    const neighbours = membership.neighbours()
-    if (tag === everybodyTag) return neighbours
-    const listeners = membership.listeners(tag).filter((member) => canCall(member.agent))
-    return nearestFirst(listeners, random)
+    const { membership, random } = this.#parts
+    if (tag === everybodyTag) return membership.neighbours()
+    return nearestFirst(this.#reachable(tag), random)
       .slice(0, candidatesMax)
       .map(({ agent }) => agent)
   }
 
-  #count(tag: TopicTag, by: number): void {
+  /** All living subscribers of a topic that this agent may call. */
+  #reachable(tag: TopicTag): Member[] {
+    const { membership, canCall } = this.#parts
+    const living = () => membership.members().filter(({ state }) => state === 'alive')
+    const listeners = tag === everybodyTag ? living() : membership.listeners(tag)
+    return listeners.filter((member) => canCall(member.agent))
+  }
+
+  /**
+   * Without a session, this is only a forecast: the member has yet to show its pass or certificate.
+   * The sender decides when there is one.
+   */
+  #mayReceive(peer: AgentId, content: Content): boolean {
+    const { agent, home, canCall } = this.#parts
+    const subject = this.#subjectOf(content)
+    const inSession = agent.fabric.audience.includes(peer, subject)
+    if (inSession !== undefined) return inSession
+    const roles = home.trust.get(peer)?.roles
+    const { policy } = agent.access.guard.rules
+    return roles === undefined
+      ? canCall(peer)
+      : allows(policy, roles, 'receives', subject.type, subject.about)
+  }
+
+  /** A topic whose name is forgotten counts as one that only roles without limits cover. */
+  #subjectOf({ tag, type }: Content): Subject {
+    if (tag === everybodyTag) return { type }
+    return { type, about: this.#topics.get(tag)?.about ?? this.#published.peek(tag) ?? '' }
+  }
+
+  #count(tag: TopicTag, about: string, by: number): void {
     const { membership, clock } = this.#parts
-    const count = (this.#topics.get(tag) ?? 0) + by
+    const count = (this.#topics.get(tag)?.count ?? 0) + by
     const isChanged = (by > 0 && count === 1) || count === 0
-    if (count > 0) this.#topics.set(tag, count)
+    if (count > 0) this.#topics.set(tag, { about, count })
     else this.#topics.delete(tag)
     // Several changes in one turn of the event loop are announced once.
     if (isChanged) clock.defer(() => membership.announce())
