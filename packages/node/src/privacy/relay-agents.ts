@@ -2,12 +2,16 @@
 // An agent without a mesh tries its connected peers.
 
 import type { Random } from '@myelin/base'
+import { systemRandom } from '@myelin/base/system'
+import { encapsulateXWing } from '@myelin/crypto'
 import { type AgentId, mailKeyOf } from '@myelin/identity'
 import { addressGroup } from '@myelin/privacy'
 import type { AgentCore } from '../agent/core.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import { darkTransportName } from './dark/dark-address.ts'
 import { decodeOffer, type RelayOffer } from './relay-offer.ts'
+
+const usableKeys = new WeakMap<Uint8Array, boolean>()
 
 export interface RelayAgent {
   readonly agent: AgentId
@@ -69,7 +73,15 @@ export async function relayOf(host: RelayHost, agent: AgentId): Promise<RelayAge
   const { fabric, mesh } = host
   const record = fabric.known(agent)?.record ?? (await mesh?.record(agent))
   const sealKey = record && mailKeyOf(record)
-  return sealKey && { agent, sealKey, group: groupOf(host, agent), run: offerBy(host, agent)?.run }
+  if (sealKey === undefined || !isUsable(sealKey)) return undefined
+  return { agent, sealKey, group: groupOf(host, agent), run: offerBy(host, agent)?.run }
+}
+
+/** A record can name any bytes as its key. One such agent would spoil every path that it is drawn for. */
+function isUsable(sealKey: Uint8Array): boolean {
+  const verdict = usableKeys.get(sealKey) ?? encapsulateXWing(sealKey, systemRandom) !== undefined
+  usableKeys.set(sealKey, verdict)
+  return verdict
 }
 
 function shuffled<Item>(items: readonly Item[], random: Random): readonly Item[] {
