@@ -109,10 +109,15 @@ export class Introductions implements Discovery {
     const present = members && idsOf(members)
     for (const one of this.#introducedBy(from))
       if (present?.has(one.agent) === false) await this.#forget(one)
+    const introduced = new Set(this.#introducedBy(from).map((one) => one.agent))
     for (const bytes of records) {
       const record = decodePeerRecord(bytes)
-      if (record.ok && checkPeerRecordTime(record.value, clock.wallMs(), skewMs) === undefined)
-        await this.#meet(introducer, record.value)
+      if (!record.ok || checkPeerRecordTime(record.value, clock.wallMs(), skewMs) !== undefined)
+        continue
+      const { agent: id } = record.value
+      if (!introduced.has(id) && introduced.size >= membersMax) throw new Error('too many members')
+      await this.#meet(introducer, record.value)
+      if (agent().trust.get(id)?.introducedBy === from) introduced.add(id)
     }
   }
 
