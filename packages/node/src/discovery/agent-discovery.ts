@@ -25,6 +25,7 @@ import { splitPeer, tunnelTarget } from '@myelin/transport'
 import type { AgentCore } from '../agent/core.ts'
 import { peerFault } from '../control/control-faults.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
+import { isDarkPeer } from '../privacy/dark/dark-address.ts'
 import { withoutOnions } from '../privacy/onion-transport.ts'
 import type { MeshTrust } from './mesh-trust.ts'
 
@@ -132,7 +133,9 @@ export class AgentDiscovery implements AsyncDisposable {
     const members = agent.mesh?.members() ?? []
     const alive = members.filter(({ state }) => state === 'alive')
     const present = new Map(alive.map(({ agent: id, name }) => [id, name]))
-    for (const { agent: id, name } of agent.fabric.peers()) present.set(id, name)
+    // A dark domain is called by its address. It must not take the place of a peer by its name.
+    for (const { agent: id, name } of agent.fabric.peers())
+      present.set(id, isDarkPeer(agent.fabric, id) ? '' : name)
     const id = parseAgentId(who)
     if (id.ok) return present.has(id.value) ? [id.value] : []
     const ours = trust.list().filter(({ name, source }) => name === who && source !== 'token')

@@ -12,6 +12,7 @@ import {
 } from '@myelin/identity'
 import type { Membership } from '@myelin/mesh'
 import type { AgentCore } from '../agent/core.ts'
+import { isDarkPeer } from '../privacy/dark/dark-address.ts'
 
 const typeName = 'mesh-record'
 const answerMs = 5_000
@@ -40,7 +41,9 @@ export class MeshRecords implements Disposable {
       decode: ok,
     })
     this.#handling = agent.fabric.handle(typeName, ({ payload }: { payload: Uint8Array }) =>
-      payload.length === 32 ? (this.#known(agentIdOf(payload))?.encoded ?? emptyBytes) : emptyBytes,
+      payload.length === 32
+        ? (this.#shared(agentIdOf(payload))?.encoded ?? emptyBytes)
+        : emptyBytes,
     )
   }
 
@@ -64,6 +67,11 @@ export class MeshRecords implements Disposable {
 
   [Symbol.dispose](): void {
     this.#handling[Symbol.dispose]()
+  }
+
+  /** The record of a dark domain would tell the asker that this agent has called it. */
+  #shared(id: AgentId): PeerRecord | undefined {
+    return isDarkPeer(this.#agent.fabric, id) ? undefined : this.#known(id)
   }
 
   #known(id: AgentId): PeerRecord | undefined {

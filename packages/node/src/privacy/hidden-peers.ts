@@ -7,7 +7,7 @@ import { tunnelTransportName } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { Session } from '@myelin/session'
 import { registerBytes } from '../control/byte-types.ts'
-import { darkTarget, darkTransportName } from './dark/dark-address.ts'
+import { darkTransportName, isDarkPeer } from './dark/dark-address.ts'
 import { onionAddress, onionTransportName, unreachable } from './onion-transport.ts'
 
 /** Asks a peer to hide the connection on its side, too. */
@@ -149,8 +149,7 @@ export class HiddenPeers implements HiddenRoutes, Disposable {
   }
 
   #isDark(peer: AgentId): boolean {
-    const addresses = this.#parts.agent().known(peer)?.addresses ?? []
-    return addresses.length === 1 && darkTarget(addresses[0] as string) !== undefined
+    return isDarkPeer(this.#parts.agent(), peer)
   }
 
   #keep(peer: AgentId): void {

@@ -69,7 +69,8 @@ export class CarriedDomain implements DarkDomain<NodeAgent> {
     const { options, home, passphrase, random } = parts
     const store = options.store ?? (home === undefined ? memoryStore() : fileStore(home))
     const opened = await openAgentKeys({ store, passphrase, random, place: undefined })
-    const { isPrivate = false, roles = ['guest'], callers = {} } = await readFile(store)
+    // A domain that has lost its file may have been private.
+    const { isPrivate = !opened.isNew, roles = ['guest'], callers = {} } = await readFile(store)
     const file = {
       isPrivate: options.isPrivate ?? isPrivate,
       roles: options.roles ?? roles,
@@ -192,7 +193,7 @@ async function readFile(store: Store): Promise<Partial<DomainFile>> {
   try {
     return JSON.parse(utf8Decode(bytes) ?? '') as DomainFile
   } catch (cause) {
-    const message = `${domainFileName} is damaged; delete it, and invite the callers of the domain again`
+    const message = `${domainFileName} is damaged; delete it, which makes the domain private, and invite its callers again`
     throw new NodeError('NODE_HOME', message, { cause, kind: 'usage' })
   }
 }
