@@ -13,6 +13,7 @@ import { isDarkName } from '@myelin/privacy'
 import { addressProblem, parseAddress, readAddress, splitPeer } from '@myelin/transport'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { parseHtxAddress } from '../htx/htx-address.ts'
+import { isDarkPeer } from '../privacy/dark/dark-address.ts'
 import { parameterFault, peerFault, quoted } from './control-faults.ts'
 import { knownName } from './known-name.ts'
 
@@ -75,7 +76,8 @@ function agentNamed(agent: NodeAgent, written: string): AgentId | undefined {
   const claimed = [
     // An agent that joined with a token has brought its own name.
     ...entries.filter((entry) => isIt(entry.name) || isIt(agent.sessions.known(entry.agent)?.name)),
-    ...agent.peers().filter((peer) => isIt(peer.name)),
+    // A dark domain is called by its address. It must not take the place of a peer by its name.
+    ...agent.peers().filter((peer) => isIt(peer.name) && !isDarkPeer(agent.sessions, peer.agent)),
     ...(agent.mesh?.members() ?? []).filter((one) => isIt(one.name) && one.state === 'alive'),
   ]
   const found = [...new Set((ours.length > 0 ? ours : claimed).map((one) => one.agent))]
