@@ -38,6 +38,7 @@ export type { ConnectOptions } from './connections/dialer.ts'
 export type { DoorwayCounts } from './connections/doorway.ts'
 export type { HealthFault } from './connections/health.ts'
 export { Keeper, type KeeperParts, type KeepOptions } from './connections/keeper.ts'
+export { isNearAddress } from './connections/near-address.ts'
 export type { PeerEvent, PeerInfo, Traffic } from './connections/peer-info.ts'
 export type { EvictionReason, PoolOptions, PoolStats } from './connections/pool.ts'
 export type {

@@ -177,3 +177,15 @@ test('a query cannot make its answer long by asking about other names, too', () 
   const heard = decodeDnsSd(encode({ type: 'query', questions: [other, ours, other, ours] }))
   assert.deepEqual(heard.ok && heard.value.questions, [ours])
 })
+
+test('another machine cannot name this one or its link in another spelling', async () => {
+  const { clock, lan, start } = scene()
+  const near = ['/ip4/0.0.0.0/tcp/22', '/dns4/localhost/tcp/22', '/ip4/169.254.0.7/tcp/80']
+  const [own, far] = ['/ip4/169.254.0.2/tcp/1', '/ip4/192.0.2.2/tcp/1']
+  const listener = new Listener(key, [])
+  const isNear = (address: string) => address !== far
+  const way = mdns({ network: lan.network('169.254.0.1'), clock, random, isNear })
+  await using _alice = await way.start(listener)
+  await using _eve = (await start('169.254.0.2', [own, ...near, far])).speaker
+  assert.deepEqual(listener.seenAgents[0]?.addresses, [own, far])
+})

@@ -46,6 +46,8 @@ export interface MdnsParts {
   readonly clock: Clock
   readonly random: Random
   readonly logger?: Logger | undefined
+  /** Whether an address leads to this machine or its link in any spelling, such as `/dns/localhost`. */
+  readonly isNear?: ((address: string) => boolean) | undefined
 }
 
 /** Counters of received packets, by fault. */
@@ -240,13 +242,21 @@ class Speaker implements AsyncDisposable {
       else {
         this.#counts.heard += 1
         const lifetimeMs = Math.min(ttlSeconds, limits.mdnsTtlSecondsMax) * 1000
-        // If another machine announces an address that is only valid on one machine, it would lead
-        // to services here.
-        const isHere = from.startsWith('/ip4/127.')
-        const usable = addresses.filter((address) => isHere || !isOnlyHere(address))
+        const usable = addresses.filter((address) => this.#mayName(from, address))
         this.#host.seen({ agent, addresses: usable, mark, lifetimeMs })
       }
     }
+  }
+
+  /**
+   * If another machine announces an address that is only valid on one machine, it would lead to
+   * services here. On a link without a router, it may name the address from which it has sent.
+   */
+  #mayName(from: string, address: string): boolean {
+    if (from.startsWith('/ip4/127.')) return true
+    if (isOnlyHere(address)) return false
+    const isOwn = /^\/(?:ip4\/169\.254\.|ip6\/fe80:)/.test(from) && hostOf(from) === hostOf(address)
+    return isOwn || this.#parts.isNear?.(address) !== true
   }
 
   #hears(): void {
@@ -286,6 +296,11 @@ class Speaker implements AsyncDisposable {
 /** RFC 6762 §3. */
 function groupOn(host: string): string {
   return host.includes(':') ? mdnsAddressIpv6 : mdnsAddress
+}
+
+/** Without the zone of an IPv6 address. */
+function hostOf(address: string): string | undefined {
+  return address.split(/[/%]/)[2]
 }
 
 function isLoopback(host: string): boolean {

@@ -1,6 +1,7 @@
 // Creates the discovery methods that the configuration names.
 
 import { type Clock, choreClock, type Logger, type Random } from '@myelin/base'
+import { isNearAddress } from '@myelin/fabric'
 import { parseAgentId } from '@myelin/identity'
 import type { P2PNode } from '@myelin/libp2p'
 import { type Discovery, mdns } from '@myelin/mesh'
@@ -30,6 +31,7 @@ export function waysOf(parts: WaysParts): Discovery[] {
     bootstrap: () => named('bootstrap', discovery.bootstrap),
     mdns: () =>
       mdns({
+        isNear: isNearAddress,
         network: mdnsNetwork(logger, udp.multicastInterface),
         clock: choreClock(clock),
         random,
