@@ -1,6 +1,7 @@
 // Assembles the parts of an agent and connects them with each other.
 
-import type { Guard, SecurityLog } from '@myelin/guard'
+import type { Gate, Guard, SecurityLog } from '@myelin/guard'
+import type { AgentId } from '@myelin/identity'
 import {
   type Admission,
   type Candidate,
@@ -37,6 +38,8 @@ export interface FabricParts {
    * means that there is no room for another session of any peer.
    */
   admit(candidate: Candidate, isFull: boolean): Admission | Promise<Admission>
+  /** Returns the rights of a recipient of mail that has no session; undefined if they are not known. */
+  readonly gateOfAbsent?: ((agent: AgentId) => Gate | undefined) | undefined
   readonly takeToken: TakeToken
   readonly takeIntroductions?: TakeIntroductions
   readonly log: SecurityLog

@@ -55,6 +55,7 @@ import {
   post,
   postMany,
   requireAllowed,
+  requireMailAllowed,
 } from './messages/posting.ts'
 import type { Shedding } from './messages/shedding.ts'
 import type {
@@ -99,6 +100,7 @@ export class Fabric implements Agent {
   readonly audience: Audience
   readonly #clock: Clock
   readonly #guard: Guard
+  readonly #gateOfAbsent: FabricParts['gateOfAbsent']
   readonly #connections: Connections
   readonly #reception: Reception
   readonly #dispatcher: Dispatcher
@@ -118,6 +120,7 @@ export class Fabric implements Agent {
     const { environment, name, types } = parts
     this.#clock = environment.clock
     this.#guard = parts.guard
+    this.#gateOfAbsent = parts.gateOfAbsent
     this.id = environment.keys.agent
     this.name = name
     this.types = types
@@ -308,7 +311,10 @@ export class Fabric implements Agent {
     }
     // The mailbox returns a promise already, so `async` is not needed.
     try {
-      return this.mailbox.send(this.#other(to), type, this.#encode(type, payload), options)
+      const agent = this.#other(to)
+      const gate = this.#connections.links.any(agent)?.gate ?? this.#gateOfAbsent?.(agent)
+      if (gate !== undefined) requireMailAllowed(gate, agent, type)
+      return this.mailbox.send(agent, type, this.#encode(type, payload), options)
     } catch (error) {
       return Promise.reject(error)
     }

@@ -75,7 +75,7 @@ test('a new policy applies to open datagram channels and multicast groups', slow
   const options = { datagramTransport, listen: ['/ip4/127.0.0.1/udp/0'] }
   const { ann, ben } = await pair(t, both, options)
   ben.handleDatagrams('data', () => {})
-  using channel = await ann.datagrams<Uint8Array>(ben.id)
+  using channel = await ann.datagrams(ben.id)
   using group = await ann.multicastGroup({ name: 'all', address: '/ip4/239.77.3.9/udp/0' })
   for (const rules of [
     { ...both, sends: [] },
@@ -89,6 +89,16 @@ test('a new policy applies to open datagram channels and multicast groups', slow
     await eventually(() => !member.isOpen)
   }
   assert.throws(() => channel.send(byte), { code: 'FABRIC_FORBIDDEN' })
+})
+
+test('mail leaves only for a peer that may receive its type, with or without a session', async (t) => {
+  const { ann, ben } = await pair(t, { sends: [], receives: ['echo'] })
+  const mail = (type: string) => ann.mail.send(ben.id, type, byte, { receipt: 'none' })
+  await assert.rejects(mail('data'), { code: 'FABRIC_FORBIDDEN' })
+  await ben.close()
+  await eventually(() => ann.peers().length === 0)
+  await assert.rejects(mail('data'), { code: 'FABRIC_FORBIDDEN' })
+  await mail('echo')
 })
 
 test('the topology is told only to a peer that may receive it', async (t) => {

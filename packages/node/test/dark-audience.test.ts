@@ -77,14 +77,14 @@ test('a caller gets what its domain publishes only while the domain trusts it', 
 
 test('a domain that was called is given no bundles of others to carry', slow, async () => {
   const dtn = { isOn: true, routing: 'epidemic' } as const
-  const { ann, shop, agent, complete, wait } = await afterCall('shop', { dtn })
+  const { ann, shop, complete, wait } = await afterCall('shop', { dtn })
   let bundles = 0
   const decode = (value: Uint8Array) => ({ ok: true, value }) as const
   shop.agent.types.register<Uint8Array>({ name: 'bundle', encode: (bytes) => bytes, decode })
   shop.agent.handle('bundle', () => Uint8Array.of(++bundles))
-  const ben = agent('ben')
-  await complete(ben.close({ drainMs: 0 }), 'the end')
-  await complete(ann.send(ben.id, 'json', 1, { receipt: 'none', path: 'bundle' }), 'the mail')
+  const bundle = { destination: 'dtn://away/mail', payload: Uint8Array.of(1) } as const
+  const { node } = ann.network.bundles ?? assert.fail()
+  await complete(node.send({ ...bundle, lifetimeMs: 60_000 }), 'the bundle')
   await wait()
   assert.equal(bundles, 0)
 })
@@ -92,8 +92,8 @@ test('a domain that was called is given no bundles of others to carry', slow, as
 test('no member finds out from an agent that it has called a domain', slow, async () => {
   const { ann, shop, agent, complete } = await afterCall('shop')
   const ask = async ({ id }: { readonly id: NodeAgent['id'] }) => {
-    const asked = agent('ben').request<Uint8Array>(ann.id, 'mesh-record', publicKeyOf(id))
-    return (await complete(asked, 'the record')).payload.length
+    const asked = agent('ben').request(ann.id, 'mesh-record', publicKeyOf(id))
+    return ((await complete(asked, 'the record')).payload as Uint8Array).length
   }
   assert.ok((await ask(agent('cem'))) > 0)
   assert.equal(await ask(shop.agent), 0)

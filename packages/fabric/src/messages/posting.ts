@@ -1,8 +1,8 @@
 // Sends one message or request in one session: the guard decides first, then the session takes the
 // message.
 
-import type { Verdict } from '@myelin/guard'
-import { capabilityText } from '@myelin/identity'
+import type { Gate, Verdict } from '@myelin/guard'
+import { type AgentId, capabilityText } from '@myelin/identity'
 import { type IncomingMessage, RequestFailure, type RequestOptions } from '@myelin/session'
 import type { MessageTypes } from '@myelin/wire'
 import type { Link } from '../connections/links.ts'
@@ -14,6 +14,14 @@ import type { DeliveryOptions, Received } from './message.ts'
 export function requireAllowed(link: Pick<Link, 'gate' | 'session'>, type: string): void {
   const verdict = link.gate.outgoing(type)
   if (verdict !== 'allowed') throw notAllowed(link, type, verdict)
+}
+
+/** Throws `FABRIC_FORBIDDEN` or `FABRIC_INCAPABLE`. Mail can wait for a new certificate. */
+export function requireMailAllowed(gate: Gate, agent: AgentId, type: string): void {
+  const verdict = gate.outgoing(type)
+  if (verdict === 'allowed' || verdict === 'expired') return
+  const message = `${agent} may not receive "${type}"; change its roles, its certificate or the policy`
+  throw new FabricError(failureOfVerdict[verdict], message)
 }
 
 function notAllowed(

@@ -134,6 +134,7 @@ function fabricParts(
         candidate,
         isFull || (isNew(candidate) && agent().fabric.shedding.refusesStranger()),
       ),
+    gateOfAbsent: (id) => home.trust.get(id) && judge.gateOf(id),
     takeToken: (id, token) => judge.takeToken(id, token),
     log,
     types,
