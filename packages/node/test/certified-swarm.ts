@@ -96,8 +96,7 @@ export class CertifiedSwarm implements AsyncDisposable {
   /** An agent that accepts every certificate of the authority, and listens under its name. */
   async agent(name: string, options: AgentOptions = {}): Promise<CertifiedAgent> {
     const { capabilities = 0xff, lifetimeMs, shows, organization, hasKey, ...others } = options
-    const { network: net = network, ...rest } = others
-    const store = memoryStore()
+    const { network: net = network, store = memoryStore(), ...rest } = others
     const keys = AgentKeys.generate(systemRandom)
     await saveAgentKeys(keys, { store, random: systemRandom })
     const key = MemoryKey.generate('ecdsa-p256')

@@ -17,10 +17,9 @@ test('a peer is heard by every way or by none, as what it is to us demands', {
 }, async () => {
   verifies('R003', 'R071')
   const matrix = await runMatrix()
-  const wrong = matrix.cells.filter(({ state, outcome }) => {
-    const { expected } = states.find(({ name }) => name === state) ?? assert.fail()
-    return outcome !== '-' && (outcome === 'heard') !== (expected === 'heard')
-  })
+  const wrong = [...matrix.cells, ...matrix.sending, ...matrix.receiving].filter(
+    ({ outcome, isExpected }) => outcome !== '-' && (outcome === 'heard') !== isExpected,
+  )
   assert.deepEqual(wrong, [])
   assert.deepEqual(
     matrix.cells.filter(({ isMistaken }) => isMistaken),

@@ -1,47 +1,87 @@
-// The page that shows which peers are accepted on which path, as the matrix found it.
+// The page that shows what each kind of peer can send and receive, as the matrix found it.
 
-import type { Matrix } from './matrix.ts'
+import type { Cell, Matrix } from './matrix.ts'
 import { states } from './states.ts'
-import { ways } from './ways.ts'
 
 export const pagePath = 'docs/reference/ways-in.md'
 
 const marks = { heard: '●', refused: '–', '-': '' } as const
 
-export function pageOf({ cells, reasons }: Matrix): string {
-  const numbers = ways.map((_way, index) => index + 1)
-  const outcomes = (state: string) =>
-    cells.filter((cell) => cell.state === state).map(({ outcome }) => marks[outcome])
-  const rows = states.map(({ name, isStrict }) => {
-    const where = isStrict ? `${name}, but required` : name
-    const reason = reasons.get(name) ?? ''
-    return [where, reason === 'heard' ? 'accepted' : `\`${reason}\``, ...outcomes(name)]
-  })
+export function pageOf({ cells, sending, receiving, reasons }: Matrix): string {
+  const decision = (state: string) => {
+    const reason = reasons.get(state) ?? ''
+    return reason === 'heard' ? 'accepted' : `\`${reason}\``
+  }
   return `# Access by path
 
-A message can reach an agent on many paths, and the same [judgement](../authorization.md#how-a-message-is-judged) applies to
-all of them. These tables show the result for each kind of peer and each path: ● means that the message is accepted, and –
-that it is refused. A field is empty if the path needs a certificate and the peer has none.
+The same [judgement](../authorization.md#how-a-message-is-judged) applies to everything that a peer sends to an agent, and to
+everything that it receives. These tables show the result for each kind of peer: ● means that the message arrives, and – that
+it does not. A field is empty if the path needs a certificate and the peer has none.
 
-\`npm run -s rights -- matrix --write\` writes this page. It tries every path with every kind of peer, and the tests compare
-the page with the results.
+\`npm run -s rights -- matrix --write\` writes this page. It tries every path and feature with every kind of peer, and the tests
+compare the page with the results.
 
-${table([['Peer', 'Decision', ...numbers], ...rows])}
-
-${table([['', 'Path'], ...ways.map(({ name }, index) => [index + 1, name])])}
+## Kinds of peer
 
 | Kind of peer | Meaning |
 | --- | --- |
-| narrow role | its role does not allow the message type |
+| observer | it has the built-in role \`observer\` |
+| narrow role | its role allows the mesh, but not the message type |
 | role taken away | the same, but its role changed after the session began |
 | removed | it was removed with \`myelin trust remove\`, although it still has a mesh pass and a certificate |
 | … alone | this is the only reason to trust the peer |
 | lender revoked | it has only rights that another agent lent to it, and that agent's certificate was revoked |
 | introduction | both agents have joined the swarm of a third agent, which introduced them to each other |
 | stolen name | it uses the id of another agent as its name; it is accepted as itself |
+| dark domain that was called | the agent has called it by its [dark name](../dark.md), and does not trust it otherwise |
+| anonymous caller | the agent is a dark domain, and knows nothing of the peer but that it has called |
 
-The members of a multicast group know each other only by number. The owner of the group vouches for them.
+A dark domain has no mesh, datagrams, relays or bundles, so these paths do not work from it or to it.
+
+## Sending: paths
+
+The peer sends a message of the type \`data\`. It is in a mesh whose other members trust it and carry its messages.
+
+${tables('Path', cells, decision)}
+
+The members of a multicast group know each other only by number, and its owner vouches for them. A request through mixes has no
+sender, so every member of the mesh can make one. A dark domain is an agent with a trust store of its own: a peer that its host
+has removed can still call it.
+
+## Sending: features
+
+The peer uses a feature of the agent through its API. The two share a vault, a cluster and a register, and their assistants have
+one owner, so only the judgement stands between them. A peer that has lost its rights used every feature before. A feature that
+needs messages in both directions fails if one of them is refused.
+
+${tables('Feature', sending)}
+
+## Receiving
+
+The same two agents, but the agent sends, and the peer has subscribed to what it wants.
+
+${tables('What the peer gets', receiving)}
+
+No third agent takes part in the last two tables. The other members of a mesh, group, vault, cluster or register decide by their
+own rules what they pass on, so remove a peer at each of them.
 `
+}
+
+/** The outcomes, and the names of their columns. */
+function tables(
+  heading: string,
+  cells: readonly Pick<Cell, 'outcome' | 'state' | 'way'>[],
+  decision?: (state: string) => string,
+): string {
+  const names = [...new Set(cells.map(({ way }) => way))]
+  const rows = states.map(({ name, isStrict }) => [
+    isStrict ? `${name}, but required` : name,
+    ...(decision ? [decision(name)] : []),
+    ...cells.filter(({ state }) => state === name).map(({ outcome }) => marks[outcome]),
+  ])
+  const head = ['Peer', ...(decision ? ['Decision'] : []), ...names.map((_, index) => index + 1)]
+  const legend = names.map((name, index) => [index + 1, name])
+  return `${table([head, ...rows])}\n\n${table([['', heading], ...legend])}`
 }
 
 function table([head = [], ...rows]: readonly (readonly (string | number)[])[]): string {

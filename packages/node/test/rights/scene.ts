@@ -1,9 +1,9 @@
 // A swarm in one process for questions of rights: alice, who is asked to hear others; carol, who carries what they say; and
 // peers that come to alice by every way there is.
 
-import { utf8Decode } from '@myelin/base'
+import { type Store, utf8Decode } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
-import type { Policy } from '@myelin/guard'
+import { defaultPolicy, type Policy, type RoleRules } from '@myelin/guard'
 import { type AgentId, MeshKey } from '@myelin/identity'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
@@ -19,14 +19,16 @@ export const policy: Policy = {
   },
   owner: { sends: ['*'], receives: ['*'], lends: true },
   guest: { sends: ['echo', 'mesh-*', 'relay-*', 'group-frame'], receives: ['*'] },
+  observer: defaultPolicy.observer as RoleRules,
+  service: defaultPolicy.service as RoleRules,
 }
 
 export const topic = 'news/rights'
 export const groupName = 'all-hands'
 export const multicastName = 'telemetry'
-const multicast = '/ip4/239.77.3.2/udp/0'
+export const multicast = '/ip4/239.77.3.2/udp/0'
 
-/** One that hears: who said what, by the word that was said. A multicast group knows its members by number alone. */
+/** One that hears: who said what, by the word that was said. Multicast groups and requests through mixes name no author. */
 export interface Listener {
   readonly agent: NodeAgent
   readonly heard: Map<string, AgentId | 'a member'>
@@ -41,6 +43,10 @@ export interface Scene extends AsyncDisposable {
   /** As alice, but nobody gets in without a certificate. */
   readonly strict: Listener
   readonly carol: NodeAgent
+  /** The only agents that carry onion routes and mix, if the scene was opened with them. */
+  readonly hops: readonly NodeAgent[]
+  /** The agent of a new dark domain, which one of the hops carries. */
+  domain(name: string, store?: Store): Promise<NodeAgent>
   /** A peer that knows alice, strict and carol, and that carol trusts. `certificate`: it shows one. */
   peer(name: string, options?: PeerOptions): Promise<Peer>
 }
@@ -56,16 +62,17 @@ export interface Peer {
   readonly certified: CertifiedAgent | undefined
 }
 
-const common = {
+export const common = {
   mesh: { isOn: true },
   dtn: { isOn: true, routing: 'epidemic' },
   response: { isWatching: false },
+  onion: { isOn: false },
   datagramTransport: udp({ multicast: { interface: '127.0.0.1', ttl: 0 } }),
 } as const
 
 let scenes = 0
 
-export async function openScene(): Promise<Scene> {
+export async function openScene({ hasHops = false } = {}): Promise<Scene> {
   scenes += 1
   const number = scenes
   const beganMs = performance.now()
@@ -73,13 +80,21 @@ export async function openScene(): Promise<Scene> {
   const meshKey = MeshKey.generate(systemRandom).toText()
   const all: NodeAgent[] = []
   const peers: NodeAgent[] = []
+  const hops: NodeAgent[] = []
+  for (const name of hasHops ? ['hop-1', 'hop-2', 'hop-3', 'hop-4'] : []) {
+    const own = { mesh: common.mesh, response: common.response }
+    const certificates = { admission: 'ignore' } as const
+    hops.push((await swarm.agent(name, { ...own, certificates })).agent)
+  }
   const { agent: carol } = await swarm.agent('carol', {
     ...common,
+    mix: { listed: hops.map(({ id }) => id) },
     listen: [`/memory/rights-carol-${number}`],
     relay: { isOn: true },
     certificates: { admission: 'ignore' },
   })
   const use = [carol.addresses[0] as string]
+  const mix = { authorities: hasHops ? [carol.id] : [] }
   const hearer = (name: string, admission: 'accept' | 'require') =>
     swarm.agent(name, {
       ...common,
@@ -89,12 +104,17 @@ export async function openScene(): Promise<Scene> {
       nnp: { listen: ['/ip4/127.0.0.1/tcp/0/tls'] },
       mesh: { ...common.mesh, key: meshKey, admission: 'accept' },
       relay: { use },
+      mix,
       certificates: { admission },
     })
   const [alice, strict] = [await hearer('alice', 'accept'), await hearer('strict', 'require')]
   for (const { agent } of [alice, strict]) {
     await trust(agent, carol.id)
     await trust(carol, agent.id)
+  }
+  for (const hop of hops) {
+    for (const other of [...hops, carol, alice.agent, strict.agent]) await befriend(hop, other)
+    hop.mesh?.join(carol.addresses)
   }
   const group = await carol.group.create(groupName, {})
   for (const { agent } of [alice, strict]) {
@@ -110,22 +130,27 @@ export async function openScene(): Promise<Scene> {
     alice: hearers[0],
     strict: hearers[1],
     carol,
+    hops,
+    domain: async (name, store) => {
+      const host = hops[0] as NodeAgent
+      const isKnown = ({ id }: NodeAgent) => id === host.id || host.mesh?.member(id) !== undefined
+      await eventually(() => hops.every(isKnown))
+      const options = { name, response: common.response, ...(store && { store }) }
+      return (await host.network.dark.open(options)).agent as NodeAgent
+    },
     peer: async (name, options = {}) => {
       const { certificate, isAlone = false, ...rest } = options
       const mesh = { isOn: !isAlone, ...rest.mesh }
-      const own = { ...common, ...rest, relay: { use }, mesh }
+      const own = { ...common, ...rest, relay: { use }, mesh, mix }
       const listen = [`/memory/rights-${name}-${number}`, '/ip4/127.0.0.1/udp/0']
       const shown = { ...own, ...certificate, hasKey: true, listen }
       const certified = certificate && (await swarm.agent(`${name}-${number}`, shown))
       const agent = certified?.agent ?? (await createAgent({ name, ...own, listen }))
       // The peers are members of one mesh, and trust each other: who passes on what is no question here. Many begin at once,
       // and each has to find all that began before it.
-      const others = isAlone ? [carol] : [...peers, carol]
+      const others = isAlone ? [carol] : [...peers, carol, ...hops]
       if (!isAlone) peers.push(agent)
-      for (const other of others) {
-        await trust(agent, other.id)
-        await trust(other, agent.id)
-      }
+      for (const other of others) await befriend(agent, other)
       all.push(agent)
       for (const other of [alice.agent, strict.agent, carol]) {
         if (other !== carol) await trust(agent, other.id)
@@ -149,18 +174,28 @@ export async function trust(
   await store.add({ agent, roles, source: 'manual', addedMs: Date.now() })
 }
 
-/** Notes everything that reaches the program, by whatever way. */
-async function hearing(agent: NodeAgent): Promise<Listener> {
+export async function befriend(one: NodeAgent, other: NodeAgent): Promise<void> {
+  if (one === other) return
+  await trust(one, other.id)
+  await trust(other, one.id)
+}
+
+/** Notes everything that reaches the program, by whatever way. A dark domain has no datagrams and is in no group. */
+export async function hearing(agent: NodeAgent, isDomain = false): Promise<Listener> {
   const heard: Listener['heard'] = new Map()
   const note = (payload: Uint8Array, from: AgentId | 'a member') =>
     void heard.set(utf8Decode(payload) ?? '', from)
   agent.handle<Uint8Array>('data', ({ payload, from }) => note(payload, from))
-  void hearGroup(agent, note)
-  const members = await agent.multicastGroup<Uint8Array>({
-    name: multicastName,
-    address: multicast,
+  if (!isDomain) {
+    void hearGroup(agent, note)
+    const options = { name: multicastName, address: multicast }
+    const members = await agent.multicastGroup<Uint8Array>(options)
+    members.handle(({ payload }) => note(payload, 'a member'))
+  }
+  agent.network.mix?.handle('word', (payload) => {
+    note(payload, 'a member')
+    return payload
   })
-  members.handle(({ payload }) => note(payload, 'a member'))
   agent.handle<{ layer: number }>('forward-data', ({ payload, from }) => {
     heard.set(`nnp ${payload.layer}`, from)
   })

@@ -2,9 +2,11 @@
 
 import { systemClock } from '@myelin/base/system'
 import { issueAccessToken } from '@myelin/guard'
-import type { AgentId } from '@myelin/identity'
+import { type AgentId, publicKeyOf } from '@myelin/identity'
 import { localControl, type NodeAgent } from '@myelin/node'
+import { encodeDarkName } from '@myelin/privacy'
 import type { CertifiedAgent, CertifiedSwarm } from '../certified-swarm.ts'
+import { insist } from './attempts.ts'
 import { type Listener, type Peer, type PeerOptions, type Scene, trust } from './scene.ts'
 
 export interface State {
@@ -13,6 +15,10 @@ export interface State {
   readonly expected: 'heard' | string
   /** Nobody gets in there without a certificate. */
   readonly isStrict?: true
+  /** Which of the two is the agent of a dark domain. */
+  readonly domain?: 'peer' | 'listener'
+  /** The ways and features that work, for a peer that is admitted but lacks some rights. A name may begin with a direction. */
+  readonly only?: readonly string[]
   readonly options?: (scene: Scene) => PeerOptions
   /** Makes the peer what it is at first. */
   begin?(scene: Scene, peer: Peer, to: Listener): Promise<unknown>
@@ -27,16 +33,64 @@ const trustedAndThere = async (scene: Scene, peer: Peer, to: Listener) => {
   await peer.agent.connect(to.agent.id)
 }
 
+/** What a member of the mesh can do that may send no `data`, and in the tables of features receive none. */
+const inMeshOnly = [
+  'dark domain of the agent',
+  'request through mixes',
+  'subscriptions',
+  'mesh: members and offers',
+  'mesh: topology',
+]
+
+/** The peer trusts the listener, so that its own rules hold nothing back. */
+async function beTrusting(_scene: Scene, peer: Peer, to: Listener): Promise<void> {
+  await trust(peer.agent, to.agent.id)
+}
+
+/** Opens the session between a domain and its caller, which only the caller can. */
+export async function reach({ domain }: State, peer: NodeAgent, to: NodeAgent): Promise<void> {
+  if (domain === 'peer') await to.connect(darkNameOf(peer))
+  else if (domain === 'listener') await peer.connect(darkNameOf(to))
+}
+
+/** Does the same as soon as the caller knows enough of the mesh. */
+export async function reachSoon(state: State, peer: NodeAgent, to: NodeAgent): Promise<void> {
+  const isThere = () => to.peers().some(({ agent }) => agent === peer.id)
+  await insist(() => reach(state, peer, to), isThere)
+}
+
+export function darkNameOf({ id }: NodeAgent): string {
+  return encodeDarkName({ publicKey: publicKeyOf(id) })
+}
+
+/** Whether a way or feature has to work for a peer. Some ask nobody who it is. */
+export function isExpected(
+  { only, expected }: State,
+  { name, isOpenToAll = false }: { readonly name: string; readonly isOpenToAll?: boolean },
+  direction = 'sending',
+): boolean {
+  const isNamed = (one: string) => one === name || one === `${direction} ${name}`
+  return only?.some(isNamed) ?? (isOpenToAll || expected === 'heard')
+}
+
 export const states: readonly State[] = [
   { name: 'trusted', expected: 'heard', begin: trusted },
   {
+    name: 'observer',
+    expected: 'forbidden',
+    only: inMeshOnly,
+    begin: (_scene, { agent }, to) => trust(to.agent, agent.id, ['observer']),
+  },
+  {
     name: 'narrow role',
     expected: 'forbidden',
+    only: inMeshOnly,
     begin: (_scene, { agent }, to) => trust(to.agent, agent.id, ['guest']),
   },
   {
     name: 'role taken away',
     expected: 'forbidden',
+    only: inMeshOnly,
     begin: trustedAndThere,
     change: (_scene, { agent }, to) => trust(to.agent, agent.id, ['guest']),
   },
@@ -62,8 +116,8 @@ export const states: readonly State[] = [
     expected: 'certificate_revoked',
     options: () => ({ certificate }),
     begin: trustedAndThere,
-    change: ({ swarm, alice, strict }, { certified }) =>
-      swarm.revoke(certified as CertifiedAgent, verifierOf(alice.agent), verifierOf(strict.agent)),
+    change: ({ swarm }, { certified }, to) =>
+      swarm.revoke(certified as CertifiedAgent, verifierOf(to.agent)),
   },
   {
     name: 'removed',
@@ -103,8 +157,8 @@ export const states: readonly State[] = [
     name: 'lender revoked',
     expected: 'not_trusted',
     begin: borrow,
-    change: async ({ swarm, alice }, { agent }) =>
-      swarm.revoke(lenders.get(agent) as CertifiedAgent, verifierOf(alice.agent)),
+    change: async ({ swarm }, { agent }, to) =>
+      swarm.revoke(lenders.get(agent) as CertifiedAgent, verifierOf(to.agent)),
   },
   { name: 'introduction alone', expected: 'heard', begin: beIntroduced },
   {
@@ -118,6 +172,32 @@ export const states: readonly State[] = [
     expected: 'heard',
     options: ({ carol }) => ({ name: carol.id }),
     begin: trusted,
+  },
+  {
+    name: 'dark domain that was called',
+    expected: 'forbidden',
+    domain: 'peer',
+    only: [
+      'dark domain of the agent',
+      'message',
+      'mail',
+      'receiving vault: offer',
+      'receiving vault: entry',
+    ],
+    begin: beTrusting,
+  },
+  {
+    name: 'anonymous caller',
+    expected: 'heard',
+    domain: 'listener',
+    only: [
+      ...['session: message, request', 'session: acknowledged message', 'session: stream'],
+      ...['session: resumed', 'mail, in a session', 'onion route', 'dark domain of the agent'],
+      ...['message', 'mail', 'vault: offer', 'vault: entry', 'cluster', 'claim', 'receiving group'],
+      ...['training: worker registers', 'training: task', 'A2A in a session'],
+      ...['program at the door', 'program behind a bridge'],
+    ],
+    begin: beTrusting,
   },
   { name: 'stranger', expected: 'not_trusted' },
 ]

@@ -6,6 +6,7 @@ import type { Fabric, MulticastGroup } from '@myelin/fabric'
 import type { NodeAgent } from '@myelin/node'
 import { eventually, patientMs } from '@myelin/testkit'
 import { groupName, type Listener, multicastName, type Peer, type Scene, topic } from './scene.ts'
+import { darkNameOf } from './states.ts'
 
 export interface Way {
   readonly name: string
@@ -13,10 +14,12 @@ export interface Way {
   readonly doors: readonly string[]
   /** What only those who can show a certificate can try. */
   readonly needsCertificate?: true
+  /** It does not ask the listener about the peer. */
+  readonly isOpenToAll?: true
   /** What has to be ready before the peer's rights change. */
   prepare?(scene: Scene, peer: Peer, to: Listener): Promise<void>
-  /** Says a word to the listener. Rejects where the peer is told that it may not. */
-  say(peer: Peer, to: Listener, word: string): Promise<unknown>
+  /** Says a word to the listener. `shop` is a dark domain. Rejects where the peer is told that it may not. */
+  say(peer: Peer, to: Listener, word: string, shop: Listener): Promise<unknown>
 }
 
 const timeoutMs = patientMs(5_000)
@@ -92,7 +95,8 @@ export const ways: readonly Way[] = [
     say: async ({ agent }, to, word) => {
       await agent.disconnect(to.agent.id)
       const { fabric } = agent as NodeAgent & { readonly fabric: Fabric }
-      await fabric.move(to.agent.id, [`/tunnel/p2p/${to.agent.id}`])
+      const { transport } = await fabric.move(to.agent.id, [`/tunnel/p2p/${to.agent.id}`])
+      if (transport === 'dark') throw new Error('a domain is called in no other way')
       await agent.request(to.agent.id, 'data', utf8Encode(word), { timeoutMs })
     },
   },
@@ -142,6 +146,36 @@ export const ways: readonly Way[] = [
       await agent.nnp.connect(to.agent.nnp.addresses[0] as string)
       await agent.nnp.send(to.agent.id, 'forward-data', { layer, values: Float32Array.of(1) })
     },
+  },
+  {
+    name: 'mail through mixes',
+    doors: ['node/src/relay/agent-relay.ts'],
+    say: ({ agent }, to, word) =>
+      agent.send(to.agent.id, 'data', utf8Encode(word), { ...mail, path: 'mix' }),
+  },
+  {
+    name: 'onion route',
+    doors: ['fabric/src/messages/intake.ts'],
+    say: async ({ agent }, to, word) => {
+      await agent.request(to.agent.id, 'data', utf8Encode(word), { timeoutMs, path: 'circuit' })
+      await agent.network.onion.unhide(to.agent.id)
+    },
+  },
+  {
+    name: 'request through mixes',
+    doors: [],
+    isOpenToAll: true,
+    say: async ({ agent }, to, word) => {
+      const signal = AbortSignal.timeout(timeoutMs)
+      await agent.network.mix?.request(to.agent.id, 'word', utf8Encode(word), { signal })
+    },
+  },
+  {
+    name: 'dark domain of the agent',
+    doors: ['fabric/src/messages/intake.ts'],
+    isOpenToAll: true,
+    say: ({ agent }, _to, word, shop) =>
+      agent.request(darkNameOf(shop.agent), 'data', utf8Encode(word), { timeoutMs }),
   },
 ]
 

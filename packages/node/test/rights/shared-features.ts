@@ -1,0 +1,114 @@
+// Features in which both agents take part in the same way, tried through their public API. Each
+// gives a trial for either direction.
+
+import type { Desk } from '@myelin/assistants'
+import { utf8Encode } from '@myelin/base'
+import type { NodeAgent } from '@myelin/node'
+import type { Feature, Pair, Trial } from './pair.ts'
+
+export type Direction = 'sending' | 'receiving'
+
+interface Ends {
+  readonly from: NodeAgent
+  readonly to: NodeAgent
+  readonly pair: Pair
+}
+
+const briefly = () => ({ signal: AbortSignal.timeout(3_000) })
+const made = new WeakMap<NodeAgent, Map<string, Promise<unknown>>>()
+
+/** Makes something of an agent for both directions. It is tried again after a failure. */
+function once<Value>(agent: NodeAgent, what: string, make: () => Promise<Value>): Promise<Value> {
+  const own = made.get(agent) ?? new Map<string, Promise<unknown>>()
+  made.set(agent, own)
+  const making = own.get(what) ?? make()
+  own.set(what, making)
+  making.catch(() => own.delete(what))
+  return making as Promise<Value>
+}
+
+function deskOf(agent: NodeAgent, { listener }: Pair): Promise<Desk> {
+  const name = agent === listener ? 'host' : 'visitor'
+  return once(agent, 'desk', () => agent.assistants.join({ name, client: 'test', project: 'shop' }))
+}
+
+/** The listener is the founder. */
+async function vaultOf(agent: NodeAgent, { listener, peer }: Pair) {
+  const founded = await once(listener, 'vault', async () => {
+    const vault = await listener.vault.create('board')
+    await vault.permit(peer.id, [{ may: ['read', 'write'] }])
+    return vault
+  })
+  return agent === listener ? founded : once(peer, 'vault', () => peer.vault.join('board'))
+}
+
+const features: Readonly<Record<string, (ends: Ends) => Trial | Promise<Trial>>> = {
+  'vault: offer': ({ from, to }) => ({
+    say: (word) =>
+      once(from, word, async () => {
+        await (await from.vault.create(word)).permit(to.id, [{ may: ['read'] }])
+      }),
+    has: async (word) => (await to.vault.offers()).some(({ name }) => name === word),
+  }),
+  'vault: entry': ({ from, to, pair }) => {
+    let copy: Awaited<ReturnType<typeof vaultOf>> | undefined
+    return {
+      say: async (word) => {
+        await (await vaultOf(from, pair)).set(word, 1)
+        copy = await vaultOf(to, pair)
+      },
+      has: (word) => copy?.get(word) !== undefined,
+    }
+  },
+  cluster: async ({ from, to, pair }) => {
+    const members = [pair.listener.id, pair.peer.id]
+    for (const agent of [from, to]) await once(agent, 'cluster', () => agent.cluster.start(members))
+    return {
+      say: (word) => from.cluster.put(word, utf8Encode(word)),
+      has: async (word) => (await to.cluster.get(word, { isLocal: true })) !== undefined,
+    }
+  },
+  claim: async ({ from, to, pair }) => {
+    const members = [pair.listener.id, pair.peer.id]
+    for (const agent of [from, to]) await once(agent, 'claims', () => agent.claims.start(members))
+    return {
+      say: (word) => from.claims.take(word, briefly()),
+      has: async (word) => (await to.claims.list()).some(({ name }) => name === word),
+    }
+  },
+  'assistants: roster': async ({ from, to, pair }) => {
+    const [author, reader] = [await deskOf(from, pair), await deskOf(to, pair)]
+    return {
+      say: (task) => author.status({ task }),
+      has: async (word) => (await reader.who()).some(({ task }) => task === word),
+    }
+  },
+  'assistants: letter': async ({ from, to, pair }) => {
+    const [author, reader] = [await deskOf(from, pair), await deskOf(to, pair)]
+    return {
+      say: (word) =>
+        once(from, `letter ${word}`, () =>
+          author.send({ to: reader.address, subject: word, text: word }),
+        ),
+      has: async (word) => (await reader.inbox()).letters.some(({ subject }) => subject === word),
+    }
+  },
+  'assistants: lease': async ({ from, to, pair }) => {
+    const [author, reader] = [await deskOf(from, pair), await deskOf(to, pair)]
+    return {
+      say: (pattern) => author.lease({ pattern, forMs: 600_000 }),
+      has: async (word) => (await reader.leases()).leases.some(({ pattern }) => pattern === word),
+    }
+  },
+}
+
+export function sharedFeatures(direction: Direction): readonly Feature[] {
+  return Object.entries(features).map(([name, open]) => ({
+    name,
+    open: (pair) => {
+      const { peer, listener } = pair
+      const [from, to] = direction === 'sending' ? [peer, listener] : [listener, peer]
+      return open({ from, to, pair })
+    },
+  }))
+}
