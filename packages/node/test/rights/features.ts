@@ -237,12 +237,13 @@ function openMulticast({ listener, peer }: Pair): Trial {
   return { say, has }
 }
 
-async function openGroup({ listener, peer }: Pair): Promise<Trial> {
+async function openGroup({ listener, peer, opened }: Pair): Promise<Trial> {
   const { note, has } = words()
   const group = await listener.groups.create('team', {})
   const enter = async () => {
     await group.invite(peer.id)
-    await eventually(async () => (await peer.groups.invitations()).length > 0)
+    // A peer that is refused gets no invitation, and the wait must end with the pair.
+    await eventually(async () => opened.disposed || (await peer.groups.invitations()).length > 0)
     const joined = await peer.groups.join('team')
     const read = async () => {
       for await (const message of joined.messages()) note(message)
