@@ -116,7 +116,7 @@ const echConfigs: FuzzTarget = {
   name: 'ech-configs',
   bounds: boundsWith({ inputBytesMax: 1024 }),
   samples: () => {
-    const content = body().u8(7).u16(0x20).bytes16(new Uint8Array(32)).u16(4).u16(1).u16(1)
+    const content = body().u8(7).u16(0x20).bytes16(new Uint8Array(32).fill(9)).u16(4).u16(1).u16(1)
     content.u8(64).u8(7).put(utf8Encode('example')).u16(0)
     const config = body().u16(0xfe0d).bytes16(content.view()).finish()
     return [body().bytes16(config).finish()]

@@ -6,11 +6,19 @@ import { brotliCompressSync, constants } from 'node:zlib'
 import { ByteWriter, concatBytes } from '@myelin/base'
 import {
   chromiumTemplates,
+  decodeClientHello,
+  type HandshakeConfig,
   type HelloTemplate,
+  isGrease,
+  readEchConfigs,
+  type SessionTicket,
   TlsClient,
   type TlsFailure,
 } from '@myelin/privacy/tls'
 import { SeededRandom, skipWithoutTool } from '@myelin/testkit'
+import { groupsOf } from '../src/tls/hello/amend-hello.ts'
+import { encodeMessage } from '../src/tls/messages/handshake-messages.ts'
+import { plainRecord } from '../src/tls/records.ts'
 import {
   type Changes,
   certificateBody,
@@ -23,14 +31,14 @@ const skip = skipWithoutTool('openssl')
 const credentials = skip === false ? createCredentials() : { key: '', der: new Uint8Array(0) }
 const template = chromiumTemplates.at(-1) as HelloTemplate
 
-function connect({ onData = (_: Uint8Array) => {} } = {}) {
+function connect({ onData = (_: Uint8Array) => {}, more = {} as Partial<HandshakeConfig> } = {}) {
   const written: Uint8Array[] = []
   const ends: (TlsFailure | undefined)[] = []
   const seen = { isOpened: false, tickets: 0 }
   const client = new TlsClient(
     {
       ...{ template, host: 'site', random: new SeededRandom(1) },
-      ...{ nowMs: () => 0, verifyServer: () => undefined },
+      ...{ nowMs: () => 0, verifyServer: () => undefined, ...more },
     },
     {
       write: (bytes) => void written.push(bytes),
@@ -53,6 +61,8 @@ const edited = (at: number, value: number) => (body: Uint8Array) => {
   copy[at < 0 ? body.length + at : at] = value
   return copy
 }
+/** Signatures are random, so any fixed value could be the right one. */
+const flipped = (body: Uint8Array) => edited(-1, (body.at(-1) as number) ^ 1)(body)
 const shorter = (body: Uint8Array) => body.subarray(0, -1)
 const longer = (body: Uint8Array) => concatBytes(body, Uint8Array.of(0))
 const sessionIdOf = (body: Uint8Array) => body.subarray(35, 67)
@@ -103,6 +113,7 @@ const faults: readonly (readonly [string, Changes, TlsFailure['alert']])[] = [
     { hello: withExtension(0x29, '0000') },
     'unsupported_extension',
   ],
+  ['an extension of a later message', { hello: withExtension(0x10, '') }, 'illegal_parameter'],
   ['an extension twice', { hello: withExtension(0x2b, '0304') }, 'decode_error'],
   ['a retry without a wish', { hello: retry('') }, 'illegal_parameter'],
   ['a retry for a key that it has', { hello: retry('00330002001d') }, 'illegal_parameter'],
@@ -153,9 +164,9 @@ const faults: readonly (readonly [string, Changes, TlsFailure['alert']])[] = [
     { types: { certificate: 25 }, certificate: compressed(1, 400) },
     'bad_certificate',
   ],
-  ['a signature that is wrong', { proof: edited(-1, 0) }, 'decrypt_error'],
+  ['a signature that is wrong', { proof: flipped }, 'decrypt_error'],
   ['a signature of another kind', { proof: edited(0, 8) }, 'decrypt_error'],
-  ['a handshake that was changed', { finished: edited(0, 0) }, 'decrypt_error'],
+  ['a handshake that was changed', { finished: flipped }, 'decrypt_error'],
   ['a Finished that is cut off', { finished: shorter }, 'decrypt_error'],
   ['messages out of order', { types: { extensions: 15 } }, 'unexpected_message'],
   ['a message of another protocol', { types: { proof: 99 } }, 'unexpected_message'],
@@ -235,7 +246,7 @@ const after: readonly (readonly [
 ])[] = [
   [
     'a record that was changed',
-    (server) => edited(-1, 0)(server.say(23, new Uint8Array(9))),
+    (server) => flipped(server.say(23, new Uint8Array(9))),
     'bad_record_mac',
   ],
   ['a record that is too long', () => Uint8Array.of(23, 3, 3, 0x42, 0), 'record_overflow'],
@@ -300,4 +311,103 @@ test('an alert of the server ends the connection, and a farewell is no fault', {
   const left = opened()
   left.client.receive(left.server.say(21, Uint8Array.of(1, 0)))
   assert.deepEqual(left.ends, [undefined])
+})
+
+const hexOf = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex')
+const counted = (bytes: Uint8Array) => new ByteWriter(64).bytes16(bytes).finish()
+
+function helloOf(records: Uint8Array) {
+  // A second ClientHello follows a ChangeCipherSpec of six bytes.
+  const hello = decodeClientHello(records.subarray(records[0] === 20 ? 6 : 0))
+  assert.ok(hello.ok)
+  return hello.value
+}
+
+/** Returns the records of a HelloRetryRequest with one more extension. */
+function retryWith(hello: Uint8Array, type: number, content: Uint8Array): Uint8Array {
+  const extension = new ByteWriter(64).u16(type).bytes16(content).finish()
+  return plainRecord(22, encodeMessage(2, retry(hexOf(extension))(hello.subarray(9))))
+}
+
+test('a retry for the GREASE group of the offer gets an alert', () => {
+  const { client, hello, ends, written } = connect()
+  const group = groupsOf(helloOf(hello)).find(isGrease) as number
+  client.receive(retryWith(hello, 51, new ByteWriter(2).u16(group).finish()))
+  assert.deepEqual([ends.length, ends[0]?.alert], [1, 'illegal_parameter'])
+  assert.deepEqual(written.at(-1), Uint8Array.of(21, 3, 3, 0, 2, 2, 47))
+})
+
+test('a cookie is repeated with its own length, in records that a server accepts', () => {
+  for (const length of [1, 300, 20_000, 32_768]) {
+    const { client, hello, written } = connect()
+    const cookie = counted(new Uint8Array(length).fill(9))
+    client.receive(retryWith(hello, 44, cookie))
+    const second = Buffer.from(written[1] as Uint8Array)
+    assert.ok(second.readUInt16BE(6 + 3) <= 16_384)
+    const repeated = helloOf(second).extensions.find(({ type }) => type === 44)
+    assert.equal(hexOf(repeated?.body as Uint8Array), hexOf(cookie))
+  }
+})
+
+test('a cookie that no ClientHello has room for gets an alert', () => {
+  const { client, hello, ends } = connect()
+  client.receive(retryWith(hello, 44, counted(new Uint8Array(65_000))))
+  assert.deepEqual([ends.length, ends[0]?.alert], [1, 'illegal_parameter'])
+})
+
+test('after a retry, the server cannot go back to a key of the first ClientHello', { skip }, () => {
+  const { client, hello, ends } = connect()
+  client.receive(retryWith(hello, 51, Uint8Array.of(0, 0x17)))
+  client.receive(new ScriptedServer(credentials).answer(hello))
+  assert.deepEqual([ends.length, ends[0]?.alert], [1, 'illegal_parameter'])
+})
+
+test('a ticket that no ClientHello has room for is ignored', { skip }, () => {
+  const { client, server, seen, ends } = opened()
+  for (const length of [65_000, 100]) {
+    const body = new ByteWriter(64).u32(60).u32(0).u8(0).bytes16(new Uint8Array(length)).u16(0)
+    client.receive(server.say(22, encodeMessage(4, body.finish())))
+  }
+  assert.deepEqual([seen.tickets, ends], [1, []])
+})
+
+test('what is thrown within start or receive ends the connection with an alert', { skip }, () => {
+  const cause = new Error('broken')
+  const thrower = () => {
+    throw cause
+  }
+  const reading = opened(thrower)
+  reading.client.receive(reading.server.say(23, Uint8Array.of(1)))
+  const judging = connect({ more: { verifyServer: thrower } })
+  judging.client.receive(new ScriptedServer(credentials).answer(judging.hello))
+  const starting = connect({ more: { nowMs: thrower, ticket: {} as SessionTicket } })
+  for (const { ends, client } of [reading, judging, starting]) {
+    assert.deepEqual([ends.length, ends[0]?.alert, ends[0]?.cause], [1, 'internal_error', cause])
+    assert.equal(client.isOpen, false)
+  }
+  assert.deepEqual(starting.written, [Uint8Array.of(21, 3, 3, 0, 2, 2, 80)])
+})
+
+function echList({ key = new Uint8Array(32).fill(9), name = 'public.test' } = {}): Uint8Array {
+  const content = new ByteWriter(128).u8(1).u16(0x20).bytes16(key).u16(4).u16(1).u16(1).u8(0)
+  content.u8(name.length).put(Buffer.from(name)).u16(0)
+  return counted(new ByteWriter(128).u16(0xfe0d).bytes16(content.view()).finish())
+}
+
+test('newer ECH configurations count only from a server that has proved itself', { skip }, () => {
+  const failureWith = (changes: Changes) => {
+    const { client, hello, ends } = connect({ more: { ech: echList() } })
+    const extensions = withExtension(0xfe0d, hexOf(echList()))
+    client.receive(new ScriptedServer(credentials, { extensions, ...changes }).answer(hello))
+    return [ends[0]?.alert, ends[0]?.echConfigs]
+  }
+  assert.deepEqual(failureWith({}), ['ech_required', echList()])
+  assert.deepEqual(failureWith({ proof: edited(0, 8) }), ['decrypt_error', undefined])
+})
+
+test('an ECH configuration needs a host name and a real key', () => {
+  assert.ok(readEchConfigs(echList()))
+  assert.equal(readEchConfigs(echList({ key: new Uint8Array(32) })), undefined)
+  for (const name of ['192.0.2.1', 'a.0x1', 'a\n.test', '.test', '-a.test'])
+    assert.equal(readEchConfigs(echList({ name })), undefined, name)
 })

@@ -2,6 +2,7 @@
 
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
+import { describeError } from '@myelin/base'
 import {
   type HandshakeConfig,
   type SessionTicket,
@@ -136,9 +137,10 @@ export class BrowserSocket extends Duplex {
 }
 
 /** With the codes of Node.js, by which the transports explain errors. */
-function errorOf({ alert, reason, isRemote }: TlsFailure): Error {
+function errorOf({ alert, reason, isRemote, cause }: TlsFailure): Error {
   const code = alert === 'certificate_unknown' && !isRemote ? 'CERT_UNTRUSTED' : 'EPROTO'
-  return Object.assign(new Error(`TLS ${alert}: ${reason}`), { code })
+  const detail = cause === undefined ? '' : ` (${describeError(cause)})`
+  return Object.assign(new Error(`TLS ${alert}: ${reason}${detail}`, { cause }), { code })
 }
 
 /** What Node.js reports if a site hangs up during the handshake. */

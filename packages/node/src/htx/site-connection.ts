@@ -2,7 +2,7 @@
 // certificate for it, as in a browser. Someone on the way could otherwise see the ticket, and try it.
 
 import { once } from 'node:events'
-import { connect as connectTcp, type Socket } from 'node:net'
+import { connect as connectTcp, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { connect as connectTls, type TLSSocket } from 'node:tls'
 import { type Clock, type Random, RecentMap } from '@myelin/base'
@@ -69,7 +69,8 @@ export function asBrowser(
       tickets.delete(site)
       const ticket = known !== undefined && known.expiresMs > clock.wallMs() ? known : undefined
       const config = echOf(host, ech)
-      const socket = connectTcp({ host: address, port, family, noDelay: true })
+      // It connects only when it has a handler for errors: making the ClientHello can throw.
+      const socket = new Socket().setNoDelay(true)
       const stream = new BrowserSocket(socket, {
         ...{ random, ticket, host, ech: config },
         template: isForWebSocket ? webSocketTemplate(template) : template,
@@ -80,6 +81,7 @@ export function asBrowser(
           tickets.take(site, () => latest)
         },
       })
+      socket.connect({ host: address, port, family })
       return { stream, opened: when('secureConnect', browserConnection(stream, socket)) }
     },
   }

@@ -10,6 +10,7 @@ import type { TlsFault } from './faults.ts'
 import type { HandshakeConfig } from './handshake-config.ts'
 import { protocolsOf } from './hello/amend-hello.ts'
 import type { HelloExtension } from './hello/client-hello.ts'
+import { isGrease } from './hello/grease.ts'
 import { KeySchedule, type TrafficSecrets } from './key-schedule.ts'
 import { expandCertificate } from './messages/compressed-certificate.ts'
 import { encodeMessage, type HandshakeMessage } from './messages/handshake-messages.ts'
@@ -132,7 +133,7 @@ export class ClientHandshake implements Disposable {
     const extensions = decodeEncryptedExtensions(body)
     if (extensions === undefined) return malformed()
     const offered = new Set(this.#offer.hello.extensions.map(({ type }) => type))
-    if (![...extensions.keys()].every((type) => offered.has(type)))
+    if (![...extensions.keys()].every((type) => offered.has(type) && !isGrease(type)))
       return err('extension_not_offered')
     const chosen = extensions.get(extensionTypes.protocols)
     const protocol = chosen && decodeProtocol(chosen)

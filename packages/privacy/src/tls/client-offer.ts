@@ -11,6 +11,7 @@ import { type ClientHello, encodeClientHello } from './hello/client-hello.ts'
 import { fillTemplate } from './hello/template.ts'
 import type { TlsHash } from './key-schedule.ts'
 import { KeyShares } from './key-shares.ts'
+import { cookieBytesMax } from './limits.ts'
 import type { ServerChoice } from './server-choice.ts'
 import { encodeWithTicket, type SessionTicket } from './session-ticket.ts'
 import { Transcript } from './transcript.ts'
@@ -81,10 +82,9 @@ export class ClientOffer implements Disposable {
   ): Result<Uint8Array, TlsFault> {
     const { group, cookie, suite } = choice
     if (this.#retried !== undefined) return err('retry_repeated')
-    const isNew = group !== undefined && !this.#shares.isOffered(group)
-    const isKnown = group === undefined || groupsOf(this.hello).includes(group)
-    if (!isKnown || (group !== undefined && !isNew) || (!isNew && cookie.length === 0))
+    if (group === undefined ? cookie.length === 0 : !this.#canAdd(group))
       return err('retry_useless')
+    if (cookie.length > cookieBytesMax) return err('cookie_too_long')
     this.#retried = choice
     this.transcript.retry(suite.hash)
     this.transcript.add(whole)
@@ -104,6 +104,8 @@ export class ClientOffer implements Disposable {
     const { suite, group = 0, share, isResumed } = choice
     if (this.#retried !== undefined && this.#retried.suite !== suite)
       return err('choice_not_offered')
+    // §4.2.8: the second ClientHello has the key of this group alone.
+    if ((this.#retried?.group ?? group) !== group) return err('choice_not_offered')
     if (isResumed && this.ticket?.hash !== suite.hash) return err('choice_not_offered')
     const shared = this.#shares.agree(group, share)
     if (shared === undefined) return err('share_invalid')
@@ -119,6 +121,12 @@ export class ClientOffer implements Disposable {
 
   [Symbol.dispose](): void {
     this.#shares[Symbol.dispose]()
+  }
+
+  /** The list of a browser also names groups that nobody implements (RFC 8701 §3.1). */
+  #canAdd(group: number): boolean {
+    const isListed = groupsOf(this.hello).includes(group)
+    return isListed && KeyShares.supports(group) && !this.#shares.isOffered(group)
   }
 
   #withTicket(ticket: SessionTicket, transcript: Transcript | undefined): Uint8Array {

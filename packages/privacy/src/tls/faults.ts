@@ -37,6 +37,7 @@ export const tlsFaults = {
     alert: 'illegal_parameter',
     reason: 'the server asks again for what it has, or for what was not offered',
   },
+  cookie_too_long: { alert: 'illegal_parameter', reason: 'the cookie of the server is too long' },
   ech_refused: {
     alert: 'ech_required',
     reason: 'the server cannot decrypt the name of the site; its ECH configuration is outdated',
@@ -54,6 +55,7 @@ export const tlsFaults = {
     reason: 'the server does not have the key of its certificate',
   },
   handshake_changed: { alert: 'decrypt_error', reason: 'the handshake was changed on its way' },
+  client_failed: { alert: 'internal_error', reason: 'the client has failed' },
 } as const satisfies Readonly<Record<string, FaultRule>>
 
 export type TlsFault = keyof typeof tlsFaults

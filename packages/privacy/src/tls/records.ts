@@ -111,9 +111,12 @@ function moveFirst(parts: Uint8Array[], target: Uint8Array): void {
   }
 }
 
-/** `minor` is 1 for the first ClientHello, and 3 after that (§5.1). */
+/** Returns as many records as the content needs. `minor` is 1 for the first ClientHello, and 3 after that (§5.1). */
 export function plainRecord(type: number, content: Uint8Array, minor: 1 | 3 = 3): Uint8Array {
-  return concatBytes(recordHeader(type, minor, content.length), content)
+  const header = recordHeader(type, minor, Math.min(content.length, recordPlainBytesMax))
+  const first = concatBytes(header, content.subarray(0, recordPlainBytesMax))
+  const rest = content.subarray(recordPlainBytesMax)
+  return rest.length === 0 ? first : concatBytes(first, plainRecord(type, rest, minor))
 }
 
 function recordHeader(type: number, minor: 1 | 3, length: number): Uint8Array {

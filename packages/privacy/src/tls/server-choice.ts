@@ -12,6 +12,12 @@ const retryRandom = hexDecode(
   'cf21ad74e59a6111be1d8c021e65b891c2a211167abb8c5e079e09e2c8a8339c',
 ) as Uint8Array
 const tls13 = 0x0304
+const { supportedVersions, keyShare, preSharedKey, encryptedClientHello } = extensionTypes
+/** The extensions that each answer may have (§4.2, RFC 9849 §7.2.1). */
+const allowedTypes: Readonly<Record<'hello' | 'retry', readonly number[]>> = {
+  hello: [supportedVersions, keyShare, preSharedKey],
+  retry: [supportedVersions, keyShare, extensionTypes.cookie, encryptedClientHello],
+}
 
 export interface ServerChoice {
   readonly suite: CipherSuite
@@ -45,6 +51,9 @@ export function readChoice(
   for (const type of extensions.keys())
     if (!wanted.has(type) && !(isRetry && type === extensionTypes.cookie))
       return err('extension_not_offered')
+  const allowed = allowedTypes[isRetry ? 'retry' : 'hello']
+  if (![...extensions.keys()].every((type) => allowed.includes(type)))
+    return err('choice_not_offered')
   const share = readServerShare(extensions, isRetry)
   return share.ok ? ok({ ...share.value, suite, isRetry }) : share
 }

@@ -1,4 +1,5 @@
 // A TLS 1.3 client whose first message is that of a browser. Pure: bytes go in, and bytes and events come out.
+// Whatever is thrown within `start` or `receive` ends the connection with an alert, and goes no further.
 
 import { concatBytes, emptyBytes, err, ok, type Result } from '@myelin/base'
 import { wipe } from '@myelin/crypto'
@@ -8,7 +9,7 @@ import { ClientHandshake, type HandshakeStep } from './client-handshake.ts'
 import { type TlsFault, tlsFaults } from './faults.ts'
 import type { HandshakeConfig } from './handshake-config.ts'
 import { expandLabel, hashBytes } from './key-schedule.ts'
-import { idleRecordsMax, recordsPerKeyMax } from './limits.ts'
+import { idleRecordsMax, recordsPerKeyMax, ticketBytesMax } from './limits.ts'
 import {
   encodeMessage,
   type HandshakeMessage,
@@ -64,17 +65,19 @@ export class TlsClient implements Disposable {
   }
 
   start(): void {
-    this.#events.write(plainRecord(recordTypes.handshake, this.#handshake.start(), 1))
+    try {
+      this.#events.write(plainRecord(recordTypes.handshake, this.#handshake.start(), 1))
+    } catch (cause) {
+      this.#fail('client_failed', cause)
+    }
   }
 
   receive(chunk: Uint8Array): void {
     if (this.#isEnded) return
-    this.#records.push(chunk)
-    while (!this.#isEnded) {
-      const record = this.#records.next()
-      if (record.ok && record.value === undefined) return
-      const done = record.ok ? this.#take(record.value as TlsRecord) : record
-      if (!done.ok) this.#fail(done.fault)
+    try {
+      this.#read(chunk)
+    } catch (cause) {
+      this.#fail('client_failed', cause)
     }
   }
 
@@ -117,6 +120,16 @@ export class TlsClient implements Disposable {
     return this.#writeKey
   }
 
+  #read(chunk: Uint8Array): void {
+    this.#records.push(chunk)
+    while (!this.#isEnded) {
+      const record = this.#records.next()
+      if (record.ok && record.value === undefined) return
+      const done = record.ok ? this.#take(record.value as TlsRecord) : record
+      if (!done.ok) this.#fail(done.fault)
+    }
+  }
+
   #take({ type, content }: TlsRecord): Result<void, TlsFault> {
     if (type === recordTypes.data && this.#handshake.isDone && this.#messages.isBetween) {
       if (content.length === 0) return this.#idleRecord()
@@ -141,7 +154,7 @@ export class TlsClient implements Disposable {
     for (;;) {
       const message = this.#messages.next()
       if (!message.ok) return message
-      if (message.value === undefined) return ok(undefined)
+      if (message.value === undefined || this.#isEnded) return ok(undefined)
       if (this.#handshake.isDone) {
         const done = this.#takeLater(message.value)
         if (!done.ok) return done
@@ -193,7 +206,7 @@ export class TlsClient implements Disposable {
     if (found === undefined || this.#resumption === undefined) return err('message_malformed')
     const { hash, secret } = this.#resumption
     const key = expandLabel(hash, secret, 'resumption', hashBytes[hash], found.nonce)
-    if (found.lifetimeMs > 0)
+    if (found.lifetimeMs > 0 && found.ticket.length <= ticketBytesMax)
       this.#events.ticket(sessionTicket(found, { hash, key, nowMs: this.#config.nowMs() }))
     return this.#idleRecord()
   }
@@ -210,16 +223,25 @@ export class TlsClient implements Disposable {
     return ok(undefined)
   }
 
-  #fail(fault: TlsFault): void {
+  #fail(fault: TlsFault, cause?: unknown): void {
+    if (this.#isEnded) return
     const { alert, reason } = tlsFaults[fault]
-    if (!this.#isClosed) this.#alert(fatal, alerts[alert])
-    this.#isClosed = true
+    try {
+      if (!this.#isClosed) this.#alert(fatal, alerts[alert])
+    } catch {
+      // The connection below may be what has failed.
+    }
     const { refusal, echConfigs } = this.#handshake
-    this.#end({ alert, isRemote: false, reason: refusal ?? reason, echConfigs })
+    this.#end({
+      ...{ alert, isRemote: false, reason: refusal ?? reason, cause },
+      // RFC 9849 §6.1.6: before the handshake is complete, anyone on the way could have sent them.
+      echConfigs: fault === 'ech_refused' ? echConfigs : undefined,
+    })
   }
 
   #end(failure: TlsFailure | undefined): void {
     this.#isEnded = true
+    if (failure !== undefined) this.#isClosed = true
     this.#events.ended(failure)
   }
 

@@ -9,8 +9,10 @@ export interface TlsFailure {
   /** Whether the alert came from the server. */
   readonly isRemote: boolean
   readonly reason: string
-  /** Newer ECH configurations of the site, for another attempt. */
+  /** Newer ECH configurations of the site, for another attempt. The public site has proved them. */
   readonly echConfigs?: Uint8Array | undefined
+  /** What the client or one of your event handlers has thrown, if that ended the connection. */
+  readonly cause?: unknown
 }
 
 export interface TlsEvents {

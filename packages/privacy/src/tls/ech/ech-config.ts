@@ -1,6 +1,7 @@
 // The keys of a site for Encrypted Client Hello, which it publishes in DNS (RFC 9849 §4).
 
 import { ByteReader, utf8Decode } from '@myelin/base'
+import { X25519KeyPair } from '@myelin/crypto'
 import { isHpkeKnown } from './hpke-sender.ts'
 
 export interface EchConfig {
@@ -52,5 +53,19 @@ function readContent(content: Uint8Array, encoded: Uint8Array): EchConfig | unde
   }
   const isUsable = reader.isComplete && extensions.isValid && publicKey.length === 32
   if (!isUsable || aead === undefined || !publicName) return undefined
+  if (!isHostName(publicName) || !isPublicKey(publicKey)) return undefined
   return { encoded, id, publicKey, aead, nameBytesMax, publicName }
+}
+
+/** §6.1.7: labels of letters, digits and hyphens, of which the last is no number. */
+function isHostName(name: string): boolean {
+  const labels = name.split('.')
+  const isLabel = (label: string) => /^(?!-)[a-z\d-]{1,63}(?<!-)$/i.test(label)
+  return labels.every(isLabel) && !/^(?:\d+|0x[\da-f]*)$/i.test(labels.at(-1) ?? '')
+}
+
+/** A point of low order gives no secret, whatever the other key is. */
+function isPublicKey(publicKey: Uint8Array): boolean {
+  using probe = X25519KeyPair.fromSecret(new Uint8Array(32).fill(1))
+  return probe.agree(publicKey) !== undefined
 }

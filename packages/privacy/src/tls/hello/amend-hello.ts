@@ -37,7 +37,9 @@ export function answerRetry(
   const extensions = hello.extensions.map((extension) =>
     extension.type === extensionTypes.keyShare ? (share ?? extension) : extension,
   )
-  if (cookie.length > 0) extensions.splice(1, 0, { type: extensionTypes.cookie, body: cookie })
+  // §4.2.2: within the extension, the cookie has a length of its own.
+  const body = new ByteWriter(cookie.length + 2).bytes16(cookie).finish()
+  if (cookie.length > 0) extensions.splice(1, 0, { type: extensionTypes.cookie, body })
   return { ...hello, extensions }
 }
 
