@@ -1,14 +1,16 @@
 // One stream of an HTX connection as the byte stream of a session.
 
-import type { Clock, Random, Timer } from '@myelin/base'
+import { type Clock, describeError, type Random, type Timer } from '@myelin/base'
 import { type HtxConfig, HtxSession, IdlePadding, PingSchedule } from '@myelin/privacy'
 import {
   type ByteStream,
   type MessageEvents,
   type MessageSocket,
   MessageStream,
+  TransportError,
 } from '@myelin/transport'
 import type { Carrier } from './carriers.ts'
+import { contained } from './contained.ts'
 import { carriedBytesMax, farewellMsMax, frameBytesMax, windowBytes } from './limits.ts'
 import { giveRoom, takeRoom } from './rooms.ts'
 
@@ -32,7 +34,17 @@ export interface HtxStreamParts {
 
 export function htxStream(passage: Passage, parts: HtxStreamParts): ByteStream {
   const names = { transport: 'htx', ...passage.ends }
-  return new MessageStream(names, (events) => new HtxSocket(passage, parts, events))
+  const failed = (cause: unknown) => {
+    const message = `the stream to ${names.remoteAddress} broke: ${describeError(cause)}`
+    const error = new TransportError('TRANSPORT_PROTOCOL', message, { kind: 'protocol', cause })
+    // This may happen while the stream is being constructed.
+    queueMicrotask(() => stream.destroy(error))
+  }
+  const stream = new MessageStream(
+    names,
+    (events) => new HtxSocket(passage, { ...parts, failed }, events),
+  )
+  return stream
 }
 
 class HtxSocket implements MessageSocket {
@@ -40,10 +52,13 @@ class HtxSocket implements MessageSocket {
   readonly #session: HtxSession
   readonly #events: MessageEvents
   readonly #clock: Clock
+  /** Ends this connection because a handler has thrown. */
+  readonly #fail: (cause: unknown) => void
   /** To send, when the window allows it. An empty part is the end. */
   readonly #waiting: Uint8Array[] = []
-  /** Received while the reader pauses. */
+  /** Received while the reader pauses. A window of tiny frames is too many for `shift`. */
   readonly #held: Uint8Array[] = []
+  #heldTaken = 0
   #padding: IdlePadding | undefined
   #pings: PingSchedule | undefined
   #farewell: Timer | undefined
@@ -57,13 +72,17 @@ class HtxSocket implements MessageSocket {
 
   constructor(
     { carrier, ends: _, ...keys }: Passage,
-    parts: HtxStreamParts,
+    parts: HtxStreamParts & { failed(cause: unknown): void },
     events: MessageEvents,
   ) {
     const { clock, random } = parts
     this.#carrier = carrier
     this.#events = events
     this.#clock = clock
+    this.#fail = (cause) => {
+      this.#session[Symbol.dispose]()
+      parts.failed(cause)
+    }
     const bounds = { windowBytes, frameBytesMax, streamsMax: keys.role === 'server' ? 1 : 0 }
     this.#session = new HtxSession(
       { ...keys, ...bounds, random, monotonicMs: () => clock.monotonicMs() },
@@ -78,7 +97,7 @@ class HtxSocket implements MessageSocket {
     )
     this.#session.start()
     carrier.inlet.attach({
-      data: (chunk) => this.#session.receive(chunk),
+      data: contained((chunk: Uint8Array) => this.#session.receive(chunk), this.#fail),
       closed: () => this.#closed(),
     })
   }
@@ -103,7 +122,7 @@ class HtxSocket implements MessageSocket {
 
   resume(): void {
     this.#isPaused = false
-    this.#deliver()
+    contained(() => this.#deliver(), this.#fail)()
   }
 
   close(): void {
@@ -116,17 +135,17 @@ class HtxSocket implements MessageSocket {
   }
 
   defer(callback: () => void): void {
-    setImmediate(callback)
+    setImmediate(contained(callback, this.#fail))
   }
 
   #opened({ clock, random, padding }: HtxStreamParts): void {
     const session = this.#session
-    if (padding)
-      this.#padding = new IdlePadding({ clock, random, pad: (bytes) => session.pad(bytes) })
+    const pad = contained((bytes: number) => session.pad(bytes), this.#fail)
+    if (padding) this.#padding = new IdlePadding({ clock, random, pad })
     if (session.config.role === 'server') return
     const carrier = this.#carrier
     const ping = () => (carrier.ping === undefined ? session.pad() : carrier.ping())
-    this.#pings = new PingSchedule({ clock, random, ping })
+    this.#pings = new PingSchedule({ clock, random, ping: contained(ping, this.#fail) })
     session.openStream()
     this.#flush()
   }
@@ -169,7 +188,7 @@ class HtxSocket implements MessageSocket {
     if (!this.#isWatched) return
     this.#isWatched = false
     // The caller of `send` does not expect this event within the call.
-    queueMicrotask(() => this.#events.sent())
+    queueMicrotask(contained(() => this.#events.sent(), this.#fail))
   }
 
   #take(stream: number, bytes: Uint8Array): void {
@@ -180,7 +199,12 @@ class HtxSocket implements MessageSocket {
 
   #deliver(): void {
     while (!this.#isPaused && this.#held.length > 0) {
-      const next = this.#held.shift() as Uint8Array
+      const next = this.#held[this.#heldTaken] as Uint8Array
+      this.#heldTaken += 1
+      if (2 * this.#heldTaken >= this.#held.length) {
+        this.#held.splice(0, this.#heldTaken)
+        this.#heldTaken = 0
+      }
       this.#session.consumed(streamId, next.length)
       this.#events.message(next)
     }
@@ -201,6 +225,6 @@ class HtxSocket implements MessageSocket {
     this.#farewell?.cancel()
     this.#endCode = this.#isInOrder ? inOrder : broken
     // This may happen while the stream above is being constructed.
-    queueMicrotask(() => this.#deliver())
+    queueMicrotask(contained(() => this.#deliver(), this.#fail))
   }
 }

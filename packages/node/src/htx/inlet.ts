@@ -1,6 +1,7 @@
 // The bytes that arrive on an outer connection: first a greeting that is waited for, and then all the rest.
 
 import { concatBytes, emptyBytes, equalBytes } from '@myelin/base'
+import { earlyBytesMax } from './limits.ts'
 
 export interface InletHandlers {
   data(chunk: Uint8Array): void
@@ -16,6 +17,7 @@ export class Inlet {
   push(chunk: Uint8Array): void {
     if (this.#isClosed) return
     if (this.#handlers !== undefined) this.#handlers.data(chunk)
+    else if (this.#unread.length + chunk.length > earlyBytesMax) this.close()
     else this.#unread = concatBytes(this.#unread, chunk)
     this.#wake?.()
   }

@@ -22,6 +22,8 @@ export const frameBytesMax = 65_536
 export const carriedBytesMax: number = 2 ** 20
 /** A site that asks for answers and does not read so many bytes of them is left. */
 export const unreadBytesMax: number = 2 ** 23
+/** What may arrive on an outer connection before HTX reads it, in bytes. An agent sends its greeting alone. */
+export const earlyBytesMax = 16_384
 /** Buffers for frames that are kept for the next ones. */
 export const spareRoomsMax = 48
 /** Requests of one visitor at once. Each may have the usual 64 KiB under way. */
@@ -33,7 +35,18 @@ export const formBytesMax = 1_024
 export const visitMsMax = 120_000
 /** Ticket keys of one agent. */
 export const keysMax = 256
+/** One order of a certificate, in ms. */
+export const orderMsMax = 120_000
+/** The longest pause that an authority can ask for within an order, in ms. */
+export const orderPauseMsMax = 30_000
+/** One answer of an authority, in characters. */
+export const acmeAnswerLengthMax: number = 2 ** 18
+/** What errors repeat of the words of an authority, in characters. */
+export const acmeDetailLengthMax = 300
+/** How far the start of a new certificate may lie ahead of the clock of this machine, in ms. */
+export const certificateSkewMsMax = 86_400_000
 
+assert(orderPauseMsMax < orderMsMax, 'an order must be able to ask again after a pause')
 assert(windowBytes < agentWindowBytes, 'HTX must stop a sender before HTTP/2 does')
 assert(
   windowBytes < unreadBytesMax,

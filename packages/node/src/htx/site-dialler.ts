@@ -183,7 +183,9 @@ export class SiteDialler {
       call.visit()
     }
     // Whether it succeeds does not matter: it is there to be seen.
-    this.#call(site, { way: 'tls', signal: life.signal }).then(visit, () => {})
+    this.#call(site, { way: 'tls', signal: life.signal })
+      .then(visit)
+      .catch(() => {})
   }
 
   async #welcomed(

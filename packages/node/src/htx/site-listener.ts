@@ -1,7 +1,7 @@
 // Listens as a web site, and lets those in who have a ticket. All listeners of an agent share one gate, so a
 // ticket that was used at one is spent at all of them.
 
-import { type Clock, withDeadline } from '@myelin/base'
+import { type Clock, describeError, type Logger, withDeadline } from '@myelin/base'
 import { type GateKey, TicketGate } from '@myelin/privacy'
 import {
   type ByteStream,
@@ -19,7 +19,7 @@ import { bindingOf, welcomeOf } from './greeting.ts'
 import { encodeCode, type HtxAddress, type HtxWay, waySuffixes } from './htx-address.ts'
 import type { HtxKeys } from './htx-keys.ts'
 import type { Passage } from './htx-stream.ts'
-import { answerMsMax } from './limits.ts'
+import { answerMsMax, visitMsMax } from './limits.ts'
 import { TicketRate } from './ticket-rate.ts'
 import { siteProtocols, Visitors } from './visitors.ts'
 import { webSite } from './web-site.ts'
@@ -38,6 +38,7 @@ export interface SiteListenerParts {
   readonly keys: HtxKeys
   readonly quic?: StreamTransport | undefined
   readonly clock: Clock
+  readonly logger?: Logger | undefined
 }
 
 export interface SiteListen extends HtxAddress {
@@ -82,10 +83,11 @@ export class SiteListeners {
   }
 
   async #overTcp({ address, way, endpoint, onAgent }: SiteListen, opened: AsyncDisposableStack) {
-    const site = opened.use(webSite(this.#parts.site))
+    const site = opened.use(webSite(this.#parts.site, visitMsMax, this.#failed))
     const visitors = new Visitors({
       site,
       onAgent,
+      failed: this.#failed,
       isNamedIn: (text) => this.#parts.keys.isNamedIn(text),
       admit: (ticket, from) => this.#admit(ticket, from),
     })
@@ -109,10 +111,9 @@ export class SiteListeners {
       throw new TransportError('TRANSPORT_ADDRESS', message, { kind: 'usage' })
     }
     const onStream = (stream: ByteStream) =>
-      void this.#takeQuic(stream).then(
-        (passage) => (passage === undefined ? stream.destroy() : onAgent(passage)),
-        () => stream.destroy(),
-      )
+      void this.#takeQuic(stream)
+        .then((passage) => (passage === undefined ? stream.destroy() : onAgent(passage)))
+        .catch(() => stream.destroy())
     const listener = opened.use(
       await quic.listen(`${udpAddress(endpoint.host, endpoint.port)}/quic-v1`, onStream),
     )
@@ -135,6 +136,11 @@ export class SiteListeners {
     }
     const exporter = stream.channelBinding ?? bindingOf(ticket)
     return { role: 'server', key: key.pair, carrier, exporter, ends }
+  }
+
+  /** Strangers choose how often this happens, so it is no warning. */
+  readonly #failed = (cause: unknown): void => {
+    this.#parts.logger?.log('debug', 'site-visit-failed', { reason: describeError(cause) })
   }
 
   #admit(ticket: Uint8Array, from: string): GateKey | undefined {

@@ -16,6 +16,7 @@ import { endsOf } from '@myelin/transport'
 import type { WebSocketServer } from 'ws'
 import { type Carrier, duplexCarrier, webSocketCarrier, webSocketOptions } from './carriers.ts'
 import { type ClassicRequest, textsOf } from './classic-request.ts'
+import { contained } from './contained.ts'
 import { agentType, bindingOf, classicAnswer, welcomeOf } from './greeting.ts'
 import { type HtxWay, waySuffixes } from './htx-address.ts'
 import type { Passage } from './htx-stream.ts'
@@ -38,6 +39,8 @@ export interface VisitorParts {
   /** Returns the key of the ticket, if it is valid. `address` is where it comes from. */
   admit(ticket: Uint8Array, address: string): GateKey | undefined
   onAgent(passage: Passage): void
+  /** Called with what a request has made the site throw. That request or its connection has ended. */
+  failed?(cause: unknown): void
 }
 
 interface Admission {
@@ -45,6 +48,8 @@ interface Admission {
   readonly key: GateKey
   readonly socket: Socket
 }
+
+type RequestHandler = (asked: Http2ServerRequest, answer: Http2ServerResponse) => void
 
 /** Protocols of the site, the preferred one first. */
 export const siteProtocols: readonly string[] = ['h2', 'http/1.1']
@@ -60,22 +65,43 @@ export class Visitors {
 
   constructor(parts: VisitorParts) {
     this.#parts = parts
+    const within =
+      (handler: RequestHandler): RequestHandler =>
+      (asked, answer) =>
+        contained(handler, (cause) => this.#drop(asked.stream, cause))(asked, answer)
+    const take = within((asked, answer) => this.#takeRequest(asked, answer))
+    // Node.js would do the same, but throws if the visitor has already taken the request back.
+    const invite = within((asked, answer) => {
+      if (asked.stream.destroyed || asked.stream.closed) return
+      answer.writeContinue()
+      this.#modern.emit('request', asked, answer)
+    })
+    this.#modern.on('checkContinue', invite)
     this.#modern.on('request', (asked, answer) => {
       // The body that has come with the headers is read within this turn.
-      if (asked.method === 'POST') setImmediate(() => this.#takeRequest(asked, answer))
-      else this.#takeRequest(asked, answer)
+      if (asked.method === 'POST') setImmediate(take, asked, answer)
+      else take(asked, answer)
     })
   }
 
   /** Takes a connection, after its TLS handshake if it has one. */
   take(socket: Socket): void {
     socket.on('error', () => {})
-    if ((socket as TLSSocket).alpnProtocol === 'h2') this.#takeModern(socket)
-    else this.#takeClassic(socket)
+    try {
+      if ((socket as TLSSocket).alpnProtocol === 'h2') this.#takeModern(socket)
+      else this.#takeClassic(socket)
+    } catch (cause) {
+      this.#drop(socket, cause)
+    }
   }
 
   close(): void {
     for (const visit of this.#visits) visit.destroy()
+  }
+
+  #drop(visit: { destroy(): void }, cause: unknown): void {
+    visit.destroy()
+    this.#parts.failed?.(cause)
   }
 
   #takeModern(socket: Socket): void {
@@ -163,7 +189,7 @@ export class Visitors {
           socket.resume()
         },
       )
-    this.#webSockets.then(upgrade).catch(() => void socket.destroy())
+    this.#webSockets.then(upgrade).catch((cause) => this.#drop(socket, cause))
   }
 
   #admit(texts: CarrierTexts, socket: Socket): Admission | undefined {

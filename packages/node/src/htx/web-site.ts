@@ -16,6 +16,7 @@ import { extname, join, normalize } from 'node:path'
 import { pipeline } from 'node:stream'
 import { urlToHttpOptions } from 'node:url'
 import { type ClassicRequest, peekForm, readClassicRequest } from './classic-request.ts'
+import { contained } from './contained.ts'
 import { requestBytesMax, visitMsMax } from './limits.ts'
 
 /**
@@ -51,18 +52,37 @@ const hops: ReadonlySet<string> = new Set([
   ...['connection', 'keep-alive', 'proxy-connection', 'transfer-encoding', 'upgrade'],
 ])
 
-/** `place` is a folder, or the http address of another server. Connections end after `idleMsMax` of silence. */
-export function webSite(place: string | undefined, idleMsMax = visitMsMax): WebSite {
-  if (place?.startsWith('http://')) return otherServer(urlToHttpOptions(new URL(place)), idleMsMax)
+/** Returns a handler that ends the visit if it throws. */
+type Within = <Given extends readonly unknown[]>(
+  visit: { destroy(): void },
+  handler: (...given: Given) => unknown,
+) => (...given: Given) => void
+
+/**
+ * `place` is a folder, or the http address of another server. Connections end after `idleMsMax` of silence.
+ * `failed` gets what a visit has made the site throw.
+ */
+export function webSite(
+  place: string | undefined,
+  idleMsMax = visitMsMax,
+  failed: (cause: unknown) => void = () => {},
+): WebSite {
+  const within: Within = (visit, handler) =>
+    contained(handler, (cause) => {
+      visit.destroy()
+      failed(cause)
+    })
+  if (place?.startsWith('http://'))
+    return otherServer(urlToHttpOptions(new URL(place)), idleMsMax, within)
   const respond = (asked: IncomingMessage, answer: ServerResponse) =>
-    place === undefined ? notFound(answer) : serve(place, asked, answer)
+    place === undefined ? notFound(answer) : serve(place, asked, answer, within)
   const looks = new WeakMap<Socket, FirstLook>()
   const server = createServer((asked, answer) => {
     const look = looks.get(asked.socket)
     looks.delete(asked.socket)
-    const decide = () => {
-      if (look === undefined || !isClaimed(asked, look)) respond(asked, answer)
-    }
+    const decide = within(asked.socket, () => {
+      if (look === undefined || !isClaimed(asked, look, within)) respond(asked, answer)
+    })
     // The body that has come with the headers is parsed right after this call.
     if (asked.method === 'POST') process.nextTick(decide)
     else decide()
@@ -83,7 +103,7 @@ export function webSite(place: string | undefined, idleMsMax = visitMsMax): WebS
   }
 }
 
-function isClaimed(asked: IncomingMessage, look: FirstLook): boolean {
+function isClaimed(asked: IncomingMessage, look: FirstLook, within: Within): boolean {
   const { method = '', url = '', socket } = asked
   const headers = asked.headers as ClassicRequest['headers']
   const body = peekForm(asked)
@@ -96,25 +116,25 @@ function isClaimed(asked: IncomingMessage, look: FirstLook): boolean {
     // It reads past the stream, until that gets another reader. The socket must not be paused before.
     socket.on('data', () => {}).removeAllListeners('data')
     socket.setTimeout(0)
-    if (!socket.destroyed) claim()
+    if (!socket.destroyed) within(socket, claim)()
   })
   return true
 }
 
 /** HTTP/1.1 passes as it is in both directions, so that even the answers to nonsense are those of the server. */
-function otherServer(server: RequestOptions, idleMsMax: number): WebSite {
+function otherServer(server: RequestOptions, idleMsMax: number, within: Within): WebSite {
   const target = { host: server.hostname ?? '', port: Number(server.port ?? 80), noDelay: true }
   return {
-    take: (socket, look) => relay(socket.setTimeout(idleMsMax), connect(target), look),
-    answer: (asked, answer) => passOn(server, asked, answer),
+    take: (socket, look) => relay(socket.setTimeout(idleMsMax), connect(target), look, within),
+    answer: (asked, answer) => passOn(server, asked, answer, within),
     [Symbol.dispose]: () => {},
   }
 }
 
 /** The server has its connection at once, so its patience with a silent visitor is the same as without an agent. */
-function relay(socket: Socket, onward: Socket, look: FirstLook | undefined): void {
+function relay(socket: Socket, onward: Socket, look: FirstLook | undefined, within: Within): void {
   let state: 'silent' | 'visitor' | 'agent' = 'silent'
-  const begin = (chunk?: Buffer) => {
+  const begin = within(socket, (chunk?: Buffer) => {
     socket.off('data', begin).off('end', begin)
     const text = chunk?.toString('latin1', 0, requestBytesMax) ?? ''
     const claim = look?.(text, () => readClassicRequest(text))
@@ -128,7 +148,7 @@ function relay(socket: Socket, onward: Socket, look: FirstLook | undefined): voi
       if (chunk !== undefined) onward.write(chunk)
       socket.pipe(onward)
     }
-  }
+  })
   socket.on('data', begin).on('end', begin)
   socket.on('timeout', () => socket.destroy()).on('close', () => onward.destroy())
   onward.on('error', () => {})
@@ -139,7 +159,12 @@ function relay(socket: Socket, onward: Socket, look: FirstLook | undefined): voi
   onward.pipe(socket)
 }
 
-function serve(folder: string, asked: IncomingMessage, answer: ServerResponse): void {
+function serve(
+  folder: string,
+  asked: IncomingMessage,
+  answer: ServerResponse,
+  within: Within,
+): void {
   const { url = '/', method } = asked
   // A page needs no content from its visitor, so none is kept.
   asked.resume()
@@ -151,11 +176,18 @@ function serve(folder: string, asked: IncomingMessage, answer: ServerResponse): 
   const type = types[extname(found.path)] ?? 'application/octet-stream'
   answer.writeHead(200, { 'content-type': type, 'content-length': found.size })
   // This closes the file also if the visitor leaves early.
-  const send = () => pipeline(createReadStream(found.path), answer, () => {})
+  const send = () => {
+    if (!hasLeft(answer)) pipeline(createReadStream(found.path), answer, () => {})
+  }
   if (method === 'HEAD') answer.end()
   // An answer that waits behind another one is not told when the visitor leaves, so it opens no file yet.
-  else if (answer.socket === null) answer.once('socket', send)
+  else if (answer.socket === null) answer.once('socket', within(answer, send))
   else send()
+}
+
+/** A visitor can hang up, or break the protocol, in the same packet as its request. */
+function hasLeft(answer: ServerResponse | Http2ServerResponse): boolean {
+  return 'stream' in answer ? answer.stream.destroyed : answer.destroyed || answer.closed
 }
 
 /** Visitors send what they like: whatever is no file within the folder is not found. */
@@ -163,8 +195,8 @@ function findFile(folder: string, url: string): { path: string; size: number } |
   try {
     const [asked = '/'] = url.split('?')
     // An absolute path does not lead above its root.
-    const within = normalize(`/${decodeURIComponent(asked)}`)
-    const path = join(folder, within, asked.endsWith('/') ? 'index.html' : '')
+    const below = normalize(`/${decodeURIComponent(asked)}`)
+    const path = join(folder, below, asked.endsWith('/') ? 'index.html' : '')
     const info = statSync(path)
     return info.isFile() ? { path, size: info.size } : undefined
   } catch {
@@ -176,11 +208,12 @@ function passOn(
   server: RequestOptions,
   asked: Http2ServerRequest,
   answer: Http2ServerResponse,
+  within: Within,
 ): void {
-  const fail = () => {
+  const fail = within(answer.stream, () => {
     if (!answer.headersSent) answer.writeHead(502)
     answer.end()
-  }
+  })
   const passBack = (reply: IncomingMessage) => {
     const passed = Object.entries(reply.headers).filter(([name]) => !hops.has(name))
     answer.writeHead(reply.statusCode ?? 502, Object.fromEntries(passed))
@@ -202,7 +235,10 @@ function passOn(
       method: asked.method,
       headers: classicHeaders(asked),
     }
-    const onward = request(options, (reply) => orFail(() => passBack(reply)))
+    const onward = request(
+      options,
+      within(answer.stream, (reply: IncomingMessage) => orFail(() => passBack(reply))),
+    )
     answer.on('close', () => onward.destroy())
     asked.pipe(onward.on('error', fail))
   })

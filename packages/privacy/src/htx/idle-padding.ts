@@ -44,7 +44,8 @@ export class IdlePadding implements Disposable {
         pad(drawWhole(random, paddingBytes))
         this.sent()
       }
-      this.#wait()
+      // Sending may have ended the connection.
+      if (this.#timer !== undefined) this.#wait()
     })
   }
 }
