@@ -2,11 +2,10 @@
 // by answering a request over HTTP (§8.3).
 
 import { createPublicKey, type KeyObject, sign } from 'node:crypto'
-import { once } from 'node:events'
-import type { IncomingMessage } from 'node:http'
-import { request } from 'node:https'
 import { base64urlEncode, type Clock, sleep, utf8Encode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
+import type { AcmeExchange, AcmeRequest } from './acme-exchange.ts'
+import { lineOf, type Resource, readPauseMs, readProblem, readResource } from './acme-resource.ts'
 
 export interface AcmeParts {
   /** The address of the authority's directory. */
@@ -14,8 +13,7 @@ export interface AcmeParts {
   readonly email: string | undefined
   /** A key of P-256. The authority knows the account by it. */
   readonly accountKey: KeyObject
-  /** Those that sign the certificate of the authority's server, in PEM. */
-  readonly authorities: readonly string[]
+  readonly exchange: AcmeExchange
   readonly clock: Clock
   readonly signal: AbortSignal
 }
@@ -34,22 +32,6 @@ interface Answer {
   readonly waitMs: number
 }
 
-interface Problem {
-  readonly type?: string
-  readonly detail?: string
-}
-
-/** What is used of orders, authorizations and challenges (§7.1). */
-interface Resource {
-  readonly status?: string
-  readonly error?: Problem
-  readonly authorizations?: readonly string[]
-  readonly finalize?: string
-  readonly certificate?: string
-  readonly challenges?: readonly { type?: string; url?: string; token?: string; error?: Problem }[]
-}
-
-const answerBytesMax = 2 ** 18
 const badNonce = 'urn:ietf:params:acme:error:badNonce'
 const triesMax = 10
 const pollMs = { first: 100, most: 5_000 } as const
@@ -58,7 +40,7 @@ export class AcmeClient {
   readonly #parts: AcmeParts
   /** The members are in the order that its thumbprint needs (RFC 7638 §3.2). */
   readonly #publicKey: object
-  #addresses: Readonly<Record<string, string | undefined>> = {}
+  #addresses: Partial<Resource> = {}
   #account: string | undefined
   #nonce: string | undefined
 
@@ -71,7 +53,7 @@ export class AcmeClient {
   /** Resolves to the chain in PEM. Rejects with what the authority has said. */
   async order({ name, request, publish }: AcmeOrder): Promise<string> {
     const { directory, email } = this.#parts
-    this.#addresses = JSON.parse((await this.#ask(directory, 'GET')).text)
+    this.#addresses = readResource((await this.#ask(directory, 'GET')).text)
     const contact = email === undefined ? [] : [`mailto:${email}`]
     const account = await this.#post(this.#addresses.newAccount, {
       termsOfServiceAgreed: true,
@@ -81,9 +63,8 @@ export class AcmeClient {
     const created = await this.#post(this.#addresses.newOrder, {
       identifiers: [{ type: 'dns', value: name }],
     })
-    const order: Resource = JSON.parse(created.text)
-    for (const authorization of order.authorizations ?? [])
-      await this.#prove(authorization, publish)
+    const order = readResource(created.text)
+    for (const authorization of order.authorizations) await this.#prove(authorization, publish)
     await this.#until('ready', created.location)
     await this.#post(order.finalize, { csr: base64urlEncode(request) })
     const { certificate } = await this.#until('valid', created.location)
@@ -91,10 +72,10 @@ export class AcmeClient {
   }
 
   async #prove(address: string, publish: AcmeOrder['publish']): Promise<void> {
-    const { status, challenges = [] }: Resource = JSON.parse((await this.#post(address)).text)
+    const { status, challenge } = readResource((await this.#post(address)).text)
     if (status === 'valid') return
-    const { url, token = '' } = challenges.find(({ type }) => type === 'http-01') ?? {}
-    if (!/^[\w-]+$/.test(token)) throw new Error('the authority offers no proof over HTTP')
+    if (challenge === undefined) throw new Error('the authority offers no proof over HTTP')
+    const { url, token } = challenge
     const thumbprint = base64urlEncode(sha256(utf8Encode(JSON.stringify(this.#publicKey))))
     using _answering = await publish(
       `/.well-known/acme-challenge/${token}`,
@@ -108,12 +89,10 @@ export class AcmeClient {
   async #until(wanted: string, address: string): Promise<Resource> {
     for (let pauseMs: number = pollMs.first; ; pauseMs *= 2) {
       const { text, waitMs } = await this.#post(address)
-      const found: Resource = JSON.parse(text)
+      const found = readResource(text)
       if (found.status === wanted) return found
-      if (found.status !== 'pending' && found.status !== 'processing') {
-        const problem = found.error ?? found.challenges?.find(({ error }) => error)?.error
-        throw new Error(problem?.detail ?? `the order is ${found.status}`)
-      }
+      if (found.status !== 'pending' && found.status !== 'processing')
+        throw new Error(found.detail ?? `the order is ${found.status ?? 'without a status'}`)
       await sleep(
         this.#parts.clock,
         Math.max(waitMs, Math.min(pauseMs, pollMs.most)),
@@ -145,31 +124,24 @@ export class AcmeClient {
     }
   }
 
-  async #ask(url: string | undefined, method: string, body?: string): Promise<Answer> {
-    if (!url?.startsWith('https://'))
+  async #ask(
+    url: string | undefined,
+    method: AcmeRequest['method'],
+    body?: string,
+  ): Promise<Answer> {
+    if (!url?.startsWith('https://') || !URL.canParse(url))
       throw new Error('this is no authority that speaks ACME over HTTPS')
-    const { authorities, signal } = this.#parts
-    const headers = {
-      'user-agent': 'acme',
-      ...(body && { 'content-type': 'application/jose+json' }),
-    }
-    const asked = request(url, { method, headers, signal, ca: [...authorities], agent: false })
-    const [answer] = (await once(asked.on('error', () => {}).end(body), 'response')) as [
-      IncomingMessage,
-    ]
-    let text = ''
-    for await (const chunk of answer.setEncoding('utf8')) {
-      text += chunk
-      if (text.length > answerBytesMax) throw new Error('an answer of the authority is too long')
-    }
-    const { location = '', 'replay-nonce': nonce, 'retry-after': wait } = answer.headers
+    const { exchange, clock, signal } = this.#parts
+    signal.throwIfAborted()
+    const { status, headers, text } = await exchange({ url, method, body, signal })
+    const { location = '', 'replay-nonce': nonce, 'retry-after': wait } = headers
     this.#nonce = nonce?.toString()
-    if ((answer.statusCode ?? 0) < 300)
-      return { location, text, waitMs: 1000 * (Number(wait) || 0) }
-    const isProblem = answer.headers['content-type']?.startsWith('application/problem+json')
-    const { type, detail = `${url} answers with ${answer.statusCode}` }: Problem = isProblem
-      ? JSON.parse(text)
-      : {}
+    if (status >= 200 && status < 300)
+      return { location, text, waitMs: readPauseMs(wait, clock.wallMs()) }
+    const isProblem = headers['content-type']?.startsWith('application/problem+json')
+    const { type, detail = `${lineOf(url)} answers with ${status}` } = readProblem(
+      isProblem ? text : '',
+    )
     throw new Error(detail, { cause: type })
   }
 }

@@ -7,6 +7,7 @@
 import { createECDH, createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
+import { createSecureContext } from 'node:tls'
 import {
   type Clock,
   describeError,
@@ -23,7 +24,9 @@ import { MemoryKey } from '@myelin/identity'
 import { der, encodeCertificateRequest, extension } from '@myelin/identity/x509'
 import type { TlsIdentity } from '@myelin/transport'
 import { NodeError } from '../../errors.ts'
+import { certificateSkewMsMax, orderMsMax } from '../limits.ts'
 import { AcmeClient } from './acme-client.ts'
+import { type AcmeExchange, httpsExchange } from './acme-exchange.ts'
 
 export interface SiteCertificateParts {
   readonly name: string
@@ -34,6 +37,8 @@ export interface SiteCertificateParts {
   readonly host: string
   readonly acmePort: number
   readonly authorities: () => readonly string[]
+  /** Asks the authority; over HTTPS by default. */
+  readonly exchange?: AcmeExchange | undefined
   readonly secret: Uint8Array
   readonly store: Pick<Store, 'get' | 'put'>
   readonly clock: Clock
@@ -57,7 +62,6 @@ interface Held {
 
 const path = 'htx-certificate.json'
 const letsEncrypt = 'https://acme-v02.api.letsencrypt.org/directory'
-const orderMsMax = 120_000
 /** How often it looks whether the renewal is due, and tries again after a failure. */
 const lookMs = 3_600_000
 
@@ -100,10 +104,15 @@ async function order(parts: SiteCertificateParts): Promise<Held> {
     { subject: der.sequence(), extensions: [names] },
     key,
   )
+  const late = new AbortController()
+  const timer = clock.setTimer(orderMsMax, () =>
+    late.abort(new Error('the authority did not finish in time')),
+  )
   const client = new AcmeClient({
     ...{ directory: acme === 'letsencrypt' ? letsEncrypt : acme, email: parts.acmeEmail, clock },
-    ...{ accountKey: keyOf(secret, 'account'), authorities: parts.authorities() },
-    signal: AbortSignal.any([parts.signal, AbortSignal.timeout(orderMsMax)]),
+    accountKey: keyOf(secret, 'account'),
+    exchange: parts.exchange ?? httpsExchange(parts.authorities()),
+    signal: AbortSignal.any([parts.signal, late.signal]),
   })
   try {
     const chain = await client.order({
@@ -119,6 +128,8 @@ async function order(parts: SiteCertificateParts): Promise<Held> {
     const mend = `check htx.acme, that ${name} leads to this machine, and that port ${parts.acmePort} is free and open`
     const message = `no certificate for ${name} (${describeError(cause)}); ${mend}`
     throw new NodeError('NODE_CERTIFICATE', message, { kind: 'recoverable', cause })
+  } finally {
+    timer.cancel()
   }
 }
 
@@ -127,13 +138,13 @@ function heldOf({ salt, chain }: Stored, { secret, name, clock }: SiteCertificat
   const certificate = new X509Certificate(chain)
   const key = keyOf(secret, salt)
   const [fromMs, untilMs] = [certificate.validFromDate.getTime(), certificate.validToDate.getTime()]
-  if (
-    !certificate.checkHost(name) ||
-    !certificate.checkPrivateKey(key) ||
-    untilMs <= clock.wallMs()
-  )
-    throw new Error('the certificate has another name or key, or has expired')
+  const nowMs = clock.wallMs()
+  const isValid = fromMs <= nowMs + certificateSkewMsMax && nowMs < untilMs
+  if (!certificate.checkHost(name) || !certificate.checkPrivateKey(key) || !isValid)
+    throw new Error('the certificate has another name or key, or is not valid at this time')
   const identity = { cert: chain, key: key.export({ type: 'pkcs8', format: 'pem' }) }
+  // This reads the rest of the chain too, which would otherwise fail with each visitor.
+  createSecureContext(identity)
   return { identity, renewMs: fromMs + ((untilMs - fromMs) * 2) / 3 }
 }
 
@@ -147,6 +158,8 @@ async function publish(
     url === at ? answer.end(text) : answer.writeHead(404).end(),
   )
   await once(server.listen(acmePort, host), 'listening')
+  // A visitor that cannot be accepted, for lack of file descriptors, is no reason to stop.
+  server.on('error', () => {})
   return { [Symbol.dispose]: () => server.close().closeAllConnections() }
 }
 
