@@ -18,6 +18,7 @@ import { packetTargets } from './packets.ts'
 import { payloadTargets } from './payloads.ts'
 import { rightsTargets } from './rights.ts'
 import { sessionTargets } from './sessions.ts'
+import { sphinxTargets } from './sphinx.ts'
 import { webSiteTargets } from './web-sites.ts'
 
 export const fuzzTargets: readonly FuzzTarget[] = [
@@ -39,4 +40,5 @@ export const fuzzTargets: readonly FuzzTarget[] = [
   ...auditTargets,
   ...meshTargets,
   ...webSiteTargets,
+  ...sphinxTargets,
 ]

@@ -1,5 +1,5 @@
 // What agents behind web sites read: the first message of browsers, the answers of sites, templates,
-// requests with tickets, and frames.
+// requests with tickets, and frames. The folder `sites` has the targets that play whole protocols.
 
 import assert from 'node:assert/strict'
 import { brotliCompressSync } from 'node:zlib'
@@ -40,6 +40,10 @@ import {
   decodeServerHello,
 } from '../../packages/privacy/src/tls/messages/server-messages.ts'
 import { boundsWith } from './bounds.ts'
+import { acmeClientTarget } from './sites/acme-client.ts'
+import { htxPeerTarget } from './sites/htx-peer.ts'
+import { htxVisitorTarget } from './sites/htx-visitor.ts'
+import { tlsClientTarget } from './sites/tls-client.ts'
 
 const share = (group: number) => new Uint8Array(group === 0x11ec ? 1216 : 32)
 
@@ -201,4 +205,8 @@ export const webSiteTargets: readonly FuzzTarget[] = [
   http2Frames,
   htxFrames,
   ticketRequests,
+  tlsClientTarget,
+  acmeClientTarget,
+  htxPeerTarget,
+  htxVisitorTarget,
 ]
