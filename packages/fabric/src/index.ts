@@ -127,6 +127,7 @@ export {
   receiptReasons,
   signReceipts,
 } from './mailbox/receipts.ts'
+export { standInMail } from './mailbox/stand-in.ts'
 export { usualCostOf } from './mailbox/usual-costs.ts'
 export {
   type AgentMail,
