@@ -8,6 +8,7 @@ import { type GivenMail, Handout, type HandoutOptions, type HandoutParts } from 
 import { InboxQuota, type QuotaOptions } from './inbox-quota.ts'
 import { IncomingMail, type MailCounts } from './incoming.ts'
 import type { RoutePreference } from './navigator.ts'
+import { setBadNotesAside } from './note-check.ts'
 import { OutgoingMail, type OutgoingOptions } from './outgoing.ts'
 import { OwedReceipts } from './owed-receipts.ts'
 import type { PathChoice } from './path-choice.ts'
@@ -59,6 +60,7 @@ export interface Contents {
 
 export function readContents(parts: ContentsParts): Contents {
   const { store, options = {} } = parts
+  setBadNotesAside(store, parts.logger)
   const dead = new DeadLetters(store)
   const outgoing = new OutgoingMail({ ...parts, dead, options })
   const quota = new InboxQuota(options, store.unreadUse())

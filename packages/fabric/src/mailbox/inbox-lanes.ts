@@ -77,6 +77,7 @@ export class InboxLanes {
     return this.#add(from, epoch)
   }
 
+  /** Call it when the mails before `next` are in the store. */
   advance(lane: InboxLane, next: number): void {
     lane.next = next
     this.#store.note(`lane/${lane.name}`, String(next))
@@ -85,13 +86,13 @@ export class InboxLanes {
   /** Called when a mail has arrived whose number will be remembered. */
   heard(lane: InboxLane, { createdMs }: Mail): void {
     if (createdMs <= lane.newestMs) return
-    lane.newestMs = createdMs
     this.#store.note(`newest/${lane.name}`, String(createdMs))
+    lane.newestMs = createdMs
   }
 
   hold(lane: InboxLane, mail: Mail): void {
-    lane.held.set(mail.sequence, mail)
     this.#store.note(`held/${lane.name}/${mail.sequence}`, base64Encode(encodeMail(mail)))
+    lane.held.set(mail.sequence, mail)
   }
 
   release(lane: InboxLane, { sequence }: Mail): void {
@@ -104,8 +105,8 @@ export class InboxLanes {
       if (lane.refusals.size < mailRefusalsMax) break
       this.#forgetRefusal(lane, oldest)
     }
-    lane.refusals.set(sequence, reason)
     this.#store.note(`refused/${lane.name}/${sequence}`, reason)
+    lane.refusals.set(sequence, reason)
   }
 
   /** Forgets refusals below a number, because the sender knows them. */

@@ -2,8 +2,11 @@
 // whichever path it took, and is durable before its sender gets a receipt. Everything here comes
 // from a peer that may be malicious, so what is remembered is limited for each sender, and no
 // sender can fill the inbox for others.
+//
+// Any change of the store may throw. So the mail is written first, and what says that it has arrived
+// afterwards: when its sender repeats it, a mail is never taken for one that is there already.
 
-import { type Clock, hexEncode } from '@myelin/base'
+import { type Clock, emptyBytes, hexEncode } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { mailReceiptsTypeName } from '@myelin/wire'
 import { type InboxLane, InboxLanes } from './inbox-lanes.ts'
@@ -94,14 +97,16 @@ export class IncomingMail {
       const refusal = lane.refusals.get(sequence)
       return refusal === undefined ? entryOf(mail, 'stored') : entryOf(mail, 'failed', refusal)
     }
-    const reason = this.#objection(lane, mail, judge)
+    const reason = lane.refusals.get(sequence) ?? this.#objection(lane, mail, judge)
     if (reason === 'full') return entryOf(mail, 'failed', reason)
     this.#lanes.heard(lane, mail)
     if (reason !== 'none') {
       this.#parts.counts.refused += 1
       this.#lanes.refuse(lane, sequence, reason)
     }
-    if (sequence > lane.next) this.#lanes.hold(lane, mail)
+    // A refusal can be forgotten before the turn of its mail has come, so only the number waits.
+    const kept = reason === 'none' ? mail : { ...mail, type: '', payload: emptyBytes }
+    if (sequence > lane.next) this.#lanes.hold(lane, kept)
     else {
       this.#enter(lane, mail)
       this.#enterHeld(lane)
@@ -125,20 +130,27 @@ export class IncomingMail {
 
   /** Accepts the next mail in its sequence. */
   #enter(lane: InboxLane, mail: Mail): void {
-    const { from } = lane
+    const isNew = !lane.refusals.has(mail.sequence) && this.#deliver(lane.from, mail)
     this.#lanes.advance(lane, mail.sequence + 1)
-    if (mail.type === '' || lane.refusals.has(mail.sequence)) return
+    if (isNew && mail.isKeyed) this.#keys.add(lane.from, mail)
+    if (lane.held.has(mail.sequence)) this.#lanes.release(lane, mail)
+  }
+
+  /** Returns whether the mail is new in the inbox. */
+  #deliver(from: AgentId, mail: Mail): boolean {
+    if (mail.type === '') return false
     if (mail.type === mailReceiptsTypeName) {
       this.#parts.receipts(mail.payload, from)
-      return
+      return false
     }
-    if (mail.isKeyed && !this.#keys.isNew(from, mail)) {
+    if (mail.isKeyed && this.#keys.has(from, mail)) {
       this.#parts.counts.duplicates += 1
       this.#parts.duplicate({ ...mail, from, cursor: 0 })
-      return
+      return false
     }
-    this.#parts.counts.accepted += 1
     this.enter(from, mail)
+    this.#parts.counts.accepted += 1
+    return true
   }
 
   /** Puts a mail into the inbox, whatever its number. */
@@ -150,10 +162,8 @@ export class IncomingMail {
   }
 
   #enterHeld(lane: InboxLane): void {
-    for (let mail = lane.held.get(lane.next); mail !== undefined; mail = lane.held.get(lane.next)) {
-      this.#lanes.release(lane, mail)
+    for (let mail = lane.held.get(lane.next); mail !== undefined; mail = lane.held.get(lane.next))
       this.#enter(lane, mail)
-    }
   }
 
   /**
@@ -163,13 +173,13 @@ export class IncomingMail {
   #raise(lane: InboxLane, floor: number): void {
     if (floor > lane.next) {
       const below = [...lane.held.values()].filter(({ sequence }) => sequence < floor)
-      for (const mail of below.sort((a, b) => a.sequence - b.sequence)) {
-        this.#lanes.release(lane, mail)
-        this.#enter(lane, mail)
-      }
+      for (const mail of below.sort((a, b) => a.sequence - b.sequence))
+        if (mail.sequence >= lane.next) this.#enter(lane, mail)
+        else this.#lanes.release(lane, mail)
       this.#lanes.advance(lane, floor)
-      this.#enterHeld(lane)
     }
+    // A mail whose turn has come still waits if the store has failed at that moment.
+    this.#enterHeld(lane)
     this.#lanes.forgetRefusals(lane, floor)
   }
 }

@@ -54,6 +54,8 @@ export class Mailbox {
   #epoch: Uint8Array
   /** True if no mail will be delivered any more. */
   #isOver = false
+  /** Set if that is because the store has failed for good. */
+  #failure: Error | undefined
 
   constructor(parts: MailboxParts) {
     this.#parts = parts
@@ -64,7 +66,10 @@ export class Mailbox {
     for (const [agent, path] of keptAnswerPaths(store)) this.#answerPaths.take(agent, () => path)
     // All callers that wait get the error, and nothing is begun that could not be stored.
     store.watchFailure?.((error) => {
-      if (store.watchRecovery === undefined) this.#isOver = true
+      if (store.watchRecovery === undefined) {
+        this.#isOver = true
+        this.#failure = error
+      }
       this.#halt(error)
     })
     store.watchRecovery?.(() => this.#recover())
@@ -113,7 +118,7 @@ export class Mailbox {
   /** Reads mail at the pace of the program. */
   reader(options: ReaderOptions = {}): MailReader {
     const { store, clock, decode } = this.#parts
-    const state = { handout: () => this.#contents.handout, isOver: () => this.#isOver }
+    const state = { handout: () => this.#contents.handout, isOver: () => this.#hasEnded() }
     return new MailReader({ store, clock, decode, ...state }, options)
   }
 
@@ -268,6 +273,12 @@ export class Mailbox {
     this.#contents.handout.close()
     this.#contents.receipts.close()
     await this.#parts.store.close()
+  }
+
+  /** Throws the error of a store that has failed for good, so that no reader takes that for the end. */
+  #hasEnded(): boolean {
+    if (this.#failure !== undefined) throw this.#failure
+    return this.#isOver
   }
 
   #usualPath(to: AgentId): MailPathName | undefined {

@@ -109,7 +109,10 @@ export class MemoryMailStore implements MailStore {
   confirm(name: LaneName, sequences: readonly number[]): void {
     const { mails } = this.#lane(name)
     for (const sequence of sequences)
-      if (mails.delete(sequence)) this.#journal?.write(['out', name.to, name.priority, sequence])
+      if (mails.has(sequence)) {
+        this.#journal?.write(['out', name.to, name.priority, sequence])
+        mails.delete(sequence)
+      }
   }
 
   accept(from: AgentId, mail: Mail): number {
@@ -147,8 +150,8 @@ export class MemoryMailStore implements MailStore {
   finish(cursor: number): boolean {
     const kept = this.#inbox.get(cursor)
     if (kept === undefined || kept.isRead) return false
-    this.#markRead(kept)
     this.#journal?.write(['read', cursor], true)
+    this.#markRead(kept)
     if (cursor <= this.#cursor - this.#readKeptMax) this.#drop(cursor)
     return true
   }
@@ -163,9 +166,9 @@ export class MemoryMailStore implements MailStore {
   bury(letter: Omit<DeadLetter, 'number'>): number {
     this.#letters += 1
     const kept = { ...letter, number: this.#letters }
-    this.#dead.set(this.#letters, kept)
-    this.#journal?.write(['dead', this.#letters], kept)
     this.#journal?.write(['letters'], this.#letters)
+    this.#journal?.write(['dead', this.#letters], kept)
+    this.#dead.set(this.#letters, kept)
     return this.#letters
   }
 
@@ -215,10 +218,15 @@ export class MemoryMailStore implements MailStore {
       else {
         const kept = this.#inbox.get(key[1])
         if (kept !== undefined) this.#markRead(kept)
+        this.#cursor = Math.max(this.#cursor, key[1])
       }
     }
     // The last mail is always kept, read or not.
-    this.#cursor = Math.max(0, ...this.#inbox.keys())
+    for (const cursor of this.#inbox.keys()) this.#cursor = Math.max(this.#cursor, cursor)
+    // No number is given out twice, even if its counter is missing.
+    for (const number of this.#dead.keys()) this.#letters = Math.max(this.#letters, number)
+    for (const lane of this.#outbox.values())
+      for (const sequence of lane.mails.keys()) lane.next = Math.max(lane.next, sequence + 1)
   }
 
   #lane(name: LaneName): Lane {

@@ -65,8 +65,8 @@ export class OwedReceipts {
     if (!isWanted || (level !== 'failed' && !reaches(level, receipt))) return
     const entry = entryOf(mail, level, reason)
     const key = `owed/${from}/${cursor}/${priority}/${sequence}`
-    this.#ofSender(from).set(key, entry)
     this.#parts.store.note(key, base64Encode(encodeEntry(entry)))
+    this.#ofSender(from).set(key, entry)
     this.#payLater()
   }
 
@@ -113,25 +113,28 @@ export class OwedReceipts {
 
   async #pay(): Promise<void> {
     const { signer, clock, store, post } = this.#parts
-    // A signed receipt has to be true after a crash as well.
-    await store.settled()
-    while (!this.#isClosed) {
-      const [next] = this.#owed
-      if (next === undefined) return
-      const [from, owed] = next
-      const part = [...owed].slice(0, receiptsSignedMax)
-      const entries = part.map(([, entry]) => entry)
-      const context = { from, to: signer.agent, atMs: clock.wallMs() }
-      const receipts = await signReceipts(signer, context, entries)
-      if (this.#isClosed) return
-      post(from, receipts)
-      for (const [key, entry] of part) {
-        // A later receipt for the same mail replaces the entry under its key.
-        if (owed.get(key) !== entry) continue
-        owed.delete(key)
-        store.note(key, undefined)
+    // The receipts that are owed in this turn share a signature.
+    await new Promise<void>((resolve) => clock.defer(resolve))
+    while (!this.#isClosed && this.#owed.size > 0) {
+      const parts = [...this.#owed].map(([from, owed]) => {
+        return { from, owed, part: [...owed].slice(0, receiptsSignedMax) }
+      })
+      // A signed receipt has to be true after a crash as well.
+      await store.settled()
+      for (const { from, owed, part } of parts) {
+        const entries = part.map(([, entry]) => entry)
+        const context = { from, to: signer.agent, atMs: clock.wallMs() }
+        const receipts = await signReceipts(signer, context, entries)
+        if (this.#isClosed) return
+        post(from, receipts)
+        for (const [key, entry] of part) {
+          // A later receipt for the same mail replaces the entry under its key.
+          if (owed.get(key) !== entry) continue
+          owed.delete(key)
+          store.note(key, undefined)
+        }
+        if (owed.size === 0) this.#owed.delete(from)
       }
-      if (owed.size === 0) this.#owed.delete(from)
     }
   }
 }

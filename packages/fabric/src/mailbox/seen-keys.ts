@@ -19,15 +19,17 @@ export class SeenKeys {
     for (const [key, at] of notes.sort(([, a], [, b]) => a - b)) this.#seen.set(key, at)
   }
 
-  /** Returns false if the mail was received before. */
-  isNew(from: AgentId, { id }: Mail): boolean {
-    const key = `seen/${from}/${hexEncode(id)}`
-    if (this.#seen.has(key)) return false
+  /** Whether the mail was received before. */
+  has(from: AgentId, mail: Mail): boolean {
+    return this.#seen.has(keyOf(from, mail))
+  }
+
+  /** Call it when the mail is in the store. */
+  add(from: AgentId, mail: Mail): void {
     this.#forgetOld()
-    const at = this.#clock.wallMs()
+    const [key, at] = [keyOf(from, mail), this.#clock.wallMs()]
     this.#seen.set(key, at)
     this.#store.note(key, String(at))
-    return true
   }
 
   #forgetOld(): void {
@@ -38,4 +40,8 @@ export class SeenKeys {
       this.#store.note(key, undefined)
     }
   }
+}
+
+function keyOf(from: AgentId, { id }: Mail): string {
+  return `seen/${from}/${hexEncode(id)}`
 }

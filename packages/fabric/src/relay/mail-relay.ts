@@ -190,6 +190,9 @@ export class MailRelay {
         // A parcel may have arrived since the last check.
         if (!this.#isClosed && this.#mostUrgent(to).length > 0) this.pump(to)
       })
+      .catch(() => {
+        // The store reports its failure, and its recovery hands everything over again.
+      })
   }
 
   async #handOverAll(to: AgentId): Promise<void> {

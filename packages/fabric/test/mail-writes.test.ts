@@ -1,0 +1,113 @@
+// A receipt says "stored" only for mail that is in the store, whichever change of the store throws.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { systemRandom } from '@myelin/base/system'
+import { mailRefusalsMax } from '../src/mailbox/limits.ts'
+import type { MailJournal } from '../src/mailbox/mail-journal.ts'
+import { MemoryMailStore } from '../src/mailbox/memory-store.ts'
+import type { Mail } from '../src/mailbox/ports.ts'
+import { openReceipts } from '../src/mailbox/receipts.ts'
+import { MailWorld, type Resident } from './mail-world.ts'
+
+const all = { messagesMax: 10_000, bytesMax: 2 ** 30 }
+
+/** Keeps nothing, and throws at the write with this number. */
+function journalFailingAt(failing: number) {
+  const watchers: ((error: Error) => void)[] = []
+  const journal = {
+    epoch: new Uint8Array(8),
+    writes: 0,
+    watchers,
+    takeEntries: () => [],
+    write: () => {
+      journal.writes += 1
+      if (journal.writes === failing) throw new Error('the database is closed')
+    },
+    isWritten: () => true,
+    settled: async () => {},
+    watchFailure: (failed: (error: Error) => void) => void watchers.push(failed),
+  }
+  return journal satisfies MailJournal
+}
+
+function mailOf({ clock }: MailWorld, sequence: number, more: Partial<Mail> = {}): Mail {
+  const id = new Uint8Array(16).fill(sequence)
+  const times = { createdMs: clock.wallMs(), expiresMs: clock.wallMs() + 60_000 }
+  const usual = { type: 'data', priority: 'normal', receipt: 'stored', isKeyed: false } as const
+  return { ...usual, ...times, id, sequence, payload: Uint8Array.of(sequence), ...more }
+}
+
+/** Resolves to the levels of the receipts. Only the type `data` is permitted. */
+async function bring({ alice }: MailWorld, to: Resident, mails: readonly Mail[], floor = 1) {
+  const ends = { from: alice.keys.agent, to: to.keys.agent, epoch: alice.store.epoch }
+  const batch = { ...ends, floors: [floor, floor, floor, floor], mails }
+  const judge = (type: string) => (type === 'data' ? 'none' : 'forbidden')
+  const receipts = openReceipts(await to.mailbox.take(batch, judge))
+  assert.ok(receipts.ok)
+  return receipts.value.entries.map(({ level }) => level)
+}
+
+const inboxOf = ({ store }: Resident) => store.history(0, all).map(({ sequence }) => sequence)
+
+test('whichever write throws, the repeated mail enters the inbox once and in order', async () => {
+  for (let failing = 1; ; failing += 1) {
+    const world = new MailWorld()
+    const journal = journalFailingAt(failing)
+    const bob = world.resident({}, new MemoryMailStore(systemRandom, 100, journal))
+    const steps = [
+      [mailOf(world, 3), 1, 'stored'],
+      [mailOf(world, 1, { isKeyed: true }), 1, 'stored'],
+      [mailOf(world, 4, { type: 'other' }), 1, 'failed'],
+      [mailOf(world, 2), 1, 'stored'],
+      [mailOf(world, 6, { isKeyed: true }), 1, 'stored'],
+      [mailOf(world, 7), 7, 'stored'],
+    ] as const
+    for (const [mail, floor, level] of steps) {
+      const once = () => bring(world, bob, [mail], floor)
+      assert.deepEqual(await once().catch(once), [level], `write ${failing}`)
+    }
+    assert.deepEqual(inboxOf(bob), [1, 2, 3, 6, 7], `write ${failing}`)
+    if (journal.writes < failing) return
+  }
+})
+
+test('a refused mail that waits for its turn stays refused, however many refusals follow', async () => {
+  const world = new MailWorld()
+  const refused = (sequence: number) => mailOf(world, sequence, { type: 'other' })
+  await bring(world, world.bob, [refused(5000)])
+  await bring(
+    world,
+    world.bob,
+    Array.from({ length: mailRefusalsMax }, (_, i) => refused(i + 1)),
+  )
+  await bring(world, world.bob, [mailOf(world, 5001)], 5001)
+  assert.deepEqual(inboxOf(world.bob), [5001])
+})
+
+test('a reader gets the error of a store that has failed for good', async () => {
+  const journal = journalFailingAt(0)
+  const bob = new MailWorld().resident({}, new MemoryMailStore(systemRandom, 100, journal))
+  const waiting = bob.mailbox.reader().next()
+  for (const tell of journal.watchers) tell(new Error('the database is gone'))
+  await assert.rejects(waiting, /the database is gone/)
+})
+
+test('notes that cannot be read are kept aside, and mail goes on', async () => {
+  const world = new MailWorld()
+  const store = new MemoryMailStore(systemRandom)
+  const { agent } = world.alice.keys
+  const bad = {
+    'sent/a/1': '{',
+    'sent/a/2': 'null',
+    [`way/${agent}/soon/1`]: 'mix',
+    'lane/a/b/0': 'x',
+  }
+  for (const [key, text] of Object.entries(bad)) store.note(key, text)
+  const bob = world.resident({}, store)
+  assert.deepEqual(
+    Object.fromEntries([...store.notes('aside/')].map(([key, text]) => [key.slice(6), text])),
+    bad,
+  )
+  assert.deepEqual(await bring(world, bob, [mailOf(world, 1)]), ['stored'])
+})
