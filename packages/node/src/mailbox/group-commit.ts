@@ -57,6 +57,15 @@ export class GroupCommit {
     }
   }
 
+  /**
+   * Writes changes of the open transaction early, for a query. If that fails, the transaction has
+   * failed. After a failure it writes nothing: SQLite may have ended the transaction, and would
+   * commit a part of it.
+   */
+  flush(write: () => void): void {
+    if (this.#group !== undefined && this.#failure === undefined) this.write(write)
+  }
+
   /** Resolves when all changes made so far are durable. */
   settled(): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure)

@@ -80,7 +80,8 @@ export class LastingMailStore implements MailStore {
   /** Throws an error that says what is wrong with the file. */
   #open(): MailDatabase {
     const { path, random, logger } = this.#options
-    const store = MailDatabase.open(path, { random })
+    const setAside = (row: string) => logger.log('error', 'mail-set-aside', { path, row })
+    const store = MailDatabase.open(path, { random, setAside })
     // If the disk fails, this may fail too.
     const closed = () => store.close().catch(() => {})
     store.watchFailure((error) => this.#fail(error, closed()))
@@ -106,6 +107,7 @@ export class LastingMailStore implements MailStore {
     const level = this.#attempts === 1 ? 'error' : 'debug'
     logger.log(level, 'mailbox-failed', { path, reason: error.message })
     const isDamaged = error instanceof MyelinError && error.kind === 'fatal'
+    this.#again?.cancel()
     if (!isDamaged)
       this.#again = clock.setTimer(backoffMs(this.#attempts, random, waits), () => this.#retry())
     if (wasOpen) for (const tell of this.#failed) tell(error)
@@ -125,7 +127,13 @@ export class LastingMailStore implements MailStore {
       return this.#fail(error as Error)
     }
     logger.log('info', 'mailbox-recovered', { path })
-    for (const tell of this.#recovered) tell()
+    try {
+      for (const tell of this.#recovered) tell()
+    } catch (error) {
+      // A mailbox that has not read the file again would confirm mail by what it remembers.
+      const closed = this.#store.close().catch(() => {})
+      this.#fail(error as Error, closed)
+    }
   }
 
   settled(): Promise<void> {

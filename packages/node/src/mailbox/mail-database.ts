@@ -4,13 +4,12 @@
 //
 // After a failed write or a damaged mail, the store accepts and returns nothing and says why, so
 // that it never acknowledges what may not be there. It has to be opened again to find out what the
-// disk has (lasting-mail-store.ts).
+// disk has (lasting-mail-store.ts), which also sets damaged mail aside (row-check.ts).
 
 import { crc32 } from 'node:zlib'
 import { describeError, type Random } from '@myelin/base'
 import {
   type DeadLetter,
-  decodeMails,
   encodeMail,
   type InboxMail,
   type InboxUse,
@@ -27,15 +26,18 @@ import type { AgentId } from '@myelin/identity'
 import { NodeError } from '../errors.ts'
 import { GroupCommit } from './group-commit.ts'
 import { type Finished, InboxRows, type ShelvedMail } from './inbox-rows.ts'
-import { damaged, MailTables } from './mail-tables.ts'
+import { MailTables, mailboxError } from './mail-tables.ts'
 import { Names } from './names.ts'
 import { OutboxRows } from './outbox-rows.ts'
 import { RecentMails } from './recent-mails.ts'
+import { mailsOfRow, setBadRowsAside } from './row-check.ts'
 
 export interface MailDatabaseOptions {
   readonly random: Random
   /** Called once, when the store stops accepting mail. */
   readonly failed?: (error: Error) => void
+  /** Called for each row that cannot be read when the file is opened. It stays in the table `aside`. */
+  readonly setAside?: (row: string) => void
   /** Number of newer mails after which a read mail is deleted. */
   readonly readKeptMax?: number
 }
@@ -108,10 +110,11 @@ export class MailDatabase implements MailStore {
   static open(path: string, options: MailDatabaseOptions): MailDatabase {
     const tables = MailTables.open(path, options.random)
     try {
+      for (const row of setBadRowsAside(tables, options.random)) options.setAside?.(row)
       return new MailDatabase(tables, options)
     } catch (cause) {
       tables[Symbol.dispose]()
-      throw cause
+      throw mailboxError(`cannot open the mailbox ${path}: ${describeError(cause)}`, cause)
     }
   }
 
@@ -144,7 +147,7 @@ export class MailDatabase implements MailStore {
   }
 
   notes(prefix: string): ReadonlyMap<string, string> {
-    this.#writeNotes()
+    this.#commits.flush(() => this.#writeNotes())
     const rows = this.#tables.all(
       'SELECT key, value FROM note WHERE key >= ? AND key < ? ORDER BY key',
       [prefix, `${prefix}\u{10ffff}`],
@@ -155,6 +158,7 @@ export class MailDatabase implements MailStore {
   // ── Outbox ─────────────────────────────────────────────────────────────────────────────────────────────
 
   outboxLanes(): readonly OutboxLane[] {
+    this.#commits.flush(() => this.#outbox.write())
     const uses = this.#outbox.uses()
     return [...this.#lanes.values()].map(({ number, next }) => {
       const [messages, bytes] = uses.get(number) ?? [0, 0]
@@ -219,7 +223,7 @@ export class MailDatabase implements MailStore {
   }
 
   unreadTypes(): readonly string[] {
-    this.#writeInbox()
+    this.#showInbox()
     const numbers = [...this.#types.numbers].filter((number) =>
       mailPriorities.some((_, priority) => this.#inbox.hasUnread(number * 4 + priority)),
     )
@@ -227,7 +231,7 @@ export class MailDatabase implements MailStore {
   }
 
   unreadUse(): readonly InboxUse[] {
-    this.#writeInbox()
+    this.#showInbox()
     return this.#inbox.uses().map(([peer, messages, bytes]) => {
       return { from: this.#peers.name(peer) as AgentId, messages, bytes }
     })
@@ -246,7 +250,7 @@ export class MailDatabase implements MailStore {
   }
 
   #unreadOnDisk(shelf: number, after: number, limits: ReadLimits): readonly InboxMail[] {
-    this.#writeInbox()
+    this.#showInbox()
     const found = this.#inbox.unread(shelf, after, this.#cursorDurable)
     return takeWithin(
       found.map((one) => this.#inboxMail(one)),
@@ -274,7 +278,7 @@ export class MailDatabase implements MailStore {
   }
 
   history(after: number, limits: ReadLimits): readonly (InboxMail & { isRead: boolean })[] {
-    this.#writeInbox()
+    this.#showInbox()
     const found = this.#inbox
       .history(after, this.#cursorDurable)
       // A row is deleted as a whole.
@@ -347,6 +351,11 @@ export class MailDatabase implements MailStore {
     this.#notes.clear()
   }
 
+  /** Lets a query see the changes so far. */
+  #showInbox(): void {
+    this.#commits.flush(() => this.#writeInbox())
+  }
+
   #writeInbox(): void {
     this.#inbox.write()
     for (const [shelf, finished] of this.#finished) {
@@ -412,10 +421,9 @@ export class MailDatabase implements MailStore {
   }
 
   #unpack(body: unknown, checksum: unknown): readonly Mail[] {
-    const bytes = body as Uint8Array
-    const mails = crc32(bytes) === checksum ? decodeMails(bytes) : undefined
-    if (mails?.ok === true) return mails.value
-    throw this.#commits.fail(damaged(this.#tables.path, 'a mail does not match its checksum'))
+    const mails = mailsOfRow(body, checksum)
+    if (mails !== undefined) return mails
+    throw this.#commits.fail(new Error('a mail does not match its checksum'))
   }
 }
 

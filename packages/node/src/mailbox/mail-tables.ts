@@ -148,7 +148,7 @@ export class MailTables implements Disposable {
     const [state] = this.all('PRAGMA wal_checkpoint(TRUNCATE)')
     if (state?.[0] !== 0)
       throw mailboxError(`another process keeps reading ${this.path}; stop that process first`)
-    // In larger files, the checksums show damage when the mails are read.
+    // In larger files, the checksums of the mails show damage (row-check.ts).
     const pages = Number(this.all('PRAGMA page_count')[0]?.[0])
     const fault = pages <= pagesCheckedMax && this.all('PRAGMA quick_check(1)')[0]?.[0]
     if (fault !== false && fault !== 'ok') throw damaged(this.path, String(fault))
@@ -179,11 +179,11 @@ export class MailTables implements Disposable {
   }
 }
 
-export function damaged(path: string, what: string): NodeError {
+function damaged(path: string, what: string): NodeError {
   const message = `the mailbox ${path} is damaged: ${what}; move the file away and restart the agent`
   return new NodeError('NODE_MAILBOX', message, { kind: 'fatal' })
 }
 
-function mailboxError(message: string, cause?: unknown): NodeError {
+export function mailboxError(message: string, cause?: unknown): NodeError {
   return new NodeError('NODE_MAILBOX', message, { kind: 'usage', cause })
 }

@@ -6,6 +6,7 @@ export class Names {
   readonly #insert: StatementSync
   readonly #numbers = new Map<string, number>()
   readonly #names = new Map<number, string>()
+  #last = 0
 
   constructor(database: DatabaseSync, table: 'peer' | 'type') {
     this.#insert = database.prepare(`INSERT INTO ${table} VALUES (?, ?)`)
@@ -25,7 +26,7 @@ export class Names {
   number(name: string): number {
     const known = this.#numbers.get(name)
     if (known !== undefined) return known
-    const number = this.#numbers.size + 1
+    const number = this.#last + 1
     this.#insert.run(number, name)
     this.#note(name, number)
     return number
@@ -38,5 +39,6 @@ export class Names {
   #note(name: string, number: number): void {
     this.#numbers.set(name, number)
     this.#names.set(number, name)
+    this.#last = Math.max(this.#last, number)
   }
 }

@@ -81,9 +81,8 @@ export class OutboxRows {
       }
   }
 
-  /** Returns messages and bytes by lane. */
+  /** Returns messages and bytes by lane, without mails that have not been written yet. */
   uses(): ReadonlyMap<number, readonly [number, number]> {
-    this.write()
     const uses = this.#tables.all(
       'SELECT lane, sum(messages), sum(bytes) FROM outbox GROUP BY lane',
     )

@@ -1,0 +1,110 @@
+// Checks every row of mail when the file is opened. A row that cannot be read moves to the table `aside`, so the
+// other mail goes on. Earlier versions ignore that table.
+
+import { crc32 } from 'node:zlib'
+import type { Random } from '@myelin/base'
+import {
+  decodeMails,
+  encodeMail,
+  type Mail,
+  mailPackMessagesMax,
+  mailPriorities,
+  standInMail,
+} from '@myelin/fabric'
+import type { MailTables, Row } from './mail-tables.ts'
+
+interface BadRow {
+  readonly table: keyof typeof keys
+  /** The values of its key, in decimal. */
+  readonly key: readonly string[]
+}
+
+const keys = { outbox: ['lane', 'sequence'], inbox: ['cursor'], dead: ['number'] } as const
+
+const aside = `CREATE TABLE IF NOT EXISTS aside (
+  number INTEGER PRIMARY KEY, place TEXT NOT NULL, mail BLOB NOT NULL
+) STRICT`
+
+/** Whether the table `name` has the row with this number. */
+const has = (name: string, number: string) =>
+  `EXISTS (SELECT 1 FROM ${name} WHERE number = ${number})`
+
+/** Returns the mails of a row; undefined if they do not match their checksum. */
+export function mailsOfRow(body: unknown, checksum: unknown): readonly Mail[] | undefined {
+  const bytes = body as Uint8Array
+  const mails = crc32(bytes) === checksum ? decodeMails(bytes) : undefined
+  return mails?.ok === true && mails.value.length > 0 ? mails.value : undefined
+}
+
+/** Returns the names of the rows that it has moved, such as `inbox 17`. */
+export function setBadRowsAside(tables: MailTables, random: Random): readonly string[] {
+  const bad = [...badRows(tables)]
+  if (bad.length === 0) return []
+  tables.database.exec(`BEGIN IMMEDIATE; ${aside}`)
+  for (const row of bad) move(tables, row, random)
+  tables.database.exec(`DELETE FROM unread WHERE NOT EXISTS (
+    SELECT 1 FROM inbox WHERE inbox.shelf = unread.shelf
+    AND inbox.cursor BETWEEN unread.cursor AND unread.cursor + ${mailPackMessagesMax}
+    AND inbox.cursor - inbox.messages < unread.cursor
+  ); COMMIT`)
+  return bad.map(nameOf)
+}
+
+function* badRows(tables: MailTables): Generator<BadRow> {
+  // Numbers are read as floating point, because Node.js throws for an integer above 2^53.
+  const rowsOf = (table: BadRow['table'], more: string) => {
+    const key = keys[table].join(" || ' ' || ")
+    return tables.iterate(`SELECT '' || ${key}, mail, checksum + 0.0, ${more} FROM ${table}`, [])
+  }
+  const keyOf = ([key]: Row) => String(key).split(' ')
+  for (const row of rowsOf('outbox', `messages + 0.0, ${has('peer', 'lane / 4')}, sequence + 0.0`))
+    if (soundMails(row)?.at(-1)?.sequence !== row[5]) yield { table: 'outbox', key: keyOf(row) }
+  const isNamed = `${has('peer', 'peer')} AND ${has('type', 'shelf / 4')}`
+  for (const row of rowsOf('inbox', `messages + 0.0, ${isNamed}`))
+    if (soundMails(row) === undefined) yield { table: 'inbox', key: keyOf(row) }
+  const isTimed = `at BETWEEN 0 AND ${Number.MAX_SAFE_INTEGER}`
+  for (const row of rowsOf('dead', `1, ${has('peer', 'dead.peer')} AND ${isTimed}`))
+    if (soundMails(row) === undefined) yield { table: 'dead', key: keyOf(row) }
+}
+
+function soundMails([, body, checksum, messages, isLinked]: Row): readonly Mail[] | undefined {
+  const mails = mailsOfRow(body, checksum)
+  return isLinked === 1 && mails?.length === messages ? mails : undefined
+}
+
+function move(tables: MailTables, row: BadRow, random: Random): void {
+  const { table, key } = row
+  const from = `FROM ${table} WHERE ${keys[table].map((name) => `${name} = ?`).join(' AND ')}`
+  const values = key.map(BigInt)
+  tables.run(`INSERT INTO aside (place, mail) SELECT ?, mail ${from}`, [nameOf(row), ...values])
+  tables.run(`DELETE ${from}`, values)
+  if (table === 'outbox') fillGap(tables, key.map(Number) as [number, number], random)
+}
+
+/** The numbers of the row stay in use. They are those after the row before it, as far as a row can reach. */
+function fillGap(
+  tables: MailTables,
+  [lane, last]: readonly [number, number],
+  random: Random,
+): void {
+  const [known] = tables.all(
+    `SELECT (SELECT max(sequence) + 0.0 FROM outbox WHERE lane = ?1 AND sequence < ?2) FROM lane
+    WHERE lane = ?1 AND next > ?2 AND ${has('peer', 'lane / 4')}`,
+    [lane, last],
+  )
+  // Without an earlier mail, the next batch tells the recipient not to wait for these numbers.
+  if (typeof known?.[0] !== 'number') return
+  const priority = mailPriorities[lane % 4] as Mail['priority']
+  for (
+    let sequence = Math.max(known[0], last - mailPackMessagesMax) + 1;
+    sequence <= last;
+    sequence += 1
+  ) {
+    const body = encodeMail(standInMail({ priority, sequence }, random))
+    tables.run('INSERT INTO outbox VALUES (?, ?, ?, ?, 0, 1)', [lane, sequence, body, crc32(body)])
+  }
+}
+
+function nameOf({ table, key }: BadRow): string {
+  return [table, ...key].join(' ')
+}
