@@ -328,6 +328,8 @@ export class TcpclSession {
     else if (assembled.kind === 'bundle') {
       const { bundle, answer } = assembled
       const taken = this.#options.take(bundle, nodeOf(this.#peer?.node as Endpoint))
+      // The store can fail while earlier answers are still awaited.
+      taken.catch(() => {})
       this.#answer(async () => {
         const result = await taken
         if (result.ok) return answer

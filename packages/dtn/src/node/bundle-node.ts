@@ -245,7 +245,8 @@ export class BundleNode implements AsyncDisposable {
     if (primary.destination === noticeEndpoint(this.node)) return this.#hear(examined.value, from)
     const id = bundleIdOf(bundle)
     if (this.#table.knows(id, wholeIdOf(primary))) {
-      await this.#table.get(id)?.stored
+      // The neighbour gives up its copy, so the bundle or the whole of this fragment has to be durable.
+      await (this.#table.get(id) ?? this.#table.get(wholeIdOf(primary)))?.stored
       return ok('known')
     }
     const room = this.#table.roomFault(from, bytes.length)

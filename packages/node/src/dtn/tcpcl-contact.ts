@@ -2,7 +2,7 @@
 
 import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
-import type { Clock, Logger } from '@myelin/base'
+import { type Clock, describeError, type Logger } from '@myelin/base'
 import { type BundleNode, type Endpoint, type LayerStream, TcpclSession } from '@myelin/dtn'
 import { type BundleTlsOptions, namesNode, secureSocket } from './bundle-tls.ts'
 
@@ -70,7 +70,14 @@ export function runTcpcl(
     },
   })
   function listen(socket: Socket): void {
-    socket.on('data', (chunk: Uint8Array) => session.data(chunk))
+    socket.on('data', (chunk: Uint8Array) => {
+      try {
+        session.data(chunk)
+      } catch (error) {
+        // For example, the node has no room for another contact.
+        session.ended(describeError(error))
+      }
+    })
     socket.on('drain', () => session.drained())
     socket.on('error', (error) => session.ended(error.message))
     socket.on('close', () => session.ended())
