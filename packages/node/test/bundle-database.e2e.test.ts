@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { type TestContext, test } from 'node:test'
+import type { Logger } from '@myelin/base'
 import { BundleDatabase } from '@myelin/node/dtn'
 import { bundlesSubject } from '../../../scripts/crash/bundles.ts'
 import { crashRounds } from '../../../scripts/crash/rounds.ts'
@@ -54,20 +55,36 @@ test('one process has the file, and a failed write is the last', async (t) => {
   await assert.rejects(store.commit(none), { code: 'NODE_BUNDLES' })
 })
 
-test('a bundle that the disk has changed is not given out, and the store promises nothing more', async (t) => {
+test('a bundle that the disk has changed is set aside and named, and the store goes on', async (t) => {
   const path = fileIn(t)
   {
     using store = BundleDatabase.open(path)
-    await store.commit({ ...none, keep: [kept('a'), kept('b')] })
+    await store.commit({ ...none, keep: ['a', 'b', 'c', 'd'].map(kept) })
   }
-  const file = new DatabaseSync(path)
-  file.exec("UPDATE kept SET bytes = x'010204' WHERE id = 'a'")
-  file.close()
-  using store = BundleDatabase.open(path)
-  assert.deepEqual(store.read('b'), kept('b').bytes)
+  using file = new DatabaseSync(path)
+  file.exec("UPDATE kept SET bytes = x'010204' WHERE id IN ('a', 'c')")
+  file.exec("UPDATE kept SET arrived_ms = 9223372036854775807 WHERE id = 'd'")
+  const named: unknown[] = []
+  const logger: Logger = {
+    log: (_, __, fields) => void named.push(fields?.id),
+    child: () => logger,
+  }
+  using store = BundleDatabase.open(path, logger)
   assert.equal(store.read('a'), undefined)
-  await assert.rejects(store.commit(none), { code: 'NODE_BUNDLES', message: /damaged.*restore/ })
-  assert.throws(() => [...store.kept()], { code: 'NODE_BUNDLES' })
+  assert.deepEqual([...store.kept()], [kept('b')])
+  await store.commit({ ...none, keep: [kept('a')] })
+  assert.deepEqual(store.read('a'), kept('a').bytes)
+  const aside = file
+    .prepare('SELECT id FROM aside')
+    .all()
+    .map(({ id }) => id)
+  assert.deepEqual(
+    [named, aside],
+    [
+      ['a', 'c', 'd'],
+      ['a', 'c', 'd'],
+    ],
+  )
 })
 
 test('three kills lose no bundle that was taken over', async () => {

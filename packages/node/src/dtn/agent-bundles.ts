@@ -61,7 +61,7 @@ export async function openAgentBundles(parts: AgentBundlesParts): Promise<AgentB
   const store: BundleStore =
     home === undefined
       ? new MemoryBundleStore()
-      : opened.use(BundleDatabase.open(join(home, 'bundles.db')))
+      : opened.use(BundleDatabase.open(join(home, 'bundles.db'), logger))
   const node = opened.use(
     new BundleNode({
       node: nodeOfAgent(agent.fabric.id),

@@ -1,7 +1,7 @@
 // A bundle store in SQLite. A commit is one transaction, which is synced before it counts. After a
 // crash, either all of it is there or nothing. Only one process can open the file. After a failed
-// write, the store gives no more guarantees until it is opened again (`reopen`), and after a
-// damaged bundle not even then.
+// write, the store gives no more guarantees until it is opened again (`reopen`). A damaged bundle
+// moves to the table `aside`, which earlier versions ignore, and neighbours may bring it again.
 //
 // SQLite writes its log at COMMIT but does not sync it (synchronous = NORMAL). The sync happens
 // here, so that the disk does not block the event loop. Before a checkpoint, SQLite syncs the log
@@ -10,7 +10,7 @@
 import { closeSync, fdatasync, openSync } from 'node:fs'
 import type { DatabaseSync, StatementSync } from 'node:sqlite'
 import { crc32 } from 'node:zlib'
-import { describeError } from '@myelin/base'
+import { describeError, type Logger, silentLogger } from '@myelin/base'
 import type { BundleId, BundleStore, KeptBundle, KnownBundle, StoreChanges } from '@myelin/dtn'
 import { NodeError } from '../errors.ts'
 import { DatabasePlace, requireRoom } from '../home/database-place.ts'
@@ -32,27 +32,42 @@ const schema = `
   PRAGMA user_version = ${formatVersion};
 `
 
+const aside =
+  'CREATE TABLE IF NOT EXISTS aside (number INTEGER PRIMARY KEY, id TEXT NOT NULL, bytes BLOB NOT NULL) STRICT'
+
 const options = { pragmas: 'PRAGMA synchronous = NORMAL', schema, formatVersion }
+
+interface BundleDatabaseParts {
+  readonly lock: DatabaseSync
+  readonly open: OpenDatabase
+  readonly logger: Logger
+}
 
 export class BundleDatabase implements BundleStore, Disposable {
   readonly #path: string
   /** Held as long as this process may write. */
   readonly #lock: DatabaseSync
+  readonly #logger: Logger
   #open: OpenDatabase
   #failure: NodeError | undefined
 
-  private constructor(path: string, lock: DatabaseSync, open: OpenDatabase) {
+  private constructor(path: string, { lock, open, logger }: BundleDatabaseParts) {
+    this.#logger = logger
     this.#path = path
     this.#lock = lock
     this.#open = open
   }
 
-  /** Opens the file, or creates it. Throws `NODE_BUNDLES`, also if another process has it open. */
-  static open(path: string): BundleDatabase {
+  /**
+   * Opens the file, or creates it. Throws `NODE_BUNDLES`, also if another process has it open. The
+   * log names damaged bundles.
+   */
+  static open(path: string, logger: Logger = silentLogger): BundleDatabase {
     let opened: ReturnType<typeof openOwnDatabase> | undefined
     try {
       opened = openOwnDatabase(path, options)
-      return new BundleDatabase(path, opened.lock, new OpenDatabase(path, opened.database))
+      const open = new OpenDatabase(path, opened.database)
+      return new BundleDatabase(path, { lock: opened.lock, open, logger })
     } catch (cause) {
       opened?.database.close()
       opened?.lock.close()
@@ -65,7 +80,6 @@ export class BundleDatabase implements BundleStore, Disposable {
    * `NODE_BUNDLES`, and can then be called again.
    */
   reopen(): void {
-    if (this.#failure?.kind === 'fatal') throw this.#failure
     let next: OpenDatabase | undefined
     try {
       this.#open.restore()
@@ -81,27 +95,31 @@ export class BundleDatabase implements BundleStore, Disposable {
   }
 
   *kept(): Generator<KeptBundle> {
-    const rows = this.#open.database.prepare('SELECT * FROM kept ORDER BY number').iterate()
-    for (const row of rows) {
+    // Numbers are read as floating point, because Node.js throws for an integer above 2^53.
+    const columns = 'id, bytes, origin, checksum + 0.0 AS checksum, arrived_ms + 0.0 AS arrived_ms'
+    const query = `SELECT ${columns}, copies + 0.0 AS copies FROM kept ORDER BY number`
+    const damaged: BundleId[] = []
+    for (const row of this.#open.database.prepare(query).iterate()) {
       const { id, bytes, checksum, arrived_ms, copies, origin } = row as unknown as KeptRow
-      if (crc32(bytes) !== checksum) throw this.#damaged(id)
-      yield { id, bytes, arrivedMs: arrived_ms, copies, from: origin }
+      const isCounted = [arrived_ms, copies].every(Number.isSafeInteger)
+      if (crc32(bytes) !== checksum || !isCounted) damaged.push(id)
+      else yield { id, bytes, arrivedMs: arrived_ms, copies, from: origin }
     }
+    for (const id of damaged) this.#setAside(id)
   }
 
   *known(): Generator<KnownBundle> {
     const rows = this.#open.database
-      .prepare('SELECT id, until_ms FROM known ORDER BY until_ms')
+      .prepare('SELECT id, until_ms + 0.0 AS until_ms FROM known ORDER BY known.until_ms')
       .iterate()
     for (const row of rows) yield { id: String(row.id), untilMs: Number(row.until_ms) }
   }
 
-  /** After a damaged bundle there are no more guarantees, because others may be damaged too. */
   read(id: BundleId): Uint8Array | undefined {
     const { bytes, checksum } = this.#open.read.get(id) ?? {}
     if (!(bytes instanceof Uint8Array)) return undefined
     if (crc32(bytes) === checksum) return bytes
-    this.#damaged(id)
+    this.#setAside(id)
     return undefined
   }
 
@@ -124,10 +142,13 @@ export class BundleDatabase implements BundleStore, Disposable {
     this.close()
   }
 
-  #damaged(id: BundleId): NodeError {
-    const message = `the bundle store is damaged (${id} has changed since it was stored); restore its file from a backup`
-    this.#failure ??= new NodeError('NODE_BUNDLES', message, { kind: 'fatal' })
-    return this.#failure
+  #setAside(id: BundleId): void {
+    this.#logger.log('error', 'bundle-set-aside', { path: this.#path, id })
+    try {
+      if (this.#failure === undefined) this.#open.setAside(id)
+    } catch (cause) {
+      this.#failure = bundlesError('the bundle store cannot be written', cause)
+    }
   }
 }
 
@@ -155,7 +176,7 @@ class OpenDatabase implements Disposable {
     this.#drop = database.prepare('DELETE FROM kept WHERE id = ?')
     this.#know = database.prepare('INSERT OR REPLACE INTO known (id, until_ms) VALUES (?, ?)')
     this.#forget = database.prepare('DELETE FROM known WHERE id = ?')
-    this.read = database.prepare('SELECT bytes, checksum FROM kept WHERE id = ?')
+    this.read = database.prepare('SELECT bytes, checksum + 0.0 AS checksum FROM kept WHERE id = ?')
     this.#log = openSync(`${path}-wal`, 'r+')
     this.#place = new DatabasePlace(path)
   }
@@ -166,6 +187,14 @@ class OpenDatabase implements Disposable {
     this.database.exec('COMMIT')
     await synced(this.#log)
     requireInPlace(this.#path, this.#log)
+  }
+
+  setAside(id: BundleId): void {
+    this.database.exec(`BEGIN IMMEDIATE; ${aside}`)
+    const copy = 'INSERT INTO aside (id, bytes) SELECT id, bytes FROM kept WHERE id = ?'
+    this.database.prepare(copy).run(id)
+    this.#drop.run(id)
+    this.database.exec('COMMIT')
   }
 
   restore(): void {
