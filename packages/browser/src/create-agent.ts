@@ -43,8 +43,15 @@ export interface CreateAgentOptions {
 export async function createAgent(options: CreateAgentOptions = {}): Promise<BrowserAgent> {
   // Not every browser has AsyncDisposableStack.
   const ends: (() => unknown)[] = []
-  const close = async () => {
-    for (const end of ends.splice(0).reverse()) await end()
+  const close = async (): Promise<void> => {
+    const end = ends.pop()
+    if (end === undefined) return
+    try {
+      await end()
+    } finally {
+      // The home is given back even if its mail could not be stored.
+      await close()
+    }
   }
   try {
     const agent = new BrowserAgent({ ...(await openParts(options, ends)), clock, close })
@@ -62,7 +69,7 @@ async function openParts(
   ends: (() => unknown)[],
 ): Promise<Pick<BrowserAgentParts, 'fabric' | 'trust' | 'store'>> {
   const { name = 'page', logger = silentLogger, policy } = options
-  const home = await openHome(options.home, random)
+  const home = await openHome(options.home, { random, logger })
   ends.push(() => home.close())
   const { keys, trust, store } = home
   for (const { agent, roles = ['member'] } of options.trust ?? [])

@@ -22,7 +22,7 @@ test('mail that the browser does not store is not confirmed, and the store takes
   const { store, database } = await openStore()
   const begin = database.transaction.bind(database)
   // As with a full disk: the transaction begins, and cannot end.
-  database.transaction = (...given: unknown[]) => {
+  database.transaction = (...given: Parameters<typeof begin>) => {
     const transaction = begin(...given)
     queueMicrotask(() => transaction.abort())
     return transaction

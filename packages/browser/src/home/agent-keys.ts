@@ -7,7 +7,7 @@ import { concatBytes, type Random } from '@myelin/base'
 import { encodeSpki, wipe, X25519KeyPair } from '@myelin/crypto'
 import { ProvidedAgentKeys, type SigningKey } from '@myelin/identity'
 import { BrowserError } from '../errors.ts'
-import { change, read } from './database.ts'
+import { change, type HomeDatabase, read } from './database.ts'
 
 const entry = 'agent'
 const nonceBytes = 12
@@ -26,7 +26,7 @@ interface StoredKeys {
  * as the page.
  */
 export async function openAgentKeys(
-  database: IDBDatabase | undefined,
+  database: HomeDatabase | undefined,
   random: Random,
 ): Promise<ProvidedAgentKeys> {
   const stored =

@@ -1,9 +1,9 @@
 // The port `Store` over the database of a home.
 
 import type { Store } from '@myelin/base'
-import { change, read } from './database.ts'
+import { change, type HomeDatabase, read } from './database.ts'
 
-export function databaseStore(database: IDBDatabase): Store {
+export function databaseStore(database: HomeDatabase): Store {
   return {
     get: (key) => read<Uint8Array | undefined>(database, 'entries', (table) => table.get(key)),
     put: (key, value) => change(database, 'entries', (table) => table.put(value.slice(), key)),

@@ -1,4 +1,5 @@
-// The database of a home in IndexedDB. A browser keeps one for each origin and name.
+// The database of a home in IndexedDB. A browser keeps one for each origin and name. It may close the
+// connection of an open page at any time, as Safari does in the background, and then it is opened again.
 
 import { BrowserError } from '../errors.ts'
 
@@ -9,16 +10,66 @@ export const tables = ['entries', 'keys', 'mail'] as const
 export type Table = (typeof tables)[number]
 
 /** Opens the database, and creates it if there is none. Throws `BROWSER_HOME`. */
-export async function openDatabase(name: string): Promise<IDBDatabase> {
-  const request = indexedDB.open(name, version)
-  request.onupgradeneeded = () => {
-    for (const table of tables) request.result.createObjectStore(table)
-  }
+export async function openDatabase(name: string): Promise<HomeDatabase> {
   try {
-    return await resultOf(request)
+    return new HomeDatabase(name, await connect(name, { mayCreate: true }))
   } catch (cause) {
     const message = `the browser does not open the database ${name}; allow this site to store data`
     throw new BrowserError('BROWSER_HOME', message, { cause })
+  }
+}
+
+export class HomeDatabase {
+  readonly #name: string
+  #connection: IDBDatabase
+  #opening: Promise<void> | undefined
+  #isClosed = false
+
+  constructor(name: string, connection: IDBDatabase) {
+    this.#name = name
+    this.#connection = connection
+  }
+
+  /** Begins a transaction. Call it within `attempt`. */
+  transaction(names: Table | readonly Table[], mode: IDBTransactionMode): IDBTransaction {
+    return this.#connection.transaction([names].flat(), mode, { durability: 'strict' })
+  }
+
+  /**
+   * Runs work that is one transaction, and once more on a new connection if the browser has closed
+   * this one. Rejects with `BROWSER_HOME`.
+   */
+  async attempt<Value>(work: () => Promise<Value>): Promise<Value> {
+    const connection = this.#connection
+    try {
+      try {
+        return await work()
+      } catch (error) {
+        if (this.#isClosed || !isLost(connection, error)) throw error
+        if (connection === this.#connection) this.#opening ??= this.#reopen()
+        await this.#opening
+        return await work()
+      }
+    } catch (cause) {
+      const message = `the browser cannot use the database ${this.#name}; free some space, and load the page again`
+      throw new BrowserError('BROWSER_HOME', message, { cause, kind: 'recoverable' })
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#connection.close()
+  }
+
+  /** If the user has cleared the data of the site, the keys are gone, and no empty home takes their place. */
+  async #reopen(): Promise<void> {
+    try {
+      this.#connection.close()
+      this.#connection = await connect(this.#name, { mayCreate: false })
+      if (this.#isClosed) this.#connection.close()
+    } finally {
+      this.#opening = undefined
+    }
   }
 }
 
@@ -30,25 +81,65 @@ export function resultOf<Value>(request: IDBRequest<Value>): Promise<Value> {
   })
 }
 
+/** Resolves when the changes of `apply` survive the end of the browser. If it fails, none of them is made. */
+export function commit(transaction: IDBTransaction, apply: () => unknown): Promise<void> {
+  return new Promise((resolve, reject) => {
+    transaction.oncomplete = () => resolve()
+    transaction.onabort = () => reject(transaction.error)
+    const fail = (error: unknown) => {
+      reject(error)
+      try {
+        transaction.abort()
+      } catch {
+        // It is over already.
+      }
+    }
+    try {
+      Promise.resolve(apply()).catch(fail)
+    } catch (error) {
+      fail(error)
+    }
+  })
+}
+
 /** Changes a table. Resolves when the change survives the end of the browser. */
 export function change(
-  database: IDBDatabase,
+  database: HomeDatabase,
   table: Table,
   apply: (store: IDBObjectStore) => void,
 ): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const transaction = database.transaction(table, 'readwrite', { durability: 'strict' })
-    transaction.oncomplete = () => resolve()
-    transaction.onabort = () => reject(transaction.error)
-    apply(transaction.objectStore(table))
+  return database.attempt(() => {
+    const transaction = database.transaction(table, 'readwrite')
+    return commit(transaction, () => apply(transaction.objectStore(table)))
   })
 }
 
 /** Reads from a table. */
 export function read<Value>(
-  database: IDBDatabase,
+  database: HomeDatabase,
   table: Table,
   ask: (store: IDBObjectStore) => IDBRequest<Value>,
 ): Promise<Value> {
-  return resultOf(ask(database.transaction(table).objectStore(table)))
+  return database.attempt(() =>
+    resultOf(ask(database.transaction(table, 'readonly').objectStore(table))),
+  )
+}
+
+async function connect(name: string, { mayCreate }: { mayCreate: boolean }): Promise<IDBDatabase> {
+  const request = indexedDB.open(name, version)
+  request.onupgradeneeded = () => {
+    if (!mayCreate) request.transaction?.abort()
+    else for (const table of tables) request.result.createObjectStore(table)
+  }
+  return await resultOf(request)
+}
+
+/** A closed connection begins no transaction. Safari reports a lost one as an unknown error. */
+function isLost(connection: IDBDatabase, error: unknown): boolean {
+  try {
+    connection.transaction('keys')
+    return (error as Error | null)?.name === 'UnknownError'
+  } catch {
+    return true
+  }
 }

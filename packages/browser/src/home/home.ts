@@ -1,12 +1,12 @@
 // What an agent keeps between two visits of its page: keys, trust, addresses and mail.
 
-import type { Random, Store } from '@myelin/base'
+import type { Logger, Random, Store } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
 import { type MailStore, MemoryMailStore, readMailsKeptMax } from '@myelin/fabric'
 import { type ProvidedAgentKeys, TrustStore } from '@myelin/identity'
 import { BrowserError } from '../errors.ts'
 import { openAgentKeys } from './agent-keys.ts'
-import { openDatabase } from './database.ts'
+import { type HomeDatabase, openDatabase } from './database.ts'
 import { databaseStore } from './database-store.ts'
 import { openMailJournal } from './mail-journal.ts'
 
@@ -18,31 +18,39 @@ export interface Home {
   close(): Promise<void>
 }
 
+interface HomeParts {
+  readonly random: Random
+  readonly logger: Logger
+}
+
 /** How long the tab that had the home before may take to end, in ms. */
 const lockMsMax = 2000
 
 /** Opens a home by its name. Without a name, nothing lasts longer than the page. */
-export async function openHome(name: string | undefined, random: Random): Promise<Home> {
-  if (name === undefined) return await homeOver(undefined, random, () => {})
+export async function openHome(name: string | undefined, parts: HomeParts): Promise<Home> {
+  if (name === undefined) return await homeOver(undefined, parts, () => {})
   const databaseName = `myelin ${name}`
   const release = await lockHome(name, databaseName)
+  let database: HomeDatabase | undefined
   try {
-    return await homeOver(await openDatabase(databaseName), random, release)
+    database = await openDatabase(databaseName)
+    return await homeOver(database, parts, release)
   } catch (error) {
+    database?.close()
     release()
     throw error
   }
 }
 
 async function homeOver(
-  database: IDBDatabase | undefined,
-  random: Random,
+  database: HomeDatabase | undefined,
+  { random, logger }: HomeParts,
   release: () => void,
 ): Promise<Home> {
   const keys = await openAgentKeys(database, random)
   const store = database === undefined ? memoryStore() : databaseStore(database)
   const trust = await TrustStore.open(store)
-  const journal = database && (await openMailJournal(database, random))
+  const journal = database && (await openMailJournal(database, random, logger))
   const mailStore = new MemoryMailStore(random, readMailsKeptMax, journal)
   return {
     keys,
@@ -50,10 +58,13 @@ async function homeOver(
     trust,
     mailStore,
     close: async () => {
-      await mailStore.close()
-      keys[Symbol.dispose]()
-      database?.close()
-      release()
+      try {
+        await mailStore.close()
+      } finally {
+        keys[Symbol.dispose]()
+        database?.close()
+        release()
+      }
     },
   }
 }

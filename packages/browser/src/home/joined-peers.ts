@@ -1,7 +1,14 @@
 // Where the peers are that this agent has joined. No one can call a page, so it is the page that
 // calls them again.
 
-import { base64urlDecode, base64urlEncode, type Store, utf8Decode, utf8Encode } from '@myelin/base'
+import {
+  base64urlDecode,
+  base64urlEncode,
+  parseBoundedJson,
+  type Store,
+  utf8Decode,
+  utf8Encode,
+} from '@myelin/base'
 import type { KnownPeer } from '@myelin/fabric'
 import { type AgentId, parseAgentId } from '@myelin/identity'
 
@@ -30,7 +37,10 @@ async function peerAt(store: Store, path: string): Promise<KnownPeer | undefined
   const agent = parseAgentId(path.slice(folder.length))
   const text = utf8Decode((await store.get(path)) ?? new Uint8Array(0))
   if (!agent.ok || !text) return undefined
-  const { addresses, staticKey } = JSON.parse(text) as { addresses: string[]; staticKey?: string }
-  const key = staticKey === undefined ? undefined : base64urlDecode(staticKey)
+  const parsed = parseBoundedJson(text)
+  const { addresses, staticKey } = Object(parsed.ok ? parsed.value : undefined)
+  if (!Array.isArray(addresses) || addresses.some((one) => typeof one !== 'string'))
+    return undefined
+  const key = typeof staticKey === 'string' ? base64urlDecode(staticKey) : undefined
   return { agent: agent.value, addresses, ...(key && { staticKey: key }) }
 }

@@ -1,45 +1,43 @@
 // Keeps the mail of an agent in the database of its home. What is written in one turn of the event
-// loop is one transaction, since a transaction takes requests for as long.
+// loop is one transaction, and the next one grows while it runs. A write is kept here until its
+// transaction is complete, so it can be repeated on a new connection.
 
-import type { Random } from '@myelin/base'
-import { type MailEntry, type MailJournal, type MailKey, mailEpochBytes } from '@myelin/fabric'
-import { BrowserError } from '../errors.ts'
-import { change, read } from './database.ts'
-
-const epochPath = 'mail-epoch'
+import { equalBytes, type Logger, type Random, silentLogger } from '@myelin/base'
+import type { MailEntry, MailJournal, MailKey } from '@myelin/fabric'
+import { commit, type HomeDatabase, resultOf } from './database.ts'
+import { epochPath, readStoredMail } from './stored-mail.ts'
 
 /** Opens the journal of a home, or begins one. */
 export async function openMailJournal(
-  database: IDBDatabase,
+  database: HomeDatabase,
   random: Random,
-): Promise<DatabaseMailJournal> {
-  const [known, keys, values] = await Promise.all([
-    read<Uint8Array | undefined>(database, 'entries', (table) => table.get(epochPath)),
-    read(database, 'mail', (table) => table.getAllKeys()),
-    read(database, 'mail', (table) => table.getAll()),
-  ])
-  const epoch = known ?? random.fill(new Uint8Array(mailEpochBytes))
-  if (known === undefined) await change(database, 'entries', (table) => table.put(epoch, epochPath))
-  const entries = keys.map((key, i) => ({ key: key as unknown as MailKey, value: values[i] }))
+  logger: Logger = silentLogger,
+): Promise<MailJournal> {
+  const { epoch, entries } = await readStoredMail(database, random, logger)
   return new DatabaseMailJournal(database, epoch, entries)
 }
 
-interface Turn {
-  readonly table: IDBObjectStore
-  readonly durable: Promise<void>
+/** The writes of one transaction. */
+interface Batch {
+  readonly writes: MailEntry[]
+  /** The values as they were given. */
+  readonly values: unknown[]
 }
 
 class DatabaseMailJournal implements MailJournal {
   readonly epoch: Uint8Array
   #entries: readonly MailEntry[]
-  readonly #database: IDBDatabase
+  readonly #database: HomeDatabase
   readonly #failed: ((error: Error) => void)[] = []
-  /** Values whose transaction is not over. */
+  /** Values whose transaction is not complete. */
   readonly #writing = new Set<unknown>()
-  #turn: Turn | undefined
+  /** The batch that takes further writes. */
+  #growing: Batch | undefined
+  /** A transaction begins when the one before it is complete, so the last one speaks for all. */
+  #last: Promise<void> = Promise.resolve()
   #failure: Error | undefined
 
-  constructor(database: IDBDatabase, epoch: Uint8Array, entries: readonly MailEntry[]) {
+  constructor(database: HomeDatabase, epoch: Uint8Array, entries: readonly MailEntry[]) {
     this.#database = database
     this.epoch = epoch
     this.#entries = entries
@@ -53,59 +51,54 @@ class DatabaseMailJournal implements MailJournal {
 
   write(key: MailKey, value?: unknown): void {
     if (this.#failure !== undefined) throw this.#failure
-    const request = (table: IDBObjectStore) =>
-      value === undefined ? table.delete([...key]) : table.put(compact(value), [...key])
-    // Only a refusal shows that the turn of the last transaction is over.
-    if (this.#turn === undefined || !isTaken(request, this.#turn.table)) {
-      this.#turn = this.#begin()
-      request(this.#turn.table)
-    }
+    this.#growing ??= this.#begin()
+    this.#growing.writes.push({ key, value: compact(value) })
     if (typeof value !== 'object') return
+    this.#growing.values.push(value)
     this.#writing.add(value)
-    const written = () => void this.#writing.delete(value)
-    this.#turn.durable.then(written, written)
   }
 
   isWritten(value: object): boolean {
     return !this.#writing.has(value)
   }
 
-  /** A transaction begins when the one before it is over, so the last one speaks for all. */
   settled(): Promise<void> {
-    if (this.#failure !== undefined) return Promise.reject(this.#failure)
-    return this.#turn?.durable ?? Promise.resolve()
+    return this.#last
   }
 
   watchFailure(failed: (error: Error) => void): void {
     this.#failed.push(failed)
   }
 
-  #begin(): Turn {
-    const transaction = this.#database.transaction('mail', 'readwrite', { durability: 'strict' })
-    const { promise: durable, resolve, reject } = Promise.withResolvers<void>()
-    transaction.oncomplete = () => (this.#failure === undefined ? resolve() : reject(this.#failure))
-    transaction.onabort = () => reject(this.#fail(transaction.error))
-    durable.catch(() => {})
-    return { table: transaction.objectStore('mail'), durable }
+  #begin(): Batch {
+    const batch: Batch = { writes: [], values: [] }
+    this.#last = this.#last.then(async () => {
+      await this.#database.attempt(() => this.#commit(batch))
+      for (const value of batch.values) this.#writing.delete(value)
+    })
+    this.#last.catch((error) => this.#fail(error))
+    return batch
   }
 
-  #fail(cause: unknown): Error {
-    if (this.#failure !== undefined) return this.#failure
-    const message = 'the browser stores no more mail; free some space, and load the page again'
-    this.#failure = new BrowserError('BROWSER_HOME', message, { cause, kind: 'recoverable' })
-    for (const tell of this.#failed) tell(this.#failure)
-    return this.#failure
+  #commit(batch: Batch): Promise<void> {
+    const transaction = this.#database.transaction(['entries', 'mail'], 'readwrite')
+    return commit(transaction, async () => {
+      // The answer comes in a later turn, when the writes of this one are all there.
+      const epoch = await resultOf(transaction.objectStore('entries').get(epochPath))
+      if (this.#growing === batch) this.#growing = undefined
+      if (!(epoch instanceof Uint8Array && equalBytes(epoch, this.epoch)))
+        throw new Error('the data of this site was deleted')
+      const table = transaction.objectStore('mail')
+      for (const { key, value } of batch.writes)
+        if (value === undefined) table.delete([...key])
+        else table.put(value, [...key])
+    })
   }
-}
 
-function isTaken(request: (table: IDBObjectStore) => void, table: IDBObjectStore): boolean {
-  try {
-    request(table)
-    return true
-  } catch (error) {
-    const { name } = error as Error
-    if (name === 'TransactionInactiveError' || name === 'InvalidStateError') return false
-    throw error
+  #fail(error: Error): void {
+    if (this.#failure !== undefined) return
+    this.#failure = error
+    for (const tell of this.#failed) tell(error)
   }
 }
 
