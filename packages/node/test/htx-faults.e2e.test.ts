@@ -3,64 +3,52 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer as createHttpsServer } from 'node:https'
-import type { AddressInfo } from 'node:net'
+import type { AddressInfo, Socket } from 'node:net'
+import { duplexPair } from 'node:stream'
 import { test } from 'node:test'
-import { connect } from 'node:tls'
+import { setImmediate as turn } from 'node:timers/promises'
 import { concatBytes, latin1Encode } from '@myelin/base'
 import { eventually } from '@myelin/testkit'
 import { httpsExchange } from '../src/htx/acme/acme-exchange.ts'
 import { readPauseMs, readResource } from '../src/htx/acme/acme-resource.ts'
 import { http2Frame } from '../src/htx/http2-frames.ts'
 import { Inlet } from '../src/htx/inlet.ts'
-import { anyPort, authority, echo, echoed, identity, openHtx, portOf, skip } from './htx-scene.ts'
+import { Visitors } from '../src/htx/visitors.ts'
+import { webSite } from '../src/htx/web-site.ts'
+import { anyPort, authority, echo, echoed, identity, openHtx, skip } from './htx-scene.ts'
 
-/** Sends the bytes in one piece, and resolves when the site has hung up or answered. */
-async function visit(port: number, protocol: string, bytes: Uint8Array): Promise<void> {
-  const options = { host: '127.0.0.1', port, ALPNProtocols: [protocol], rejectUnauthorized: false }
-  const socket = connect(options).on('error', () => {})
-  await once(socket, 'secureConnect')
-  socket.resume().end(bytes)
-  await new Promise((resolve) => socket.on('close', resolve))
+/** Sends the bytes on a connection in memory, which is gone in the same turn. Resolves to what the site has thrown. */
+async function thrownByShortVisit(alpnProtocol: string, bytes: Uint8Array): Promise<unknown[]> {
+  const thrown: unknown[] = []
+  const failed = (cause: unknown) => void thrown.push(cause)
+  using site = webSite(import.meta.dirname, undefined, failed)
+  const strangers = { isNamedIn: () => false, admit: () => undefined, onAgent: () => {} }
+  const visitors = new Visitors({ site, failed, ...strangers })
+  const [near, far] = duplexPair()
+  visitors.take(Object.assign(near, { alpnProtocol, setTimeout: () => near }) as unknown as Socket)
+  far.on('error', () => {}).resume()
+  // HTTP/2 reads only from a connection that has been set up.
+  if (alpnProtocol === 'h2') await turn()
+  far.write(bytes)
+  visitors.close()
+  for (let i = 0; i < 3; i += 1) await turn()
+  return thrown
 }
 
-async function siteWithEcho() {
-  const logged: string[] = []
-  const logger = { log: (_: string, event: string) => void logged.push(event), child: () => logger }
-  const listener = await openHtx({ site: import.meta.dirname, logger }).listen(anyPort, echo)
-  return { listener, logged, [Symbol.asyncDispose]: () => listener.close() }
-}
-
-test('a visitor that takes back a request which expects "continue" ends nothing', {
-  skip,
-}, async () => {
-  await using site = await siteWithEcho()
+test('a request that expects "continue" and is gone before its answer ends nothing else', async () => {
   // :method POST, :scheme https, :path /, :authority a, and expect from the static table (RFC 7541).
-  const block = concatBytes(
-    Uint8Array.of(0x83, 0x87, 0x84, 1, 1, 97, 15, 20, 12),
-    latin1Encode('100-continue'),
+  const fields = Uint8Array.of(0x83, 0x87, 0x84, 1, 1, 97, 15, 20, 12)
+  const request = concatBytes(
+    latin1Encode('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'),
+    http2Frame({ type: 4, flags: 0, stream: 0 }),
+    http2Frame({ type: 1, flags: 4, stream: 1 }, concatBytes(fields, latin1Encode('100-continue'))),
   )
-  const frame = (type: number, flags: number, stream: number, payload?: Uint8Array) =>
-    http2Frame({ type, flags, stream }, payload)
-  const preface = latin1Encode('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
-  for (const last of [
-    frame(3, 0, 1, new Uint8Array(4)),
-    frame(7, 0, 0, Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 1)),
-  ])
-    await visit(
-      portOf(site.listener),
-      'h2',
-      concatBytes(preface, frame(4, 0, 0), frame(1, 4, 1, block), last),
-    )
-  assert.deepEqual(site.logged, [])
+  assert.deepEqual(await thrownByShortVisit('h2', request), [])
 })
 
-test('a visitor that breaks the protocol behind its request for a file ends nothing', {
-  skip,
-}, async () => {
-  await using site = await siteWithEcho()
-  const request = 'POST /htx-scene.ts HTTP/1.1\r\nhost: a\r\ncontent-length: 1\r\n\r\nbn1=\r\n\r\n'
-  await visit(portOf(site.listener), 'http/1.1', latin1Encode(request))
-  assert.deepEqual(site.logged, [])
+test('a request for a file that is gone before its answer ends nothing else', async () => {
+  const request = 'POST /htx-scene.ts HTTP/1.1\r\nhost: a\r\ncontent-length: 1\r\n\r\nb'
+  assert.deepEqual(await thrownByShortVisit('http/1.1', latin1Encode(request)), [])
 })
 
 test('a reader that throws ends its own stream, and the site takes the next one', {
