@@ -38,6 +38,13 @@ export class Choices {
     return this.isOdd() ? this.random.pick(extremes) : usual
   }
 
+  /** The same with an even chance, for a place that few runs reach. */
+  often<Value>(usual: Value, ...extremes: readonly Value[]): Value {
+    if (this.#oddChance === 0 || this.random.chance(0.5)) return usual
+    this.isHonest = false
+    return this.random.pick(extremes)
+  }
+
   /** Mostly the number, and sometimes one at an end of a field of so many bits. */
   number(usual: number, bits: number): number {
     return this.value(usual, 0, 1, 2 ** (bits - 1) - 1, 2 ** (bits - 1), 2 ** bits - 1)

@@ -9,9 +9,11 @@ import { htxPeerTarget } from '../../../fuzz/targets/sites/htx-peer.ts'
 import { htxVisitorTarget } from '../../../fuzz/targets/sites/htx-visitor.ts'
 import { tlsClientTarget } from '../../../fuzz/targets/sites/tls-client.ts'
 
+const runs = 80
+
 for (const target of [tlsClientTarget, acmeClientTarget, htxPeerTarget, htxVisitorTarget])
   test(`well-formed messages with extreme values break nothing: ${target.name}`, async () => {
-    const { failures, samplesAccepted } = await fuzzTarget(target, { runs: 60, seed: 8446 })
+    const { failures, samplesAccepted } = await fuzzTarget(target, { runs, seed: 1 })
     assert.equal(failures.map((failure) => describeFailure(target.name, failure)).join('\n\n'), '')
     assert.ok(samplesAccepted > 0, 'no honest side gets through')
   })

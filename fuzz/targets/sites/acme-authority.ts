@@ -154,7 +154,9 @@ export class AcmeAuthority {
     const choices = this.#choices
     const change = (_: string, value: unknown) =>
       // Documents have many members, and most runs have to get past the first ones.
-      choices.random.chance(0.3) ? choices.value(value, undefined, ...values) : value
+      choices.random.chance(0.3) && choices.isOdd()
+        ? structuredClone(choices.random.pick([undefined, ...values]))
+        : value
     return JSON.stringify(document, change) ?? ''
   }
 }

@@ -86,7 +86,7 @@ export class TlsSite {
   /** Returns a HelloRetryRequest for another group, with a cookie, or both. */
   retry(): Uint8Array {
     const choices = this.#choices
-    const group = choices.value(choices.random.pick([23, 24]), 0, 0xffff, ...groupsOf(this.#hello))
+    const group = choices.often(choices.random.pick([23, 24]), 0xffff, ...groupsOf(this.#hello))
     const share: Extension = [51, u16(group)]
     const cookie: Extension = [44, vector(2, choices.bytes(utf8Encode('cookie'), 65_000))]
     const wishes = choices.random.pick([[share], [cookie], [share, cookie]])
