@@ -61,7 +61,7 @@ export {
   type DagTransport,
 } from './dag/replica.ts'
 export { ConsensusError, type ConsensusErrorCode } from './errors.ts'
-export { snapshotBytesMax } from './limits.ts'
+export { snapshotBytesMax, termMsMax } from './limits.ts'
 export {
   decodePbftMessage,
   decodePbftRecord,
@@ -142,9 +142,11 @@ export {
   type Role,
   type SavedState,
 } from './raft/raft-node.ts'
-export { lostReplica } from './replica/lost-replica.ts'
+export { lostReplica, restoredReplica } from './replica/lost-replica.ts'
 export { memoryStorage } from './replica/memory-storage.ts'
 export type {
+  CommandOrigin,
+  CommandSender,
   ReplicaStorage,
   ReplicaTransport,
   SavedReplica,
@@ -165,12 +167,11 @@ export {
   type StoreRequest,
   type StoreResult,
 } from './store/commands.ts'
-export {
-  CoordinationStore,
-  type StoredLock,
-  type StoredValue,
-  type StoreEvent,
-} from './store/coordination-store.ts'
+export { CoordinationStore, type StoreEvent } from './store/coordination-store.ts'
 export { castVote, countOut, countVotes, type StoredDecision } from './store/decision.ts'
 export { type KeyChange, type KeyValue, type KeyValues, memoryValues } from './store/key-values.ts'
 export { SharedStore, type SharedStoreParts } from './store/shared-store.ts'
+export { StoreMember, type StoreMemberParts } from './store/store-member.ts'
+export type { StoredLock, StoredValue } from './store/store-state.ts'
+export type { Term } from './store/terms.ts'
+export { TimedStore } from './store/timed-store.ts'

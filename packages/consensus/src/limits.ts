@@ -1,6 +1,6 @@
 // The limits of this package.
 
-import { kib, mib } from '@myelin/base'
+import { assert, kib, mib } from '@myelin/base'
 
 /** Nodes of a cluster, with learners. */
 export const nodesMax = 1024
@@ -28,3 +28,47 @@ export const resultsRemembered = 10_000
 
 /** Bytes of a result that is remembered. */
 export const resultBytesMax = 64 * kib
+
+/** Terms by which a message can be ahead of its receiver. More would use up the numbers. */
+export const termStepMax = 2 ** 32
+
+/** Terms that a replica may have seen since its backup. */
+export const termsSkipped = 1_000_000
+
+/** Levels of a command of the store, which has to fit into a snapshot with some more around it. */
+export const commandDepthMax = 24
+
+/** Decisions that a store keeps after they were made. */
+export const decisionsKept = 1000
+
+/** The latest time of a store, in ms. Beyond it, adding a duration would soon not be exact. */
+export const storeTimeMsMax = 2 ** 52
+
+/** How long a lock or vote can last without a renewal, in ms, where members may lie: a week. */
+export const termMsMax = 7 * 86_400_000
+
+/** What is left of a lock or vote, in ms, whose duration was lost in a time beyond the latest. */
+export const lostTermMs = 10_000
+
+/** Characters of the name of a lock or decision, and of an owner, where members may lie. */
+export const storeNameLengthMax = 4096
+
+/** Bytes of all keys and values where members may lie, so that a snapshot can always be read. */
+export const valuesBytesMax = 160 * mib
+
+/** Bytes of one member's locks and open proposals there, and again of its decisions that are kept. */
+export const memberBytesMax = 8 * mib
+
+/** What a lock or decision counts for at least, which bounds their number. */
+export const termBytesMin = 2 * kib
+
+/** Locks and votes whose end a member reports in one command. */
+export const endsReportedMax = 4096
+
+assert(termsSkipped < termStepMax, 'the others must accept the term of a restored replica')
+assert(storeTimeMsMax + 2 * termMsMax < 2 ** 53, 'the end of a lock must be an exact number')
+assert(
+  valuesBytesMax + 4 * 2 * memberBytesMax < snapshotBytesMax,
+  'four members that take all their room must leave a snapshot that can be read',
+)
+assert(3 * storeNameLengthMax < resultBytesMax, 'a result must have room for an owner')

@@ -141,6 +141,7 @@ export type PbftFault =
   | 'pbft_not_primary'
   | 'pbft_outside_window'
   | 'pbft_too_large'
+  | 'pbft_command_refused'
   | 'pbft_conflict'
   | 'pbft_unasked'
   | 'pbft_too_often'

@@ -22,6 +22,7 @@ import { checkPbftOptions, type PbftOptions, pbftDefaults } from './options.ts'
 import { Output, type PbftReady } from './output.ts'
 import { PendingRequests } from './pending-requests.ts'
 import { ReplicatedState } from './replicated-state.ts'
+import { numbersFrom, versionOf } from './versions.ts'
 
 export interface PbftParts {
   readonly id: NodeId
@@ -83,6 +84,7 @@ export class PbftNode {
       begun: () => this.#begun(),
     })
     this.#restore(records)
+    this.#number = Math.max(this.#number, numbersFrom(machine.version ?? 1))
   }
 
   get members(): readonly NodeId[] {
@@ -122,6 +124,22 @@ export class PbftNode {
   /** The sequence number of the last stable checkpoint. */
   get stable(): number {
     return this.#era.checkpoints.low
+  }
+
+  /** The latest version of the state machine that all members have, except as many as may lie. */
+  get version(): number {
+    return this.#state.version
+  }
+
+  /** Whether a request waits with which its member shows a later version than before. */
+  get isVersionPending(): boolean {
+    const { requests } = this.#pending
+    return requests.some(({ client, number }) => versionOf(number) > this.versionOf(client))
+  }
+
+  /** The version of the state machine that a member has shown with its requests. */
+  versionOf(member: NodeId): number {
+    return versionOf(this.#state.lastNumberOf(member))
   }
 
   /** How many messages were refused, by reason. */
@@ -314,7 +332,8 @@ export class PbftNode {
     if (this.#pending.has(request)) return undefined
     if (!this.#state.isClient(request.client)) return 'pbft_client_unknown'
     if (request.command.length > this.#options.batchBytesMax) return 'pbft_too_large'
-    return this.#era.notary.isRequest(request) ? undefined : 'pbft_signature_invalid'
+    if (!this.#era.notary.isRequest(request)) return 'pbft_signature_invalid'
+    return this.#state.admits(request) ? undefined : 'pbft_command_refused'
   }
 
   /** Executes what is decided, in the order of the sequence numbers, and proposes what waits. */

@@ -5,7 +5,7 @@ import { assert, type Clock, type Logger, type Timer } from '@myelin/base'
 import { ConsensusError } from '../errors.ts'
 import type { NodeId } from '../raft/membership.ts'
 import { decisionInTime, tooLarge } from '../replica/decision.ts'
-import { diskFailure } from '../replica/disk-failure.ts'
+import { diskFailure, stepFailure } from '../replica/disk-failure.ts'
 import type { ReplicaStorage, StateMachine } from '../replica/ports.ts'
 import { type RecordFormat, RecordJournal } from '../replica/record-journal.ts'
 import { bundleBytes, decodeResults, encodeBundle, isForCluster } from './bundles.ts'
@@ -17,6 +17,7 @@ import type { PbftKeys } from './notary.ts'
 import { type PbftOptions, pbftDefaults } from './options.ts'
 import type { PbftReady } from './output.ts'
 import { PbftNode } from './pbft-node.ts'
+import { quorumOf } from './quorum.ts'
 
 export interface PbftTransport {
   /**
@@ -63,6 +64,10 @@ export interface PbftStatus {
   /** The sequence numbers of the last batch and of the last checkpoint that a quorum has. */
   readonly executed: number
   readonly stable: number
+  /** The latest version of the state machine that all members have, except as many as may lie. */
+  readonly version: number
+  /** Whether a request waits with which its member shows a later version than before. */
+  readonly isVersionPending: boolean
   /** How many messages were refused, by reason. */
   readonly faults: ReadonlyMap<PbftFault, number>
 }
@@ -114,6 +119,8 @@ export class PbftReplica implements AsyncDisposable {
   /** Proposals that begin when earlier ones have ended. */
   readonly #queue = new Set<Proposal>()
   readonly #changes = new Set<Change>()
+  /** The members that this one has heard. Undefined when it has shown them its version. */
+  #heard: Set<NodeId> | undefined = new Set()
   #saved: Promise<void> = Promise.resolve()
   #timer: Timer | undefined
   #isPumping = false
@@ -139,7 +146,8 @@ export class PbftReplica implements AsyncDisposable {
 
   get status(): PbftStatus {
     const { epoch, view, primary, members, executed, stable, faults } = this.#node
-    return { epoch, view, primary, members, executed, stable, faults }
+    const { version, isVersionPending } = this.#node
+    return { epoch, view, primary, members, executed, stable, version, isVersionPending, faults }
   }
 
   /**
@@ -203,6 +211,7 @@ export class PbftReplica implements AsyncDisposable {
     const fault = this.#node.step(from, message)
     if (fault !== undefined)
       this.#parts.logger.log('debug', 'pbft-refused', { from, kind: message.kind, fault })
+    else this.#showVersion(from)
     this.#pump()
     return fault
   }
@@ -210,6 +219,20 @@ export class PbftReplica implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop(new ConsensusError('CONSENSUS_CLOSED', 'the replica is closed'))
     await this.#journal.close()
+  }
+
+  /**
+   * An idle member has to show its version, too, which any request does. It waits for a quorum,
+   * since a request that cannot be decided would make it give up its primary.
+   */
+  #showVersion(from: NodeId): void {
+    if (this.#heard === undefined) return
+    const { id, machine } = this.#parts
+    const { members } = this.#node
+    if (!members.includes(from) || !members.includes(id)) return
+    if (this.#heard.add(from).size + 1 < quorumOf(members.length)) return
+    this.#heard = undefined
+    if (this.#node.versionOf(id) < (machine.version ?? 1)) this.#node.propose(new Uint8Array(0))
   }
 
   /** What was proposed in one turn shares a request, as far as it fits. */
@@ -264,9 +287,11 @@ export class PbftReplica implements AsyncDisposable {
 
   #tick(): void {
     this.#timer = this.#parts.clock.setTimer(this.#tickMs, () => {
-      this.#node.tick()
-      this.#pump()
-      this.#tick()
+      this.#guard(() => {
+        this.#node.tick()
+        this.#pump()
+        this.#tick()
+      })
     })
   }
 
@@ -277,8 +302,10 @@ export class PbftReplica implements AsyncDisposable {
     this.#parts.clock.defer(() => {
       this.#isPumping = false
       if (this.#stopped !== undefined) return
-      this.#propose()
-      if (this.#node.hasReady) this.#handle(this.#node.ready())
+      this.#guard(() => {
+        this.#propose()
+        if (this.#node.hasReady) this.#handle(this.#node.ready())
+      })
     })
   }
 
@@ -295,7 +322,7 @@ export class PbftReplica implements AsyncDisposable {
     if (ready.records.length > 0)
       this.#saved = this.#journal.save(ready.records, () => this.#node.records())
     this.#saved.then(
-      () => this.#confirm(ready),
+      () => this.#guard(() => this.#confirm(ready)),
       (cause) => this.#diskFailed(cause),
     )
     this.#checkChanges()
@@ -313,6 +340,15 @@ export class PbftReplica implements AsyncDisposable {
     for (const { to, message } of ready.afterSave)
       if (to !== this.#parts.id) this.#parts.transport.send(to, message)
     this.#pump()
+  }
+
+  /** What throws in a timer or after a save stops this replica, and not its process. */
+  #guard(step: () => void): void {
+    try {
+      step()
+    } catch (cause) {
+      if (this.#stopped === undefined) this.#stop(stepFailure(cause, this.#parts.logger))
+    }
   }
 
   #diskFailed(cause: unknown): void {

@@ -11,7 +11,7 @@
 import { ByteReader, ByteWriter } from '@myelin/base'
 import { resultBytesMax } from '../limits.ts'
 import type { NodeId } from '../raft/membership.ts'
-import type { StateMachine } from '../replica/ports.ts'
+import type { CommandOrigin, StateMachine } from '../replica/ports.ts'
 import { decodeBundle, encodeResults, shortenResults } from './bundles.ts'
 import { readMembers, readText, writeMembers, writeText } from './fields.ts'
 import { requestsPerClientMax } from './limits.ts'
@@ -23,7 +23,8 @@ import {
 } from './members-command.ts'
 import type { Batch, Request } from './messages.ts'
 import type { PbftResult } from './output.ts'
-import { honestOf } from './quorum.ts'
+import { faultyMax, honestOf } from './quorum.ts'
+import { agreedVersion, versionOf } from './versions.ts'
 
 interface ClientHistory {
   /** Requests up to this number are too old to take effect. */
@@ -45,6 +46,8 @@ export class ReplicatedState {
   /** Which members want others, and whom. */
   #wishes = new Map<NodeId, readonly NodeId[]>()
   #applied = 0
+  /** Undefined when it has to be computed again. */
+  #version: number | undefined
 
   /** `guests` may send requests without being members. */
   constructor(machine: StateMachine, founders: readonly NodeId[], guests: readonly NodeId[]) {
@@ -75,6 +78,24 @@ export class ReplicatedState {
     return Math.max(history?.floor ?? 0, ...(history?.results.keys() ?? []))
   }
 
+  /** The latest version of the state machine that the members agree on. */
+  get version(): number {
+    this.#version ??= agreedVersion(this.members.map((one) => versionOf(this.lastNumberOf(one))))
+    return this.#version
+  }
+
+  /**
+   * Whether this member helps to order a request. While the cluster has an earlier version, the
+   * machine cannot refuse a command without differing from others, but it can keep one out.
+   */
+  admits({ client, command }: Request): boolean {
+    const machine = this.#machine
+    if (this.version >= (machine.version ?? 1) || isMembersCommand(command)) return true
+    const origin = this.#originOf(client)
+    const commands = decodeBundle(command) ?? [command]
+    return commands.every((one) => one.length === 0 || machine.admits?.(one, origin) !== false)
+  }
+
   /** Executes the next batch. Returns the results of the requests that took effect. */
   execute(batch: Batch): readonly PbftResult[] {
     this.executed += 1
@@ -84,7 +105,7 @@ export class ReplicatedState {
       this.#applied += 1
       const { client, number, command } = request
       const isWish = isMembersCommand(command)
-      const result = isWish ? this.#wish(client, command) : this.#apply(command)
+      const result = isWish ? this.#wish(client, command) : this.#apply(client, command)
       this.#remember(client, number, result)
       results.push({ client, number, result })
     }
@@ -121,29 +142,36 @@ export class ReplicatedState {
     }
     this.#machine.restore(reader.rest())
     this.executed = sequence
+    this.#version = undefined
   }
 
   /**
    * An empty command only has a place in the order. A client may lie, and a command that the machine
    * cannot take fails on all members alike.
    */
-  #apply(command: Uint8Array): Uint8Array {
+  #apply(author: NodeId, command: Uint8Array): Uint8Array {
     if (command.length === 0) return command
+    const origin = this.#originOf(author)
     const bundled = decodeBundle(command)
     if (bundled !== undefined) {
       const results = bundled.map((one) => {
         this.#applied += 1
-        return this.#applyOne(one)
+        return this.#applyOne(one, origin)
       })
       return encodeResults(results)
     }
-    return this.#applyOne(command)
+    return this.#applyOne(command, origin)
   }
 
-  #applyOne(command: Uint8Array): Uint8Array {
+  #originOf(author: NodeId): CommandOrigin {
+    const { members, version } = this
+    return { author, members, liarsMax: faultyMax(members.length), version }
+  }
+
+  #applyOne(command: Uint8Array, origin: CommandOrigin): Uint8Array {
     if (command.length === 0) return command
     try {
-      return this.#machine.apply(command, this.#applied).subarray(0, resultBytesMax)
+      return this.#machine.apply(command, this.#applied, origin).subarray(0, resultBytesMax)
     } catch {
       return new Uint8Array(0)
     }
@@ -169,6 +197,7 @@ export class ReplicatedState {
     const decided = [...this.#wishes.values()].find((wish) => this.#countWishes(wish) >= needed)
     if (decided === undefined) return
     this.members = decided
+    this.#version = undefined
     this.#wishes.clear()
     this.#welcome(decided)
   }
@@ -200,7 +229,9 @@ export class ReplicatedState {
 
   #remember(client: NodeId, number: number, result: Uint8Array): void {
     const history = this.#clients.get(client) as ClientHistory
-    const isLast = number > this.lastNumberOf(client)
+    const last = this.lastNumberOf(client)
+    const isLast = number > last
+    if (versionOf(number) > versionOf(last)) this.#version = undefined
     history.results.set(number, shortenResults(result))
     if (!isLast) history.results = new Map([...history.results].sort(([a], [b]) => a - b))
     if (history.results.size <= requestsPerClientMax) return

@@ -32,3 +32,8 @@ export function tooLarge(bytesMax: number): ConsensusError {
   const message = `a proposal can have at most ${bytesMax} bytes`
   return new ConsensusError('CONSENSUS_TOO_LARGE', message, { kind: 'usage' })
 }
+
+export function refused(): ConsensusError {
+  const message = 'the state machine refuses the command; a member can speak only in its own name'
+  return new ConsensusError('CONSENSUS_REFUSED', message, { kind: 'usage' })
+}

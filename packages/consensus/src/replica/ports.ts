@@ -1,5 +1,6 @@
 // What a replica needs: a disk, a network and a state machine.
 
+import type { NodeId } from '../raft/membership.ts'
 import type { Entry, HardState, Message, SnapshotMark } from '../raft/messages.ts'
 
 /** A snapshot with its content. */
@@ -38,10 +39,44 @@ export interface ReplicaTransport {
   send(message: Message, snapshot: Uint8Array | undefined): void
 }
 
-/** What all replicas have a copy of. It must depend on nothing but the commands. */
+/** What a PBFT cluster has proved about a command. It is the same on all members. */
+export interface CommandOrigin {
+  /** The member or client that has signed it. */
+  readonly author: NodeId
+  readonly members: readonly NodeId[]
+  /** How many of them may lie. */
+  readonly liarsMax: number
+  /** The latest version of the state machine that all members have, except as many as may lie. */
+  readonly version: number
+}
+
+/** What a member of a Raft cluster knows about a command before it is in the log. */
+export interface CommandSender {
+  /** The member that has sent it here. */
+  readonly author: NodeId
+  /** With the learners. */
+  readonly members: readonly NodeId[]
+  readonly voters: readonly NodeId[]
+}
+
+/** What all replicas have a copy of. It must depend on nothing but the commands and their origins. */
 export interface StateMachine {
-  /** Returns the result for the proposer. A refusal is a result, too. */
-  apply(command: Uint8Array, index: number): Uint8Array
+  /** The latest rules that it knows, from 1 to 31. PBFT tells the other members. The default is 1. */
+  readonly version?: number
+  /** Returns the result for the proposer. A refusal is a result, too. Raft gives no `origin`. */
+  apply(command: Uint8Array, index: number, origin?: CommandOrigin): Uint8Array
   snapshot(): Uint8Array
   restore(snapshot: Uint8Array): void
+  /**
+   * Raft asks this before a command enters the log, and takes what it returns in its place.
+   * Undefined keeps the command out. It may depend on this member, and must change nothing.
+   */
+  screen?(command: Uint8Array, sender: CommandSender): Uint8Array | undefined
+  /**
+   * PBFT asks this before it helps to order a command, as long as its cluster has an earlier
+   * version, whose rules may let through what this one refuses. It must not depend on the state.
+   */
+  admits?(command: Uint8Array, origin: CommandOrigin): boolean
+  /** Whether `restore` would take a snapshot. Raft asks this before it saves one of another member. */
+  isSnapshot?(snapshot: Uint8Array): boolean
 }

@@ -13,19 +13,14 @@ import {
 import { ConsensusError } from '../errors.ts'
 import { entriesKept, entryBytesMax, logBytesMax } from '../limits.ts'
 import { entryBytes } from '../raft/log.ts'
-import {
-  type MemberChange,
-  type MembersChange,
-  type Membership,
-  membershipOf,
-  type NodeId,
-} from '../raft/membership.ts'
+import type { MemberChange, MembersChange, Membership, NodeId } from '../raft/membership.ts'
 import type { Entry, Message } from '../raft/messages.ts'
 import type { RaftOptions } from '../raft/options.ts'
 import type { Ready } from '../raft/outbox.ts'
 import { RaftNode, type Role } from '../raft/raft-node.ts'
-import { decisionInTime, noQuorum, tooLarge } from './decision.ts'
-import { diskFailure } from './disk-failure.ts'
+import { decisionInTime, noQuorum, refused, tooLarge } from './decision.ts'
+import { diskFailure, stepFailure } from './disk-failure.ts'
+import { foundedReplica } from './founded-replica.ts'
 import type {
   ReplicaStorage,
   ReplicaTransport,
@@ -34,6 +29,7 @@ import type {
   StateMachine,
 } from './ports.ts'
 import { proposalIdBytes, RememberedResults } from './results.ts'
+import { type Screening, screenContents, screenMessage } from './screening.ts'
 
 export interface ReplicaParts {
   readonly id: NodeId
@@ -86,6 +82,7 @@ export class Replica implements AsyncDisposable {
   readonly #parts: ReplicaParts
   readonly #node: RaftNode
   readonly #machine: RememberedResults
+  readonly #screening: Screening
   readonly #tickMs: number
   readonly #timeoutMs: number
   readonly #proposals = new Map<string, Waiting>()
@@ -105,11 +102,9 @@ export class Replica implements AsyncDisposable {
   #ticks = 0
   /** The term whose leader was asked for everything that waits. */
   #askedTerm = 0
-  readonly #start: Uint8Array
-  #made = 0
 
   static async open(parts: ReplicaParts): Promise<Replica> {
-    const saved = (await parts.storage.load()) ?? (await founded(parts))
+    const saved = (await parts.storage.load()) ?? (await foundedReplica(parts))
     return new Replica(parts, saved)
   }
 
@@ -124,7 +119,6 @@ export class Replica implements AsyncDisposable {
     // A replica that has lost its log begins without a state.
     if (saved.snapshot.data.length > 0) this.#machine.restore(saved.snapshot.data)
     const { hardState, snapshot, entries } = saved
-    this.#start = random.fill(new Uint8Array(proposalIdBytes - 8))
     const bytes = new Uint8Array(4)
     this.#node = new RaftNode({
       id,
@@ -132,6 +126,7 @@ export class Replica implements AsyncDisposable {
       options: raft,
       random: () => new DataView(random.fill(bytes).buffer).getUint32(0) / 2 ** 32,
     })
+    this.#screening = { node: this.#node, machine: this.#machine }
     this.#tick()
     this.#pump()
   }
@@ -198,12 +193,15 @@ export class Replica implements AsyncDisposable {
   /** Takes a message of another member. `snapshot` is what came with one of that kind. */
   receive(message: Message, snapshot: Uint8Array | undefined): void {
     if (this.#stopped !== undefined || message.to !== this.#node.id) return
-    if (message.kind === 'snapshot') {
-      if (snapshot === undefined) return
-      this.#received = { mark: message.snapshot, data: snapshot }
+    const screened = screenMessage(message, snapshot, this.#screening)
+    if (screened === undefined) {
+      this.#parts.logger.log('debug', 'raft-refused', { from: message.from, kind: message.kind })
+      return
     }
+    if (message.kind === 'snapshot' && snapshot !== undefined)
+      this.#received = { mark: message.snapshot, data: snapshot }
     const { isRecovering } = this.#node
-    this.#node.step(message)
+    this.#node.step(screened)
     if (isRecovering && !this.#node.isRecovering)
       this.#parts.logger.log('info', 'replica-recovered', { index: this.#node.log.last.index })
     this.#pump()
@@ -214,13 +212,9 @@ export class Replica implements AsyncDisposable {
     await this.#parts.storage.close()
   }
 
-  /** Writes an id at the beginning of the bytes: a random number of this start, and a counter. */
+  /** Writes an id at the beginning of the bytes. A member that could guess it could use it up. */
   #newId(target: Uint8Array): string {
-    target.set(this.#start)
-    this.#made += 1
-    const { buffer, byteOffset } = target
-    new DataView(buffer, byteOffset).setFloat64(this.#start.length, this.#made)
-    return hexEncode(target.subarray(0, proposalIdBytes))
+    return hexEncode(this.#parts.random.fill(target.subarray(0, proposalIdBytes)))
   }
 
   async #wait(
@@ -246,17 +240,24 @@ export class Replica implements AsyncDisposable {
 
   #ask(waiting: Map<string, Waiting>, id: string, command: Uint8Array): void {
     if (waiting === this.#reads) this.#node.read(id)
-    else this.#node.propose([{ kind: 'data', data: command }])
+    else {
+      const own = [{ kind: 'data', data: command }] as const
+      const contents = screenContents(own, this.#node.id, this.#screening)
+      if (contents.length > 0) this.#node.propose(contents)
+      else waiting.get(id)?.reject(refused())
+    }
   }
 
   #tick(): void {
     this.#timer = this.#parts.clock.setTimer(this.#tickMs, () => {
-      this.#node.tick()
-      this.#ticks += 1
-      // The messages may have been lost.
-      if (this.#ticks % retryTicks === 0) this.#askAgain()
-      this.#pump()
-      this.#tick()
+      this.#guard(() => {
+        this.#node.tick()
+        this.#ticks += 1
+        // The messages may have been lost.
+        if (this.#ticks % retryTicks === 0) this.#askAgain()
+        this.#pump()
+        this.#tick()
+      })
     })
   }
 
@@ -281,8 +282,10 @@ export class Replica implements AsyncDisposable {
     this.#parts.clock.defer(() => {
       this.#isPumping = false
       if (this.#stopped !== undefined) return
-      this.#askNewLeader()
-      if (this.#node.hasReady) this.#handle(this.#node.ready())
+      this.#guard(() => {
+        this.#askNewLeader()
+        if (this.#node.hasReady) this.#handle(this.#node.ready())
+      })
     })
   }
 
@@ -299,7 +302,7 @@ export class Replica implements AsyncDisposable {
       this.#lastSave.then(
         () => {
           this.#saves -= 1
-          this.#saved(ready, snapshot)
+          this.#guard(() => this.#saved(ready, snapshot))
         },
         (cause) => this.#diskFailed(cause),
       )
@@ -307,7 +310,7 @@ export class Replica implements AsyncDisposable {
     // Its messages can confirm what is being saved.
     else
       this.#lastSave.then(
-        () => this.#saved(ready, snapshot),
+        () => this.#guard(() => this.#saved(ready, snapshot)),
         () => {},
       )
     this.#apply(ready.committed)
@@ -380,6 +383,15 @@ export class Replica implements AsyncDisposable {
     log.compact(snapshot.mark, entriesKept)
   }
 
+  /** What throws in a timer or after a save stops this replica, and not its process. */
+  #guard(step: () => void): void {
+    try {
+      step()
+    } catch (cause) {
+      if (this.#stopped === undefined) this.#stop(stepFailure(cause, this.#parts.logger))
+    }
+  }
+
   #diskFailed(cause: unknown): void {
     if (this.#stopped === undefined) this.#stop(diskFailure(cause, this.#parts.logger))
   }
@@ -391,20 +403,4 @@ export class Replica implements AsyncDisposable {
     for (const waiting of [this.#proposals, this.#reads])
       for (const { reject } of [...waiting.values()]) reject(error)
   }
-}
-
-/**
- * The state with which all members of a new cluster begin. It counts as the first entry, so that an
- * agent that is added later gets it as a snapshot, with the members in it.
- */
-async function founded({ members, storage, machine }: ReplicaParts): Promise<SavedReplica> {
-  const index = members.length > 0 ? 1 : 0
-  const data = new RememberedResults(machine).snapshot()
-  const saved = {
-    hardState: { term: index, vote: undefined, commit: index },
-    snapshot: { mark: { term: index, index, members: membershipOf(members) }, data },
-    entries: [],
-  }
-  await storage.save(saved)
-  return saved
 }

@@ -1,16 +1,16 @@
 // Proposals and their results. A proposal that was sent again because its fate was unknown may be in
 // the log twice, and counts once. What is remembered for that is a part of the replicated state.
 
-import { ByteReader, ByteWriter, emptyBytes, hexDecode, hexEncode } from '@myelin/base'
+import { ByteReader, ByteWriter, concatBytes, emptyBytes, hexDecode, hexEncode } from '@myelin/base'
 import { resultBytesMax, resultsRemembered, snapshotBytesMax } from '../limits.ts'
-import type { StateMachine } from './ports.ts'
+import type { CommandSender, StateMachine } from './ports.ts'
 
 export const proposalIdBytes = 16
 
 export class RememberedResults implements StateMachine {
   readonly #machine: StateMachine
   /** By the id of the proposal, the oldest first. */
-  readonly #results = new Map<string, Uint8Array>()
+  #results = new Map<string, Uint8Array>()
   /** The same ids in a ring, since a map finds its oldest key slowly after many deletions. */
   #ids: string[] = []
   #next = 0
@@ -21,6 +21,7 @@ export class RememberedResults implements StateMachine {
 
   /** The command begins with the id of the proposal. */
   apply(command: Uint8Array, index: number): Uint8Array {
+    if (command.length < proposalIdBytes) return emptyBytes
     const id = hexEncode(command.subarray(0, proposalIdBytes))
     const known = this.#results.get(id)
     if (known !== undefined) return known
@@ -36,6 +37,22 @@ export class RememberedResults implements StateMachine {
     return result
   }
 
+  screen(marked: Uint8Array, sender: CommandSender): Uint8Array | undefined {
+    // A shorter id would shift all that follows it in a snapshot.
+    if (marked.length < proposalIdBytes) return undefined
+    if (this.#machine.screen === undefined) return marked
+    const command = marked.subarray(proposalIdBytes)
+    const screened = this.#machine.screen(command, sender)
+    if (screened === command) return marked
+    return screened && concatBytes(marked.subarray(0, proposalIdBytes), screened)
+  }
+
+  isSnapshot(snapshot: Uint8Array): boolean {
+    const reader = new ByteReader(snapshot)
+    readResults(reader)
+    return reader.isValid && (this.#machine.isSnapshot?.(reader.rest()) ?? true)
+  }
+
   snapshot(): Uint8Array {
     const state = this.#machine.snapshot()
     const writer = new ByteWriter(state.length + 64 * this.#results.size + 16).u32(
@@ -48,14 +65,16 @@ export class RememberedResults implements StateMachine {
 
   restore(snapshot: Uint8Array): void {
     const reader = new ByteReader(snapshot)
-    this.#results.clear()
-    for (let left = reader.u32(); left > 0 && reader.isValid; left -= 1)
-      this.#results.set(
-        hexEncode(reader.take(proposalIdBytes)),
-        reader.bytes32(snapshotBytesMax).slice(),
-      )
+    this.#results = readResults(reader)
     this.#ids = [...this.#results.keys()]
     this.#next = this.#ids.length % resultsRemembered
     this.#machine.restore(reader.rest())
   }
+}
+
+function readResults(reader: ByteReader): Map<string, Uint8Array> {
+  const results = new Map<string, Uint8Array>()
+  for (let left = reader.u32(); left > 0 && reader.isValid; left -= 1)
+    results.set(hexEncode(reader.take(proposalIdBytes)), reader.bytes32(snapshotBytesMax).slice())
+  return results
 }

@@ -1,11 +1,24 @@
 // The commands of the coordination store, and their results. They are MessagePack in the log.
 
 import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
+import { commandDepthMax } from '../limits.ts'
+import {
+  type Fields,
+  hasFields,
+  isFlag,
+  isNumber,
+  isPresent,
+  isRecord,
+  isText,
+  isVoter,
+  listOf,
+  optional,
+} from './store-fields.ts'
 
 export type StoreCommand = {
   /**
    * The time of the store, in ms, as its sender reckons it. The store has no clock of its own, since
-   * all copies have to agree: its time is the latest that it was told.
+   * all copies have to agree: its time is the latest that it was told, by more members than may lie.
    */
   readonly nowMs: number
 } & (
@@ -18,7 +31,15 @@ export type StoreCommand = {
     }
   | { readonly op: 'delete'; readonly key: string; readonly if?: number }
   /** Takes a lock, or keeps it for longer. */
-  | { readonly op: 'lock'; readonly key: string; readonly owner: string; readonly ttlMs: number }
+  | {
+      readonly op: 'lock'
+      readonly key: string
+      /** It must not begin with the name of another member and a space, or be that name. */
+      readonly owner: string
+      readonly ttlMs: number
+      /** A shorter time, after which members report the end of the lock. */
+      readonly forMs?: number
+    }
   | { readonly op: 'unlock'; readonly key: string; readonly owner: string }
   /** Asks all voters for a decision. */
   | {
@@ -30,9 +51,22 @@ export type StoreCommand = {
       readonly voters: readonly string[]
       readonly ttlMs: number
     }
-  | { readonly op: 'vote'; readonly id: string; readonly by: string; readonly isFor: boolean }
+  | {
+      readonly op: 'vote'
+      readonly id: string
+      readonly by: string
+      readonly isFor: boolean
+      /** Only if the proposal has this revision. */
+      readonly of?: number
+    }
   /** Lets time pass, so that locks and votes end that nobody else ends. */
-  | { readonly op: 'time' }
+  | {
+      readonly op: 'time'
+      /** The revisions of locks and proposals whose time the sender has seen pass. */
+      readonly over?: readonly number[]
+      /** Sets the time back to `nowMs` if it is so late that it has stopped. */
+      readonly isReset?: boolean
+    }
 )
 
 /** A command before it gets the time of its sender. */
@@ -51,20 +85,46 @@ export interface StoreResult {
   readonly revision: number
   /** Who holds the lock. */
   readonly owner?: string | undefined
+  /** The id of a proposal, if another member had taken the one that it asked for. */
+  readonly id?: string | undefined
+  /** The store, or the share of the author, has no room for it. */
+  readonly isFull?: true
 }
+
+const commandFields = new Map<unknown, Fields>(
+  Object.entries({
+    put: { key: isText, value: isPresent },
+    delete: { key: isText },
+    lock: { key: isText, owner: isText, ttlMs: isNumber, forMs: optional(isNumber) },
+    unlock: { key: isText, owner: isText },
+    propose: {
+      ...{ id: isText, by: isText, topic: isText, value: isPresent },
+      ...{ voters: listOf(isVoter), ttlMs: isNumber },
+    },
+    vote: { id: isText, by: isVoter, isFor: isFlag },
+    time: { over: optional(listOf(isNumber)) },
+  } satisfies Record<StoreCommand['op'], Fields>),
+)
 
 export function encodeCommand(command: StoreCommand): Uint8Array {
   return encodeMsgpack(command)
 }
 
-/** Undefined for bytes of a later version, which all copies ignore alike. */
+/**
+ * Undefined for a malformed command, which all copies refuse alike. One of a later version, whose
+ * `op` is unknown, only tells the time; and one without a time tells none.
+ */
 export function decodeCommand(bytes: Uint8Array): StoreCommand | undefined {
-  const decoded = decodeMsgpack(bytes)
-  return decoded.ok ? (decoded.value as StoreCommand) : undefined
+  const decoded = decodeMsgpack(bytes, { depthMax: commandDepthMax })
+  if (!decoded.ok || !isRecord(decoded.value)) return undefined
+  const command = decoded.value
+  if (!hasFields(command, commandFields.get(command.op) ?? {})) return undefined
+  return (isNumber(command.nowMs) ? command : { ...command, nowMs: 0 }) as StoreCommand
 }
 
-export function encodeResult({ isDone, revision, owner }: StoreResult): Uint8Array {
-  return encodeMsgpack({ isDone, revision, ...(owner !== undefined && { owner }) })
+export function encodeResult({ isDone, revision, owner, id, isFull }: StoreResult): Uint8Array {
+  const names = { ...(owner !== undefined && { owner }), ...(id !== undefined && { id }) }
+  return encodeMsgpack({ isDone, revision, ...names, ...(isFull && { isFull }) })
 }
 
 export function decodeResult(bytes: Uint8Array): StoreResult {

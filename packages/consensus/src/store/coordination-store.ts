@@ -1,116 +1,265 @@
 // What agents of a cluster agree on: values, locks and decisions. Every member has a copy, which
-// depends on nothing but the commands in the log.
+// depends on nothing but the commands in the log and their origins.
+//
+// The rules have two versions. By the first, members are believed, and the time is the latest that
+// one of them has told; it is that of Raft. By the second, the author decides what a command may do
+// (authorship.ts), and a lock or vote ends when enough members have seen its time pass (terms.ts). A
+// PBFT cluster changes over for good at the first command after a quorum has shown that it knows the
+// second. So a log of the first version gives the state that it always gave.
 
-import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
-import type { StateMachine } from '../replica/ports.ts'
+import { decisionsKept, lostTermMs, termMsMax } from '../limits.ts'
+import type { CommandOrigin, StateMachine } from '../replica/ports.ts'
+import { clashMark, isForged, isPermitted, memberOfOwner } from './authorship.ts'
 import { decodeCommand, encodeResult, type StoreCommand, type StoreResult } from './commands.ts'
 import { castVote, type StoredDecision } from './decision.ts'
-
-export interface StoredValue {
-  readonly value: Uint8Array
-  /** Rises with every change in the cluster. */
-  readonly revision: number
-}
-
-export interface StoredLock {
-  readonly owner: string
-  /**
-   * Rises each time that the lock changes hands. What the lock protects refuses lower numbers, and
-   * with them an owner that does not know that it has lost the lock.
-   */
-  readonly fence: number
-  readonly untilMs: number
-}
+import { isSoundTime } from './store-fields.ts'
+import { bytesOfTerm, bytesOfValue, dispensableOf, hasRoom } from './store-room.ts'
+import {
+  decodeState,
+  emptyState,
+  encodeState,
+  type StoredLock,
+  type StoredValue,
+} from './store-state.ts'
+import { type Term, Terms } from './terms.ts'
 
 export type StoreEvent =
   | { readonly kind: 'value' | 'lock'; readonly key: string }
   | { readonly kind: 'decision'; readonly id: string; readonly decision: StoredDecision }
 
-/** Decisions that stay after they were made. */
-const decisionsKept = 1000
-
-const many = 2 ** 31
-const unlimited = {
-  itemsMax: many,
-  arrayLengthMax: many,
-  mapLengthMax: many,
-  binaryBytesMax: many,
-  stringBytesMax: many,
-}
-
 type Of<Op extends StoreCommand['op']> = Extract<StoreCommand, { readonly op: Op }>
 
-export class CoordinationStore implements StateMachine {
-  readonly #watch: (event: StoreEvent) => void
-  #values = new Map<string, StoredValue>()
-  #locks = new Map<string, StoredLock>()
-  #decisions = new Map<string, StoredDecision>()
-  #nowMs = 0
+const refused: StoreResult = { isDone: false, revision: 0 }
 
-  /** `watch` is called for each change, while a command is applied. */
+export class CoordinationStore implements StateMachine {
+  /** The latest version of the rules. */
+  readonly version = 2
+  readonly #watch: (event: StoreEvent) => void
+  #state = emptyState()
+  #events: StoreEvent[] = []
+
+  /** `watch` is called for each change, when its command is applied. What it throws is ignored. */
   constructor(watch: (event: StoreEvent) => void = () => {}) {
     this.#watch = watch
   }
 
   get(key: string): StoredValue | undefined {
-    return this.#values.get(key)
+    return this.#state.values.get(key)
   }
 
   list(prefix = ''): readonly string[] {
-    return [...this.#values.keys()].filter((key) => key.startsWith(prefix)).sort()
+    return [...this.#state.values.keys()].filter((key) => key.startsWith(prefix)).sort()
   }
 
   lock(key: string): StoredLock | undefined {
-    return this.#locks.get(key)
+    return this.#state.locks.get(key)
   }
 
   decision(id: string): StoredDecision | undefined {
-    return this.#decisions.get(id)
+    return this.#state.decisions.get(id)
   }
 
   get decisions(): ReadonlyMap<string, StoredDecision> {
-    return this.#decisions
+    return this.#state.decisions
   }
 
-  /** The time of the store, in ms: the latest that a command has told it. 0 if there was none yet. */
+  /** The time of the store, in ms. 0 if it was told none yet. */
   get nowMs(): number {
-    return this.#nowMs
+    return this.#state.nowMs
   }
 
   /** When the next lock or vote ends, in ms. Undefined if there is none. */
   get nextEndMs(): number | undefined {
-    const ends = [...this.#locks.values()].map(({ untilMs }) => untilMs)
-    for (const { outcome, untilMs } of this.#decisions.values())
-      if (outcome === 'open') ends.push(untilMs)
-    return ends.length === 0 ? undefined : Math.min(...ends)
+    let next: number | undefined
+    for (const [, , untilMs] of this.#running()) if (!(untilMs >= (next ?? NaN))) next = untilMs
+    return next
   }
 
-  apply(bytes: Uint8Array, index: number): Uint8Array {
+  /** Whether the store has changed over to the rules for members that may lie. */
+  get checksAuthors(): boolean {
+    return this.#state.terms !== undefined
+  }
+
+  /** The locks and open decisions whose ends the members have to report, if it checks authors. */
+  get terms(): readonly Term[] {
+    return this.#state.terms?.all ?? []
+  }
+
+  /** The malformed rows that were found in a snapshot. They stay in it, and have no effect. */
+  get setAside(): readonly unknown[] {
+    return this.#state.aside
+  }
+
+  /** What a vote on an open decision names in `of`. Undefined unless the store checks authors. */
+  revisionOf(id: string): number | undefined {
+    return this.#state.terms?.of('decision', id)?.revision
+  }
+
+  apply(bytes: Uint8Array, index: number, origin?: CommandOrigin): Uint8Array {
     const command = decodeCommand(bytes)
-    if (command === undefined) return encodeResult({ isDone: false, revision: 0 })
-    this.#pass(command.nowMs)
-    return encodeResult(this.#do(command, index))
+    if (command === undefined) return encodeResult(refused)
+    if (origin !== undefined && origin.version >= this.version && !this.checksAuthors)
+      this.#changeOver()
+    // Members of PBFT compare their states, so their time is reset when they change over.
+    const isReset = origin === undefined && command.op === 'time' && command.isReset === true
+    if (isReset && isSoundTime(command.nowMs) && !isSoundTime(this.nowMs))
+      this.#resetTime(command.nowMs)
+    const { terms } = this.#state
+    const result =
+      terms === undefined || origin === undefined
+        ? this.#believe(command, index)
+        : this.#check(command, index, origin, terms)
+    this.#tell()
+    return encodeResult(result)
   }
 
-  #do(command: StoreCommand, index: number): StoreResult {
+  /** Refuses what the first version would believe, and no honest member of that version sends. */
+  admits(bytes: Uint8Array, origin: CommandOrigin): boolean {
+    const command = decodeCommand(bytes)
+    if (command === undefined || isForged(command, origin)) return false
+    if (command.op !== 'propose') return true
+    const { voters } = command
+    const { members } = origin
+    return voters.length === members.length && members.every((one) => voters.includes(one))
+  }
+
+  snapshot(): Uint8Array {
+    return encodeState(this.#state)
+  }
+
+  restore(snapshot: Uint8Array): void {
+    const state = decodeState(snapshot)
+    if (state === undefined) throw new TypeError('the snapshot of the store is malformed')
+    const before = this.#state.decisions
+    this.#state = state
+    // Proposers and judges wait for decisions, also for those whose commands this copy has missed.
+    for (const [id, decision] of state.decisions)
+      if ((decision.outcome === 'open') !== (before.get(id)?.outcome === 'open'))
+        this.#events.push({ kind: 'decision', id, decision })
+    this.#tell()
+  }
+
+  /** Whether `restore` would take these bytes. */
+  isSnapshot(snapshot: Uint8Array): boolean {
+    return decodeState(snapshot) !== undefined
+  }
+
+  // The first version
+
+  /** Time never goes back, whatever the clocks of the members say. */
+  #believe(command: StoreCommand, index: number): StoreResult {
+    const state = this.#state
+    const { nowMs } = command
+    if (nowMs > state.nowMs && (!state.isTimeReset || isSoundTime(nowMs))) {
+      state.nowMs = nowMs
+      for (const [kind, name, untilMs] of this.#running())
+        if (!(untilMs > nowMs)) this.#end(kind, name)
+    }
+    return this.#do(command, index, state.nowMs)
+  }
+
+  #resetTime(nowMs: number): void {
+    const state = this.#state
+    const moved = <Row extends { readonly untilMs: number }>(row: Row): Row => {
+      const leftMs = row.untilMs - state.nowMs
+      return { ...row, untilMs: nowMs + Math.max(isSoundTime(leftMs) ? leftMs : 0, lostTermMs) }
+    }
+    for (const [key, lock] of state.locks) state.locks.set(key, moved(lock))
+    for (const [id, decision] of state.decisions)
+      if (decision.outcome === 'open') state.decisions.set(id, moved(decision))
+    state.nowMs = nowMs
+    state.isTimeReset = true
+  }
+
+  // The second version
+
+  /** What is running gets the time that it has left. Its revisions are below those of commands. */
+  #changeOver(): void {
+    const state = this.#state
+    if (!isSoundTime(state.nowMs)) this.#resetTime(0)
+    const terms = new Terms()
+    for (const [i, [kind, name, untilMs]] of this.#running().entries()) {
+      const author = kind === 'lock' ? this.lock(name)?.owner : this.decision(name)?.by
+      const holder = memberOfOwner(author ?? '')
+      const leftMs = untilMs - state.nowMs
+      const forMs = leftMs >= 0 && leftMs <= termMsMax ? leftMs : lostTermMs
+      terms.begin({ revision: -1 - i, kind, name, holder, forMs, bytes: 0 })
+    }
+    state.terms = terms
+  }
+
+  #check(command: StoreCommand, index: number, origin: CommandOrigin, terms: Terms): StoreResult {
+    const state = this.#state
+    const toldMs = isSoundTime(command.nowMs) ? command.nowMs : 0
+    state.nowMs = Math.max(state.nowMs, terms.tell(toldMs, origin))
+    if (!isPermitted(command, origin, terms)) {
+      const held = command.op === 'lock' ? this.lock(command.key) : undefined
+      return { ...refused, revision: held?.fence ?? 0, owner: held?.owner }
+    }
+    if (!hasRoom(command, origin.author, { ...state, terms })) return { ...refused, isFull: true }
+    if (command.op === 'time') this.#witness(command, origin, terms)
+    if (command.op !== 'lock' && command.op !== 'propose') return this.#do(command, index, 0)
+    // The time of the store stands still while a single member is active.
+    const fromMs = Math.max(state.nowMs, Math.min(toldMs, (state.nowMs || toldMs) + termMsMax))
+    const term = { revision: index, holder: origin.author, forMs: command.ttlMs }
+    if (command.op === 'lock') {
+      const result = this.#takeLock(command, index, fromMs)
+      const { key: name, owner, forMs = term.forMs } = command
+      const bytes = bytesOfTerm(name, { owner })
+      if (result.isDone) terms.begin({ ...term, kind: 'lock', name, forMs, bytes })
+      return result
+    }
+    // A member that sees a proposal on its way could otherwise take its id first, each time.
+    const isTaken = (this.decision(command.id)?.by ?? origin.author) !== origin.author
+    const id = isTaken ? `${command.id}${clashMark}${index}` : command.id
+    const result = this.#propose({ ...command, id, voters: origin.members }, index, fromMs)
+    const bytes = bytesOfTerm(id, { topic: command.topic, value: command.value })
+    if (result.isDone) terms.begin({ ...term, kind: 'decision', name: id, bytes })
+    return isTaken ? { ...result, id } : result
+  }
+
+  /**
+   * A lock whose end was reported by its revision stays until a member releases it. A member of the
+   * first version that is still in the cluster then sees it become free at the same command.
+   */
+  #witness({ over, nowMs }: Of<'time'>, origin: CommandOrigin, terms: Terms): void {
+    const revisions =
+      over ??
+      this.#running()
+        .filter(([, , untilMs]) => untilMs <= nowMs)
+        .map(([kind, name]) => terms.of(kind, name)?.revision ?? 0)
+    for (const revision of revisions) {
+      const term = terms.witness(revision, origin)
+      if (term?.kind === 'decision' || (term !== undefined && over === undefined))
+        this.#end(term.kind, term.name)
+    }
+  }
+
+  // Both versions
+
+  /** `fromMs` is the time at which a lock or vote begins. */
+  #do(command: StoreCommand, index: number, fromMs: number): StoreResult {
     switch (command.op) {
       case 'put':
         return this.#change(command, index, { value: command.value, revision: index })
       case 'delete':
         return this.#change(command, index, undefined)
       case 'lock':
-        return this.#takeLock(command, index)
+        return this.#takeLock(command, index, fromMs)
       case 'unlock': {
-        const held = this.#locks.get(command.key)
-        if (held?.owner !== command.owner) return { isDone: false, revision: 0, owner: held?.owner }
-        this.#locks.delete(command.key)
-        this.#watch({ kind: 'lock', key: command.key })
+        const held = this.lock(command.key)
+        if (held?.owner !== command.owner) return { ...refused, owner: held?.owner }
+        this.#end('lock', command.key)
         return { isDone: true, revision: held.fence }
       }
       case 'propose':
-        return this.#propose(command, index)
-      case 'vote':
-        return this.#vote(command, index)
+        return this.#propose(command, index, fromMs)
+      case 'vote': {
+        const decision = castVote(this.decision(command.id), command.by, command.isFor)
+        if (decision === undefined) return refused
+        this.#decide(command.id, decision)
+        return { isDone: true, revision: index }
+      }
       default:
         return { isDone: true, revision: index }
     }
@@ -121,82 +270,70 @@ export class CoordinationStore implements StateMachine {
     index: number,
     value: StoredValue | undefined,
   ): StoreResult {
-    const revision = this.#values.get(key)?.revision ?? 0
+    const { values } = this.#state
+    const revision = values.get(key)?.revision ?? 0
     if (expected !== undefined && expected !== revision) return { isDone: false, revision }
-    if (value === undefined) this.#values.delete(key)
-    else this.#values.set(key, value)
-    this.#watch({ kind: 'value', key })
+    this.#state.valuesBytes += bytesOfValue(key, value) - bytesOfValue(key, values.get(key))
+    if (value === undefined) values.delete(key)
+    else values.set(key, value)
+    this.#events.push({ kind: 'value', key })
     return { isDone: true, revision: index }
   }
 
-  #takeLock({ key, owner, ttlMs }: Of<'lock'>, index: number): StoreResult {
-    const held = this.#locks.get(key)
+  #takeLock({ key, owner, ttlMs }: Of<'lock'>, index: number, fromMs: number): StoreResult {
+    const held = this.lock(key)
     if (held !== undefined && held.owner !== owner)
       return { isDone: false, revision: held.fence, owner: held.owner }
     const fence = held?.fence ?? index
-    this.#locks.set(key, { owner, fence, untilMs: this.#nowMs + ttlMs })
-    if (held === undefined) this.#watch({ kind: 'lock', key })
+    this.#state.locks.set(key, { owner, fence, untilMs: fromMs + ttlMs })
+    if (held === undefined) this.#events.push({ kind: 'lock', key })
     return { isDone: true, revision: fence, owner }
   }
 
-  #propose({ id, by, topic, value, voters, ttlMs }: Of<'propose'>, index: number): StoreResult {
-    if (this.#decisions.has(id)) return { isDone: false, revision: 0 }
-    const untilMs = this.#nowMs + ttlMs
-    const decision = { by, topic, value, voters, votes: {}, untilMs, outcome: 'open' } as const
-    this.#decide(id, decision)
-    const [oldest] = this.#decisions.keys()
-    if (this.#decisions.size > decisionsKept && oldest !== undefined) this.#decisions.delete(oldest)
-    return { isDone: true, revision: index }
-  }
-
-  #vote({ id, by, isFor }: Of<'vote'>, index: number): StoreResult {
-    const decision = castVote(this.#decisions.get(id), by, isFor)
-    if (decision === undefined) return { isDone: false, revision: 0 }
-    this.#decide(id, decision)
+  #propose(command: Of<'propose'>, index: number, fromMs: number): StoreResult {
+    const { id, by, topic, value, voters, ttlMs } = command
+    const { decisions } = this.#state
+    if (decisions.has(id)) return refused
+    const untilMs = fromMs + ttlMs
+    this.#decide(id, { by, topic, value, voters, votes: {}, untilMs, outcome: 'open' })
+    if (this.checksAuthors) for (const old of dispensableOf(decisions, by)) decisions.delete(old)
+    else if (decisions.size > decisionsKept) decisions.delete(decisions.keys().next().value ?? id)
     return { isDone: true, revision: index }
   }
 
   #decide(id: string, decision: StoredDecision): void {
-    this.#decisions.set(id, decision)
-    this.#watch({ kind: 'decision', id, decision })
+    this.#state.decisions.set(id, decision)
+    if (decision.outcome !== 'open') this.#state.terms?.remove('decision', id)
+    this.#events.push({ kind: 'decision', id, decision })
   }
 
-  /** Ends what lasts no longer. Time never goes back, whatever the clocks of the members say. */
-  #pass(nowMs: number): void {
-    if (nowMs <= this.#nowMs) return
-    this.#nowMs = nowMs
-    for (const [key, { untilMs }] of this.#locks) {
-      if (untilMs > nowMs) continue
-      this.#locks.delete(key)
-      this.#watch({ kind: 'lock', key })
+  #end(kind: Term['kind'], name: string): void {
+    if (kind === 'decision') {
+      const decision = this.decision(name)
+      if (decision !== undefined) this.#decide(name, { ...decision, outcome: 'rejected' })
+      return
     }
-    for (const [id, decision] of this.#decisions)
-      if (decision.outcome === 'open' && decision.untilMs <= nowMs)
-        this.#decide(id, { ...decision, outcome: 'rejected' })
+    this.#state.locks.delete(name)
+    this.#state.terms?.remove(kind, name)
+    this.#events.push({ kind, key: name })
   }
 
-  snapshot(): Uint8Array {
-    return encodeMsgpack({
-      nowMs: this.#nowMs,
-      values: [...this.#values],
-      locks: [...this.#locks],
-      decisions: [...this.#decisions],
-    })
+  /** The locks and the open decisions. */
+  #running(): readonly (readonly [Term['kind'], name: string, untilMs: number])[] {
+    const running: [Term['kind'], string, number][] = []
+    for (const [key, { untilMs }] of this.#state.locks) running.push(['lock', key, untilMs])
+    for (const [id, { outcome, untilMs }] of this.#state.decisions)
+      if (outcome === 'open') running.push(['decision', id, untilMs])
+    return running
   }
 
-  restore(snapshot: Uint8Array): void {
-    // It comes from a member, and its size is bounded by that of snapshots.
-    const decoded = decodeMsgpack(snapshot, unlimited)
-    if (!decoded.ok) throw new TypeError(`the snapshot is malformed: ${decoded.fault}`)
-    const state = decoded.value as {
-      readonly nowMs: number
-      readonly values: readonly [string, StoredValue][]
-      readonly locks: readonly [string, StoredLock][]
-      readonly decisions: readonly [string, StoredDecision][]
+  #tell(): void {
+    for (const event of this.#events.splice(0)) {
+      try {
+        this.#watch(event)
+      } catch {
+        // A fault of one member's program must not give its copy another result.
+      }
     }
-    this.#nowMs = state.nowMs
-    this.#values = new Map(state.values)
-    this.#locks = new Map(state.locks)
-    this.#decisions = new Map(state.decisions)
   }
 }

@@ -10,6 +10,7 @@
 
 import { base64Decode, base64Encode, utf8Decode, utf8Encode } from '@myelin/base'
 import type { StoredDecision } from './decision.ts'
+import { isRecord, isText } from './store-fields.ts'
 
 export const folders = ['values/', 'locks/', 'decisions/', 'members/'] as const
 
@@ -47,8 +48,8 @@ export function readDecision(bytes: Uint8Array | undefined): OpenDecision | unde
     typeof topic === 'string' &&
     typeof ttlMs === 'number' &&
     Array.isArray(voters) &&
-    typeof votes === 'object' &&
-    votes !== null
+    voters.every(isText) &&
+    isRecord(votes)
   if (!isWhole || value === undefined) return undefined
   if (outcome !== 'open' && outcome !== 'accepted' && outcome !== 'rejected') return undefined
   return { by, topic, value, voters, votes: votes as OpenDecision['votes'], ttlMs, outcome }

@@ -6,9 +6,10 @@
 
 import { type Clock, describeError, type Logger, sleep } from '@myelin/base'
 import { ConsensusError } from '../errors.ts'
+import { decisionsKept } from '../limits.ts'
 import { noQuorum } from '../replica/decision.ts'
 import type { RequestOf, StoreRequest, StoreResult } from './commands.ts'
-import type { StoredValue, StoreEvent } from './coordination-store.ts'
+import type { StoreEvent } from './coordination-store.ts'
 import { castVote, type StoredDecision } from './decision.ts'
 import type { KeyValues } from './key-values.ts'
 import {
@@ -20,6 +21,7 @@ import {
   writeMember,
 } from './shared-records.ts'
 import { type SeenLock, StoreMirror } from './store-mirror.ts'
+import type { StoredValue } from './store-state.ts'
 
 export interface SharedStoreParts {
   readonly values: KeyValues
@@ -37,8 +39,6 @@ const slackMs = 200
 const absentSlackMs = 2_000
 const lookMs = 200
 const retryMs = 500
-/** Decisions of an agent that stay after they were made. */
-const decisionsKept = 1000
 const triesMax = 100
 
 export class SharedStore implements AsyncDisposable {

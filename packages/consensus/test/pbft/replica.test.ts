@@ -3,7 +3,7 @@ import { generateKeyPairSync, hash, type KeyObject, sign, verify } from 'node:cr
 import { test } from 'node:test'
 import { silentLogger } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
-import { verifies } from '@myelin/testkit'
+import { eventually, verifies } from '@myelin/testkit'
 import {
   CoordinationStore,
   decodeResult,
@@ -15,6 +15,7 @@ import {
   type PbftMessage,
   PbftReplica,
   type ReplicaStorage,
+  type StateMachine,
 } from '../../src/index.ts'
 
 const members = ['a', 'b', 'c', 'd']
@@ -25,6 +26,8 @@ class Cluster implements AsyncDisposable {
   readonly stores = new Map<string, CoordinationStore>()
   readonly evidence: Evidence[] = []
   timeoutMs = 20_000
+  /** Members whose store has the first version. */
+  readonly outdated = new Set<string>()
   readonly #storages = new Map<string, ReplicaStorage>()
   readonly #keys = new Map(members.map((id) => [id, generateKeyPairSync('ed25519')]))
   /** What a member sends in place of a message. */
@@ -52,7 +55,7 @@ class Cluster implements AsyncDisposable {
       members,
       keys: this.keysOf(id),
       storage,
-      machine: store,
+      machine: this.outdated.has(id) ? firstVersionOf(store) : store,
       transport: {
         send: (to, message) =>
           void setImmediate(() => this.replicas.get(to)?.receive(id, this.change(id, to, message))),
@@ -82,6 +85,36 @@ class Cluster implements AsyncDisposable {
     for (const id of [...this.replicas.keys()]) await this.stop(id)
   }
 }
+
+function firstVersionOf(store: CoordinationStore): StateMachine {
+  return {
+    apply: (command, index) => store.apply(command, index),
+    snapshot: () => store.snapshot(),
+    restore: (snapshot) => store.restore(snapshot),
+  }
+}
+
+test('two versions agree until three of four members have the later one, which then holds', {
+  tags: ['slow'],
+}, async () => {
+  await using cluster = new Cluster()
+  cluster.outdated.add('c').add('d')
+  for (const id of members) await cluster.start(id)
+  for (let i = 0; i < 24; i += 1) await cluster.put(members[i % 4] as string, 'key', i)
+  const replica = cluster.replicas.get('a') as PbftReplica
+  assert.deepEqual([replica.status.version, replica.status.stable > 0], [1, true])
+  // The later version helps to order no forged command meanwhile.
+  const forged = encodeCommand({ op: 'lock', key: 'k', owner: 'b 1', ttlMs: 9, nowMs: 1 })
+  const notary = new Notary({ id: 'd', cluster: 'test', members, keys: cluster.keysOf('d') })
+  const request = notary.request(2 ** 40, forged)
+  assert.equal(replica.receive('d', { kind: 'request', request }), 'pbft_command_refused')
+  await cluster.stop('c')
+  cluster.outdated.delete('c')
+  await cluster.start('c')
+  await eventually(() => replica.status.version === 2)
+  await cluster.put('a', 'key', 0)
+  assert.equal(cluster.stores.get('a')?.checksAuthors, true)
+})
 
 test('three members agree although their primary tells them different things', async () => {
   verifies('R042', 'R093')
@@ -155,7 +188,9 @@ test('values that are stored in one turn share a request, and each has its own r
   for (const id of members) await cluster.start(id)
   const requests = new Set<number>()
   cluster.change = (from, _to, message) => {
-    if (from === 'b' && message.kind === 'request') requests.add(message.request.number)
+    // An empty request shows the version of its member.
+    if (from === 'b' && message.kind === 'request' && message.request.command.length > 0)
+      requests.add(message.request.number)
     return message
   }
   const results = await Promise.all(Array.from({ length: 20 }, (_, i) => cluster.put('b', 'x', i)))

@@ -37,6 +37,11 @@ export interface StartOptions {
    * `etcd://host:2379`, `nats://host:4222` or, for tests in one process, `memory://name`.
    */
   readonly at?: string | undefined
+  /**
+   * For an agent that waits to be added: the members of the cluster that it wants to join, of which
+   * it needs at least the leader. Without it, the first peer that adds the agent has it.
+   */
+  readonly from?: readonly AgentId[] | undefined
 }
 
 export interface LockOptions {
@@ -78,11 +83,14 @@ export class AgentCluster {
   readonly #watchers = new Set<(event: StoreEvent) => void>()
   readonly #gossip: GossipDecisions
   #opened: Promise<ClusterStore> | undefined
+  #store: ClusterStore | undefined
 
   constructor(parts: AgentClusterParts) {
     this.#parts = parts
-    const opened = (id: string, decision: StoredDecision) =>
-      this.#changed({ kind: 'decision', id, decision })
+    const opened = (id: string, decision: StoredDecision) => {
+      this.#tell({ kind: 'decision', id, decision })
+      this.#judge(decision, (isFor) => this.#gossip.vote(id, isFor, decision))
+    }
     this.#gossip = new GossipDecisions({ ...parts, opened })
   }
 
@@ -112,7 +120,7 @@ export class AgentCluster {
    */
   async start(
     members: readonly AgentId[],
-    { tolerates = 'crashes', at }: StartOptions = {},
+    { tolerates = 'crashes', at, from }: StartOptions = {},
   ): Promise<void> {
     if (tolerates === 'lies' && at !== undefined) {
       const message = 'a store that others run cannot tolerate lies; leave out one of the two'
@@ -122,11 +130,15 @@ export class AgentCluster {
       const message = 'a cluster tolerates lies from four members on; name at least three others'
       throw new NodeError('NODE_CLUSTER', message, { kind: 'usage' })
     }
+    if (from !== undefined && (from.length === 0 || members.length > 0 || at !== undefined)) {
+      const message = '"from" names at least one member, for an agent that waits without founders'
+      throw new NodeError('NODE_CLUSTER', message, { kind: 'usage' })
+    }
     if (this.isMember) {
       const message = 'this agent is in a cluster already; change its members instead'
       throw new NodeError('NODE_CLUSTER', message, { kind: 'usage' })
     }
-    await this.#open({ tolerates, members, ...(at !== undefined && { at }) })
+    await this.#open({ tolerates, members, ...(at !== undefined && { at }), ...(from && { from }) })
   }
 
   async status(): Promise<ClusterStatus> {
@@ -159,7 +171,9 @@ export class AgentCluster {
    * exist. The result says whether it was stored.
    */
   async put(key: string, value: Uint8Array, options: { readonly if?: number } = {}) {
-    return await this.#command({ op: 'put', key, value, ...options })
+    const result = await this.#command({ op: 'put', key, value, ...options })
+    if (result.isDone || options.if !== undefined) return result
+    throw refusal('value', 'pass a text as its key, and bytes')
   }
 
   async delete(key: string, options: { readonly if?: number } = {}) {
@@ -173,8 +187,11 @@ export class AgentCluster {
   }
 
   /** Waits until this agent has the lock. The longest waiting agent does not always get it first. */
-  async lock(key: string, { ttlMs = lockTtlMs, signal }: LockOptions = {}): Promise<ClusterLock> {
+  async lock(key: string, options: LockOptions = {}): Promise<ClusterLock> {
     const { clock, agent } = this.#parts
+    const { ttlMs: wantedMs = lockTtlMs, signal } = options
+    signal?.throwIfAborted()
+    const ttlMs = (await (await this.#cluster).prepareLock?.(wantedMs)) ?? wantedMs
     const owner = `${agent.id} ${this.#newId()}`
     for (;;) {
       signal?.throwIfAborted()
@@ -184,7 +201,8 @@ export class AgentCluster {
       })
       const askedMs = clock.monotonicMs()
       const ask = () => this.#command({ op: 'lock', key, owner, ttlMs })
-      const { isDone, revision: fence } = await ask()
+      const { isDone, revision: fence, owner: holder } = await ask()
+      if (!isDone && holder === undefined) throw refusal('lock', 'check its key and its ttlMs')
       if (isDone) {
         const renew = async () => {
           const kept = await ask()
@@ -224,15 +242,18 @@ export class AgentCluster {
         kind: 'usage',
       })
     }
-    const id = this.#newId()
+    const voters = await store.voters()
+    const by = this.#parts.agent.id
+    const proposal = { id: this.#newId(), by, topic, value, voters, ttlMs: timeoutMs }
+    const { isDone, id = proposal.id } = await this.#command({ op: 'propose', ...proposal })
+    // The outcome under this id would be that of another member's proposal, or never come.
+    if (!isDone && (store.level === 'pbft' || !(timeoutMs >= 0)))
+      throw refusal('proposal', 'check its value and its timeoutMs')
     const { promise, resolve } = Promise.withResolvers<StoredDecision>()
     using _watch = this.watch((event) => {
       if (event.kind === 'decision' && event.id === id && event.decision.outcome !== 'open')
         resolve(event.decision)
     })
-    const voters = await store.voters()
-    const by = this.#parts.agent.id
-    await this.#command({ op: 'propose', id, by, topic, value, voters, ttlMs: timeoutMs })
     const made = store.decisions.get(id)
     const decided = made !== undefined && made.outcome !== 'open' ? made : await promise
     return { ...decided, level: store.level }
@@ -244,12 +265,14 @@ export class AgentCluster {
    */
   async decisions(): Promise<ReadonlyMap<string, StoredDecision>> {
     const agreed = this.isMember ? (await this.#cluster).decisions : []
-    return new Map([...agreed, ...this.#gossip.open])
+    // Any peer can give a proposal by gossip the id of one in the cluster.
+    return new Map([...agreed, ...this.#gossip.open, ...agreed])
   }
 
   /** Votes without a judge. Returns false if the vote does not count, because it is over or was cast. */
   async vote(id: string, isFor: boolean): Promise<boolean> {
-    if (this.#gossip.open.has(id)) return await this.#gossip.vote(id, isFor)
+    const isAgreed = this.#store?.decisions.has(id) === true
+    if (!isAgreed && this.#gossip.open.has(id)) return await this.#gossip.vote(id, isFor)
     return (await this.#command({ op: 'vote', id, by: this.#parts.agent.id, isFor })).isDone
   }
 
@@ -271,10 +294,16 @@ export class AgentCluster {
   }
 
   #open(kind: ClusterKind): Promise<ClusterStore> {
-    this.#opened ??= this.#load(kind).catch((error) => {
-      this.#opened = undefined
-      throw error
-    })
+    this.#opened ??= this.#load(kind).then(
+      (store) => {
+        this.#store = store
+        return store
+      },
+      (error) => {
+        this.#opened = undefined
+        throw error
+      },
+    )
     return this.#opened
   }
 
@@ -299,16 +328,38 @@ export class AgentCluster {
   }
 
   #changed(event: StoreEvent): void {
-    for (const watcher of this.#watchers) watcher(event)
+    this.#tell(event)
     if (event.kind !== 'decision') return
-    const { id, decision } = event
+    const { id } = event
+    const of = this.#store?.revisionOf?.(id)
+    const vote = {
+      op: 'vote',
+      id,
+      by: this.#parts.agent.id,
+      ...(of !== undefined && { of }),
+    } as const
+    this.#judge(event.decision, (isFor) => this.#command({ ...vote, isFor }))
+  }
+
+  #tell(event: StoreEvent): void {
+    for (const watcher of this.#watchers) {
+      try {
+        watcher(event)
+      } catch (error) {
+        this.#parts.logger.log('warn', 'cluster-watcher-failed', { reason: describeError(error) })
+      }
+    }
+  }
+
+  /** `cast` is bound to this very proposal, since its id is the choice of its proposer. */
+  #judge(decision: StoredDecision, cast: (isFor: boolean) => Promise<unknown>): void {
     const by = this.#parts.agent.id
     const judge = this.#judges.get(decision.topic)
     const isDue = decision.outcome === 'open' && decision.voters.includes(by)
     if (judge === undefined || !isDue || by in decision.votes) return
     Promise.resolve()
       .then(() => judge(decision.value, decision.by as AgentId))
-      .then((isFor) => this.vote(id, isFor))
+      .then((isFor) => cast(isFor === true))
       .catch((error) => {
         const reason = describeError(error)
         this.#parts.logger.log('warn', 'cluster-vote-missing', { topic: decision.topic, reason })
@@ -318,4 +369,10 @@ export class AgentCluster {
   #newId(): string {
     return hexEncode(this.#parts.random.fill(new Uint8Array(8)))
   }
+}
+
+function refusal(what: string, mend: string): NodeError {
+  return new NodeError('NODE_CLUSTER', `the cluster refuses the ${what}; ${mend}`, {
+    kind: 'usage',
+  })
 }

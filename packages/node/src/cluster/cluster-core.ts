@@ -16,11 +16,12 @@ import {
   type ReplicaStatus,
   type ReplicaStorage,
   type StateMachine,
+  type StoreMemberParts,
 } from '@myelin/consensus'
 import { sha256, verifyEd25519 } from '@myelin/crypto'
 import { type AgentId, parseAgentId, publicKeyOf } from '@myelin/identity'
 import { NodeError } from '../errors.ts'
-import type { ClusterFrames, TakeFrame } from './cluster-frames.ts'
+import type { ClusterFrames, FrameReceiver } from './cluster-frames.ts'
 
 /** What members may do without harm, as long as they are few. */
 export type Tolerance = 'crashes' | 'lies'
@@ -29,20 +30,27 @@ export interface ClusterStatus extends ReplicaStatus {
   readonly tolerates: Tolerance
   /** Where the cluster keeps everything, if that is a store that others run. */
   readonly at?: string
+  /**
+   * Only in a cluster that tolerates lies. While it is false, too few members have shown a version
+   * of Myelin that checks who sends a vote or a lock, and one that lies can forge them.
+   */
+  readonly checksAuthors?: boolean
 }
 
-export interface ClusterCore extends AsyncDisposable {
+export interface ClusterCore extends AsyncDisposable, FrameReceiver {
   readonly status: ClusterStatus
   propose(command: Uint8Array): Promise<Uint8Array>
   read(): Promise<void>
   changeMembers(changes: readonly MemberChange[]): Promise<unknown>
   transfer(to: string): void
-  readonly take: TakeFrame
+  readonly versions: StoreMemberParts['versions']
 }
 
 export interface ClusterCoreParts {
   readonly id: AgentId
   readonly members: readonly AgentId[]
+  /** Who may add this agent to a Raft cluster. Undefined lets every peer do so. */
+  readonly inviters: readonly string[] | undefined
   readonly storage: ReplicaStorage
   readonly machine: StateMachine
   readonly frames: ClusterFrames
@@ -54,14 +62,23 @@ export interface ClusterCoreParts {
 }
 
 export async function raftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
-  const { frames } = parts
+  const { frames, inviters } = parts
   const replica = await Replica.open({
     ...parts,
     transport: {
       send: (message, snapshot) => frames.send(message.to, encodeMessage(message), snapshot),
     },
   })
+  const isMember = (from: string) => {
+    const { members, isRecovering } = replica.status
+    const nodes = nodesOf(members)
+    // An agent that is being added does not know the members yet, nor does one that lost its log.
+    if (nodes.length > 0) return nodes.includes(from)
+    return inviters === undefined || inviters.includes(from) || isRecovering
+  }
   return {
+    isMember,
+    versions: undefined,
     get status() {
       return { ...replica.status, tolerates: 'crashes' } as const
     },
@@ -70,12 +87,10 @@ export async function raftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
     changeMembers: (changes) => replica.changeMembers(changes),
     transfer: (to) => replica.transfer(to),
     take: (from, bytes, snapshot) => {
+      if (!isMember(from)) return 'sender_no_member'
       const decoded = decodeMessage(bytes)
       if (!decoded.ok) return decoded.fault
       if (decoded.value.from !== from) return 'sender_forged'
-      const nodes = nodesOf(replica.status.members)
-      // An agent that is being added does not know the members yet.
-      if (nodes.length > 0 && !nodes.includes(from)) return 'sender_no_member'
       replica.receive(decoded.value, snapshot)
       return undefined
     },
@@ -104,6 +119,8 @@ export async function pbftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
     transport: { send: (to, message) => frames.send(to, encodeOnce(message)) },
   })
   return {
+    isMember: (from) => replica.status.members.includes(from),
+    versions: () => replica.status,
     get status() {
       const { view, primary, executed } = replica.status
       const role = primary === id ? 'leader' : 'follower'

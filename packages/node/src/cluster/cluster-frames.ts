@@ -1,7 +1,7 @@
 // Carries the messages of replicas over sessions. Large ones, such as snapshots, travel in a stream.
 // Messages that get lost are sent again by the protocol itself.
 
-import { ByteReader, ByteWriter, concatBytes, emptyBytes, type Logger, mib } from '@myelin/base'
+import { ByteReader, ByteWriter, emptyBytes, type Logger, mib } from '@myelin/base'
 import { snapshotBytesMax } from '@myelin/consensus'
 import type { Agent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
@@ -10,12 +10,17 @@ import { registerBytes } from '../control/byte-types.ts'
 /** The message type, and the type of the streams. */
 export const clusterFrameType = 'cluster-frame'
 
-/** Returns why a frame was refused, or undefined. */
-export type TakeFrame = (
-  from: AgentId,
-  message: Uint8Array,
-  snapshot: Uint8Array | undefined,
-) => string | undefined
+export interface FrameReceiver {
+  /** Whether a peer may send large frames, which have to be held in memory until they are whole. */
+  isMember(from: AgentId): boolean
+  /** Returns why a frame was refused, or undefined. */
+  take(from: AgentId, message: Uint8Array, snapshot: Uint8Array | undefined): string | undefined
+}
+
+interface Droppable {
+  stop(): void
+  reset(): void
+}
 
 export interface ClusterFramesParts {
   readonly agent: Pick<Agent, 'id' | 'send' | 'stream' | 'handle' | 'handleStream' | 'types'>
@@ -24,6 +29,8 @@ export interface ClusterFramesParts {
 
 /** Batches of a cluster that tolerates lies have up to 1 MiB of commands, and their signatures. */
 const messageBytesMax = 2 * mib
+/** A stream has one large message, or a small one with a snapshot. */
+const streamBytesMax = snapshotBytesMax + messageBytesMax
 
 export class ClusterFrames {
   readonly #parts: ClusterFramesParts
@@ -35,27 +42,38 @@ export class ClusterFrames {
     registerBytes(parts.agent, clusterFrameType)
   }
 
-  /** Calls `take` for each frame. The session has proved who sent it. */
-  listen(take: TakeFrame): Disposable {
+  /** Hands each frame to the receiver. The session has proved who sent it. */
+  listen(receiver: FrameReceiver): Disposable {
     const { agent, logger } = this.#parts
-    const receive = (from: AgentId, message: Uint8Array, snapshot?: Uint8Array) => {
-      const fault = take(from, message, snapshot)
+    const note = (from: AgentId, fault: string | undefined) => {
       if (fault !== undefined) logger.log('debug', 'cluster-frame-refused', { from, fault })
     }
     const messages = agent.handle<Uint8Array>(clusterFrameType, ({ from, payload }) =>
-      receive(from, payload),
+      note(from, receiver.take(from, payload, undefined)),
     )
+    /** The stream of each member. A member sends one at a time, so a new one replaces it. */
+    const arriving = new Map<AgentId, Droppable>()
     const snapshots = agent.handleStream(clusterFrameType, async (stream, from) => {
+      if (!receiver.isMember(from)) {
+        note(from, 'sender_no_member')
+        return drop(stream)
+      }
+      drop(arriving.get(from))
+      arriving.set(from, stream)
       const chunks: Uint8Array[] = []
       let bytes = 0
-      for await (const chunk of stream) {
-        bytes += chunk.length
-        if (bytes > 2 * snapshotBytesMax) return stream.stop()
-        chunks.push(chunk)
+      try {
+        for await (const chunk of stream) {
+          bytes += chunk.length
+          if (bytes > streamBytesMax) return drop(stream)
+          chunks.push(chunk)
+        }
+      } finally {
+        if (arriving.get(from) === stream) arriving.delete(from)
       }
-      const reader = new ByteReader(concatBytes(...chunks))
+      const reader = new ByteReader(joined(chunks, bytes))
       const message = reader.bytes32(snapshotBytesMax)
-      receive(from, message, reader.rest())
+      note(from, reader.isValid ? receiver.take(from, message, reader.rest()) : 'frame_malformed')
       return stream.finish()
     })
     return {
@@ -88,4 +106,17 @@ export class ClusterFrames {
       this.#streaming.delete(to)
     }
   }
+}
+
+/** Ends both directions, or the sender would wait for the stream for good, and send no other. */
+function drop(stream: Droppable | undefined): void {
+  stream?.stop()
+  stream?.reset()
+}
+
+/** There can be more chunks than a call can have arguments. */
+function joined(chunks: readonly Uint8Array[], bytes: number): Uint8Array {
+  const writer = new ByteWriter(bytes)
+  for (const chunk of chunks) writer.put(chunk)
+  return writer.finish()
 }

@@ -11,6 +11,8 @@ import type { Tolerance } from './cluster-core.ts'
 export interface ClusterKind {
   readonly tolerates: Tolerance
   readonly members: readonly AgentId[]
+  /** The agents that may add this one to their Raft cluster. Undefined lets every peer do so. */
+  readonly from?: readonly AgentId[]
   /** The address of a store that others run. It may contain a password. */
   readonly at?: string
   /** Whether the members of a register sign with ML-DSA, too. */

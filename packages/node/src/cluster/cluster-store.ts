@@ -19,6 +19,10 @@ export interface ClusterStore extends AsyncDisposable {
   get(key: string, isLocal: boolean): Promise<StoredValue | undefined>
   list(prefix: string): Promise<readonly string[]>
   do(request: StoreRequest): Promise<StoreResult>
+  /** Resolves when a lock can be asked for without delay, with the time that it can have at most. */
+  prepareLock?(ttlMs: number): Promise<number>
+  /** What tells an open decision from an earlier one with the same id. */
+  revisionOf?(id: string): number | undefined
   changeMembers(changes: readonly MemberChange[]): Promise<unknown>
   transfer(to: string): void
 }

@@ -134,11 +134,14 @@ export class GossipDecisions implements Disposable {
     return { ...decision, outcome: isAccepted ? 'accepted' : 'rejected' }
   }
 
-  /** Resolves to false if the vote does not count. Rejects if the proposer cannot be reached. */
-  async vote(id: string, isFor: boolean): Promise<boolean> {
+  /**
+   * Resolves to false if the vote does not count, or if the id belongs to another proposal than
+   * `judged` by now. Rejects if the proposer cannot be reached.
+   */
+  async vote(id: string, isFor: boolean, judged?: StoredDecision): Promise<boolean> {
     const { agent } = this.#parts
     const decision = this.open.get(id)
-    if (decision === undefined) return false
+    if (decision === undefined || decision !== (judged ?? decision)) return false
     const own = this.#counts.get(id)
     const isCounted =
       own === undefined

@@ -1,19 +1,17 @@
 // The store of a cluster that keeps everything itself: each member has a copy, on its disk or in
 // memory.
 
-import { type Clock, type Logger, type Random, sleep } from '@myelin/base'
+import type { Clock, Logger, Random } from '@myelin/base'
 import {
   CoordinationStore,
-  decodeResult,
-  encodeCommand,
   memoryStorage,
-  type StateMachine,
-  type StoreCommand,
   type StoreEvent,
-  type StoreRequest,
+  StoreMember,
+  TimedStore,
+  termMsMax,
 } from '@myelin/consensus'
 import { AgentKeys, type ProvidedAgentKeys } from '@myelin/identity'
-import { type ClusterCore, pbftCore, raftCore } from './cluster-core.ts'
+import { pbftCore, raftCore } from './cluster-core.ts'
 import { ClusterFrames, type ClusterFramesParts } from './cluster-frames.ts'
 import type { ClusterKind } from './cluster-kind.ts'
 import type { ClusterStore } from './cluster-store.ts'
@@ -29,8 +27,8 @@ export interface ReplicatedStoreParts extends ClusterFramesParts {
   changed(event: StoreEvent): void
 }
 
-/** The leader ends locks and votes of others this much after their time. */
-const endSlackMs = 200
+/** Malformed rows of the store whose keys the log names. */
+const setAsideNamedMax = 16
 
 export async function openReplicatedStore(
   parts: ReplicatedStoreParts,
@@ -38,7 +36,7 @@ export async function openReplicatedStore(
 ): Promise<ClusterStore> {
   const { agent, keys, clock, random, logger, folder } = parts
   const store = new CoordinationStore((event) => parts.changed(event))
-  const time = new StoreTime(store, clock)
+  const machine = new TimedStore(store, clock)
   const frames = new ClusterFrames(parts)
   const storage =
     folder === undefined
@@ -53,25 +51,34 @@ export async function openReplicatedStore(
   const sign = keys instanceof AgentKeys ? (bytes: Uint8Array) => keys.sign(bytes) : undefined
   const open = kind.tolerates === 'lies' ? pbftCore : raftCore
   const replica = await open({
-    ...{ id: agent.id, members: kind.members, storage, machine: time, frames },
+    ...{ id: agent.id, members: kind.members, inviters: kind.from, storage, machine, frames },
     ...{ sign, clock, random, logger },
   })
-  const listening = frames.listen(replica.take)
-  const closing = new AbortController()
-  const command = async (request: StoreRequest) => {
-    // Others may have begun its time, of which this member has not heard yet.
-    if (!time.isKnown) await replica.read()
-    const timed = { ...request, nowMs: time.nowMs } as StoreCommand
-    return decodeResult(await replica.propose(encodeCommand(timed)))
+  if (store.setAside.length > 0) {
+    const keys = store.setAside.slice(0, setAsideNamedMax).map(nameOfRow)
+    logger.log('warn', 'cluster-rows-set-aside', { count: store.setAside.length, keys: `${keys}` })
   }
-  const { signal } = closing
-  void keepTime(replica, store, { clock, time, signal, tell: () => command({ op: 'time' }) })
+  const listening = frames.listen(replica)
+  const isLeader = () => replica.status.role === 'leader'
+  const { versions } = replica
+  const member = new StoreMember({
+    id: agent.id,
+    machine,
+    replica,
+    isLeader,
+    versions,
+    clock,
+    logger,
+  })
   return {
     level: kind.tolerates === 'lies' ? 'pbft' : 'raft',
     get decisions() {
       return store.decisions
     },
-    status: async () => replica.status,
+    status: async () => ({
+      ...replica.status,
+      ...(kind.tolerates === 'lies' && { checksAuthors: store.checksAuthors }),
+    }),
     voters: async () => replica.status.members.voters,
     get: async (key, isLocal) => {
       if (!isLocal) await replica.read()
@@ -81,82 +88,23 @@ export async function openReplicatedStore(
       await replica.read()
       return store.list(prefix)
     },
-    do: command,
+    do: (request) => member.do(request),
+    prepareLock: async (ttlMs) => {
+      await member.prepare()
+      return kind.tolerates === 'lies' ? Math.min(ttlMs, termMsMax) : ttlMs
+    },
+    revisionOf: (id) => store.revisionOf(id),
     changeMembers: (changes) => replica.changeMembers(changes),
     transfer: (to) => replica.transfer(to),
     [Symbol.asyncDispose]: async () => {
-      closing.abort(new Error('the agent is closed'))
+      member[Symbol.dispose]()
       listening[Symbol.dispose]()
       await replica[Symbol.asyncDispose]()
     },
   }
 }
 
-/**
- * The time of a store between two commands. Members do not send the time of their own clocks, since
- * one that is ahead would end the locks of all others. They add to the last time that the store was
- * told how long ago that was.
- */
-class StoreTime implements StateMachine {
-  readonly #store: CoordinationStore
-  readonly #clock: Clock
-  #toldMs = 0
-  #atMs = 0
-
-  constructor(store: CoordinationStore, clock: Clock) {
-    this.#store = store
-    this.#clock = clock
-  }
-
-  get isKnown(): boolean {
-    return this.#toldMs > 0
-  }
-
-  /** It begins with the wall clock of the member that sends the first command. */
-  get nowMs(): number {
-    if (!this.isKnown) return this.#clock.wallMs()
-    return Math.floor(this.#toldMs + this.#clock.monotonicMs() - this.#atMs)
-  }
-
-  apply(command: Uint8Array, index: number): Uint8Array {
-    const result = this.#store.apply(command, index)
-    this.#note()
-    return result
-  }
-
-  snapshot(): Uint8Array {
-    return this.#store.snapshot()
-  }
-
-  restore(snapshot: Uint8Array): void {
-    this.#store.restore(snapshot)
-    this.#note()
-  }
-
-  #note(): void {
-    if (this.#store.nowMs === this.#toldMs) return
-    this.#toldMs = this.#store.nowMs
-    this.#atMs = this.#clock.monotonicMs()
-  }
-}
-
-interface TimeParts {
-  readonly clock: Clock
-  readonly time: StoreTime
-  readonly signal: AbortSignal
-  tell(): Promise<unknown>
-}
-
-/** The leader lets time pass for the store, so that what nobody keeps comes to its end. */
-async function keepTime(
-  replica: ClusterCore,
-  store: CoordinationStore,
-  { clock, time, signal, tell }: TimeParts,
-): Promise<void> {
-  while (!signal.aborted) {
-    await sleep(clock, endSlackMs, signal).catch(() => {})
-    const endMs = store.nextEndMs
-    const isDue = endMs !== undefined && endMs + endSlackMs < time.nowMs
-    if (!signal.aborted && isDue && replica.status.role === 'leader') await tell().catch(() => {})
-  }
+function nameOfRow(row: unknown): string {
+  const [key] = Array.isArray(row) ? row : []
+  return typeof key === 'object' ? '?' : JSON.stringify(String(key).slice(0, 64))
 }

@@ -39,8 +39,10 @@ export interface ControlCluster {
   readonly term: number
   readonly committed: number
   readonly applied: number
-  /** The log of this agent was damaged. It does not vote until it has it again from the others. */
+  /** The log of this agent was damaged or restored. It does not vote until it has caught up. */
   readonly isRecovering: boolean
+  /** Only if it tolerates lies: whether enough members have a version that checks who votes. */
+  readonly checksAuthors?: boolean
   readonly members: readonly ControlClusterMember[]
   /** Decisions on which this agent can still vote, those by gossip among them. */
   readonly decisions: readonly ControlDecision[]
@@ -56,6 +58,8 @@ export interface ClusterMethods {
     params: {
       readonly members?: string[]
       readonly isNew: boolean
+      /** Who may add an agent that waits. */
+      readonly from?: string[]
       /** `crashes` is the default. */
       readonly tolerates?: 'crashes' | 'lies'
       /** The address of a store that others run, which keeps everything. */
@@ -109,6 +113,7 @@ export const clusterSchemas = (
   'cluster-start': {
     members: optional(listOf(text, 64)),
     isNew: flag,
+    from: optional(listOf(text, 64)),
     tolerates: optional(oneOf('crashes', 'lies')),
     at: optional(text),
   },

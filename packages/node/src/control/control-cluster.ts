@@ -18,10 +18,13 @@ export const clusterCalls: {
     parts: CallParts,
   ) => Promise<ClusterMethods[Method]['result']>
 } = {
-  'cluster-start': async ({ members = [], isNew, ...options }, { agent }) => {
+  'cluster-start': async ({ members = [], isNew, from, ...options }, { agent }) => {
     const others = members.map((name) => memberOf(agent, name))
     const founders = isNew ? [...new Set([agent.id, ...others])] : others
-    await agent.cluster.start(founders, options)
+    await agent.cluster.start(founders, {
+      ...options,
+      from: from?.map((name) => memberOf(agent, name)),
+    })
     return {}
   },
   'cluster-status': async (_params, { agent }) => await describe(agent),
@@ -69,7 +72,7 @@ async function describe(agent: NodeAgent): Promise<ControlCluster> {
   if (!agent.cluster.isMember && decisions.length > 0) return { ...outside, members: [], decisions }
   const status = await agent.cluster.status()
   const { role, term, leader, members, committed, applied, matches, tolerates, at } = status
-  const { isRecovering } = status
+  const { isRecovering, checksAuthors } = status
   const { voters, outgoing, learners } = members
   const all = [...new Set([...voters, ...outgoing, ...learners])] as AgentId[]
   return {
@@ -80,6 +83,7 @@ async function describe(agent: NodeAgent): Promise<ControlCluster> {
     committed,
     applied,
     isRecovering,
+    ...(checksAuthors !== undefined && { checksAuthors }),
     members: all.map((id) => {
       const match = matches.get(id)
       return {

@@ -11,18 +11,32 @@ export const clusterJoin = defineCommand({
     'Then run "myelin cluster add" with the name of this agent at a member of the cluster.',
     'If the cluster tolerates lies, name all agents that have founded it: what others say of the cluster is checked with their keys.',
   ],
-  options: { ...agentOptions },
+  options: {
+    from: {
+      kind: 'text',
+      value: 'AGENT',
+      repeats: true,
+      describes: 'Let only this member add the agent. Name all members, or at least the leader.',
+    },
+    ...agentOptions,
+  },
   operands: {
     founder: { describes: 'Id or name of a founder.', optional: true, repeats: true },
   },
-  examples: ['myelin cluster join', 'myelin cluster join alice bob carol dave'],
+  examples: ['myelin cluster join --from alice', 'myelin cluster join alice bob carol dave'],
   run: async ({ operands, options, environment, output, signal }) => {
     const settings = await loadAgentSettings({ options, environment })
     await using control = await openAgentControl(settings)
     const members = [...operands.founder]
     const tolerates = members.length > 0 ? 'lies' : 'crashes'
-    await control.call('cluster-start', { members, isNew: false, tolerates }, signal)
-    output.result({}, () => ['ready; at a member of the cluster, run: myelin cluster add AGENT'])
+    const from = options.from.length > 0 && { from: [...options.from] }
+    await control.call('cluster-start', { members, isNew: false, tolerates, ...from }, signal)
+    output.result({}, () => [
+      'ready; at a member of the cluster, run: myelin cluster add AGENT',
+      ...(from || members.length > 0
+        ? []
+        : ['without --from, the agent joins the first peer that adds it']),
+    ])
     return 0
   },
 })

@@ -26,7 +26,9 @@ export const clusterStatus = defineCommand({
           ? `term ${term}, ${committed} entries${leaders}`
           : `${at}, revision ${committed}`
         if (isRecovering)
-          yield 'the log of this agent was damaged; it votes again when the others have sent it theirs'
+          yield 'the log of this agent was damaged or restored; it votes again when it has caught up with a majority of the others'
+        if (status.checksAuthors === false)
+          yield 'votes and locks can be forged until more members run this version of Myelin'
         const rows = members.map(({ name, agent, isLeader, isVoter, lag }) => [
           printable(name),
           agent,

@@ -1,0 +1,49 @@
+// What a Raft replica checks while it still knows the sender. The log names no authors, so a command
+// is screened before it gets there: by its own member, by one that passes it on, and by the leader.
+
+import { termStepMax } from '../limits.ts'
+import { type Membership, type NodeId, nodesOf } from '../raft/membership.ts'
+import type { EntryContent, Message } from '../raft/messages.ts'
+import type { RaftNode } from '../raft/raft-node.ts'
+import type { RememberedResults } from './results.ts'
+
+export interface Screening {
+  readonly node: Pick<RaftNode, 'term' | 'members'>
+  readonly machine: RememberedResults
+}
+
+/**
+ * Returns the message as the node may take it, or undefined. The leader drops the commands that a
+ * follower has passed on in the name of a third member, which repeats them when it knows the leader.
+ */
+export function screenMessage(
+  message: Message,
+  snapshot: Uint8Array | undefined,
+  screening: Screening,
+): Message | undefined {
+  const { node, machine } = screening
+  if (message.term > node.term + termStepMax) return undefined
+  if (message.kind === 'snapshot')
+    return snapshot !== undefined && machine.isSnapshot(snapshot) ? message : undefined
+  if (message.kind !== 'propose') return message
+  const contents = screenContents(message.contents, message.from, screening)
+  return contents.length === 0 ? undefined : { ...message, contents }
+}
+
+/** Returns what may enter the log. */
+export function screenContents(
+  contents: readonly EntryContent[],
+  author: NodeId,
+  { node, machine }: Screening,
+): readonly EntryContent[] {
+  const sender = senderOf(author, node.members)
+  return contents.flatMap((content): EntryContent[] => {
+    if (content.kind !== 'data') return [content]
+    const data = machine.screen(content.data, sender)
+    return data === undefined ? [] : [{ kind: 'data', data }]
+  })
+}
+
+function senderOf(author: NodeId, members: Membership) {
+  return { author, members: nodesOf(members), voters: members.voters }
+}

@@ -1,0 +1,83 @@
+// A coordination store with the clock of its member, which tells the time between two commands.
+//
+// Members do not send the time of their own clocks, since one that is ahead would end the locks of
+// all others. They add to the last time that the store was told how long ago that was.
+
+import type { Clock } from '@myelin/base'
+import type { CommandOrigin, CommandSender, StateMachine } from '../replica/ports.ts'
+import { isForged } from './authorship.ts'
+import { decodeCommand, encodeCommand } from './commands.ts'
+import type { CoordinationStore } from './coordination-store.ts'
+import { isSoundTime } from './store-fields.ts'
+
+export class TimedStore implements StateMachine {
+  readonly store: CoordinationStore
+  readonly version: number
+  readonly #clock: Clock
+  #toldMs = 0
+  #atMs = 0
+
+  constructor(store: CoordinationStore, clock: Clock) {
+    this.store = store
+    this.version = store.version
+    this.#clock = clock
+  }
+
+  /** Whether the store has a time. */
+  get isKnown(): boolean {
+    return this.#toldMs > 0 && !this.isStopped
+  }
+
+  /** Whether the time of the store is so late that no duration can be added to it. */
+  get isStopped(): boolean {
+    return !isSoundTime(this.#toldMs)
+  }
+
+  /** It begins with the wall clock of the member that sends the first command. */
+  get nowMs(): number {
+    if (!this.isKnown) return this.#clock.wallMs()
+    return Math.floor(this.#toldMs + this.#clock.monotonicMs() - this.#atMs)
+  }
+
+  /**
+   * The log of Raft has no authors, so its leader checks a command while it knows the sender. What
+   * it lets in has the members as its voters, and no later time than its own.
+   */
+  screen(bytes: Uint8Array, sender: CommandSender): Uint8Array | undefined {
+    const command = decodeCommand(bytes)
+    if (command === undefined) return bytes
+    if (isForged(command, sender)) return undefined
+    const nowMs = Math.min(command.nowMs, this.nowMs)
+    if (command.op === 'propose') return encodeCommand({ ...command, nowMs, voters: sender.voters })
+    return nowMs === command.nowMs ? bytes : encodeCommand({ ...command, nowMs })
+  }
+
+  admits(command: Uint8Array, origin: CommandOrigin): boolean {
+    return this.store.admits(command, origin)
+  }
+
+  apply(command: Uint8Array, index: number, origin?: CommandOrigin): Uint8Array {
+    const result = this.store.apply(command, index, origin)
+    this.#note()
+    return result
+  }
+
+  snapshot(): Uint8Array {
+    return this.store.snapshot()
+  }
+
+  restore(snapshot: Uint8Array): void {
+    this.store.restore(snapshot)
+    this.#note()
+  }
+
+  isSnapshot(snapshot: Uint8Array): boolean {
+    return this.store.isSnapshot(snapshot)
+  }
+
+  #note(): void {
+    if (this.store.nowMs === this.#toldMs) return
+    this.#toldMs = this.store.nowMs
+    this.#atMs = this.#clock.monotonicMs()
+  }
+}
