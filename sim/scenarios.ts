@@ -1,6 +1,7 @@
 // All scenarios, in the order in which they run.
 
 import { bundlesScenario } from './bundles.ts'
+import { coordinationScenario } from './coordination.ts'
 import { coordinatorScenario } from './coordinator.ts'
 import { crowdScenario } from './crowd.ts'
 import { dagScenario } from './dag.ts'
@@ -32,6 +33,7 @@ export const scenarios: readonly Scenario[] = [
   raftScenario,
   replicaScenario,
   pbftScenario,
+  coordinationScenario,
   dagScenario,
   vaultScenario,
   vaultHistoriesScenario,
