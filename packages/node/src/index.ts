@@ -39,7 +39,7 @@ export {
   type BackupManifest,
   readManifest as readBackup,
 } from './backup/backup-format.ts'
-export { type RestoreOptions, restoreFolder } from './backup/restore-folder.ts'
+export { type RestoredFolder, type RestoreOptions, restoreFolder } from './backup/restore-folder.ts'
 export { type SavedFolder, type SaveOptions, saveFolder } from './backup/save-folder.ts'
 export type { AgentClaims } from './claims/agent-claims.ts'
 export type { ClaimsStatus, Spending } from './claims/claim-register.ts'

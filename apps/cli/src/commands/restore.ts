@@ -29,6 +29,10 @@ export const restore = defineCommand({
       value: 'DIR',
       describes: `Folder to create (default .myelin, or ${authorityHomeByDefault} for an authority).`,
     },
+    'whole-cluster': {
+      kind: 'flag',
+      describes: "All members of the agent's cluster are restored, so it need not catch up.",
+    },
   },
   operands: { backup: { describes: 'The folder that "myelin backup" created.' } },
   examples: ['myelin restore /backups/alice', 'myelin restore /backups/ca --to .myelin-ca'],
@@ -36,11 +40,13 @@ export const restore = defineCommand({
     const { readBackup, restoreFolder } = await import('@myelin/node')
     const { kind } = await readBackup(operands.backup)
     const folder = options.to ?? (kind === 'agent' ? '.myelin' : authorityHomeByDefault)
-    const { madeMs, files } = await restoreFolder({ from: operands.backup, folder })
+    const restoring = { from: operands.backup, folder, isWholeCluster: options['whole-cluster'] }
+    const { madeMs, files, todo } = await restoreFolder(restoring)
     const made = new Date(madeMs).toISOString()
-    output.result({ folder, kind, made, files: Object.keys(files).length }, () => [
+    output.result({ folder, kind, made, files: Object.keys(files).length, todo }, () => [
       `restored the ${kind} of ${made} to ${folder}`,
       ...notes[kind],
+      ...todo,
     ])
     return 0
   },

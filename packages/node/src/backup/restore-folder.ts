@@ -3,7 +3,7 @@
 // used again.
 
 import { existsSync } from 'node:fs'
-import { chmod, copyFile, mkdir, rename, rm, writeFile } from 'node:fs/promises'
+import { chmod, copyFile, mkdir, rm, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve, sep } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { renewRegister } from '@myelin/authority'
@@ -21,6 +21,7 @@ import {
 } from './backup-format.ts'
 import { makeFolder } from './new-folder.ts'
 import { renewEpoch, renewMailbox } from './renew-mailbox.ts'
+import { applyRestoreEffects, setAside } from './restore-effects.ts'
 
 /** The names that version 0.1 used. */
 const tokensOfOldHomes = 'join-tokens.json'
@@ -30,18 +31,25 @@ export interface RestoreOptions {
   readonly from: string
   /** The folder to create, which must not exist. */
   readonly folder: string
+  /** All members of the agent's cluster are restored, so none is left from which it could catch up. */
+  readonly isWholeCluster?: boolean | undefined
   readonly clock?: Clock
   readonly random?: Random
 }
 
+export interface RestoredFolder extends BackupManifest {
+  /** What has gone back in this home, and what its owner has to do about it, in sentences. */
+  readonly todo: readonly string[]
+}
+
 /** Resolves when the folder is on disk. Throws `NODE_BACKUP`, and leaves no folder in that case. */
-export async function restoreFolder(options: RestoreOptions): Promise<BackupManifest> {
+export async function restoreFolder(options: RestoreOptions): Promise<RestoredFolder> {
   const { from } = options
   const folder = resolve(options.folder)
   const manifest = await readManifest(from)
   try {
-    await makeFolder(folder, (partial) => restore(options, manifest, partial))
-    return manifest
+    const todo = await makeFolder(folder, (partial) => restore(options, manifest, partial))
+    return { ...manifest, todo }
   } catch (cause) {
     if (cause instanceof NodeError && cause.code === 'NODE_BACKUP') throw cause
     throw backupError(`cannot restore ${from}: ${describeError(cause)}`, cause)
@@ -49,10 +57,10 @@ export async function restoreFolder(options: RestoreOptions): Promise<BackupMani
 }
 
 async function restore(
-  { from, clock = systemClock, random = systemRandom }: RestoreOptions,
+  { from, isWholeCluster = false, clock = systemClock, random = systemRandom }: RestoreOptions,
   { files }: BackupManifest,
   partial: string,
-): Promise<void> {
+): Promise<readonly string[]> {
   for (const [name, hash] of Object.entries(files)) {
     if (name === tokensOfOldHomes) continue
     const path = join(partial, name)
@@ -69,6 +77,7 @@ async function restore(
   if (has(homeDatabaseName)) closeTokens(place(homeDatabaseName))
   if (has('mail/mail.db')) await renewMailbox(place('mail/mail.db'), { clock, random })
   if (has('mail/relay.db')) renewEpoch(place('mail/relay.db'), random)
+  return await applyRestoreEffects({ folder: partial, names: Object.keys(files), isWholeCluster })
 }
 
 /**
@@ -77,11 +86,7 @@ async function restore(
  * another name.
  */
 async function endAuditLog(folder: string): Promise<void> {
-  const log = join(folder, 'audit')
-  const ended = join(folder, 'audit-until-backup')
-  let place = ended
-  for (let number = 2; existsSync(place); number += 1) place = `${ended}-${number}`
-  if (existsSync(log)) await rename(log, place)
+  await setAside(folder, 'audit')
   const key = join(folder, 'keys', 'audit-log.key')
   const origin = join(folder, originName)
   if (!existsSync(key)) return await writeFile(origin, '', { mode: 0o600 })

@@ -17,6 +17,7 @@ import {
   readEntry,
   readHardState,
   readSnapshotMark,
+  restoredReplica,
   type SavedReplica,
   type Saving,
   type Snapshot,
@@ -147,6 +148,25 @@ export class ReplicaFiles implements ReplicaStorage {
 
   #path(kind: 'log' | 'snapshot'): string {
     return join(this.#folder, `${kind}-${this.#number}`)
+  }
+}
+
+/**
+ * Prepares the files of a Raft replica that come from a backup. Resolves to whether it has to catch
+ * up before it counts.
+ */
+export async function restoreReplica(folder: string): Promise<boolean> {
+  const files = new ReplicaFiles(folder, { replaceDamaged: () => {} })
+  try {
+    // A backup can lack files, because a new snapshot replaces them while the agent runs.
+    const saved = await files.load().catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== 'ENOENT') throw error
+    })
+    const restored = saved ? restoredReplica(saved) : lostReplica()
+    await files.save(restored)
+    return restored.hardState.vote === lostReplica().hardState.vote
+  } finally {
+    await files.close()
   }
 }
 
