@@ -3,6 +3,7 @@
 
 import { plantedDagBugs } from './planted-dag-bugs.ts'
 import { plantedPbftBugs } from './planted-pbft-bugs.ts'
+import { plantedStoreBugs } from './planted-store-bugs.ts'
 import { plantedVaultBugs } from './planted-vault-bugs.ts'
 
 export interface Edit {
@@ -950,6 +951,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     by: simulated('raft'),
   },
   ...plantedPbftBugs,
+  ...plantedStoreBugs,
   ...plantedDagBugs,
   ...plantedVaultBugs,
 ]

@@ -115,8 +115,8 @@ export const plantedPbftBugs = [
     edits: [
       {
         file: `${pbft}/pbft-node.ts`,
-        find: "return this.#era.notary.isRequest(request) ? undefined : 'pbft_signature_invalid'",
-        replace: 'return undefined',
+        find: "if (!this.#era.notary.isRequest(request)) return 'pbft_signature_invalid'",
+        replace: '',
       },
     ],
     by,
