@@ -1,6 +1,6 @@
 // myelin cluster status: the members, and who leads.
 
-import { base64urlDecode, emptyBytes } from '@myelin/base'
+import { base64urlDecode, emptyBytes, shellWord } from '@myelin/base'
 import { openAgentControl } from '../../agent/agent-control.ts'
 import { agentOptions, loadAgentSettings } from '../../agent/agent-home.ts'
 import { defineCommand } from '../../command.ts'
@@ -39,7 +39,9 @@ export const clusterStatus = defineCommand({
       }
       for (const { id, topic, value } of decisions) {
         const shown = printable(payloadLine(showValue(base64urlDecode(value) ?? emptyBytes)))
-        yield `vote on ${printable(topic)} ${shown} with: myelin cluster vote ${id} yes|no`
+        // The proposer chooses the id, and the reader pastes this line into a shell.
+        const command = `myelin cluster vote ${shellWord(printable(id))} yes|no`
+        yield `vote on ${printable(topic)} ${shown} with: ${command}`
       }
     })
     return 0
