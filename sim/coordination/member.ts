@@ -11,6 +11,7 @@ import {
   type StoreRequest,
   type StoreResult,
   TimedStore,
+  termMsMax,
 } from '@myelin/consensus'
 import type { Host, SeededRandom, Simulation } from '@myelin/testkit'
 import { simulatedKeys } from '../pbft/keys.ts'
@@ -18,6 +19,8 @@ import type { Ledger } from './ledger.ts'
 
 export const names: readonly string[] = ['a', 'b', 'c', 'd']
 export const lockKeys: readonly string[] = ['printer', 'backup']
+
+const hourMs = 3_600_000
 
 export interface MemberParts {
   readonly simulation: Simulation
@@ -51,9 +54,14 @@ export class Member {
     return this.store.checksAuthors
   }
 
-  /** Who has a lock or an open proposal in its copy. */
+  /**
+   * Who has a lock or an open proposal in its copy. What the liar has begun before the change-over
+   * can have hours left that are within the bound, and a run does not wait for those.
+   */
   get holders(): readonly string[] {
-    return this.store.terms.map(({ holder }) => holder)
+    return this.store.terms
+      .filter(({ revision, forMs }) => !(revision < 0 && forMs > hourMs && forMs <= termMsMax))
+      .map(({ holder }) => holder)
   }
 
   async start(): Promise<void> {
