@@ -23,7 +23,7 @@ import {
   type SecurityLog,
   type TypeRegister,
 } from '@myelin/guard'
-import type { AgentId, PeerRecord, TrustChange } from '@myelin/identity'
+import type { AgentId, PeerRecord, TrustChange, TrustEntry } from '@myelin/identity'
 import type { Auditing } from '../audit/late-audit.ts'
 import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import { describeFault } from '../configuration/config-faults.ts'
@@ -157,6 +157,8 @@ export class AgentAccess {
   readonly anomalies: AnomalyWatch
   readonly #parts: AccessParts
   readonly #state: AccessState
+  /** The agents whose entries `trustByToken` is storing. */
+  readonly #byToken = new Set<AgentId>()
   readonly #watching: Disposable[] = []
   readonly #sent = new Map<
     AgentId,
@@ -195,6 +197,12 @@ export class AgentAccess {
       alarm: (alarm) => void this.responder.alarmed(alarm),
       secret: random.fill(new Uint8Array(16)),
     })
+  }
+
+  /** Stores the trust that a join token brings. It does not undo a removal at the same time. */
+  async trustByToken(entry: TrustEntry): Promise<void> {
+    this.#byToken.add(entry.agent)
+    await this.#parts.home.trust.add(entry).finally(() => this.#byToken.delete(entry.agent))
   }
 
   /** Starts to watch what peers do. */
@@ -237,8 +245,8 @@ export class AgentAccess {
     const { trust } = this.#parts.home
     const source = trust.get(agent)?.source
     if (change === 'removed') void this.shutOut(agent).catch(() => {})
-    // An operator who adds an agent wants it in. A pass or a token does not count as such a wish.
-    else if (source === 'manual' || source === 'configuration') {
+    // An operator who adds an agent wants it in. Its own pass or token does not count as such a wish.
+    else if (source !== undefined && source !== 'mesh' && !this.#byToken.has(agent)) {
       void this.letIn(agent)
       if (source === 'manual') this.judge.forgetExpired(agent)
     }

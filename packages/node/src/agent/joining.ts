@@ -40,7 +40,7 @@ export interface JoiningParts {
   readonly fabric: Fabric
   readonly home: Home
   readonly memory: PeerMemory
-  readonly access: Pick<AgentAccess, 'guard' | 'refresh'>
+  readonly access: Pick<AgentAccess, 'guard' | 'refresh' | 'trustByToken'>
   readonly clock: Clock
   readonly random: Random
 }
@@ -95,7 +95,7 @@ export async function join(
   requireNotRemoved(parts, issuer)
   const before = home.trust.get(issuer)
   const entry = entryAfter(before, { issuer, roles, isSwarm, nowMs: clock.wallMs() })
-  if (entry !== before) await home.trust.add(entry)
+  if (entry !== before) await access.trustByToken(entry)
   try {
     fabric.learn({ agent: issuer, addresses, staticKey })
     const wasConnected = fabric.isConnected(issuer)
@@ -130,7 +130,8 @@ function entryAfter(
   if (before === undefined || before.source === 'mesh' || before.introducedBy !== undefined)
     return { agent, roles, source: 'token', addedMs, ...swarm }
   const isSame = roles === before.roles && (!isSwarm || before.swarm === 'host')
-  return isSame ? before : { ...before, roles, ...swarm }
+  const source = roles === before.roles ? before.source : 'token'
+  return isSame ? before : { ...before, roles, source, ...swarm }
 }
 
 /** Takes back the entry of a join that failed, unless the operator has changed it in the meantime. */
