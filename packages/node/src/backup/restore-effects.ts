@@ -64,7 +64,7 @@ async function cluster({ folder, isWholeCluster }: Restoring): Promise<readonly 
 
 function privacyAccounts({ names }: Restoring): readonly string[] {
   return names
-    .filter((name) => basename(name) === 'privacy-account.json')
+    .filter((name) => /^(?:privacy-account|swarm-account-.+)\.json$/.test(basename(name)))
     .map(
       (name) =>
         `${name} lacks the privacy budget that was spent after the backup; lower --epsilon by that much before the agent trains on the same data.`,
