@@ -9,7 +9,14 @@ import {
 } from '@modelcontextprotocol/server'
 import { serveStdio } from '@modelcontextprotocol/server/stdio'
 import type { Desk } from '@myelin/assistants'
-import { type Clock, describeError, type Logger, utf8Decode } from '@myelin/base'
+import {
+  type Clock,
+  describeError,
+  isJsonTooDeep,
+  jsonDepthMax,
+  type Logger,
+  utf8Decode,
+} from '@myelin/base'
 import { assistantServer } from './assistant-server.ts'
 import { HandedLetters } from './handed-letters.ts'
 import { pushLetters } from './letter-push.ts'
@@ -85,6 +92,10 @@ class LineTransport implements Transport {
   take(line: Uint8Array): void {
     const text = utf8Decode(line)?.trim()
     if (text === '') return
+    if (isJsonTooDeep(text ?? '')) {
+      this.#answerFault(null, parseError, `JSON can be nested at most ${jsonDepthMax} deep`)
+      return
+    }
     let message: JSONRPCMessage
     try {
       message = deserializeMessage(text ?? '')
@@ -99,9 +110,12 @@ class LineTransport implements Transport {
     const id = idOf(text)
     const isJson = id !== undefined
     const reason = isJson ? 'this is no JSON-RPC 2.0 message' : 'a line must be JSON in UTF-8'
-    const fault = { code: isJson ? invalidRequest : parseError, message: reason }
-    this.#write(JSON.stringify({ jsonrpc: '2.0', id: id ?? null, error: fault }))
+    this.#answerFault(id ?? null, isJson ? invalidRequest : parseError, reason)
     this.onerror?.(error instanceof Error ? error : new Error(reason))
+  }
+
+  #answerFault(id: string | number | null, code: number, message: string): void {
+    this.#write(JSON.stringify({ jsonrpc: '2.0', id, error: { code, message } }))
   }
 }
 

@@ -1,7 +1,7 @@
 // The side of an agent that joins: it makes keys for one group and one inviting agent, and takes a
 // Welcome or a public state only from the agent that it has asked.
 
-import { err, hexEncode, ok, type Result, utf8Decode } from '@myelin/base'
+import { err, hexEncode, ok, parseBoundedJson, type Result, utf8Decode } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { ClientState } from 'ts-mls/clientState.js'
 import { type CiphersuiteImpl, ciphersuites } from 'ts-mls/crypto/ciphersuite.js'
@@ -56,7 +56,8 @@ export class Entrance {
     { from, payload }: GroupMessage,
   ): { group: string; suite: number } | undefined {
     const { shelf, openKeys } = this.#groups
-    const { group, suite } = JSON.parse(utf8Decode(payload) ?? 'null') ?? {}
+    const parsed = parseBoundedJson(utf8Decode(payload) ?? '')
+    const { group, suite } = Object(parsed.ok ? parsed.value : undefined)
     const isSound =
       typeof group === 'string' &&
       /^[0-9a-f]{32}$/.test(group) &&

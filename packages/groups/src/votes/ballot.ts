@@ -7,6 +7,7 @@ import {
   hexDecode,
   hexEncode,
   ok,
+  parseBoundedJson,
   type Result,
   utf8Decode,
   utf8Encode,
@@ -173,12 +174,8 @@ function voteOf({ proposal, by, choice, atMs, signature }: Fields): Result<Vote,
 }
 
 function parse(bytes: Uint8Array): Fields {
-  try {
-    const value: unknown = JSON.parse(utf8Decode(bytes) ?? '')
-    return isRecord(value) ? value : {}
-  } catch {
-    return {}
-  }
+  const parsed = parseBoundedJson(utf8Decode(bytes) ?? '')
+  return parsed.ok && isRecord(parsed.value) ? parsed.value : {}
 }
 
 function isRecord(value: unknown): value is Fields {

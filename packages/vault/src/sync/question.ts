@@ -1,7 +1,7 @@
 // How agents without a copy of a vault get single entries: they ask one that has it, and get the entry
 // with its proof.
 
-import { err, ok, type Result, utf8Decode, utf8Encode } from '@myelin/base'
+import { err, ok, parseBoundedJson, type Result, utf8Decode, utf8Encode } from '@myelin/base'
 import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
 import { keyBytesMax } from '../limits.ts'
 import type { VaultProof } from '../receipts/proof.ts'
@@ -35,11 +35,8 @@ export function encodeAnswer(proof: VaultProof | undefined): Uint8Array {
 
 /** The proof has to be verified. */
 export function decodeAnswer(bytes: Uint8Array): unknown {
-  try {
-    return JSON.parse(utf8Decode(bytes) ?? '')
-  } catch {
-    return undefined
-  }
+  const parsed = parseBoundedJson(utf8Decode(bytes) ?? '')
+  return parsed.ok ? parsed.value : undefined
 }
 
 function isWord(value: unknown): value is string {
