@@ -24,5 +24,7 @@ function quoted(text: string): string {
 
 /** Writes the character as bytes, since not every locale of a shell knows it. */
 function escapeBytes(character: string): string {
-  return [...utf8Encode(character)].map((byte) => `\\0${byte.toString(8).padStart(3, '0')}`).join('')
+  return [...utf8Encode(character)]
+    .map((byte) => `\\0${byte.toString(8).padStart(3, '0')}`)
+    .join('')
 }

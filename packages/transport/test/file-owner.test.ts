@@ -108,5 +108,5 @@ test('what is mounted into a container may have any owner, but may not be open t
 test('a name cannot give commands to the terminal that shows it', { skip }, async () => {
   const path = file("it's \u001b[2J", { mode: 0o666 })
   const { mend = '' } = (await foreignWriterOf(path, ours)) ?? {}
-  assert.ok(mend.endsWith("/it\\'s \\x1b[2J/a.toml'"), mend)
+  assert.ok(mend.endsWith(`/it'\\''s \\0033[2J/a.toml')"`), mend)
 })

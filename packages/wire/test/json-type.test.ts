@@ -27,8 +27,10 @@ test('what is no JSON, or not what the type accepts, is refused on both sides', 
     value: { item: 'tea' },
   })
   assert.deepEqual(order.decode(bytes('{"item":1}')), { ok: false, fault: 'json_not_accepted' })
-  for (const text of ['', '{', '{"item":"tea"} x', '['.repeat(1_000_000)])
+  for (const text of ['', '{', '{"item":"tea"} x'])
     assert.deepEqual(order.decode(bytes(text)), { ok: false, fault: 'json_malformed' })
+  const deep = bytes('['.repeat(1_000_000))
+  assert.deepEqual(order.decode(deep), { ok: false, fault: 'json_too_deep' })
   assert.deepEqual(order.decode(Uint8Array.of(0xff)), { ok: false, fault: 'json_malformed' })
   assert.throws(() => order.encode({} as Order), { code: 'WIRE_PAYLOAD_INVALID' })
   const circle: unknown[] = []
