@@ -2,6 +2,7 @@
 // scenarios must find. `find` must stand in the file exactly once.
 
 import { plantedDagBugs } from './planted-dag-bugs.ts'
+import { plantedLieBugs } from './planted-lie-bugs.ts'
 import { plantedPbftBugs } from './planted-pbft-bugs.ts'
 import { plantedStoreBugs } from './planted-store-bugs.ts'
 import { plantedVaultBugs } from './planted-vault-bugs.ts'
@@ -340,8 +341,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     what: 'two results of one task are both counted',
     edits: edit(
       'packages/fabric/src/tasks/task-board.ts',
-      "    if (entry.state === 'done') return 'duplicate'\n",
-      '',
+      "entry.state === 'done' ? 'duplicate' : 'accepted'",
+      "'accepted'",
     ),
     by: simulated('coordinator'),
   },
@@ -954,4 +955,5 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...plantedStoreBugs,
   ...plantedDagBugs,
   ...plantedVaultBugs,
+  ...plantedLieBugs,
 ]

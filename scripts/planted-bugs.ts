@@ -3,7 +3,7 @@
 // its scenario reports a violation; the same test, and the same seeds, must pass without the bug.
 //
 //   npm run planted-bugs                     all, and a table
-//   npm run planted-bugs -- --only lost-fin  one
+//   npm run planted-bugs -- --only lost-fin  those whose names begin like this
 //   npm run planted-bugs -- --write          also writes docs/evidence/planted-bugs.md
 
 import { spawnSync } from 'node:child_process'
@@ -106,8 +106,16 @@ class Copy implements Disposable {
       return { isFound, how: isHang ? 'hangs' : `fails: ${error}`, seconds: seconds() }
     }
     if ('finding' in by) {
-      const { output } = this.#node('scripts/misbehave.ts', '--inputs', `${liesCount}`, '--seed', '1')
-      const findings = [...output.matchAll(/^found in scene \d+: (.*)/gm)].map(([, text = '']) => text)
+      const { output } = this.#node(
+        'scripts/misbehave.ts',
+        '--inputs',
+        `${liesCount}`,
+        '--seed',
+        '1',
+      )
+      const findings = [...output.matchAll(/^found in scene \d+: (.*)/gm)].map(
+        ([, text = '']) => text,
+      )
       if (!/inputs to \d+ targets/.test(output)) throw new Error(`no peer misbehaved:\n${output}`)
       const how = findings.find((text) => text.includes(by.finding))
       return { isFound: how !== undefined, how: how ?? findings.join('; '), seconds: seconds() }
@@ -152,7 +160,9 @@ const { values } = parseArgs({
     write: { type: 'boolean', default: false },
   },
 })
-const chosen = plantedBugs.filter(({ name }) => values.only?.includes(name) ?? true)
+const chosen = plantedBugs.filter(
+  ({ name }) => values.only?.some((one) => name.startsWith(one)) ?? true,
+)
 if (chosen.length === 0) {
   console.error(`planted-bugs: there are ${plantedBugs.map(({ name }) => name).join(', ')}`)
   process.exit(2)
@@ -197,7 +207,8 @@ function controls(copy: Copy): string[] {
   }
   const lied = [...verdicts.keys()].find(({ by }) => 'finding' in by)
   const unplanted = lied && copy.seek({ ...lied, by: { finding: '' } })
-  if (unplanted?.isFound) found.push(`misbehaving peers find a fault without a bug: ${unplanted.how}`)
+  if (unplanted?.isFound)
+    found.push(`misbehaving peers find a fault without a bug: ${unplanted.how}`)
   for (const [scenario, [bug, needed]] of seeds) {
     const control = copy.seek(bug, needed)
     if (control.isFound) found.push(`${scenario} fails without a bug too: ${control.how}`)
@@ -222,6 +233,7 @@ function table(): string[] {
 
 function page(): string {
   const bySimulator = chosen.filter(({ by }) => 'sim' in by).length
+  const byPeers = chosen.filter(({ by }) => 'finding' in by).length
   return `# Planted bugs
 
 Each bug in this list is added to a copy of the sources on purpose, and the test or simulation
@@ -232,7 +244,7 @@ line there for a new kind of bug.
 The last column is the time of one run on two shared cores, in seconds, including the start of
 the process. In the simulator, each scenario starts at seed 0 and may use 1,000 seeds.
 
-The simulator finds ${bySimulator} of the bugs, and tests find ${chosen.length - bySimulator}.
+The simulator finds ${bySimulator} of the bugs, [misbehaving peers](misbehaviour.md) find ${byPeers}, and tests find ${chosen.length - bySimulator - byPeers}.
 \`npm run planted-bugs -- --write\` writes this page.
 
 ${table().join('\n')}

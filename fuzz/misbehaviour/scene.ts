@@ -39,7 +39,10 @@ export interface Liar {
 const names = ['ann', 'ben', 'insider', 'outsider', 'observer', 'removed'] as const
 type Cast = Readonly<Record<(typeof names)[number], Actor>>
 
-/** A handler that fails with one of these has used a value that nothing had checked. */
+/** The agent has stored something that it cannot open, read or tell. */
+const troubles = /-unavailable$|-set-aside$|^roster-lost$/
+
+/** Code that fails with one of these has used a value that nothing had checked. */
 const bugs =
   /Cannot (?:read|destructure|convert)|is not (?:a function|iterable)|out of range|Invalid \w+ (?:length|value)|Maximum call stack|SQLite/i
 
@@ -173,11 +176,10 @@ export class Scene implements AsyncDisposable {
     return { log, child: () => this.#loggerOf(name) }
   }
 
-  #read(name: string, event: string, { kind, reason, detail, type }: LogFields): void {
+  #read(name: string, event: string, { kind, detail, error, reason = error }: LogFields): void {
     if (kind === containedFaultKind) this.find(`${name} threw in a ${reason}: ${detail}`)
-    else if (event === 'handler-failed' && bugs.test(String(reason)))
-      this.find(`the handler of ${type} threw at ${name}: ${reason}`)
-    else if (event.endsWith('-unavailable') && name === 'agent') this.find(`${event}: ${reason}`)
+    else if (bugs.test(String(reason)) || (name === 'agent' && troubles.test(event)))
+      this.find(`${event} at ${name}: ${reason}`)
   }
 
   async #trust(one: Actor, other: Actor): Promise<void> {

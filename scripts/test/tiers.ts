@@ -31,6 +31,7 @@ export const featurePaths: Readonly<Record<string, string>> = {
   htx: 'packages/node/test/htx.e2e.test.ts',
   keys: 'packages/keystore/test/vault.e2e.test.ts',
   libp2p: 'packages/libp2p/test/p2p-node.e2e.test.ts',
+  lies: 'apps/cli/test/misbehaviour.e2e.test.ts',
   mail: 'packages/node/test/relay.e2e.test.ts',
   mesh: 'packages/node/test/mesh.test.ts',
   metrics: 'packages/gateway/test/metrics-door.e2e.test.ts',

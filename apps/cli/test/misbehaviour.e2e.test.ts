@@ -1,0 +1,31 @@
+// A short run of `npm run misbehave`, in which each target gets inputs.
+
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { resolve } from 'node:path'
+import { test } from 'node:test'
+import { promisify } from 'node:util'
+
+const script = resolve(import.meta.dirname, '../../../scripts/misbehave.ts')
+
+async function misbehave(inputs: number): Promise<void> {
+  const words = ['--inputs', `${inputs}`, '--seed', process.env.TEST_SEED ?? '1']
+  const running = promisify(execFile)(process.execPath, [
+    '--conditions=@myelin/source',
+    script,
+    ...words,
+  ])
+  const { stdout } = await running.catch((failure: { stdout: string }) => failure)
+  assert.match(
+    stdout,
+    new RegExp(`^${inputs} inputs to \\d{3} targets in \\d+ s\nnothing found$`, 'm'),
+  )
+}
+
+test('no lie ends the agent, changes what its sender may not, or gets it a secret', async () => {
+  await misbehave(1500)
+})
+
+test('nor do lies over two restarts', { tags: ['slow'] }, async () => {
+  await misbehave(15_000)
+})
