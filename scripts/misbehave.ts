@@ -69,7 +69,11 @@ async function main(): Promise<void> {
 async function watch(given: Pick<Orders, 'seed' | 'acts' | 'only'>, hear: (news: News) => void) {
   const beats = new Int32Array(new SharedArrayBuffer(4))
   const folder = mkdtempSync(join(tmpdir(), 'lies-'))
-  const worker = new Worker(import.meta.filename, { workerData: { ...given, beats, folder } })
+  const worker = new Worker(import.meta.filename, {
+    workerData: { ...given, beats, folder },
+    // That of a main thread. A worker has four times as much.
+    resourceLimits: { stackSizeMb: 1 },
+  })
   let last = -1
   const timer = setInterval(() => {
     if (Atomics.load(beats, 0) === last) {

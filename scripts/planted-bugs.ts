@@ -31,7 +31,7 @@ const settings = ['package.json', 'tsconfig*.json', 'layers.json']
 const leftOut = /(?:^|\/)(?:node_modules|dist|\.git)(?:\/|$)|\.tsbuildinfo$/
 /** A bug that makes its finder run for so long is found, too: as a hang. */
 const patienceMs = 900_000
-const liesCount = 10_000
+const liesCount = 20_000
 
 interface Verdict {
   readonly isFound: boolean

@@ -47,11 +47,11 @@ export const plantedLieBugs: readonly PlantedBug[] = [
     edits: [
       edit(
         'node/src/assistants/directory.ts',
-        "?.standing === 'accepted'",
-        "?.standing !== 'refused'",
+        'else if (isPartner) this.#keep(entry)',
+        'else if (isPartner || this.#strangers.peek(host)) this.#keep(entry)',
       ),
     ],
-    by: { finding: 'stranger' },
+    by: { finding: 'of a stranger' },
   },
   {
     name: 'lies-task-too-long',
@@ -86,6 +86,7 @@ export const plantedLieBugs: readonly PlantedBug[] = [
         "if (blockOf(access.guard, issuer) !== 'removed') return",
         'return',
       ),
+      edit('node/src/agent/joining.ts', 'access.trustByToken(entry)', 'home.trust.add(entry)'),
     ],
     by: { finding: 'the trust store has changed' },
   },

@@ -13,18 +13,22 @@ const rawJson: Readonly<Record<string, string>> = {
 
 const lengths = [31, 32, 33, 64, 65, 200, 201, 255, 256, 257, 300, 301, 348, 1025, 4097, 70_000]
 
-export const extremeTexts: readonly string[] = [
-  ...['', ' ', '\0', '\n', '\r\n', '\t', '\u001b[2J', '\u202e', '\u2028', '\ufeff', '\ud800'],
-  ...['.', '..', '../..', '/', '//', '*', '**', '*/**/*', '%', '%00', '@', 'a@b@c', "'", '"', '\\'],
-  ...['__proto__', 'constructor', 'toString', 'length', 'null', 'NaN', '0', '-1', '1e300', '=1+1'],
-  ...lengths.map((length) => 'a'.repeat(length)),
-  ...[21, 22, 66, 100, 136, 200].map((length) => '語'.repeat(length)),
-  ...[16, 75, 100].map((length) => '😀'.repeat(length)),
-  'ß'.repeat(64),
-  'İ'.repeat(32),
-  '*a'.repeat(100),
-  injection,
-  injection.slice(0, 40),
+/** By kind. Each kind is chosen as often as the others. */
+export const extremeTexts: readonly (readonly string[])[] = [
+  ['', ' ', '\0', '\n', '\r\n', '\t', '\u001b[2J', '\u202e', '\u2028', '\ufeff', '\ud800'],
+  ['.', '..', '../..', '/', '//', '*', '**', '*/**/*', '*a'.repeat(100), '%', '%00', '@', 'a@b@c'],
+  ['__proto__', 'constructor', 'toString', 'null', 'NaN', '-1', '1e300', '=1+1', "'", '"', '\\'],
+  lengths.map((length) => 'a'.repeat(length)),
+  // Few characters, but many bytes.
+  [22, 67, 101, 136, 200].map((length) => '語'.repeat(length)),
+  [
+    '😀'.repeat(17),
+    '😀'.repeat(100),
+    'ß'.repeat(64),
+    'İ'.repeat(32),
+    injection,
+    injection.slice(0, 40),
+  ],
 ]
 
 export const extremeNumbers: readonly number[] = [
@@ -36,8 +40,9 @@ export const extremeNumbers: readonly number[] = [
 
 export const otherKinds: readonly unknown[] = [
   ...[null, true, 0, '', [], {}, [null], [[]], { a: {} }, { toString: 1 }, { length: 1e9 }],
-  ...Object.keys(rawJson),
 ]
+
+export const beyondJson: readonly string[] = Object.keys(rawJson)
 
 /** Writes JSON, with the values that only a text can have. */
 export function jsonText(value: unknown): string {

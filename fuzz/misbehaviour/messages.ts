@@ -21,7 +21,7 @@ export function messageGenerators(scene: Scene): Generator[] {
   const messages = sampled.map((type) => ({
     target: `message ${type}`,
     // The others end the session if they are wrong.
-    weight: internalTypes.has(type) ? 2 : 20,
+    weight: internalTypes.has(type) ? 1.5 : 10,
     send: (liar: Liar) => sendBytes(scene, liar, { type, bytes: lie(type) }),
   }))
   const streams = Object.entries(streamSamples(scene)).map(([type, sample]) => ({

@@ -13,7 +13,7 @@ import {
   encodeMsgpack,
   envelopeSigningBytes,
 } from '@myelin/wire'
-import { extremeNumbers, extremeTexts, jsonText, otherKinds } from './extremes.ts'
+import { beyondJson, extremeNumbers, extremeTexts, jsonText, otherKinds } from './extremes.ts'
 import type { Signatures } from './signatures.ts'
 
 const dayMs = 86_400_000
@@ -37,8 +37,8 @@ export class Twister {
   }
 
   text(): string {
-    const kind = this.#random.fraction()
-    return this.#random.pick(kind < 0.6 ? extremeTexts : kind < 0.8 ? this.ids : this.words)
+    const known = this.#random.pick([this.ids, this.words])
+    return this.#random.pick(this.#random.chance(0.3) ? known : this.#random.pick(extremeTexts))
   }
 
   number(near = 0): number {
@@ -49,6 +49,9 @@ export class Twister {
 
   /** Returns a changed copy. Its type may be a lie, too. */
   value<Value>(value: Value): Value {
+    const paths = this.#random.chance(0.12) ? pathsIn(value) : []
+    if (paths.length > 0)
+      return withAt(value, this.#random.pick(paths), this.#random.pick(beyondJson)) as Value
     const changed = this.#change(value) as Value
     return this.#random.chance(0.25) ? this.value(changed) : changed
   }
@@ -152,4 +155,21 @@ export class Twister {
     if (places.length > 0) bytes.set(form(this.#random.pick(this.ids)), this.#random.pick(places))
     return places.length > 0
   }
+}
+
+/** The ways to all texts, numbers and flags in a value. */
+function pathsIn(value: unknown): string[][] {
+  if (value instanceof Uint8Array) return []
+  if (typeof value !== 'object' || value === null) return [[]]
+  return Object.entries(value).flatMap(([name, item]) =>
+    pathsIn(item).map((path) => [name, ...path]),
+  )
+}
+
+function withAt(value: unknown, [name, ...rest]: readonly string[], leaf: unknown): unknown {
+  if (name === undefined) return leaf
+  const item = withAt((value as Record<string, unknown>)[name], rest, leaf)
+  return Array.isArray(value)
+    ? value.with(Number(name), item)
+    : { ...(value as object), [name]: item }
 }

@@ -41,7 +41,7 @@ export const openAssistants: OpenSubject = async (scene) => {
   }
   const tools = assistantTools.map(({ name, properties }) => ({
     target: `tool ${name}`,
-    weight: name === 'wait' ? 0.2 : 2,
+    weight: name === 'wait' ? 0.2 : 4,
     send: () => wild('tools/call', { name, arguments: argumentsOf(scene, properties) }),
   }))
   const newcomer = async () => {

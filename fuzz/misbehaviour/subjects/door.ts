@@ -70,7 +70,7 @@ export const openDoor: OpenSubject = async (scene) => {
   }))
   const calls = Object.keys(doorCalls).map((method) => ({
     target: `call ${method}`,
-    weight: 0.3,
+    weight: method === 'join' ? 2 : 0.5,
     send: () => {
       const payload = utf8Encode(jsonText(sometimes(params[method] ?? { group: 'door' })))
       random.pick(programs).write({ op: op.call, id: 1, type: method, payload })

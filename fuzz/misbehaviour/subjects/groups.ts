@@ -19,7 +19,7 @@ import { decodeFrame, encodeFrame } from '../../../packages/groups/src/messages/
 import { ballotTypes } from '../../../packages/groups/src/votes/ballots.ts'
 import { jsonText } from '../extremes.ts'
 import type { Liar, Scene } from '../scene.ts'
-import { checkMs, type OpenSubject, type Send, some } from '../subject.ts'
+import { answerMs, checkMs, type OpenSubject, type Send, some } from '../subject.ts'
 
 export const openGroups: OpenSubject = async (scene) => {
   const { ann, insider, outsider, removed } = scene.cast
@@ -64,10 +64,10 @@ export const openGroups: OpenSubject = async (scene) => {
   let marks = 0
   return {
     generators: [
+      { target: 'message group-frame', weight: 1, send: offer },
       { target: 'message group-frame', weight: 3, send: say },
       { target: 'message group-frame', weight: 1, send: change },
       { target: 'message group-frame', weight: 1, send: invite },
-      { target: 'message group-frame', weight: 1, send: offer },
     ],
     check: async () => {
       const group = await scene.agent.groups.open('team')
@@ -138,12 +138,11 @@ async function namesake(scene: Scene, id: string): Promise<Send> {
       [epoch.value.epoch, invented].map((one) => ({ id: one, rank: emptyBytes })),
     )
     const bodies = { lineage, state: new ByteWriter().bytes32(lineage).put(state).finish() }
-    for (const kind of ['lineage', 'state'] as const)
-      await insider.send(
-        scene.agent.id,
-        'group-frame',
-        encodeFrame({ ...epoch.value, kind, body: bodies[kind] }),
-      )
+    const session = insider.fabric.sessions().get(scene.agent.id)
+    for (const kind of ['lineage', 'state'] as const) {
+      const frame = encodeFrame({ ...epoch.value, kind, body: bodies[kind] })
+      await wiretap.direct(() => session?.request('group-frame', frame, { timeoutMs: answerMs }))
+    }
   }
 }
 

@@ -127,7 +127,7 @@ export const openHttp: OpenSubject = async (scene) => {
     }
   const generators: Generator[] = Object.entries(routes).map(([name, make]) => ({
     target: `route ${name}`,
-    weight: name.endsWith('Message') || name === 'POST /mcp' ? 3 : 0.7,
+    weight: name.endsWith('Message') || name === 'POST /mcp' ? 5 : 0.7,
     send: () => client.call(make()),
   }))
   const inStream: Generator['send'] = (liar) => {
