@@ -20,7 +20,7 @@ import { clientConfig } from './epochs/client-config.ts'
 import { GroupError } from './errors.ts'
 import type { Group } from './group.ts'
 import type { GroupsEvent, GroupsFault } from './groups-event.ts'
-import { Entrance } from './joining/entrance.ts'
+import { Entrance, successorType } from './joining/entrance.ts'
 import { Host } from './joining/host.ts'
 import { decodeInvitation, type Invitation } from './joining/invitation.ts'
 import { InvitationBook } from './joining/invitation-book.ts'
@@ -35,13 +35,9 @@ import {
   type GroupFrame,
   noEpoch,
 } from './messages/frame.ts'
-import type { GroupMessage } from './messages/inbox.ts'
 import type { GroupParts } from './ports.ts'
 import { type Book, readBook, writeBook } from './storage/group-book.ts'
 import { agentSuites, defaultSuite, GroupShelf } from './storage/group-shelf.ts'
-
-/** Sent in a group whose members continue in another one. */
-const successorType = 'group-successor'
 
 /** The groups of an agent. */
 export class Groups implements AsyncDisposable {
@@ -69,7 +65,7 @@ export class Groups implements AsyncDisposable {
     this.#listeners = new Listeners(parts.logger)
     this.#shelf = new GroupShelf(parts, {
       invite: (group, agent, options) => this.#host.invite(group, agent, options),
-      prepare: (group) => this.#watchSuccessor(group),
+      prepare: (group) => this.#entrance.watchSuccessor(group),
     })
     this.#invitations = new InvitationBook(parts, invitations)
     this.#openKeys = new OpenKeysBook(parts.clock, keys, (number) => this.#shelf.suite(number))
@@ -341,24 +337,6 @@ export class Groups implements AsyncDisposable {
     if (signal?.aborted) abort()
     promise.catch(() => {}).finally(() => watcher[Symbol.dispose]())
     return promise
-  }
-
-  /** An admin of a group has created a new one for its members. */
-  async #succeed(old: Group, message: GroupMessage): Promise<void> {
-    const next = this.#entrance.successorOf(old, message)
-    if (next === undefined) return
-    const keys = await this.#entrance.offerKeys(next.group, next.suite, message.from)
-    await this.#save()
-    await this.#post(message.from, next.group, 'acceptance', keys)
-  }
-
-  #watchSuccessor(group: Group): void {
-    group.handle(successorType, (message) => {
-      this.#succeed(group, message).catch((error) => {
-        const reason = describeError(error)
-        this.#parts.logger.log('warn', 'group-successor-refused', { from: message.from, reason })
-      })
-    })
   }
 
   async #invitedBy(

@@ -1,7 +1,15 @@
 // The side of an agent that joins: it makes keys for one group and one inviting agent, and takes a
 // Welcome or a public state only from the agent that it has asked.
 
-import { err, hexEncode, ok, parseBoundedJson, type Result, utf8Decode } from '@myelin/base'
+import {
+  describeError,
+  err,
+  hexEncode,
+  ok,
+  parseBoundedJson,
+  type Result,
+  utf8Decode,
+} from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { ClientState } from 'ts-mls/clientState.js'
 import { type CiphersuiteImpl, ciphersuites } from 'ts-mls/crypto/ciphersuite.js'
@@ -13,13 +21,16 @@ import { decodeState } from '../epochs/reunion.ts'
 import type { Group } from '../group.ts'
 import type { GroupsFault } from '../groups-event.ts'
 import { epochKeptMs, invitationsPerAgentMax, welcomesMax } from '../limits.ts'
-import { encodeFrame } from '../messages/frame.ts'
+import { encodeFrame, noEpoch } from '../messages/frame.ts'
 import type { GroupMessage } from '../messages/inbox.ts'
 import type { GroupParts } from '../ports.ts'
 import { agentSuites, type GroupShelf } from '../storage/group-shelf.ts'
 import { joinByCommit, joinByWelcome } from './joining.ts'
 import type { OpenKeysBook } from './open-keys.ts'
 import { makeOwnKeys } from './own-keys.ts'
+
+/** Sent in a group whose members continue in another one. */
+export const successorType = 'group-successor'
 
 /** What joining needs from the groups of the agent. */
 export interface EntranceParts {
@@ -50,8 +61,27 @@ export class Entrance {
     return encodeKeyPackage(keys.keyPackage)
   }
 
+  /** Lets this agent follow when an admin of the group creates a new one for its members. */
+  watchSuccessor(group: Group): void {
+    group.handle(successorType, (message) => {
+      this.#succeed(group, message).catch((error) => {
+        const reason = describeError(error)
+        this.#parts.logger.log('warn', 'group-successor-refused', { from: message.from, reason })
+      })
+    })
+  }
+
+  async #succeed(old: Group, message: GroupMessage): Promise<void> {
+    const next = this.#successorOf(old, message)
+    if (next === undefined) return
+    const body = await this.offerKeys(next.group, next.suite, message.from)
+    await this.#groups.save()
+    const frame = encodeFrame({ kind: 'acceptance', group: next.group, epoch: noEpoch, body })
+    await this.#parts.post(message.from, frame)
+  }
+
   /** Reads the message in which an admin names a new group for the members of `old`. */
-  successorOf(
+  #successorOf(
     old: Group,
     { from, payload }: GroupMessage,
   ): { group: string; suite: number } | undefined {
