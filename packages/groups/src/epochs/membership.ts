@@ -199,24 +199,13 @@ export class Membership {
   }
 
   async #settleAndSave(changes: Changes): Promise<void> {
-    await this.#settle(changes)
+    for (const { from, frame } of this.#waiting.due(this.#epochs, changes)) {
+      const result = await this.#take(from, frame, changes)
+      if (!result.ok) this.#report(from, result.fault)
+    }
     await this.#save(changes)
     this.#events.saved()
     await this.#makeAgain()
-  }
-
-  /** Handles frames that were waiting for an epoch that has now begun. */
-  async #settle(changes: Changes): Promise<void> {
-    for (let isDone = false; !isDone; ) {
-      isDone = true
-      for (const { id } of this.#epochs.all) {
-        for (const { from, frame } of this.#waiting.take(id, changes)) {
-          isDone = false
-          const result = await this.#take(from, frame, changes)
-          if (!result.ok) this.#report(from, result.fault)
-        }
-      }
-    }
   }
 
   #entered({ parent, entered, dropped, repairs }: Advance, changes: Changes): void {

@@ -7,6 +7,7 @@ import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
 import { waitingBytesMax, waitingFramesMax } from '../limits.ts'
 import { decodeFrame, encodeFrame, type GroupFrame } from '../messages/frame.ts'
 import type { Changes, GroupRecords } from '../storage/group-records.ts'
+import type { Epochs } from './epochs.ts'
 
 export interface WaitingFrame {
   /** The name of its record in the store. */
@@ -66,11 +67,23 @@ export class WaitingFrames {
   }
 
   /** Removes and returns the frames that are due in the epoch, in the order in which they have arrived. */
-  take(epoch: string, changes: Changes): WaitingFrame[] {
+  #take(epoch: string, changes: Changes): WaitingFrame[] {
     return this.#remove(
       ({ frame, heldFor }) => frame.epoch === epoch && heldFor === undefined,
       changes,
     )
+  }
+
+  /** Takes out the frames whose epochs have begun, also those that begin while the caller handles them. */
+  *due(epochs: Pick<Epochs, 'all'>, changes: Changes): Generator<WaitingFrame> {
+    for (let isDone = false; !isDone; ) {
+      isDone = true
+      for (const { id } of epochs.all)
+        for (const waiting of this.#take(id, changes)) {
+          isDone = false
+          yield waiting
+        }
+    }
   }
 
   commitsOn(epoch: string): Uint8Array[] {
