@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { isDeepStrictEqual } from 'node:util'
 import { sha256 } from '@myelin/crypto'
 import { type AgentId, agentIdOf } from '@myelin/identity'
 import { verifies } from '@myelin/testkit'
 import fc from 'fast-check'
 import { drawGraph, inOrder } from '../src/topology/graph.ts'
+import { positionsMax } from '../src/topology/limits.ts'
 import {
   type Graph,
   type Position,
@@ -223,3 +225,12 @@ function groundKm(a: Position, b: Position): number {
     Math.cos(rad(a.latitude)) * Math.cos(rad(b.latitude)) * half(a.longitude, b.longitude)
   return (2 * 20_000 * Math.asin(Math.sqrt(h))) / Math.PI
 }
+
+test('members at one position, or at too many, get the links of a mesh', { tags: ['slow'] }, () => {
+  const crowd = plain(200).map((site) => ({ ...site, position: spot(1) }))
+  assert.ok(drawGraph('geographic', crowd).every(({ length }) => length >= 2 && length <= 16))
+  const madeUp = Array.from({ length: positionsMax + 1 }, (_, i) => {
+    return { agent: agentIdOf(hash(i)), name: 'made-up', position: anywhereOn(i) }
+  })
+  assert.ok(isDeepStrictEqual(drawGraph('geographic', madeUp), drawGraph('mesh', madeUp)))
+})

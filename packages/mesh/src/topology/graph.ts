@@ -62,7 +62,11 @@ const draws: Readonly<Record<TopologyShape, Draw>> = {
     for (let i = 1; i < length; i += 1) join(0, i)
   },
   hierarchical: drawHierarchy,
-  geographic: joinNearest,
+  geographic: (places, join) =>
+    joinNearest(places, {
+      pair: (one, other) => join(one.place, other.place),
+      all: (members) => drawMesh(members, join),
+    }),
   hybrid: (places, join) => {
     const clusters = clustersOf(places)
     for (const members of clusters) drawMesh(members, join)
