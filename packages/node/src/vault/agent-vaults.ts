@@ -19,15 +19,12 @@ import { registerBytes } from '../control/byte-types.ts'
 import { NodeError } from '../errors.ts'
 import type { Home } from '../home/home.ts'
 import { isVaultId, type VaultFailure, vaultFault } from './vault-names.ts'
-import { invitationType, parcelType, questionType } from './vault-network.ts'
+import { invitationType, parcelType, questionType, type VaultCarrier } from './vault-network.ts'
 import { offersPrefix, VaultPeers } from './vault-peers.ts'
 import type { Found, VaultShelf } from './vault-shelf.ts'
 
 export interface AgentVaultsParts {
-  readonly agent: Pick<
-    Agent,
-    'id' | 'send' | 'request' | 'handle' | 'types' | 'peers' | 'watchPeers'
-  >
+  readonly agent: Pick<Agent, 'id' | 'handle' | 'types' | 'watchPeers'> & VaultCarrier
   readonly home: Home
   /** The folder of the home. Undefined keeps vaults in memory. */
   readonly path: string | undefined

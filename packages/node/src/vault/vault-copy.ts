@@ -8,10 +8,10 @@ import { Exchange, encodeInvitation, Vault, type VaultNews, type VaultStore } fr
 import type { Home } from '../home/home.ts'
 import type { VaultFile, VaultFiles } from './vault-file.ts'
 import type { NameHolder } from './vault-names.ts'
-import { invitationType, vaultNetwork } from './vault-network.ts'
+import { invitationType, type VaultCarrier, vaultNetwork } from './vault-network.ts'
 
 export interface VaultCopyParts {
-  readonly agent: Pick<Agent, 'id' | 'send' | 'request' | 'peers'>
+  readonly agent: Pick<Agent, 'id'> & VaultCarrier
   readonly home: Home
   readonly files: VaultFiles
   readonly clock: Clock

@@ -1,6 +1,6 @@
 // Carries what copies of a vault tell each other, over sessions and as mail.
 
-import type { Agent } from '@myelin/fabric'
+import type { Agent, Audience } from '@myelin/fabric'
 import type { VaultNetwork } from '@myelin/vault'
 
 export const parcelType = 'vault-parcel'
@@ -10,7 +10,11 @@ export const invitationType = 'vault-invitation'
 /** A member that is away for longer gets everything when it returns. */
 const mailTtlMs = 30 * 86_400_000
 
-export function vaultNetwork(agent: Pick<Agent, 'send' | 'request' | 'peers'>): VaultNetwork {
+export interface VaultCarrier extends Pick<Agent, 'send' | 'request' | 'peers'> {
+  readonly audience: Pick<Audience, 'includes'>
+}
+
+export function vaultNetwork(agent: VaultCarrier): VaultNetwork {
   return {
     async request(to, parcel) {
       const { payload } = await agent.request(to, parcelType, parcel)
@@ -23,7 +27,11 @@ export function vaultNetwork(agent: Pick<Agent, 'send' | 'request' | 'peers'>): 
     async post(to, parcel) {
       await agent.send(to, parcelType, parcel, { receipt: 'read', ttlMs: mailTtlMs })
     },
-    connected: () => agent.peers().map(({ agent: id }) => id),
+    connected: () =>
+      agent
+        .peers()
+        .map(({ agent: id }) => id)
+        .filter((id) => agent.audience.includes(id, { type: parcelType }) === true),
     isConnected: (member) => agent.peers().some(({ agent: id }) => id === member),
   }
 }

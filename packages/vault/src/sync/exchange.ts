@@ -21,6 +21,7 @@ export interface VaultNetwork {
   /** Sends mail to a member that is away. Resolves when it has arrived. */
   post(to: AgentId, parcel: Uint8Array): Promise<void>
   isConnected(agent: AgentId): boolean
+  /** Connected agents that may learn of a vault although they are not known to be its members. */
   connected(): readonly AgentId[]
 }
 
@@ -109,8 +110,10 @@ export class Exchange implements AsyncDisposable {
 
   /** Gets damaged batches from connected members. Returns those that nobody had. */
   repair(damaged: readonly DamagedBatch[]): Promise<readonly DamagedBatch[]> {
+    const { network } = this.#parts
+    const members = this.members().filter((member) => network.isConnected(member))
     // Permits may be damaged, so it is not certain who is a member.
-    return this.#repairFrom(this.#parts.network.connected(), damaged)
+    return this.#repairFrom([...new Set([...members, ...network.connected()])], damaged)
   }
 
   /** Agents that have sent or signed something wrong. */
