@@ -31,6 +31,8 @@ export const resultBytesMax = 64 * kib
 
 /** Terms by which a message can be ahead of its receiver. More would use up the numbers. */
 export const termStepMax = 2 ** 32
+/** The latest term with which a replica begins that has no members, and so no term to compare. */
+export const firstTermMax = 2 ** 52
 
 /** Terms that a replica may have seen since its backup. */
 export const termsSkipped = 1_000_000

@@ -1,7 +1,7 @@
 // What a Raft replica checks while it still knows the sender. The log names no authors, so a command
 // is screened before it gets there: by its own member, by one that passes it on, and by the leader.
 
-import { termStepMax } from '../limits.ts'
+import { firstTermMax, termStepMax } from '../limits.ts'
 import { type Membership, type NodeId, nodesOf } from '../raft/membership.ts'
 import type { EntryContent, Message } from '../raft/messages.ts'
 import type { RaftNode } from '../raft/raft-node.ts'
@@ -22,7 +22,8 @@ export function screenMessage(
   screening: Screening,
 ): Message | undefined {
   const { node, machine } = screening
-  if (message.term > node.term + termStepMax) return undefined
+  const isNew = node.members.voters.length === 0
+  if (message.term > (isNew ? firstTermMax : node.term + termStepMax)) return undefined
   if (message.kind === 'snapshot')
     return snapshot !== undefined && machine.isSnapshot(snapshot) ? message : undefined
   if (message.kind !== 'propose') return message
