@@ -1,12 +1,14 @@
 // A member of a cluster is restored from a backup, which lacks what it has confirmed since.
 
 import assert from 'node:assert/strict'
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { encodeMessage } from '@myelin/consensus'
 import { createAgent, type NodeAgent, restoreFolder, saveFolder } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
+import { registerBytes } from '../src/control/byte-types.ts'
 
 const [before, after] = [Uint8Array.of(1), Uint8Array.of(2)]
 
@@ -57,6 +59,27 @@ test('a restored member of Raft does not count until it has caught up', async (t
   await eventually(async () => !(await at('ann').cluster.status()).isRecovering)
   await stop('ben')
   assert.deepEqual((await at('cem').cluster.get('key'))?.value, after)
+})
+
+test('a member whose log is damaged obeys no peer outside of its cluster', {
+  tags: ['slow'],
+}, async (t) => {
+  const { root, at, start, stop } = await clusterOf(t, ['ann', 'ben', 'cem'], 'crashes')
+  await start('eve')
+  await at('eve').join(await at('ann').invite())
+  await stop('ann', 'ben', 'cem')
+  const folder = join(root, 'ann', 'cluster')
+  for (const name of readdirSync(folder).filter((one) => one.startsWith('snapshot-')))
+    writeFileSync(join(folder, name), 'damaged')
+  await start('ann')
+  assert.equal((await at('ann').cluster.status()).isRecovering, true)
+  const [from, to] = [at('eve').id, at('ann').id]
+  registerBytes(at('eve'), 'cluster-frame')
+  const frame = encodeMessage({ kind: 'heartbeat', from, to, term: 99, commit: 0 })
+  await at('eve').send(to, 'cluster-frame', frame, { receipt: 'read' })
+  assert.equal((await at('ann').cluster.status()).term, 0)
+  await Promise.all(['ben', 'cem'].map(start))
+  await eventually(async () => !(await at('ann').cluster.status()).isRecovering)
 })
 
 test('a cluster of one, and a member of a cluster of two, come back', async (t) => {

@@ -38,8 +38,8 @@ export interface StartOptions {
    */
   readonly at?: string | undefined
   /**
-   * For an agent that waits to be added: the members of the cluster that it wants to join, of which
-   * it needs at least the leader. Without it, the first peer that adds the agent has it.
+   * For an agent that waits to be added: members of the cluster that it wants to join. It follows
+   * them, and the leader that they name. Without it, the first peer that adds the agent has it.
    */
   readonly from?: readonly AgentId[] | undefined
 }

@@ -9,7 +9,6 @@ import {
   encodePbftMessage,
   type MemberChange,
   membershipOf,
-  nodesOf,
   type PbftMessage,
   PbftReplica,
   Replica,
@@ -22,6 +21,7 @@ import { sha256, verifyEd25519 } from '@myelin/crypto'
 import { type AgentId, parseAgentId, publicKeyOf } from '@myelin/identity'
 import { NodeError } from '../errors.ts'
 import type { ClusterFrames, FrameReceiver } from './cluster-frames.ts'
+import { RaftPeers } from './raft-peers.ts'
 
 /** What members may do without harm, as long as they are few. */
 export type Tolerance = 'crashes' | 'lies'
@@ -51,6 +51,8 @@ export interface ClusterCoreParts {
   readonly members: readonly AgentId[]
   /** Who may add this agent to a Raft cluster. Undefined lets every peer do so. */
   readonly inviters: readonly string[] | undefined
+  /** The members of Raft before the log was lost. */
+  readonly lastMembers: readonly string[] | undefined
   readonly storage: ReplicaStorage
   readonly machine: StateMachine
   readonly frames: ClusterFrames
@@ -62,22 +64,20 @@ export interface ClusterCoreParts {
 }
 
 export async function raftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
-  const { frames, inviters } = parts
+  const { frames } = parts
   const replica = await Replica.open({
     ...parts,
     transport: {
       send: (message, snapshot) => frames.send(message.to, encodeMessage(message), snapshot),
     },
   })
-  const isMember = (from: string) => {
-    const { members, isRecovering } = replica.status
-    const nodes = nodesOf(members)
-    // An agent that is being added does not know the members yet, nor does one that lost its log.
-    if (nodes.length > 0) return nodes.includes(from)
-    return inviters === undefined || inviters.includes(from) || isRecovering
-  }
+  const peers = new RaftPeers({
+    ...parts,
+    status: () => replica.status,
+    send: (to, frame) => frames.send(to, frame),
+  })
   return {
-    isMember,
+    isMember: (from) => peers.admits(from),
     versions: undefined,
     get status() {
       return { ...replica.status, tolerates: 'crashes' } as const
@@ -87,10 +87,12 @@ export async function raftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
     changeMembers: (changes) => replica.changeMembers(changes),
     transfer: (to) => replica.transfer(to),
     take: (from, bytes, snapshot) => {
-      if (!isMember(from)) return 'sender_no_member'
+      if (peers.take(from, bytes)) return undefined
+      if (!peers.admits(from)) return 'sender_no_member'
       const decoded = decodeMessage(bytes)
       if (!decoded.ok) return decoded.fault
       if (decoded.value.from !== from) return 'sender_forged'
+      if (!peers.mayBeginWith(decoded.value)) return 'cluster_foreign'
       replica.receive(decoded.value, snapshot)
       return undefined
     },

@@ -13,6 +13,8 @@ export interface ClusterKind {
   readonly members: readonly AgentId[]
   /** The agents that may add this one to their Raft cluster. Undefined lets every peer do so. */
   readonly from?: readonly AgentId[]
+  /** The members in the latest snapshot of Raft, for the case that its files get damaged. */
+  readonly lastMembers?: readonly string[]
   /** The address of a store that others run. It may contain a password. */
   readonly at?: string
   /** Whether the members of a register sign with ML-DSA, too. */

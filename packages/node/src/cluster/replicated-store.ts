@@ -15,6 +15,7 @@ import { pbftCore, raftCore } from './cluster-core.ts'
 import { ClusterFrames, type ClusterFramesParts } from './cluster-frames.ts'
 import type { ClusterKind } from './cluster-kind.ts'
 import type { ClusterStore } from './cluster-store.ts'
+import { notingMembers } from './noted-members.ts'
 import { ReplicaFiles } from './replica-files.ts'
 
 export interface ReplicatedStoreParts extends ClusterFramesParts {
@@ -38,7 +39,7 @@ export async function openReplicatedStore(
   const store = new CoordinationStore((event) => parts.changed(event))
   const machine = new TimedStore(store, clock)
   const frames = new ClusterFrames(parts)
-  const storage =
+  const files =
     folder === undefined
       ? memoryStorage()
       : new ReplicaFiles(folder, {
@@ -48,11 +49,13 @@ export async function openReplicatedStore(
               ? (reason) => logger.log('error', 'cluster-log-damaged', { reason })
               : undefined,
         })
+  const isNoted = folder !== undefined && kind.tolerates === 'crashes'
+  const storage = isNoted ? notingMembers(files, { folder, kind }) : files
   const sign = keys instanceof AgentKeys ? (bytes: Uint8Array) => keys.sign(bytes) : undefined
   const open = kind.tolerates === 'lies' ? pbftCore : raftCore
   const replica = await open({
     ...{ id: agent.id, members: kind.members, inviters: kind.from, storage, machine, frames },
-    ...{ sign, clock, random, logger },
+    ...{ lastMembers: kind.lastMembers, sign, clock, random, logger },
   })
   if (store.setAside.length > 0) {
     const keys = store.setAside.slice(0, setAsideNamedMax).map(nameOfRow)
