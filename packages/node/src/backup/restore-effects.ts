@@ -17,7 +17,7 @@ export interface Restoring {
 /** Makes the copy of a store safe to use. Returns what the owner still has to do, in sentences. */
 type RestoreEffect = (restoring: Restoring) => Promise<readonly string[]> | readonly string[]
 
-const effects: readonly RestoreEffect[] = [cluster, privacyAccounts, darkDomains]
+const effects: readonly RestoreEffect[] = [cluster, privacyAccounts, darkDomains, vaults]
 
 export async function applyRestoreEffects(restoring: Restoring): Promise<readonly string[]> {
   const todo: string[] = []
@@ -77,4 +77,11 @@ function darkDomains({ names }: Restoring): readonly string[] {
     (domain) =>
       `Callers of the dark domain ${domain} that were revoked after the backup are allowed again; revoke them again with "myelin dark revoke ${domain} CALLER".`,
   )
+}
+
+function vaults({ names }: Restoring): readonly string[] {
+  if (!names.some((name) => /^vaults\/[^/]+\.sqlite$/.test(name))) return []
+  return [
+    'Members of vaults that were revoked after the backup can read and write here again, until a copy that knows of it has been met; in vaults that this agent has founded, revoke them again with "myelin vault revoke VAULT AGENT" before you store anything.',
+  ]
 }
