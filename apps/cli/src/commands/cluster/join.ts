@@ -16,7 +16,7 @@ export const clusterJoin = defineCommand({
       kind: 'text',
       value: 'AGENT',
       repeats: true,
-      describes: 'Let only this member add the agent. Name all members, or at least the leader.',
+      describes: 'Follow only this member, and the leader that it names.',
     },
     ...agentOptions,
   },
