@@ -150,6 +150,22 @@ test('a machine cannot lease or release in the name of another', async (t) => {
   ])
 })
 
+test('a machine cannot shorten or share a lease by handing it to its holder', async (t) => {
+  const { coder, liar, ask } = await openScene(t)
+  const heir = { holder: coder.id, holderName: 'x' }
+  for (const isShared of [false, true]) {
+    const pattern = `docs-${isShared}`
+    await coder.lease({ pattern, isShared, ...minute })
+    const before = (await coder.leases()).leases
+    const hand = (wished: boolean) =>
+      ask({ kind: 'hand', wish: { ...liar.lease({ pattern, isShared: wished }), forMs: 1 }, heir })
+    await hand(isShared)
+    assert.deepEqual((await coder.leases()).leases, before)
+    await assert.rejects(hand(!isShared), { code: 'FABRIC_HANDLER_REFUSED' })
+    assert.deepEqual((await coder.leases()).leases, before)
+  }
+})
+
 test('a keeper refuses calls that it could not tell in its roster', async (t) => {
   const { coder, liar, ask } = await openScene(t)
   const wish = { ...liar.lease({}), ...minute }

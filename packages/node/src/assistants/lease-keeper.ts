@@ -188,6 +188,8 @@ export class LeaseKeeper {
     const [kept, told] = [this.#keptBy([here]), this.#known(others)]
     const against = standingAgainst([...kept, ...told], call)
     if (against.length > 0) return { isHeld: false, leases: against }
+    const owned = [...kept, ...told].find((lease) => isSame(lease, wanted))
+    if (!isConfirmed && owned !== undefined) return this.#handToHolder(call, owned)
     const isNew = !kept.some((lease) => isSame(lease, call.wish))
     if (!asker.isOwn && isNew && kept.length >= leasesForOthersMax)
       return { isHeld: false, leases: [] }
@@ -210,6 +212,14 @@ export class LeaseKeeper {
     })
     changed()
     return { isHeld: true, leases: [namedLease(taken.lease, here, holders)] }
+  }
+
+  /** Another owner hands a lease to an assistant that has it already. Its terms stay as they are. */
+  #handToHolder({ wish }: LeaseWishCall, owned: Lease): LeaseAnswer {
+    if (wish.isShared !== owned.isShared)
+      throw new Refusal('the assistant that is to get it has this lease on other terms')
+    if (this.#parts.database.endLease(wish)) this.#parts.changed()
+    return { isHeld: true, leases: [owned] }
   }
 
   /** The valid leases that some machines keep. */
