@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
+import { mailReceiptsTypeName } from '@myelin/wire'
 import { mailRefusalsMax } from '../src/mailbox/limits.ts'
 import type { MailJournal } from '../src/mailbox/mail-journal.ts'
 import { MemoryMailStore } from '../src/mailbox/memory-store.ts'
@@ -11,6 +12,7 @@ import { openReceipts } from '../src/mailbox/receipts.ts'
 import { MailWorld, type Resident } from './mail-world.ts'
 
 const all = { messagesMax: 10_000, bytesMax: 2 ** 30 }
+const kilobyte = new Uint8Array(1000)
 
 /** Keeps nothing, and throws at the write with this number. */
 function journalFailingAt(failing: number) {
@@ -83,6 +85,37 @@ test('a refused mail that waits for its turn stays refused, however many refusal
   )
   await bring(world, world.bob, [mailOf(world, 5001)], 5001)
   assert.deepEqual(inboxOf(world.bob), [5001])
+})
+
+test('mail that waits for its turn has a part of the room of its sender, also after a restart', async () => {
+  for (const type of ['data', mailReceiptsTypeName]) {
+    const world = new MailWorld()
+    const options = { inboxBytesMax: 8000 }
+    const large = (sequence: number) => mailOf(world, sequence, { type, payload: kilobyte })
+    const before = world.resident(options)
+    const levels = await bring(world, before, [2, 3, 4].map(large))
+    assert.deepEqual(levels, ['stored', 'stored', 'failed'], type)
+    const bob = world.resident(options, before.store, before.keys)
+    assert.deepEqual(await bring(world, bob, [large(4)]), ['failed'], type)
+    // The mail that the others wait for has room, and gives theirs back.
+    const missing = mailOf(world, 1, { payload: new Uint8Array(type === 'data' ? 1000 : 3000) })
+    assert.deepEqual(await bring(world, bob, [missing, large(5)]), ['stored', 'stored'], type)
+  }
+})
+
+test('mail that waits for its turn never keeps out the mail before it', async () => {
+  const world = new MailWorld()
+  const bob = world.resident({ inboxBytesMax: 8000 })
+  await bring(world, bob, [mailOf(world, 2, { payload: kilobyte })])
+  await bring(world, bob, [mailOf(world, 1, { payload: new Uint8Array(4000) })])
+  assert.deepEqual(inboxOf(bob), [1, 2])
+})
+
+test('of a mail that claims to be given up, only the number waits', async () => {
+  const world = new MailWorld()
+  await bring(world, world.bob, [mailOf(world, 2, { type: '', payload: kilobyte })])
+  const [note = ''] = world.bob.store.notes('held/').values()
+  assert.ok(note.length > 0 && note.length < kilobyte.length)
 })
 
 test('a reader gets the error of a store that has failed for good', async () => {

@@ -9,6 +9,7 @@
 
 import { base64Decode, base64Encode, type Clock } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import type { InboxQuota } from './inbox-quota.ts'
 import {
   mailEpochsMax,
   mailForgottenMax,
@@ -42,12 +43,14 @@ interface SenderStore {
 export class InboxLanes {
   readonly #store: MailStore
   readonly #clock: Clock
+  readonly #quota: InboxQuota
   /** The stores of a sender, the oldest first. */
   readonly #senders = new Map<AgentId, SenderStore[]>()
   /** The time of the newest mail of forgotten stores; the oldest entry comes first. */
   readonly #forgotten = new Map<AgentId, number>()
 
-  constructor(store: MailStore, clock: Clock) {
+  constructor(store: MailStore, clock: Clock, quota: InboxQuota) {
+    this.#quota = quota
     this.#store = store
     this.#clock = clock
     const forgotten = [...store.notes('forgotten/')].map(([key, at]) => [key, Number(at)] as const)
@@ -93,10 +96,13 @@ export class InboxLanes {
   hold(lane: InboxLane, mail: Mail): void {
     this.#store.note(`held/${lane.name}/${mail.sequence}`, base64Encode(encodeMail(mail)))
     lane.held.set(mail.sequence, mail)
+    if (mail.type !== '') this.#quota.hold(lane.from, mail.payload.length)
   }
 
   release(lane: InboxLane, { sequence }: Mail): void {
+    const mail = lane.held.get(sequence)
     lane.held.delete(sequence)
+    if (mail !== undefined && mail.type !== '') this.#quota.release(lane.from, mail.payload.length)
     this.#store.note(`held/${lane.name}/${sequence}`, undefined)
   }
 
@@ -134,6 +140,8 @@ export class InboxLanes {
       const mail = decodeMail(base64Decode(text) ?? new Uint8Array(0))
       if (mail.ok) held.set(mail.value.sequence, mail.value)
     }
+    for (const { type, payload } of held.values())
+      if (type !== '') this.#quota.hold(from, payload.length)
     const refusals = new Map<number, ReceiptReason>()
     for (const [key, reason] of this.#store.notes(`refused/${name}/`))
       refusals.set(Number(key.slice(key.lastIndexOf('/') + 1)), reason as ReceiptReason)

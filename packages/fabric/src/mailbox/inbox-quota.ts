@@ -1,8 +1,13 @@
-// Counts unread mail in total and for each sender. A sender that floods the inbox is told to wait;
-// others are not affected.
+// Counts unread mail, and mail that waits for its turn, in total and for each sender. A sender that
+// floods the inbox is told to wait; others are not affected.
 
 import type { AgentId } from '@myelin/identity'
-import { mailInboxBytesMax, mailInboxMessagesMax, mailSenderShare } from './limits.ts'
+import {
+  mailHeldShare,
+  mailInboxBytesMax,
+  mailInboxMessagesMax,
+  mailSenderShare,
+} from './limits.ts'
 import type { InboxUse } from './ports.ts'
 
 export interface QuotaOptions {
@@ -15,15 +20,17 @@ interface Use {
   bytes: number
 }
 
+const unused: Readonly<Use> = { messages: 0, bytes: 0 }
+
 export class InboxQuota {
-  readonly #total: Use = { messages: 0, bytes: 0 }
-  readonly #uses = new Map<AgentId, Use>()
+  readonly #unread = new Tally()
+  readonly #held = new Tally()
   readonly #max: Use
 
   constructor(options: QuotaOptions, uses: readonly InboxUse[]) {
     const { inboxMessagesMax = mailInboxMessagesMax, inboxBytesMax = mailInboxBytesMax } = options
     this.#max = { messages: inboxMessagesMax, bytes: inboxBytesMax }
-    for (const { from, messages, bytes } of uses) this.#count(from, messages, bytes)
+    for (const { from, messages, bytes } of uses) this.#unread.count(from, messages, bytes)
   }
 
   /** Size of the largest mail that an empty inbox accepts. */
@@ -33,48 +40,77 @@ export class InboxQuota {
 
   /** Unread mail of all senders, and of each. */
   get depth(): { readonly messages: number; readonly bytes: number } {
-    return this.#total
+    return this.#unread.total
   }
 
   get uses(): readonly InboxUse[] {
-    return [...this.#uses].map(([from, use]) => ({ from, ...use }))
+    return [...this.#unread.uses].map(([from, use]) => ({ from, ...use }))
   }
 
   /**
-   * Whether there is room for a mail of the sender. One sender may use at most half of what the
-   * others leave, so there is always some room for another, however many flood the inbox.
+   * Whether there is room for a mail whose turn has come. One sender may use at most half of what
+   * the others leave, so there is always some room for another, however many flood the inbox. Its own
+   * held mail does not count, because it may wait for this one.
    */
   hasRoom(from: AgentId, bytes: number): boolean {
-    const own = this.#uses.get(from) ?? { messages: 0, bytes: 0 }
-    const others = {
-      messages: this.#total.messages - own.messages,
-      bytes: this.#total.bytes - own.bytes,
+    const fits = (unit: keyof Use, more: number) =>
+      this.#unread.of(from)[unit] + more <= this.#share(from, unit)
+    return fits('messages', 1) && fits('bytes', bytes)
+  }
+
+  /** Whether there is room for a mail that has to wait for one before it. */
+  hasRoomToHold(from: AgentId, bytes: number): boolean {
+    const fits = (unit: keyof Use, more: number) => {
+      const [held, share] = [this.#held.of(from)[unit] + more, this.#share(from, unit)]
+      return held <= share * mailHeldShare && held + this.#unread.of(from)[unit] <= share
     }
-    const share = (max: number, taken: number) => (max - taken) * mailSenderShare
-    return (
-      own.messages + 1 <= share(this.#max.messages, others.messages) &&
-      own.bytes + bytes <= share(this.#max.bytes, others.bytes)
-    )
+    return fits('messages', 1) && fits('bytes', bytes)
   }
 
   add(from: AgentId, bytes: number): void {
-    this.#count(from, 1, bytes)
+    this.#unread.count(from, 1, bytes)
   }
 
   remove(from: AgentId, bytes: number): void {
-    this.#count(from, -1, -bytes)
+    this.#unread.count(from, -1, -bytes)
   }
 
-  #count(from: AgentId, messages: number, bytes: number): void {
-    let use = this.#uses.get(from)
+  hold(from: AgentId, bytes: number): void {
+    this.#held.count(from, 1, bytes)
+  }
+
+  release(from: AgentId, bytes: number): void {
+    this.#held.count(from, -1, -bytes)
+  }
+
+  #share(from: AgentId, unit: keyof Use): number {
+    const taken = this.#unread.ofOthers(from, unit) + this.#held.ofOthers(from, unit)
+    return (this.#max[unit] - taken) * mailSenderShare
+  }
+}
+
+class Tally {
+  readonly total: Use = { ...unused }
+  readonly uses = new Map<AgentId, Use>()
+
+  of(from: AgentId): Readonly<Use> {
+    return this.uses.get(from) ?? unused
+  }
+
+  ofOthers(from: AgentId, unit: keyof Use): number {
+    return this.total[unit] - this.of(from)[unit]
+  }
+
+  count(from: AgentId, messages: number, bytes: number): void {
+    let use = this.uses.get(from)
     if (use === undefined) {
-      use = { messages: 0, bytes: 0 }
-      this.#uses.set(from, use)
+      use = { ...unused }
+      this.uses.set(from, use)
     }
-    for (const counted of [this.#total, use]) {
+    for (const counted of [this.total, use]) {
       counted.messages += messages
       counted.bytes += bytes
     }
-    if (use.messages === 0) this.#uses.delete(from)
+    if (use.messages === 0) this.uses.delete(from)
   }
 }

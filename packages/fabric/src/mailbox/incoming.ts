@@ -58,7 +58,7 @@ export class IncomingMail {
 
   constructor(parts: IncomingParts) {
     this.#parts = parts
-    this.#lanes = new InboxLanes(parts.store, parts.clock)
+    this.#lanes = new InboxLanes(parts.store, parts.clock, parts.quota)
     this.#keys = new SeenKeys(parts.store, parts.clock)
   }
 
@@ -105,7 +105,8 @@ export class IncomingMail {
       this.#lanes.refuse(lane, sequence, reason)
     }
     // A refusal can be forgotten before the turn of its mail has come, so only the number waits.
-    const kept = reason === 'none' ? mail : { ...mail, type: '', payload: emptyBytes }
+    const kept =
+      reason === 'none' && mail.type !== '' ? mail : { ...mail, type: '', payload: emptyBytes }
     if (sequence > lane.next) this.#lanes.hold(lane, kept)
     else {
       this.#enter(lane, mail)
@@ -116,16 +117,22 @@ export class IncomingMail {
 
   #objection(lane: InboxLane, mail: Mail, judge: MailJudge): ReceiptReason {
     const { type, payload, sequence, createdMs, expiresMs } = mail
-    if (sequence > lane.next && lane.held.size >= mailHeldMax) return 'full'
+    const { quota } = this.#parts
+    const isEarly = sequence > lane.next
+    if (isEarly && lane.held.size >= mailHeldMax) return 'full'
     // An empty type marks a mail that was given up. Receipts are for the mailbox itself.
-    if (type === '' || type === mailReceiptsTypeName) return 'none'
+    if (type === '') return 'none'
+    if (type === mailReceiptsTypeName)
+      return !isEarly || quota.hasRoomToHold(lane.from, payload.length) ? 'none' : 'full'
     if (expiresMs <= this.#parts.clock.wallMs() || createdMs <= lane.sinceMs) return 'expired'
     const reason = judge(type, payload.length)
     if (reason !== 'none') return reason
-    const { quota } = this.#parts
     // A mail that does not fit an empty inbox will never find room.
     if (payload.length > quota.mailBytesMax) return 'payload-invalid'
-    return quota.hasRoom(lane.from, payload.length) ? 'none' : 'full'
+    const hasRoom = isEarly
+      ? quota.hasRoomToHold(lane.from, payload.length)
+      : quota.hasRoom(lane.from, payload.length)
+    return hasRoom ? 'none' : 'full'
   }
 
   /** Accepts the next mail in its sequence. */

@@ -47,6 +47,8 @@ export const mailInboxMessagesMax = 4_000_000
 export const mailInboxBytesMax = 4096 * mib
 /** The share of it that one sender may take, so that others always find room. */
 export const mailSenderShare = 0.5
+/** The part of a sender's share that its mail may take while it waits for one before it. */
+export const mailHeldShare = 0.5
 /** Senders whose numbers are remembered, and stores of each. */
 export const mailSendersMax = 10_000
 export const mailEpochsMax = 8
