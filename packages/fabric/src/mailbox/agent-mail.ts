@@ -10,6 +10,7 @@ import type { Connections } from '../connections/connections.ts'
 import type { Link } from '../connections/links.ts'
 import { type FailureCode, failureNumbers, failureOfNumber, failureOfVerdict } from '../errors.ts'
 import type { Deliverable, Dispatcher } from '../messages/dispatcher.ts'
+import { requireMailAllowed } from '../messages/posting.ts'
 import { directPath } from './direct-path.ts'
 import type { GivenMail } from './handout.ts'
 import type { MailJudge } from './incoming.ts'
@@ -47,6 +48,7 @@ export function agentMailbox(parts: AgentMailParts): Mailbox {
   const { dispatcher, connections, clock, types, log } = parts
   const mailbox = new Mailbox({
     ...parts,
+    refusalOf: (to, type) => refusalOf(parts, to, type),
     handles: (type) => dispatcher.takes(type),
     handle: (given) => {
       const { from } = given.mail
@@ -119,6 +121,21 @@ export function judgeOf(gate: Pick<Gate, 'incoming'>): MailJudge {
   return (type, bytes) => {
     const verdict = gate.incoming(type, bytes)
     return verdict === 'allowed' ? 'none' : reasons[failureOfVerdict[verdict]]
+  }
+}
+
+/** Judges mail as `send` does, by the rights that its recipient has at present. */
+function refusalOf(
+  { connections, gateOf }: AgentMailParts,
+  to: AgentId,
+  type: string,
+): Error | undefined {
+  const gate = connections().links.any(to)?.gate ?? gateOf?.(to)
+  try {
+    if (gate !== undefined) requireMailAllowed(gate, to, type)
+    return undefined
+  } catch (error) {
+    return error as Error
   }
 }
 

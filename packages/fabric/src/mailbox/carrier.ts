@@ -3,7 +3,7 @@
 // better path.
 
 import { type Clock, describeError, type Logger, type Random } from '@myelin/base'
-import { sealedMailBytesMax } from '@myelin/identity'
+import { type AgentId, sealedMailBytesMax } from '@myelin/identity'
 import { mailReceiptsTypeName } from '@myelin/wire'
 import { backoffMs } from '../connections/backoff.ts'
 import { FabricError } from '../errors.ts'
@@ -22,6 +22,9 @@ import { entryOf, mailDigest, type ReceiptSigner, signReceipts } from './receipt
 import { forgetMail, type Lane, type Recipient } from './recipient.ts'
 import { hides } from './wishes.ts'
 
+/** Returns why a recipient may not get mail of a type at present; undefined if it may. */
+export type MailRefusal = (to: AgentId, type: string) => Error | undefined
+
 export interface CarrierParts {
   readonly signer: ReceiptSigner
   readonly clock: Clock
@@ -30,6 +33,7 @@ export interface CarrierParts {
   readonly store: MailStore
   readonly paths: PathChoice
   readonly intake: ReceiptIntake
+  readonly refusalOf?: MailRefusal | undefined
   /** Aborted when nothing may leave any more. */
   readonly closing: AbortSignal
   giveUp(lane: Lane, sequence: number, error: Error): void
@@ -147,12 +151,29 @@ export class MailCarrier {
       const path = paths.choose(agent, wish, bytes)
       if (path === undefined && wish !== undefined) paths.seek(agent, wish)
       if (typeof path !== 'object') continue
+      if (this.#giveUpRefused(lane, mails)) return 'given up'
       const fitting = this.#fitting(recipient, lane, mails, path)
       // The first mail was given up, so there is more to look at.
       if (fitting.length === 0) return 'given up'
       return { lane, mails: fitting, path, isWished: wish !== undefined }
     }
     return isAny ? 'no path' : undefined
+  }
+
+  /** The recipient may have lost a right while its mail waited. Returns true if mail was given up. */
+  #giveUpRefused(lane: Lane, mails: readonly Mail[]): boolean {
+    const { refusalOf, giveUp } = this.#parts
+    const refusals = new Map<string, Error | undefined>()
+    let isAny = false
+    for (const { type, sequence } of mails) {
+      if (type === '' || type === mailReceiptsTypeName) continue
+      if (!refusals.has(type)) refusals.set(type, refusalOf?.(lane.to, type))
+      const refusal = refusals.get(type)
+      if (refusal === undefined) continue
+      giveUp(lane, sequence, refusal)
+      isAny = true
+    }
+    return isAny
   }
 
   /**

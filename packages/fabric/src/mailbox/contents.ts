@@ -29,6 +29,8 @@ export interface MailboxParts {
   readonly logger: Logger
   readonly store: MailStore
   readonly options?: MailboxOptions | undefined
+  /** Returns why a recipient may not get mail of a type. Such mail is given up instead of leaving. */
+  readonly refusalOf?: ((to: AgentId, type: string) => Error | undefined) | undefined
   /** Whether messages of a type have a handler. */
   handles(type: string): boolean
   /** Gives a mail to its handler. */

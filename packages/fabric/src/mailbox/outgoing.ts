@@ -7,7 +7,7 @@ import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import type { Priority } from '@myelin/session'
 import { FabricError } from '../errors.ts'
-import { expired, MailCarrier } from './carrier.ts'
+import { expired, MailCarrier, type MailRefusal } from './carrier.ts'
 import type { DeadLetters } from './dead-letters.ts'
 import * as limits from './limits.ts'
 import { mailIdBytes } from './mail-codec.ts'
@@ -42,6 +42,7 @@ export interface OutgoingParts {
   readonly store: MailStore
   readonly paths: PathChoice
   readonly dead: DeadLetters
+  readonly refusalOf?: MailRefusal | undefined
   readonly options: OutgoingOptions
 }
 
