@@ -105,6 +105,16 @@ test('no member finds out from an agent that it has called a domain', slow, asyn
     })
 })
 
+test('a relay does not pass on the record of a domain that it has called', slow, async () => {
+  const { ann, shop, agent, complete } = await afterCall('shop', { relay: { isOn: true } })
+  const ask = async ({ id }: { readonly id: NodeAgent['id'] }) => {
+    const asked = agent('ben').request(ann.id, 'relay-record', publicKeyOf(id))
+    return ((await complete(asked, 'the record')).payload as Uint8Array).length
+  }
+  assert.ok((await ask(agent('cem'))) > 0)
+  assert.equal(await ask(shop.agent), 0)
+})
+
 test('a domain does not get what is meant for a peer by taking its name', slow, async () => {
   const { ann, agent, complete } = await afterCall('ben')
   assert.equal(targetOf(ann, 'ben'), agent('ben').id)

@@ -35,7 +35,11 @@ export function registerRelayTypes({ types }: Pick<Agent, 'types'>): void {
 // ── The relay ────────────────────────────────────────────────────────────────────────────────────────────
 
 /** Serves other agents as a relay, until disposed. */
-export function serveAsRelay(agent: RelayAgent, relay: MailRelay, book: RecordBook): Disposable {
+export function serveAsRelay(
+  agent: RelayAgent,
+  relay: MailRelay,
+  book: Pick<RecordBook, 'get'>,
+): Disposable {
   const handlers = [
     agent.handle<Uint8Array>(keepTypeName, async ({ payload, from }) => {
       const parcel = decodeParcel(payload)

@@ -41,6 +41,7 @@ import type { Configuration } from '../configuration/config-settings.ts'
 import type { Home } from '../home/home.ts'
 import { LastingMailStore } from '../mailbox/lasting-mail-store.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
+import { darkTarget, isDarkPeer } from '../privacy/dark/dark-address.ts'
 import { unwrapMail } from '../privacy/mix/wrapped-mail.ts'
 import { openAgentEngine } from './agent-engine.ts'
 
@@ -151,7 +152,7 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
   const service = configuration.relay.isOn ? openService(parts) : undefined
   if (service !== undefined) {
     opened.defer(() => service.close())
-    opened.use(serveAsRelay(agent.fabric, service, records))
+    opened.use(serveAsRelay(agent.fabric, service, withoutDomains(agent.fabric, records)))
     opened.use(serveCertificates(agent, 'relay-certificate'))
     readRelay(agent.metrics, service)
   }
@@ -225,6 +226,20 @@ function learnRecords(fabric: Fabric, records: RecordBook): Disposable {
     const record = event.kind === 'connected' ? fabric.known(event.peer.agent)?.record : undefined
     if (record !== undefined) records.learn(record)
   })
+}
+
+/**
+ * The record of a dark domain would tell the asker that this agent has called it. A stored one shows
+ * by its address whose it is, also after a restart.
+ */
+function withoutDomains(fabric: Fabric, records: RecordBook): Pick<RecordBook, 'get'> {
+  return {
+    get(id) {
+      const record = records.get(id)
+      const hasDarkAddress = record?.addresses.some((address) => darkTarget(address) !== undefined)
+      return hasDarkAddress === true || isDarkPeer(fabric, id) ? undefined : record
+    },
+  }
 }
 
 /** The relay has seen the newest certificate of the agent that left mail there. */
