@@ -9,7 +9,7 @@ import { BrowserError } from './errors.ts'
 import { rememberPeer } from './home/joined-peers.ts'
 
 export interface JoinOptions {
-  /** What the issuer may do here; `member` by default. */
+  /** What the issuer may do here. By default one that is trusted already keeps its roles, and any other is a `member`. */
   readonly roles?: readonly string[]
   readonly signal?: AbortSignal | undefined
 }
@@ -21,11 +21,11 @@ export interface JoiningParts {
   readonly clock: Clock
 }
 
-/** Throws `BROWSER_JOIN` for a token that cannot be used. If joining fails, the issuer is not trusted. */
+/** Throws `BROWSER_JOIN` for a token that cannot be used. If joining fails, the issuer has the trust that it had before. */
 export async function join(
   { fabric, trust, store, clock }: JoiningParts,
   text: string,
-  { roles = ['member'], signal }: JoinOptions = {},
+  { roles, signal }: JoinOptions = {},
 ): Promise<AgentId> {
   const decoded = decodeJoinToken(tokenOf(text))
   if (!decoded.ok) throw unusable(`it cannot be read (${decoded.fault}); copy it whole`)
@@ -37,7 +37,14 @@ export async function join(
       'its agent has no address for browsers; start that agent with --listen /ip4/127.0.0.1/tcp/4682/ws',
     )
   const before = trust.get(issuer)
-  await trust.add({ agent: issuer, roles, source: 'token', addedMs: clock.wallMs() })
+  const usual = {
+    agent: issuer,
+    roles: ['member'],
+    source: 'token',
+    addedMs: clock.wallMs(),
+  } as const
+  // Also an entry that stays is written: that ends an open session, so the token is shown and spent.
+  await trust.add({ ...(before ?? usual), ...(roles && { roles, source: 'token' }) })
   fabric.learn({ agent: issuer, addresses, staticKey })
   try {
     await fabric.connect(issuer, { token: secret, signal })

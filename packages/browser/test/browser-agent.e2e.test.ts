@@ -147,6 +147,23 @@ test('an agent refuses pages of an origin that its settings do not name', inChro
   assert.deepEqual(agent.peers(), [])
 })
 
+test('a token leaves the roles that a page has given its issuer', inChromium, async (t) => {
+  const agent = await openAgent(t, site)
+  const page = await openPage(browser, site)
+  const roles = await inPage(
+    page,
+    { first: await agent.invite(), second: await agent.invite(), third: await agent.invite() },
+    `const agent = await myelin.createAgent()
+    const rolesAfter = async (...given) => agent.trust.get(await agent.join(...given)).roles
+    return [
+      await rolesAfter(first, { roles: ['observer'] }),
+      await rolesAfter(second),
+      await rolesAfter(third, { roles: ['worker'] }),
+    ]`,
+  )
+  assert.deepEqual(roles, [['observer'], ['observer'], ['worker']])
+})
+
 test('a page that trusts an agent no longer ends their session', inChromium, async (t) => {
   const agent = await openAgent(t, site)
   const page = await openPage(browser, site)
