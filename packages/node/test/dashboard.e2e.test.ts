@@ -3,6 +3,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { type TestContext, test } from 'node:test'
 import { verifies } from '@myelin/testkit'
+import { openLiar } from './assistants-scene.ts'
 import {
   type Machine,
   openBrowser,
@@ -218,3 +219,32 @@ async function serveOtherSite(t: TestContext, page: string): Promise<string> {
   })
   return `http://localhost:${(site.address() as AddressInfo).port}/`
 }
+
+test('the person accepts and refuses an owner beside its machine', inChromium, async (t) => {
+  const machine = await openMachine(t, { listen: ['/memory/dashboard-owners'] })
+  const { agent } = machine
+  const coder = await join(machine)
+  const other = await openLiar(t, {
+    agent,
+    coder,
+    human: await agent.assistants.human(),
+    logged: [],
+  })
+  await other.tell()
+  const isListed = async () => (await coder.who()).some(({ address }) => address === 'guest@other')
+  const page = await openDashboard(await openBrowser(t), machine)
+  const button = (verb: string) => page.getByRole('button', { name: `${verb} the owner of other` })
+  await page.getByText(`of bob, key ${other.owner.slice(-8)}, not accepted`).waitFor()
+  assert.equal(await page.getByRole('button', { name: /the owner of/ }).count(), 1)
+  assert.equal(await isListed(), false)
+
+  await button('Accept').click()
+  await button('Refuse').waitFor()
+  assert.equal(await isListed(), true)
+
+  await button('Refuse').click()
+  await button('Refuse').waitFor({ state: 'detached' })
+  await other.tell()
+  assert.equal(await isListed(), false)
+  assert.equal((await (await agent.assistants.human()).overview()).machines.length, 1)
+})
