@@ -22,6 +22,15 @@ const fewBases: Plugin = {
       : undefined,
 }
 
+/** Addresses can name a peer by a content id, which no agent id is. */
+const noContentIds: Plugin = {
+  name: 'no-content-ids',
+  load: (path) =>
+    /multiformats.dist.src.cid\.js$/.test(path)
+      ? `export const CID = { parse() { throw new Error('this is no agent id') } }`
+      : undefined,
+}
+
 export interface BrowserBundle {
   readonly code: string
   /** The folders of the packages of others that are in it. */
@@ -37,7 +46,7 @@ export async function bundleBrowser(
     input: resolve(root, entry),
     cwd: root,
     platform: 'browser',
-    plugins: [fewBases],
+    plugins: [fewBases, noContentIds],
     resolve: { conditionNames: ['browser', '@myelin/source', 'import'] },
     transform: { target: 'es2023' },
     // Nothing of these modules may be left after what no page uses is dropped.
