@@ -85,10 +85,12 @@ const features: Readonly<Record<string, (ends: Ends) => Trial | Promise<Trial>>>
   },
   'assistants: letter': async ({ from, to, pair }) => {
     const [author, reader] = [await deskOf(from, pair), await deskOf(to, pair)]
+    // The name of a machine may be the id of another.
+    const address = reader.address.replace(/@.*/, `@${to.id}`)
     return {
       say: (word) =>
         once(from, `letter ${word}`, () =>
-          author.send({ to: reader.address, subject: word, text: word }),
+          author.send({ to: address, subject: word, text: word }),
         ),
       has: async (word) => (await reader.inbox()).letters.some(({ subject }) => subject === word),
     }

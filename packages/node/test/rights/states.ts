@@ -193,7 +193,8 @@ export const states: readonly State[] = [
     only: [
       ...['session: message, request', 'session: acknowledged message', 'session: stream'],
       ...['session: resumed', 'mail, in a session', 'onion route', 'dark domain of the agent'],
-      ...['message', 'mail', 'vault: offer', 'vault: entry', 'cluster', 'claim', 'receiving group'],
+      ...['message', 'mail', 'receiving vault: offer', 'vault: entry', 'cluster', 'claim'],
+      'receiving group',
       ...['training: worker registers', 'training: task', 'A2A in a session'],
       ...['program at the door', 'program behind a bridge'],
     ],
