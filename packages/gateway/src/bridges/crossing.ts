@@ -4,6 +4,7 @@
 import { type Err, MyelinError, ok } from '@myelin/base'
 import { type Agent, Refusal } from '@myelin/fabric'
 import { type AgentId, readAgentId } from '@myelin/identity'
+import { featureTypeProblem, featureTypes } from '@myelin/wire'
 import { GatewayError } from '../errors.ts'
 import { answerMs, crossingMax, passingTypesMax } from './limits.ts'
 
@@ -52,7 +53,10 @@ export class Crossing {
 
   constructor(options: CrossingOptions) {
     this.#options = options
-    for (const type of options.types) this.#register(type)
+    for (const type of options.types) {
+      requireFree(type)
+      this.#register(type)
+    }
   }
 
   /** Resolves when the peer has handled the message. Rejects if a role forbids it. */
@@ -83,11 +87,13 @@ export class Crossing {
     heard: (topic: string, payload: Uint8Array, author: Author) => unknown,
   ): Disposable {
     return this.#options.agent.subscribe(topic, (publication) =>
-      heard(
-        publication.topic,
-        this.#encode(publication.type, publication.payload),
-        this.#author(publication.from),
-      ),
+      featureTypes.has(publication.type)
+        ? undefined
+        : heard(
+            publication.topic,
+            this.#encode(publication.type, publication.payload),
+            this.#author(publication.from),
+          ),
     )
   }
 
@@ -155,6 +161,7 @@ export class Crossing {
   }
 
   #decode(type: string, payload: Uint8Array): unknown {
+    requireFree(type)
     this.#registerPassing(type)
     const decoded = this.#options.agent.types.get(type)?.decode(payload) ?? ok(payload)
     if (decoded.ok) return decoded.value
@@ -166,6 +173,10 @@ export class Crossing {
   #encode(type: string, value: unknown): Uint8Array {
     return this.#options.agent.types.get(type)?.encode(value) ?? (value as Uint8Array)
   }
+}
+
+function requireFree(type: string): void {
+  if (featureTypes.has(type)) throw bridgeError(featureTypeProblem(type))
 }
 
 export function bridgeError(problem: string, cause?: unknown): GatewayError {

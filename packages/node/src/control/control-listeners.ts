@@ -5,8 +5,10 @@
 import { base64urlEncode, type Clock, emptyBytes, withDeadline } from '@myelin/base'
 import { FabricError, type Publication, type Received } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
+import { featureTypeProblem, featureTypes } from '@myelin/wire'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { registerBytes } from './byte-types.ts'
+import { parameterFault } from './control-faults.ts'
 import { callNameOf } from './control-targets.ts'
 
 /** A message with the name of its sender. The name is empty if other agents use it too. */
@@ -93,6 +95,7 @@ export class ControlListeners {
    * agent hold. Returns undefined if there is no listener.
    */
   offer(message: Received): Promise<boolean> | undefined {
+    if (featureTypes.has(message.type)) return undefined
     const offers: Promise<void>[] = []
     for (const { types, offers: queue, wake } of this.#listeners.values()) {
       if (types.size > 0 && !types.has(message.type)) continue
@@ -157,6 +160,8 @@ export class ControlListeners {
   }
 
   #open(types: readonly string[], signal: AbortSignal): void {
+    const taken = types.find((type) => featureTypes.has(type))
+    if (taken !== undefined) throw parameterFault(featureTypeProblem(taken))
     for (const type of types) registerBytes(this.#agent, type)
     const listener: Listener = { types: new Set(types), offers: [], wake: () => {} }
     this.#listeners.set(signal, listener)

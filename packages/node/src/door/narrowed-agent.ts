@@ -16,6 +16,7 @@ import type {
 import { reply } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { SessionStream } from '@myelin/session'
+import { featureTypeProblem, featureTypes } from '@myelin/wire'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { registerBytes } from '../control/byte-types.ts'
 import type { Control } from '../control/control-client.ts'
@@ -106,7 +107,14 @@ export class NarrowedAgent {
 
   mail(to: string, parcel: Parcel, options: MailSendOptions): Promise<Receipt | undefined> {
     const target = this.#target(to)
-    return this.#agent.send(target, parcel.type, this.#decode(parcel), options)
+    const { idempotencyKey: key } = options
+    // A key names a mail to one peer. A limited program must reach only mail that it could have sent.
+    const isApart = key !== undefined && this.#rights.isNarrowed
+    const idempotencyKey = isApart ? `limited program ${parcel.type} ${key}` : key
+    return this.#agent.send(target, parcel.type, this.#decode(parcel), {
+      ...options,
+      idempotencyKey,
+    })
   }
 
   /** Begins messages of one type to one peer, which are sent together. Send them in the same turn. */
@@ -213,7 +221,9 @@ export class NarrowedAgent {
     check()
     const reader = this.#agent.mail.inbox({ types, from: this.#rights.allowsPeer })
     const next = async (): Promise<ArrivedMail | undefined> => {
-      const mail = await reader.next()
+      let mail = await reader.next()
+      // Mail for a feature that is not loaded is not confirmed, so it returns to the inbox.
+      while (mail !== undefined && featureTypes.has(mail.type)) mail = await reader.next()
       if (mail === undefined) return undefined
       const { from, type } = mail
       const payload = payloadBytes(this.#agent, type, mail.payload)
@@ -267,10 +277,12 @@ export class NarrowedAgent {
   }
 
   #requireType(type: string): void {
+    if (featureTypes.has(type)) throw forbidden(`do that: ${featureTypeProblem(type)}`)
     if (!this.#rights.allowsType(type)) throw forbidden(`use the type "${type}"`)
   }
 
   #allowsPublication(topic: string, type: string): boolean {
+    if (featureTypes.has(type)) return false
     return this.#rights.allowsType(topic) && (type === plainType || this.#rights.allowsType(type))
   }
 
