@@ -49,6 +49,13 @@ export interface Overview {
     readonly isOwn: boolean
     readonly isAccepted: boolean
   }[]
+  /** Owners whom the person has refused, the latest first. An agent of an earlier version lists none. */
+  readonly refused?: readonly {
+    readonly owner: string
+    /** Names the owner in `decide`, which accepts it again. */
+    readonly ownerId: AgentId
+    readonly sinceMs: number
+  }[]
   /** True if letters to other machines wait for the approval of the person. */
   readonly isApproving: boolean
 }

@@ -7,7 +7,7 @@ import { counted, Fault, html } from './view.js'
 
 /** @param {{ view: View }} props */
 export function Machines({ view }) {
-  const { machines = [], isApproving } = view.news
+  const { machines = [], refused = [], isApproving } = view.news
   const approve = () =>
     act('approving', 'setApproving', { isApproving: !isApproving }, { notice: 'Changed' })
   return html`<section aria-labelledby="machines">
@@ -39,6 +39,23 @@ export function Machines({ view }) {
           <bdi>${name}</bdi> <span class="quiet">${marks.filter(Boolean).join(', ')}</span>
           ${!isOwn && button}
           <${Fault} about=${agent} view=${view} />
+        </li>`
+      })}
+      ${refused.map(({ owner, ownerId }) => {
+        const key = `key ${ownerId.slice(-8)}`
+        const accept = () =>
+          act(ownerId, 'decide', { id: ownerId, isAllowed: true }, { notice: `Accept: ${owner}` })
+        return html`<li key=${ownerId}>
+          <bdi>${owner}</bdi> <span class="quiet">${key}, refused</span>
+          <button
+            type="button"
+            disabled=${view.busy.has(ownerId)}
+            onClick=${accept}
+            aria-label=${`Accept the owner with ${key}`}
+          >
+            Accept
+          </button>
+          <${Fault} about=${ownerId} view=${view} />
         </li>`
       })}
     </ul>

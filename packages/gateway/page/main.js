@@ -64,7 +64,7 @@ function Page() {
               ${part(Threads, ['threads'])}
             </div>
             <div class="beside">
-              ${part(Work, ['work'])} ${part(Vaults, ['vaults'])} ${part(Machines, ['machines', 'isApproving'])} ${part(Leases, ['leases'])}
+              ${part(Work, ['work'])} ${part(Vaults, ['vaults'])} ${part(Machines, ['machines', 'refused', 'isApproving'])} ${part(Leases, ['leases'])}
               ${part(Mesh, ['mesh'])} ${part(Metrics, ['metrics'])}
             </div>
           </main>`

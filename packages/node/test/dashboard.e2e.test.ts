@@ -247,4 +247,9 @@ test('the person accepts and refuses an owner beside its machine', inChromium, a
   await other.tell()
   assert.equal(await isListed(), false)
   assert.equal((await (await agent.assistants.human()).overview()).machines.length, 1)
+
+  await page.getByRole('button', { name: `with key ${other.owner.slice(-8)}` }).click()
+  await page.getByText(', refused').waitFor({ state: 'detached' })
+  await other.tell()
+  assert.equal(await isListed(), true)
 })

@@ -178,7 +178,7 @@ export class LetterPost {
 
   refuse(held: WrittenLetter): void {
     const { database, clock } = this.#parts
-    database.letters.progress(held.id, held.host, 'refused', clock.wallMs())
+    database.letters.progress(held.id, held.host, 'refused', clock.wallMs(), keptReason)
   }
 
   /** Takes a letter that an agent has delivered. Throws a `Refusal` for one that is not accepted. */
@@ -194,8 +194,17 @@ export class LetterPost {
       span.end()
     } catch (error) {
       span.end(error)
+      if (error instanceof Refusal) this.#tellRefusal(host, letter)
       throw error
     }
+  }
+
+  /** The receipt of the mail has said `stored` already, so the author learns nothing from it. */
+  #tellRefusal(host: AgentId, { id, from }: Letter): void {
+    const { agent, database, directory } = this.#parts
+    if (host === agent.id || !directory.isAdmitted(host, from.owner)) return
+    database.owe(host, id, 'refused')
+    this.#tellNews()
   }
 
   #accept(host: AgentId, parcel: Parcel, letter: Letter): void {
@@ -250,7 +259,8 @@ export class LetterPost {
   #note(id: string, host: AgentId, state: LetterState): void {
     const { database, clock, owner } = this.#parts
     const nowMs = clock.wallMs()
-    const hasMoved = database.letters.progress(id, host, state, nowMs)
+    const note = state === 'refused' ? refusedReason : undefined
+    const hasMoved = database.letters.progress(id, host, state, nowMs, note)
     const isOfOwner = state === 'acted' && this.#ownMachines().includes(host)
     const isSettled = isOfOwner && this.#settleQuestion(id, nowMs)
     if (hasMoved || isSettled) this.#parts.changed(owner)
@@ -371,6 +381,10 @@ export function describeWritten({ id, address, state, note }: WrittenLetter): Se
 const messageFacts = { 'messaging.system': 'myelin' }
 /** A letter with this note leaves when the owner of its recipient is accepted. */
 export const strangerReason = 'the owner of its recipient is not accepted yet'
+const keptReason = 'the person who owns this machine did not let it go'
+/** The other machine tells only the state. */
+const refusedReason =
+  'the owner of its recipient has refused yours, the assistant is gone, or too many letters wait there'
 const approvalReason = 'letters to other machines need approval'
 /** Letters that are sent again when the agent starts. The rest follows with the next start. */
 const resentMax = 20_000

@@ -205,7 +205,7 @@ export class LetterRows {
   }
 
   /** Notes how far a letter has come at the agent that got it. Never goes back. */
-  progress(id: string, host: AgentId, state: LetterState, nowMs: number): boolean {
+  progress(id: string, host: AgentId, state: LetterState, nowMs: number, note?: string): boolean {
     const earlier: Readonly<Record<LetterState, string>> = {
       held: '',
       sent: `'held'`,
@@ -215,8 +215,8 @@ export class LetterRows {
       refused: `'held', 'sent', 'stored'`,
     }
     const { changes } = this.#run(
-      `UPDATE letter SET state = ?, changedMs = ? WHERE side = 'written' AND id = ? AND host = ? AND state IN (${earlier[state]})`,
-      [state, nowMs, id, host],
+      `UPDATE letter SET state = ?, note = coalesce(?, note), changedMs = ? WHERE side = 'written' AND id = ? AND host = ? AND state IN (${earlier[state]})`,
+      [state, note ?? null, nowMs, id, host],
     )
     return Number(changes) > 0
   }

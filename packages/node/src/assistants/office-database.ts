@@ -129,6 +129,13 @@ export class OfficeDatabase implements Disposable {
     return row as unknown as OwnerRow | undefined
   }
 
+  /** The latest first. */
+  refusedOwners(): OwnerRow[] {
+    return this.#database
+      .prepare(`SELECT * FROM owner WHERE standing = 'refused' ORDER BY sinceMs DESC`)
+      .all() as unknown as OwnerRow[]
+  }
+
   putOwner({ id, name, standing, sinceMs }: OwnerRow): void {
     this.#database
       .prepare('INSERT OR REPLACE INTO owner VALUES (?, ?, ?, ?)')

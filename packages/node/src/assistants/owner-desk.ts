@@ -100,6 +100,9 @@ export class OwnerDesk implements HumanDesk {
         isOwn: one.owner === key.agent,
         isAccepted: directory.isPartner(one.owner),
       })),
+      refused: database
+        .refusedOwners()
+        .map((one) => ({ owner: firstLine(one.name), ownerId: one.id, sinceMs: one.sinceMs })),
       isApproving: database.fact('approval') === 1,
     }
   }

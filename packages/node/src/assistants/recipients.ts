@@ -42,6 +42,11 @@ export function findRecipient(directory: Directory, written: string): Destinatio
     const ids = found.slice(0, suggestedMax).map(({ host }) => `${name}@${host}`)
     throw unknown(`several machines are called "${place}"; write to one of: ${ids.join(', ')}`)
   }
+  if (name === humanName && place !== undefined) {
+    const mend =
+      'a machine is known once an assistant has joined there, or "myelin dashboard" has run'
+    throw unknown(`there is no ${JSON.stringify(written.slice(0, 80))}; ${mend}`)
+  }
   const others = firstFilled([among(machines), machines.flatMap((one) => destinationsIn(one))])
   const known = others.slice(0, suggestedMax).map(({ address }) => address)
   const mend =

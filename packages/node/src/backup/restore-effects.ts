@@ -17,7 +17,7 @@ export interface Restoring {
 /** Makes the copy of a store safe to use. Returns what the owner still has to do, in sentences. */
 type RestoreEffect = (restoring: Restoring) => Promise<readonly string[]> | readonly string[]
 
-const effects: readonly RestoreEffect[] = [cluster, privacyAccounts, darkDomains, vaults]
+const effects: readonly RestoreEffect[] = [cluster, privacyAccounts, darkDomains, vaults, owners]
 
 export async function applyRestoreEffects(restoring: Restoring): Promise<readonly string[]> {
   const todo: string[] = []
@@ -49,7 +49,8 @@ async function cluster({ folder, isWholeCluster }: Restoring): Promise<readonly 
     const kept = await setAside(folder, 'cluster')
     return [
       `The agent is out of its cluster, because it could vote twice; the old log is in ${kept}.`,
-      'To take it back, first run "myelin cluster remove" at the other members, of which four have to remain; then "myelin cluster join" with the founders here, and "myelin cluster add" there.',
+      'The others still count it as a member. If it joins before they have removed it, it counts as one of those that may lie.',
+      'To take it back: if the cluster has four members, first add a fifth. Run "myelin cluster remove" at more members than may lie (two, up to six members); then "myelin cluster join" with the founders here, and "myelin cluster add" at as many members.',
     ]
   }
   const { restoreReplica } = await import('../cluster/replica-files.ts')
@@ -83,5 +84,12 @@ function vaults({ names }: Restoring): readonly string[] {
   if (!names.some((name) => /^vaults\/[^/]+\.sqlite$/.test(name))) return []
   return [
     'Members of vaults that were revoked after the backup can read and write here again, until a copy that knows of it has been met; in vaults that this agent has founded, revoke them again with "myelin vault revoke VAULT AGENT" before you store anything.',
+  ]
+}
+
+function owners({ names }: Restoring): readonly string[] {
+  if (!names.includes('assistants.sqlite')) return []
+  return [
+    'Owners of assistants that were refused after the backup are accepted again, or are strangers; refuse them again in "myelin dashboard" before your assistants read letters.',
   ]
 }

@@ -1,0 +1,74 @@
+// What authors learn of letters that are refused, and how a person takes a refusal back.
+
+import assert from 'node:assert/strict'
+import { join } from 'node:path'
+import { type TestContext, test } from 'node:test'
+import { restoreFolder, saveFolder } from '@myelin/node'
+import { eventually } from '@myelin/testkit'
+import { folderOf, type Laptop, openLaptop } from './assistants-scene.ts'
+
+const slow = { tags: ['slow'] }
+const draft = { to: 'coder@server', text: 'Hello.' }
+
+async function otherOwnerAt({ human }: Laptop) {
+  const other = async () => (await human.overview()).machines.find(({ isOwn }) => !isOwn)
+  return (await eventually(other)).ownerId
+}
+
+async function openPartners(t: TestContext) {
+  const [laptop, server] = [await openLaptop(t), await openLaptop(t, { name: 'server' })]
+  await server.agent.join(await laptop.agent.invite())
+  const owner = await otherOwnerAt(server)
+  await laptop.human.decide(await otherOwnerAt(laptop), true)
+  await server.human.decide(owner, true)
+  return { laptop, server, owner }
+}
+
+function reaches({ coder }: Laptop, id: string, state: string) {
+  const look = async () =>
+    (await coder.status()).sent.find((one) => one.id === id && one.state === state)
+  return eventually(look)
+}
+
+test('the author learns why a letter is refused, before or after it arrived', slow, async (t) => {
+  const { laptop, server, owner } = await openPartners(t)
+  const early = await laptop.coder.send(draft)
+  await eventually(async () => (await server.coder.inbox()).unread === 1)
+  await server.human.decide(owner, false)
+  const late = await laptop.coder.send(draft)
+  for (const { id } of [late, early])
+    assert.match((await reaches(laptop, id, 'refused')).note ?? '', /has refused yours/)
+})
+
+test('a letter that the person does not let go says so', slow, async (t) => {
+  const { laptop } = await openPartners(t)
+  await laptop.human.setApproving(true)
+  const { id } = await laptop.coder.send(draft)
+  await laptop.human.decide(id, false)
+  assert.match((await reaches(laptop, id, 'refused')).note ?? '', /did not let it go/)
+})
+
+test('a refused owner is listed, and can be accepted again', slow, async (t) => {
+  const { laptop, server, owner } = await openPartners(t)
+  const refused = async () => (await server.human.overview()).refused?.map((one) => one.ownerId)
+  await server.human.decide(owner, false)
+  assert.deepEqual(await refused(), [owner])
+  await server.human.decide(owner, true)
+  assert.deepEqual(await refused(), [])
+  await laptop.coder.send(draft)
+  await eventually(async () => (await server.coder.inbox()).unread === 1)
+})
+
+test('a letter to the person of a machine without assistants says what to do', async (t) => {
+  const { coder } = await openLaptop(t)
+  await assert.rejects(coder.send({ to: 'human@server', text: 'Hello.' }), /myelin dashboard/)
+})
+
+test('a restore says that refused owners may be accepted again', slow, async (t) => {
+  const root = folderOf(t)
+  const [folder, from] = [join(root, 'home'), join(root, 'saved')]
+  await (await openLaptop(t, { home: folder })).agent.close()
+  await saveFolder({ folder, target: from })
+  const { todo } = await restoreFolder({ from, folder: join(root, 'again') })
+  assert.match(todo.join('\n'), /Owners of assistants .* refuse them again/)
+})
