@@ -112,6 +112,10 @@ export const commands: readonly CommandEntry[] = [
   },
   { name: 'group leave', load: async () => (await import('./commands/group/leave.ts')).groupLeave },
   {
+    name: 'group forget',
+    load: async () => (await import('./commands/group/forget.ts')).groupForget,
+  },
+  {
     name: 'group propose',
     load: async () => (await import('./commands/group/propose.ts')).groupPropose,
   },

@@ -70,9 +70,13 @@ export interface ClusterMethods {
   'cluster-status': { params: Record<never, never>; result: ControlCluster }
   'cluster-add': {
     params: { readonly agent: string; readonly isLearner?: boolean }
-    result: { readonly agent: AgentId }
+    /** `wasMember` is true if it had this part before the call. */
+    result: { readonly agent: AgentId; readonly wasMember?: boolean }
   }
-  'cluster-remove': { params: { readonly agent: string }; result: { readonly agent: AgentId } }
+  'cluster-remove': {
+    params: { readonly agent: string }
+    result: { readonly agent: AgentId; readonly wasMember?: boolean }
+  }
   'cluster-transfer': { params: { readonly agent: string }; result: { readonly agent: AgentId } }
   'cluster-put': {
     /** Without a value, the key is deleted. */

@@ -5,7 +5,7 @@ import type { StoredDecision } from '@myelin/consensus'
 import type { AgentId } from '@myelin/identity'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import type { ClusterMethods, ControlCluster, ControlDecision } from './cluster-protocol.ts'
-import { clusterMemberOf, memberOf } from './control-targets.ts'
+import { clusterMemberOf, clusterMembers, memberOf } from './control-targets.ts'
 import { knownName } from './known-name.ts'
 
 interface CallParts {
@@ -30,13 +30,15 @@ export const clusterCalls: {
   'cluster-status': async (_params, { agent }) => await describe(agent),
   'cluster-add': async ({ agent: name, isLearner = false }, { agent }) => {
     const node = memberOf(agent, name)
+    const { voters, learners } = (await agent.cluster.status()).members
     await agent.cluster.change([{ kind: isLearner ? 'learner' : 'voter', node }])
-    return { agent: node }
+    return { agent: node, wasMember: (isLearner ? learners : voters).includes(node) }
   },
   'cluster-remove': async ({ agent: name }, { agent }) => {
     const node = await clusterMemberOf(agent, name)
+    const wasMember = (await clusterMembers(agent)).includes(node)
     await agent.cluster.change([{ kind: 'remove', node }])
-    return { agent: node }
+    return { agent: node, wasMember }
   },
   'cluster-transfer': async ({ agent: name }, { agent }) => {
     const node = memberOf(agent, name)

@@ -69,6 +69,10 @@ export const groupCalls: {
     else await agent.groups.forget(opened.id)
     return {}
   },
+  'group-forget': async ({ group }, { agent }) => {
+    await agent.groups.forget(group)
+    return {}
+  },
   'group-propose': async ({ group, question, choices, forMs }, { agent }) =>
     describeBallot(
       await (await agent.groups.open(group)).ballots.propose(question, { choices, forMs }),

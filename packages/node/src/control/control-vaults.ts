@@ -84,15 +84,20 @@ export const vaultCalls: {
   'vault-permit': async (params, { agent }) => {
     const { vault: name, agent: written, rights, prefix, except, purpose, forMs } = params
     const vault = await agent.vault.get(name)
+    if (rights.length === 0 && written === vault.founder)
+      throw new NodeError('NODE_VAULT', 'the founder of a vault cannot be revoked', {
+        kind: 'usage',
+      })
     // A member need not be trusted, and one whose rights have expired can still be revoked.
     const members =
       rights.length === 0 ? vault.consents().map((one) => one.recipient) : vault.members().keys()
     const member = [...members].find((id) => id === written)
     const id = member ?? targetOf(agent, written)
+    const hadRights = vault.members().has(id)
     const untilMs = forMs === undefined ? undefined : Date.now() + forMs
     const rule = { may: rights as VaultRight[], prefix, except, purpose, untilMs }
     await vault.permit(id, rights.length === 0 ? [] : [rule])
-    return { agent: id }
+    return { agent: id, hadRights }
   },
   'vault-clean': async ({ vault, olderThanMs }, { agent }) =>
     await (await agent.vault.get(vault)).clean(olderThanMs),

@@ -91,6 +91,7 @@ export interface GroupMethods {
     result: { readonly agent: AgentId }
   }
   'group-leave': { params: Named; result: Record<never, never> }
+  'group-forget': { params: Named; result: Record<never, never> }
   'group-propose': {
     params: Named & {
       readonly question: string
@@ -124,6 +125,7 @@ export const groupSchemas = (
     'group-next': { group: text, timeoutMs },
     'group-remove': { group: text, agent: text },
     'group-leave': { group: text },
+    'group-forget': { group: text },
     'group-propose': {
       group: text,
       question: text,

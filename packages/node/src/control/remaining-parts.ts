@@ -51,7 +51,16 @@ async function inVaults(agent: NodeAgent, removed: AgentId): Promise<readonly Re
 
 async function inCluster(agent: NodeAgent, removed: AgentId): Promise<readonly RemainingPart[]> {
   if (!agent.cluster.isMember || !(await clusterMembers(agent)).includes(removed)) return []
-  return [{ kind: 'cluster', command: `myelin cluster remove ${removed}` }]
+  const part = { kind: 'cluster', command: `myelin cluster remove ${removed}` } as const
+  const { tolerates, members } = await agent.cluster.status()
+  if (tolerates !== 'lies') return [part]
+  const { length } = members.voters
+  const first =
+    length > 4
+      ? ''
+      : 'first add a fifth member with "myelin cluster join" and "myelin cluster add"; '
+  const needed = Math.floor((length - 1) / 3) + 1
+  return [{ ...part, note: `${first}${needed} members have to ask for each change` }]
 }
 
 async function inRegister(agent: NodeAgent, removed: AgentId): Promise<readonly RemainingPart[]> {
@@ -69,7 +78,9 @@ async function inGroups(agent: NodeAgent, removed: AgentId): Promise<readonly Re
     const part = { kind: 'group', id, name } as const
     const admins = charter.admins.filter((admin) => admin !== removed && all.includes(admin))
     const at = admins.includes(agent.id) ? agent.id : admins[0]
-    if (at === undefined) return [{ ...part, command: `myelin group leave ${id}` }]
+    // It takes another member to complete a leave.
+    const verb = all.length > 2 ? 'leave' : 'forget'
+    if (at === undefined) return [{ ...part, command: `myelin group ${verb} ${id}` }]
     return [{ ...part, command: `myelin group remove ${id} ${removed}`, ...runBy(at, agent) }]
   })
 }

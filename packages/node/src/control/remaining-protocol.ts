@@ -9,6 +9,8 @@ export interface RemainingPart {
   readonly name?: string
   /** The command that ends it. Missing for a register, whose members cannot be changed. */
   readonly command?: string
+  /** What else it takes for the command to work. */
+  readonly note?: string
   /** The founder or admin that has to run the command. Missing if this agent can. */
   readonly at?: AgentId
 }

@@ -106,7 +106,7 @@ export interface VaultMethods {
       readonly purpose?: string
       readonly forMs?: number
     }
-    result: { readonly agent: AgentId }
+    result: { readonly agent: AgentId; readonly hadRights?: boolean }
   }
   /** Deletes values that were replaced before that. */
   'vault-clean': {

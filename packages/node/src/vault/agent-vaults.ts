@@ -18,7 +18,7 @@ import type { AgentAccess } from '../admission/agent-access.ts'
 import { registerBytes } from '../control/byte-types.ts'
 import { NodeError } from '../errors.ts'
 import type { Home } from '../home/home.ts'
-import { isVaultId, type VaultFailure, vaultFault } from './vault-names.ts'
+import { invalidName, isVaultId, type VaultFailure, vaultFault } from './vault-names.ts'
 import { invitationType, parcelType, questionType, type VaultCarrier } from './vault-network.ts'
 import { offersPrefix, VaultPeers } from './vault-peers.ts'
 import type { Found, VaultShelf } from './vault-shelf.ts'
@@ -132,6 +132,7 @@ export class AgentVaults {
    * here yet. Throws `NODE_VAULT` if several fit. If another vault has the name, it keeps it.
    */
   async join(name: string, { from, signal }: JoinVaultOptions = {}): Promise<Vault> {
+    const { isVaultName } = await import('@myelin/vault')
     const shelf = await this.#load()
     for (;;) {
       // The wait begins before the search, or an offer in between would be missed.
@@ -142,6 +143,7 @@ export class AgentVaults {
       try {
         const found = await shelf.join(name, from)
         if (found !== undefined) return await this.#filled(found, signal)
+        if (!isVaultId(name) && !isVaultName(name)) throw invalidName(name)
         if (signal?.aborted !== true) await changed
         signal?.throwIfAborted()
       } finally {

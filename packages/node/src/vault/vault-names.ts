@@ -71,6 +71,12 @@ export function unavailableVault(written: string, { id, name, reason }: VaultFai
   return vaultFault(`"${written}" ${fact} a vault that is unavailable (${reason}); ${mend}`)
 }
 
+export function invalidName(written: string): NodeError {
+  return vaultFault(
+    `"${written}" is no name for a vault; use up to 64 letters, digits, dots and dashes`,
+  )
+}
+
 export function vaultFault(message: string): NodeError {
   return new NodeError('NODE_VAULT', message, { kind: 'usage' })
 }

@@ -19,6 +19,7 @@ import { VaultFolder } from './vault-folder.ts'
 import {
   ambiguousVault,
   holdersOf,
+  invalidName,
   isVaultId,
   type NamedVault,
   onlyOne,
@@ -260,10 +261,7 @@ export class VaultShelf {
   }
 
   async #create(name: string): Promise<VaultCopy> {
-    if (!isVaultName(name))
-      throw vaultFault(
-        `"${name}" is no name for a vault; use up to 64 letters, digits, dots and dashes`,
-      )
+    if (!isVaultName(name)) throw invalidName(name)
     const { agent, random, logger } = this.#parts
     const keys = new DataKeys([[1, random.fill(new Uint8Array(dataKeyBytes))]])
     const id = random.fill(new Uint8Array(vaultIdBytes))

@@ -24,7 +24,11 @@ export const clusterAdd = defineCommand({
       { agent: operands.agent, isLearner: options.learner },
       signal,
     )
-    output.result(found, () => [`added ${found.agent}`])
+    output.result(found, () => [
+      found.wasMember === true
+        ? `${found.agent} is a member already; nothing has changed`
+        : `added ${found.agent}`,
+    ])
     return 0
   },
 })

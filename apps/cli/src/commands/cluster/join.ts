@@ -33,6 +33,11 @@ export const clusterJoin = defineCommand({
     await control.call('cluster-start', { members, isNew: false, tolerates, ...from }, signal)
     output.result({}, () => [
       'ready; at a member of the cluster, run: myelin cluster add AGENT',
+      ...(tolerates === 'lies'
+        ? [
+            'repeat that at more members than may lie; an agent that is still a member is back at once, and counts as one that lies if it has lost its log',
+          ]
+        : []),
       ...(from || members.length > 0
         ? []
         : ['without --from, the agent joins the first peer that adds it']),

@@ -16,7 +16,11 @@ export const clusterRemove = defineCommand({
     const settings = await loadAgentSettings({ options, environment })
     await using control = await openAgentControl(settings)
     const found = await control.call('cluster-remove', { agent: operands.agent }, signal)
-    output.result(found, () => [`removed ${found.agent}`])
+    output.result(found, () => [
+      found.wasMember === false
+        ? `${found.agent} is no member; nothing has changed`
+        : `removed ${found.agent}`,
+    ])
     return 0
   },
 })

@@ -8,6 +8,7 @@ import { printable } from '../../terminal/output.ts'
 export const groupLeave = defineCommand({
   name: 'group leave',
   summary: 'Leave a group, or delete it if this agent is its only member.',
+  details: ['Another member completes that. If none can be reached, use "myelin group forget".'],
   options: { ...agentOptions },
   operands: { group: { describes: 'Id or name of the group.' } },
   examples: ['myelin group leave night-shift'],

@@ -40,8 +40,9 @@ export const trustRemove = defineCommand({
   },
 })
 
-function describePart({ kind, name, command, at }: RemainingPart): string {
+function describePart({ kind, name, command, at, note }: RemainingPart): string {
   const fact = `it is still in the ${kind}${name === undefined ? '' : ` ${printable(name)}`}`
   if (command === undefined) return `${fact} of claims, whose members cannot be changed`
-  return `${fact}; ${at === undefined ? 'end that' : `${at} can end that`} with: ${command}`
+  const before = note === undefined ? fact : `${fact} (${note})`
+  return `${before}; ${at === undefined ? 'end that' : `${at} can end that`} with: ${command}`
 }

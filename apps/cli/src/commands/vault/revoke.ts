@@ -21,7 +21,11 @@ export const vaultRevoke = defineCommand({
     await using control = await openAgentControl(settings)
     const { vault, agent } = operands
     const revoked = await control.call('vault-permit', { vault, agent, rights: [] }, signal)
-    output.result({ vault, ...revoked }, () => [`${agent} may no longer use ${vault}`])
+    output.result({ vault, ...revoked }, () => [
+      revoked.hadRights === false
+        ? `${agent} had no right in ${vault}`
+        : `${agent} may no longer use ${vault}`,
+    ])
     return 0
   },
 })

@@ -1,0 +1,25 @@
+// myelin group forget: deletes a group on this agent.
+
+import { openAgentControl } from '../../agent/agent-control.ts'
+import { agentOptions, loadAgentSettings } from '../../agent/agent-home.ts'
+import { defineCommand } from '../../command.ts'
+import { printable } from '../../terminal/output.ts'
+
+export const groupForget = defineCommand({
+  name: 'group forget',
+  summary: 'Delete a group and its keys on this agent.',
+  details: [
+    'The other members are not told, and go on listing this agent. If one of them can be reached, use "myelin group leave" first.',
+  ],
+  options: { ...agentOptions },
+  operands: { group: { describes: 'Id or name of the group.' } },
+  examples: ['myelin group forget night-shift'],
+  run: async ({ operands, options, environment, output, signal }) => {
+    const settings = await loadAgentSettings({ options, environment })
+    await using control = await openAgentControl(settings)
+    const { group } = operands
+    await control.call('group-forget', { group }, signal)
+    output.result({ group }, () => [`this agent has forgotten ${printable(group)}`])
+    return 0
+  },
+})
