@@ -64,10 +64,10 @@ test('a letter to the person of a machine without assistants says what to do', a
   await assert.rejects(coder.send({ to: 'human@server', text: 'Hello.' }), /myelin dashboard/)
 })
 
-test('a restore says that refused owners may be accepted again', slow, async (t) => {
+test('assistants are saved while they run, and a restore warns of owners', slow, async (t) => {
   const root = folderOf(t)
   const [folder, from] = [join(root, 'home'), join(root, 'saved')]
-  await (await openLaptop(t, { home: folder })).agent.close()
+  await openLaptop(t, { home: folder })
   await saveFolder({ folder, target: from })
   const { todo } = await restoreFolder({ from, folder: join(root, 'again') })
   assert.match(todo.join('\n'), /Owners of assistants .* refuse them again/)

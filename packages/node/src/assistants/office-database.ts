@@ -5,7 +5,7 @@ import { DatabaseSync } from 'node:sqlite'
 import type { Lease, LetterState } from '@myelin/assistants'
 import type { Logger } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { openSoleDatabase } from '../home/own-database.ts'
+import { openOwnDatabase } from '../home/own-database.ts'
 import { AsideRows } from './aside-rows.ts'
 import { LetterRows, letterSchema } from './letter-rows.ts'
 import { repairOffice } from './office-repair.ts'
@@ -62,6 +62,7 @@ export class OfficeDatabase implements Disposable {
   readonly letters: LetterRows
   readonly aside: AsideRows
   readonly #database: DatabaseSync
+  readonly #lock: DatabaseSync | undefined
 
   /** Without a path, everything is in memory. */
   constructor(path: string | undefined, logger: Logger) {
@@ -70,7 +71,9 @@ export class OfficeDatabase implements Disposable {
       this.#database.exec(schema)
     } else {
       const pragmas = 'PRAGMA synchronous = FULL;'
-      this.#database = openSoleDatabase(path, { pragmas, schema, formatVersion })
+      const opened = openOwnDatabase(path, { pragmas, schema, formatVersion })
+      this.#database = opened.database
+      this.#lock = opened.lock
     }
     this.aside = new AsideRows(this.#database, logger)
     this.letters = new LetterRows(this.#database, this.aside)
@@ -221,5 +224,6 @@ export class OfficeDatabase implements Disposable {
 
   [Symbol.dispose](): void {
     if (this.#database.isOpen) this.#database.close()
+    if (this.#lock?.isOpen) this.#lock.close()
   }
 }
