@@ -5,6 +5,7 @@ import { setImmediate as turn } from 'node:timers/promises'
 import { describeError } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
 import { eventually } from '@myelin/testkit'
+import { builtInTypes, featureTypes } from '@myelin/wire'
 import { localControl } from '../../packages/node/src/control/control-server.ts'
 import { messageGenerators } from './messages.ts'
 import { type Liar, Scene, type SceneParts } from './scene.ts'
@@ -64,13 +65,17 @@ export async function play(parts: PlayParts): Promise<void> {
 
 /** Some samples come from work in the background, so this waits for them. */
 async function requireGenerators(targets: Targets, scene: Scene, all: () => Generator[]) {
-  const wanted = targets.all(scene.agent.types.names.filter((name) => name !== 'bridged'))
+  const types = scene.agent.types.names.filter((name) => name !== 'bridged')
+  const wanted = targets.all(types)
   const missing = () => {
     const covered = new Set(all().map(({ target }) => target))
     return wanted.filter((target) => !covered.has(target))
   }
   await eventually(() => missing().length === 0, { withinMs: 5000 }).catch(() => {})
   for (const target of missing()) scene.find(`"${target}" has no generator in fuzz/misbehaviour`)
+  for (const type of types)
+    if (!Object.hasOwn(builtInTypes, type) && !featureTypes.has(type))
+      scene.find(`programs can use "${type}", because it is not among the featureTypes`)
   for (const file of targets.unused) scene.find(`no subject uses the feature of ${file}`)
 }
 
