@@ -4,7 +4,8 @@
 //
 // - A branch is *overruled* if it holds a change for which the other has taken the right away.
 // - The decisions of admins that the other branch lacks are *debts*. A member does not move while
-//   there are any. An admin moves, and makes them again before it sends anything.
+//   there are any, unless an admin has removed it there. An admin moves, and makes them again
+//   before it sends anything.
 
 import type { AgentId } from '@myelin/identity'
 import type { Change } from '../epochs/change.ts'
@@ -60,6 +61,13 @@ export function isOverruled(branch: Branch, other: Branch): boolean {
 export function hasLeft(agent: AgentId, branch: Branch): boolean {
   const hasDeparted = outcomeOf(branch).get(keyOf({ field: 'members', agent }))?.value === false
   return hasDeparted || isBarredBy(decisionsOf(branch), agent)
+}
+
+/** Whether the agent was removed on `theirs` by a member that is an admin on both branches. */
+export function isExpelled(agent: AgentId, ours: Branch, theirs: Branch): boolean {
+  const effect = outcomeOf(theirs).get(keyOf({ field: 'members', agent }))
+  if (effect?.value !== false) return false
+  return isDecision(effect) && ours.charter.admins.includes(effect.move.facts.by)
 }
 
 /** The decisions of admins on `ours` that a move to `theirs` would undo. */

@@ -22,7 +22,14 @@ import { processMessage } from 'ts-mls/processMessages.js'
 import type { Proposal } from 'ts-mls/proposal.js'
 import { emptyPskIndex } from 'ts-mls/pskIndex.js'
 import type { Welcome } from 'ts-mls/welcome.js'
-import { type Branch, debtsOf, hasLeft, isOverruled, repairsOf } from '../branches/branch.ts'
+import {
+  type Branch,
+  debtsOf,
+  hasLeft,
+  isExpelled,
+  isOverruled,
+  repairsOf,
+} from '../branches/branch.ts'
 import { type Step, stepOf } from '../branches/step.ts'
 import { epochKeptMs, epochsKeptMax, leavesKeptMax, rivalCommitsMax } from '../limits.ts'
 import { agentsOf, type GroupMember, membersOf } from '../member.ts'
@@ -238,8 +245,12 @@ export class Epochs {
       const theirs = branchOf([parent, ...chain.map(({ epoch }) => epoch)])
       const debts = debtsOf(ours, theirs)
       const mayRepair = theirs.charter.admins.includes(self) && theirs.members.has(self)
-      if (!isOverruled(theirs, ours) && (debts.length === 0 || (mayRepair && this.isMember)))
-        return ok({ ...this.#enter(parent, chain), repairs: repairsOf(debts, theirs.charter) })
+      if (!isOverruled(theirs, ours)) {
+        if (debts.length === 0 || (mayRepair && this.isMember))
+          return ok({ ...this.#enter(parent, chain), repairs: repairsOf(debts, theirs.charter) })
+        // The debts are settled in epochs that a removed member never sees, and it sends no more.
+        if (this.isMember && isExpelled(self, ours, theirs)) return ok(this.#enter(parent, chain))
+      }
       const tip = (chain.at(-1) as Entered).epoch
       const rivals: Entered[] = []
       for (const commit of waiting(tip.id).slice(0, tries)) {
