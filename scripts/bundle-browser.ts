@@ -31,6 +31,15 @@ const noContentIds: Plugin = {
       : undefined,
 }
 
+/** The relations between limits are checked wherever the sources run, so a page need not load them. */
+const checkedLimits: Plugin = {
+  name: 'checked-limits',
+  transform: (code, path) =>
+    /packages.*limits\.ts$/.test(path)
+      ? code.replace(/^assert\((?:.*\)|[\s\S]*?^\))$/gm, '')
+      : undefined,
+}
+
 export interface BrowserBundle {
   readonly code: string
   /** The folders of the packages of others that are in it. */
@@ -46,7 +55,7 @@ export async function bundleBrowser(
     input: resolve(root, entry),
     cwd: root,
     platform: 'browser',
-    plugins: [fewBases, noContentIds],
+    plugins: [fewBases, noContentIds, checkedLimits],
     resolve: { conditionNames: ['browser', '@myelin/source', 'import'] },
     transform: { target: 'es2023' },
     // Nothing of these modules may be left after what no page uses is dropped.
