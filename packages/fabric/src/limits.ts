@@ -152,3 +152,13 @@ assert(
   deliveryMemoryMs > deliveryTtlMsMax + poolIdleMs,
   'a number is remembered longer than its message is tried',
 )
+
+/** A request that the rate limits would keep back for longer is refused. */
+export const pacedRequestMsMax = 250
+/** How often a message that waits for the rate limits is looked at again. */
+export const pacedLookMs = 1_000
+
+/** How long a caller tries again while its peer has too many handshakes, and the pauses in between. */
+export const busyRetryMs = 20_000
+export const busyPauseMsMin = 100
+export const busyPauseMsMax = 2_000

@@ -1,7 +1,7 @@
 // Opens sessions: one attempt at a time for each peer, over the address that answers first. After
 // repeated failures the circuit breaker stops attempts for a while.
 
-import { describeError, MyelinError } from '@myelin/base'
+import { describeError, MyelinError, sleep } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import {
   dialSession,
@@ -13,6 +13,7 @@ import {
 } from '@myelin/session'
 import { type StreamTransport, tunnelTarget } from '@myelin/transport'
 import { FabricError } from '../errors.ts'
+import { busyPauseMsMax, busyPauseMsMin, busyRetryMs } from '../limits.ts'
 import type { AddressBook } from './address-book.ts'
 import type { CircuitOptions, CircuitState } from './circuit-breaker.ts'
 import { Circuits } from './circuits.ts'
@@ -106,7 +107,7 @@ export class Dialer {
     this.#dialing.set(agent, dialing)
     const attempt = async () => {
       tell({ kind: 'connecting', agent })
-      return await this.#circuits.watch(agent, () => this.#dial(agent, options))
+      return await this.#circuits.watch(agent, () => this.#dialPatiently(agent, options))
     }
     pool
       .open(attempt, options)
@@ -117,9 +118,30 @@ export class Dialer {
     return dialing
   }
 
+  /** A peer that many call at once refuses some before their handshake. They call again at random times. */
+  async #dialPatiently(agent: AgentId, options: AttemptOptions): Promise<Link> {
+    const { clock, random } = this.#parts.environment
+    const untilMs = clock.monotonicMs() + busyRetryMs
+    for (let spanMs = busyPauseMsMin; ; spanMs = Math.min(2 * spanMs, busyPauseMsMax)) {
+      try {
+        return await this.#dial(agent, options)
+      } catch (error) {
+        const { code, isUnauthenticated } = error as SessionError
+        if (code !== 'SESSION_BUSY' || !isUnauthenticated || clock.monotonicMs() > untilMs)
+          throw error
+      }
+      const share = (random.fill(new Uint8Array(1))[0] as number) / 255
+      await sleep(clock, spanMs * (0.5 + share), this.#signalOf(options))
+    }
+  }
+
+  #signalOf({ signal }: ConnectOptions): AbortSignal {
+    return AbortSignal.any([this.#parts.closing, ...(signal === undefined ? [] : [signal])])
+  }
+
   /** Dials all addresses and takes the first that answers and accepts this agent. */
   async #dial(agent: AgentId, options: AttemptOptions): Promise<Link> {
-    const { book, closing, tell, transport, environment } = this.#parts
+    const { book, tell, transport, environment } = this.#parts
     const known = options.addresses ?? book.get(agent)?.addresses ?? []
     if (known.length === 0) {
       throw new FabricError(
@@ -128,8 +150,7 @@ export class Dialer {
         { kind: 'usage' },
       )
     }
-    const signals = [closing, ...(options.signal === undefined ? [] : [options.signal])]
-    const signal = AbortSignal.any(signals)
+    const signal = this.#signalOf(options)
     const left = new Set(directFirst(known))
     let last: unknown
     /** A refusal says more than an address that does not answer. */
