@@ -33,7 +33,9 @@ const purePackages = [
 const shellModules =
   /from '(node:(?:net|fs|fs\/promises|dgram|child_process|tls|http|https|os|timers[^']*))'/g
 /** The files that may: the real implementations of base's ports. */
-const shellFiles = ['packages/base/src/system.ts', 'packages/base/src/system-clock.ts']
+const shellFiles = ['system', 'system-clock', 'young-garbage'].map(
+  (name) => `packages/base/src/${name}.ts`,
+)
 
 const faults = [...checkOrder(), ...checkReferences(), ...checkPurity()]
 for (const fault of faults) console.error(`layers: ${fault}`)

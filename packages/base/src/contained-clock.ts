@@ -25,6 +25,7 @@ export function containedClock(clock: Clock, onFault: (error: unknown) => void):
     monotonicMs: () => clock.monotonicMs(),
     setTimer: (delayMs, callback, options) => clock.setTimer(delayMs, contain(callback), options),
     defer: (callback) => clock.defer(contain(callback)),
+    deferLast: clock.deferLast && ((callback) => clock.deferLast?.(contain(callback))),
   }
   containments.set(contained, { clock, onFault })
   return contained

@@ -86,6 +86,7 @@ export {
   latin1Encode,
   utf8Decode,
   utf8Encode,
+  utf8EncodePooled,
   utf8Length,
 } from './text.ts'
 export { type Rate, TokenBucket } from './token-bucket.ts'

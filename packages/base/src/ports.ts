@@ -29,6 +29,11 @@ export interface Clock {
   ): Timer
   /** Calls `callback` in this turn of the event loop, after the current synchronous code. */
   defer(callback: () => void): void
+  /**
+   * Calls `callback` in this turn too, but after all promise callbacks, also those that they add.
+   * Not every clock can do that.
+   */
+  readonly deferLast?: ((callback: () => void) => void) | undefined
 }
 
 /** A source of randomness. */

@@ -1,6 +1,6 @@
 // The time and the random source of the system, in Node.js and in browsers.
 
-import { fillRandom, releaseTimer } from '#platform'
+import { deferLast, fillRandom, releaseTimer } from '#platform'
 import type { Clock, Random, Timer } from './ports.ts'
 
 export const systemClock: Clock = {
@@ -8,11 +8,12 @@ export const systemClock: Clock = {
   monotonicMs: performance.now.bind(performance),
   setTimer: (delayMs, callback, { keepsAlive = false } = {}) => {
     if (delayMs > timeoutMsMax) return longTimer(delayMs, callback, keepsAlive)
-    const handle = setTimeout(callback, delayMs)
+    const handle = setTimeout(callback, delayMs < 0 ? 0 : delayMs)
     if (!keepsAlive) releaseTimer(handle)
     return { cancel: () => clearTimeout(handle) }
   },
   defer: (callback) => queueMicrotask(callback),
+  deferLast,
 }
 
 /** `setTimeout` takes 32 bits, which is 24.8 days, and fires at once for a longer delay. */

@@ -191,3 +191,6 @@ function storeError(message: string, cause?: unknown): BaseError {
   const reason = cause instanceof Error ? ` (${cause.message})` : ''
   return new BaseError('BASE_STORE', `${message}${reason}`, { cause, kind: 'recoverable' })
 }
+
+export { garbageCollector } from './garbage-collector.ts'
+export { noteReceived } from './young-garbage.ts'

@@ -4,7 +4,7 @@
 
 import { bytesOf, textOf } from '#platform'
 
-export { isUtf8, utf8Length } from '#platform'
+export { isUtf8, utf8EncodePooled, utf8Length } from '#platform'
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 const encoder = new TextEncoder()

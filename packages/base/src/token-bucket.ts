@@ -21,6 +21,16 @@ export class TokenBucket {
     this.#lastMs = nowMs
   }
 
+  /** The most tokens that the bucket holds. */
+  get burst(): number {
+    return this.#rate.burst
+  }
+
+  /** Whether it had so many tokens at the last call. Since then it can only have gained some. */
+  had(tokens: number): boolean {
+    return this.#tokens >= tokens
+  }
+
   /** Takes tokens and returns true. If there are too few, it takes none and returns false. */
   take(tokens: number, nowMs: number): boolean {
     this.#refill(nowMs)

@@ -24,7 +24,7 @@ import {
   type SettingsFrame,
   streamCreditBytes,
 } from '@myelin/wire'
-import { Lanes, RoamingStream } from '#platform'
+import { Lanes, noteReceived, RoamingStream } from '#platform'
 import type { Connection, Phase } from './connection.ts'
 import { closeCodes, codeOfNumber, refusal, SessionError, type SessionErrorCode } from './errors.ts'
 import { decodeAlert } from './handshake/alert.ts'
@@ -649,9 +649,11 @@ export class SessionCore implements Phase, FrameSink, StreamSession, LaneSession
   #readFrames(record: Uint8Array): FrameFault | undefined {
     // A handler may cause the next record to be read before it returns.
     const wasKept = this.#isRecordKept
+    const recordBytes = record.length
     this.#isRecordKept = false
     const fault = readFrames(record, this)
     if (!this.#isRecordKept) release(record)
+    noteReceived(recordBytes)
     this.#isRecordKept = wasKept
     return fault
   }

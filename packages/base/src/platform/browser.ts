@@ -75,3 +75,10 @@ export function fillRandom(target: Uint8Array): void {
 
 /** A page ends when its user closes it, whatever timers it has. */
 export function releaseTimer(): void {}
+
+/** Browsers have nothing between promise callbacks and the next task. */
+export const deferLast: ((callback: () => void) => void) | undefined = undefined
+
+export function utf8EncodePooled(text: string): Uint8Array {
+  return new TextEncoder().encode(text)
+}

@@ -43,3 +43,36 @@ export function fillRandom(target: Uint8Array): void {
 export function releaseTimer(timer: NodeJS.Timeout): void {
   timer.unref()
 }
+
+let lastCallbacks: (() => void)[] = []
+let isExitWatched = false
+
+/** A tick that is asked for within a promise callback runs when there are no more of those. */
+export function deferLast(callback: () => void): void {
+  if (lastCallbacks.push(callback) === 1) queueMicrotask(askForTick)
+  if (isExitWatched) return
+  isExitWatched = true
+  // A program may exit right after its last `await`.
+  process.on('exit', runLastCallbacks)
+}
+
+function askForTick(): void {
+  process.nextTick(runLastCallbacks)
+}
+
+function runLastCallbacks(): void {
+  const callbacks = lastCallbacks
+  lastCallbacks = []
+  let next = 0
+  try {
+    while (next < callbacks.length) callbacks[next++]?.()
+  } finally {
+    for (const callback of callbacks.slice(next)) deferLast(callback)
+  }
+}
+
+/** Encodes text that is no key and is soon dropped. Short results share their memory. */
+export function utf8EncodePooled(text: string): Uint8Array {
+  const { buffer, byteOffset, length } = Buffer.from(text)
+  return new Uint8Array(buffer, byteOffset, length)
+}

@@ -3,9 +3,7 @@
 // its heap has grown, and the allocator of glibc keeps what is freed.
 
 import { performance } from 'node:perf_hooks'
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
-import { loadNodeFfi } from '@myelin/base/system'
+import { garbageCollector, loadNodeFfi } from '@myelin/base/system'
 
 /**
  * What the process of an agent uses.
@@ -62,12 +60,7 @@ let collecting: (() => void) | undefined
 let trimming: (() => void) | undefined
 
 function collector(): () => void {
-  // Node has no other way to collect garbage than this function, which exists in contexts that are
-  // created under the flag.
-  setFlagsFromString('--expose-gc')
-  const gc = runInNewContext('gc') as (options: Readonly<Record<string, string>>) => void
-  setFlagsFromString('--no-expose-gc')
-  return () => gc({ type: 'major', execution: 'sync' })
+  return () => garbageCollector()?.({ type: 'major', execution: 'sync' })
 }
 
 /** Other libraries than glibc return large blocks by themselves. */

@@ -11,3 +11,5 @@ class Absent {
 }
 
 export { Absent as Lanes, Absent as Mover, Absent as RoamingStream }
+
+export function noteReceived(_bytes: number): void {}

@@ -1,5 +1,6 @@
 // The parts of sessions that web pages have no use for. package.json chooses browser.ts for them.
 
+export { noteReceived } from '@myelin/base/system'
 export { Mover } from '../roaming/mover.ts'
 export { RoamingStream } from '../roaming/roaming-stream.ts'
 export { Lanes } from '../streams/lanes.ts'

@@ -1,5 +1,6 @@
 // Collects frames into records, encrypts each record once and writes it (DESIGN §3.6). Frames of
-// one turn of the event loop share a record; a single one is sent at the end of the same turn. The
+// one turn of the event loop share a record; a single one is sent before its caller continues. So are
+// the first ones of a loop that awaits each; the later ones wait until the loop has to wait too. The
 // writer updates the key after a number of messages or bytes, or after some time. The key-update
 // frame is the last one under the old key, so nothing is lost or delayed (R029).
 
@@ -53,6 +54,11 @@ const transportBufferBytesMax = 256 * 1024
  * smaller ones, three writes cost more than a copy.
  */
 const partsFromBytes = recordBytesMax / 4
+/** So many records leave one by one in a turn of the event loop. */
+const promptRecordsMax = 8
+/** After those, a loop that is slow keeps a message back at most until its next one after this time. */
+const lingerMsMax = 1
+
 export class RecordWriter {
   /** Whether the transport's buffer is full. Wait for `unblock`. */
   isBlocked = false
@@ -69,6 +75,9 @@ export class RecordWriter {
   #frames = 0
   #messagesInRecord = 0
   #isFlushDue = false
+  /** Records that have left one by one in this turn. */
+  #promptRecords = 0
+  #endTurn: (() => void) | undefined
   #isClosed = false
   #messagesOfKey = 0
   #bytesOfKey = 0
@@ -80,6 +89,7 @@ export class RecordWriter {
     this.#flushLater = () => {
       this.#isFlushDue = false
       if (!this.isBlocked) this.flush()
+      this.#countPrompt()
     }
     this.#keySinceMs = options.clock.monotonicMs()
     this.lastWriteMs = this.#keySinceMs
@@ -144,7 +154,9 @@ export class RecordWriter {
     this.#messagesInRecord += messages
     this.#messagesOfKey += messages
     if (this.#messagesOfKey >= this.#options.rekey.messages) this.flush()
-    else this.#flushSoon()
+    else if (this.#promptRecords < promptRecordsMax) this.#flushSoon()
+    else if (!this.isBlocked && this.#options.clock.monotonicMs() - this.lastWriteMs > lingerMsMax)
+      this.flush()
   }
 
   /** Adds a control frame. */
@@ -233,6 +245,16 @@ export class RecordWriter {
     if (this.#isFlushDue || this.#isClosed) return
     this.#isFlushDue = true
     this.#options.clock.defer(this.#flushLater)
+  }
+
+  #countPrompt(): void {
+    const { deferLast } = this.#options.clock
+    if (deferLast === undefined || ++this.#promptRecords > 1) return
+    this.#endTurn ??= () => {
+      this.#promptRecords = 0
+      if (!this.isBlocked) this.flush()
+    }
+    deferLast(this.#endTurn)
   }
 
   /**

@@ -1,0 +1,28 @@
+// V8's function `gc`, without a flag on the command line.
+
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+
+type Collect = (options?: {
+  readonly type?: 'major' | 'minor'
+  readonly execution?: 'sync'
+}) => void
+
+let found: { readonly collect: Collect | undefined } | undefined
+
+/** Returns undefined if the runtime does not hand it out. No other code gets to see it. */
+export function garbageCollector(): Collect | undefined {
+  found ??= { collect: (globalThis.gc as Collect | undefined) ?? expose() }
+  return found.collect
+}
+
+function expose(): Collect | undefined {
+  try {
+    setFlagsFromString('--expose-gc')
+    const collect = runInNewContext('gc') as Collect
+    setFlagsFromString('--no-expose-gc')
+    return collect
+  } catch {
+    return undefined
+  }
+}
