@@ -88,6 +88,8 @@ export interface AboutHandler {
   readonly about: string
 }
 
+const sent = Promise.resolve()
+
 /** The implementation of `Agent`. Use `createAgent` of `myelin` to make one. */
 export class Fabric implements Agent {
   readonly id: AgentId
@@ -304,7 +306,7 @@ export class Fabric implements Agent {
     options: SendOptions | MailSendOptions = {},
   ): Promise<unknown> {
     if (!('receipt' in options)) {
-      if (options.path !== 'mix') return this.#send(to, type, payload, options)
+      if (options.path !== 'mix') return this.#sendNow(to, type, payload, options)
       const { delivery, ...mail } = options
       const receipt = delivery === 'at-least-once' ? 'read' : 'none'
       return this.send(to, type, payload, { ...mail, receipt }).then(() => undefined)
@@ -315,6 +317,20 @@ export class Fabric implements Agent {
       const gate = this.#connections.links.any(agent)?.gate ?? this.#gateOfAbsent?.(agent)
       if (gate !== undefined) requireMailAllowed(gate, agent, type)
       return this.mailbox.send(agent, type, this.#encode(type, payload), options)
+    } catch (error) {
+      return Promise.reject(error)
+    }
+  }
+
+  /** Most messages find an open session with room. They need no promise of their own. */
+  #sendNow(to: PeerTarget, type: string, payload: unknown, options: SendOptions): Promise<void> {
+    const isPlain = options.path !== 'circuit' && options.delivery !== 'at-least-once'
+    const link = isPlain ? this.#connections.openLink(to) : undefined
+    if (link === undefined) return this.#send(to, type, payload, options)
+    try {
+      this.#requireMemory(to, options)
+      const hasRoom = post(link, type, this.#encode(type, payload), options)
+      return hasRoom ? sent : this.#room(link, options.signal)
     } catch (error) {
       return Promise.reject(error)
     }
@@ -418,15 +434,16 @@ export class Fabric implements Agent {
     await this.audience.tell(this.#other(to), type, bytes, options)
   }
 
-  async publish(
-    topic: string,
-    payload: unknown,
-    options: PublishOptions = {},
-  ): Promise<PublishOutcome> {
-    this.#requireOpen()
-    this.shedding.requireRoom(options.priority, () => false)
-    const { type = 'data' } = options
-    return await this.#publisher.publish(topic, this.#encode(type, payload), { ...options, type })
+  publish(topic: string, payload: unknown, options: PublishOptions = {}): Promise<PublishOutcome> {
+    try {
+      this.#requireOpen()
+      this.shedding.requireRoom(options.priority, () => false)
+      const { type = 'data' } = options
+      const message = { topic, type, payload: this.#encode(type, payload) }
+      return Promise.resolve(this.#publisher.publish(message, options))
+    } catch (error) {
+      return Promise.reject(error)
+    }
   }
 
   subscribe(topic: string, handler: PublicationHandler<never>): Subscription

@@ -8,17 +8,21 @@
 
 import {
   ByteReader,
+  concatBytes,
   err,
   hexDecode,
   hexEncode,
+  type Ok,
   ok,
+  pooledBytes,
   type Result,
   utf8Decode,
   utf8Encode,
+  utf8EncodePooled,
 } from '@myelin/base'
 import { isMessageTypeName } from '@myelin/wire'
 import { subscriptionsMax } from '../limits.ts'
-import { isTopic, isTopicPattern } from './topic.ts'
+import { isTopic, isTopicPattern, resourceOfTopic } from './topic.ts'
 
 export interface PublicationFrame {
   readonly topic: string
@@ -48,27 +52,63 @@ export type SubscriptionsFault =
   | 'subscriptions_pattern_invalid'
   | 'subscriptions_too_many'
 
+/** What stands before the payload. */
+export interface PublicationHead {
+  readonly topic: string
+  readonly type: string
+  /** The name of the topic in permission rules. */
+  readonly about: string
+  readonly bytes: Uint8Array
+}
+
+/** Most publications have the head of the one before, so the last of each direction is kept. */
+let written: Omit<PublicationHead, 'about'> | undefined
+let read: Ok<PublicationHead> | undefined
+
 /** This makes the only copy of the payload, however many subscribers there are. */
 export function encodePublication({ topic, type, payload }: PublicationFrame): Uint8Array {
-  const topicBytes = utf8Encode(topic)
-  const typeBytes = utf8Encode(type)
-  const bytes = new Uint8Array(2 + topicBytes.length + typeBytes.length + payload.length)
-  bytes[0] = topicBytes.length
-  bytes.set(topicBytes, 1)
-  bytes[1 + topicBytes.length] = typeBytes.length
-  bytes.set(typeBytes, 2 + topicBytes.length)
-  bytes.set(payload, 2 + topicBytes.length + typeBytes.length)
+  if (written?.topic !== topic || written.type !== type)
+    written = { topic, type, bytes: encodeTexts([topic, type]) }
+  const head = written.bytes
+  const { buffer, byteOffset, length } = pooledBytes(head.length + payload.length)
+  const bytes = new Uint8Array(buffer, byteOffset, length)
+  bytes.set(head)
+  bytes.set(payload, head.length)
   return bytes
 }
 
 export function decodePublication(bytes: Uint8Array): Result<PublicationFrame, PublicationFault> {
+  const head = decodePublicationHead(bytes)
+  if (!head.ok) return head
+  const { topic, type } = head.value
+  return ok({ topic, type, payload: bytes.subarray(head.value.bytes.length) })
+}
+
+export function decodePublicationHead(
+  bytes: Uint8Array,
+): Result<PublicationHead, PublicationFault> {
+  if (read !== undefined && beginsWith(bytes, read.value.bytes)) return read
   const reader = new ByteReader(bytes)
   const topic = utf8Decode(reader.take(reader.u8()))
   const type = utf8Decode(reader.take(reader.u8()))
   if (!reader.isValid) return err('publication_truncated')
   if (topic === undefined || !isTopic(topic)) return err('publication_topic_invalid')
   if (type === undefined || !isMessageTypeName(type)) return err('publication_type_invalid')
-  return ok({ topic, type, payload: reader.take(reader.remaining) })
+  const head = new Uint8Array(bytes.subarray(0, bytes.length - reader.remaining))
+  read = ok({ topic, type, about: resourceOfTopic(topic), bytes: head })
+  return read
+}
+
+function beginsWith(bytes: Uint8Array, head: Uint8Array): boolean {
+  for (let at = 0; at < head.length; at += 1) if (bytes[at] !== head[at]) return false
+  return true
+}
+
+/** Each text follows its length. */
+function encodeTexts(texts: readonly string[]): Uint8Array {
+  return concatBytes(
+    ...texts.map(utf8EncodePooled).flatMap((text) => [Uint8Array.of(text.length), text]),
+  )
 }
 
 export function encodeSubscriptions(frame: SubscriptionsFrame): Uint8Array {

@@ -9,9 +9,13 @@ import type { Connections } from '../connections/connections.ts'
 import type { Link } from '../connections/links.ts'
 import { FabricError } from '../errors.ts'
 import { subscriptionsMax } from '../limits.ts'
-import { postToAudience } from '../messages/audience.ts'
+import { postToAudience, type Subject } from '../messages/audience.ts'
 import type { PublishOptions, PublishOutcome } from './ports.ts'
-import { encodePublication, type SubscriptionsFrame } from './publication-codec.ts'
+import {
+  encodePublication,
+  type PublicationFrame,
+  type SubscriptionsFrame,
+} from './publication-codec.ts'
 import { requireTopic, resourceOfTopic, TopicTable } from './topic.ts'
 
 interface Subscriber {
@@ -33,6 +37,7 @@ export class Publisher {
   readonly #parts: PublisherParts
   readonly #table = new TopicTable<Subscriber>()
   readonly #subscribers = new Map<AgentId, Subscriber>()
+  #last: (Subject & { readonly topic: string }) | undefined
 
   constructor(parts: PublisherParts) {
     this.#parts = parts
@@ -43,17 +48,19 @@ export class Publisher {
    * peer that reads nothing delays this once for ten seconds at most, and one whose process stands
    * still for one second.
    */
-  async publish(
-    topic: string,
-    payload: Uint8Array,
-    options: PublishOptions & { readonly type: string },
-  ): Promise<PublishOutcome> {
-    requireTopic(topic)
+  publish(
+    frame: PublicationFrame,
+    options: PublishOptions,
+  ): PublishOutcome | Promise<PublishOutcome> {
+    const { topic } = frame
+    const subject = this.#subjectOf(frame)
     options.signal?.throwIfAborted()
-    const { type } = options
-    const bytes = encodePublication({ topic, type, payload })
-    const subject = { type, about: resourceOfTopic(topic) }
-    const letter = { subject, carrier: publicationTypeName, bytes, options }
+    const letter = {
+      subject,
+      carrier: publicationTypeName,
+      bytes: encodePublication(frame),
+      options,
+    }
     const parts = { clock: this.#parts.clock, connections: this.#parts.connections() }
     const waits: Promise<void>[] = []
     const failed: { agent: AgentId; reason: string }[] = []
@@ -63,19 +70,29 @@ export class Publisher {
       if (parts.connections.links.any(agent)?.gate.isInAudience === false) continue
       if (options.isFor?.(agent) === false) continue
       subscribers += 1
-      const failure = (error: unknown) => void failed.push({ agent, reason: describeError(error) })
       try {
         const wait = postToAudience(parts, agent, letter)
-        if (wait !== undefined) waits.push(wait.catch(failure))
+        if (wait !== undefined) waits.push(noting(failed, agent, wait))
       } catch (error) {
-        failure(error)
+        failed.push({ agent, reason: describeError(error) })
       }
     }
-    if (waits.length > 0) await Promise.all(waits)
-    options.signal?.throwIfAborted()
-    const delivered = subscribers - failed.length
-    if (delivered <= 0 && options.ifUnheard !== 'ignore') throw unheard(topic, failed[0]?.reason)
-    return { delivered, failed }
+    const outcome = (): PublishOutcome => {
+      options.signal?.throwIfAborted()
+      const delivered = subscribers - failed.length
+      if (delivered <= 0 && options.ifUnheard !== 'ignore') throw unheard(topic, failed[0]?.reason)
+      return { delivered, failed }
+    }
+    return waits.length === 0 ? outcome() : Promise.all(waits).then(outcome)
+  }
+
+  /** Throws `FABRIC_TOPIC`. Most publications have the topic and type of the one before. */
+  #subjectOf({ topic, type }: PublicationFrame): Subject {
+    if (this.#last?.topic !== topic || this.#last.type !== type) {
+      requireTopic(topic)
+      this.#last = { topic, type, about: resourceOfTopic(topic) }
+    }
+    return this.#last
   }
 
   /** Takes a peer's list of subscriptions. Returns false if the list is inconsistent. */
@@ -143,4 +160,12 @@ function unheard(topic: string, reason: string | undefined): FabricError {
       : `no subscriber received it: ${reason}`
   const mend = "await the subscription's `ready` first, or publish with ifUnheard: 'ignore'"
   return new FabricError('FABRIC_NO_SUBSCRIBER', `"${topic}": ${why}; ${mend}`)
+}
+
+function noting(
+  failed: { agent: AgentId; reason: string }[],
+  agent: AgentId,
+  wait: Promise<void>,
+): Promise<void> {
+  return wait.catch((error) => void failed.push({ agent, reason: describeError(error) }))
 }

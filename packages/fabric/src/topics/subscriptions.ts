@@ -11,9 +11,9 @@ import { publicationsUnreadMax, subscriptionsMax } from '../limits.ts'
 import type { Deliverable, Dispatcher } from '../messages/dispatcher.ts'
 import type { Received } from '../messages/message.ts'
 import type { Publication, PublicationHandler, Subscription, TopicReader } from './ports.ts'
-import { decodePublication, type PublicationFrame } from './publication-codec.ts'
+import { decodePublicationHead, type PublicationHead } from './publication-codec.ts'
 import { SubscriptionList } from './subscription-list.ts'
-import { requireTopicPattern, resourceOfTopic, TopicTable } from './topic.ts'
+import { requireTopicPattern, TopicTable } from './topic.ts'
 
 export interface SubscriptionParts {
   readonly clock: Clock
@@ -102,9 +102,9 @@ export class Subscriptions {
 
   /** Takes a publication from a session. Returns false if the message is none. */
   take(message: IncomingMessage, link: Link): boolean {
-    const frame = decodePublication(message.payload)
-    if (!frame.ok) return false
-    const { topic } = frame.value
+    const head = decodePublicationHead(message.payload)
+    if (!head.ok) return false
+    const { topic, about } = head.value
     const listeners = this.#table.of(topic)
     if (listeners.size === 0) {
       // It was sent before its publisher learned that the subscription has ended.
@@ -112,11 +112,11 @@ export class Subscriptions {
       message.release()
       return true
     }
-    const handler = (received: Received) => tellAll(listeners, { ...received, topic })
-    this.#parts.dispatcher.dispatchTo(handler, new PublishedMessage(message, frame.value), {
+    const handler = (received: Received) => tellAll(listeners, publicationOf(received, topic))
+    this.#parts.dispatcher.dispatchTo(handler, new PublishedMessage(message, head.value), {
       from: link.session.peer.agent,
       gate: link.gate,
-      about: resourceOfTopic(topic),
+      about,
     })
     return true
   }
@@ -135,6 +135,12 @@ export class Subscriptions {
     for (const end of this.#readers) end()
     this.#readers.clear()
   }
+}
+
+/** Naming the fields is several times as fast as spreading them. */
+function publicationOf(received: Received, topic: string): Publication {
+  const { type, payload, from, kind, timestampMs, priority, isAwaited } = received
+  return { type, payload, from, kind, timestampMs, priority, isAwaited, topic } as Publication
 }
 
 /** A handler that fails does not affect the others. The first failure is logged. */
@@ -168,9 +174,9 @@ class PublishedMessage implements Deliverable {
   readonly priority: IncomingMessage['priority']
   readonly #message: IncomingMessage
 
-  constructor(message: IncomingMessage, { type, payload }: PublicationFrame) {
+  constructor(message: IncomingMessage, { type, bytes }: PublicationHead) {
     this.type = type
-    this.payload = payload
+    this.payload = message.payload.subarray(bytes.length)
     this.timestampMs = message.timestampMs
     this.priority = message.priority
     this.#message = message

@@ -42,9 +42,12 @@ export function resourceOfTopic(topic: string): string {
  */
 export class TopicTable<Listener> {
   readonly #listeners = new Map<string, Set<Listener>>()
+  /** Most lookups are for the topic of the one before. */
+  #last: { readonly topic: string; readonly found: ReadonlySet<Listener> } | undefined
 
   /** Returns true if the pattern is new. */
   add(pattern: string, listener: Listener): boolean {
+    this.#last = undefined
     const known = this.#listeners.get(pattern)
     if (known === undefined) this.#listeners.set(pattern, new Set([listener]))
     else known.add(listener)
@@ -53,6 +56,7 @@ export class TopicTable<Listener> {
 
   /** Returns true if no listener is left for the pattern. */
   remove(pattern: string, listener: Listener): boolean {
+    this.#last = undefined
     const known = this.#listeners.get(pattern)
     if (known?.delete(listener) !== true || known.size > 0) return false
     this.#listeners.delete(pattern)
@@ -69,6 +73,7 @@ export class TopicTable<Listener> {
 
   /** Returns each listener once, even if several of its patterns match. */
   of(topic: string): Iterable<Listener> & { readonly size: number } {
+    if (this.#last?.topic === topic) return this.#last.found
     let found: Set<Listener> | undefined = this.#listeners.get(topic)
     let isShared = true
     const add = (more: Set<Listener> | undefined) => {
@@ -83,7 +88,8 @@ export class TopicTable<Listener> {
     for (let at = topic.lastIndexOf('/'); at > 0; at = topic.lastIndexOf('/', at - 1))
       add(this.#listeners.get(`${topic.slice(0, at)}/*`))
     add(this.#listeners.get('*'))
-    return found ?? nobody
+    this.#last = { topic, found: found ?? nobody }
+    return this.#last.found
   }
 }
 

@@ -9,7 +9,7 @@ import {
   parseBoundedJson,
   type Result,
   utf8Decode,
-  utf8Encode,
+  utf8EncodePooled,
 } from '@myelin/base'
 import { WireError } from '../errors.ts'
 import type { MessageType } from './message-types.ts'
@@ -36,7 +36,7 @@ export function jsonType<Payload = unknown>({
     name,
     encode: (payload) => {
       const text = accepts(payload) ? textOf(payload) : undefined
-      if (text !== undefined && !isJsonTooDeep(text)) return utf8Encode(text)
+      if (text !== undefined && !isJsonTooDeep(text)) return utf8EncodePooled(text)
       const depth = text === undefined ? '' : `, nested at most ${jsonDepthMax} deep`
       throw new WireError(
         'WIRE_PAYLOAD_INVALID',
