@@ -77,16 +77,11 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
   const { agent: id } = environment.keys
   const { clock, random, logger, dataWindowBytes, messageBytesMax } = environment
   const shedding = new Shedding(() => connections.pool.shrink())
-  const dispatcher = new Dispatcher({
-    types,
-    log,
-    logger,
-    shedding,
-    held: {
-      messages: Math.ceil(dataWindowBytes / messageCreditBytes),
-      bytes: dataWindowBytes + priorities.length * messageBytesMax,
-    },
-  })
+  const held = {
+    messages: Math.ceil(dataWindowBytes / messageCreditBytes),
+    bytes: dataWindowBytes + priorities.length * messageBytesMax,
+  }
+  const dispatcher = new Dispatcher({ types, log, logger, shedding, held })
   const deliverySender = new DeliverySender({
     clock,
     random,
@@ -142,6 +137,7 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
     circuits,
     closing,
     handlers: intake({
+      ...{ clock, held, closing },
       takeToken: parts.takeToken,
       takeIntroductions: parts.takeIntroductions,
       log,

@@ -40,12 +40,29 @@ export class Allowance {
   /** Returns undefined if the message is allowed, and counts it. */
   take(bytes: number, nowMs: number): Excess | undefined {
     if (this.#messages?.take(1, nowMs) === false) return 'rate-limited'
-    if (this.#bytes?.take(bytes, nowMs) === false) return 'rate-limited'
+    if (this.#bytes?.take(bytes, nowMs) === false) {
+      // A message that is larger than the burst passes when the bucket is full, and leaves a debt.
+      if (!this.#bytes.had(this.#bytes.burst)) return 'rate-limited'
+      this.#bytes.spend(bytes, nowMs)
+    }
     if (this.#bytesPerDay === undefined) return undefined
     if (nowMs >= this.#dayEndsMs) this.#beginDay(nowMs)
     if (this.#bytesToday + bytes > this.#bytesPerDay) return 'quota-exhausted'
     this.#bytesToday += bytes
     return undefined
+  }
+
+  /** How long it takes until `take` allows the message. It reads the clock only if it has to. */
+  delayMs(bytes: number): number {
+    const isInQuota =
+      this.#bytesPerDay === undefined || this.#bytesToday + bytes <= this.#bytesPerDay
+    if (isInQuota && this.#messages?.had(1) !== false && this.#bytes?.had(bytes) !== false) return 0
+    const nowMs = this.#clock.monotonicMs()
+    return Math.max(
+      this.#messages?.waitMs(1, nowMs) ?? 0,
+      this.#bytes?.waitMs(Math.min(bytes, this.#bytes.burst), nowMs) ?? 0,
+      isInQuota ? 0 : this.#dayEndsMs - nowMs,
+    )
   }
 
   /** Changes the rates and keeps the usage. */

@@ -95,6 +95,19 @@ export class Gate {
     return this.#take(type, bytes, allowance) ? 'allowed' : 'rate-limited'
   }
 
+  /**
+   * How long the rates keep back a message of the peer; 0 if `incoming` can decide now. Without a
+   * type, only the limits for all types count. Nothing is counted or logged.
+   */
+  delayMs(type: string | undefined, bytes: number): number {
+    const ruling = type === undefined ? void this.#refresh() : this.#ruling('sends', type)
+    if (ruling !== undefined && ruling.verdict !== 'allowed') return 0
+    const { own, further } = this.#meters
+    let delayMs = Math.max(own.delayMs(bytes), ruling?.allowance?.delayMs(bytes) ?? 0)
+    for (const allowance of further) delayMs = Math.max(delayMs, allowance.delayMs(bytes))
+    return delayMs
+  }
+
   /** Whether `incoming` would allow the type, apart from rates. Nothing is counted or logged. */
   maySend(type: string): boolean {
     return !this.#isExpired() && this.#ruling('sends', type).verdict === 'allowed'

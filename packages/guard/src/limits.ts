@@ -16,10 +16,10 @@ export const refusalsLoggedPerSecond = 5
 
 /** The default rate limits of a peer, and what it may send at once (R073). */
 export const defaultRates = {
-  messagesPerSecond: 200_000,
-  messagesBurst: 400_000,
-  bytesPerSecond: 1_073_741_824,
-  bytesBurst: 1_073_741_824,
+  messagesPerSecond: 10_000_000,
+  messagesBurst: 20_000_000,
+  bytesPerSecond: 8_589_934_592,
+  bytesBurst: 8_589_934_592,
 } as const
 
 /** Networks in an allow or deny list, and networks whose usage is remembered. */

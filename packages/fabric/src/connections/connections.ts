@@ -291,9 +291,15 @@ export class Connections {
     this.pool.close()
   }
 
+  /** Whether the messages of a session that has ended still count. */
+  isStillWelcome({ hasEndedWell, session }: Link): boolean {
+    return hasEndedWell && this.#parts.guard.mayStay(session.peer.agent, session.remoteAddress)
+  }
+
   #ended(session: Session, error: SessionError): void {
     const link = this.links.remove(session)
     if (link === undefined) return
+    link.hasEndedWell = /^SESSION_(?:CLOSED|GOING_AWAY|LOST|PEER_DEAD)$/.test(error.code)
     link.release()
     this.#pastTraffic = addTraffic(this.#pastTraffic, session.stats)
     const { agent } = session.peer

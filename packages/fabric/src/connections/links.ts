@@ -25,6 +25,8 @@ export class Link {
   /** This agent sends nothing new here, and the peer has received everything. */
   isLeft = false
   isUnhealthy = false
+  /** The session has ended in order or was lost, and not for what its peer did or is. */
+  hasEndedWell = false
   /** The peer has not read for so long that publications and broadcasts skip it. */
   isStuck = false
   /** Channels and groups of datagrams, which would end with the session. */

@@ -24,10 +24,11 @@ import { decodeDeliveryAck } from '../delivery/delivery-codec.ts'
 import { type DeliveryReceiver, endBadSession } from '../delivery/delivery-receiver.ts'
 import type { DeliverySender } from '../delivery/delivery-sender.ts'
 import { failureNumbers } from '../errors.ts'
-import { decodeSubscriptions } from '../topics/publication-codec.ts'
+import { decodePublicationHead, decodeSubscriptions } from '../topics/publication-codec.ts'
 import type { Publisher } from '../topics/publisher.ts'
 import type { Subscriptions } from '../topics/subscriptions.ts'
 import type { Dispatcher } from './dispatcher.ts'
+import { Pacer, type PacerParts } from './pacer.ts'
 
 /** Takes a token that a peer shows in its session. */
 export type TakeToken = (agent: AgentId, token: Uint8Array) => Promise<Result<unknown, string>>
@@ -35,7 +36,9 @@ export type TakeToken = (agent: AgentId, token: Uint8Array) => Promise<Result<un
 /** Takes what a peer says about other agents of its swarm. */
 export type TakeIntroductions = (agent: AgentId, payload: Uint8Array) => void
 
-export interface IntakeParts {
+export interface IntakeParts extends Pick<PacerParts, 'clock' | 'held'> {
+  /** Aborts when the agent closes. */
+  readonly closing: AbortSignal
   readonly takeToken: TakeToken
   readonly takeIntroductions: TakeIntroductions | undefined
   readonly log: SecurityLog
@@ -57,12 +60,24 @@ export interface IntakeParts {
  */
 export function intake(parts: IntakeParts): SessionHandlers {
   const { dispatcher, sender, receiver, connections } = parts
+  const pacer = new Pacer({
+    ...parts,
+    delayMs,
+    isAnswered: ({ kind, type }) => kind === 'request' && !internalTypes.has(type),
+    deliver: (message, link) => {
+      const { type } = message
+      const { session, gate } = link
+      if (!session.isOpen && !outlastsSession(message, link, parts)) message.release()
+      else if (internalTypes.has(type)) takeInternal(message, link, parts)
+      else dispatcher.dispatch(message, session.peer.agent, gate)
+    },
+  })
+  parts.closing.addEventListener('abort', () => pacer.close())
   return {
     message: (message, session) => {
       const link = connections().links.of(session)
       if (link === undefined) message.release()
-      else if (internalTypes.has(message.type)) takeInternal(message, link, parts)
-      else dispatcher.dispatch(message, session.peer.agent, link.gate)
+      else pacer.take(message, link)
     },
     stream: (stream, session) => {
       const link = connections().links.of(session)
@@ -78,6 +93,29 @@ export function intake(parts: IntakeParts): SessionHandlers {
     },
     closed: () => {},
   }
+}
+
+/** A publication counts as the message in it, and other internal types only for the general limits. */
+function delayMs({ type, payload }: IncomingMessage, { gate }: Link): number {
+  if (type !== publicationTypeName)
+    return gate.delayMs(internalTypes.has(type) ? undefined : type, payload.length)
+  const head = decodePublicationHead(payload)
+  return head.ok ? gate.delayMs(head.value.type, payload.length - head.value.bytes.length) : 0
+}
+
+/**
+ * Whether a message is delivered although its session has ended in the meantime. Its sender does
+ * not repeat it, and has not lost the right to it.
+ */
+function outlastsSession(
+  message: IncomingMessage,
+  link: Link,
+  { connections }: IntakeParts,
+): boolean {
+  const { type, kind } = message
+  if (connections().links.of(link.session) !== undefined) return true
+  const isPlain = kind === 'message' && (type === publicationTypeName || !internalTypes.has(type))
+  return isPlain && connections().isStillWelcome(link)
 }
 
 function takeInternal(message: IncomingMessage, link: Link, parts: IntakeParts): void {

@@ -4,8 +4,6 @@ import { kib, mib } from '@myelin/base'
 import { flag, group, integer, text, texts } from '../config-schema.ts'
 import { hour, milliseconds, networkForm, pathForm, second } from './setting-forms.ts'
 
-// These limits are far above the goal of 100,000 messages/s per connection (R006), so they stop a
-// flood but not a busy peer.
 export const accessSettings = group('Permissions; see docs/authorization.md.', {
   policyFile: text(
     'Policy file with roles, rates, networks and the response to alarms (TOML, YAML or JSON).',
@@ -67,21 +65,22 @@ export const responseSettings = group('The response to unusual behaviour of a pe
   ),
 })
 
-export const ratesSettings = group('Rate limits for each peer.', {
+// The defaults are more than one thread can read, so they slow down no peer.
+export const ratesSettings = group('Rate limits for each peer. A faster peer is slowed down.', {
   messagesPerSecond: integer('Average number of messages per second that one peer may send.', {
-    default: 200_000,
+    default: 10_000_000,
     min: 1,
     max: 100_000_000,
     unit: 'messages',
   }),
   burst: integer('Number of messages that one peer may send at once.', {
-    default: 400_000,
+    default: 20_000_000,
     min: 1,
     max: 100_000_000,
     unit: 'messages',
   }),
   bytesPerSecond: integer('Average payload bytes per second that one peer may send.', {
-    default: 1024 * mib,
+    default: 8192 * mib,
     min: kib,
     max: 2 ** 40,
     unit: 'bytes',

@@ -1,0 +1,110 @@
+// A peer that is faster than its limits is slowed down. It loses nothing, and raises no alarm.
+
+import assert from 'node:assert/strict'
+import { type TestContext, test } from 'node:test'
+import { eventually, VirtualClock, verifies } from '@myelin/testkit'
+import { type CreateAgentOptions, createAgent } from '../src/index.ts'
+
+let doors = 0
+
+async function pair(t: TestContext, options: CreateAgentOptions) {
+  const clock = new VirtualClock()
+  const host = await createAgent({
+    name: 'host',
+    listen: [`/memory/paced-${++doors}`],
+    clock,
+    ...options,
+  })
+  const peer = await createAgent({ name: 'peer', clock })
+  t.after(() => Promise.all([peer.close({ drainMs: 0 }), host.close({ drainMs: 0 })]))
+  const got: unknown[] = []
+  host.handle('json', ({ payload }) => void got.push(payload))
+  host.handle('data', ({ payload }) => void got.push(payload.length))
+  await peer.join(await host.invite())
+  await peer.sessions.ping(host.id)
+  /** Lets everything that is under way arrive, and then the time pass. */
+  const pass = async (ms: number) => {
+    await peer.sessions.ping(host.id).catch(() => {})
+    await clock.advance(ms)
+  }
+  return { host, peer, got, pass, clock }
+}
+
+const numbers = (length: number) => Array.from({ length }, (_, number) => number)
+
+test('messages above the rate arrive at the rate, in order and without an alarm', async (t) => {
+  verifies('R073')
+  const { host, peer, got, pass } = await pair(t, {
+    rates: { messagesPerSecond: 1000, burst: 100 },
+  })
+  await peer.sendMany(host.id, 'json', numbers(5000))
+  const answer = peer.request(host.id, 'json', 5000)
+  await pass(1000)
+  assert.ok(got.length > 1000 && got.length <= 1100, `${got.length} in the first second`)
+  await pass(4000)
+  await answer
+  assert.deepEqual(got, numbers(5001))
+  assert.equal(host.security.log.counts['rate-limited'], undefined)
+  assert.deepEqual(host.security.access.guard.restraints.list(), [])
+})
+
+test('a sender that is too fast has to wait', async (t) => {
+  const rates = { messagesPerSecond: 100, burst: 1 }
+  const { host, peer, got, pass } = await pair(t, { rates, limits: { windowBytes: 262_144 } })
+  let sent = 0
+  const sending = (async () => {
+    for (; sent < 100; sent += 1) await peer.send(host.id, 'data', new Uint8Array(50_000))
+  })()
+  await pass(100)
+  assert.ok(sent < 50, `${sent} have left`)
+  for (let step = 0; step < 30 && got.length < 100; step += 1) await pass(100)
+  await sending
+  assert.equal(got.length, 100)
+})
+
+test('publications wait like messages, and urgent messages go first', async (t) => {
+  const { host, peer, got, pass } = await pair(t, { rates: { messagesPerSecond: 10, burst: 2 } })
+  await host.topics.subscribe('news', ({ payload }) => void got.push(payload)).ready
+  await pass(1000)
+  for (const number of numbers(6)) await peer.topics.publish('news', number, { type: 'json' })
+  await peer.send(host.id, 'json', 'now', { priority: 'critical' })
+  await pass(1000)
+  assert.deepEqual(got, [0, 1, 'now', 2, 3, 4, 5])
+})
+
+test('a message that is larger than the bytes of a second arrives, and delays the next', async (t) => {
+  const member = { sends: ['*'], receives: ['*'], rates: { bytesPerSecond: 10_000 } }
+  const { host, peer, got, pass } = await pair(t, { policy: { member } })
+  await pass(1000)
+  for (const bytes of [30_000, 100]) await peer.send(host.id, 'data', new Uint8Array(bytes))
+  await pass(1500)
+  assert.deepEqual(got, [30_000])
+  await pass(1000)
+  assert.deepEqual(got, [30_000, 100])
+})
+
+test('what waits is delivered after its session has ended, unless the peer was removed', async (t) => {
+  for (const isRemoved of [false, true]) {
+    const { host, peer, got, pass, clock } = await pair(t, {
+      rates: { messagesPerSecond: 1, burst: 1 },
+    })
+    await pass(2000)
+    await peer.sendMany(host.id, 'json', numbers(4))
+    await pass(0)
+    await peer.disconnect(host.id)
+    await eventually(() => host.peers().length === 0)
+    if (isRemoved) await host.trust.remove(peer.id)
+    await clock.advance(5000)
+    assert.deepEqual(got, numbers(isRemoved ? 1 : 4))
+  }
+})
+
+test('beyond the quota of a day, a request is refused and a message waits for the next day', async (t) => {
+  const { host, peer, got, pass } = await pair(t, { rates: { bytesPerDay: 1000 } })
+  for (const bytes of [900, 200]) await peer.send(host.id, 'data', new Uint8Array(bytes))
+  const refused = peer.request(host.id, 'data', new Uint8Array(200))
+  await assert.rejects(refused, { code: 'FABRIC_RATE_LIMITED' })
+  await pass(1000)
+  assert.deepEqual(got, [900])
+  assert.equal(host.peers()[0]?.stats.heldBytes, 264)
+})
