@@ -13,14 +13,17 @@ function scene({ isMetered = true, canReply = true, isKnown = true } = {}) {
   const state = { left: 0, replies: 0, closes: 0, released: 0, dispatched: 0 }
   const session = {
     peer: { agent: 'peer' },
+    isOpen: true,
     close: async () => {
       state.closes += 1
     },
   } as unknown as Session
-  const link = { session, gate: { metered: () => isMetered }, isLeftByPeer: false }
+  const gate = { metered: () => isMetered, delayMs: () => 0 }
+  const link = { session, gate, isLeftByPeer: false }
   const log = new SecurityLog(new VirtualClock(), silentLogger)
   const parts = {
     log,
+    closing: new AbortController().signal,
     dispatcher: {
       dispatch: () => {
         state.dispatched += 1
