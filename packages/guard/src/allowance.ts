@@ -61,7 +61,8 @@ export class Allowance {
     return Math.max(
       this.#messages?.waitMs(1, nowMs) ?? 0,
       this.#bytes?.waitMs(Math.min(bytes, this.#bytes.burst), nowMs) ?? 0,
-      isInQuota ? 0 : this.#dayEndsMs - nowMs,
+      // It is no use to wait with a message that is larger than the quota of a whole day.
+      isInQuota || bytes > (this.#bytesPerDay ?? 0) ? 0 : this.#dayEndsMs - nowMs,
     )
   }
 

@@ -101,10 +101,10 @@ test('what waits is delivered after its session has ended, unless the peer was r
 
 test('beyond the quota of a day, a request is refused and a message waits for the next day', async (t) => {
   const { host, peer, got, pass } = await pair(t, { rates: { bytesPerDay: 1000 } })
-  for (const bytes of [900, 200]) await peer.send(host.id, 'data', new Uint8Array(bytes))
+  for (const bytes of [100, 1001, 800, 200]) await peer.send(host.id, 'data', new Uint8Array(bytes))
   const refused = peer.request(host.id, 'data', new Uint8Array(200))
   await assert.rejects(refused, { code: 'FABRIC_RATE_LIMITED' })
   await pass(1000)
-  assert.deepEqual(got, [900])
+  assert.deepEqual(got, [100, 800])
   assert.equal(host.peers()[0]?.stats.heldBytes, 264)
 })
