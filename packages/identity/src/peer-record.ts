@@ -176,10 +176,10 @@ export function decodePeerRecord(bytes: Uint8Array): Result<PeerRecord, PeerReco
     bytes.length - signatureBytes - (isHybrid ? hybridKeyBytes + hybridSignatureBytes : 0)
   if (keyAt < 1) return err('record_truncated')
   const body = bytes.subarray(0, bytes.length - signatureBytes)
-  const hybridKey = isHybrid
-    ? new Uint8Array(bytes.subarray(keyAt, keyAt + hybridKeyBytes))
-    : undefined
-  const fields = decodeBody(new ByteReader(bytes.subarray(0, keyAt)))
+  // Further keys are most of a record, so they stay views of this one copy.
+  const encoded = new Uint8Array(bytes)
+  const hybridKey = isHybrid ? encoded.slice(keyAt, keyAt + hybridKeyBytes) : undefined
+  const fields = decodeBody(new ByteReader(encoded.subarray(0, keyAt)))
   if (!fields.ok) return fields
   const isGenuine = verified.check(bytes, () => {
     const signature = bytes.subarray(body.length)
@@ -192,7 +192,7 @@ export function decodePeerRecord(bytes: Uint8Array): Result<PeerRecord, PeerReco
     )
   })
   if (!isGenuine) return err('record_signature')
-  return ok({ ...fields.value, ...(hybridKey && { hybridKey }), encoded: new Uint8Array(bytes) })
+  return ok({ ...fields.value, ...(hybridKey && { hybridKey }), encoded })
 }
 
 /**
@@ -267,7 +267,7 @@ function decodeBody(reader: ByteReader): Result<RecordBody, PeerRecordFault> {
   const keys = readKeys(reader)
   if (name === undefined || addresses === undefined || keys === undefined)
     return err('record_bounds')
-  const pass = reader.remaining > 0 ? reader.take(reader.u8()).slice() : undefined
+  const pass = reader.remaining > 0 ? reader.take(reader.u8()) : undefined
   if (!reader.isComplete || pass?.length === 0) return err('record_truncated')
   return ok({
     agent: agentIdOf(publicKey),
@@ -276,8 +276,9 @@ function decodeBody(reader: ByteReader): Result<RecordBody, PeerRecordFault> {
     expiresMs,
     staticKey,
     name,
-    addresses,
-    keys,
+    // An array that has grown has room for 17 items, and a record is kept for long.
+    addresses: addresses.slice(),
+    keys: keys.slice(),
     pass,
   })
 }
@@ -300,7 +301,7 @@ function readKeys(reader: ByteReader): RecordKey[] | undefined {
   const keys: RecordKey[] = []
   for (let i = 0; i < count; i += 1) {
     const number = reader.u8()
-    const publicKey = reader.bytes16(recordKeyBytesMax).slice()
+    const publicKey = reader.bytes16(recordKeyBytesMax)
     const algorithm = algorithmNames.get(number)
     if (algorithm === undefined) return undefined
     keys.push({ algorithm, publicKey })
