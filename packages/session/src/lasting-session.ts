@@ -32,6 +32,11 @@ import type { Admitted, SessionEnvironment, SessionHandlers } from './session-op
 import type { SessionStream } from './streams/session-stream.ts'
 
 const transcriptBytes = 32
+/**
+ * A longer record has post-quantum keys and is not packed. The address book of an agent has it too,
+ * so a packed copy would only add to the memory.
+ */
+const packedRecordBytesMax = 1_024
 const noRoles: readonly string[] = []
 /**
  * send ‖ receive ‖ exporter. The first two are zeros while the session is awake, because its
@@ -63,10 +68,10 @@ export class LastingSession implements SessionOwner, Phase, Beating {
   readonly #terms: Terms
   /** Undefined for a peer without roles, credentials and limits. */
   readonly #standing: Standing | undefined
-  /** Transcript ‖ peer record, with one byte per character. */
+  /** Transcript ‖ peer record if it is packed, with one byte per character. */
   readonly #names: string
   readonly #secretSlot = secretSlots.take()
-  /** Set only while the session is awake. */
+  /** If the record is packed, this is set only while the session is awake. */
   #peer: PeerRecord | undefined
   /**
    * While the session rests, another part such as an address book may have the record. Otherwise it
@@ -100,7 +105,8 @@ export class LastingSession implements SessionOwner, Phase, Beating {
     const isUnlimited = capabilities === undefined && expiresMs === undefined
     const standing = { roles, capabilities, expiresMs, credentials }
     this.#standing = isPlain && isUnlimited ? undefined : standing
-    this.#names = latin1Decode(concatBytes(established.transcript, peer.encoded))
+    const packed = peer.encoded.length > packedRecordBytesMax ? [] : [peer.encoded]
+    this.#names = latin1Decode(concatBytes(established.transcript, ...packed))
     this.#peer = peer
     secretSlots.at(this.#secretSlot).set(secrets.exporter, 2 * secretBytes)
     wipe(secrets.exporter)
@@ -199,7 +205,7 @@ export class LastingSession implements SessionOwner, Phase, Beating {
   }
 
   ping(): Promise<number> {
-    return this.#awake.ping()
+    return this.#awake.pingNow()
   }
 
   exportSecret(label: string, context: Uint8Array, bytes?: number): Uint8Array {
@@ -277,8 +283,10 @@ export class LastingSession implements SessionOwner, Phase, Beating {
     const resting = this.#core?.rest(this.#trafficSecrets)
     if (resting === undefined) return
     this.#core = undefined
-    if (this.#peer !== undefined) this.#peerOfOthers = new WeakRef(this.#peer)
-    this.#peer = undefined
+    if (this.#peer !== undefined && this.#names.length > transcriptBytes) {
+      this.#peerOfOthers = new WeakRef(this.#peer)
+      this.#peer = undefined
+    }
     this.#numbers = resting.numbers
     this.#types = resting.types
     this.#connection.rest(this)

@@ -1048,10 +1048,14 @@ export class SessionCore implements Phase, FrameSink, StreamSession, LaneSession
     const isQuiet = silentMs >= quietMsMin || nowMs - this.#writer.lastWriteMs >= quietMsMin
     // Nothing else may be sent before both sides have exchanged settings.
     if (!isQuiet || !this.#isConfirmed || !this.isOpen) return
-    this.ping().catch(() => {})
-    // The record is sent at once. Otherwise all sessions that ping in this turn would hold a record
-    // buffer.
+    this.pingNow().catch(() => {})
+  }
+
+  /** Sends the record at once. Otherwise all sessions that ping in one turn would hold a buffer. */
+  pingNow(): Promise<number> {
+    const answer = this.ping()
     this.#writer.flush()
+    return answer
   }
 }
 

@@ -205,3 +205,14 @@ test('sessions that began one after the other share their heartbeats', async () 
   assert.ok(beats <= 16, `${beats} seconds with pings`)
   assert.ok(sessions.every(({ isOpen }) => isOpen))
 })
+
+test('sessions that are pinged in one turn share one record buffer', async () => {
+  const [alice, bob] = [party(), party()]
+  const sessions: Session[] = []
+  for (let i = 0; i < 8; i += 1) sessions.push((await connect(alice, bob)).near)
+  const { misses } = alice.environment.buffers
+  const pings = sessions.map((session) => session.ping())
+  assert.equal(alice.environment.buffers.misses, misses)
+  await Promise.all(pings)
+  await Promise.all(sessions.map((session) => session.close()))
+})
