@@ -38,7 +38,7 @@ export interface GateParts {
   /** Returns the present limits. Called again when the rules have changed. */
   meters(): Meters
   /** Called when the peer sends an allowed type for the first time under these rules. */
-  used?(type: string): void
+  used?(type: string, agent: AgentId): void
 }
 
 interface Ruling {
@@ -50,19 +50,14 @@ interface Ruling {
 /** Decides about the messages of one session. `Guard.gate` makes it. */
 export class Gate {
   readonly #parts: GateParts
-  readonly #rulings: Readonly<Record<Direction, Map<string, Ruling>>> = {
-    sends: new Map(),
-    receives: new Map(),
-  }
+  // An empty map takes 180 bytes, so each is made with its first entry.
+  #rulings: Partial<Record<Direction, Map<string, Ruling>>> | undefined
   /** Decisions about resources, by type and resource. */
-  readonly #abouts: Readonly<Record<Direction, Map<string, Map<string, TypeVerdict>>>> = {
-    sends: new Map(),
-    receives: new Map(),
-  }
+  #abouts: Partial<Record<Direction, Map<string, Map<string, TypeVerdict>>>> | undefined
   /** Messages often have the same type as the one before. */
   readonly #last: Record<Direction, Ruling | undefined> = { sends: undefined, receives: undefined }
   /** Decisions about messages that are not addressed to the peer, by type and resource. */
-  readonly #tellings = new Map<string, Map<string | undefined, boolean>>()
+  #tellings: Map<string, Map<string | undefined, boolean>> | undefined
   #aboutsCount = 0
   #revision = -1
   #rights: readonly Right[] = []
@@ -151,10 +146,11 @@ export class Gate {
    */
   mayBeTold(type: string, resource?: string): boolean {
     if (!this.isInAudience) return false
-    const known = this.#tellings.get(type)?.get(resource)
+    const known = this.#tellings?.get(type)?.get(resource)
     if (known !== undefined) return known
     if (this.#aboutsCount >= verdictsCachedMax) this.#forgetAbouts()
     const verdict = this.#parts.book.judge(this.#audienceRights, 'receives', type, resource)
+    this.#tellings ??= new Map()
     const ofType = this.#tellings.get(type) ?? new Map<string | undefined, boolean>()
     this.#tellings.set(type, ofType.set(resource, verdict === 'allowed'))
     this.#aboutsCount += 1
@@ -175,7 +171,7 @@ export class Gate {
    */
   #about(direction: Direction, type: string, resource: string): Verdict {
     this.#refresh()
-    const known = this.#abouts[direction].get(type)?.get(resource)
+    const known = this.#abouts?.[direction]?.get(type)?.get(resource)
     const verdict = known ?? this.#judgeAbout(direction, type, resource)
     return verdict === 'allowed' ? verdict : this.#refuse(verdict, direction, type, resource)
   }
@@ -183,6 +179,8 @@ export class Gate {
   #judgeAbout(direction: Direction, type: string, resource: string): TypeVerdict {
     if (this.#aboutsCount >= verdictsCachedMax) this.#forgetAbouts()
     const verdict = this.#parts.book.judge(this.#rights, direction, type, resource)
+    this.#abouts ??= {}
+    this.#abouts[direction] ??= new Map()
     const abouts = this.#abouts[direction]
     const ofType = abouts.get(type) ?? new Map<string, TypeVerdict>()
     abouts.set(type, ofType.set(resource, verdict))
@@ -191,9 +189,8 @@ export class Gate {
   }
 
   #forgetAbouts(): void {
-    this.#abouts.sends.clear()
-    this.#abouts.receives.clear()
-    this.#tellings.clear()
+    this.#abouts = undefined
+    this.#tellings = undefined
     this.#aboutsCount = 0
   }
 
@@ -218,15 +215,17 @@ export class Gate {
     this.#refresh()
     const last = this.#last[direction]
     if (last?.type === type) return last
-    const ruling = this.#rulings[direction].get(type) ?? this.#rule(direction, type)
+    const ruling = this.#rulings?.[direction]?.get(type) ?? this.#rule(direction, type)
     this.#last[direction] = ruling
     return ruling
   }
 
   #rule(direction: Direction, type: string): Ruling {
     const verdict = this.#parts.book.judge(this.#rights, direction, type)
-    if (direction === 'sends' && verdict === 'allowed') this.#parts.used?.(type)
+    if (direction === 'sends' && verdict === 'allowed') this.#parts.used?.(type, this.#parts.agent)
     const ruling = { type, verdict, allowance: this.#meters.ofType(type) }
+    this.#rulings ??= {}
+    this.#rulings[direction] ??= new Map()
     const cache = this.#rulings[direction]
     // The peer chooses the names of custom types, so the number of remembered ones is limited.
     if (cache.size >= verdictsCachedMax) cache.clear()
@@ -240,10 +239,10 @@ export class Gate {
     if (revision === this.#revision) return
     this.#revision = revision
     this.#rights = book.rightsOf(agent, grant)
-    this.#audienceRights = this.#rights.filter((right) => right.isAddressedOnly !== true)
+    const wide = this.#rights.filter((right) => right.isAddressedOnly !== true)
+    this.#audienceRights = wide.length === this.#rights.length ? this.#rights : wide
     this.#meters = meters()
-    this.#rulings.sends.clear()
-    this.#rulings.receives.clear()
+    this.#rulings = undefined
     this.#last.sends = undefined
     this.#last.receives = undefined
     this.#forgetAbouts()
