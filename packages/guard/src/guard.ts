@@ -18,6 +18,9 @@ import { TokenBucket } from './token-bucket.ts'
 import type { Access } from './tokens/access-terms.ts'
 import type { LoanFault } from './tokens/loans.ts'
 
+const tokenRate = { perSecond: accessShownPerSecond, burst: accessShownPerSecond } as const
+const noAllowance = () => undefined
+
 /** Some of the rules. The others keep their defaults. */
 export type RuleChanges = { readonly [Name in keyof Rules]?: Rules[Name] | undefined }
 
@@ -58,8 +61,9 @@ export type GuardWatcher = (isGain: boolean) => void
  */
 interface Standing {
   readonly own: Allowance
-  readonly types: Map<string, Allowance>
-  readonly tokens: TokenBucket
+  /** Few peers need these two, so they are made at their first use. */
+  types: Map<string, Allowance> | undefined
+  tokens: TokenBucket | undefined
   /** The limit of a restriction. */
   limited: Allowance | undefined
 }
@@ -72,7 +76,8 @@ export class Guard {
   readonly #standings = new RecentMap<AgentId, Standing>(peersMax)
   readonly #networks = new RecentMap<string, Allowance>(networksMeteredMax)
   readonly #watchers = new Set<GuardWatcher>()
-  readonly #used: GuardOptions['used']
+  /** All gates share it. */
+  readonly #used: (type: string, agent: AgentId) => void
   readonly #engine: PolicyEngine | undefined
   readonly #self: AgentId | undefined
 
@@ -89,7 +94,7 @@ export class Guard {
       ...others
     } = options
     const { grantOf = () => undefined, isShut = () => false, ...rules } = others
-    this.#used = used
+    this.#used = (type, agent) => used?.(agent, type)
     this.#engine = engine
     this.#self = self
     this.#clock = clock
@@ -148,7 +153,7 @@ export class Guard {
       clock: this.#clock,
       log: this.#log,
       meters,
-      used: (type) => this.#used?.(agent, type),
+      used: this.#used,
     })
   }
 
@@ -203,8 +208,10 @@ export class Guard {
 
   /** Accepts an access token from an authenticated peer. Its rights last until it expires. */
   present(agent: AgentId, token: Uint8Array): Result<Access, LoanFault | 'token_too_many'> {
-    const { tokens } = this.#standingOf(agent, { roles: [] })
-    const taken = tokens.take(1, this.#clock.monotonicMs())
+    const standing = this.#standingOf(agent, { roles: [] })
+    const nowMs = this.#clock.monotonicMs()
+    standing.tokens ??= new TokenBucket(tokenRate, nowMs)
+    const taken = standing.tokens.take(1, nowMs)
       ? this.#book.loans.take(agent, token)
       : ({ ok: false, fault: 'token_too_many' } as const)
     if (taken.ok) {
@@ -258,15 +265,12 @@ export class Guard {
   }
 
   #standingOf(agent: AgentId, { roles }: Grant): Standing {
-    return this.#standings.take(agent, () => {
-      const rate = { perSecond: accessShownPerSecond, burst: accessShownPerSecond }
-      return {
-        own: new Allowance(ratesOf(this.rules, roles), this.#clock),
-        types: new Map(),
-        tokens: new TokenBucket(rate, this.#clock.monotonicMs()),
-        limited: undefined,
-      }
-    })
+    return this.#standings.take(agent, () => ({
+      own: new Allowance(ratesOf(this.rules, roles), this.#clock),
+      types: undefined,
+      tokens: undefined,
+      limited: undefined,
+    }))
   }
 
   #meters({ agent, grant, standing, network }: MeterParts): Meters {
@@ -284,7 +288,8 @@ export class Guard {
       const rates = Object.hasOwn(typeRates, type) ? typeRates[type] : undefined
       return rates === undefined ? undefined : this.#typeAllowance(standing, type, rates)
     }
-    return { own: standing.own, further, ofType }
+    const hasTypeRates = Object.keys(typeRates).length > 0
+    return { own: standing.own, further, ofType: hasTypeRates ? ofType : noAllowance }
   }
 
   #limited(agent: AgentId, standing: Standing): Allowance | undefined {
@@ -297,7 +302,9 @@ export class Guard {
   }
 
   /** There are at most as many as the rules name types. */
-  #typeAllowance({ types }: Standing, type: string, rates: Rates): Allowance {
+  #typeAllowance(standing: Standing, type: string, rates: Rates): Allowance {
+    standing.types ??= new Map()
+    const { types } = standing
     const allowance = types.get(type) ?? new Allowance(rates, this.#clock)
     allowance.adopt(rates)
     types.set(type, allowance)

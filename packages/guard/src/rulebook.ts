@@ -120,7 +120,7 @@ export class Rulebook {
     const own = { roles, ceiling, within: '', lender: undefined, isAddressedOnly }
     if (restraint === 'quarantine') return [own]
     const lent = this.loans.of(agent).flatMap((access) => this.#lentBy(access, ceiling) ?? [])
-    return [own, ...lent]
+    return lent.length === 0 ? [own] : [own, ...lent]
   }
 
   /** Whether an access token gives a peer rights now, whatever its own rights are. */

@@ -20,6 +20,9 @@ const stepScoreMax = 5
 /** Traffic below these values is never reported. */
 const messagesMin = 50
 const bytesMin = 65_536
+/** How the usual level is learned. All peers share these objects. */
+const ofSeconds = { alpha: 0.0005, warmUp: 120, deviationMin: 0.5, learntMax: 3 } as const
+const ofSteps = { alpha: 0.02, warmUp: 20, deviationMin: 0.25, learntMax: 3 } as const
 
 export type TrafficAnomaly = 'burst' | 'rise'
 
@@ -35,18 +38,8 @@ export class TrafficWatch {
 
 class Measure {
   readonly #min: number
-  readonly #usual = new MovingAverage({
-    alpha: 0.0005,
-    warmUp: 120,
-    deviationMin: 0.5,
-    learntMax: 3,
-  })
-  readonly #steps = new MovingAverage({
-    alpha: 0.02,
-    warmUp: 20,
-    deviationMin: 0.25,
-    learntMax: 3,
-  })
+  readonly #usual = new MovingAverage(ofSeconds)
+  readonly #steps = new MovingAverage(ofSteps)
   readonly #rise = new CumulativeSum({ slack: 1, threshold: 20 })
   #secondsHigh = 0
   #seconds = 0
