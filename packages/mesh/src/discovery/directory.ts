@@ -29,8 +29,8 @@ export interface DiscoveryEvent {
 
 interface Entry {
   found: FoundAgent
-  /** When the report of each method expires, on the monotonic clock. */
-  readonly until: Map<FoundBy, number>
+  /** When the report of each of `found.ways` expires, on the monotonic clock. */
+  untilMs: readonly number[]
 }
 
 /** The list of found agents. */
@@ -74,14 +74,14 @@ export class Directory implements Disposable {
         0,
         foundAddressesMax,
       ),
-      ways: old?.ways.includes(way) === true ? old.ways : [...(old?.ways ?? []), way],
+      ways: old?.ways.includes(way) === true ? old.ways : (old?.ways ?? []).concat(way),
       record: isNewer ? record : old?.record,
       sinceMs: old?.sinceMs ?? this.#clock.wallMs(),
     }
-    if (entry === undefined) this.#entries.set(agent, { found, until: new Map([[way, untilMs]]) })
+    if (entry === undefined) this.#entries.set(agent, { found, untilMs: [untilMs] })
     else {
       entry.found = found
-      entry.until.set(way, untilMs)
+      entry.untilMs = entry.untilMs.toSpliced(found.ways.indexOf(way), 1, untilMs)
     }
     this.#plan(untilMs)
     if (old === undefined) this.#tell({ kind: 'joined', found })
@@ -92,10 +92,12 @@ export class Directory implements Disposable {
   /** Call this when a method does not see the agent any more. */
   gone(way: FoundBy, agent: AgentId): void {
     const entry = this.#entries.get(agent)
-    if (entry === undefined || !entry.until.delete(way)) return
+    const at = entry?.found.ways.indexOf(way) ?? -1
+    if (entry === undefined || at < 0) return
     const { found } = entry
-    entry.found = { ...found, ways: found.ways.filter((other) => other !== way) }
-    if (entry.until.size > 0) this.#tell({ kind: 'updated', found: entry.found })
+    entry.found = { ...found, ways: found.ways.toSpliced(at, 1) }
+    entry.untilMs = entry.untilMs.toSpliced(at, 1)
+    if (entry.untilMs.length > 0) this.#tell({ kind: 'updated', found: entry.found })
     else {
       this.#entries.delete(agent)
       this.#tell({ kind: 'left', found })
@@ -119,10 +121,13 @@ export class Directory implements Disposable {
     this.#timer = undefined
     const nowMs = this.#clock.monotonicMs()
     let nextMs = Number.POSITIVE_INFINITY
-    for (const [agent, { until }] of this.#entries)
-      for (const [way, untilMs] of until)
+    for (const [agent, entry] of this.#entries)
+      for (const way of entry.found.ways) {
+        // A watcher may have changed the entry meanwhile.
+        const untilMs = entry.untilMs[entry.found.ways.indexOf(way)] ?? Number.POSITIVE_INFINITY
         if (untilMs <= nowMs) this.gone(way, agent)
         else nextMs = Math.min(nextMs, untilMs)
+      }
     this.#plan(nextMs)
   }
 
