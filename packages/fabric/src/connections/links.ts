@@ -85,7 +85,7 @@ export class Links {
   add(link: Link): void {
     const { agent } = link.session.peer
     this.#bySession.set(link.session, link)
-    this.#byAgent.set(agent, [...(this.#byAgent.get(agent) ?? []), link])
+    this.#byAgent.set(agent, (this.#byAgent.get(agent) ?? []).concat(link))
   }
 
   of(session: Session): Link | undefined {
