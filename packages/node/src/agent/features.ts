@@ -5,6 +5,7 @@ import type { Introductions } from '../discovery/introductions.ts'
 import { waysOf } from '../discovery/methods.ts'
 import { tellLinks } from '../discovery/topology.ts'
 import { listenOverLibp2p } from '../libp2p/agent-libp2p.ts'
+import { mailFileOf } from '../mailbox/agent-mail-store.ts'
 import { AgentMesh } from '../mesh/agent-mesh.ts'
 import { type Holes, openAgentNat } from '../nat/agent-nat.ts'
 import { darkAddress } from '../privacy/dark/dark-address.ts'
@@ -33,7 +34,8 @@ export async function openFeatures(parts: FeatureParts): Promise<void> {
   await record.settled()
   for (const peer of memory.list()) agent.fabric.learn(peer)
   rememberPeers(agent, logger)
-  agent.relay = agent.use(await openAgentRelay({ agent, ...state }))
+  const isStoreLasting = (options.mailStore ?? mailFileOf(configuration)) !== undefined
+  agent.relay = agent.use(await openAgentRelay({ agent, isStoreLasting, ...state }))
   options.prepare?.(named)
   if (holes !== undefined) agent.nat = agent.use(await openAgentNat(creation, holes))
   await openDoors({

@@ -68,6 +68,8 @@ export interface AgentRelayParts {
   readonly mailKeys: MailKeys
   /** The agent's own mailbox, which also stores the records of peers. */
   readonly mailStore: MailStore
+  /** Whether the mail store may outlive the agent. */
+  readonly isStoreLasting: boolean
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
@@ -117,9 +119,9 @@ export function limitInRecord({ limits }: Configuration): readonly string[] {
 
 export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay> {
   const { agent, configuration, home, clock, random } = parts
-  const records = new RecordBook(parts.mailStore, clock, (record) =>
-    agent.access.judge.accepts(record),
-  )
+  // The book reads its notes only at the start, so a store that ends with the agent needs none.
+  const store = parts.isStoreLasting ? parts.mailStore : { note: () => {}, notes: () => new Map() }
+  const records = new RecordBook(store, clock, (record) => agent.access.judge.accepts(record))
   await using opened = new AsyncDisposableStack()
   registerRelayTypes(agent.fabric)
   opened.use(learnRecords(agent.fabric, records))
