@@ -4,7 +4,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { FarProcess } from './peers/far-process.ts'
-import { kindOf } from './peers/kinds.ts'
+import { openKind } from './peers/kinds.ts'
 
 /** After some quiet seconds a session puts its working parts away. */
 const restMs = 5_000
@@ -14,7 +14,7 @@ const sessionsBefore = 50
 const [, , kindName = 'XKhfs', sessionsText = '500', linesText = '60'] = process.argv
 const sessions = Number(sessionsText)
 
-const kind = kindOf(kindName, undefined)
+const kind = await openKind(kindName, undefined)
 await using far = await FarProcess.start(kindName as 'XKhfs')
 const links = []
 for (let i = 0; i < sessionsBefore; i += 1) links.push(await kind.dial(far.address))
