@@ -14,6 +14,7 @@ import { learnAddress, rememberPeers } from './agent-peers.ts'
 import type { Belongings, Creation } from './belongings.ts'
 import type { NodeAgent } from './node-agent.ts'
 import { openDoors } from './own-doors.ts'
+import { TcpFallback, usesBbr } from './tcp-fallback.ts'
 
 export interface FeatureParts {
   readonly creation: Creation
@@ -38,6 +39,8 @@ export async function openFeatures(parts: FeatureParts): Promise<void> {
   agent.relay = agent.use(await openAgentRelay({ agent, isStoreLasting, ...state }))
   options.prepare?.(named)
   if (holes !== undefined) agent.nat = agent.use(await openAgentNat(creation, holes))
+  if (configuration.quic.fallBackToTcp)
+    agent.use(new TcpFallback({ agent: agent.fabric, clock, logger, isTcpFaster: usesBbr }))
   await openDoors({
     addresses: configuration.listen,
     logger,

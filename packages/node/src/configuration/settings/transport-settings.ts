@@ -86,6 +86,10 @@ export const quicSettings = group(
       'Ignore clients that do not prove their address first. That excludes agents with the package, and other implementations of QUIC.',
       { default: false },
     ),
+    fallBackToTcp: flag(
+      'Move a session to TCP if QUIC cannot keep up with its messages, the peer has a TCP address, and this system uses BBR.',
+      { default: true },
+    ),
     idleTimeoutMs: integer(
       'Time without traffic after which a connection is closed.',
       milliseconds(30 * second, 100, hour),
