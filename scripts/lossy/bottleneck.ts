@@ -22,7 +22,9 @@ export interface BottleneckOptions {
 const [setInterface, plainTun] = [0x400454can, 0x1001] as const
 
 export function bottleneck({ bytesPerMs, delayMs, queueMs, ports }: BottleneckOptions): Disposable {
-  const fd = openTun()
+  const fd = openTun('slow')
+  const input = 'address add 10.8.0.1/24 dev slow\nlink set slow up\n'
+  execFileSync('ip', ['-batch', '-'], { input })
   const ways: { readonly dueMs: number; readonly packet: Buffer }[][] = [[], []]
   let freeMs = 0
   const timer = setInterval(() => {
@@ -49,21 +51,19 @@ export function bottleneck({ bytesPerMs, delayMs, queueMs, ports }: BottleneckOp
   }
 }
 
-function openTun(): number {
+export function openTun(name: string): number {
   const ioctl = { arguments: ['int32', 'uint64', 'buffer'], return: 'int32' } as const
   const libc = loadNodeFfi()?.dlopen(null, { ioctl })
   const fd = openSync('/dev/net/tun', constants.O_RDWR | constants.O_NONBLOCK)
   const request = Buffer.alloc(40)
-  request.write('slow')
+  request.write(name)
   request.writeUInt16LE(plainTun, 16)
   if (libc?.functions.ioctl(fd, setInterface, request) !== 0)
-    throw new Error('cannot create a TUN device; run this with npm run fairness')
-  const input = 'address add 10.8.0.1/24 dev slow\nlink set slow up\n'
-  execFileSync('ip', ['-batch', '-'], { input })
+    throw new Error('cannot create a TUN device; this needs a network namespace of its own')
   return fd
 }
 
-function nextPacket(fd: number): Buffer | undefined {
+export function nextPacket(fd: number): Buffer | undefined {
   const memory = Buffer.allocUnsafe(1_500)
   try {
     return memory.subarray(0, readSync(fd, memory))

@@ -188,6 +188,7 @@ test('the repository has its benches, and a part of micro runs', async () => {
     'htx',
     'identity',
     'learning',
+    'lossy',
     'mesh',
     'micro',
     'model',
