@@ -31,7 +31,7 @@ function windowOver(roundTripMs: number | undefined, bytesMax = 8 * mib) {
       window.taken(portion)
     }
   }
-  return { window, take, trips }
+  return { window, take, trips, clock }
 }
 
 test('a window grows to one and a half times what comes in a round trip, and no further', async () => {
@@ -42,6 +42,19 @@ test('a window grows to one and a half times what comes in a round trip, and no 
   assert.equal(window.bytes, 4 * mib)
   await take(1_000_000)
   assert.equal(window.bytes, 8 * mib, 'bounded')
+})
+
+test('a window grows if lost packets make its bytes arrive at once, but not beside urgent messages', async () => {
+  for (const isUrgent of [false, true]) {
+    const { window, clock } = windowOver(20)
+    if (isUrgent) window.expectUrgent()
+    // One MiB in three round trips is a rate for which half of the window would do.
+    for (let stall = 0; stall < 10; stall += 1) {
+      await clock.advance(60)
+      for (let bytes = 0; bytes < mib; bytes += window.bytes / 4) window.taken(window.bytes / 4)
+    }
+    assert.equal(window.bytes, isUrgent ? mib : 2 * mib)
+  }
 })
 
 test('a window stays as it is where the path is short, the reader slow or the path unknown', async () => {

@@ -45,6 +45,9 @@ export class AdaptiveWindow {
   #rate = 0
   /** The largest need since the last check. */
   #needBytes = 0
+  /** Bytes that have arrived since then, which is at most half a round trip ago. */
+  #burstBytes = 0
+  #burstSinceMs = 0
 
   /**
    * Begins with `bytesMin` and returns to it. The maximum may be another window, which is that of
@@ -61,6 +64,7 @@ export class AdaptiveWindow {
   /** Called when bytes have arrived or were read. Widens the window if it delays the peer. */
   taken(bytes: number): void {
     const { nowMs, shortestMs: tripMs } = this.#trips
+    if (tripMs !== undefined && tripMs > pauseMs) this.#watchBurst(bytes, nowMs, tripMs)
     this.#bytes += bytes
     const elapsedMs = nowMs - this.#sinceMs
     // Over less than a round trip, or a few turns of the event loop, a rate only reflects the
@@ -102,6 +106,25 @@ export class AdaptiveWindow {
     const wasProbing = this.#isProbing
     this.#isProbing = false
     return wasProbing
+  }
+
+  /**
+   * After a lost packet, TCP holds back all that follows it, and then delivers it at once. Meanwhile
+   * the peer runs out of credit, so the rate stays too low to widen the window. A steady flow does
+   * not bring half a window in half a round trip. The bursts of a stream come from its reader.
+   */
+  #watchBurst(bytes: number, nowMs: number, tripMs: number): void {
+    const max = this.#bytesMax
+    if (typeof max !== 'number' || nowMs < this.#urgentUntilMs) return
+    if (nowMs - this.#burstSinceMs > tripMs / 2) {
+      this.#burstSinceMs = nowMs
+      this.#burstBytes = 0
+      return
+    }
+    this.#burstBytes += bytes
+    if (this.#burstBytes < this.bytes / 2) return
+    this.#needBytes = Math.max(this.#needBytes, this.bytes)
+    this.bytes = Math.max(this.bytes, Math.min(2 * this.bytes, max))
   }
 
   #needOf(tripMs: number): number {
