@@ -77,7 +77,10 @@ export class AdaptiveWindow {
     if (isUrgent && (this.#isProbing || tripMs <= nearTripMsMax)) return
     const needBytes = this.#needOf(isUrgent ? tripMs : Math.max(tripMs, pauseMs))
     this.#needBytes = Math.max(this.#needBytes, needBytes)
-    if (needBytes <= this.bytes) return
+    if (needBytes > this.bytes) this.#widen()
+  }
+
+  #widen(): void {
     const max = typeof this.#bytesMax === 'number' ? this.#bytesMax : this.#bytesMax.bytes
     this.bytes = Math.max(this.bytes, Math.min(2 * this.bytes, max))
   }
@@ -114,8 +117,7 @@ export class AdaptiveWindow {
    * not bring half a window in half a round trip. The bursts of a stream come from its reader.
    */
   #watchBurst(bytes: number, nowMs: number, tripMs: number): void {
-    const max = this.#bytesMax
-    if (typeof max !== 'number' || nowMs < this.#urgentUntilMs) return
+    if (typeof this.#bytesMax !== 'number' || nowMs < this.#urgentUntilMs) return
     if (nowMs - this.#burstSinceMs > tripMs / 2) {
       this.#burstSinceMs = nowMs
       this.#burstBytes = 0
@@ -124,7 +126,7 @@ export class AdaptiveWindow {
     this.#burstBytes += bytes
     if (this.#burstBytes < this.bytes / 2) return
     this.#needBytes = Math.max(this.#needBytes, this.bytes)
-    this.bytes = Math.max(this.bytes, Math.min(2 * this.bytes, max))
+    this.#widen()
   }
 
   #needOf(tripMs: number): number {
