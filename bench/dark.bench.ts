@@ -8,6 +8,7 @@ import { medianMs, meshOf } from './privacy/mesh.ts'
 export const bench: Bench = defineBench({
   name: 'dark',
   summary: 'Onion routes over three agents, and calls of dark domains.',
+  layer: 'agents in one process',
   open: async ({ isQuick = false }) => {
     const open = new AsyncDisposableStack()
     const agents = await meshOf(open)

@@ -31,6 +31,7 @@ export const bench: Bench = defineBench({
   name: 'fabric',
   summary:
     'Mail that is on disk before it is acknowledged, requests, topics, relays, bundles, groups.',
+  layer: 'agents in one process, or parts of them',
   open: async (options) => ({
     contests: inTurn(options),
     [Symbol.asyncDispose]: async () => {},

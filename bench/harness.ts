@@ -4,6 +4,8 @@
 
 import { execFileSync } from 'node:child_process'
 import { availableParallelism, cpus } from 'node:os'
+import { join } from 'node:path'
+import { versionsOf } from './versions.ts'
 
 export interface BenchOptions {
   /** Measured turns of each contender. */
@@ -27,6 +29,8 @@ export interface BenchRow {
   readonly metric: string
   readonly value: number
   readonly unit: string
+  /** The least and the most of our rounds, if there were several. */
+  readonly range?: readonly [least: number, most: number]
   readonly peer?: string
   readonly peerValue?: number
   readonly ratio?: number
@@ -37,9 +41,13 @@ export interface BenchRow {
 
 export interface BenchDocument {
   readonly name: string
+  /** What the rows measure, if that is not the API of agents in separate processes. */
+  readonly layer?: string
   readonly machine: string
-  /** Of the repository; ends in `-dirty` where files differ from it. Absent without git. */
+  /** Of the repository; ends in `-dirty` where code differs from it. Absent without git. */
   readonly commit?: string
+  /** Of the other software in the rows, by its name. */
+  readonly versions?: Readonly<Record<string, string>>
   readonly date: string
   readonly rounds: number
   readonly rows: readonly BenchRow[]
@@ -76,6 +84,8 @@ export interface Contest {
   readonly contenders: readonly Contender[]
   /** Where a turn is too long for as many as are asked for. */
   readonly roundsMax?: number
+  /** Each turn starts processes of its own, so a turn to warm up would change nothing. */
+  readonly isCold?: boolean
 }
 
 /** The contests of one run and what to close after them. */
@@ -86,6 +96,8 @@ export interface Arena extends AsyncDisposable {
 export interface BenchParts {
   readonly name: string
   readonly summary: string
+  /** Names the inner layer that the bench measures, such as a bare session. */
+  readonly layer?: string
   /** Contests that come one by one may each be set up when its turn has come. */
   open(
     options: BenchOptions,
@@ -94,8 +106,15 @@ export interface BenchParts {
 
 const roundsDefault = 5
 const roundsQuick = 1
+/** Keeping one result and writing its tables must not make the next one dirty. */
+const notCode = [':!bench/results', ':!*.md']
 
-export function defineBench({ name, summary, open }: BenchParts): Bench {
+/** The processor time for one operation of a rate, in all processes. Tables show it beside the rate. */
+export function costOf(metric: string): Metric {
+  return { metric: `${metric}, processor time`, unit: 'µs' }
+}
+
+export function defineBench({ name, summary, layer, open }: BenchParts): Bench {
   const run = async (options: BenchOptions = {}): Promise<BenchDocument> => {
     const rounds = options.rounds ?? (options.isQuick ? roundsQuick : roundsDefault)
     const rows: BenchRow[] = []
@@ -104,15 +123,23 @@ export function defineBench({ name, summary, open }: BenchParts): Bench {
       if (!contest.title.includes(options.only ?? '')) continue
       rows.push(...rowsOf(contest, await measure(contest, { ...options, rounds })))
     }
-    return documentOf(name, rounds, rows)
+    return { ...documentOf(name, rounds, rows), ...(layer !== undefined && { layer }) }
   }
   return { name, summary, run }
 }
 
 export function documentOf(name: string, rounds: number, rows: readonly BenchRow[]): BenchDocument {
-  const commit = commitOf(import.meta.dirname)
-  const about = { name, machine: machine(), date: new Date().toISOString(), rounds, rows }
-  return commit === undefined ? about : { ...about, commit }
+  const commit = commitOf(join(import.meta.dirname, '..'))
+  const versions = versionsOf(rows.flatMap(({ peer }) => peer ?? []))
+  return {
+    name,
+    machine: machine(),
+    ...(commit !== undefined && { commit }),
+    ...(Object.keys(versions).length > 0 && { versions }),
+    date: new Date().toISOString(),
+    rounds,
+    rows,
+  }
 }
 
 /** What each contender reached: by its name, for each metric, the number of each round. */
@@ -123,12 +150,12 @@ export type Samples = ReadonlyMap<string, readonly (readonly number[])[]>
  * runs in another's wake.
  */
 export async function measure(
-  { title, metrics, contenders, roundsMax = Number.POSITIVE_INFINITY }: Contest,
+  { title, metrics, contenders, roundsMax = Number.POSITIVE_INFINITY, isCold = false }: Contest,
   { rounds, isQuick = false, signal, progress }: BenchOptions & { readonly rounds: number },
 ): Promise<Samples> {
   const samples = new Map(contenders.map(({ name }) => [name, metrics.map((): number[] => [])]))
   const last = Math.min(rounds, roundsMax)
-  for (let round = isQuick ? 1 : 0; round <= last; round += 1) {
+  for (let round = isQuick || isCold ? 1 : 0; round <= last; round += 1) {
     for (let turn = 0; turn < contenders.length; turn += 1) {
       const contender = contenders[(round + turn) % contenders.length] as Contender
       signal?.throwIfAborted()
@@ -141,20 +168,22 @@ export async function measure(
   return samples
 }
 
-/** For each metric a row against each peer, and before them one for a goal that needs no peer. */
+/** For each metric a row against each peer, and before them one for a goal that needs no peer. NaN makes no row. */
 export function rowsOf({ metrics, contenders }: Contest, samples: Samples): BenchRow[] {
   const [us, ...peers] = contenders
   if (us === undefined) return []
   const of = ({ name }: Contender, metric: number) => median(samples.get(name)?.[metric] ?? [])
   return metrics.flatMap(({ metric, unit, goals = [] }, i) => {
     const value = of(us, i)
+    if (Number.isNaN(value)) return []
     const own = goals.find(({ peer }) => peer === undefined)
-    const row = { metric, value: rounded(value), unit }
+    const row = { metric, value: rounded(value), unit, ...rangeOf(samples.get(us.name)?.[i] ?? []) }
     const rows: BenchRow[] = []
     if (own !== undefined || peers.length === 0) rows.push({ ...row, ...judged(own, value, unit) })
     for (const contender of peers) {
       const peer = contender.name
       const peerValue = of(contender, i)
+      if (Number.isNaN(peerValue)) continue
       const ratio = value / peerValue
       const goal = goals.find((candidate) => candidate.peer === peer)
       // Against nothing there is no ratio, and JSON has no infinity.
@@ -164,6 +193,11 @@ export function rowsOf({ metrics, contenders }: Contest, samples: Samples): Benc
     }
     return rows
   })
+}
+
+function rangeOf(values: readonly number[]): Pick<BenchRow, 'range'> {
+  if (values.length < 2) return {}
+  return { range: [rounded(Math.min(...values)), rounded(Math.max(...values))] }
 }
 
 function judged(goal: Goal | undefined, value: number, unit: string): Partial<BenchRow> {
@@ -200,15 +234,12 @@ function machine(): string {
   return `${availableParallelism()} cores, ${model}, Node ${process.versions.node}, ${process.platform}`
 }
 
-function commitOf(folder: string): string | undefined {
+function commitOf(root: string): string | undefined {
+  const git = (...words: string[]) =>
+    execFileSync('git', words, { cwd: root, encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] })
   try {
-    const words = ['describe', '--always', '--dirty', '--exclude=*', '--abbrev=40']
-    const text = execFileSync('git', words, {
-      cwd: folder,
-      encoding: 'utf8',
-      stdio: ['ignore', 'pipe', 'ignore'],
-    })
-    return text.trim() || undefined
+    const changes = git('status', '--porcelain', '--untracked-files=no', '--', '.', ...notCode)
+    return `${git('rev-parse', 'HEAD').trim()}${changes === '' ? '' : '-dirty'}`
   } catch {
     return undefined
   }

@@ -17,6 +17,7 @@ const mebibyte = new Uint8Array(2 ** 20).fill(7)
 export const bench: Bench = defineBench({
   name: 'htx',
   summary: 'Agents behind a web site, beside the same agents over TLS.',
+  layer: 'agents in one process',
   open: async ({ isQuick = false }) => {
     const open = new AsyncDisposableStack()
     const tls = certificate()
@@ -90,7 +91,8 @@ type Layer = (typeof layers)[number]
 function memoryContest(tls: { key: string; cert: string }, count: number): Contest {
   return {
     title: 'memory',
-    roundsMax: 3,
+    roundsMax: 1,
+    isCold: true,
     metrics: [
       { metric: 'heap and buffers of an idle connection, both ends', unit: 'kB' },
       { metric: 'resident memory of it', unit: 'kB' },

@@ -13,6 +13,7 @@ export const bench: Bench = defineBench({
   name: 'identity',
   summary:
     'Certificates judged for the first time and again, capabilities, and the audit log on the disk.',
+  layer: 'single functions, in one process',
   open: async ({ isQuick = false }) => {
     const amounts = isQuick ? quick : full
     const audit = await auditArena(amounts)

@@ -17,6 +17,7 @@ export const bench: Bench = defineBench({
   name: 'micro',
   summary:
     'Headers, envelopes, compression, ciphers, checks, handshake and memory, part by part, beside Node.',
+  layer: 'single functions, in one process',
   open: async ({ isQuick = false }) => {
     const amounts = isQuick ? quick : full
     const sessions = await sessionContests(amounts)

@@ -28,6 +28,7 @@ export const bench: Bench = defineBench({
   name: 'overhead',
   summary:
     'What security costs: handshake, certificate, encryption, and the checks of each message.',
+  layer: 'single parts of a session',
   open: async ({ isQuick = false }) => {
     const amounts = isQuick ? quick : full
     const sessions = await sessionContests(amounts)

@@ -23,6 +23,7 @@ function newAgent(): Agent {
 export const bench = defineBench({
   name: 'privacy',
   summary: 'Packets that an agent mixes in a second, and the time and memory of onion routes.',
+  layer: 'agents in one process, or parts of them',
   open: async ({ isQuick = false }) => {
     const count = isQuick ? 200 : 5000
     const agents = [newAgent(), newAgent(), newAgent(), newAgent()]

@@ -24,6 +24,7 @@ const quick: Amounts = { messages: 5_000, bytes: 4_000_000, sessionCounts: [1, 8
 export const bench = defineBench({
   name: 'scaling',
   summary: 'Messages per second by size, by number of sessions and by number of streams.',
+  layer: 'a bare session, below an agent',
   open: async ({ isQuick = false }) => {
     const parties: Party[] = []
     for (const name of ['XKhfs', 'net'] as const) parties.push(await openParty(name, undefined))

@@ -25,6 +25,7 @@ export const bench = defineBench({
   name: 'session',
   summary:
     'Messages, bulk, round trips, handshakes and memory of a session, beside node:net and node:tls.',
+  layer: 'a bare session, below an agent',
   open: async ({ isQuick = false }) => {
     const certificate = await makeCertificate()
     const parties = await openParties(['XKhfs', 'XXhfs', 'net', 'tls'], certificate)

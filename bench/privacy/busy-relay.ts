@@ -24,6 +24,7 @@ export function busyRelayContest(routes: number): Contest {
   return {
     title,
     roundsMax: 1,
+    isCold: true,
     metrics: [
       { metric: title, unit: 'routes', goals: [{ atLeast: 1000 }] },
       { metric: 'memory of the relay for each', unit: 'kB' },

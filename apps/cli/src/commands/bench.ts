@@ -35,8 +35,10 @@ interface RunOptions {
 
 interface BenchResult {
   readonly name: string
+  readonly layer?: string
   readonly machine: string
   readonly commit?: string
+  readonly versions?: Readonly<Record<string, string>>
   readonly rounds: number
   readonly rows: readonly Row[]
 }
@@ -86,7 +88,7 @@ export const bench = defineCommand({
     },
   },
   operands: { name: { describes: 'The benchmark to run.', optional: true } },
-  examples: ['myelin bench', 'myelin bench session', 'myelin bench session --only "64 B" --json'],
+  examples: ['myelin bench', 'myelin bench agents', 'myelin bench session --only "64 B" --json'],
   run: async ({ operands: { name }, options, output, signal }) => {
     const rounds = countOf('rounds', options.rounds, roundsMax)
     const cores = countOf('cores', options.cores, coresMax)
@@ -153,7 +155,8 @@ function countOf(option: string, text: string | undefined, max: number): number 
 }
 
 /** Formats the result as a table. */
-export function linesOf({ name, machine, commit, rounds, rows }: BenchResult): string[] {
+export function linesOf(result: BenchResult): string[] {
+  const { name, layer, machine, commit, versions = {}, rounds, rows } = result
   const head = ['metric', 'ours', 'unit', 'peer', 'theirs', 'ratio', 'goal']
   const table = rows.map(({ metric, value, unit, peer, peerValue, ratio, goal, met }) => [
     metric,
@@ -166,7 +169,10 @@ export function linesOf({ name, machine, commit, rounds, rows }: BenchResult): s
   ])
   const about = `${name}: median of ${rounds} rounds; ${machine}`
   const build = commit === undefined ? [] : [`commit ${commit}`]
-  return [about, ...build, '', ...alignColumns([head, ...table])]
+  const inner = layer === undefined ? [] : [`measures: ${layer}`]
+  const others = Object.entries(versions).map((pair) => pair.join(' '))
+  const beside = others.length === 0 ? [] : [`beside ${others.join(', ')}`]
+  return [about, ...inner, ...build, ...beside, '', ...alignColumns([head, ...table])]
 }
 
 function figure(value: number | undefined): string {
