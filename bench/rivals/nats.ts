@@ -5,6 +5,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { type Host, loopback } from '../peers/host.ts'
 import { ignore, type Kind, type Link } from '../peers/link.ts'
 import { temporaryFolder } from '../peers/temporary.ts'
 import { findProgram, load } from './rivals.ts'
@@ -24,7 +25,7 @@ export interface Nats {
 }
 
 // The server drops a reader that lags: room enough for a whole turn, so that none is.
-const serverSettings = 'listen: 127.0.0.1:-1\nmax_pending: 1GB\nwrite_deadline: "60s"\n'
+const serverSettings = 'max_pending: 1GB\nwrite_deadline: "60s"\n'
 /** Bytes between two questions whether the server is still with us; one of them may be open. */
 const flushEveryBytes = 1024 * 1024
 
@@ -83,20 +84,24 @@ class NatsLink implements Link {
 /** With more settings than its own, where there are any. */
 export async function startServer(
   settings = '',
-): Promise<{ readonly address: string; stop(): Promise<void> }> {
+  host: Host = loopback,
+): Promise<{ readonly address: string; readonly pid: number; stop(): Promise<void> }> {
   const folder = temporaryFolder()
   const file = join(folder, 'nats.conf')
-  writeFileSync(file, serverSettings + settings)
+  writeFileSync(file, `listen: ${host.address}:-1\n${serverSettings}${settings}`)
   const program = findProgram('nats-server')
   if (program === undefined) throw new Error('there is no nats-server on the PATH')
-  const child = spawn(program, ['-c', file], { cwd: folder, stdio: ['ignore', 'ignore', 'pipe'] })
-  process.on('exit', () => child.kill())
+  const [command, words] = host.command(program, ['-c', file])
+  const child = spawn(command, words, { cwd: folder, stdio: ['ignore', 'ignore', 'pipe'] })
+  const kill = () => child.kill()
+  process.on('exit', kill)
   const ended = new Promise<void>((resolve) => child.once('exit', () => resolve()))
   const stop = async () => {
-    child.kill()
+    process.off('exit', kill)
+    kill()
     await ended
   }
-  return { address: await addressOf(child), stop }
+  return { address: await addressOf(child), pid: child.pid as number, stop }
 }
 
 /** From its log: the port is of its own choice. */

@@ -60,6 +60,27 @@ test('a contest with long turns has fewer rounds', async () => {
   assert.equal(log.length, 3)
 })
 
+test('a contest whose turns start their own processes has no turn to warm up', async () => {
+  const samples = await measure(
+    { ...contestOf(scripted('us', [7, 8])), isCold: true },
+    { rounds: 2 },
+  )
+  assert.deepEqual(samples.get('us'), [[7, 8]])
+})
+
+test('what a contender cannot measure makes no row', () => {
+  const contest = contestOf(scripted('us', []), scripted('blind', []), scripted('peer', []))
+  const samples = new Map([
+    ['us', [[4]]],
+    ['blind', [[Number.NaN]]],
+    ['peer', [[2]]],
+  ])
+  assert.deepEqual(
+    rowsOf(contest, samples).map(({ peer }) => peer),
+    ['peer'],
+  )
+})
+
 test('a run that is aborted stops before the next turn', async () => {
   const controller = new AbortController()
   const log: string[] = []
@@ -91,7 +112,7 @@ test('a row without a peer carries the goal on the value, a row with one the goa
     ['slow', [[350_000, 350_000, 350_000]]],
     ['fast', [[1_000_000, 900_000, 2_000_000]]],
   ])
-  const us = { metric: 'speed', value: 700_000, unit: 'm/s' }
+  const us = { metric: 'speed', value: 700_000, unit: 'm/s', range: [600_000, 900_000] }
   assert.deepEqual(rowsOf(contest, samples), [
     { ...us, goal: '≥ 1,000,000 m/s', met: false },
     { ...us, peer: 'slow', peerValue: 350_000, ratio: 2, goal: '≥ 2 × slow', met: true },
@@ -122,7 +143,7 @@ test('a bench gives one document of medians, and closes its arena', async () => 
   assert.deepEqual(rest, {
     name: 'trial',
     rounds: 3,
-    rows: [{ metric: 'speed', value: 2, unit: 'm/s' }],
+    rows: [{ metric: 'speed', value: 2, unit: 'm/s', range: [1, 3] }],
   })
   assert.match(machine, /^\d+ cores, .+, Node \d+\./)
   assert.equal(new Date(date).toISOString(), date)
@@ -143,6 +164,12 @@ test('the table names what was missed', () => {
   const lines = linesOf({ name: 'trial', machine: 'a machine', rounds: 3, rows })
   assert.equal(lines[0], 'trial: median of 3 rounds; a machine')
   assert.match(lines.at(-1) ?? '', /^speed +1,235 +m\/s +net +4,938 +0\.25 +MISSED: ≥ 0\.5 × net$/)
+})
+
+test('the table names an inner layer and the versions of the rivals', () => {
+  const about = { name: 'trial', machine: 'a machine', rounds: 3, rows: [] }
+  const lines = linesOf({ ...about, layer: 'a bare session', versions: { etcd: '3.4.0' } })
+  assert.deepEqual(lines.slice(1, 3), ['measures: a bare session', 'beside etcd 3.4.0'])
 })
 
 test('a folder without the harness is an installed package, and that is said', () => {
@@ -181,6 +208,7 @@ test('the repository has its benches, and a part of micro runs', async () => {
   verifies('R155')
   const folder = join(import.meta.dirname, '../../../bench')
   assert.deepEqual(benchNames(folder), [
+    'agents',
     'consensus',
     'dark',
     'doors',
@@ -200,6 +228,7 @@ test('the repository has its benches, and a part of micro runs', async () => {
     'session',
     'speed',
     'start',
+    'two-hosts',
     'vault',
   ])
   const { rows } = await micro.run({ isQuick: true, only: 'sequence check' })

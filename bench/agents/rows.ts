@@ -1,0 +1,129 @@
+// The rows of the benches "agents" and "two-hosts": what is called, beside which rivals, with which goal.
+
+import type { Goal } from '../harness.ts'
+import type { Entrant } from './team.ts'
+import type { Traffic } from './traffic.ts'
+
+export interface Row {
+  readonly title: string
+  readonly unit: string
+  readonly traffic: Traffic
+  readonly rivals: readonly RivalTitle[]
+  readonly goals?: readonly Goal[]
+  /** One long turn instead of rounds, so that no burst of a rate limit can carry the figure. */
+  readonly isSustained?: boolean
+}
+
+const nats = 'nats.js'
+const natsTuned = 'nats.js, noAsyncTraces'
+const zeromq = 'zeromq.js CURVE'
+const synced = 'JetStream, sync always'
+const unsynced = 'JetStream, no sync'
+export const natsBench = 'nats bench (Go)'
+
+export const entrants = {
+  [nats]: { product: 'nats' },
+  [natsTuned]: { product: 'nats', isTuned: true },
+  [zeromq]: { product: 'zeromq' },
+  [synced]: { product: 'nats', isTuned: true, jetStream: 'sync_interval: always' },
+  [unsynced]: { product: 'nats', isTuned: true },
+} as const satisfies Record<string, Entrant>
+
+export type RivalTitle = keyof typeof entrants | typeof natsBench
+
+const kib = 1024
+const times = (atLeast: number, peer: RivalTitle): readonly Goal[] => [{ peer, atLeast }]
+
+export const rows: readonly Row[] = [
+  {
+    title: 'send, 1 KiB',
+    unit: 'messages/s',
+    traffic: { call: 'send', size: kib },
+    rivals: [nats, natsBench, zeromq],
+    goals: times(2, nats),
+  },
+  {
+    title: 'send, 1 KiB, sustained',
+    unit: 'messages/s',
+    traffic: { call: 'send', size: kib },
+    rivals: [nats],
+    goals: times(2, nats),
+    isSustained: true,
+  },
+  {
+    title: 'send, small JSON',
+    unit: 'messages/s',
+    traffic: { call: 'send', size: 'json' },
+    rivals: [nats, zeromq],
+    goals: times(1.5, nats),
+  },
+  {
+    title: 'send, 64 KiB',
+    unit: 'messages/s',
+    traffic: { call: 'send', size: 64 * kib },
+    rivals: [nats, natsBench, zeromq],
+    goals: times(2, zeromq),
+  },
+  {
+    title: 'send, 1 MiB',
+    unit: 'messages/s',
+    traffic: { call: 'send', size: kib * kib },
+    rivals: [nats, natsBench, zeromq],
+    goals: times(1.3, zeromq),
+  },
+  {
+    title: 'sendMany, 64 of 1 KiB',
+    unit: 'messages/s',
+    traffic: { call: 'sendMany', size: kib },
+    rivals: [nats, zeromq],
+  },
+  {
+    title: 'request, 1 under way',
+    unit: 'requests/s',
+    traffic: { call: 'request', size: kib },
+    rivals: [nats, natsTuned, natsBench, zeromq],
+    goals: times(4, nats),
+  },
+  {
+    title: 'request, 1 under way, without polling',
+    unit: 'requests/s',
+    traffic: { call: 'request', size: kib, isSleeping: true },
+    rivals: [natsTuned, zeromq],
+  },
+  {
+    title: 'request, 64 under way',
+    unit: 'requests/s',
+    traffic: { call: 'request', size: kib, underWay: 64 },
+    rivals: [nats, natsTuned, zeromq],
+    goals: times(3, nats),
+  },
+  // ZeroMQ has no mail, and its topics drop messages instead of slowing the publisher down.
+  {
+    title: 'topic, 1 subscriber',
+    unit: 'messages/s',
+    traffic: { call: 'publish', size: kib },
+    rivals: [nats],
+    goals: times(1.75, nats),
+  },
+  {
+    title: 'topic, 4 subscribers',
+    unit: 'messages/s',
+    traffic: { call: 'publish', size: kib, receivers: 4 },
+    rivals: [nats],
+    goals: times(1, nats),
+  },
+  {
+    title: 'mail, 1 under way',
+    unit: 'mails/s',
+    traffic: { call: 'mail', size: kib },
+    rivals: [synced, unsynced],
+    goals: times(0.5, synced),
+  },
+  {
+    title: 'mail, 100 under way',
+    unit: 'mails/s',
+    traffic: { call: 'mail', size: kib, underWay: 100 },
+    rivals: [synced, unsynced],
+    goals: times(7, synced),
+  },
+]
