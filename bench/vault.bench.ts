@@ -1,52 +1,61 @@
 // What a vault costs: signed changes that are on the disk, beside libraries that merge documents in
 // memory; and merging, opening and comparing copies with many entries.
 
-import { hexDecode } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
 import { AgentKeys } from '@myelin/identity'
-import type { Vault } from '@myelin/vault'
-import { encodeParcel } from '../packages/vault/src/sync/parcel.ts'
-import { type Contest, defineBench, percentile } from './harness.ts'
-import { libraries } from './vault/libraries.ts'
-import { bytesOf, Copies, fill, keyOf, pull } from './vault/own.ts'
+import { type Contest, defineBench, type Goal, median, percentile } from './harness.ts'
+import { type Library, libraries } from './vault/libraries.ts'
+import { meet, receiveEach } from './vault/meeting.ts'
+import { bytesOf, Copies, type Copy, fill, keyOf, pull, type Writes } from './vault/own.ts'
+
+const writersCount = 50
 
 export const bench = defineBench({
   name: 'vault',
   summary: 'Changes of a vault in a second, beside Automerge, Yjs and Loro.',
-  open: async ({ isQuick = false, note }) => {
+  layer: 'vaults on disk, without agents',
+  open: async ({ isQuick = false, only = '', note }) => {
     const size = isQuick ? 20_000 : 1_000_000
     const copies = new Copies()
-    const writes = { count: isQuick ? 5000 : 50_000, keys: 10_000, each: 100 }
     const others = await libraries(note)
+    const goals: Goal[] = [{ atLeast: 50_000 }, { peer: 'automerge', atLeast: 1 }]
+    const batched = { count: isQuick ? 5000 : 20_000, keys: 10_000, each: 100, underWay: 16 }
+    const single = { count: isQuick ? 50 : 500, keys: 10_000, each: 1, underWay: 1 }
     async function* contests(): AsyncGenerator<Contest> {
-      yield {
-        title: 'writes',
-        metrics: [
-          {
-            metric: 'values written, 100 at a time',
-            unit: '/s',
-            goals: [{ atLeast: 50_000 }, { peer: 'automerge', atLeast: 1 }],
-          },
-        ],
-        contenders: [
-          { name: 'myelin', sample: async () => [await writeAll(copies, writes)] },
-          ...others.map(({ name, write }) => ({
-            name,
-            sample: async () => {
-              const startMs = performance.now()
-              write(writes.count, writes.keys, writes.each)
-              return [perSecond(writes.count, startMs)]
-            },
-          })),
-        ],
-      }
-      for (const entries of [size / 10, size]) yield await largeVault(copies, entries)
+      const many = 'values written, 16 transactions of 100 under way'
+      yield writeContest(many, batched, { copies, others, goals })
+      yield writeContest('values written, one at a time', single, { copies, others, goals: [] })
+      for (const entries of [size / 10, size])
+        if (titleOf(entries).includes(only)) yield await largeVault(copies, entries)
     }
     return { contests: contests(), [Symbol.asyncDispose]: async () => {} }
   },
 })
 
-type Writes = Parameters<typeof fill>[1]
+interface WriteParts {
+  readonly copies: Copies
+  readonly others: readonly Library[]
+  readonly goals: readonly Goal[]
+}
+
+function writeContest(title: string, writes: Writes, parts: WriteParts): Contest {
+  const { copies, others, goals } = parts
+  return {
+    title,
+    metrics: [{ metric: title, unit: '/s', goals }],
+    contenders: [
+      { name: 'myelin', sample: async () => [await writeAll(copies, writes)] },
+      ...others.map(({ name, write }) => ({
+        name,
+        sample: async () => {
+          const startMs = performance.now()
+          write(writes.count, writes.keys, writes.each)
+          return [perSecond(writes.count, startMs)]
+        },
+      })),
+    ],
+  }
+}
 
 async function writeAll(copies: Copies, writes: Writes): Promise<number> {
   const { vault } = copies.open(copies.newPath())
@@ -57,29 +66,27 @@ async function writeAll(copies: Copies, writes: Writes): Promise<number> {
   return rate
 }
 
+function titleOf(entries: number): string {
+  return `${entries.toLocaleString('en-US')} entries`
+}
+
 /**
  * Two copies with so many entries. Without a connection, many agents change entries in one of them
  * that are also changed in the other.
  */
 async function largeVault(copies: Copies, entries: number): Promise<Contest> {
   const [path, otherPath] = [copies.newPath(), copies.newPath()]
-  const writers = Array.from({ length: 50 }, () => AgentKeys.generate(systemRandom))
+  const writers = Array.from({ length: writersCount }, () => AgentKeys.generate(systemRandom))
   let ours = copies.open(path)
   for (const { agent } of writers) await ours.vault.permit(agent, [{ may: ['read', 'write'] }])
-  await fill(ours.vault, { count: entries, keys: entries, each: 1000 })
+  await fill(ours.vault, { count: entries, keys: entries, each: 1000, underWay: 16 })
   const copy = copies.open(otherPath)
   pull(copy, ours.vault)
   await copy.vault[Symbol.asyncDispose]()
-  const size = `${entries.toLocaleString('en-US')} entries`
   let turn = 0
-  const sample = async () => {
+  /** Both copies change the same 100 entries. Returns the other one. */
+  const diverge = async (): Promise<Copy> => {
     turn += 1
-    await ours.vault[Symbol.asyncDispose]()
-    const bytes = bytesOf(path) / entries
-    const startMs = performance.now()
-    ours = copies.open(path)
-    ours.vault.get(keyOf(0))
-    const openedMs = performance.now() - startMs
     const changed = Array.from({ length: 100 }, (_, i) => keyOf((i * 7919 + turn) % entries))
     for (const key of changed) await ours.vault.set(key, 'ours')
     for (const [i, writer] of writers.entries()) {
@@ -87,57 +94,63 @@ async function largeVault(copies: Copies, entries: number): Promise<Contest> {
       for (const key of changed.slice(2 * i, 2 * i + 2)) await vault.set(key, 'theirs')
       await vault[Symbol.asyncDispose]()
     }
-    const theirs = copies.open(otherPath)
-    const traffic = bytesOfHeads(ours.vault) + bytesOfHeads(theirs.vault)
-    const mergedMs = mergeEach(ours, theirs.vault)
+    return copies.open(otherPath, writers[0])
+  }
+  const sample = async () => {
+    await ours.vault[Symbol.asyncDispose]()
+    const bytes = bytesOf(path) / entries
+    const startMs = performance.now()
+    ours = copies.open(path)
+    ours.vault.get(keyOf(0))
+    const openedMs = performance.now() - startMs
+    let theirs = await diverge()
+    const mergesMs = timeMerges(ours)
+    const receivedMs = await receiveEach(ours, theirs)
+    const mergeMs = percentile(mergesMs, 0.99)
     pull(theirs, ours.vault)
     await theirs.vault[Symbol.asyncDispose]()
-    return [openedMs, percentile(mergedMs, 0.99), traffic, bytes]
+    theirs = await diverge()
+    const [all, finding] = await meet(ours, theirs)
+    await theirs.vault[Symbol.asyncDispose]()
+    return [
+      openedMs,
+      median(receivedMs),
+      percentile(receivedMs, 0.99),
+      mergeMs,
+      all,
+      finding,
+      bytes,
+    ]
   }
+  const size = titleOf(entries)
+  const conflict = 'conflict checked, merged and on disk'
+  const sent = `sent to settle 100 conflicts with ${writersCount} writers`
   return {
     title: size,
     metrics: [
       { metric: `opened, ${size}`, unit: 'ms', goals: [{ atMost: 50 }] },
-      { metric: `conflict merged, p99, ${size}`, unit: 'ms', goals: [{ atMost: 1 }] },
-      { metric: `100 differences found, ${size}`, unit: 'bytes', goals: [{ atMost: 10_000 }] },
+      { metric: `${conflict}, p50, ${size}`, unit: 'ms' },
+      { metric: `${conflict}, p99, ${size}`, unit: 'ms', goals: [{ atMost: 1 }] },
+      { metric: `of that, merging alone, p99, ${size}`, unit: 'ms' },
+      { metric: `${sent}, ${size}`, unit: 'bytes' },
+      { metric: `of that, to find them, ${size}`, unit: 'bytes', goals: [{ atMost: 10_000 }] },
       { metric: `on disk for an entry, ${size}`, unit: 'bytes' },
     ],
     contenders: [{ name: 'myelin', sample }],
   }
 }
 
-/** What a copy sends so that another one knows what it lacks. */
-function bytesOfHeads({ id, replica }: Vault): number {
-  const heads = replica.logs.heads()
-  const parcel = {
-    vault: hexDecode(id) as Uint8Array,
-    wallMs: 0,
-    epoch: 1,
-    forkDepth: 0,
-    gapsNumber: 0,
-    gaps: undefined,
-    isInOrder: false,
-    heads,
-    keys: [],
-    batches: [],
-  }
-  return encodeParcel(parcel).length
-}
-
-/** The time for each batch of the other copy, which has one change. */
-function mergeEach(to: ReturnType<Copies['open']>, from: ReturnType<Copies['open']>['vault']) {
-  const times: number[] = []
-  const { replica } = to.vault
+/** Fills with the time that this copy takes to merge each batch, until it is closed. */
+function timeMerges({ vault: { replica } }: Copy): readonly number[] {
+  const timesMs: number[] = []
   const take = replica.take.bind(replica)
-  replica.take = (batch) => {
+  replica.take = (...words) => {
     const startMs = performance.now()
-    const taken = take(batch)
-    times.push(performance.now() - startMs)
+    const taken = take(...words)
+    timesMs.push(performance.now() - startMs)
     return taken
   }
-  pull(to, from)
-  replica.take = take
-  return times
+  return timesMs
 }
 
 function perSecond(count: number, startMs: number): number {

@@ -51,7 +51,11 @@ export const featurePaths: Readonly<Record<string, string>> = {
 /** Outside the suite: `npm run test:lab -- floods` and so on. */
 export const lab: Readonly<Record<string, readonly string[]>> = {
   floods: ['apps/cli/test/hostile.e2e.test.ts'],
-  benches: ['apps/cli/test/mesh-bench.e2e.test.ts', 'apps/cli/test/overhead-bench.e2e.test.ts'],
+  benches: [
+    'apps/cli/test/agents-bench.e2e.test.ts',
+    'apps/cli/test/mesh-bench.e2e.test.ts',
+    'apps/cli/test/overhead-bench.e2e.test.ts',
+  ],
   simulations: [
     'packages/node/test/mixes.sim.test.ts',
     'apps/cli/test/maelstrom.sim.test.ts',

@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { rows as declared } from '../../../bench/agents/rows.ts'
+import { bench as agents } from '../../../bench/agents.bench.ts'
+import { bench as twoHosts } from '../../../bench/two-hosts.bench.ts'
+import { bench as vault } from '../../../bench/vault.bench.ts'
+import { skipWithoutNamespaces } from './namespaces.ts'
+
+test('the bench "agents" gives each of its calls a rate and a processor time', async () => {
+  const { rows } = await agents.run({ isQuick: true })
+  for (const { title } of declared)
+    for (const wanted of [title, `${title}, processor time`])
+      assert.ok(
+        rows.some(({ metric, value }) => metric === wanted && value > 0),
+        wanted,
+      )
+})
+
+test('it also runs between two network namespaces', { skip: skipWithoutNamespaces }, async () => {
+  const { rows } = await twoHosts.run({ isQuick: true, only: 'topic, 1' })
+  assert.ok((rows[0]?.value ?? 0) > 0)
+})
+
+test('the bench "vault" sends more to settle conflicts than to find them', async () => {
+  const { rows } = await vault.run({ isQuick: true, only: '2,000 entries' })
+  const bytesOf = (start: string) => rows.find(({ metric }) => metric.startsWith(start))?.value ?? 0
+  assert.ok(bytesOf('of that, to find them') > 0)
+  assert.ok(bytesOf('sent to settle') > bytesOf('of that, to find them'))
+})
