@@ -27,10 +27,16 @@ const updateValues = 1_663_370
 const updatesCount = 10
 /** One mean is too short to measure. The program in Python makes as many. */
 const meansAtOnce = 10
+/** What the two FedAvg strategies of Flower call by default, and their tasks in program.py. */
+const flowers = [
+  ['Flower, aggregate_inplace', 'inplace'],
+  ['Flower, aggregate_arrayrecords', 'records'],
+] as const
 
 export const bench = defineBench({
   name: 'learning',
   summary: 'Means of updates, secure aggregation and training, beside NumPy and Flower.',
+  layer: 'single functions, in one process',
   open: async ({ isQuick = false, note }) => {
     const open = new AsyncDisposableStack()
     const python = hasModule('numpy') ? open.use(startPython()) : undefined
@@ -57,13 +63,19 @@ export const bench = defineBench({
           {
             metric: 'weighted mean of updates',
             unit: 'GB/s',
-            goals: [{ atLeast: 1 }, { peer: 'flower', atLeast: 2 }],
+            goals: [
+              { atLeast: 1 },
+              { peer: 'numpy', atLeast: 1 },
+              ...flowers.map(([peer]) => ({ peer, atLeast: 2 })),
+            ],
           },
         ],
         contenders: [
           meanOfUpdates(averageWeights),
           ...ask('numpy', 'mean', updateValues, updatesCount),
-          ...(hasFlower ? ask('flower', 'flower', updateValues, updatesCount) : []),
+          ...(hasFlower ? flowers : []).flatMap(([name, task]) =>
+            ask(name, task, updateValues, updatesCount),
+          ),
         ],
       },
       {

@@ -18,7 +18,7 @@ def updates(values, count):
 
 
 def mean(values, count):
-    """Like Flower's strategies of today: one sum, to which each weighted update is added in place."""
+    """The arithmetic of Flower's strategies: one sum, to which each weighted update is added in place."""
     total = sum(examples for _, examples in kept(values, count))
     started = time.process_time()
     for _ in range(MEANS):
@@ -32,14 +32,35 @@ def mean(values, count):
     return 4 * values * count * MEANS / (time.process_time() - started) / 1e9
 
 
-def flower(values, count):
-    from flwr.server.strategy.aggregate import aggregate
+def flower_inplace(values, count):
+    """The default of flwr.server.strategy.FedAvg. It also decodes each update from its bytes."""
+    from flwr.common import Code, FitRes, Status, ndarrays_to_parameters
+    from flwr.server.strategy.aggregate import aggregate_inplace
 
-    results = [([weights], examples) for weights, examples in kept(values, count)]
+    results = [
+        (None, FitRes(Status(Code.OK, ""), ndarrays_to_parameters([weights]), examples, {}))
+        for weights, examples in kept(values, count)
+    ]
+    return rate(lambda: aggregate_inplace(results), values * count)
+
+
+def flower_records(values, count):
+    """That of its successor, flwr.serverapp.strategy.FedAvg. It decodes too, and encodes the mean."""
+    from flwr.app import ArrayRecord, MetricRecord, RecordDict
+    from flwr.serverapp.strategy.strategy_utils import aggregate_arrayrecords
+
+    records = [
+        RecordDict({"arrays": ArrayRecord([weights]), "metrics": MetricRecord({"examples": examples})})
+        for weights, examples in kept(values, count)
+    ]
+    return rate(lambda: aggregate_arrayrecords(records, "examples"), values * count)
+
+
+def rate(average, values):
     started = time.process_time()
     for _ in range(MEANS):
-        aggregate(results)
-    return 4 * values * count * MEANS / (time.process_time() - started) / 1e9
+        average()
+    return 4 * values * MEANS / (time.process_time() - started) / 1e9
 
 
 def train(examples, batch):
@@ -80,7 +101,7 @@ def kept(*sizes):
     return cache[sizes]
 
 
-tasks = {"mean": mean, "flower": flower, "train": train}
+tasks = {"mean": mean, "inplace": flower_inplace, "records": flower_records, "train": train}
 for line in sys.stdin:
     name, *numbers = line.split()
     print(tasks[name](*map(int, numbers)), flush=True)
