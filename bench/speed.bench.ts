@@ -25,6 +25,7 @@ import { payloadsOf } from './peers/payloads.ts'
 import type { Certificate } from './peers/sockets.ts'
 import { rivalNames, rivalTitle, whyMissing } from './rivals/rivals.ts'
 import { openThreads } from './threads.ts'
+import { costedTrips } from './trip-costs.ts'
 import { urgent } from './urgent.ts'
 
 /** Of rivals that are slower by far: turns as long as ours would take a minute. */
@@ -38,15 +39,18 @@ const slowness: Partial<Record<KindName, number>> = {
 const memoryTripsFactor = 10
 /** Sessions over QUIC, each a connection of its own. */
 const quicSessions = 100
-const quicBulk: readonly Goal[] = [{ atLeast: 60 }]
+const quicBulk: readonly Goal[] = [{ atLeast: 176 }]
 const nearSocket: readonly Goal[] = [{ peer: 'node:net', atMost: 1 }]
+/** For long turns that start processes of their own. */
+const once = { roundsMax: 1, isCold: true } as const
 
 type PartyOf = (name: KindName) => Party | undefined
 
 export const bench = defineBench({
   name: 'speed',
   summary:
-    'The fast paths of a session beside zeromq, nats, libp2p, ws, grpc, node:net and node:tls.',
+    'The fast paths of a bare session beside zeromq, nats, libp2p, ws, grpc, node:net and node:tls.',
+  layer: 'a bare session, below an agent',
   open: async (options) => {
     const certificate = await makeCertificate()
     const names = present(options)
@@ -67,6 +71,7 @@ export const bench = defineBench({
 /** Who can take part here; of the others it is said why not. */
 function present({ note }: BenchOptions): KindName[] {
   const names: KindName[] = ['XKhfs', 'XKhfs-stream', 'XKhfs-resumed', 'net', 'tls', 'tls-stream']
+  names.push('XKhfs-sleeping')
   if (process.platform === 'win32') {
     note?.('no Unix sockets on Windows: the round trip over IPC is left out')
   } else {
@@ -101,7 +106,6 @@ function hasQuic(): boolean {
 }
 
 const multicastReceivers = [1, 2, 4, 8] as const
-const multicastRoundsMax = 3
 
 /** Deliveries are messages × receivers (B20); the law says what one message costs with any number of them. */
 function multicast(datagramBytes: number, durationMs: number): Contest {
@@ -136,7 +140,7 @@ function multicast(datagramBytes: number, durationMs: number): Contest {
         },
       },
     ],
-    roundsMax: multicastRoundsMax,
+    ...once,
   }
 }
 
@@ -166,6 +170,17 @@ function contestsOf(partyOf: PartyOf, amounts: Amounts, certificate: Certificate
       goals: nearSocket,
       goalsP99: [],
     }),
+    costedTrips(those('XKhfs', 'net'), amounts.roundTrips * 2, {
+      title: '1 KiB round trip beside its socket, with polling',
+      goals: [],
+      goalsP99: [],
+    }),
+    costedTrips(those('XKhfs-sleeping', 'net'), amounts.roundTrips, {
+      title: '1 KiB round trip beside its socket, without polling',
+      goals: nearSocket,
+      goalsP99: [],
+      isSleeping: true,
+    }),
     roundTrips(those('XKhfs-ipc', 'net-ipc'), amounts.roundTrips, {
       title: '1 KiB round trip over IPC',
       goals: nearSocket,
@@ -173,7 +188,7 @@ function contestsOf(partyOf: PartyOf, amounts: Amounts, certificate: Certificate
     }),
     roundTrips(those('XKhfs-shm'), amounts.roundTrips * memoryTripsFactor, {
       title: '1 KiB round trip over shared memory',
-      goals: [],
+      goals: [{ atMost: 8 }],
       goalsP99: [],
     }),
     roundTrips(those('XKhfs-shm-plain'), amounts.roundTrips * memoryTripsFactor, {
@@ -189,11 +204,14 @@ function contestsOf(partyOf: PartyOf, amounts: Amounts, certificate: Certificate
       title: 'resumed handshakes over TCP',
       goals: [{ peer: 'myelin', atLeast: 1 }],
     }),
-    idle(those('XKhfs', 'tls'), amounts.idle, certificate, {
-      title: 'memory per idle session',
-      goals: [],
-      goalsHeap: [{ atMost: 12 }],
-    }),
+    {
+      ...idle(those('XKhfs', 'tls'), amounts.idle, certificate, {
+        title: 'memory per idle session',
+        goals: [],
+        goalsHeap: [{ atMost: 12 }],
+      }),
+      ...once,
+    },
     ...urgentContests(those, amounts),
     ...quicContests(those, amounts),
     ...[1_200, 8_192].map((bytes) => multicast(bytes, amounts.small / 4_000)),
@@ -212,13 +230,13 @@ function urgentContests(those: PartiesOf, { transfer: payloads }: Amounts): Cont
 }
 
 function quicContests(those: PartiesOf, amounts: Amounts): Contest[] {
-  const goals: readonly Goal[] = [{ atLeast: 1_000_000 }]
+  const goals: readonly Goal[] = [{ atLeast: 1_290_000 }]
   return [
-    bulk(those('XKhfs-quic'), amounts.bulk, {
+    bulk(those('XKhfs-quic'), amounts.bulk / 2, {
       title: '1 MiB messages over QUIC',
       goals: quicBulk,
     }),
-    stream(those('XKhfs-quic-stream'), amounts.bulk, {
+    stream(those('XKhfs-quic-stream'), amounts.bulk / 2, {
       title: 'bulk stream over QUIC',
       goals: quicBulk,
     }),

@@ -6,12 +6,22 @@ import { isRivalName, type RivalName, rivalKind } from '../rivals/rivals.ts'
 import type { Kind } from './link.ts'
 import { myelin } from './myelin.ts'
 import { farHost } from './place.ts'
+import { stopPolling } from './sleeping.ts'
 import { type Certificate, certificateName, net, tls } from './sockets.ts'
 
 const own = {
   XKhfs: () => myelin('XKhfs'),
   XXhfs: () => myelin('XXhfs'),
   'XKhfs-resumed': () => myelin('XKhfs', { isResuming: true }),
+  'XKhfs-sleeping': (): Kind => {
+    const kind = myelin('XKhfs')
+    // Only the far process listens, and it serves no other contender.
+    const listen: Kind['listen'] = (onLink) => {
+      stopPolling()
+      return kind.listen(onLink)
+    }
+    return { ...kind, listen }
+  },
   'XKhfs-ipc': () => myelin('XKhfs', { over: 'ipc' }),
   'XKhfs-shm': () => myelin('XKhfs', { over: 'shm' }),
   'XKhfs-shm-plain': () => myelin('XKhfs', { over: 'shm', isPlain: true }),
