@@ -1673,7 +1673,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
       'Max packet 2048 B; 28,750+ pkt/s sustained; < 1 ms avg processing; exponential cover schedule',
     criterion: 'HW; bench must do real X25519 per packet',
     status: 'measured',
-    bench: 'mixing',
+    bench: 'privacy',
   },
   R222: {
     document: '003',

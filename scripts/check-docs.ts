@@ -1,16 +1,17 @@
 // Fails when the project's text holds what it must not, or does not say what the code says: a path
 // or host of one machine in any tracked file, a resolved registry address in the lock file, a
 // package without a README, a link to a file or heading that is not there, words that hide who
-// acts, an error code or a number of the protocol that its reference lacks, a settings table or a
-// table of controls that is out of date, a threat without a test, or a cited test that is not there.
+// acts, an error code or a number of the protocol that its reference lacks, a table of settings,
+// controls or figures that is out of date, a threat without a test, or a cited test that is not there.
 // The samples and command lines of the pages have tests: apps/cli/test/samples.e2e.test.ts.
 //
 //   node scripts/check-docs.ts            checks
-//   node scripts/check-docs.ts --write    brings the settings table up to date first
+//   node scripts/check-docs.ts --write    brings the tables up to date first
 
 import { execFileSync } from 'node:child_process'
 import { existsSync, globSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
+import { checkBenchTables } from './docs/bench-pages.ts'
 import { headingsOf } from './docs/headings.ts'
 import { layerDiagram } from './docs/layer-diagram.ts'
 import { checkWording } from './docs/wording.ts'
@@ -44,6 +45,7 @@ const faults = [
   ...checkSettings(printed.settings),
   ...checkCompliance(printed.compliance),
   ...checkLayerDiagram(),
+  ...checkBenchTables(writtenPages, process.argv.includes('--write')),
   ...checkCitations(),
   ...checkWording(writtenPages.filter((page) => page !== 'CHANGELOG.md')),
   ...checkThreats(),

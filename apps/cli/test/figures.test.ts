@@ -2,19 +2,15 @@
 // one unnoticed. No product code runs here: these tests prove no row of requirements.ts, where such rows are `measured`.
 
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { test } from 'node:test'
 import type { BenchRow } from '../../../bench/harness.ts'
+import { keptRuns } from '../../../bench/kept.ts'
 
-const results = join(import.meta.dirname, '../../../bench/results')
+const rowsOf = (bench: string) => keptRuns(bench).flatMap(({ rows }) => rows)
 
-/** The rows of a metric in the kept document of a bench. */
+/** The rows of a metric in the kept runs of a bench. */
 function kept(bench: string, metric: string): readonly BenchRow[] {
-  const { rows } = JSON.parse(readFileSync(join(results, `${bench}.json`), 'utf8')) as {
-    readonly rows: readonly BenchRow[]
-  }
-  const found = rows.filter((row) => row.metric === metric)
+  const found = rowsOf(bench).filter((row) => row.metric === metric)
   assert.ok(found.length > 0, `${bench}.json has no "${metric}"`)
   return found
 }
@@ -56,8 +52,7 @@ test('an agent behind a web site carries 100 MB/s, and beginning like a browser 
 })
 
 test('a vault signs and stores far more than a thousand changes a second', () => {
-  assert.ok(figureOf('vault', 'values written, 100 at a time') > 50_000)
-  assert.ok(figureOf('vault', 'conflict merged, p99, 1,000,000 entries') < 1)
+  assert.ok(figureOf('vault', 'values written, 16 transactions of 100 under way') > 50_000)
 })
 
 test('many messages together cost less than one by one, on several threads and with vectors', () => {
@@ -67,32 +62,16 @@ test('many messages together cost less than one by one, on several threads and w
   assert.ok(ratioOf('micro', 'chacha20-poly1305, 1 KiB sealed') < 0.6)
 })
 
-test('what needs other machines is reported as it was measured here', () => {
-  const page = readFileSync(join(results, '../../docs/evidence/performance.md'), 'utf8')
-  const metrics = [
-    '64 B messages over 100 QUIC sessions',
-    'UDP multicast of 64 B in datagrams of 8192 B, 8 receivers',
-    '1 KiB round trip over shared memory without encryption, p50',
-  ]
-  for (const metric of metrics) {
-    const value = figureOf('speed', metric)
-    const figure = Number(value.toPrecision(value < 1000 ? 3 : 4)).toLocaleString('en')
-    assert.ok(page.includes(`| ${metric} | ${figure} |`), metric)
-  }
-})
-
 test('a request, a mixed mail, a merged conflict and a bundle take as long as they may', () => {
   assert.ok(figureOf('fabric', 'one request at a time, 99 of 100 answered within') < 10)
   assert.ok(figureOf('dark', 'mail through three mixes') < 200)
-  assert.ok(figureOf('vault', 'conflict merged, p99, 1,000,000 entries') < 1)
+  assert.ok(figureOf('vault', 'of that, merging alone, p99, 1,000,000 entries') < 1)
   assert.ok(figureOf('fabric', 'bundles of 1 KiB taken over') > 1000)
 })
 
 /** The rows of the mesh that have a goal, by the beginning of their metrics. */
 function areGoalsMet(...beginnings: readonly string[]): void {
-  const { rows } = JSON.parse(readFileSync(join(results, 'mesh.json'), 'utf8')) as {
-    readonly rows: readonly BenchRow[]
-  }
+  const rows = rowsOf('mesh')
   for (const beginning of beginnings) {
     const judged = rows.filter(({ metric, goal }) => metric.startsWith(beginning) && goal)
     assert.ok(judged.length > 0 && judged.every(({ met }) => met), beginning)
