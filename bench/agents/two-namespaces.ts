@@ -1,11 +1,12 @@
 // Two network namespaces that a veth pair joins. To the kernel these are two hosts, although they
 // share the processors.
 
-import { Machine, skipWithoutNamespaces } from '../../apps/cli/test/namespaces.ts'
+import { Machine } from '../../apps/cli/test/namespaces.ts'
 import type { Host, Hosts } from '../peers/host.ts'
 
 export async function twoHosts(): Promise<Hosts & AsyncDisposable> {
-  if (skipWithoutNamespaces !== false) throw new Error(`two hosts: ${skipWithoutNamespaces}`)
+  if (process.platform !== 'linux' || process.getuid?.() !== 0)
+    throw new Error('network namespaces need Linux and root')
   await using opened = new AsyncDisposableStack()
   const [here, there] = ['near', 'far'].map((name) =>
     opened.adopt(new Machine(`myelin-bench-${process.pid}-${name}`), (one) => one.close()),
