@@ -76,8 +76,8 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     feature: 'Sub-millisecond latency local',
     criterion: 'RTT p50 < 1 ms on local network (HW)',
     status: 'measured',
-    bench: 'speed',
-    lacks: 'The figure is that of a bare session, not of an agent.',
+    bench: 'two-hosts',
+    lacks: 'The hosts are network namespaces of one machine, so no physical link adds its delay.',
   },
   R006: {
     document: '000',
@@ -85,7 +85,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     feature: 'High throughput',
     criterion: '> 100k messages/s per connection (HW)',
     status: 'measured',
-    bench: 'speed',
+    bench: 'agents',
   },
   R007: {
     document: '000',
@@ -461,7 +461,9 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'perf latency',
     feature: 'Local network 1 KB',
     criterion: '< 100 µs (HW)',
-    status: 'planned',
+    status: 'measured',
+    bench: 'two-hosts',
+    lacks: 'The hosts are network namespaces of one machine, so no physical link adds its delay.',
   },
   R058: {
     document: '000',
@@ -1914,7 +1916,8 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     criterion: 'benches',
     status: 'measured',
     bench: 'fabric',
-    lacks: 'Three mixes take under 200 ms only without cover traffic.',
+    lacks:
+      'Three mixes take under 200 ms only without cover traffic. A conflict takes under 1 ms only without its signature check and its sync.',
   },
   R255: {
     document: '003',

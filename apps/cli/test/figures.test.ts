@@ -22,6 +22,11 @@ test('an answer over TCP on one machine takes less than 100 µs, so less than 1 
   assert.ok(figureOf('session', '1 KiB round trip, p50') < 100)
 })
 
+test('agents send 100,000 messages a second, and answer within 100 µs between two hosts', () => {
+  assert.ok(figureOf('agents', 'send, 1 KiB, sustained') > 100_000)
+  assert.ok(figureOf('two-hosts', 'request, 1 under way: round trip, p50') < 100)
+})
+
 test('to the round trip of the path a session adds far less than 10 ms', () => {
   const beside = kept('speed', '1 KiB round trip over TCP, p99')
   const { value, peerValue = Number.NaN } = beside.find(({ peer }) => peer === 'node:net') ?? {
