@@ -40,6 +40,7 @@ export const joinedTypeNames: ReadonlySet<string> = new Set([
   'discovery',
   'mesh-members',
   'mesh-links',
+  'cluster-frame',
 ])
 
 /** The numbers of the internal types. */
