@@ -11,6 +11,12 @@ export const textBytesMax = 255
 /** Bytes of one proposal. */
 export const entryBytesMax = 8 * mib
 
+/** Bytes of the proposals of one turn that enter the log together. */
+export const proposalGroupBytesMax = 256 * kib
+
+/** How long a leader waits for further entries that would tell followers of a commit, in ms. */
+export const commitNoticeMs = 2
+
 /** Entries in one message. */
 export const entriesMax = 1_000_000
 

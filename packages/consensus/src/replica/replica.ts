@@ -18,6 +18,7 @@ import type { Entry, Message } from '../raft/messages.ts'
 import type { RaftOptions } from '../raft/options.ts'
 import type { Ready } from '../raft/outbox.ts'
 import { RaftNode, type Role } from '../raft/raft-node.ts'
+import { CommitNotices } from './commit-notices.ts'
 import { decisionInTime, noQuorum, refused, tooLarge } from './decision.ts'
 import { diskFailure, stepFailure } from './disk-failure.ts'
 import { foundedReplica } from './founded-replica.ts'
@@ -28,6 +29,7 @@ import type {
   Snapshot,
   StateMachine,
 } from './ports.ts'
+import { ProposalQueue } from './proposal-queue.ts'
 import { proposalIdBytes, RememberedResults } from './results.ts'
 import { type Screening, screenContents, screenMessage } from './screening.ts'
 
@@ -83,6 +85,8 @@ export class Replica implements AsyncDisposable {
   readonly #node: RaftNode
   readonly #machine: RememberedResults
   readonly #screening: Screening
+  readonly #notices: CommitNotices
+  readonly #queue = new ProposalQueue()
   readonly #tickMs: number
   readonly #timeoutMs: number
   readonly #proposals = new Map<string, Waiting>()
@@ -112,6 +116,7 @@ export class Replica implements AsyncDisposable {
     const { id, machine, random, options = {} } = parts
     const { tickMs = tickMsDefault, timeoutMs = timeoutMsDefault, ...raft } = options
     this.#parts = parts
+    this.#notices = new CommitNotices(parts.transport, parts.clock)
     this.#tickMs = tickMs
     this.#timeoutMs = timeoutMs
     this.#machine = new RememberedResults(machine)
@@ -186,6 +191,8 @@ export class Replica implements AsyncDisposable {
 
   /** Lets another voter lead. */
   transfer(to: NodeId): void {
+    // A leader that is handing over takes no proposals.
+    this.#proposeQueued()
     this.#node.transfer(to)
     this.#pump()
   }
@@ -200,6 +207,7 @@ export class Replica implements AsyncDisposable {
     }
     if (message.kind === 'snapshot' && snapshot !== undefined)
       this.#received = { mark: message.snapshot, data: snapshot }
+    if (message.kind === 'propose' || message.kind === 'read') this.#notices.asked(message.from)
     const { isRecovering } = this.#node
     this.#node.step(screened)
     if (isRecovering && !this.#node.isRecovering)
@@ -242,8 +250,8 @@ export class Replica implements AsyncDisposable {
     if (waiting === this.#reads) this.#node.read(id)
     else {
       const own = [{ kind: 'data', data: command }] as const
-      const contents = screenContents(own, this.#node.id, this.#screening)
-      if (contents.length > 0) this.#node.propose(contents)
+      const [content] = screenContents(own, this.#node.id, this.#screening)
+      if (content !== undefined) this.#queue.add(content)
       else waiting.get(id)?.reject(refused())
     }
   }
@@ -254,7 +262,10 @@ export class Replica implements AsyncDisposable {
         this.#node.tick()
         this.#ticks += 1
         // The messages may have been lost.
-        if (this.#ticks % retryTicks === 0) this.#askAgain()
+        if (this.#ticks % retryTicks === 0) {
+          this.#askAgain()
+          this.#notices.forgetAskers()
+        }
         this.#pump()
         this.#tick()
       })
@@ -271,6 +282,8 @@ export class Replica implements AsyncDisposable {
     const { leader, term } = this.#node
     if (leader === undefined || term === this.#askedTerm) return
     this.#askedTerm = term
+    // All that is queued waits, too, and would be proposed twice.
+    this.#queue.take()
     this.#askAgain()
   }
 
@@ -284,9 +297,14 @@ export class Replica implements AsyncDisposable {
       if (this.#stopped !== undefined) return
       this.#guard(() => {
         this.#askNewLeader()
+        this.#proposeQueued()
         if (this.#node.hasReady) this.#handle(this.#node.ready())
       })
     })
+  }
+
+  #proposeQueued(): void {
+    for (const contents of this.#queue.take()) this.#node.propose(contents)
   }
 
   #handle(ready: Ready): void {
@@ -336,8 +354,8 @@ export class Replica implements AsyncDisposable {
       if (message.kind === 'snapshot') {
         // There may be a later one by now, which is as good, if it says so.
         const { mark, data } = this.#snapshot
-        this.#parts.transport.send({ ...message, snapshot: mark }, data)
-      } else this.#parts.transport.send(message, undefined)
+        this.#notices.send({ ...message, snapshot: mark }, data)
+      } else this.#notices.send(message, undefined)
     }
   }
 
@@ -400,6 +418,7 @@ export class Replica implements AsyncDisposable {
     if (this.#stopped !== undefined) return
     this.#stopped = error
     this.#timer?.cancel()
+    this.#notices.flush()
     for (const waiting of [this.#proposals, this.#reads])
       for (const { reject } of [...waiting.values()]) reject(error)
   }
