@@ -43,6 +43,8 @@ const passing = /(?:^|\/)(?:control|door)\.sock$|\.lock$|-wal$|-shm$|-journal$|-
  * that forgets its votes would vote again.
  */
 const unrepeatable = /^(?:groups\.(?:sqlite|key)$|witness\/|claims\/)/
+/** A running agent writes into the middle of this file, so a plain copy could have a gap. */
+const replicaLog = /[\\/]cluster[\\/]log-\d+$/
 const busyMs = 10_000
 /** All pages are copied in one step. Otherwise a write in between would start the copy again. */
 const pagesAtOnce = 2 ** 31 - 1
@@ -98,6 +100,9 @@ async function copy(from: string, to: string): Promise<void> {
   if (isDatabase(from)) {
     using database = new DatabaseSync(from, { timeout: busyMs })
     await backup(database, to, { rate: pagesAtOnce })
+  } else if (replicaLog.test(from)) {
+    const { readBatchFile } = await import('../cluster/batch-file.ts')
+    await writeFile(to, await readBatchFile(from), { mode: 0o600 })
   } else await copyFile(from, to)
   await chmod(to, 0o600)
 }

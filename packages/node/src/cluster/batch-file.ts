@@ -6,15 +6,24 @@
 // A batch is written when the one before it has been synced. A damaged batch at the end is therefore
 // one that nobody relied on, and a damaged batch before a whole one is a fault of the disk. An empty
 // batch follows the last one when that has been synced, so that damage to it is noticed, too.
+// The next batch overwrites it.
+//
+// While the file is open, it ends in filler that batches overwrite, because a sync that need not
+// save a new length is about twice as fast. To a reader, the filler is a damaged batch at the end.
 
-import { type FileHandle, open, readFile, truncate } from 'node:fs/promises'
+import { fdatasync, writeSync } from 'node:fs'
+import { type FileHandle, open, readFile } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
 import { writeFileAtomic } from '@myelin/base/system'
 import { ConsensusError } from '@myelin/consensus'
 import { NodeError } from '../errors.ts'
+import { directWriteBytesMax, logRoomBytes } from './limits.ts'
 
 const magic = 0x6d79656c
 const headBytes = 12
+/** Zeros after the magic of a torn batch would read as an empty batch. */
+const filler = 0xff
+const emptyBatch = encodeBatch([])
 
 interface Waiting {
   readonly content: Uint8Array
@@ -25,17 +34,26 @@ interface Waiting {
 export class BatchFile {
   readonly #file: FileHandle
   #waiting: Waiting[] = []
-  #isBusy = false
+  /** Where the next batch goes, and the length of the file without and with its filler. */
+  #position: number
+  #usedBytes: number
+  #fileBytes: number
+  #writing: Promise<void> | undefined
+  #isClosed = false
   #failure: unknown
 
-  private constructor(file: FileHandle) {
+  private constructor(file: FileHandle, bytes: number) {
     this.#file = file
+    this.#position = bytes
+    this.#usedBytes = bytes
+    this.#fileBytes = bytes
   }
 
   /** Creates the file with its first batch. It is there completely, or not at all. */
   static async create(path: string, first: Uint8Array): Promise<BatchFile> {
-    await writeFileAtomic(path, encodeBatch([first]))
-    return new BatchFile(await open(path, 'a'))
+    const batch = encodeBatch([first])
+    await writeFileAtomic(path, batch)
+    return new BatchFile(await open(path, 'r+'), batch.length)
   }
 
   /** Opens a file, and calls `take` with each batch. Throws `CONSENSUS_LOG` if it is damaged. */
@@ -47,42 +65,116 @@ export class BatchFile {
       throw new ConsensusError('CONSENSUS_LOG', `${path} is damaged at byte ${end}`, {
         kind: 'fatal',
       })
-    await truncate(path, end)
-    return new BatchFile(await open(path, 'a'))
+    const file = await open(path, 'r+')
+    try {
+      await file.truncate(end)
+      // A process that was killed may have left its last batch unsynced, and it counts from now on.
+      await file.datasync()
+    } catch (error) {
+      await file.close()
+      throw error
+    }
+    return new BatchFile(file, end)
   }
 
   /** Resolves when the content is on the disk. After a failure, all further calls fail. */
   append(content: Uint8Array): Promise<void> {
+    if (this.#isClosed) return Promise.reject(new NodeError('NODE_CLUSTER', 'the log is closed'))
     return new Promise((resolve, reject) => {
       this.#waiting.push({ content, resolve, reject })
-      if (!this.#isBusy) void this.#write()
+      this.#writing ??= this.#write()
     })
   }
 
+  /** What was appended before is still written. */
   async close(): Promise<void> {
-    this.#failure ??= new NodeError('NODE_CLUSTER', 'the log is closed')
+    this.#isClosed = true
+    await this.#writing
+    // Filler that stays does no harm.
+    if (this.#usedBytes < this.#fileBytes)
+      await this.#file.truncate(this.#usedBytes).catch(() => {})
     await this.#file.close()
   }
 
   async #write(): Promise<void> {
-    this.#isBusy = true
+    // What the caller sends to other members leaves first, so that their disks work meanwhile.
+    await endOfTurn()
     while (this.#waiting.length > 0) {
       const batch = this.#waiting
       this.#waiting = []
       try {
         if (this.#failure !== undefined) throw this.#failure
-        await this.#file.appendFile(encodeBatch(batch.map(({ content }) => content)))
-        await this.#file.datasync()
+        await this.#save(encodeBatch(batch.map(({ content }) => content)))
         for (const { resolve } of batch) resolve()
-        if (this.#waiting.length === 0) await this.#file.appendFile(encodeBatch([]))
+        await endOfTurn()
+        if (this.#waiting.length === 0) this.#put(emptyBatch)
       } catch (error) {
         // What a failed sync has written is unknown, and a second sync would say nothing about it.
         this.#failure ??= error
         for (const { reject } of batch) reject(error)
       }
     }
-    this.#isBusy = false
+    this.#writing = undefined
   }
+
+  async #save(batch: Uint8Array): Promise<void> {
+    const end = this.#position + batch.length
+    if (batch.length > directWriteBytesMax) await this.#putLarge(batch)
+    else {
+      this.#put(batch)
+      if (end + headBytes > this.#fileBytes) await this.#makeRoom(end)
+    }
+    await new Promise<void>((resolve, reject) =>
+      fdatasync(this.#file.fd, (error) => (error === null ? resolve() : reject(error))),
+    )
+    this.#position = end
+  }
+
+  #put(bytes: Uint8Array): void {
+    for (let at = 0; at < bytes.length; )
+      at += writeSync(this.#file.fd, bytes, at, bytes.length - at, this.#position + at)
+    this.#wrote(bytes)
+  }
+
+  async #putLarge(bytes: Uint8Array): Promise<void> {
+    for (let at = 0; at < bytes.length; )
+      at += (await this.#file.write(bytes, at, bytes.length - at, this.#position + at)).bytesWritten
+    this.#wrote(bytes)
+  }
+
+  #wrote({ length }: Uint8Array): void {
+    this.#usedBytes = this.#position + length
+    this.#fileBytes = Math.max(this.#fileBytes, this.#usedBytes)
+  }
+
+  /** A disk that is nearly full may have no room for filler, and still some for batches. */
+  async #makeRoom(from: number): Promise<void> {
+    const room = Buffer.alloc(logRoomBytes, filler)
+    const written = await this.#file.write(room, 0, room.length, from).catch(() => undefined)
+    this.#fileBytes = Math.max(this.#fileBytes, from + (written?.bytesWritten ?? 0))
+  }
+}
+
+/**
+ * Returns the whole batches of a file that another process may be writing, or all of a damaged one.
+ * A reader that the writer overtakes finds filler before a batch, but no longer when it looks again.
+ */
+export async function readBatchFile(
+  path: string,
+  read: (path: string) => Promise<Buffer> = readFile,
+): Promise<Uint8Array> {
+  let endBefore = -1
+  for (;;) {
+    const bytes = await read(path)
+    const end = readBatches(bytes, () => {})
+    if (end > 0 && !hasBatchAfter(bytes, end + 1)) return bytes.subarray(0, end)
+    if (end === endBefore) return bytes
+    endBefore = end
+  }
+}
+
+function endOfTurn(): Promise<void> {
+  return new Promise((resolve) => process.nextTick(resolve))
 }
 
 function encodeBatch(contents: readonly Uint8Array[]): Uint8Array {
