@@ -347,3 +347,12 @@ test('the commands reach the agent of a program that lets them', async (t) => {
   await assert.rejects(connectControl(home), { code: 'NODE_DAEMON_ABSENT' })
   await assert.rejects(createAgent({ control: true }), { code: 'NODE_CONFIGURATION' })
 })
+
+test('the home is read once for calls that arrive together, and again for the next', async (t) => {
+  await using around = await scene()
+  const { mock } = t.mock.method(around.alice, 'refreshHome')
+  await Promise.all(Array.from({ length: 10 }, () => around.control.call('status', {})))
+  assert.equal(mock.callCount(), 1)
+  await around.control.call('status', {})
+  assert.equal(mock.callCount(), 2)
+})

@@ -14,6 +14,7 @@ import {
 import { controlLineBytesMax } from './limits.ts'
 import { LineReader } from './line-reader.ts'
 import { controlPath } from './place.ts'
+import { TurnWriter } from './turn-writer.ts'
 
 /** Calls the methods of a daemon through its socket, or of an agent in this process. */
 export interface Control extends AsyncDisposable {
@@ -49,6 +50,7 @@ interface PendingCall {
 
 class ControlClient implements Control {
   readonly #stream: ByteStream
+  readonly #writer: TurnWriter
   readonly #reader = new LineReader(controlLineBytesMax)
   readonly #pending = new Map<number, PendingCall>()
   readonly #closed = Promise.withResolvers<void>()
@@ -57,6 +59,7 @@ class ControlClient implements Control {
 
   constructor(stream: ByteStream) {
     this.#stream = stream
+    this.#writer = new TurnWriter(stream)
     stream.attach({
       data: (chunk) => {
         if (!this.#reader.push(chunk, (line) => this.#take(line)))
@@ -104,7 +107,7 @@ class ControlClient implements Control {
         },
       })
       signal?.addEventListener('abort', onAbort, { once: true })
-      this.#stream.write(line)
+      this.#writer.write(line)
     })
   }
 
@@ -138,6 +141,7 @@ class ControlClient implements Control {
     const message = `the daemon did not answer: ${problem}`
     this.#failure = new NodeError('NODE_CONTROL', message, { kind: 'recoverable' })
     this.#rejectAll(this.#failure)
+    this.#writer.flush()
     this.#stream.destroy()
   }
 

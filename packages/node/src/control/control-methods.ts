@@ -51,9 +51,10 @@ export async function callControlMethod<Method extends ControlMethod>(
   method: Method,
   params: ControlMethods[Method]['params'],
   parts: CallParts,
+  { isHomeRead = false }: { readonly isHomeRead?: boolean } = {},
 ): Promise<ControlMethods[Method]['result']> {
   const call: Call<Method> = calls[method]
-  parts.agent.refreshHome()
+  if (!isHomeRead) parts.agent.refreshHome()
   return await call(params, parts)
 }
 

@@ -35,6 +35,7 @@ import {
   controlRequestsMax,
 } from './limits.ts'
 import { LineReader } from './line-reader.ts'
+import { TurnWriter } from './turn-writer.ts'
 
 export interface ServeControlOptions {
   /** The folder in which the socket is created. */
@@ -117,10 +118,13 @@ const neverAborted = new AbortController().signal
 class ControlConnection {
   readonly #stream: ByteStream
   readonly #parts: ControlParts
+  readonly #writer: TurnWriter
   readonly #reader = new LineReader(controlLineBytesMax)
   readonly #stop = new AbortController()
   readonly #gone = Promise.withResolvers<void>()
   #calls = 0
+  /** Calls that arrive together were all made before the home was read for the first of them. */
+  #isHomeRead = false
   /** Takes the lines after the current call has been answered. */
   #next: RawLines | undefined
   #raw: RawLines | undefined
@@ -129,9 +133,11 @@ class ControlConnection {
 
   constructor(stream: ByteStream, parts: ControlParts, onClosed: () => void) {
     this.#stream = stream
+    this.#writer = new TurnWriter(stream)
     this.#parts = parts
     stream.attach({
       data: (chunk) => {
+        this.#isHomeRead = false
         if (this.#isEnding || this.#reader.push(chunk, (line) => this.#take(line))) return
         this.#refuse(null, `a line can have at most ${controlLineBytesMax} bytes`)
         this.#end()
@@ -181,7 +187,9 @@ class ControlConnection {
     try {
       const takeOver = (lines: RawLines) => this.#handOver(lines)
       const parts = { ...this.#parts, signal: this.#stop.signal, takeOver }
-      this.#answer({ id, result: await callControlMethod(method, params, parts) })
+      const options = { isHomeRead: this.#isHomeRead }
+      this.#isHomeRead = true
+      this.#answer({ id, result: await callControlMethod(method, params, parts, options) })
       this.#raw = this.#next
     } catch (error) {
       this.#answer({ id, error: faultOf(error) })
@@ -204,12 +212,14 @@ class ControlConnection {
   }
 
   #write(line: string): void {
-    if (!this.#stream.write(utf8Encode(`${line}\n`))) this.#stream.pause()
+    if (!this.#writer.write(utf8Encode(`${line}\n`))) this.#stream.pause()
   }
 
   #end(): void {
     this.#isEnding = true
-    if (this.#calls === 0) this.#stream.end()
+    if (this.#calls > 0) return
+    this.#writer.flush()
+    this.#stream.end()
   }
 }
 
