@@ -154,12 +154,8 @@ export type {
   Snapshot,
   StateMachine,
 } from './replica/ports.ts'
-export {
-  Replica,
-  type ReplicaOptions,
-  type ReplicaParts,
-  type ReplicaStatus,
-} from './replica/replica.ts'
+export { Replica } from './replica/replica.ts'
+export type { ReplicaOptions, ReplicaParts, ReplicaStatus } from './replica/replica-parts.ts'
 export {
   decodeResult,
   encodeCommand,

@@ -1,70 +1,23 @@
 // A replica: the Raft core with its disk, its network and its state machine. Entries that come while
 // the disk is busy are saved together, so many proposals cost one sync.
 
-import {
-  type Clock,
-  emptyBytes,
-  hexEncode,
-  type Logger,
-  type Random,
-  sleep,
-  type Timer,
-} from '@myelin/base'
+import { emptyBytes, hexEncode, sleep, type Timer } from '@myelin/base'
 import { ConsensusError } from '../errors.ts'
 import { entriesKept, entryBytesMax, logBytesMax } from '../limits.ts'
 import { entryBytes } from '../raft/log.ts'
 import type { MemberChange, MembersChange, Membership, NodeId } from '../raft/membership.ts'
 import type { Entry, Message } from '../raft/messages.ts'
-import type { RaftOptions } from '../raft/options.ts'
 import type { Ready } from '../raft/outbox.ts'
-import { RaftNode, type Role } from '../raft/raft-node.ts'
+import { RaftNode } from '../raft/raft-node.ts'
 import { CommitNotices } from './commit-notices.ts'
 import { decisionInTime, noQuorum, refused, tooLarge } from './decision.ts'
 import { diskFailure, stepFailure } from './disk-failure.ts'
 import { foundedReplica } from './founded-replica.ts'
-import type {
-  ReplicaStorage,
-  ReplicaTransport,
-  SavedReplica,
-  Snapshot,
-  StateMachine,
-} from './ports.ts'
+import type { SavedReplica, Snapshot } from './ports.ts'
 import { ProposalQueue } from './proposal-queue.ts'
+import type { ReplicaParts, ReplicaStatus } from './replica-parts.ts'
 import { proposalIdBytes, RememberedResults } from './results.ts'
 import { type Screening, screenContents, screenMessage } from './screening.ts'
-
-export interface ReplicaParts {
-  readonly id: NodeId
-  /** The voters of a new cluster. Empty for a node that is added to an existing one. */
-  readonly members: readonly NodeId[]
-  readonly storage: ReplicaStorage
-  readonly transport: ReplicaTransport
-  readonly machine: StateMachine
-  readonly clock: Clock
-  readonly random: Random
-  readonly logger: Logger
-  readonly options?: ReplicaOptions
-}
-
-export interface ReplicaOptions extends Partial<RaftOptions> {
-  /** The length of a tick. A leader sends a heartbeat with each. */
-  readonly tickMs?: number
-  /** How long a proposal or read is tried if nothing is decided. */
-  readonly timeoutMs?: number
-}
-
-export interface ReplicaStatus {
-  readonly role: Role
-  readonly term: number
-  readonly leader: NodeId | undefined
-  readonly members: Membership
-  readonly committed: number
-  readonly applied: number
-  /** It has lost its log, and does not vote until it has caught up. */
-  readonly isRecovering: boolean
-  /** How many entries each member is known to have. Only a leader knows. */
-  readonly matches: ReadonlyMap<NodeId, number>
-}
 
 interface Waiting {
   resolve(result: Uint8Array): void
