@@ -1,9 +1,11 @@
-// Clusters of agents. With Raft: the values that three members store in a second, beside etcd with its client for Node, how long
-// one takes at low load, and how long nothing is decided when the leader dies. With PBFT: operations in a second, with more and
-// more members. Each value is synced to the disks of a majority before it counts. All processes run on this machine.
+// Clusters of agents. With Raft: the values that an outside client stores in a second at the leader of three, beside etcd with
+// its own `benchmark put`; how long one takes at low load; and how long nothing is decided when the leader dies. With PBFT:
+// operations in a second, with more and more members. Rows that say "inside" call `agent.cluster` in the process of a member.
+// Each value is synced to the disks of a majority before it counts. All processes run on this machine.
 
 import { AgentCluster } from './consensus/agents.ts'
-import { etcd, type Store } from './consensus/etcd.ts'
+import { startEtcd } from './consensus/etcd.ts'
+import { hasProcessorTime, type Store } from './consensus/puts.ts'
 import {
   type Bench,
   type BenchOptions,
@@ -12,7 +14,6 @@ import {
   defineBench,
   percentile,
 } from './harness.ts'
-import { findProgram } from './rivals/rivals.ts'
 
 /** A follower waits this long for a leader before it may call for an election. */
 const electionMs = 1000
@@ -40,32 +41,41 @@ async function* crashContests({ isQuick = false, only = '', note }: BenchOptions
   await using open = new AsyncDisposableStack()
   const agents = open.use(await AgentCluster.start(3, 'crashes'))
   const stores: [string, Store][] = [['myelin', agents]]
-  const program = findProgram('etcd')
-  if (program === undefined) note?.('etcd is not installed')
-  else stores.push(['etcd', open.use(await etcd(program))])
-  const contest = (outstanding: number, count: number): Contest => ({
+  const etcd = await startEtcd()
+  if (typeof etcd === 'string') note?.(`etcd is left out, so its goals are not checked: ${etcd}`)
+  else stores.push([etcd.name, open.use(etcd)])
+  const contest = (outstanding: number, count: number, atLeast: number): Contest => ({
     title: `${outstanding} at a time`,
     metrics: [
       {
-        metric: `values stored, ${outstanding} at a time`,
+        metric: `values stored by an outside client, ${outstanding} at a time`,
         unit: '/s',
-        goals: [{ peer: 'etcd', atLeast: 1 }],
+        goals: stores.slice(1).map(([peer]) => ({ peer, atLeast })),
       },
+      ...(hasProcessorTime
+        ? [{ metric: `processor time for a value, ${outstanding} at a time`, unit: 'µs' }]
+        : []),
     ],
     contenders: stores.map(
       ([name, store]): Contender => ({
         name,
-        sample: async () => [await store.put(outstanding, isQuick ? count / 10 : count)],
+        sample: async () => {
+          const puts = isQuick ? count / 10 : count
+          const { perSecond, processorMs } = await store.put(outstanding, puts)
+          return [perSecond, (processorMs / puts) * 1000]
+        },
       }),
     ),
   })
-  yield contest(1, 200)
-  yield contest(64, 4_000)
-  yield contest(1024, 10_000)
+  // A thousand single puts are too few for V8 to compile their path.
+  if (!isQuick) for (const [, store] of stores) await store.put(8, 5_000)
+  yield contest(1, 1_000, 1)
+  yield contest(64, 8_000, 1.5)
+  yield contest(1024, 10_000, 1)
   const count = isQuick ? 20 : 300
   yield {
     title: 'low load',
-    metrics: [{ metric: 'time to store a value, p50', unit: 'ms' }],
+    metrics: [{ metric: 'time to store a value from inside the leader, p50', unit: 'ms' }],
     contenders: [
       { name: 'myelin', sample: async () => [await agents.putMs(count)] },
       { name: 'one agent alone', sample: async () => [await agents.callMs(count)] },
@@ -80,7 +90,7 @@ async function* failoverContests({ isQuick = false, only = '' }: BenchOptions) {
   const sample = async () => {
     const times: number[] = []
     for (let kills = isQuick ? 1 : 10; kills > 0; kills -= 1) times.push(await cluster.failover())
-    return [percentile(times, 0.5), percentile(times, 0.99)]
+    return [percentile(times, 0.5), Math.max(...times)]
   }
   yield {
     title,
@@ -88,7 +98,7 @@ async function* failoverContests({ isQuick = false, only = '' }: BenchOptions) {
     metrics: [
       { metric: 'leader killed until the next value is stored, p50', unit: 'ms' },
       {
-        metric: 'leader killed until the next value is stored, p99',
+        metric: 'leader killed until the next value is stored, longest',
         unit: 'ms',
         goals: [{ atMost: 2 * electionMs }],
       },
@@ -108,7 +118,7 @@ const lieContests = (members: number) =>
     await cluster.operations(16 * members, 200 * members, 1024)
     const count = isQuick ? 400 : members === 4 ? 20_000 : 4_000
     const goal = (atLeast: number) => (members === 4 ? { goals: [{ atLeast }] } : {})
-    const named = (what: string) => `${what}, ${members} members that may lie`
+    const named = (what: string) => `${what}, from inside ${members} members that may lie`
     yield {
       title,
       roundsMax: members === 4 ? 3 : 1,

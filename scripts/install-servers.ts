@@ -131,6 +131,16 @@ const toBuild: readonly (Server & {
     folder: join(import.meta.dirname, '..', 'packages', 'transport', 'test', 'quic-go'),
   },
   {
+    package: 'etcd-benchmark',
+    program: 'etcd-benchmark',
+    for: 'speed beside etcd',
+    command: [
+      ...(['go', 'build', '-o', join(tools, 'bin', 'etcd-benchmark')] as const),
+      'go.etcd.io/etcd/v3/tools/benchmark',
+    ],
+    folder: join(import.meta.dirname, '..', 'bench', 'consensus', 'etcd-benchmark'),
+  },
+  {
     package: 'dtn7',
     program: 'dtnd',
     for: 'bundles with dtn7-rs',

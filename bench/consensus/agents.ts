@@ -3,6 +3,7 @@
 import { resolve } from 'node:path'
 import { LineProgram } from '../peers/line-program.ts'
 import { temporaryFolder } from '../peers/temporary.ts'
+import { type Puts, processorMsOf, type Store } from './puts.ts'
 
 class Member extends LineProgram {
   readonly name: string
@@ -20,9 +21,10 @@ class Member extends LineProgram {
   }
 }
 
-export class AgentCluster implements AsyncDisposable {
+export class AgentCluster implements Store {
   readonly #members: Member[]
   readonly #ids: readonly string[]
+  #client: LineProgram | undefined
 
   private constructor(members: Member[], ids: readonly string[]) {
     this.#members = members
@@ -40,9 +42,14 @@ export class AgentCluster implements AsyncDisposable {
     return cluster
   }
 
-  /** Values that were stored in a second, through the leader, as the client of etcd would find it. */
-  async put(outstanding: number, count: number): Promise<number> {
-    return await (await this.#leader()).run<number>('put', outstanding, count)
+  async put(outstanding: number, count: number): Promise<Puts> {
+    const words = ['--conditions=@myelin/source', resolve(import.meta.dirname, 'client.ts')]
+    this.#client ??= new LineProgram(process.execPath, words)
+    const { home } = await this.#leader()
+    const pids = await Promise.all(this.#members.map((member) => member.run<number>('pid')))
+    const beforeMs = processorMsOf(pids)
+    const client = JSON.parse(await this.#client.ask(outstanding, count, home)) as Puts
+    return { ...client, processorMs: client.processorMs + processorMsOf(pids) - beforeMs }
   }
 
   /** Operations in a second, which all members ask for. Without bytes, they have no content. */
@@ -86,6 +93,7 @@ export class AgentCluster implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.#client?.[Symbol.asyncDispose]()
     await Promise.all(this.#members.map((member) => member[Symbol.asyncDispose]()))
   }
 

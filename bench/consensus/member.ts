@@ -1,12 +1,14 @@
-// One member of a cluster of the bench "consensus": an agent in a process of its own, with its log on the disk. It reads a
-// command per line and answers with JSON.
+// One member of a cluster of the bench "consensus": an agent in a process of its own, with its log on the disk and the
+// control socket of `myelin up`. It reads a command per line and answers with JSON.
 
 import { createInterface } from 'node:readline'
-import { createAgent } from '@myelin/node'
+import { createAgent, keepHeapRoomy, serveControl } from '@myelin/node'
 import { median } from '../harness.ts'
 
 const [name = '', home = ''] = process.argv.slice(2)
+keepHeapRoomy()
 const agent = await createAgent({ name, home, listen: ['/ip4/127.0.0.1/tcp/0'] })
+const control = await serveControl(agent, { home })
 /** For calls that one agent answers alone. */
 let stored: Uint8Array = new Uint8Array()
 agent.handle<Uint8Array>('data', ({ payload }) => {
@@ -56,6 +58,7 @@ async function latency(count: number, act: () => Promise<unknown>): Promise<numb
 
 const commands: Readonly<Record<string, (...words: string[]) => unknown>> = {
   id: () => agent.id,
+  pid: () => process.pid,
   invite: () => agent.invite(),
   join: (token) => agent.join(token ?? ''),
   start: (tolerates, ...members) =>
@@ -81,4 +84,5 @@ for await (const line of createInterface({ input: process.stdin })) {
   const [command = '', ...words] = line.split(' ')
   console.log(JSON.stringify((await commands[command]?.(...words)) ?? null))
 }
+await control.close()
 await agent.close({ drainMs: 0 })
