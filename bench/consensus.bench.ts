@@ -44,16 +44,18 @@ async function* crashContests({ isQuick = false, only = '', note }: BenchOptions
   const etcd = await startEtcd()
   if (typeof etcd === 'string') note?.(`etcd is left out, so its goals are not checked: ${etcd}`)
   else stores.push([etcd.name, open.use(etcd)])
+  const named = (outstanding: number) =>
+    `values stored by an outside client, ${outstanding} at a time`
   const contest = (outstanding: number, count: number, atLeast: number): Contest => ({
     title: `${outstanding} at a time`,
     metrics: [
       {
-        metric: `values stored by an outside client, ${outstanding} at a time`,
+        metric: named(outstanding),
         unit: '/s',
         goals: stores.slice(1).map(([peer]) => ({ peer, atLeast })),
       },
       ...(hasProcessorTime
-        ? [{ metric: `processor time for a value, ${outstanding} at a time`, unit: 'µs' }]
+        ? [{ metric: `${named(outstanding)}, processor time`, unit: 'µs' }]
         : []),
     ],
     contenders: stores.map(
