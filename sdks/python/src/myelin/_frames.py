@@ -1,5 +1,5 @@
 """The frames of the door (docs/door.md), as an asyncio protocol. Payloads of small frames are slices
-of what was read; a large payload gets memory of its own, aligned for arrays, and is copied once."""
+of what was read; a large payload gets memory of its own, aligned for arrays, and is read into it."""
 
 from __future__ import annotations
 
@@ -108,12 +108,20 @@ class FrameProtocol(asyncio.Protocol):
         """Adds to the large payload, and returns where the next frame begins."""
         taken = min(len(data) - at, len(self._payload) - self._filled)
         self._payload[self._filled : self._filled + taken] = memoryview(data)[at : at + taken]
-        self._filled += taken
+        self.payload_filled(taken)
+        return at + taken
+
+    def payload_room(self) -> memoryview | None:
+        """Where the next bytes belong while a large payload arrives. A transport may read into it,
+        and then calls ``payload_filled`` instead of ``data_received``."""
+        return None if self._large is None else memoryview(self._payload)[self._filled :]
+
+    def payload_filled(self, count: int) -> None:
+        self._filled += count
         if self._filled == len(self._payload) and self._large is not None:
             op, id, number, peer, type, options, size = self._large
             payload, self._large, self._payload = self._payload, None, bytearray()
             self.frame_received(op, id, number, self._text(peer), self._text(type), options, payload, size)
-        return at + taken
 
     def _text(self, encoded: bytes) -> str:
         if len(self._texts) > 4096:

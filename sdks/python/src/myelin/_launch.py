@@ -5,12 +5,10 @@ A private agent ends when its standard input ends, and so with this process, eve
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import json
 import logging
 import os
 import socket
-import sys
 from collections import deque
 from collections.abc import Callable, Sequence
 from pathlib import Path
@@ -18,12 +16,13 @@ from typing import Any
 
 from . import _runtime
 from ._link import Link
+from ._socket import SocketTransport, enlarge
 from .errors import MyelinError
 
 log = logging.getLogger("myelin.agent")
 
 _END_SECONDS = 15
-# F_SETPIPE_SZ of an ordinary user goes no further.
+# Unsent bytes at which a link over pipes pauses.
 _PIPE_BYTES = 1 << 20
 # Longer paths do not fit the address of a Unix socket everywhere.
 _SOCKET_PATH_BYTES_MAX = 103
@@ -36,15 +35,23 @@ async def connect(path: Path, on_lost: Callable[[], None]) -> Link | None:
     name = str(path)
     if len(os.fsencode(name)) > _SOCKET_PATH_BYTES_MAX:
         name = os.path.relpath(name)
+    end = socket.socket(socket.AF_UNIX)
     try:
-        _, link = await asyncio.get_running_loop().create_unix_connection(lambda: Link(on_lost), name)
-        return link
-    except OSError:
-        return None
+        end.setblocking(False)
+        await asyncio.get_running_loop().sock_connect(end, name)
+    except BaseException as error:
+        end.close()
+        if isinstance(error, OSError):
+            return None
+        raise
+    link = Link(on_lost)
+    SocketTransport(end, link)
+    return link
 
 
 class Child(asyncio.SubprocessProtocol):
-    """The process of a private agent. Its standard input and output carry the frames."""
+    """The process of a private agent. Its standard input and output carry the frames: they are a
+    socket, or pipes on Windows."""
 
     def __init__(self, link: Link) -> None:
         self._link = link
@@ -62,9 +69,9 @@ class Child(asyncio.SubprocessProtocol):
         assert isinstance(transport, asyncio.SubprocessTransport)
         self._process = transport
         pipe = transport.get_pipe_transport(0)
-        assert isinstance(pipe, asyncio.WriteTransport)
-        _enlarge(pipe)
-        self._link.connection_made(pipe)
+        if isinstance(pipe, asyncio.WriteTransport):
+            pipe.set_write_buffer_limits(high=_PIPE_BYTES)
+            self._link.connection_made(pipe)
 
     def pipe_data_received(self, fd: int, data: bytes) -> None:
         if fd == 1:
@@ -109,16 +116,6 @@ class Child(asyncio.SubprocessProtocol):
         return MyelinError("DOOR_CLOSED", f"the agent did not start: {reason}", "usage")
 
 
-def _enlarge(pipe: asyncio.WriteTransport) -> None:
-    """Lets the pipe hold a large message, where the system can do that. It is faster then."""
-    if sys.platform == "linux":
-        import fcntl
-
-        # Users may have used up what the system allows them.
-        with contextlib.suppress(OSError):
-            fcntl.fcntl(pipe.get_extra_info("pipe").fileno(), fcntl.F_SETPIPE_SZ, _PIPE_BYTES)
-
-
 def _read_line(line: str) -> tuple[int, str]:
     """The level and text of a line in the agent's log. Errors before its start are plain text."""
     try:
@@ -135,9 +132,24 @@ async def start(words: Sequence[str], on_lost: Callable[[], None]) -> tuple[Link
     """Starts ``myelin door`` and connects to it."""
     link = Link(on_lost)
     program, *rest = _runtime.command()
-    # The agent must not get the interrupt of the terminal, because it still has to send what is left.
-    own_group: dict[str, Any] = {"start_new_session": True} if os.name == "posix" else {}
-    _, child = await asyncio.get_running_loop().subprocess_exec(
-        lambda: Child(link), program, *rest, "door", *words, env=_runtime.environment(), **own_group
-    )
+
+    async def spawn(**options: Any) -> Child:
+        _, child = await asyncio.get_running_loop().subprocess_exec(
+            lambda: Child(link), program, *rest, "door", *words, env=_runtime.environment(), **options
+        )
+        return child
+
+    if os.name != "posix":
+        return link, await spawn()
+    # Unlike a pipe, a socket lets both processes copy at the same time.
+    ours, theirs = socket.socketpair()
+    with theirs:
+        enlarge(theirs)
+        try:
+            # The agent must not get the interrupt of the terminal, because it still has to send what is left.
+            child = await spawn(stdin=theirs.fileno(), stdout=theirs.fileno(), start_new_session=True)
+        except BaseException:
+            ours.close()
+            raise
+    SocketTransport(ours, link, lingers=True)
     return link, child

@@ -42,7 +42,6 @@ class Link(f.FrameProtocol):
         self._window = 0
         self._waiting: list[asyncio.Future[None]] = []
         self._queue: list[f.Buffer] = []
-        self._has_large = False
         self._is_gathering = False
         self._is_full = False
         self._on_lost = on_lost
@@ -102,23 +101,24 @@ class Link(f.FrameProtocol):
             await self._room()
 
     def write(self, head: bytes, payload: f.Buffer = b"") -> int:
-        """The first frame of a turn leaves at once, and the others of that turn together. Returns the
-        length of the frame."""
+        """The first frame of a turn and large frames leave at once, and the others of that turn
+        together. Returns the length of the frame."""
         if self._transport is None:
             raise AgentGone()
         size = len(payload)
-        if self._is_gathering:
+        if size > _LARGE:
+            # The agent can work on it while the program makes the next one.
+            queue, self._queue = self._queue, []
+            self._transport.write(b"".join((*queue, head)))
+            self._transport.write(payload)
+        elif self._is_gathering:
             self._queue.append(head)
             if size:
                 self._queue.append(payload)
-                self._has_large = self._has_large or size > _LARGE
         else:
             self._is_gathering = True
             self._loop.call_soon(self._flush)
-            if size > _LARGE:
-                self._transport.writelines((head, payload))
-            else:
-                self._transport.write(head + payload if size else head)
+            self._transport.write(head + payload if size else head)
         return len(head) + size
 
     def answer(self, number: int, payload: f.Buffer = b"", type: str = "") -> None:
@@ -152,13 +152,7 @@ class Link(f.FrameProtocol):
     def _flush(self) -> None:
         self._is_gathering = False
         queue, self._queue = self._queue, []
-        if self._transport is None or not queue:
-            return
-        # A large payload is handed over as it is; small frames leave together.
-        if self._has_large:
-            self._has_large = False
-            self._transport.writelines(queue)
-        else:
+        if self._transport is not None and queue:
             self._transport.write(b"".join(queue))
 
     async def _room(self) -> None:
@@ -227,7 +221,6 @@ class Link(f.FrameProtocol):
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         assert isinstance(transport, asyncio.WriteTransport)
-        transport.set_write_buffer_limits(high=1 << 20)
         self._transport = transport
 
     def pause_writing(self) -> None:
