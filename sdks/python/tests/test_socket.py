@@ -7,6 +7,7 @@ import tracemalloc
 import unittest
 
 from myelin import _frames as f
+from myelin._link import Link
 from myelin._socket import SocketTransport
 
 
@@ -87,6 +88,23 @@ class Sockets(unittest.IsolatedAsyncioTestCase):
         near.send(b"unheard")
         await near.lost
         self.assertEqual(near.payloads, [b"why"])
+
+    async def test_a_single_call_leaves_at_once_and_a_burst_together(self):
+        writes = []
+
+        class Recording(asyncio.WriteTransport):
+            def write(self, data):
+                writes.append(len(data) // f.HEAD.size)
+
+        link = Link()
+        link.connection_made(Recording())
+        link.greeted(1 << 20)
+        calls = [asyncio.ensure_future(link.call(f.REQUEST)) for _ in range(10)]
+        while sum(writes) < len(calls):
+            await asyncio.sleep(0)
+        self.assertEqual(writes, [1, 1, 8])
+        for call in calls:
+            call.cancel()
 
 
 if __name__ == "__main__":

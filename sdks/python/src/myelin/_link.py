@@ -74,7 +74,7 @@ class Link(f.FrameProtocol):
             channel.id = id
             self._channels[id] = channel
         try:
-            self._window -= self.write(frame, payload)
+            self._window -= self.write(frame, payload, is_alone=len(self._calls) == 1)
             return id, await answer
         except BaseException:
             self._calls.pop(id, None)
@@ -100,9 +100,10 @@ class Link(f.FrameProtocol):
         while self._window <= 0 or self._is_full:
             await self._room()
 
-    def write(self, head: bytes, payload: f.Buffer = b"") -> int:
+    def write(self, head: bytes, payload: f.Buffer = b"", *, is_alone: bool = False) -> int:
         """The first frame of a turn and large frames leave at once, and the others of that turn
-        together. Returns the length of the frame."""
+        together. ``is_alone`` says that no other is likely to follow, which saves a turn of the event
+        loop. Returns the length of the frame."""
         if self._transport is None:
             raise AgentGone()
         size = len(payload)
@@ -116,9 +117,10 @@ class Link(f.FrameProtocol):
             if size:
                 self._queue.append(payload)
         else:
-            self._is_gathering = True
-            self._loop.call_soon(self._flush)
             self._transport.write(head + payload if size else head)
+            if not is_alone:
+                self._is_gathering = True
+                self._loop.call_soon(self._flush)
         return len(head) + size
 
     def answer(self, number: int, payload: f.Buffer = b"", type: str = "") -> None:

@@ -179,7 +179,8 @@ class Agent:
     ) -> Message:
         """Asks another agent and returns its answer. The timeout is 60 seconds unless you set it."""
         type = payloads.type_name(type)
-        options = _given(priority=priority, timeoutMs=_ms(timeout))
+        is_plain = priority is None and timeout is None
+        options = None if is_plain else _given(priority=priority, timeoutMs=_ms(timeout))
         _, answer = await self.link.call(f.REQUEST, to, type, options, payloads.encode(type, value))
         return Message(*answer)
 

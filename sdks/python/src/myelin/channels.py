@@ -50,12 +50,14 @@ class Handling(Credit):
         message = Message(peer, type, payload, op == f.REQUEST)
         try:
             result = self._handler(message)
-            if inspect.isawaitable(result):
+            # Most handlers return nothing, and the test for an awaitable is slow.
+            if result is not None and inspect.isawaitable(result):
                 task = asyncio.ensure_future(self._wait(result, number, type, size))
                 self._tasks.add(task)
                 task.add_done_callback(self._tasks.discard)
                 return
-            self._answer(result, number, type)
+            if number != 0:
+                self._answer(result, number, type)
         except Exception as error:
             self._failed(error, number, type)
         self.done(size)
