@@ -3,6 +3,7 @@
 program.py myelin TOKEN        with an agent of its own, towards one in TypeScript
 program.py nats URL            through a NATS server, towards a second process like this one
 program.py zeromq              with CURVE, towards a second process like this one
+program.py blocking            is the same without asyncio
 program.py PRODUCT peer WHERE  is that second process
 """
 
@@ -112,13 +113,13 @@ class Nats:
 
 
 class Zeromq:
-    """Two DEALER sockets with CURVE. A message is one part, whose first byte says what to do."""
+    """Two DEALER sockets with CURVE. A message is one part, whose first byte says what to do. Large ones
+    are not copied, and the peer blocks, which is the fastest way of pyzmq."""
 
-    def socket(self, secret, public, server=None):
+    def socket(self, context, secret, public, server=None):
         import zmq
-        import zmq.asyncio
 
-        socket = zmq.asyncio.Context.instance().socket(zmq.DEALER)
+        socket = context.socket(zmq.DEALER)
         socket.set_hwm(0)
         socket.curve_secretkey, socket.curve_publickey = secret, public
         if server is None:
@@ -127,12 +128,17 @@ class Zeromq:
             socket.curve_serverkey = server
         return socket
 
+    def context(self):
+        import zmq.asyncio
+
+        return zmq.asyncio.Context.instance()
+
     async def open(self, where):
         import zmq
 
         address, server = where.split()
         public, secret = zmq.curve_keypair()
-        self.link = self.socket(secret, public, server.encode())
+        self.link = self.socket(self.context(), secret, public, server.encode())
         self.link.connect(address)
 
     async def ask(self, payload):
@@ -140,8 +146,9 @@ class Zeromq:
         return await self.link.recv()
 
     async def send(self, count, payload=SMALL):
+        message, copy = b"s" + payload, payload is SMALL
         for _ in range(count):
-            await self.link.send(b"s" + payload)
+            await self.link.send(message, copy=copy)
         await self.link.send(b"d")
         await self.link.recv()
 
@@ -154,18 +161,46 @@ class Zeromq:
         import zmq
 
         public, secret = zmq.curve_keypair()
-        link = self.socket(secret, public)
+        link = self.socket(zmq.Context.instance(), secret, public)
         port = link.bind_to_random_port("tcp://127.0.0.1")
         print(f"tcp://127.0.0.1:{port} {public.decode()}", flush=True)
+        is_large = False
         while True:
-            message = await link.recv()
-            if message[:1] == b"e":
-                await link.send(message[1:])
-            elif message[:1] == b"d":
-                await link.send(b"")
-            elif message[:1] == b"f":
-                for _ in range(int(message[1:])):
-                    await link.send(SMALL)
+            message = link.recv(copy=False).buffer if is_large else link.recv()
+            is_large = len(message) > 65536
+            what = message[:1]
+            if what == b"e":
+                link.send(message[1:])
+            elif what == b"d":
+                link.send(b"")
+            elif what == b"f":
+                for _ in range(int(bytes(message[1:]))):
+                    link.send(SMALL)
+
+
+class BlockingZeromq(Zeromq):
+    """The same without asyncio. The program can do nothing else while it waits."""
+
+    def context(self):
+        import zmq
+
+        return zmq.Context.instance()
+
+    async def ask(self, payload):
+        self.link.send(b"e" + payload)
+        return self.link.recv()
+
+    async def send(self, count, payload=SMALL):
+        message, copy = b"s" + payload, payload is SMALL
+        for _ in range(count):
+            self.link.send(message, copy=copy)
+        self.link.send(b"d")
+        self.link.recv()
+
+    async def receive(self, count):
+        self.link.send(b"f" + str(count).encode())
+        for _ in range(count):
+            self.link.recv()
 
 
 async def measure(product, what, count):
@@ -187,7 +222,7 @@ async def measure(product, what, count):
 
 
 async def main(name, *words):
-    product = {"myelin": Myelin, "nats": Nats, "zeromq": Zeromq}[name]()
+    product = {"myelin": Myelin, "nats": Nats, "zeromq": Zeromq, "blocking": BlockingZeromq}[name]()
     if words and words[0] == "peer":
         return await product.peer(" ".join(words[1:]))
     await product.open(" ".join(words))

@@ -7,8 +7,11 @@ import { LineProgram } from '../peers/line-program.ts'
 const script = resolve(import.meta.dirname, 'program.py')
 const root = resolve(import.meta.dirname, '../..')
 
-export function hasModule(name: string): boolean {
-  return spawnSync('python3', ['-c', `import ${name}`]).status === 0
+/** The version of a Python package, by its name at PyPI. Undefined if it is not installed. */
+export function versionOf(name: string): string | undefined {
+  const code = `from importlib.metadata import version; print(version("${name}"))`
+  const { status, stdout } = spawnSync('python3', ['-c', code], { encoding: 'utf8' })
+  return status === 0 ? stdout.trim() : undefined
 }
 
 export class Program extends LineProgram {
