@@ -85,6 +85,7 @@ export {
   type QuicOpensslFound,
 } from './quic/engine-choice.ts'
 export { type QuicOptions, quic } from './quic/quic.ts'
+export { type SharedMemoryOptions, withSharedMemory } from './shm/shared-loopback.ts'
 export { type ShmOptions, shm } from './shm/shm.ts'
 export { type SocketListen, type TcpOptions, tcp, tcpListener } from './tcp/tcp.ts'
 export { endsOf } from './tcp/tcp-socket.ts'

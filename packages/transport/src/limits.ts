@@ -135,6 +135,16 @@ export const shmConnectionsDefault = 256
 /** The largest chunk that a shared-memory stream passes to its receiver. */
 export const shmChunkBytesMax = 64 * kib
 
+/** Bytes in both directions after which a connection over the loopback moves to shared memory. */
+export const moveAfterBytesDefault = 32 * mib
+
+/** Connections of one transport that may have moved to shared memory. Further ones stay. */
+export const movesMax = 32
+
+/** How long one side offers the move, and the pauses before the other's attempts to take it, in ms. */
+export const moveOfferMs = 5_000
+export const movePausesMs: readonly number[] = [10, 40, 150, 600, 2_400]
+
 /** How long both sides may take to map the shared memory, in ms. */
 export const shmHandshakeMs = 10_000
 

@@ -52,5 +52,6 @@ test('the package exports these values and no others', () => {
     'unnamedAddress',
     'websocket',
     'websocketEndpoint',
+    'withSharedMemory',
   ])
 })
