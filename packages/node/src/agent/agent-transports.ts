@@ -15,6 +15,7 @@ import {
   tls,
   udp,
   websocket,
+  withSharedMemory,
 } from '@myelin/transport'
 import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import { stapleVerifier } from '../certificates/must-staple.ts'
@@ -69,7 +70,7 @@ export async function agentTransports(parts: TransportParts): Promise<StreamTran
   const closing = parts.opened.adopt(new AbortController(), (controller) => controller.abort())
   return [
     memory(),
-    tcp(doors),
+    session.sharedMemory ? withSharedMemory(tcp(doors), { logger }) : tcp(doors),
     ipc({ logger }),
     shm({ logger }),
     tls({ ...options, ...handshakes, ...doors }),

@@ -84,6 +84,10 @@ export const sessionSettings = group('The encrypted session between two agents.'
       default: 'measured',
     },
   ),
+  sharedMemory: flag(
+    'Continue a TCP connection with an agent of the same user on this machine in shared memory, once it has carried 32 MiB.',
+    { default: true },
+  ),
   encryptMemory: flag(
     'Encrypt messages over shared memory (/shm/…), too. Without it, they are faster. Both agents need the same value.',
     { default: true },
