@@ -63,7 +63,8 @@ class Link(f.FrameProtocol):
         channel: Channel | None = None,
     ) -> tuple[int, Answer]:
         """Sends an operation and waits for its answer. Returns its number with it."""
-        if self._window <= 0 and op != f.HELLO:
+        # Credit wakes all that wait, and those before may have used it up.
+        while self._window <= 0 and op != f.HELLO:
             await self._room()
         id = self._next
         frame = f.head(op, id, 0, peer, type, options, len(payload), flags)
