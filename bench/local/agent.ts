@@ -52,8 +52,8 @@ async function sender(): Promise<(line: string) => Promise<string>> {
       for (let i = 0; i < Number(count); i += 1) await agent.request(peer, 'echo', payload)
     else {
       for (let i = 0; i < Number(count); i += 1) await agent.send(peer, 'data', payload)
-      const seen = await agent.request<Uint8Array>(peer, 'count', new Uint8Array())
-      const text = Buffer.from(seen.payload).toString()
+      const seen = await agent.request(peer, 'count', new Uint8Array())
+      const text = Buffer.from(seen.payload as Uint8Array).toString()
       if (text !== count) throw new Error(`${text} of ${count} messages have arrived unchanged`)
     }
     return String((performance.now() - startMs) / 1_000)

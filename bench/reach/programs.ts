@@ -7,6 +7,10 @@ import { LineProgram } from '../peers/line-program.ts'
 const script = resolve(import.meta.dirname, 'program.py')
 const root = resolve(import.meta.dirname, '../..')
 
+export function hasModule(name: string): boolean {
+  return spawnSync('python3', ['-c', `import ${name}`]).status === 0
+}
+
 /** The version of a Python package, by its name at PyPI. Undefined if it is not installed. */
 export function versionOf(name: string): string | undefined {
   const code = `from importlib.metadata import version; print(version("${name}"))`
