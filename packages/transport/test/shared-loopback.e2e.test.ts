@@ -44,6 +44,8 @@ test('a busy connection moves to shared memory and loses nothing', { skip }, asy
   const before = counted.bytes()
   await echo.exchange()
   assert.equal(counted.bytes(), before, 'nothing more goes over TCP')
+  const large = await echo.exchange(2 ** 21)
+  assert.equal(large.length, 0, 'a chunk that had to wait for room is freed')
   assert.equal(echo.stream.transport, 'tcp')
   assert.deepEqual(await readdir(folder.path), [])
 })
@@ -119,12 +121,12 @@ async function echoOver(dialling: StreamTransport, listening: StreamTransport) {
     if (missing === 0) back()
   }
   stream.attach({ data, drain() {}, end() {}, closed: closed.resolve })
-  const exchange = () =>
-    new Promise<void>((resolve) => {
-      const bytes = randomBytes(300_000)
+  const exchange = (length = 300_000) =>
+    new Promise<Uint8Array>((resolve) => {
+      const bytes = randomBytes(length)
       sent.update(bytes)
       missing = bytes.length
-      back = resolve
+      back = () => resolve(bytes)
       stream.write(bytes)
     })
   return {

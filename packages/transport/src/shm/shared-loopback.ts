@@ -16,7 +16,7 @@ import { shmAddress } from '../address.ts'
 import { moveAfterBytesDefault, moveOfferMs, movePausesMs, movesMax } from '../limits.ts'
 import type { ByteStream, StreamTransport } from '../ports.ts'
 import { MovingStream, type MovingStreamParts } from './moving-stream.ts'
-import { shm } from './shm.ts'
+import { shm, shmTransport } from './shm.ts'
 
 /** Options of `withSharedMemory`. */
 export interface SharedMemoryOptions {
@@ -28,11 +28,12 @@ export interface SharedMemoryOptions {
 }
 
 const loopback = /^\/(?:ip4\/127\.[\d.]+|ip6\/::1)\/tcp\/\d+$/
+const memory = () => shmTransport({}, { isThrifty: true })
 
 /**
  * Wraps the transport `tcp`. A connection between two processes of one user continues in shared
  * memory when it has carried 32 MiB. It keeps its name and addresses, and stays where it is if
- * anything is in the way.
+ * anything is in the way. Large buffers that you write to it may be detached afterwards.
  */
 export function withSharedMemory(
   transport: StreamTransport,
@@ -107,7 +108,7 @@ async function ownFolder(given: string | undefined): Promise<string> {
 
 async function offer(stream: MovingStream, address: string, closed: AbortSignal): Promise<void> {
   const taken = new AbortController()
-  await using _listener = await shm().listen(address, (second) => {
+  await using _listener = await memory().listen(address, (second) => {
     stream.moveTo(second, { isLeading: true })
     taken.abort()
   })
@@ -121,7 +122,7 @@ async function take(stream: MovingStream, address: string, signal: AbortSignal):
   for (const pauseMs of movePausesMs) {
     await sleep(pauseMs, undefined, { signal })
     try {
-      return stream.moveTo(await shm().dial(address, { signal }), { isLeading: false })
+      return stream.moveTo(await memory().dial(address, { signal }), { isLeading: false })
     } catch (error) {
       last = error
     }

@@ -19,24 +19,24 @@ import {
   streamTurnMsMax,
 } from '../limits.ts'
 import type { ByteStream, ByteStreamHandlers } from '../ports.ts'
+import type { SharedRings } from './shm-handshake.ts'
 import type { Segment } from './shm-native.ts'
 import { Patience } from './shm-patience.ts'
 import { type Pollable, poller } from './shm-poller.ts'
 import type { RingReader, RingWriter } from './shm-ring.ts'
+import { Thrift } from './shm-thrift.ts'
 
-export interface ShmStreamParts {
+/** The stream owns the segment, which contains both rings. */
+export interface ShmStreamParts extends SharedRings {
   /** The connected socket, after the handshake and without listeners. */
   readonly socket: Socket
-  /** The stream owns this segment, which contains both rings. */
-  readonly segment: Segment
-  readonly inbound: RingReader
-  readonly outbound: RingWriter
   readonly localAddress: string
   readonly remoteAddress: string
   /** How long to wait for data within one turn, in microseconds. */
   readonly spinUs: number
   /** How long to stay awake without data, in microseconds. */
   readonly pollUs: number
+  readonly isThrifty?: boolean
 }
 
 const wakeByte = Uint8Array.of(1)
@@ -52,13 +52,11 @@ export class ShmStream implements ByteStream, Pollable {
   readonly #outbound: RingWriter
   readonly #spinUs: number
   readonly #patience: Patience
+  readonly #thrift: Thrift | undefined
   #handlers: ByteStreamHandlers | undefined
   #error: Error | undefined
 
-  /**
-   * Chunks that did not fit into the ring, or wait for `uncork`. The first `#offset` bytes of the
-   * first one are in the ring.
-   */
+  /** Chunks that wait for room or for `uncork`. `#offset` bytes of the first are in the ring. */
   readonly #queue = new BoundedQueue<Uint8Array>(memoryChunksMax)
   #offset = 0
   #queuedBytes = 0
@@ -93,6 +91,7 @@ export class ShmStream implements ByteStream, Pollable {
     this.#inbound = parts.inbound
     this.#outbound = parts.outbound
     this.#spinUs = parts.spinUs
+    this.#thrift = parts.isThrifty ? new Thrift() : undefined
     this.#patience = new Patience(parts.pollUs)
     // An error of the socket is followed by its close, and says no more than that.
     socket.on('error', () => {})
@@ -174,7 +173,7 @@ export class ShmStream implements ByteStream, Pollable {
   }
 
   get spinUs(): number {
-    return this.#patience.isNone ? 0 : this.#spinUs
+    return this.#patience.isNone || this.#thrift?.isInTransfer ? 0 : this.#spinUs
   }
 
   get isReady(): boolean {
@@ -196,7 +195,7 @@ export class ShmStream implements ByteStream, Pollable {
       return !this.#isOver || this.isReady
     }
     if (this.#isOver) return false
-    return !this.#patience.isOver(nowMs) || !this.#sleep()
+    return !(this.#patience.isOver(nowMs) || this.#thrift?.isInTransfer) || !this.#sleep()
   }
 
   get #hasNewEnd(): boolean {
@@ -222,6 +221,7 @@ export class ShmStream implements ByteStream, Pollable {
     // Only data that is there now is delivered. What handlers cause is handled later.
     let left = this.#isOver ? 0 : this.#inbound.waiting
     if (left > 0) this.#patience.heard()
+    this.#thrift?.heard(left)
     while (left > 0 && !this.#isPaused && !this.#isOver) {
       const chunk = this.#inbound.pull(Math.min(left, shmChunkBytesMax))
       if (chunk === undefined) break
@@ -252,6 +252,7 @@ export class ShmStream implements ByteStream, Pollable {
   }
 
   #accept(bytes: Uint8Array): void {
+    this.#thrift?.said(bytes.length)
     let count = 0
     if (this.#corks === 0 && this.#queue.size === 0) {
       count = this.#outbound.push(bytes)
@@ -281,6 +282,7 @@ export class ShmStream implements ByteStream, Pollable {
       this.#offset += count
       if (this.#offset < bytes.length) break
       this.#queue.shift()
+      this.#thrift?.copied(bytes)
       this.#offset = 0
     }
     this.#queuedBytes -= moved

@@ -56,10 +56,18 @@ interface Patience {
  * supports it.
  */
 export function shm(options: ShmOptions = {}): StreamTransport {
+  return shmTransport(options, { isThrifty: false })
+}
+
+/** The transport `shm`, with a choice that only this package makes. */
+export function shmTransport(
+  options: ShmOptions,
+  { isThrifty }: { readonly isThrifty: boolean },
+): StreamTransport {
   const { connectionsMax = shmConnectionsDefault, logger = silentLogger } = options
   const bounds = listenerBounds({ ...options, connectionsMax })
   const ringBytes = ringBytesOf(options.ringBytes ?? shmRingBytesDefault)
-  const patience = patienceOf(options)
+  const patience = { ...patienceOf(options), isThrifty }
   const { platform } = process
   return {
     kind: 'stream',

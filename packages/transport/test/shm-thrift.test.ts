@@ -1,0 +1,26 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { Thrift } from '../src/shm/shm-thrift.ts'
+
+test('a transfer lasts until small messages go back and forth again', () => {
+  const thrift = new Thrift()
+  const after = (said: number, heard: number) => {
+    thrift.said(said)
+    thrift.heard(heard)
+    return thrift.isInTransfer
+  }
+  const states = [
+    after(100, 100),
+    after(65_536, 0),
+    after(0, 20),
+    after(100, 100),
+    after(0, 65_536),
+  ]
+  assert.deepEqual(states, [false, true, true, false, true])
+})
+
+test('a chunk that shares its memory is not freed', () => {
+  const memory = new Uint8Array(65_536)
+  new Thrift().copied(memory.subarray(1))
+  assert.equal(memory.length, 65_536)
+})
