@@ -26,8 +26,8 @@ const tasks: readonly Task[] = [
 ]
 
 const ways = {
-  default: 'myelin',
-  tcp: 'myelin over TCP alone',
+  default: 'myelin, moved to shared memory',
+  tcp: 'myelin over TCP',
   'shm-plain': 'myelin over shared memory without encryption',
 }
 
@@ -47,6 +47,8 @@ export const bench: Bench = defineBench({
     const folder = temporaryFolder()
     for (const [way, name] of Object.entries(ways))
       await pair(name, process.execPath, [...agent, way], folder)
+    // A connection moves after so many small messages. One that carries only large ones stays on TCP.
+    if (!isQuick) await senders.get(ways.default)?.ask('request', 15_000, 2_000)
     const zenoh = versionOf('eclipse-zenoh')
     const script = resolve(import.meta.dirname, 'local/zenoh_program.py')
     if (zenoh === undefined) note?.('eclipse-zenoh is not installed')

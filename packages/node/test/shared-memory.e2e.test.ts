@@ -14,8 +14,10 @@ process.env.TMPDIR = path
 process.once('exit', remove)
 
 const payload = randomBytes(mib)
-/** More than a connection carries before it moves. */
-const messages = 40
+const messages = 8
+/** With their answers, these are more than a connection carries before it moves. */
+const question = payload.subarray(0, 15_000)
+const questions = 1_200
 
 async function pairOf(session: { readonly sharedMemory?: boolean }) {
   const opened = new AsyncDisposableStack()
@@ -34,8 +36,12 @@ async function pairOf(session: { readonly sharedMemory?: boolean }) {
     for (let i = 0; i < messages; i += 1)
       assert.ok(numbered(i).equals((await arrivals.next()).value.payload))
   }
+  alice.handle('echo', (message) => message.payload)
   return {
     bob,
+    talk: async () => {
+      for (let i = 0; i < questions; i += 1) await bob.request(alice.id, 'echo', question)
+    },
     transfer: () => Promise.all([send(), receive()]),
     outcomes: () => events.filter((event) => event.startsWith('shared-memory')),
     [Symbol.asyncDispose]: () => opened.disposeAsync(),
@@ -49,7 +55,7 @@ test('busy agents of one user find shared memory, and their session stays the sa
   await using pair = await pairOf({})
   const seen: string[] = []
   pair.bob.sessions.watch(({ kind }) => void seen.push(kind))
-  while (pair.outcomes().length < 2) await pair.transfer()
+  while (pair.outcomes().length < 2) await pair.talk()
   await pair.transfer()
   assert.deepEqual(pair.outcomes(), ['shared-memory-taken', 'shared-memory-taken'])
   assert.equal(pair.bob.peers()[0]?.transport, 'tcp')
@@ -58,7 +64,7 @@ test('busy agents of one user find shared memory, and their session stays the sa
 
 test('without session.sharedMemory they do not try', { tags: ['slow'] }, async () => {
   const pair = await pairOf({ sharedMemory: false })
-  await pair.transfer()
+  await pair.talk()
   await pair.transfer()
   await pair[Symbol.asyncDispose]()
   assert.deepEqual(pair.outcomes(), [])

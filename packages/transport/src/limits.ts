@@ -135,7 +135,7 @@ export const shmConnectionsDefault = 256
 /** The largest chunk that a shared-memory stream passes to its receiver. */
 export const shmChunkBytesMax = 64 * kib
 
-/** More bytes at once are a transfer, during which a thrifty shared-memory stream does not poll. */
+/** More bytes at once are a transfer, which does not move to shared memory and is not polled for. */
 export const shmTransferBytes = 16 * kib
 
 /** Bytes in both directions after which a connection over the loopback moves to shared memory. */

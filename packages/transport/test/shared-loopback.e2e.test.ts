@@ -77,11 +77,20 @@ test('a folder that other users can open is not used', { skip }, async () => {
   assert.deepEqual(events, ['shared-memory-not-taken', 'shared-memory-not-taken'])
 })
 
+test('a connection that carries large chunks stays on TCP', { skip }, async () => {
+  await using folder = await temporaryFolder()
+  const { events, wrap } = moving(folder.path)
+  await using echo = await echoOver(wrap(tcp()), wrap(tcp()))
+  await echo.exchange(2 ** 20)
+  await eventually(() => events.length > 0)
+  assert.equal(events[0], 'shared-memory-not-taken')
+})
+
 function moving(folder: string) {
   const events: string[] = []
   const logger: Logger = { ...silentLogger, log: (_, event) => void events.push(event) }
   const wrap = (transport: StreamTransport) =>
-    withSharedMemory(transport, { afterBytes: 100_000, folder, logger })
+    withSharedMemory(transport, { afterBytes: 30_000, folder, logger })
   return { events, wrap }
 }
 
@@ -121,7 +130,7 @@ async function echoOver(dialling: StreamTransport, listening: StreamTransport) {
     if (missing === 0) back()
   }
   stream.attach({ data, drain() {}, end() {}, closed: closed.resolve })
-  const exchange = (length = 300_000) =>
+  const exchange = (length = 10_000) =>
     new Promise<Uint8Array>((resolve) => {
       const bytes = randomBytes(length)
       sent.update(bytes)

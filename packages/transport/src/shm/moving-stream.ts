@@ -8,6 +8,7 @@
 // move, the second stream carries the end. The first stays open until then, and carries nothing.
 
 import { attachedTwiceError, resetError } from '../errors.ts'
+import { shmTransferBytes } from '../limits.ts'
 import type { ByteStream, ByteStreamHandlers } from '../ports.ts'
 
 const countBytes = 8
@@ -38,6 +39,8 @@ export class MovingStream implements ByteStream {
   #move: Move | undefined
   #writtenBytes = 0
   #readBytes = 0
+  /** The part of both that came in large chunks. */
+  #transferBytes = 0
   #corks = 0
   #closing: AbortController | undefined
   #error: Error | undefined
@@ -78,6 +81,11 @@ export class MovingStream implements ByteStream {
     return isFirstDone && (!this.#hasMoved || this.#output.isHandedOver === true)
   }
 
+  /** Whether most of its bytes have come in large chunks. */
+  get isTransfer(): boolean {
+    return 2 * this.#transferBytes > this.#writtenBytes + this.#readBytes
+  }
+
   /** Returns a signal that aborts when the stream has closed. */
   whenClosed(): AbortSignal {
     this.#closing ??= new AbortController()
@@ -95,7 +103,7 @@ export class MovingStream implements ByteStream {
     if (this.#isEnding) return false
     if (!this.#hasMoved) {
       this.#writtenBytes += bytes.length
-      this.#count()
+      this.#count(bytes.length)
     }
     return this.#output.write(bytes)
   }
@@ -177,7 +185,7 @@ export class MovingStream implements ByteStream {
     data(chunk: Uint8Array): void {
       const stream = this.#stream
       stream.#readBytes += chunk.length
-      stream.#count()
+      stream.#count(chunk.length)
       stream.#handlers?.data(chunk)
       if (stream.#move !== undefined) stream.#advance()
     }
@@ -203,7 +211,8 @@ export class MovingStream implements ByteStream {
     return this.#output !== this.#first
   }
 
-  #count(): void {
+  #count(bytes: number): void {
+    if (bytes > shmTransferBytes) this.#transferBytes += bytes
     if (this.#isBusyTold || this.#writtenBytes + this.#readBytes < this.#parts.afterBytes) return
     this.#isBusyTold = true
     this.#parts.busy(this)
