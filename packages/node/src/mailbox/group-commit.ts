@@ -1,13 +1,16 @@
 // Durable transactions without a wait for each of them. Changes in one turn of the event loop form
 // one transaction, and the next one grows while the disk syncs.
 //
-// SQLite writes its log at COMMIT but does not sync it (synchronous = NORMAL), so that no fsync
-// blocks the event loop. The log is synced here before anything counts as durable, which has the
-// same effect as synchronous = FULL. Before a checkpoint, SQLite syncs the log itself.
+// SQLite writes its log at COMMIT but does not sync it (synchronous = NORMAL). The log is synced
+// here before anything counts as durable, which has the same effect as synchronous = FULL. Before a
+// checkpoint, SQLite syncs the log itself.
+//
+// A transaction that no caller waits for is committed as early as any other, so it survives the end
+// of the process. Only its sync waits a moment, to be shared with the next transaction.
 
-import { closeSync, fdatasync, openSync } from 'node:fs'
-import type { DatabaseSync } from 'node:sqlite'
-import { requireInPlace } from '../home/own-database.ts'
+import type { DatabaseSync, StatementSync } from 'node:sqlite'
+import { syncPatienceMs } from './limits.ts'
+import { LogFile } from './log-file.ts'
 
 export interface GroupCommitParts {
   readonly database: DatabaseSync
@@ -20,37 +23,48 @@ export interface GroupCommitParts {
   failed(cause: unknown): Error
 }
 
-interface Group {
-  readonly promise: Promise<void>
-  readonly resolve: () => void
-  readonly reject: (error: Error) => void
+/** The transactions that share a sync. */
+interface Group extends PromiseWithResolvers<void> {
+  /** What `committed` has returned for each of them. */
+  readonly durables: (() => void)[]
+  changes: number
+  isAwaited: boolean
+  /** True if it may not wait for further transactions. */
+  isDue: boolean
+  patience: NodeJS.Timeout | undefined
 }
 
 export class GroupCommit {
   readonly #parts: GroupCommitParts
-  /** SQLite holds no locks on its log, so a file descriptor of our own does no harm. */
-  readonly #log: number
-  /** Belongs to the open transaction. */
+  readonly #log: Pick<LogFile, 'sync' | 'close'>
+  readonly #begin: StatementSync
+  readonly #end: StatementSync
+  /** Whether a transaction is open. It belongs to `#group`. */
+  #isOpen = false
+  /** The changes whose sync has not begun. */
   #group: Group | undefined
-  /** Belongs to the transaction that is being synced. */
   #syncing: Group | undefined
   #running: Promise<void> | undefined
   #failure: Error | undefined
 
-  constructor(parts: GroupCommitParts) {
+  constructor(parts: GroupCommitParts, log?: Pick<LogFile, 'sync' | 'close'>) {
     this.#parts = parts
-    this.#log = openSync(`${parts.path}-wal`, 'r+')
+    this.#begin = parts.database.prepare('BEGIN IMMEDIATE')
+    this.#end = parts.database.prepare('COMMIT')
+    this.#log = log ?? new LogFile(parts.path)
   }
 
   /** Runs a change in the open transaction. After a failure, it throws that failure. */
   write<Value>(change: () => Value): Value {
     if (this.#failure !== undefined) throw this.#failure
     try {
-      if (this.#group === undefined) {
-        this.#parts.database.exec('BEGIN IMMEDIATE')
-        this.#group = newGroup()
+      this.#group ??= newGroup()
+      if (!this.#isOpen) {
+        this.#begin.run()
+        this.#isOpen = true
         this.#running ??= this.#run()
       }
+      this.#group.changes += 1
       return change()
     } catch (cause) {
       throw this.fail(cause)
@@ -63,50 +77,67 @@ export class GroupCommit {
    * commit a part of it.
    */
   flush(write: () => void): void {
-    if (this.#group !== undefined && this.#failure === undefined) this.write(write)
+    if (this.#isOpen && this.#failure === undefined) this.write(write)
   }
 
   /** Resolves when all changes made so far are durable. */
   settled(): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure)
-    return (this.#group ?? this.#syncing)?.promise ?? Promise.resolve()
+    if (this.#group === undefined) return this.#syncing?.promise ?? Promise.resolve()
+    this.#group.isAwaited = true
+    this.#hurry()
+    return this.#group.promise
   }
 
   fail(cause: unknown): Error {
     this.#failure ??= this.#parts.failed(cause)
+    clearTimeout(this.#group?.patience)
     this.#group?.reject(this.#failure)
     return this.#failure
   }
 
   /** Resolves when everything is durable or has failed. */
   async close(): Promise<void> {
-    while (this.#running !== undefined) await this.#running.catch(() => {})
-    closeSync(this.#log)
+    for (this.#hurry(); this.#running !== undefined; this.#hurry())
+      await this.#running.catch(() => {})
+    this.#log.close()
+  }
+
+  readonly #hurry = (): void => {
+    if (this.#group === undefined || this.#failure !== undefined) return
+    this.#group.isDue = true
+    this.#running ??= this.#run()
   }
 
   async #run(): Promise<void> {
     try {
-      while (this.#group !== undefined && this.#failure === undefined) {
+      do {
         await new Promise<void>((resolve) => setImmediate(resolve))
-        await this.#commit(this.#group)
-      }
+        await this.#commit(this.#group as Group)
+      } while ((this.#isOpen || this.#group?.isDue === true) && this.#failure === undefined)
     } finally {
       this.#running = undefined
     }
   }
 
   async #commit(group: Group): Promise<void> {
-    const { database, path, flush, committed } = this.#parts
     try {
       if (this.#failure !== undefined) throw this.#failure
-      flush()
-      database.exec('COMMIT')
-      const durable = committed()
+      if (this.#isOpen) {
+        this.#parts.flush()
+        this.#end.run()
+        group.durables.push(this.#parts.committed())
+        this.#isOpen = false
+      }
+      if (!group.isDue) {
+        group.patience ??= setTimeout(this.#hurry, syncPatienceMs)
+        return
+      }
+      clearTimeout(group.patience)
       this.#group = undefined
       this.#syncing = group
-      await sync(this.#log)
-      requireInPlace(path, this.#log)
-      durable()
+      await this.#log.sync(group.changes, group.isAwaited)
+      for (const durable of group.durables) durable()
       this.#syncing = undefined
       group.resolve()
     } catch (cause) {
@@ -116,14 +147,17 @@ export class GroupCommit {
 }
 
 function newGroup(): Group {
-  const group = Promise.withResolvers<void>()
+  const { promise, resolve, reject } = Promise.withResolvers<void>()
   // A caller may ask for the result later, or not at all.
-  group.promise.catch(() => {})
-  return group
-}
-
-function sync(descriptor: number): Promise<void> {
-  return new Promise((resolve, reject) => {
-    fdatasync(descriptor, (error) => (error === null ? resolve() : reject(error)))
-  })
+  promise.catch(() => {})
+  return {
+    promise,
+    resolve,
+    reject,
+    durables: [],
+    changes: 0,
+    isAwaited: false,
+    isDue: false,
+    patience: undefined,
+  }
 }

@@ -1,0 +1,30 @@
+// The limits of writing mail to disk.
+
+import { assert, kib } from '@myelin/base'
+
+/** How long a committed change that no caller waits for may wait for the sync of another, in ms. */
+export const syncPatienceMs = 5
+
+/** A sync that takes less than this, in ms, is fast: handing it to a thread would add much to it. */
+export const syncFastMs = 1
+/** A sync that takes longer than this, in ms, is a stall. */
+export const syncStallMs = 10
+/** A fast sync earns one point. With this many, a disk may be synced in the event loop. */
+export const syncPointsMin = 16
+export const syncPointsMax = 32
+/** The points that a sync costs if it is not fast. */
+export const syncPointsSlow = 4
+/** The points of a disk that has stalled the event loop. */
+export const syncPointsStalled = -240
+
+/** An agent has nothing else to do if no more changes and I/O events came since its last sync. */
+export const loneChangesMax = 12
+export const loneEventsMax = 3
+
+/** The most by which the log is extended in advance. */
+export const logAheadBytesMax = 512 * kib
+/** A transaction that is larger gains nothing from that. */
+export const logSmallBytesMax = 96 * kib
+
+assert(syncFastMs < syncStallMs, 'a stall is not fast')
+assert(syncPointsMin + syncPointsSlow <= syncPointsMax, 'a fast disk may be slow once')
