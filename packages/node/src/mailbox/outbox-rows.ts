@@ -11,6 +11,8 @@ export class OutboxRows {
   readonly #unpack: Unpack
   /** The last mails of one lane, which have not been written yet. */
   readonly #pack = new MailPack()
+  /** Lanes that are known to be empty. Each batch asks for the floors of all priorities. */
+  readonly #empty = new Set<number>()
   #lane = 0
   #first = 0
   #bytes = 0
@@ -22,6 +24,7 @@ export class OutboxRows {
 
   /** Adds a mail after all others of its lane. */
   add(lane: number, mail: Mail): void {
+    this.#empty.delete(lane)
     const isNext = lane === this.#lane && mail.sequence === this.#first + this.#pack.messages
     if (!isNext || !this.#pack.add(mail)) {
       this.write()
@@ -60,12 +63,15 @@ export class OutboxRows {
 
   /** Returns the lowest number, or undefined if no mail is waiting. */
   floor(lane: number): number | undefined {
+    if (this.#empty.has(lane)) return undefined
     const [row] = this.#tables.all(
       'SELECT sequence - messages + 1 FROM outbox WHERE lane = ? ORDER BY sequence LIMIT 1',
       [lane],
     )
     if (row !== undefined) return Number(row[0])
-    return lane === this.#lane && this.#pack.messages > 0 ? this.#first : undefined
+    if (lane === this.#lane && this.#pack.messages > 0) return this.#first
+    this.#empty.add(lane)
+    return undefined
   }
 
   /** Yields mails of a lane from one number up to another, in order, without those that have not been written yet. */
