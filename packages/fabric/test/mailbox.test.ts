@@ -206,6 +206,29 @@ test('a sender that floods the inbox waits; others always find room; reading mak
   assert.equal(bob.mailbox.stats.accepted, 81)
 })
 
+test('mails that follow each other keep their connections once, and give them up afterwards', async () => {
+  const world = new MailWorld()
+  const { alice, bob, clock } = world
+  world.way(alice, bob)
+  const events: string[] = []
+  alice.mailbox.addPath({
+    name: 'relay',
+    reaches: () => ({ isOpen: false, reason: 'closed' }),
+    carry: async () => undefined,
+    need: () => {
+      events.push('kept')
+      return { [Symbol.dispose]: () => void events.push('given up') }
+    },
+  })
+  for (let i = 0; i < 3; i += 1) {
+    const sent = alice.mailbox.send(bob.keys.agent, 'data', bytes('x'), {})
+    await world.settle()
+    await sent
+  }
+  await clock.advance(1000)
+  assert.deepEqual(events, ['kept', 'given up'])
+})
+
 test('an outbox that is full says so', async () => {
   const world = new MailWorld({ outboxMessagesMax: 2 })
   const { alice, bob } = world

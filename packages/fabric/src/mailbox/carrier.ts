@@ -333,12 +333,20 @@ export class MailCarrier {
     }
   }
 
-  /** There is nothing to send or to wait for, so no connection has to be kept. */
+  /**
+   * If there is nothing to send or to wait for, no connection has to be kept. The next mail often
+   * follows a receipt at once, so they are not given up for each one.
+   */
   #rest(recipient: Recipient): void {
-    if (recipient.needs === undefined || recipient.messages > 0) return
-    if (recipient.lanes.some(({ waiters }) => waiters.size > 0)) return
-    recipient.needs[Symbol.dispose]()
-    recipient.needs = undefined
+    const isIdle = () =>
+      recipient.messages <= 0 && recipient.lanes.every(({ waiters }) => waiters.size === 0)
+    if (recipient.needs === undefined || !isIdle()) return
+    recipient.rest ??= this.#parts.clock.setTimer(limits.mailLingerMs, () => {
+      recipient.rest = undefined
+      if (!isIdle() || this.#parts.closing.aborted) return
+      recipient.needs?.[Symbol.dispose]()
+      recipient.needs = undefined
+    })
   }
 
   /** A failing store stops the mailbox, but not the timer or session that caused the work. */

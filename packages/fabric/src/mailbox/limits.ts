@@ -29,6 +29,8 @@ export const mailTtlMs = 86_400_000
 export const mailTtlMsMax = 30 * 86_400_000
 /** How long mail waits for a session that is being opened before it takes another path. */
 export const mailDirectWaitMs = 2000
+/** How long connections are kept for further mail after the last receipt. */
+export const mailLingerMs = 50
 /**
  * How long after an intermediary took a mail it is sent again if the recipient's receipt is
  * missing.
@@ -57,8 +59,8 @@ export const mailEpochsMax = 8
  */
 export const mailForgottenMax = 100_000
 /**
- * Mails of one sequence that wait for one before them, and refusals that are remembered until the
- * sender knows them.
+ * Mails of one sequence that wait for one before them, and refusals of other mails that are
+ * remembered until the sender knows them.
  */
 export const mailHeldMax = 1024
 export const mailRefusalsMax = 1024

@@ -72,6 +72,8 @@ export interface Recipient {
   /** Mail is sent when this resolves. */
   durable: Promise<void> | undefined
   needs: Disposable | undefined
+  /** When this timer ends, `needs` is given up unless there is mail again. */
+  rest?: Timer | undefined
 }
 
 export function recipientOf(agent: AgentId, store: Pick<MailStore, 'note'>): Recipient {
