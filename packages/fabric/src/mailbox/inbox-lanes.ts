@@ -10,13 +10,7 @@
 import { base64Decode, base64Encode, type Clock } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { InboxQuota } from './inbox-quota.ts'
-import {
-  mailEpochsMax,
-  mailForgottenMax,
-  mailRefusalsMax,
-  mailSendersMax,
-  mailTtlMsMax,
-} from './limits.ts'
+import { mailEpochsMax, mailForgottenMax, mailSendersMax, mailTtlMsMax } from './limits.ts'
 import { decodeMail, encodeMail } from './mail-codec.ts'
 import { type Mail, type MailStore, mailPriorities } from './ports.ts'
 import type { ReceiptReason } from './receipts.ts'
@@ -44,12 +38,18 @@ export class InboxLanes {
   readonly #store: MailStore
   readonly #clock: Clock
   readonly #quota: InboxQuota
+  readonly #ending: (lane: InboxLane) => void
   /** The stores of a sender, the oldest first. */
   readonly #senders = new Map<AgentId, SenderStore[]>()
   /** The time of the newest mail of forgotten stores; the oldest entry comes first. */
   readonly #forgotten = new Map<AgentId, number>()
 
-  constructor(store: MailStore, clock: Clock, quota: InboxQuota) {
+  /** `ending` is called before a lane is forgotten, and has to empty it of held mail and refusals. */
+  constructor(
+    { store, clock, quota }: { store: MailStore; clock: Clock; quota: InboxQuota },
+    ending: (lane: InboxLane) => void,
+  ) {
+    this.#ending = ending
     this.#quota = quota
     this.#store = store
     this.#clock = clock
@@ -107,10 +107,6 @@ export class InboxLanes {
   }
 
   refuse(lane: InboxLane, sequence: number, reason: ReceiptReason): void {
-    for (const oldest of lane.refusals.keys()) {
-      if (lane.refusals.size < mailRefusalsMax) break
-      this.#forgetRefusal(lane, oldest)
-    }
     this.#store.note(`refused/${lane.name}/${sequence}`, reason)
     lane.refusals.set(sequence, reason)
   }
@@ -118,12 +114,10 @@ export class InboxLanes {
   /** Forgets refusals below a number, because the sender knows them. */
   forgetRefusals(lane: InboxLane, below: number): void {
     for (const sequence of lane.refusals.keys())
-      if (sequence < below) this.#forgetRefusal(lane, sequence)
-  }
-
-  #forgetRefusal(lane: InboxLane, sequence: number): void {
-    lane.refusals.delete(sequence)
-    this.#store.note(`refused/${lane.name}/${sequence}`, undefined)
+      if (sequence < below) {
+        lane.refusals.delete(sequence)
+        this.#store.note(`refused/${lane.name}/${sequence}`, undefined)
+      }
   }
 
   #add(from: AgentId, epoch: string): readonly InboxLane[] {
@@ -177,10 +171,9 @@ export class InboxLanes {
     this.#store.note(`epoch/${from}/${store.epoch}`, undefined)
     this.#store.note(`since/${from}/${store.epoch}`, undefined)
     for (const lane of store.lanes) {
+      this.#ending(lane)
       this.#store.note(`lane/${lane.name}`, undefined)
       this.#store.note(`newest/${lane.name}`, undefined)
-      for (const mail of lane.held.values()) this.release(lane, mail)
-      this.forgetRefusals(lane, Number.POSITIVE_INFINITY)
     }
   }
 

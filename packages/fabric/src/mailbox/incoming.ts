@@ -11,7 +11,7 @@ import type { AgentId } from '@myelin/identity'
 import { mailReceiptsTypeName } from '@myelin/wire'
 import { type InboxLane, InboxLanes } from './inbox-lanes.ts'
 import type { InboxQuota } from './inbox-quota.ts'
-import { mailHeldMax } from './limits.ts'
+import { mailHeldMax, mailRefusalsMax } from './limits.ts'
 import {
   type InboxMail,
   type Mail,
@@ -58,7 +58,8 @@ export class IncomingMail {
 
   constructor(parts: IncomingParts) {
     this.#parts = parts
-    this.#lanes = new InboxLanes(parts.store, parts.clock, parts.quota)
+    // Held mail has been confirmed, so it must not be forgotten with its lane.
+    this.#lanes = new InboxLanes(parts, (lane) => this.#raise(lane, 2 ** 53))
     this.#keys = new SeenKeys(parts.store, parts.clock)
   }
 
@@ -98,13 +99,16 @@ export class IncomingMail {
       return refusal === undefined ? entryOf(mail, 'stored') : entryOf(mail, 'failed', refusal)
     }
     const reason = lane.refusals.get(sequence) ?? this.#objection(lane, mail, judge)
-    if (reason === 'full') return entryOf(mail, 'failed', reason)
+    // Without its refusal, a repeated mail would count as stored. So if there is no room for another
+    // one, the mail waits until its sender knows the earlier ones.
+    const isCrowded = reason !== 'none' && lane.refusals.size >= mailRefusalsMax + mailHeldMax
+    if (reason === 'full' || isCrowded) return entryOf(mail, 'failed', 'full')
     this.#lanes.heard(lane, mail)
     if (reason !== 'none') {
       this.#parts.counts.refused += 1
       this.#lanes.refuse(lane, sequence, reason)
     }
-    // A refusal can be forgotten before the turn of its mail has come, so only the number waits.
+    // Of a refused mail, only the number waits for its turn.
     const kept =
       reason === 'none' && mail.type !== '' ? mail : { ...mail, type: '', payload: emptyBytes }
     if (sequence > lane.next) this.#lanes.hold(lane, kept)

@@ -166,9 +166,11 @@ export class Mailbox {
    * none with this number.
    */
   async revive(number: number): Promise<boolean> {
-    const letter = this.#contents.dead.take(number)
-    if (letter === undefined) return false
+    const [letter] = this.deadLetters(number - 1, 1)
+    if (letter?.number !== number) return false
     const { side, peer, mail } = letter
+    if (side === 'out') this.#contents.outgoing.requireRoom(peer, mail.payload)
+    this.#contents.dead.take(number)
     if (side === 'out') {
       const { type, payload, priority } = mail
       await this.#contents.outgoing.send(peer, type, payload, { receipt: 'none', priority })

@@ -209,8 +209,8 @@ export class OutgoingMail {
     const { store, clock } = this.#parts
     const { ttlMs = this.#options.ttlMs, path, retries, idempotencyKey: key } = options
     requireOptions(ttlMs, retries, payload)
-    this.#requireRoom(recipient, payload)
     const { agent: to } = recipient
+    this.requireRoom(to, payload)
     const createdMs = clock.wallMs()
     const sequence = lane.next
     const mail: Mail = {
@@ -244,7 +244,8 @@ export class OutgoingMail {
     return id
   }
 
-  #requireRoom({ messages, bytes }: Recipient, payload: Uint8Array): void {
+  requireRoom(to: AgentId, payload: Uint8Array): void {
+    const { messages, bytes } = this.#recipientOf(to)
     const { outboxMessagesMax, outboxBytesMax } = this.#options
     if (messages < outboxMessagesMax && bytes + payload.length <= outboxBytesMax) return
     const message = `${messages} mails with ${bytes} bytes wait for the peer; await earlier ones, or raise mailbox.outboxMessagesMax or mailbox.outboxBytesMax`
