@@ -39,10 +39,10 @@ export const bench: Bench = defineBench({
 })
 
 /** Each arena is open for its own contests alone: agents that still work off mail slow down what comes next. */
-async function* inTurn({ isQuick = false, note }: BenchOptions): AsyncGenerator<Contest> {
+async function* inTurn({ isQuick = false }: BenchOptions): AsyncGenerator<Contest> {
   const amounts = isQuick ? quick : full
   const arenas: readonly (() => Arena | Promise<Arena>)[] = [
-    () => mailArena(amounts.mail, note),
+    () => mailArena(amounts.mail),
     () => queueArena(amounts.queue),
     () => requestArena(amounts),
     () => topicArena(amounts.topics),

@@ -218,6 +218,7 @@ test('the repository has its benches, and a part of micro runs', async () => {
     'learning',
     'local',
     'lossy',
+    'mail',
     'mesh',
     'micro',
     'model',
