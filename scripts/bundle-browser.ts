@@ -31,6 +31,16 @@ const noContentIds: Plugin = {
       : undefined,
 }
 
+/** Browsers have no Zstandard, so a page need not check its frames before it refuses them. */
+const noZstandard: Plugin = {
+  name: 'no-zstandard',
+  load: (path) =>
+    /packages.wire.*zstd\.ts$/.test(path)
+      ? `export { zstdCompressSync as zstdCompress } from '#platform'
+        export const zstdDecompress = () => ({ ok: false, fault: 'compression_unsupported' })`
+      : undefined,
+}
+
 /** The relations between limits are checked wherever the sources run, so a page need not load them. */
 const checkedLimits: Plugin = {
   name: 'checked-limits',
@@ -55,7 +65,7 @@ export async function bundleBrowser(
     input: resolve(root, entry),
     cwd: root,
     platform: 'browser',
-    plugins: [fewBases, noContentIds, checkedLimits],
+    plugins: [fewBases, noContentIds, noZstandard, checkedLimits],
     resolve: { conditionNames: ['browser', '@myelin/source', 'import'] },
     transform: { target: 'es2023' },
     // Nothing of these modules may be left after what no page uses is dropped.
