@@ -517,7 +517,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     criterion: '< 1 KB per connection [own state, excluding kernel socket]',
     status: 'planned',
     lacks:
-      'Met by a resting bare session only. An agent in a mesh takes about 20 KiB of heap for each peer.',
+      'Met by a resting bare session only. An agent in a mesh takes about 13 KiB of heap for each peer.',
   },
   R064: {
     document: '000',
@@ -541,7 +541,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     criterion: '< 10 MB for 1000 connections [delta over baseline heap]',
     status: 'planned',
     lacks:
-      'Met by a resting bare session only. An agent in a mesh takes about 20 KiB of heap for each peer.',
+      'Met by a resting bare session only. An agent in a mesh takes about 13 KiB of heap for each peer.',
   },
   R067: {
     document: '000',

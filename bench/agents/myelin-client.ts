@@ -2,15 +2,13 @@
 
 import type { AgentId } from '@myelin/identity'
 import { createAgent, type NodeAgent } from '@myelin/node'
-import { sessionSettings } from '../../packages/node/src/configuration/settings/session-settings.ts'
 import { stopPolling } from '../peers/sleeping.ts'
 import type { Client, Operation, Terms } from './client.ts'
 import type { Call } from './traffic.ts'
 
 const topic = 'reports/west'
 /** Shared memory polls too, so a session that is to sleep must not move there. */
-const onSockets: object =
-  'sharedMemory' in sessionSettings.members ? { session: { sharedMemory: false } } : {}
+const onSockets = { session: { sharedMemory: false } }
 
 export const client: Client = {
   async openSender(terms) {
