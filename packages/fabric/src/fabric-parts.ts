@@ -6,6 +6,7 @@ import {
   type Admission,
   type Candidate,
   priorities,
+  type Session,
   type SessionEnvironment,
   suiteCiphers,
 } from '@myelin/session'
@@ -40,6 +41,8 @@ export interface FabricParts {
   admit(candidate: Candidate, isFull: boolean): Admission | Promise<Admission>
   /** Returns the rights of a recipient of mail that has no session; undefined if they are not known. */
   readonly gateOfAbsent?: ((agent: AgentId) => Gate | undefined) | undefined
+  /** Whether a session that has ended would still be admitted, with the same roles. */
+  readonly isStillAdmitted?: (session: Session) => boolean
   readonly takeToken: TakeToken
   readonly takeIntroductions?: TakeIntroductions
   readonly log: SecurityLog
@@ -131,6 +134,7 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
   const connections: Connections = new Connections({
     environment,
     guard,
+    isStillAdmitted: parts.isStillAdmitted,
     log,
     transport,
     pool,

@@ -108,3 +108,16 @@ test('beyond the quota of a day, a request is refused and a message waits for th
   assert.deepEqual(got, [100, 800])
   assert.equal(host.peers()[0]?.stats.heldBytes, 264)
 })
+
+test('what waits is not delivered with roles that its sender has lost', async (t) => {
+  const policy = { member: { sends: ['*'], receives: ['*'] }, mute: { sends: [], receives: ['*'] } }
+  const rates = { messagesPerSecond: 1, burst: 1 }
+  const { host, peer, got, pass, clock } = await pair(t, { policy, rates })
+  await pass(2000)
+  await peer.sendMany(host.id, 'json', numbers(4))
+  await pass(0)
+  await host.trust.add({ agent: peer.id, roles: ['mute'], source: 'manual', addedMs: 0 })
+  await eventually(() => host.peers().length === 0)
+  await clock.advance(5000)
+  assert.deepEqual(got, [0])
+})

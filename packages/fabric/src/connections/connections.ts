@@ -45,6 +45,7 @@ const decisions: ReadonlySet<SessionErrorCode> = new Set([
 export interface ConnectionParts {
   readonly environment: SessionEnvironment
   readonly guard: Guard
+  readonly isStillAdmitted?: ((session: Session) => boolean) | undefined
   readonly log: SecurityLog
   readonly transport: Pick<StreamTransport, 'dial'>
   readonly pool: PoolOptions
@@ -292,8 +293,15 @@ export class Connections {
   }
 
   /** Whether the messages of a session that has ended still count. */
-  isStillWelcome({ hasEndedWell, session }: Link): boolean {
-    return hasEndedWell && this.#parts.guard.mayStay(session.peer.agent, session.remoteAddress)
+  isStillWelcome(link: Link): boolean {
+    const { guard, isStillAdmitted } = this.#parts
+    const { session } = link
+    if (link.judgedRevision === guard.revision) return link.hasEndedWell
+    link.judgedRevision = guard.revision
+    // Only open sessions are reviewed, and the gate keeps the roles with which its session began.
+    link.hasEndedWell &&=
+      isStillAdmitted?.(session) ?? guard.mayStay(session.peer.agent, session.remoteAddress)
+    return link.hasEndedWell
   }
 
   #ended(session: Session, error: SessionError): void {

@@ -27,6 +27,8 @@ export class Link {
   isUnhealthy = false
   /** The session has ended in order or was lost, and not for what its peer did or is. */
   hasEndedWell = false
+  /** The revision of the guard at which the peer was last judged after the end. */
+  judgedRevision = -1
   /** The peer has not read for so long that publications and broadcasts skip it. */
   isStuck = false
   /** Channels and groups of datagrams, which would end with the session. */

@@ -135,6 +135,7 @@ function fabricParts(
         isFull || (isNew(candidate) && agent().fabric.shedding.refusesStranger()),
       ),
     gateOfAbsent: (id) => home.trust.get(id) && judge.gateOf(id),
+    isStillAdmitted: (session) => judge.review(session) === undefined,
     takeToken: (id, token) => judge.takeToken(id, token),
     log,
     types,
