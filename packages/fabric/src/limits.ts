@@ -157,6 +157,8 @@ assert(
 export const pacedRequestMsMax = 250
 /** How often a message that waits for the rate limits is looked at again. */
 export const pacedLookMs = 1_000
+/** Sessions of one peer, also ended ones, whose messages may wait for the rate limits. */
+export const pacedSessionsMax = 256
 
 /** How long a caller tries again while its peer has too many handshakes, and the pauses in between. */
 export const busyRetryMs = 20_000

@@ -1,7 +1,9 @@
 // A peer that is faster than its limits is slowed down. It loses nothing, and raises no alarm.
 
 import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { type TestContext, test } from 'node:test'
+import { garbageCollector } from '@myelin/base/system'
 import { eventually, VirtualClock, verifies } from '@myelin/testkit'
 import { type CreateAgentOptions, createAgent } from '../src/index.ts'
 
@@ -120,4 +122,46 @@ test('what waits is not delivered with roles that its sender has lost', async (t
   await eventually(() => host.peers().length === 0)
   await clock.advance(5000)
   assert.deepEqual(got, [0])
+})
+
+test('short messages that wait do not keep the records of ended sessions in memory', async (t) => {
+  const rates = { bytesPerDay: 100_000 }
+  const { host, peer, pass } = await pair(t, { rates })
+  const heldBytes = async () => {
+    for (const _ of [1, 2]) {
+      await new Promise(setImmediate)
+      garbageCollector()?.()
+    }
+    return process.memoryUsage().arrayBuffers
+  }
+  const filling = randomBytes(60_000)
+  await peer.send(host.id, 'data', new Uint8Array(100_000))
+  const before = await heldBytes()
+  for (let session = 0; session < 30; session += 1) {
+    await peer.connect(host.id)
+    for (let record = 0; record < 100; record += 1) {
+      // Both share a record, and only the first one waits.
+      void peer.send(host.id, 'data', new Uint8Array(1))
+      await peer.request(host.id, 'data', filling).catch(() => {})
+    }
+    await peer.disconnect(host.id)
+    await pass(0)
+  }
+  const grownBytes = (await heldBytes()) - before
+  assert.ok(grownBytes < 32 * 2 ** 20, `${grownBytes} bytes are held`)
+})
+
+test('messages wait from a limited number of sessions of one peer', {
+  tags: ['slow'],
+}, async (t) => {
+  const { host, peer, pass, clock } = await pair(t, { rates: { bytesPerDay: 1000 } })
+  await peer.send(host.id, 'data', new Uint8Array(1000))
+  for (let session = 0; session <= 256; session += 1) {
+    assert.equal(host.security.log.counts['quota-exhausted'], undefined)
+    await peer.send(host.id, 'data', new Uint8Array(1))
+    await pass(0)
+    await peer.disconnect(host.id)
+    await clock.advance(1000)
+  }
+  assert.equal(host.security.log.counts['quota-exhausted'], 1)
 })

@@ -6,7 +6,7 @@ import type { SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage } from '@myelin/session'
 import type { Link } from '../connections/links.ts'
-import { pacedLookMs, pacedRequestMsMax } from '../limits.ts'
+import { pacedLookMs, pacedRequestMsMax, pacedSessionsMax } from '../limits.ts'
 import type { HeldMax } from './dispatcher.ts'
 
 export interface PacerParts {
@@ -24,6 +24,8 @@ export interface PacerParts {
 interface Line {
   /** The urgent messages, and the others. */
   readonly queues: readonly [Queue, Queue]
+  /** The number of messages of each session. They keep it in memory after its end. */
+  readonly sessions: Map<Link, number>
   bytes: number
   timer?: Timer
 }
@@ -60,17 +62,23 @@ export class Pacer {
     if (waitMs > pacedRequestMsMax && isAnswered(message)) return false
     const line = known ?? this.#open(agent, waitMs)
     const isUrgent = message.priority === 'critical' || message.priority === 'high'
+    const count = line.sessions.get(link) ?? 0
     // Only a peer that opens further sessions to get more credit finds the line full.
-    if (line.bytes >= held.bytes || !line.queues[isUrgent ? 0 : 1].push([message, link]))
-      return false
-    line.bytes += message.payload.length
+    const isFull =
+      line.bytes >= held.bytes || (count === 0 && line.sessions.size >= pacedSessionsMax)
+    if (isFull || !line.queues[isUrgent ? 0 : 1].push([message, link])) return false
+    line.sessions.set(link, count + 1)
+    const { payload } = message
+    line.bytes += payload.length
+    // A view keeps its whole record in memory. Each session limits that only for itself.
+    if (2 * payload.length < payload.buffer.byteLength) message.payload = new Uint8Array(payload)
     return true
   }
 
   #open(agent: AgentId, waitMs: number): Line {
     const { log, held } = this.#parts
     const queue = (): Queue => new BoundedQueue(held.messages)
-    const line: Line = { queues: [queue(), queue()], bytes: 0 }
+    const line: Line = { queues: [queue(), queue()], sessions: new Map(), bytes: 0 }
     this.#lines.set(agent, line)
     this.#wait(agent, line, waitMs)
     log.record({ kind: 'rate-slowed', severity: 'info', agent })
@@ -100,8 +108,12 @@ export class Pacer {
         const waitMs = delayMs(...next)
         if (waitMs > 0) return waitMs
         queue.shift()
-        line.bytes -= next[0].payload.length
-        deliver(...next)
+        const [message, link] = next
+        const left = (line.sessions.get(link) as number) - 1
+        if (left > 0) line.sessions.set(link, left)
+        else line.sessions.delete(link)
+        line.bytes -= message.payload.length
+        deliver(message, link)
       }
     return line.queues[0].size > 0 ? 1 : 0
   }

@@ -29,7 +29,7 @@ export class IncomingMessage {
   /** When the message was sent, as Unix time in ms, by the clock of the session's initiator. */
   readonly timestampMs: number
   /** A view of the received record, or memory of its own. You may keep it. */
-  readonly payload: Uint8Array
+  payload: Uint8Array
   readonly #owner: MessageOwner
   #costBytes: number
   readonly #lease: Lease | undefined
