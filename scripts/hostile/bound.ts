@@ -126,7 +126,9 @@ export function peerBytesMax(limits: Limits, over?: Attack['over']): number {
   const tickets = 2 * costs.ticket
   const session = sessionBytesMax(limits) + (over === 'quic' ? lanesBytesMax() : 0)
   const channels = over === 'udp' ? channelsBytesMax() : 0
-  const own = running + held + written + tickets + deliveryBytesMax() + channels
+  // What waits for the rate limits may keep twice its size, and the sessions that it came in.
+  const paced = 2 * (running + held) + doors.pacedSessionsMax * costs.session
+  const own = paced + running + held + written + tickets + deliveryBytesMax() + channels
   return doors.sessionsOfPeerMax * session + own
 }
 

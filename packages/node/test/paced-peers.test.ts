@@ -9,7 +9,7 @@ import { type CreateAgentOptions, createAgent } from '../src/index.ts'
 
 let doors = 0
 
-async function pair(t: TestContext, options: CreateAgentOptions) {
+async function pair(t: TestContext, options: CreateAgentOptions, ofPeer: CreateAgentOptions = {}) {
   const clock = new VirtualClock()
   const host = await createAgent({
     name: 'host',
@@ -17,7 +17,7 @@ async function pair(t: TestContext, options: CreateAgentOptions) {
     clock,
     ...options,
   })
-  const peer = await createAgent({ name: 'peer', clock })
+  const peer = await createAgent({ name: 'peer', clock, ...ofPeer })
   t.after(() => Promise.all([peer.close({ drainMs: 0 }), host.close({ drainMs: 0 })]))
   const got: unknown[] = []
   host.handle('json', ({ payload }) => void got.push(payload))
@@ -165,3 +165,28 @@ test('messages wait from a limited number of sessions of one peer', {
   }
   assert.equal(host.security.log.counts['quota-exhausted'], 1)
 })
+
+for (const [when, pool, isMoved] of [
+  ['its queue stands still for minutes', {}, false],
+  ['its session is older than its lifetime', { lifetimeMs: 20_000 }, false],
+  ['it moves to another session', {}, true],
+] as const)
+  test(`a slowed peer loses nothing when ${when}`, { tags: ['slow'] }, async (t) => {
+    const rates = { messagesPerSecond: 1, burst: 1 }
+    const limits = { windowBytes: 262_144 }
+    const { host, peer, got, pass, clock } = await pair(t, { rates, limits }, { pool })
+    await pass(2000)
+    // Credit returns a quarter of the window at a time, which takes a minute here.
+    const sizes = numbers(500).map((number) => 750 + number)
+    const sent = (async () => {
+      for (const size of sizes) await peer.send(host.id, 'data', new Uint8Array(size))
+    })()
+    await clock.advance(10)
+    if (isMoved) await peer.fabric.move(host.id, [`/memory/paced-${doors}`])
+    for (let second = 0; second < 520; second += 1) {
+      await clock.advance(1000)
+      await new Promise(setImmediate)
+    }
+    await sent
+    assert.deepEqual(got, sizes)
+  })

@@ -163,6 +163,14 @@ export class LastingSession implements SessionOwner, Phase, Beating {
     return this.#numbers !== undefined
   }
 
+  get isHeldBack(): boolean {
+    return this.#core?.isHeldBack ?? false
+  }
+
+  holdBack(): void {
+    this.#core?.holdBack()
+  }
+
   get remoteAddress(): string {
     return this.#connection.stream.remoteAddress
   }

@@ -150,6 +150,8 @@ export const bandwidthWaitMsMin = 5
 
 export const requestsPendingMax = 65_536
 export const requestTimeoutMs = 60_000
+/** How long a session counts as held back after a side has said so. */
+export const heldBackMs = 10_000
 /** Custom message types that one side may define. */
 export const typesMax = 1024
 /** Longest name of a message type, in bytes of UTF-8. Its frame has one byte for the length. */

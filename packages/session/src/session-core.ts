@@ -38,6 +38,7 @@ import {
   firstPingMs,
   firstPings,
   handshakeWorkMs,
+  heldBackMs,
   partCopiedBytesMax,
   pingsMax,
   quietMs,
@@ -143,6 +144,7 @@ export class SessionCore implements Phase, FrameSink, StreamSession, LaneSession
    */
   #stampedRecord = noRecord
   #lastHeardMs: number
+  #heldBackMs: number | undefined
   #peerMessageBytesMax = 0
   #rekeysReceived = 0
   #pingsInRecord = 0
@@ -376,6 +378,18 @@ export class SessionCore implements Phase, FrameSink, StreamSession, LaneSession
     const stream = this.#streams.open(type)
     this.#streams.ready(stream)
     return stream
+  }
+
+  get isHeldBack(): boolean {
+    const atMs = this.#heldBackMs
+    return atMs !== undefined && this.#environment.clock.monotonicMs() - atMs < heldBackMs
+  }
+
+  /** A limit of 0 grants nothing, so a peer that does not know its meaning ignores it. */
+  holdBack(): void {
+    if (!this.isOpen) return
+    this.#heldBackMs = this.#environment.clock.monotonicMs()
+    this.control(encodeFrame.maxData(0))
   }
 
   ping(): Promise<number> {
@@ -777,6 +791,7 @@ export class SessionCore implements Phase, FrameSink, StreamSession, LaneSession
   }
 
   maxDataReceived(limit: number): void {
+    if (limit === 0) this.#heldBackMs = this.#environment.clock.monotonicMs()
     this.#sender.raise(limit)
     this.pump()
   }

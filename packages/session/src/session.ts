@@ -49,6 +49,10 @@ export interface SessionStats {
 export interface Session extends AsyncDisposable {
   /** True while the session has been idle for some seconds. Its counters then stand still. */
   readonly isResting: boolean
+  /** True for some seconds after either side has called `holdBack`. */
+  readonly isHeldBack: boolean
+  /** Tells the peer that its messages wait on purpose, so that it does not take the session for stuck. */
+  holdBack(): void
   /** The peer's record, which the handshake has proved. */
   readonly peer: PeerRecord
   /** The version, cipher suite and compression that both sides have agreed on. */

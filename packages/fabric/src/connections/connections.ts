@@ -7,7 +7,7 @@
 // peer does the same in its direction. When both have finished and nothing is under way, the side
 // that dialled the old session ends it (docs/protocol.md §8).
 
-import { emptyBytes, withDeadline } from '@myelin/base'
+import { withDeadline } from '@myelin/base'
 import { containedFault, type Guard, type SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type {
@@ -18,7 +18,6 @@ import type {
   SessionHandlers,
 } from '@myelin/session'
 import type { StreamTransport } from '@myelin/transport'
-import { handoverTypeName } from '@myelin/wire'
 import type { PeerTarget } from '../agent.ts'
 import { FabricError } from '../errors.ts'
 import * as limits from '../limits.ts'
@@ -27,6 +26,7 @@ import { AddressBook } from './address-book.ts'
 import type { CircuitOptions, CircuitState } from './circuit-breaker.ts'
 import { holeTransportName, isIndirect } from './detours.ts'
 import { Dialer, type LinkOptions } from './dialer.ts'
+import { leave, retire } from './handover.ts'
 import type { HealthFault } from './health.ts'
 import { Keeper, type KeepOptions } from './keeper.ts'
 import { Link, Links } from './links.ts'
@@ -365,19 +365,7 @@ export class Connections {
       return false
     }
     const timeoutMs = old.isUnhealthy ? limits.handoverUnhealthyMs : limits.handoverMs
-    // The request goes last, behind everything that is queued with any priority.
-    const done = old.session
-      .request(handoverTypeName, emptyBytes, { timeoutMs, priority: 'low' })
-      .then(
-        () => {
-          old.isLeft = true
-          retire(old)
-        },
-        (error: SessionError) => {
-          if (old.session.isOpen)
-            void old.session.close('SESSION_GOING_AWAY', `no handover: ${error.code}`)
-        },
-      )
+    const done = leave(old, this.#parts.environment.clock, timeoutMs)
     const { after = Promise.resolve() } = next
     const ready = after.then(() => done)
     next.after = ready
@@ -387,11 +375,4 @@ export class Connections {
     })
     return true
   }
-}
-
-/** Ends a session that both sides have left, once nothing is under way in it. */
-function retire(link: Link): void {
-  const { session, isLeft, isLeftByPeer, isQuiet } = link
-  if (session.isInitiator && session.isOpen && isLeft && isLeftByPeer && isQuiet)
-    void session.close('SESSION_GOING_AWAY', 'replaced')
 }

@@ -43,6 +43,7 @@ export class Health {
     const { missesMax = healthMissesMax, roundTripMsMax = healthRoundTripMsMax } = options
     const { bytesSent, queuedBytes } = session.stats
     const isStuck =
+      !session.isHeldBack &&
       queuedBytes > 0 &&
       this.#last.queuedBytes > 0 &&
       bytesSent - this.#last.bytesSent <= healthStalledBytesMax

@@ -248,8 +248,10 @@ export class Pool {
     for (const link of links.dialled) {
       const { agent } = link.session.peer
       const isOld = nowMs - link.openedMs >= lifetimeMs && link.session.isOpen && !link.isUnhealthy
-      // A session that is still handing over to this one has to finish first.
-      if (!isOld || links.all(agent).some((other) => other.isReplaced)) continue
+      // A session that is still handing over to this one has to finish first. The handover of one
+      // that is held back would keep the messages of both sides waiting.
+      if (!isOld || link.session.isHeldBack || links.all(agent).some((other) => other.isReplaced))
+        continue
       if (!isNeeded(agent) && this.#isIdle(link) && nowMs - link.activeMs >= idleMs)
         this.#evict(link, 'lifetime')
       else {

@@ -27,6 +27,8 @@ interface Line {
   /** The number of messages of each session. They keep it in memory after its end. */
   readonly sessions: Map<Link, number>
   bytes: number
+  /** When the peer was last told that it is held back. */
+  toldMs: number
   timer?: Timer
 }
 
@@ -76,9 +78,14 @@ export class Pacer {
   }
 
   #open(agent: AgentId, waitMs: number): Line {
-    const { log, held } = this.#parts
+    const { clock, log, held } = this.#parts
     const queue = (): Queue => new BoundedQueue(held.messages)
-    const line: Line = { queues: [queue(), queue()], sessions: new Map(), bytes: 0 }
+    const line: Line = {
+      queues: [queue(), queue()],
+      sessions: new Map(),
+      bytes: 0,
+      toldMs: clock.monotonicMs(),
+    }
     this.#lines.set(agent, line)
     this.#wait(agent, line, waitMs)
     log.record({ kind: 'rate-slowed', severity: 'info', agent })
@@ -98,6 +105,15 @@ export class Pacer {
     line.timer?.cancel()
     if (waitMs > 0) this.#wait(agent, line, waitMs)
     else this.#lines.delete(agent)
+    this.#tell(line)
+  }
+
+  /** Otherwise the peer would replace a session whose queue stands still, and lose that queue. */
+  #tell(line: Line): void {
+    const nowMs = this.#parts.clock.monotonicMs()
+    if (nowMs - line.toldMs < pacedLookMs) return
+    line.toldMs = nowMs
+    for (const { session } of line.sessions.keys()) session.holdBack()
   }
 
   /** Returns how long the next message has to wait, or 0 if none is left. */

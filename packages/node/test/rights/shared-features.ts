@@ -89,9 +89,7 @@ const features: Readonly<Record<string, (ends: Ends) => Trial | Promise<Trial>>>
     const address = reader.address.replace(/@.*/, `@${to.id}`)
     return {
       say: (word) =>
-        once(from, `letter ${word}`, () =>
-          author.send({ to: address, subject: word, text: word }),
-        ),
+        once(from, `letter ${word}`, () => author.send({ to: address, subject: word, text: word })),
       has: async (word) => (await reader.inbox()).letters.some(({ subject }) => subject === word),
     }
   },

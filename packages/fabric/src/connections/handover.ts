@@ -1,0 +1,46 @@
+// The end of a session that another one replaces.
+
+import { type Clock, emptyBytes, type Timer } from '@myelin/base'
+import type { SessionError } from '@myelin/session'
+import { handoverTypeName } from '@myelin/wire'
+import type { Link } from './links.ts'
+
+/**
+ * Resolves when the peer has received everything of `old`, or when that was given up. The time
+ * begins anew while rate limits hold messages back, because giving up would lose them.
+ */
+export async function leave(old: Link, clock: Clock, timeoutMs: number): Promise<void> {
+  const { session } = old
+  let timer: Timer
+  const patience = new AbortController()
+  const wait = (): void => {
+    timer = clock.setTimer(timeoutMs, () =>
+      session.isHeldBack ? wait() : patience.abort({ code: 'SESSION_REQUEST_TIMEOUT' }),
+    )
+  }
+  wait()
+  // The request goes last, behind everything that is queued with any priority.
+  await session
+    .request(handoverTypeName, emptyBytes, {
+      timeoutMs: Infinity,
+      signal: patience.signal,
+      priority: 'low',
+    })
+    .then(
+      () => {
+        old.isLeft = true
+        retire(old)
+      },
+      (error: Pick<SessionError, 'code'>) => {
+        if (session.isOpen) void session.close('SESSION_GOING_AWAY', `no handover: ${error.code}`)
+      },
+    )
+    .finally(() => timer.cancel())
+}
+
+/** Ends a session that both sides have left, once nothing is under way in it. */
+export function retire(link: Link): void {
+  const { session, isLeft, isLeftByPeer, isQuiet } = link
+  if (session.isInitiator && session.isOpen && isLeft && isLeftByPeer && isQuiet)
+    void session.close('SESSION_GOING_AWAY', 'replaced')
+}
