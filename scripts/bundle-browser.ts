@@ -41,6 +41,18 @@ const noZstandard: Plugin = {
       : undefined,
 }
 
+/** An agent in a page has no way to ask for the reasons of a policy, and decodes few keys of maps. */
+const noExtras: Plugin = {
+  name: 'no-extras',
+  load: (path) => {
+    if (/packages.guard.src.explanation\.ts$/.test(path))
+      return `export function explainPolicy() { throw new Error('not in a page') }`
+    return /CachedKeyDecoder\.mjs$/.test(path)
+      ? 'export class CachedKeyDecoder { canBeCached() { return false } }'
+      : undefined
+  },
+}
+
 /** The relations between limits are checked wherever the sources run, so a page need not load them. */
 const checkedLimits: Plugin = {
   name: 'checked-limits',
@@ -65,7 +77,7 @@ export async function bundleBrowser(
     input: resolve(root, entry),
     cwd: root,
     platform: 'browser',
-    plugins: [fewBases, noContentIds, noZstandard, checkedLimits],
+    plugins: [fewBases, noContentIds, noZstandard, noExtras, checkedLimits],
     resolve: { conditionNames: ['browser', '@myelin/source', 'import'] },
     transform: { target: 'es2023' },
     // Nothing of these modules may be left after what no page uses is dropped.
