@@ -85,7 +85,7 @@ export interface Agent extends AsyncDisposable {
 
   /**
    * Sends a message, and connects first if necessary. Resolves when the session has accepted it,
-   * unless `delivery` asks for more.
+   * unless `delivery` asks for more. After that you may change the payload.
    */
   send<Type extends string>(
     to: PeerTarget,

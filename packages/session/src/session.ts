@@ -84,9 +84,9 @@ export interface Session extends AsyncDisposable {
   readonly peerMessageBytesMax: number
 
   /**
-   * Sends a message. `payload` belongs to the session until it has been sent. Returns false if the
-   * queue is above its high-water mark: the message was accepted, but wait for the `drain` handler
-   * before you send the next. Throws `SESSION_QUEUE_FULL` far above the mark,
+   * Sends a message. Returns false if the queue is above its high-water mark: the message was
+   * accepted, but wait for the `drain` handler before you change `payload` or send the
+   * next. Throws `SESSION_QUEUE_FULL` far above the mark,
    * `SESSION_MESSAGE_TOO_LARGE`, or the error that has ended the session.
    */
   post(type: string, payload: Uint8Array, options?: SendOptions): boolean

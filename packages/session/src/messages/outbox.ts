@@ -1,7 +1,7 @@
 // Messages that wait for credit or for the transport, by priority. Large messages are sent in
 // parts, so a critical message can overtake one between two parts. The number of bytes is limited.
 
-import { BoundedQueue } from '@myelin/base'
+import { BoundedQueue, ownBytes } from '@myelin/base'
 import { messageFlags } from '@myelin/wire'
 import { sendQueueBytesMax } from '../limits.ts'
 
@@ -31,13 +31,13 @@ export function isUrgent(flags: number): boolean {
 /** The order in which priorities are sent. */
 const order: readonly number[] = [3, 2, 0, 1]
 
-/** A message that waits to be sent. `payload` belongs to the session until it has left. */
+/** A message that waits to be sent. `payload` is the caller's memory until `copyBorrowed`. */
 export interface QueuedMessage {
   readonly flags: number
   readonly typeId: number
   readonly id: number
   readonly timestamp: number
-  readonly payload: Uint8Array
+  payload: Uint8Array
   /** Bytes of the payload that have left. */
   offset: number
 }
@@ -55,6 +55,8 @@ export class Outbox {
   #count = 0
   /** Messages with a priority above normal. */
   #urgentCount = 0
+  /** Messages that still use the memory of their callers. */
+  #borrowed: Set<QueuedMessage> | undefined
 
   /** The payload bytes that are waiting, plus a fixed cost for each message. */
   get bytes(): number {
@@ -82,7 +84,26 @@ export class Outbox {
     this.#bytes += message.payload.length + messageCostBytes
     this.#count += 1
     if (priority >= priorityNumbers.high) this.#urgentCount += 1
+    // The caller of a request waits for its answer, and a response has no caller that waits.
+    if ((message.flags & (messageFlags.request | messageFlags.response)) === 0) {
+      this.#borrowed ??= new Set()
+      this.#borrowed.add(message)
+    }
     return true
+  }
+
+  /** Copies what has not left yet, so that callers can use their memory again. */
+  copyBorrowed(): void {
+    if (this.#borrowed === undefined) return
+    for (const message of this.#borrowed) {
+      const { payload, offset } = message
+      // One byte that has left stays, because the offset 0 marks the first part.
+      message.offset = Math.min(offset, 1)
+      const rest = payload.subarray(offset - message.offset)
+      message.payload = ownBytes(rest.length)
+      message.payload.set(rest)
+    }
+    this.#borrowed = undefined
   }
 
   /**
@@ -111,6 +132,7 @@ export class Outbox {
     const priority = priorityOf(message.flags)
     this.#queues[priority]?.shift()
     if (priority >= priorityNumbers.high) this.#urgentCount -= 1
+    this.#borrowed?.delete(message)
     this.#bytes -= messageCostBytes
     this.#count -= 1
   }
@@ -120,5 +142,6 @@ export class Outbox {
     this.#bytes = 0
     this.#count = 0
     this.#urgentCount = 0
+    this.#borrowed = undefined
   }
 }

@@ -275,6 +275,7 @@ export class Sender {
     this.#isPumping = false
     if (this.#wantsDrain && this.#outbox.bytes < sendHighWaterBytes / 2) {
       this.#wantsDrain = false
+      this.#outbox.copyBorrowed()
       this.#onDrain()
     }
   }
@@ -310,9 +311,10 @@ export class Sender {
   }
 
   #hasRoom(): boolean {
-    if (this.#outbox.bytes < sendHighWaterBytes) return true
-    this.#wantsDrain = true
-    return false
+    const hasRoom = this.#outbox.bytes < sendHighWaterBytes
+    if (hasRoom) this.#outbox.copyBorrowed()
+    else this.#wantsDrain = true
+    return hasRoom
   }
 
   #full(): SessionError {
