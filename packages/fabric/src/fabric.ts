@@ -57,6 +57,7 @@ import {
   requireAllowed,
   requireMailAllowed,
 } from './messages/posting.ts'
+import { closeWhenSent } from './messages/room.ts'
 import type { Shedding } from './messages/shedding.ts'
 import type {
   PublicationHandler,
@@ -565,6 +566,7 @@ export class Fabric implements Agent {
     this.#connections.close()
     await this.#reception.close(reason)
     const clock = this.#clock
+    const endMs = clock.monotonicMs() + drainMs
     await withDeadline(this.#dispatcher.idle(), {
       clock,
       timeoutMs: drainMs,
@@ -574,7 +576,7 @@ export class Fabric implements Agent {
     await this.mailbox.close()
     await this.#datagrams.close()
     const links = this.#connections.links.all()
-    await Promise.all(links.map((link) => link.session.close('SESSION_GOING_AWAY')))
+    await Promise.all(links.map((link) => closeWhenSent(link, clock, endMs)))
     this.#dispatcher.close()
     this.#subscriptions.close()
   }

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { type TestContext, test } from 'node:test'
+import type { Logger } from '@myelin/base'
 import { garbageCollector } from '@myelin/base/system'
 import { eventually, VirtualClock, verifies } from '@myelin/testkit'
 import { type CreateAgentOptions, createAgent } from '../src/index.ts'
@@ -190,3 +191,30 @@ for (const [when, pool, isMoved] of [
     await sent
     assert.deepEqual(got, sizes)
   })
+
+test('a sender that closes waits for what is held back, and says what it had to leave', async (t) => {
+  for (const [drainMs, isAllSent] of [
+    [600_000, true],
+    [1000, false],
+  ] as const) {
+    const warnings: string[] = []
+    const logger: Logger = {
+      log: (level, event) => void (level === 'warn' && warnings.push(event)),
+      child: () => logger,
+    }
+    const options = { rates: { messagesPerSecond: 10, burst: 1 }, limits: { windowBytes: 262_144 } }
+    const { host, peer, got, pass, clock } = await pair(t, options, { logger })
+    await pass(2000)
+    for (const _ of numbers(500)) await peer.send(host.id, 'data', new Uint8Array(1000))
+    await pass(200)
+    await pass(0)
+    const closed = peer.close({ drainMs })
+    for (let second = 0; second < 60; second += 1) {
+      await clock.advance(1000)
+      await new Promise(setImmediate)
+    }
+    await closed
+    assert.equal(got.length === 500, isAllSent)
+    assert.deepEqual(warnings, isAllSent ? [] : ['messages-unsent'])
+  }
+})

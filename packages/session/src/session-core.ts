@@ -982,6 +982,9 @@ export class SessionCore implements Phase, FrameSink, StreamSession, LaneSession
   /** The session is over, no matter which side ended it. Nothing is delivered after this. */
   #end(error: SessionError): void {
     if (this.#state === 'closed') return
+    const { queuedBytes } = this.#sender
+    if (this.#state === 'closing' && queuedBytes > 0)
+      this.#environment.logger.log('warn', 'messages-unsent', { queuedBytes })
     this.#state = 'closed'
     const reason = this.#error ?? error
     this.#error = reason

@@ -78,13 +78,13 @@ export class Pacer {
   }
 
   #open(agent: AgentId, waitMs: number): Line {
-    const { clock, log, held } = this.#parts
+    const { log, held } = this.#parts
     const queue = (): Queue => new BoundedQueue(held.messages)
     const line: Line = {
       queues: [queue(), queue()],
       sessions: new Map(),
       bytes: 0,
-      toldMs: clock.monotonicMs(),
+      toldMs: -Infinity,
     }
     this.#lines.set(agent, line)
     this.#wait(agent, line, waitMs)

@@ -1,10 +1,10 @@
 // Limits how long a publication or broadcast waits for one of its receivers. A peer that reads
 // slowly sets the pace. A peer whose process stands still is skipped until it reads again.
 
-import { type Clock, withDeadline } from '@myelin/base'
+import { type Clock, sleep, withDeadline } from '@myelin/base'
 import type { Link } from '../connections/links.ts'
 import { FabricError } from '../errors.ts'
-import { peerSilenceMs, subscriberPatienceMs } from '../limits.ts'
+import { pacedLookMs, peerSilenceMs, subscriberPatienceMs } from '../limits.ts'
 
 export interface RoomOptions {
   readonly clock: Clock
@@ -43,6 +43,13 @@ export async function roomOf(link: Link, { clock, signal }: RoomOptions): Promis
     const isMoving = nowMs - movedMs < subscriberPatienceMs
     if (!isDrained && !(isThere && isMoving)) passOver(link, drained)
   }
+}
+
+/** Ends a session. Messages that the peer's rate limits hold back get time until `endMs`. */
+export async function closeWhenSent({ session }: Link, clock: Clock, endMs: number): Promise<void> {
+  while (session.isHeldBack && session.stats.queuedBytes > 0 && clock.monotonicMs() < endMs)
+    await sleep(clock, Math.min(pacedLookMs, endMs - clock.monotonicMs()))
+  await session.close('SESSION_GOING_AWAY')
 }
 
 /** The reason that is reported for a skipped peer. */
