@@ -222,7 +222,8 @@ export class OutgoingMail {
       expiresMs: createdMs + ttlMs,
       receipt: options.receipt ?? 'stored',
       isKeyed: key !== undefined,
-      payload,
+      // The mail may be kept after `send` has settled. `slice` would not copy a Buffer.
+      payload: new Uint8Array(payload),
     }
     if (path !== undefined && path !== 'auto') lane.wishes.set(sequence, path)
     store.post(to, mail)
