@@ -32,6 +32,13 @@ export const doorProgramsMax = 256
 /** Frames that are written in one turn are gathered in blocks of this size. */
 export const doorBlockBytes = 64 * kib
 
+/**
+ * Bytes of frames whose messages are sent together; a longer frame is sent alone. `sendMany` waits
+ * for room after 1 MiB or 16,384 messages, and the next batch would overtake the rest. This many
+ * bytes hold neither.
+ */
+export const doorBatchBytesMax = 256 * kib
+
 /** Patterns of types or peers in the rights of a program. */
 export const doorPatternsMax = 64
 

@@ -2,6 +2,7 @@
 // the same type and peer are sent together, which costs a fraction of as many single messages.
 
 import type { DoorFrame } from './door-frame.ts'
+import { doorBatchBytesMax } from './limits.ts'
 import type { NarrowedAgent } from './narrowed-agent.ts'
 
 interface Batch {
@@ -29,7 +30,8 @@ export class Posts {
   add({ peer, type, payload, bytes }: DoorFrame): void {
     const { agent, done, failed } = this.#parts
     let batch = this.#batch
-    if (batch !== undefined && (batch.type !== type || batch.peer !== peer)) {
+    const isFull = batch !== undefined && batch.bytes + bytes > doorBatchBytesMax
+    if (isFull || batch?.type !== type || batch.peer !== peer) {
       this.flush()
       batch = undefined
     }
