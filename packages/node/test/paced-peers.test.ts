@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto'
 import { type TestContext, test } from 'node:test'
 import type { Logger } from '@myelin/base'
 import { garbageCollector } from '@myelin/base/system'
+import type { Fabric } from '@myelin/fabric'
 import { eventually, VirtualClock, verifies } from '@myelin/testkit'
 import { type CreateAgentOptions, createAgent } from '../src/index.ts'
 
@@ -183,7 +184,8 @@ for (const [when, pool, isMoved] of [
       for (const size of sizes) await peer.send(host.id, 'data', new Uint8Array(size))
     })()
     await clock.advance(10)
-    if (isMoved) await peer.fabric.move(host.id, [`/memory/paced-${doors}`])
+    const { fabric } = peer as unknown as { fabric: Fabric }
+    if (isMoved) await fabric.move(host.id, [`/memory/paced-${doors}`])
     for (let second = 0; second < 520; second += 1) {
       await clock.advance(1000)
       await new Promise(setImmediate)
