@@ -1,7 +1,7 @@
 // Messages that wait for credit or for the transport, by priority. Large messages are sent in
 // parts, so a critical message can overtake one between two parts. The number of bytes is limited.
 
-import { BoundedQueue, ownBytes } from '@myelin/base'
+import { BoundedQueue, pooledBytes } from '@myelin/base'
 import { messageFlags } from '@myelin/wire'
 import { sendQueueBytesMax } from '../limits.ts'
 
@@ -48,6 +48,8 @@ const messagesQueuedMax = 1_000_000
  * too.
  */
 const messageCostBytes = 256
+/** Copying so few bytes costs less than remembering that they are borrowed. */
+const copiedAtOnceBytesMax = 4096
 
 export class Outbox {
   readonly #queues = priorities.map(() => new BoundedQueue<QueuedMessage>(messagesQueuedMax))
@@ -85,7 +87,9 @@ export class Outbox {
     this.#count += 1
     if (priority >= priorityNumbers.high) this.#urgentCount += 1
     // The caller of a request waits for its answer, and a response has no caller that waits.
-    if ((message.flags & (messageFlags.request | messageFlags.response)) === 0) {
+    if ((message.flags & (messageFlags.request | messageFlags.response)) !== 0) return true
+    if (message.payload.length <= copiedAtOnceBytesMax) copyRest(message)
+    else {
       this.#borrowed ??= new Set()
       this.#borrowed.add(message)
     }
@@ -95,14 +99,7 @@ export class Outbox {
   /** Copies what has not left yet, so that callers can use their memory again. */
   copyBorrowed(): void {
     if (this.#borrowed === undefined) return
-    for (const message of this.#borrowed) {
-      const { payload, offset } = message
-      // One byte that has left stays, because the offset 0 marks the first part.
-      message.offset = Math.min(offset, 1)
-      const rest = payload.subarray(offset - message.offset)
-      message.payload = ownBytes(rest.length)
-      message.payload.set(rest)
-    }
+    for (const message of this.#borrowed) copyRest(message)
     this.#borrowed = undefined
   }
 
@@ -144,4 +141,13 @@ export class Outbox {
     this.#urgentCount = 0
     this.#borrowed = undefined
   }
+}
+
+function copyRest(message: QueuedMessage): void {
+  const { payload, offset } = message
+  // One byte that has left stays, because the offset 0 marks the first part.
+  message.offset = Math.min(offset, 1)
+  const rest = offset === 0 ? payload : payload.subarray(offset - 1)
+  message.payload = pooledBytes(rest.length)
+  message.payload.set(rest)
 }
