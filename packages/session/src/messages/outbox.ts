@@ -1,7 +1,7 @@
 // Messages that wait for credit or for the transport, by priority. Large messages are sent in
 // parts, so a critical message can overtake one between two parts. The number of bytes is limited.
 
-import { BoundedQueue, pooledBytes } from '@myelin/base'
+import { BoundedQueue, mib, ownBytes, pooledBytes } from '@myelin/base'
 import { messageFlags } from '@myelin/wire'
 import { sendQueueBytesMax } from '../limits.ts'
 
@@ -40,6 +40,8 @@ export interface QueuedMessage {
   payload: Uint8Array
   /** Bytes of the payload that have left. */
   offset: number
+  /** The memory of a large copy, which is used again when the message has left. */
+  spare?: Uint8Array
 }
 
 const messagesQueuedMax = 1_000_000
@@ -130,6 +132,7 @@ export class Outbox {
     this.#queues[priority]?.shift()
     if (priority >= priorityNumbers.high) this.#urgentCount -= 1
     this.#borrowed?.delete(message)
+    if (message.spare !== undefined) keepSpare(message.spare)
     this.#bytes -= messageCostBytes
     this.#count -= 1
   }
@@ -148,6 +151,26 @@ function copyRest(message: QueuedMessage): void {
   // One byte that has left stays, because the offset 0 marks the first part.
   message.offset = Math.min(offset, 1)
   const rest = offset === 0 ? payload : payload.subarray(offset - 1)
-  message.payload = pooledBytes(rest.length)
+  if (rest.length > copiedAtOnceBytesMax) message.spare = takeSpare(rest.length)
+  message.payload = message.spare?.subarray(0, rest.length) ?? pooledBytes(rest.length)
   message.payload.set(rest)
+}
+
+/** Memory for copies, shared by all sessions. New memory for each would cause full garbage collections. */
+const spares: Uint8Array[] = []
+const sparesBytesMax = 4 * mib
+let sparesBytes = 0
+
+function takeSpare(bytes: number): Uint8Array {
+  const spare = spares.pop()
+  sparesBytes -= spare?.length ?? 0
+  // The queue counts only the bytes that wait, so a copy must not keep much more.
+  const isFitting = spare !== undefined && spare.length >= bytes && spare.length <= 4 * bytes
+  return isFitting ? spare : ownBytes(2 ** Math.ceil(Math.log2(bytes)))
+}
+
+function keepSpare(spare: Uint8Array): void {
+  if (sparesBytes + spare.length > sparesBytesMax) return
+  sparesBytes += spare.length
+  spares.push(spare)
 }
