@@ -178,3 +178,12 @@ test('what has no MessagePack form is misuse, not silence', () => {
     assert.throws(() => encodeMsgpack(value), { code: 'WIRE_MSGPACK_VALUE' })
   }
 })
+
+test('U+FEFF stays at the start of texts and keys of any length, and bytes stay bytes', () => {
+  for (const length of [0, 10, 300, 70_000]) {
+    const text = `\ufeff${'x'.repeat(length)}`
+    const bytes = new TextEncoder().encode(text)
+    for (const value of [text, { [text]: [text, '', new Uint8Array(0), bytes, 'é'], x: 2n ** 60n }])
+      assert.deepEqual(decodeMsgpack(encodeMsgpack(value)), { ok: true, value })
+  }
+})

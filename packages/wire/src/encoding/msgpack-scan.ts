@@ -60,6 +60,8 @@ export interface MsgpackScan {
   readonly mapEntries: number
   /** Whether an integer has 64 bits. */
   readonly hasWideIntegers: boolean
+  /** Whether a text may begin with U+FEFF, which looks like a byte order mark. */
+  readonly hasMark: boolean
 }
 
 export const timestampExtensionType = -1
@@ -70,9 +72,16 @@ const fixedSizes: Readonly<Record<number, number>> = {
   ...{ 207: 8, 208: 1, 209: 2, 210: 4, 211: 8 },
 }
 
-/** Scans the single value in `bytes`. Returns the name of a fault, if there is one. */
-export function scanMsgpack(bytes: Uint8Array, limits: MsgpackLimits): MsgpackScan | MsgpackFault {
-  const scanner = new Scanner(bytes, limits)
+/**
+ * Scans the single value in `bytes`. Returns the name of a fault, if there is one. `texts` gets the
+ * place of each text in the buffer of `bytes`.
+ */
+export function scanMsgpack(
+  bytes: Uint8Array,
+  limits: MsgpackLimits,
+  texts?: Set<number>,
+): MsgpackScan | MsgpackFault {
+  const scanner = new Scanner(bytes, limits, texts)
   const fault = scanner.value(0)
   if (fault !== undefined) return fault
   return scanner.offset === bytes.length ? scanner : 'msgpack_trailing'
@@ -82,12 +91,15 @@ class Scanner implements MsgpackScan {
   readonly #bytes: Uint8Array
   readonly #view: DataView
   readonly #limits: MsgpackLimits
+  readonly #texts: Set<number> | undefined
   offset = 0
   mapEntries = 0
   hasWideIntegers = false
+  hasMark = false
   #items = 0
 
-  constructor(bytes: Uint8Array, limits: MsgpackLimits) {
+  constructor(bytes: Uint8Array, limits: MsgpackLimits, texts?: Set<number>) {
+    this.#texts = texts
     this.#bytes = bytes
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     this.#limits = limits
@@ -169,7 +181,10 @@ class Scanner implements MsgpackScan {
     const start = this.offset
     const fault = this.#skip(length)
     if (fault !== undefined) return fault
-    return isUtf8(this.#bytes.subarray(start, this.offset)) ? undefined : 'msgpack_utf8'
+    const text = this.#bytes.subarray(start, this.offset)
+    if (text[0] === 0xef && text[1] === 0xbb) this.hasMark = true
+    this.#texts?.add(text.byteOffset)
+    return isUtf8(text) ? undefined : 'msgpack_utf8'
   }
 
   #extension(length: number): MsgpackFault | undefined {

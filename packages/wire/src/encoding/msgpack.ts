@@ -15,7 +15,7 @@ import {
   type ExtensionCodecType,
   encodeTimeSpecToTimestamp,
 } from '@msgpack/msgpack'
-import { err, ok, type Result, utf8Length } from '@myelin/base'
+import { err, ok, type Result, utf8Decode, utf8Length } from '@myelin/base'
 import { WireError } from '../errors.ts'
 import { msgpackDepthMaxDefault } from '../limits.ts'
 import {
@@ -72,6 +72,12 @@ const extensionCodec: ExtensionCodecType<undefined> = {
   },
 }
 
+const exactKeys = {
+  canBeCached: () => true,
+  decode: (bytes: Uint8Array, at: number, length: number) =>
+    utf8Decode(bytes.subarray(at, at + length)) as string,
+}
+
 /** Throws `WIRE_MSGPACK_VALUE` for values that MessagePack or the rules above do not allow. */
 export function encodeMsgpack(value: unknown): Uint8Array {
   const prepared = new Preparation()
@@ -92,13 +98,21 @@ export function decodeMsgpack(
   bytes: Uint8Array,
   limits: Partial<MsgpackLimits> = {},
 ): Result<unknown, MsgpackFault> {
-  const scan = scanMsgpack(bytes, { ...msgpackLimitsDefault, ...limits })
+  const bounds = { ...msgpackLimitsDefault, ...limits }
+  const scan = scanMsgpack(bytes, bounds)
   if (typeof scan === 'string') return err(scan)
   // Views of a Buffer would be Buffers, but decoded values consist of plain Uint8Arrays.
   const plain = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  const decoded = decodeWith(plain, { extensionCodec, useBigInt64: true, keyDecoder: null })
-  if (scan.mapEntries === 0 && !scan.hasWideIntegers) return ok(decoded)
+  // The library drops U+FEFF at the start of a long text, so it then has to leave texts as bytes.
+  const { hasMark: rawStrings } = scan
+  const keyDecoder = rawStrings ? exactKeys : null
+  const decoded = decodeWith(plain, { extensionCodec, useBigInt64: true, keyDecoder, rawStrings })
+  if (scan.mapEntries === 0 && !scan.hasWideIntegers && !rawStrings) return ok(decoded)
   const settlement = new Settlement()
+  if (rawStrings) {
+    settlement.texts = new Set()
+    scanMsgpack(bytes, bounds, settlement.texts)
+  }
   const value = settlement.value(decoded)
   return settlement.mapEntries === scan.mapEntries ? ok(value) : err('msgpack_duplicate_key')
 }
@@ -177,6 +191,8 @@ class Preparation {
  */
 class Settlement {
   mapEntries = 0
+  /** Where the bytes begin that are texts, if the library has not decoded them. */
+  texts: Set<number> | undefined
 
   value(value: unknown): unknown {
     if (typeof value === 'bigint') {
@@ -184,6 +200,7 @@ class Settlement {
       return Number.isSafeInteger(number) ? number : value
     }
     if (typeof value !== 'object' || value === null) return value
+    if (value instanceof Uint8Array && this.texts?.has(value.byteOffset)) return utf8Decode(value)
     if (Array.isArray(value)) {
       for (let i = 0; i < value.length; i += 1) value[i] = this.value(value[i])
     } else if (!isLeaf(value)) {
