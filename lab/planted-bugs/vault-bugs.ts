@@ -46,11 +46,7 @@ export const plantedVaultBugs = [
   {
     name: 'vault-sums-anew',
     what: 'what an agent adds replaces what it has added before',
-    edits: edit(
-      `${vault}/batches/fold.ts`,
-      '(sums.get(key) ?? sumOf(key))',
-      '(sums.get(key) ?? 0)',
-    ),
+    edits: edit(`${vault}/replica/counters.ts`, 'sum: known.sum + amount,', 'sum: amount,'),
     by: {
       test: 'packages/vault/test/vault.test.ts',
       title: 'what several agents add at the same time is all counted, once',

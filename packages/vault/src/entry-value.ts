@@ -1,30 +1,59 @@
-// The value of an entry: the newest one, and what has been added to it since.
+// Entries and changes as values. Whatever is returned here belongs to the caller.
 
-import { decodeMsgpack } from '@myelin/wire'
+import { compareBytes } from '@myelin/base'
 import type { Change } from './batches/content.ts'
-import { decodeSum, numberOf } from './batches/fold.ts'
+import { entryValue, isCountable } from './batches/entry-parts.ts'
+import { decodeStored, decodeSum, UnreadableValue } from './batches/value-codec.ts'
+import { VaultError } from './errors.ts'
+import type { Cell } from './ports.ts'
 
-/** `changes` are those that make up the entry at present. Undefined if it does not exist. */
-export function entryValue(changes: readonly Change[]): unknown {
-  const value = changes.find(({ kind }) => kind === 'set' || kind === 'delete')
-  const added = changes.filter(({ kind }) => kind === 'add')
-  if (added.length === 0) return value && decodeValue(value)
-  return added.reduce((sum, change) => sum + decodeSum(change.value), numberOf(value))
+export { entryValue }
+
+/** It has no cell until it is written. */
+export type EntryChange = Change & { readonly cell?: Cell }
+
+/** Like `entryValue`, but throws `VAULT_UNREADABLE` for what is no value. */
+export function readableValue(key: string, changes: readonly Change[]): unknown {
+  const value = entryValue(changes)
+  if (!(value instanceof UnreadableValue)) return value
+  const message = `a faulty member has stored what is no value in "${key.slice(0, 80)}"; its history says who, and you can set or delete it`
+  throw new VaultError('VAULT_UNREADABLE', message)
 }
 
-export function updatesOf(changes: readonly Change[]): readonly Uint8Array[] {
-  return changes.filter(({ kind }) => kind === 'append').map(({ value }) => value)
+/** The oldest first, in the same order on every copy. */
+export function updatesOf(changes: readonly EntryChange[]): readonly Uint8Array[] {
+  const updates = changes.filter(({ kind }) => kind === 'append')
+  const order = (a: EntryChange, b: EntryChange) => {
+    if (a.cell === undefined || b.cell === undefined) return Number(!a.cell) - Number(!b.cell)
+    return a.cell.stamp - b.cell.stamp || a.cell.at - b.cell.at || compareBytes(a.value, b.value)
+  }
+  return updates.sort(order).map(({ value }) => new Uint8Array(value))
 }
 
 export function isThere(changes: readonly Change[]): boolean {
   return changes.some(({ kind }) => kind !== 'delete')
 }
 
+/** What an entry will consist of when further changes are written. */
+export function entryAfter(
+  entry: readonly EntryChange[],
+  later: readonly Change[],
+): readonly EntryChange[] {
+  let changes = [...entry]
+  let isCounter = false
+  for (const change of later) {
+    if (change.kind === 'add') {
+      isCounter ||= isCountable(changes)
+      if (isCounter) changes.push(change)
+    } else if (change.kind === 'append') changes.push(change)
+    else [changes, isCounter] = [[change], false]
+  }
+  return changes
+}
+
 /** Returns what a change has stored. */
 export function decodeValue({ kind, value }: Change): unknown {
   if (kind === 'delete') return undefined
-  if (kind === 'append') return value
-  if (kind === 'add') return decodeSum(value)
-  const decoded = decodeMsgpack(value)
-  return decoded.ok ? decoded.value : undefined
+  if (kind === 'append') return new Uint8Array(value)
+  return kind === 'add' ? decodeSum(value) : decodeStored(value)
 }

@@ -10,6 +10,8 @@ export type VaultErrorCode =
   | 'VAULT_INPUT'
   /** The file of the vault is damaged, or cannot be written. */
   | 'VAULT_STORE'
+  /** A faulty member has stored what is no value. */
+  | 'VAULT_UNREADABLE'
   /** No vault has this name, or its keys have not arrived yet. */
   | 'VAULT_UNKNOWN'
 

@@ -11,7 +11,8 @@ export {
 } from './batches/batch.ts'
 export type { ChangeKind } from './batches/content.ts'
 export { DataKeys, dataKeyBytes } from './batches/data-keys.ts'
-export type { VaultChange, VaultTransaction } from './changes.ts'
+export { UnreadableValue } from './batches/value-codec.ts'
+export type { VaultChange } from './changes.ts'
 export { entryValue } from './entry-value.ts'
 export { VaultError, type VaultErrorCode } from './errors.ts'
 export { MemoryVaultStore } from './memory-store.ts'
@@ -54,4 +55,5 @@ export {
   type Question,
 } from './sync/question.ts'
 export type { VaultSuspect } from './sync/suspects.ts'
+export type { VaultTransaction } from './transaction.ts'
 export { Vault, type VaultNews, type VaultParts } from './vault.ts'

@@ -45,6 +45,8 @@ export const wrongSendingsMax = 16
 export const ignoredMs = 600_000
 /** Decrypted batches that stay in memory. */
 export const openBatchesMax = 64
+/** Sums that were counted anew after a reset, and stay in memory. */
+export const recountsMax = 4096
 /** Encrypted names of keys that stay in memory. */
 export const nameIdsMax = 16_384
 

@@ -23,6 +23,10 @@ export class HybridClock {
     this.#clock = clock
   }
 
+  wallMs(): number {
+    return this.#clock.wallMs()
+  }
+
   /** Returns a stamp that is greater than all others so far. */
   next(): number {
     this.#last = Math.max(stampAt(this.#clock.wallMs()), this.#last + 1)

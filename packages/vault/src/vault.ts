@@ -7,13 +7,8 @@ import type { AgentId } from '@myelin/identity'
 import type { Batch, SeenBatch } from './batches/batch.ts'
 import { splitContent } from './batches/content.ts'
 import { type DataKeys, dataKeyBytes, keyMark } from './batches/data-keys.ts'
-import {
-  collectChanges,
-  describeChange,
-  type VaultChange,
-  type VaultTransaction,
-} from './changes.ts'
-import { entryValue, isThere, updatesOf } from './entry-value.ts'
+import { describeChange, type VaultChange } from './changes.ts'
+import { isThere, readableValue, updatesOf } from './entry-value.ts'
 import { VaultError } from './errors.ts'
 import { cutsMax } from './limits.ts'
 import type { StoredBatch, VaultSigner, VaultStore } from './ports.ts'
@@ -29,6 +24,8 @@ import { type ConsentRecord, consentRecords } from './rights/consents.ts'
 import { Permissions } from './rights/permissions.ts'
 import { encodePermits, type VaultRight, type VaultRule } from './rights/permits.ts'
 import { HybridClock, stampAt } from './stamp.ts'
+import { isEntryKey, type VaultTransaction } from './transaction.ts'
+import { Transactions } from './transactions.ts'
 
 export interface VaultParts {
   readonly id: Uint8Array
@@ -67,6 +64,7 @@ export class Vault implements AsyncDisposable {
   readonly #parts: VaultParts
   readonly #permissions: Permissions
   readonly #writer: Writer
+  readonly #transactions: Transactions
   readonly #watchers = new Set<(news: VaultNews) => void>()
   readonly #queues = new Set<AsyncQueue<VaultChange>>()
   #tree: BatchTree | undefined
@@ -86,6 +84,13 @@ export class Vault implements AsyncDisposable {
     }
     this.replica = new Replica({ ...shared, mergedAgain })
     this.#writer = new Writer({ ...shared, replica: this.replica, written: this.took })
+    this.watch(({ batch, taken }) => this.#writer.reviewSums(batch, taken))
+    this.#transactions = new Transactions({
+      writer: this.#writer,
+      changesOf: (key) => this.#changesOf(key),
+      requireKeys: () => this.#requireKeys(),
+      requireRight: (key) => this.#requireRight(key),
+    })
   }
 
   get founder(): AgentId {
@@ -94,12 +99,12 @@ export class Vault implements AsyncDisposable {
 
   /** Returns a value as this agent knows it. Undefined if there is none. */
   get<Value = unknown>(key: string): Value | undefined {
-    return entryValue(this.#changesOf(key)) as Value | undefined
+    return readableValue(key, this.#transactions.read(key)) as Value | undefined
   }
 
   /** The updates of a document, for the library that merges them. */
   updates(key: string): readonly Uint8Array[] {
-    return updatesOf(this.#changesOf(key))
+    return updatesOf(this.#transactions.read(key))
   }
 
   /** The keys with a prefix, sorted. */
@@ -113,28 +118,30 @@ export class Vault implements AsyncDisposable {
 
   /** Stores a value. Resolves when it is on the disk of this agent. Others get it when they can. */
   async set(key: string, value: unknown): Promise<void> {
-    await this.transaction((transaction) => transaction.set(key, value))
+    await this.#transactions.single((transaction) => transaction.set(key, value))
   }
 
   async delete(key: string): Promise<void> {
-    await this.transaction((transaction) => transaction.delete(key))
+    await this.#transactions.single((transaction) => transaction.delete(key))
   }
 
   /** Adds to a number. What several agents add at the same time is all counted. */
   async add(key: string, amount = 1): Promise<void> {
-    await this.transaction((transaction) => transaction.add(key, amount))
+    await this.#transactions.single((transaction) => transaction.add(key, amount))
   }
 
   /** Adds an update of a document that a library such as Yjs merges. */
   async append(key: string, update: Uint8Array): Promise<void> {
-    await this.transaction((transaction) => transaction.append(key, update))
+    await this.#transactions.single((transaction) => transaction.append(key, update))
   }
 
-  /** Makes several changes together. Resolves with their place, for `receipt`. */
-  async transaction(change: (transaction: VaultTransaction) => void): Promise<number> {
-    this.#requireKeys()
-    const changes = collectChanges(change, (key) => this.#requireRight(key))
-    return changes.length === 0 ? 0 : await this.#writer.write(changes)
+  /**
+   * Makes several changes together, when `change` has returned or its promise has resolved. If it
+   * throws, nothing is stored. The transactions of one program run one after the other. Resolves with
+   * the place of the changes, for `receipt`.
+   */
+  async transaction(change: (transaction: VaultTransaction) => unknown): Promise<number> {
+    return await this.#transactions.run(change)
   }
 
   /** Begins the log of a new vault. */
@@ -192,7 +199,7 @@ export class Vault implements AsyncDisposable {
   /** Everything that happened to an entry, as far as it was not cleaned up; the oldest first. */
   history(key: string): readonly VaultChange[] {
     this.#requireKeys()
-    return this.#describeAll(this.replica.entries.history(key))
+    return isEntryKey(key) ? this.#describeAll(this.replica.entries.history(key)) : []
   }
 
   /**
@@ -200,7 +207,9 @@ export class Vault implements AsyncDisposable {
    * this agent has it. Nothing else is shown. Check the proof with `verifyProof`.
    */
   async prove(key: string): Promise<VaultProof> {
-    const newest = this.#changesOf(key).toSorted((a, b) => b.cell.stamp - a.cell.stamp)[0]
+    const changes = this.#changesOf(key).toSorted((a, b) => b.cell.stamp - a.cell.stamp)
+    // If the entry has a value beside its updates, that is what `get` gives.
+    const newest = changes.find(({ kind }) => kind === 'set' || kind === 'add') ?? changes[0]
     if (newest === undefined) throw new VaultError('VAULT_INPUT', `there is no entry "${key}"`)
     const { store, signer, id, clock } = this.#parts
     const { place, at } = newest.cell
@@ -372,6 +381,7 @@ export class Vault implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const queue of this.#queues) queue.close()
+    this.#transactions.close()
     await this.#writer.close()
     await this.#parts.store.close()
   }
@@ -387,7 +397,7 @@ export class Vault implements AsyncDisposable {
 
   #changesOf(key: string): readonly PlacedChange[] {
     this.#requireKeys()
-    return this.replica.entries.changesOf(key)
+    return isEntryKey(key) ? this.replica.entries.changesOf(key) : []
   }
 
   #refreshKey(key: string): void {

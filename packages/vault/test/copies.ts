@@ -92,3 +92,14 @@ export function meet(a: Vault, b: Vault): void {
   pull(a, b)
   pull(b, a)
 }
+
+/** The founder, and a member that may read and write. */
+export async function pair() {
+  const copies = new Copies()
+  const alice = copies.open()
+  const keys = AgentKeys.generate(copies.random)
+  const bob = copies.open({ keys })
+  await alice.permit(keys.agent, [{ may: ['read', 'write'] }])
+  meet(alice, bob)
+  return { copies, alice, bob, keys }
+}

@@ -76,6 +76,23 @@ test('copies that have everything are equal, whoever gave it to them', async () 
   )
 })
 
+test('a counter is its newest value plus all amounts that are dated later', async () => {
+  await fc.assert(
+    fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 40 }), async (given) => {
+      // No two changes have the same time, so their order is that of the steps.
+      const steps: Step[] = given.map((one) => ({ ...one, key: 'a', waitMs: 1000 }))
+      const { vaults } = await play(steps)
+      let expected: number | undefined
+      for (const { kind, amount = 0 } of steps)
+        if (kind === 'add') expected = (expected ?? 0) + amount
+        else if (kind !== 'pull') expected = kind === 'set' ? amount : undefined
+      for (const to of [...vaults, ...vaults]) for (const from of vaults) pull(to, from)
+      for (const vault of vaults) assert.equal(vault.get('a'), expected)
+    }),
+    { seed: 23, numRuns: 25 },
+  )
+})
+
 test('a copy takes a batch only after everything that its writer had seen', async () => {
   verifies('R237')
   const { vaults } = await play([])

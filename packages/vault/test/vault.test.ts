@@ -1,21 +1,10 @@
 import assert from 'node:assert/strict'
 import { mock, test } from 'node:test'
-import { AgentKeys } from '@myelin/identity'
 import { verifies } from '@myelin/testkit'
 import { MemoryVaultStore } from '@myelin/vault'
 import { batchOf } from '../src/batches/batch.ts'
 import { openBatchesMax } from '../src/limits.ts'
-import { Copies, meet, pull } from './copies.ts'
-
-async function pair() {
-  const copies = new Copies()
-  const alice = copies.open()
-  const keys = AgentKeys.generate(copies.random)
-  const bob = copies.open({ keys })
-  await alice.permit(keys.agent, [{ may: ['read', 'write'] }])
-  meet(alice, bob)
-  return { copies, alice, bob, keys }
-}
+import { Copies, meet, pair, pull } from './copies.ts'
 
 test('two copies that were changed apart become equal when they meet', async () => {
   const { copies, alice, bob } = await pair()

@@ -11,7 +11,13 @@ import { type AgentId, openHomeKey } from '@myelin/identity'
 import type { ProvenEntry } from '../receipts/proof.ts'
 import { verifyProof } from '../receipts/proof.ts'
 import { decodeInvitation, isVaultName } from '../sync/invitation.ts'
-import { decodeAnswer, decodeQuestion, encodeAnswer, encodeQuestion } from '../sync/question.ts'
+import {
+  decodeAnswer,
+  decodeQuestion,
+  encodeAnswer,
+  encodeQuestion,
+  withTotal,
+} from '../sync/question.ts'
 import type { VaultSuspect } from '../sync/suspects.ts'
 import type { Vault } from '../vault.ts'
 import {
@@ -193,7 +199,7 @@ export class Vaults implements FeatureDuties {
       entry.key === key &&
       entry.keptBy === from &&
       (!isVaultId(vault) || hexEncode(entry.vault) === vault)
-    if (verified.ok && isAsked(verified.value)) return verified.value
+    if (verified.ok && isAsked(verified.value)) return withTotal(verified.value, answer)
     const fault = verified.ok ? 'it is about another entry' : verified.fault
     throw new NodeError('NODE_VAULT', `the answer of ${to} is not valid: ${fault}`)
   }
@@ -380,10 +386,10 @@ export class Vaults implements FeatureDuties {
     const isPermitted =
       vault?.mayAsk(from, question.value) === true && !progress?.withholdsFrom(from)
     // For the agent that asks, both are the same.
-    const isThere = isPermitted && vault.isReadable && vault.get(key) !== undefined
+    const value = isPermitted && vault.isReadable ? vault.get(key) : undefined
     const { logger } = this.#parts
     logger.log('info', 'vault-entry-asked', { from, vault: name, key, purpose, isPermitted })
-    return encodeAnswer(isThere ? await vault.prove(key) : undefined)
+    return encodeAnswer(value === undefined ? undefined : await vault?.prove(key), value)
   }
 
   async #invited(from: AgentId, payload: Uint8Array): Promise<void> {

@@ -12,7 +12,7 @@ import {
   withOpen,
 } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
-import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
+import { decodeStored, encodeStored, UnreadableValue } from '../batches/value-codec.ts'
 import type { VaultChange } from '../changes.ts'
 import type { VaultRight } from '../rights/permits.ts'
 import type { ListedVault, VaultOffer, Vaults } from './agent-vaults.ts'
@@ -157,11 +157,11 @@ function nameOf(id: AgentId, call: Call): string {
 }
 
 function encode(value: unknown): string {
-  return base64urlEncode(encodeMsgpack(value))
+  return base64urlEncode(value instanceof UnreadableValue ? value.bytes : encodeStored(value))
 }
 
 function decode(value: string): unknown {
-  const decoded = decodeMsgpack(base64urlDecode(value) ?? emptyBytes)
-  if (decoded.ok) return decoded.value
+  const decoded = decodeStored(base64urlDecode(value) ?? emptyBytes)
+  if (!(decoded instanceof UnreadableValue)) return decoded
   throw new NodeError('NODE_CONTROL', 'the value is not MessagePack', { kind: 'usage' })
 }

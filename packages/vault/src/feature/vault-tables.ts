@@ -2,6 +2,8 @@
 
 import type { DashboardTable } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
+import { entryValue } from '../entry-value.ts'
+import { valueText } from '../value-text.ts'
 import type { Vault } from '../vault.ts'
 
 /** Changes are looked for in so many of the latest batches. */
@@ -33,7 +35,8 @@ function rowsOf(vault: Vault, nameOf: NameOf): DashboardTable['rows'] {
   const keys = [...new Set(latest.map(({ key }) => key))].slice(0, rowsMax)
   return keys.flatMap((key) => {
     const change = latest.find((one) => one.key === key)
-    const value = vault.get(key)
+    // `get` would throw for what a faulty member has stored.
+    const value = entryValue(vault.replica.entries.changesOf(key))
     if (change === undefined || value === undefined) return []
     return [{ key, value: textOf(value), by: nameOf(change.by), atMs: change.atMs }]
   })
@@ -41,12 +44,6 @@ function rowsOf(vault: Vault, nameOf: NameOf): DashboardTable['rows'] {
 
 function textOf(value: unknown): string {
   if (value instanceof Uint8Array) return `${value.length} bytes`
-  const text =
-    typeof value === 'string' ? value : (JSON.stringify(value, withDigits) ?? String(value))
+  const text = typeof value === 'string' ? value : valueText(value)
   return text.length > valueLengthMax ? `${text.slice(0, valueLengthMax)}…` : text
-}
-
-/** Any member can store an integer that JSON cannot hold. */
-function withDigits(_name: string, value: unknown): unknown {
-  return typeof value === 'bigint' ? value.toString() : value
 }

@@ -12,7 +12,8 @@ import {
   type Withdrawal,
   type WithdrawnBatch,
 } from '../batches/content.ts'
-import { decodeSum, encodeSum, type Work } from '../batches/fold.ts'
+import type { Work } from '../batches/fold.ts'
+import { decodeSum, encodeSum } from '../batches/value-codec.ts'
 import { withdrawnMax } from '../limits.ts'
 import type { LogNumber, StoredBatch, StoredLog, VaultStore } from '../ports.ts'
 import { numbersDown, type StampTest } from './logs.ts'
@@ -82,10 +83,13 @@ export function changesAgain(
 function worksOf(replica: Replica, store: VaultStore, batch: StoredBatch): readonly Work[] {
   const { place, content } = batch
   if (isPermits(content) || isWithdrawal(content)) return [content]
-  const changes = replica.entries.changesIn(place, place).map(({ kind, key, value }): Change => {
+  const changes = replica.entries.changesIn(place, place).map((change): Change => {
+    const { kind, key, value, cell } = change
     if (kind !== 'add') return { kind, key, value }
     // A log contains sums, of which the last one was written again already.
-    const amount = decodeSum(value) - sumBefore(replica, store, batch, key)
+    const amount =
+      replica.entries.counters.amountOf(cell) ??
+      decodeSum(value) - sumBefore(replica, store, batch, key)
     return { kind, key, value: encodeSum(amount) }
   })
   return changes.length === 0 ? [] : [changes]

@@ -14,14 +14,17 @@ import {
   saltAt,
 } from '../batches/content.ts'
 import type { DataKeys } from '../batches/data-keys.ts'
+import { splitTallies, type Tally } from '../batches/tallies.ts'
 import { batchChangesMax, openBatchesMax } from '../limits.ts'
 import type { Cell, LogNumber, StoredBatch, VaultStore } from '../ports.ts'
+import { Counters } from './counters.ts'
 
 interface OpenBatch {
   readonly marks: readonly ChangeMark[]
   /** Undefined if this agent cannot read it. */
   readonly plain: Uint8Array | undefined
   readonly salts: Uint8Array
+  readonly tallyAt?: (at: number) => Tally | undefined
 }
 
 /** The key and the value of a change, and the salt of their commitment. */
@@ -40,6 +43,7 @@ type KeyTest = (key: string) => boolean
 const noBytes = new Uint8Array(0)
 
 export class Entries {
+  readonly counters: Counters
   readonly #store: VaultStore
   readonly #keys: DataKeys
   #open = new RecentMap<number, OpenBatch>(openBatchesMax)
@@ -47,6 +51,12 @@ export class Entries {
   constructor(store: VaultStore, keys: DataKeys) {
     this.#store = store
     this.#keys = keys
+    const open = (place: number) => this.#open.take(place, () => this.#openBatch(place))
+    this.counters = new Counters(store, {
+      marksOf: (place) => open(place).marks,
+      tallyOf: ({ place, at }) => open(place).tallyAt?.(at),
+      changeOf: (cell) => this.changeOf(cell),
+    })
   }
 
   /**
@@ -147,7 +157,8 @@ export class Entries {
 
   #changes(cells: readonly Cell[]): readonly PlacedChange[] {
     const current = currentCells(cells)
-    return current.map((cell) => this.changeOf(cell)).filter((change) => change !== undefined)
+    const changes = current.map((cell) => this.changeOf(cell))
+    return this.counters.afterReset(changes.filter((change) => change !== undefined))
   }
 
   /** Equal stamps are decided by the ids of the batches, so that all replicas agree. */
@@ -188,7 +199,7 @@ export class Entries {
     if (batchKey === undefined || this.#keys.isEmpty)
       return { marks, plain: undefined, salts: noBytes }
     const plain = openContent(marked.value, batchKey)
-    return { marks, plain, salts: changeSalts(batchKey, marks.length) }
+    return { ...splitTallies(marks, plain), plain, salts: changeSalts(batchKey, marks.length) }
   }
 
   #batch(place: number): StoredBatch {
@@ -198,6 +209,7 @@ export class Entries {
   /** Call this after new data keys have arrived. */
   forget(): void {
     this.#open = new RecentMap(openBatchesMax)
+    this.counters.forget()
   }
 }
 

@@ -12,18 +12,14 @@ import {
   saltBytes,
   signedBytes,
 } from '../batches/batch.ts'
-import {
-  type Change,
-  encodeWithdrawal,
-  hashContent,
-  sealChanges,
-  type Withdrawal,
-} from '../batches/content.ts'
+import { type Change, encodeWithdrawal, hashContent, type Withdrawal } from '../batches/content.ts'
 import type { DataKeys } from '../batches/data-keys.ts'
-import { decodeSum, foldChanges, type Work } from '../batches/fold.ts'
+import { type FoldedChanges, Folding, sharingCount, type Work } from '../batches/fold.ts'
+import { sealTallied } from '../batches/tallies.ts'
+import { encodeSum } from '../batches/value-codec.ts'
 import { VaultError } from '../errors.ts'
-import { batchChangesMax, contentBytesMax, seenMax } from '../limits.ts'
-import type { LogEnd, VaultSigner, VaultStore } from '../ports.ts'
+import { seenMax } from '../limits.ts'
+import type { LogEnd, LogNumber, VaultSigner, VaultStore } from '../ports.ts'
 import type { Permissions } from '../rights/permissions.ts'
 import type { HybridClock } from '../stamp.ts'
 import { changesAgain, keepUnwritten, unwritten, withdrawals } from './early-batches.ts'
@@ -49,13 +45,13 @@ interface Waiting {
   readonly reject: (error: unknown) => void
 }
 
-/** The contents of batches are filled up to here. */
-const fullBytes = contentBytesMax / 4
 const instanceRecord = 'instance'
 
 export class Writer {
   readonly #parts: WriterParts
   #waiting: Waiting[] = []
+  /** What has left `#waiting`, and is not in the entries yet. */
+  #group: readonly Waiting[] = []
   #running: Promise<void> | undefined
   /** Resolves when withdrawn changes are written again, or that has failed. */
   #correcting: Promise<void> | undefined
@@ -79,6 +75,30 @@ export class Writer {
     this.#waiting.push({ work, resolve, reject })
     this.#start()
     return promise
+  }
+
+  /** The changes of an entry that wait to be written, the oldest first. */
+  pending(key: string): readonly Change[] {
+    const found: Change[] = []
+    for (const queue of [this.#group, this.#waiting])
+      for (const { work } of queue)
+        if (!(work instanceof Uint8Array))
+          for (const change of work) if (change.key === key) found.push(change)
+    return found
+  }
+
+  /**
+   * Call this for each batch. If it has reset a counter in the midst of what this agent has added, the
+   * sum is written anew, for copies that cannot recount it: those of 0.1, and those that were cleaned.
+   */
+  reviewSums({ head }: Batch, { cells }: Taken): void {
+    const { replica, permissions, signer, clock } = this.#parts
+    const later = this.#ends().find(({ stamp }) => stamp > head.stamp)
+    if (later === undefined) return
+    for (const key of replica.entries.counters.outdatedBy(cells, later.log))
+      if (permissions.may(signer.agent, 'write', clock.wallMs(), key))
+        // If this fails, the next addition does it.
+        this.write([{ kind: 'add', key, value: encodeSum(0) }]).catch(() => {})
   }
 
   /** Call this from time to time: the clock may have been wrong, and be right again. */
@@ -128,10 +148,21 @@ export class Writer {
     // If this fails, so does the next change, whose writer learns why.
     if (this.#waiting.length === 0) await this.#correctClock().catch(() => {})
     while (this.#waiting.length > 0) {
-      const group = this.#nextGroup()
+      this.#group = this.#waiting.splice(0, sharingCount(this.#waiting))
+      let group = this.#group
       try {
         await this.#correctClock()
-        const place = await this.#commit(group.map(({ work }) => work))
+        const folding = this.#folding()
+        group = group.filter((waiting) => admit(waiting, folding))
+        this.#group = group
+        const first = group[0]?.work
+        if (first === undefined) continue
+        const place = await this.#commit(
+          first instanceof Uint8Array ? first : folding.end(),
+          () => {
+            this.#group = []
+          },
+        )
         const { store } = this.#parts
         store.settled().then(
           () => {
@@ -142,22 +173,14 @@ export class Writer {
           },
         )
       } catch (error) {
+        this.#group = []
         for (const { reject } of group) reject(error)
       }
     }
   }
 
-  #nextGroup(): readonly Waiting[] {
-    let [count, bytes, changes] = [0, 0, 0]
-    for (const { work } of this.#waiting) {
-      const isAlone = work instanceof Uint8Array
-      changes += work.length
-      if (!isAlone) for (const { key, value } of work) bytes += key.length + value.length
-      if (count > 0 && (isAlone || bytes > fullBytes || changes > batchChangesMax)) break
-      count += 1
-      if (isAlone) break
-    }
-    return this.#waiting.splice(0, count)
+  #folding(): Folding {
+    return new Folding((key) => this.#parts.replica.entries.changesOf(key))
   }
 
   /** A crash may have left changes to write again, although the clock is right by now. */
@@ -188,7 +211,7 @@ export class Writer {
     // What was left to do at a crash has to get the right time, too.
     await this.#writeAgain()
     for (const withdrawal of early) {
-      await this.#commit([encodeWithdrawal(withdrawal)], (place) =>
+      await this.#commit(encodeWithdrawal(withdrawal), (place) =>
         keepUnwritten(store, { place, next: 0 }),
       )
       await this.#writeAgain()
@@ -218,17 +241,19 @@ export class Writer {
     for (let left = unwritten(store); left !== undefined; left = unwritten(store)) {
       const { works, next } = changesAgain(replica, store, left)
       const done = () => keepUnwritten(store, next)
+      const work = works[0] as Work
       if (works.length === 0) store.write(done)
-      else await this.#commit(works, done)
+      else await this.#commit(work instanceof Uint8Array ? work : this.#folding().again(work), done)
     }
   }
 
   /** `meanwhile` is called within the same change of the store, with the place of the batch. */
-  async #commit(works: readonly Work[], meanwhile?: (place: number) => void): Promise<number> {
+  async #commit(
+    work: Uint8Array | FoldedChanges,
+    meanwhile?: (place: number) => void,
+  ): Promise<number> {
     const { replica, store, signer, written } = this.#parts
-    const [first] = works
-    const { head, content } =
-      first instanceof Uint8Array ? this.#plain(first) : this.#sealed(works.flat() as Change[])
+    const { head, content } = work instanceof Uint8Array ? this.#plain(work) : this.#sealed(work)
     const headBytes = encodeHead(head)
     const id = sha256(headBytes)
     const signature = await signer.sign(signedBytes(id))
@@ -250,15 +275,24 @@ export class Writer {
     return { head: this.#head(content, { epoch: 0, salt: new Uint8Array(saltBytes) }), content }
   }
 
-  #sealed(changes: readonly Change[]): { readonly head: BatchHead; readonly content: Uint8Array } {
-    const { keys, random } = this.#parts
+  #sealed({ changes, amounts }: FoldedChanges): {
+    readonly head: BatchHead
+    readonly content: Uint8Array
+  } {
+    const { keys, random, replica, permissions, signer } = this.#parts
     const { epoch } = keys
     const salt = random.fill(new Uint8Array(saltBytes))
     const batchKey = keys.batchKey(epoch, salt)
     if (batchKey === undefined)
       throw new VaultError('VAULT_UNKNOWN', 'the keys of the vault have not arrived yet')
-    const folded = foldChanges(changes, (key) => this.#sumOf(key))
-    const content = sealChanges(folded, (key) => keys.nameOf(key), batchKey)
+    const { entries } = replica
+    const sums = [...amounts].map(([key, amount]) =>
+      entries.counters.next(entries.changesOf(key), { key, amount, log: this.#log() }),
+    )
+    const rules = permissions.of(signer.agent).at(-1)?.rules ?? []
+    const isLimited = rules.some(({ prefix, except }) => prefix || except?.length)
+    const nameOf = (key: string) => keys.nameOf(key)
+    const content = sealTallied(changes, sums, { nameOf, batchKey, isLimited })
     if (content === undefined)
       throw new VaultError('VAULT_INPUT', 'the changes are too large for one transaction')
     return { head: this.#head(content, { epoch, salt }), content }
@@ -293,18 +327,14 @@ export class Writer {
 
   /** The ends of the present log. */
   #ends(): readonly LogEnd[] {
-    const { replica, signer } = this.#parts
-    const log = replica.logs.find({ writer: signer.publicKey, instance: this.#instance })
-    return log === undefined ? [] : replica.logs.endsOf(log.number)
+    const log = this.#log()
+    return log === undefined ? [] : this.#parts.replica.logs.endsOf(log)
   }
 
-  /** What this log has added to an entry since its last value. */
-  #sumOf(key: string): number {
+  /** Undefined until it has a batch. */
+  #log(): LogNumber | undefined {
     const { replica, signer } = this.#parts
-    const log = replica.logs.find({ writer: signer.publicKey, instance: this.#instance })
-    const changes = log === undefined ? [] : replica.entries.changesOf(key)
-    const own = changes.find(({ kind, cell }) => kind === 'add' && cell.slot === log?.number)
-    return own === undefined ? 0 : decodeSum(own.value)
+    return replica.logs.find({ writer: signer.publicKey, instance: this.#instance })?.number
   }
 
   #newInstance(): Uint8Array {
@@ -313,5 +343,16 @@ export class Writer {
     store.write(() => store.keepRecord(instanceRecord, instance))
     this.#isResumed = false
     return instance
+  }
+}
+
+/** What cannot be done fails alone, and the others of its group go on. */
+function admit({ work, reject }: Waiting, folding: Folding): boolean {
+  try {
+    if (!(work instanceof Uint8Array)) folding.add(work)
+    return true
+  } catch (error) {
+    reject(error)
+    return false
   }
 }

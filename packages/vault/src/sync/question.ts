@@ -1,10 +1,20 @@
 // How agents without a copy of a vault get single entries: they ask one that has it, and get the entry
 // with its proof.
 
-import { err, ok, parseBoundedJson, type Result, utf8Decode, utf8Encode } from '@myelin/base'
+import {
+  base64urlDecode,
+  base64urlEncode,
+  err,
+  ok,
+  parseBoundedJson,
+  type Result,
+  utf8Decode,
+  utf8Encode,
+} from '@myelin/base'
 import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
+import { decodeStored, encodeStored } from '../batches/value-codec.ts'
 import { keyBytesMax } from '../limits.ts'
-import type { VaultProof } from '../receipts/proof.ts'
+import type { ProvenEntry, VaultProof } from '../receipts/proof.ts'
 
 export interface Question {
   /** Name or id. */
@@ -28,9 +38,22 @@ export function decodeQuestion(bytes: Uint8Array): Result<Question, 'question_ma
   return ok({ vault, key, purpose })
 }
 
-/** Empty if the agent may not know, or there is no such entry. */
-export function encodeAnswer(proof: VaultProof | undefined): Uint8Array {
-  return proof === undefined ? new Uint8Array(0) : utf8Encode(JSON.stringify(proof))
+/**
+ * Empty if the agent may not know, or there is no such entry. A number is sent beside the proof, which
+ * shows only what the last writer has added to it.
+ */
+export function encodeAnswer(proof: VaultProof | undefined, value?: unknown): Uint8Array {
+  if (proof === undefined) return new Uint8Array(0)
+  const total = typeof value === 'number' ? base64urlEncode(encodeStored(value)) : undefined
+  return utf8Encode(JSON.stringify({ ...proof, total }))
+}
+
+/** Gives a counter the total that the answer has. For that, there is only the word of its sender. */
+export function withTotal(entry: ProvenEntry, answer: unknown): ProvenEntry {
+  const { total } = answer as { readonly total?: unknown }
+  const bytes = entry.kind !== 'set' && typeof total === 'string' && base64urlDecode(total)
+  const value = bytes && decodeStored(bytes)
+  return typeof value === 'number' ? { ...entry, value } : entry
 }
 
 /** The proof has to be verified. */

@@ -63,7 +63,8 @@ test('an agent without a copy gets the entries that it may ask for, each with it
   const carol = await start('carol')
   await carol.join(await alice.invite())
   const board = await alice.vault.open('board')
-  await board.set('health/pulse', 61)
+  await board.set('health/pulse', 60)
+  await board.add('health/pulse')
   const rule = { may: ['ask'], prefix: 'health/', purpose: 'training' } as const
   await board.permit(carol.id, [rule])
   const question = { vault: 'board', key: 'health/pulse', purpose: 'training' }

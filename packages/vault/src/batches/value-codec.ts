@@ -1,0 +1,87 @@
+// The bytes of values and sums. What is encoded here decodes as the same, and what would not is refused.
+// Values are MessagePack, and their size is their only limit.
+
+import { ByteReader, ByteWriter } from '@myelin/base'
+import { decodeMsgpack, encodeMsgpack, MsgpackExtension, MsgpackTimestamp } from '@myelin/wire'
+import { VaultError } from '../errors.ts'
+import { contentBytesMax } from '../limits.ts'
+
+/** Each item takes a byte at least, so no value in a batch exceeds these. */
+const limits = {
+  itemsMax: contentBytesMax,
+  arrayLengthMax: contentBytesMax,
+  mapLengthMax: contentBytesMax,
+  stringBytesMax: contentBytesMax,
+  extensionBytesMax: contentBytesMax,
+}
+
+/** Stands for bytes that are no value. Only a faulty member stores such. */
+export class UnreadableValue {
+  readonly bytes: Uint8Array
+
+  constructor(bytes: Uint8Array) {
+    this.bytes = bytes
+  }
+}
+
+/** Throws `WIRE_MSGPACK_VALUE` or `VAULT_INPUT` for a value that would not come back the same. */
+export function encodeStored(value: unknown): Uint8Array {
+  // This comes first, because it refuses a value that contains itself.
+  const bytes = encodeMsgpack(value)
+  if (!hasNegativeZero(value)) return bytes
+  // The encoder writes -0 as the integer 0. These two floats differ from -0 only in their last byte.
+  const one = encodeMsgpack(withZeroAs(-Number.MIN_VALUE, value))
+  const other = encodeMsgpack(withZeroAs(-2 * Number.MIN_VALUE, value))
+  return one.map((byte, at) => (byte === other[at] ? byte : 0))
+}
+
+/** The result shares no memory with `bytes`. It is an `UnreadableValue` if they are malformed. */
+export function decodeStored(bytes: Uint8Array): unknown {
+  const own = new Uint8Array(bytes)
+  const decoded = decodeMsgpack(own, limits)
+  return decoded.ok ? decoded.value : new UnreadableValue(own)
+}
+
+export function encodeSum(sum: number): Uint8Array {
+  return new ByteWriter(8).f64(sum).finish()
+}
+
+export function decodeSum(bytes: Uint8Array): number {
+  const reader = new ByteReader(bytes)
+  const sum = reader.f64()
+  return reader.isComplete && Number.isFinite(sum) ? sum : 0
+}
+
+/** Throws on its way for what MessagePack would change without a word. */
+function hasNegativeZero(value: unknown): boolean {
+  if (typeof value === 'bigint' && Number.isSafeInteger(Number(value)))
+    throw refusal(`${value}n would read back as a number; store it with Number() or String()`)
+  if (!isContainer(value)) return Object.is(value, -0)
+  const items = Object.values(value)
+  const isWhole =
+    !Array.isArray(value) ||
+    (items.length === value.length && Object.getPrototypeOf(value)?.constructor?.name === 'Array')
+  if (!isWhole) throw refusal('a list would lose its class or its named fields; use [...list]')
+  const isListed = (key: symbol) => Object.prototype.propertyIsEnumerable.call(value, key)
+  if (Object.getOwnPropertySymbols(value).some(isListed))
+    throw refusal('a field whose key is a symbol would be lost; use a text as its key')
+  let isFound = false
+  for (const item of items) if (hasNegativeZero(item)) isFound = true
+  return isFound
+}
+
+function withZeroAs(other: number, value: unknown): unknown {
+  if (!isContainer(value)) return Object.is(value, -0) ? other : value
+  if (Array.isArray(value)) return value.map((item) => withZeroAs(other, item))
+  const fields = Object.entries(value).map(([key, item]) => [key, withZeroAs(other, item)])
+  return Object.fromEntries(fields)
+}
+
+function isContainer(value: unknown): value is object {
+  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return false
+  return !(value instanceof MsgpackExtension || value instanceof MsgpackTimestamp)
+}
+
+function refusal(message: string): VaultError {
+  return new VaultError('VAULT_INPUT', message)
+}
