@@ -115,5 +115,5 @@ test('the dashboard shows a value with an integer beyond 2^53', async () => {
   const { vault } = await homes.start()
   await (await vault.create('notes')).set('big', [2n ** 60n])
   const [table] = vaultTables(await vault.list(), String)
-  assert.equal(table?.rows[0]?.value, '["1152921504606846976"]')
+  assert.equal(table?.rows[0]?.value, '[1152921504606846976]')
 })
