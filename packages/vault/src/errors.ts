@@ -16,3 +16,8 @@ export type VaultErrorCode =
   | 'VAULT_UNKNOWN'
 
 export class VaultError extends MyelinError<VaultErrorCode> {}
+
+export function unreadable(): VaultError {
+  const message = 'this agent cannot read the vault, or its keys have not arrived yet'
+  return new VaultError('VAULT_UNKNOWN', message)
+}

@@ -47,6 +47,12 @@ export const ignoredMs = 600_000
 export const openBatchesMax = 64
 /** Sums that were counted anew after a reset, and stay in memory. */
 export const recountsMax = 4096
+/** Entries that one revocation, late key or repair can change for readers. More cause a reset. */
+export const correctedEntriesMax = 100_000
+/** A reader of changes gets a page of them at a time, and looks at so many batches for it. */
+export const pageChangesMax = 1024
+export const pageBytesMax: number = mib
+export const pageStepsMax = 256
 /** Encrypted names of keys that stay in memory. */
 export const nameIdsMax = 16_384
 

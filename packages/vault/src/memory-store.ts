@@ -2,7 +2,17 @@
 
 import { hexEncode } from '@myelin/base'
 import { isPermits } from './batches/content.ts'
-import type { Cell, LogEnd, LogNumber, StoredBatch, StoredLog, VaultStore } from './ports.ts'
+import type {
+  Cell,
+  JournalStep,
+  LogEnd,
+  LogNumber,
+  NoteSeries,
+  StoredBatch,
+  StoredLog,
+  StoredNote,
+  VaultStore,
+} from './ports.ts'
 
 export class MemoryVaultStore implements VaultStore {
   readonly #records = new Map<string, Uint8Array>()
@@ -14,6 +24,8 @@ export class MemoryVaultStore implements VaultStore {
   readonly #found = new Map<string, readonly StoredBatch[]>()
   /** By name and slot. */
   readonly #cells = new Map<string, Map<number, Cell>>()
+  /** In the order of their steps. */
+  readonly #notes: Record<NoteSeries, StoredNote[]> = { effects: [], eras: [] }
 
   get size(): number {
     return this.#batches.length
@@ -78,6 +90,9 @@ export class MemoryVaultStore implements VaultStore {
     )
     this.#batches[place - 1] = undefined
     this.#index(batch, [])
+    const step = { place, step: 0 }
+    if (this.note('effects', step) !== undefined)
+      this.#notes.effects.splice(this.#countUpTo('effects', step) - 1, 1)
   }
 
   batch(place: number): StoredBatch | undefined {
@@ -103,12 +118,38 @@ export class MemoryVaultStore implements VaultStore {
     return permits.map(({ place }) => place)
   }
 
-  cells(name: Uint8Array): readonly Cell[] {
-    return [...(this.#cells.get(hexEncode(name))?.values() ?? [])]
+  note(series: NoteSeries, step: JournalStep): Uint8Array | undefined {
+    const last = this.lastNote(series, step)
+    return last?.place === step.place && last.step === step.step ? last.value : undefined
+  }
+
+  lastNote(series: NoteSeries, upTo: JournalStep): StoredNote | undefined {
+    return this.#notes[series][this.#countUpTo(series, upTo) - 1]
+  }
+
+  keepNote(series: NoteSeries, { place, step }: JournalStep, value: Uint8Array): void {
+    const replaced = this.note(series, { place, step }) === undefined ? 0 : 1
+    const at = this.#countUpTo(series, { place, step }) - replaced
+    this.#notes[series].splice(at, replaced, { place, step, value })
+  }
+
+  removeNotesFrom(place: number): void {
+    for (const series of ['effects', 'eras'] as const)
+      this.#notes[series].length = this.#countUpTo(series, { place, step: -1 })
+  }
+
+  cells(name: Uint8Array, { hasUpdates = true } = {}): readonly Cell[] {
+    const cells = this.#cells.get(hexEncode(name))
+    if (cells === undefined) return []
+    return [...cells.values()].filter(({ slot }) => hasUpdates || slot >= 0)
+  }
+
+  cell({ name, slot }: Pick<Cell, 'name' | 'slot'>): Cell | undefined {
+    return this.#cells.get(hexEncode(name))?.get(slot)
   }
 
   keepCell(cell: Cell): Cell {
-    const known = this.#cells.get(hexEncode(cell.name))?.get(cell.slot)
+    const known = this.cell(cell)
     if (known !== undefined && known.stamp >= cell.stamp) return known
     this.replaceCell(cell)
     return cell
@@ -131,6 +172,19 @@ export class MemoryVaultStore implements VaultStore {
 
   clearCells(): void {
     this.#cells.clear()
+  }
+
+  /** The number of notes at a step or before it. */
+  #countUpTo(series: NoteSeries, { place, step }: JournalStep): number {
+    const notes = this.#notes[series]
+    let [low, high] = [0, notes.length]
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      const note = notes[middle] as StoredNote
+      if ((note.place - place || note.step - step) <= 0) low = middle + 1
+      else high = middle
+    }
+    return low
   }
 
   /** Puts `now` into the index in place of a batch. */

@@ -52,6 +52,19 @@ export interface LogEnd {
   readonly stamp: number
 }
 
+/** Step 0 of a place is its batch. Further steps are corrections that came before the next batch. */
+export interface JournalStep {
+  readonly place: number
+  readonly step: number
+}
+
+/** The journal has two series of notes: what took effect, and where its eras begin. */
+export type NoteSeries = 'effects' | 'eras'
+
+export interface StoredNote extends JournalStep {
+  readonly value: Uint8Array
+}
+
 export interface VaultStore {
   /** The place of the last batch. */
   readonly size: number
@@ -79,7 +92,7 @@ export interface VaultStore {
   append(batch: StoredBatch): void
   /** Replaces a damaged batch. */
   replaceBatch(batch: StoredBatch): void
-  /** Deletes a batch that nobody needs. Its place stays empty. */
+  /** Deletes a batch that nobody needs. Its place stays empty, and the note of its effects goes. */
   removeBatch(place: number): void
   batch(place: number): StoredBatch | undefined
   /** The ids of batches from a place on, without those that were removed. */
@@ -92,7 +105,16 @@ export interface VaultStore {
   /** The places of batches that contain permits. */
   permitPlaces(log: LogNumber): readonly number[]
 
-  cells(name: Uint8Array): readonly Cell[]
+  note(series: NoteSeries, step: JournalStep): Uint8Array | undefined
+  /** The last note at a step or before it. */
+  lastNote(series: NoteSeries, upTo: JournalStep): StoredNote | undefined
+  keepNote(series: NoteSeries, step: JournalStep, value: Uint8Array): void
+  /** Removes the notes of both series at this place and later ones. */
+  removeNotesFrom(place: number): void
+
+  /** With `hasUpdates: false`, only those of the value and of sums. */
+  cells(name: Uint8Array, options?: { readonly hasUpdates: boolean }): readonly Cell[]
+  cell(of: Pick<Cell, 'name' | 'slot'>): Cell | undefined
   /** Keeps the cell unless there is one with the same or a greater stamp. Returns the one that stays. */
   keepCell(cell: Cell): Cell
   /** Replaces a cell even if its stamp is greater. */

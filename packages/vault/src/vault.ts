@@ -1,7 +1,7 @@
 // A vault as programs use it: keys and values that several agents share. Each of them has a copy,
 // which it can read and change without a connection.
 
-import { AsyncQueue, type Clock, hexEncode, type Random } from '@myelin/base'
+import { type Clock, hexEncode, type Random } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import type { Batch, SeenBatch } from './batches/batch.ts'
@@ -9,7 +9,7 @@ import { splitContent } from './batches/content.ts'
 import { type DataKeys, dataKeyBytes, keyMark } from './batches/data-keys.ts'
 import { describeChange, type VaultChange } from './changes.ts'
 import { isThere, readableValue, updatesOf } from './entry-value.ts'
-import { VaultError } from './errors.ts'
+import { unreadable, VaultError } from './errors.ts'
 import { cutsMax } from './limits.ts'
 import type { StoredBatch, VaultSigner, VaultStore } from './ports.ts'
 import { BatchTree } from './receipts/batch-tree.ts'
@@ -26,6 +26,8 @@ import { encodePermits, type VaultRight, type VaultRule } from './rights/permits
 import { HybridClock, stampAt } from './stamp.ts'
 import { isEntryKey, type VaultTransaction } from './transaction.ts'
 import { Transactions } from './transactions.ts'
+import { ChangeFeed, type VaultChangesOptions } from './watch/change-feed.ts'
+import type { WatchedVaultChange } from './watch/change-pages.ts'
 
 export interface VaultParts {
   readonly id: Uint8Array
@@ -33,10 +35,12 @@ export interface VaultParts {
   readonly store: VaultStore
   readonly keys: DataKeys
   readonly signer: VaultSigner
-  readonly clock: Pick<Clock, 'wallMs'>
+  readonly clock: Pick<Clock, 'wallMs'> & Partial<Pick<Clock, 'setTimer'>>
   readonly random: Random
   /** Stores the data keys. Called before one is used. */
   keepKeys(keys: DataKeys): void
+  /** Gets what a callback of `watch` has thrown. */
+  watcherFailed?(error: unknown): void
 }
 
 export interface VaultCleaned {
@@ -52,21 +56,18 @@ export interface VaultNews {
   readonly taken: Taken
 }
 
-const changesQueuedMax = 10_000
-/** Batches whose changes are returned at once. */
-const batchesReadMax = 100
-
 export class Vault implements AsyncDisposable {
   /** Hexadecimal. */
   readonly id: string
   /** The copy of this agent, for synchronisation. */
   readonly replica: Replica
+  /** Its changes page by page, for readers in other processes. */
+  readonly feed: ChangeFeed
   readonly #parts: VaultParts
   readonly #permissions: Permissions
   readonly #writer: Writer
   readonly #transactions: Transactions
   readonly #watchers = new Set<(news: VaultNews) => void>()
-  readonly #queues = new Set<AsyncQueue<VaultChange>>()
   #tree: BatchTree | undefined
   /** The number of the last data key that was made here. It is used when its permit is written. */
   #epochMade = 0
@@ -90,6 +91,16 @@ export class Vault implements AsyncDisposable {
       changesOf: (key) => this.#changesOf(key),
       requireKeys: () => this.#requireKeys(),
       requireRight: (key) => this.#requireRight(key),
+    })
+    const keysAfter = (prefix: string, after: string | undefined, limit: number) =>
+      (this.isReadable ? this.keys(prefix) : [])
+        .filter((key) => after === undefined || key > after)
+        .slice(0, limit)
+    this.feed = new ChangeFeed({
+      ...parts,
+      replica: this.replica,
+      self: parts.signer.agent,
+      keysAfter,
     })
   }
 
@@ -149,15 +160,12 @@ export class Vault implements AsyncDisposable {
     await this.#writer.write(permits)
   }
 
-  /** Reads changes of this and other agents as they take effect. Leaving the loop ends it. */
-  async *changes({ prefix = '' } = {}): AsyncGenerator<VaultChange> {
-    const queue = new AsyncQueue<VaultChange>(changesQueuedMax)
-    this.#queues.add(queue)
-    try {
-      for await (const change of queue) if (change.key.startsWith(prefix)) yield change
-    } finally {
-      this.#queues.delete(queue)
-    }
+  /**
+   * Reads the changes of this and other agents in the order in which they take effect here, from this
+   * call on or behind the cursor `after`. If some are gone, a `reset` and all entries take their place.
+   */
+  changes(options: VaultChangesOptions = {}): AsyncGenerator<WatchedVaultChange> {
+    return this.feed.changes(options)
   }
 
   /** Whether this agent has the keys. Without them, it carries the vault for others. */
@@ -184,10 +192,7 @@ export class Vault implements AsyncDisposable {
     { signal }: { readonly signal?: AbortSignal } = {},
   ): Promise<{ readonly changes: readonly VaultChange[]; readonly after: number }> {
     this.#requireKeys()
-    while (this.size <= after && signal?.aborted !== true) await this.#nextBatch(signal)
-    const upTo = Math.min(this.size, after + batchesReadMax)
-    const changes = this.replica.entries.changesIn(after + 1, upTo)
-    return { changes: this.#describeAll(changes), after: Math.max(after, upTo) }
+    return await this.feed.batchesAfter(after, signal)
   }
 
   /** The changes in the last `count` batches, the latest first. */
@@ -235,7 +240,8 @@ export class Vault implements AsyncDisposable {
     this.#tree ??= new BatchTree(this.#parts.store)
     const parts = { replica: this.replica, store: this.#parts.store, tree: this.#tree }
     const check = await checkReplica(parts, signal)
-    if (!check.areEntriesWhole && check.damaged.length === 0) this.mergeAgain()
+    const lacksOnlyValues = check.damaged.every(({ valuesOf }) => valuesOf !== undefined)
+    if (!check.areEntriesWhole && lacksOnlyValues) this.mergeAgain()
     return check
   }
 
@@ -350,7 +356,6 @@ export class Vault implements AsyncDisposable {
 
   /** Call this after data keys were added: what could not be read before is read again. */
   keysArrived(): void {
-    this.#keys = undefined
     this.replica.keysArrived()
   }
 
@@ -359,7 +364,7 @@ export class Vault implements AsyncDisposable {
     this.replica.mergeAgain()
   }
 
-  /** Calls `watcher` for each batch that this copy takes. */
+  /** Calls `watcher` for each batch that this copy takes. What it throws is only logged. */
   watch(watcher: (news: VaultNews) => void): Disposable {
     this.#watchers.add(watcher)
     return { [Symbol.dispose]: () => void this.#watchers.delete(watcher) }
@@ -367,32 +372,25 @@ export class Vault implements AsyncDisposable {
 
   /** Tells watchers about a batch that the replica has taken. */
   readonly took = (batch: Batch, taken: Taken): void => {
-    for (const watcher of this.#watchers) watcher({ batch, taken })
-    if (this.#keys === undefined && this.#queues.size === 0) return
-    for (const cell of taken.cells) {
+    const failed = (error: unknown) => this.#parts.watcherFailed?.(error)
+    for (const cell of this.#keys === undefined ? [] : taken.cells) {
       const change = this.replica.entries.changeOf(cell)
-      if (change === undefined) continue
-      this.#refreshKey(change.key)
-      if (this.#queues.size === 0) continue
-      const described = describeChange(change, this.#parts.store)
-      for (const queue of this.#queues) queue.push(described)
+      if (change !== undefined) this.#refreshKey(change.key)
     }
+    for (const watcher of this.#watchers)
+      try {
+        const result: unknown = watcher({ batch, taken })
+        if (result instanceof Promise) result.catch(failed)
+      } catch (error) {
+        failed(error)
+      }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const queue of this.#queues) queue.close()
     this.#transactions.close()
+    this.feed.close()
     await this.#writer.close()
     await this.#parts.store.close()
-  }
-
-  async #nextBatch(signal: AbortSignal | undefined): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>()
-    using _watch = this.watch(() => resolve())
-    const stop = () => resolve()
-    signal?.addEventListener('abort', stop, { once: true })
-    await promise
-    signal?.removeEventListener('abort', stop)
   }
 
   #changesOf(key: string): readonly PlacedChange[] {
@@ -412,9 +410,7 @@ export class Vault implements AsyncDisposable {
   }
 
   #requireKeys(): void {
-    if (!this.#parts.keys.isEmpty) return
-    const message = 'this agent cannot read the vault, or its keys have not arrived yet'
-    throw new VaultError('VAULT_UNKNOWN', message)
+    if (this.#parts.keys.isEmpty) throw unreadable()
   }
 
   #requireRight(key: string): void {

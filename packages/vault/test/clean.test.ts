@@ -240,6 +240,8 @@ test('a founder that was restored from a backup signs again what others know to 
   await alice.clean(1000)
   const before = alice.replica.gaps.bytes as Uint8Array
   const restored = copies.open({ keys, store: backup })
+  // Of two lists from the same moment, chance decides which is the newer one.
+  copies.clock.nowMs += 1000
   await restored.clean(1000)
   const { gaps } = restored.replica
   assert.ok(gaps.take(before))

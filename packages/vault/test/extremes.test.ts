@@ -1,7 +1,7 @@
 // Members and founders that send what is well-formed, in numbers and with values that no sound copy has.
 
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { mock, test } from 'node:test'
 import { sha256 } from '@myelin/crypto'
 import { AgentKeys } from '@myelin/identity'
 import { decodeInvitation, encodeInvitation } from '@myelin/vault'
@@ -66,13 +66,9 @@ test('many large withdrawals are taken, and the entries are computed only a few 
     })
     return signed(encodeWithdrawal({ instance, batches }))
   })
-  let merges = 0
-  const clearCells = bob.store.clearCells.bind(bob.store)
-  bob.store.clearCells = () => {
-    merges += 1
-    clearCells()
-  }
+  const merging = mock.method(bob.vault.replica.logs, 'clearWithdrawn')
   await send(bob, withdrawals)
+  const merges = merging.mock.callCount()
   assert.deepEqual([merges, entriesOf(bob)], [mergesAtOnceMax + 1, [['plan', 'true']]])
 })
 

@@ -45,6 +45,11 @@ export class DataKeys {
     return true
   }
 
+  /** Whether this agent can read what is sealed with the key of this number. */
+  opens(epoch: number): boolean {
+    return !this.isEmpty && this.#keys.has(epoch)
+  }
+
   entries(): readonly (readonly [epoch: number, key: Uint8Array])[] {
     return [...this.#keys]
   }

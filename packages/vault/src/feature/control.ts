@@ -14,6 +14,7 @@ import {
 import type { AgentId } from '@myelin/identity'
 import { decodeStored, encodeStored, UnreadableValue } from '../batches/value-codec.ts'
 import type { VaultChange } from '../changes.ts'
+import { unreadable } from '../errors.ts'
 import type { VaultRight } from '../rights/permits.ts'
 import type { ListedVault, VaultOffer, Vaults } from './agent-vaults.ts'
 import type {
@@ -80,6 +81,21 @@ const calls: MethodCalls<VaultMethods, Call & { readonly running: Vaults }> = {
     const limit = AbortSignal.any([call.signal, timeoutSignal(timeoutMs)])
     const next = await vault.changesAfter(after ?? vault.size, { signal: limit })
     return { ...next, changes: next.changes.map((change) => describeChange(change, call)) }
+  },
+  'vault-changes': async ({ vault: name, prefix = '', next, timeoutMs, ...start }, call) => {
+    const { feed, isReadable } = await call.running.get(name)
+    if (!isReadable) throw unreadable()
+    const after = start.from === 'reset' ? '' : start.after
+    const begin = () => (start.from === 'first' ? feed.pages.first() : feed.pages.bookmark(after))
+    const from = next === undefined ? begin() : feed.pages.decode(next)
+    const limit = AbortSignal.any([call.signal, timeoutSignal(timeoutMs)])
+    const page = await feed.next(from, prefix, limit)
+    if (feed.isClosed) throw new NodeError('NODE_VAULT', `the vault ${quoted(name)} was closed`)
+    const changes = page.changes.map(({ amount, cursor, kind, ...change }) => {
+      const described = { ...describeChange({ ...change, kind: 'set' }, call), kind, cursor }
+      return amount === undefined ? described : { ...described, amount }
+    })
+    return { changes, next: feed.pages.encode(page.next) }
   },
   'vault-permit': async (params, call) => {
     const { vault: name, agent: written, rights, prefix, except, purpose, forMs } = params

@@ -51,6 +51,13 @@ export interface ControlVaultChange {
   readonly atMs: number
 }
 
+export interface ControlWatchedChange extends Omit<ControlVaultChange, 'kind'> {
+  readonly kind: ControlVaultChange['kind'] | 'reset'
+  /** For `add`, what its writer has added so far. */
+  readonly amount?: number
+  readonly cursor: string
+}
+
 type Awaiting = Pick<ControlVault, 'isAwaitingContent'>
 
 interface Nothing {
@@ -111,6 +118,20 @@ export interface VaultMethods {
     params: Named & { readonly after?: number; readonly timeoutMs: number }
     result: { readonly changes: readonly ControlVaultChange[]; readonly after: number }
   }
+  /**
+   * Waits for changes, as `changes` gives them. Begin with the cursor `after`, with `from`, or with
+   * neither, and go on with the `next` of the last answer.
+   */
+  'vault-changes': {
+    params: Named & {
+      readonly prefix?: string
+      readonly after?: string
+      readonly from?: 'first' | 'reset'
+      readonly next?: string
+      readonly timeoutMs: number
+    }
+    result: { readonly changes: readonly ControlWatchedChange[]; readonly next: string }
+  }
   /** Without rights, the agent may do nothing from now on. */
   'vault-permit': {
     params: Named & {
@@ -161,6 +182,14 @@ export const vaultSchemas: MethodSchemas<VaultMethods> = {
   'vault-next': {
     vault: text,
     after: optional(count),
+    timeoutMs: millisecondsCheck(controlTimeoutMsMax),
+  },
+  'vault-changes': {
+    vault: text,
+    prefix: optional(text),
+    after: optional(text),
+    from: optional(checks.oneOf('first', 'reset')),
+    next: { ...payloadCheck, isOptional: true },
     timeoutMs: millisecondsCheck(controlTimeoutMsMax),
   },
   'vault-permit': {

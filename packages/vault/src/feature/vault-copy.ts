@@ -53,7 +53,9 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
       this.exchange.spreadKeys()
     }
     const shared = { store, keys, clock, random, keepKeys }
-    const vault = new Vault({ ...shared, id, founder, signer })
+    const watcherFailed = (error: unknown) =>
+      logger.log('error', 'vault-watcher-failed', { vault: vault.id, reason: describeError(error) })
+    const vault: Vault = new Vault({ ...shared, id, founder, signer, watcherFailed })
     const network = vaultNetwork(agent)
     const own = { ...shared, self: agent.id, logger }
     const members = () => this.exchange.members()

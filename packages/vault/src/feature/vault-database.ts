@@ -5,32 +5,26 @@ import type { StatementSync } from 'node:sqlite'
 import { describeError, utf8Decode, utf8Encode } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
 import { Database, GroupCommit, leaveMark, type Row, readMark } from '@myelin/storage'
-import type { Cell, LogEnd, StoredBatch, StoredLog, VaultStore } from '../ports.ts'
+import type {
+  Cell,
+  JournalStep,
+  LogEnd,
+  NoteSeries,
+  StoredBatch,
+  StoredLog,
+  StoredNote,
+  VaultStore,
+} from '../ports.ts'
+import { vaultFormat } from './vault-format.ts'
 
 const markRecord = 'place'
 const freeShareMax = 0.1
 
-const schema = `
-  CREATE TABLE record (name TEXT PRIMARY KEY, value BLOB NOT NULL) STRICT, WITHOUT ROWID;
-  CREATE TABLE log (number INTEGER PRIMARY KEY, writer BLOB NOT NULL, instance BLOB NOT NULL) STRICT;
-  CREATE TABLE log_end (
-    log INTEGER NOT NULL, seq INTEGER NOT NULL, id BLOB NOT NULL, stamp INTEGER NOT NULL,
-    PRIMARY KEY (log, seq, id)
-  ) STRICT, WITHOUT ROWID;
-  CREATE TABLE batch (
-    place INTEGER PRIMARY KEY, log INTEGER NOT NULL, seq INTEGER NOT NULL, id BLOB NOT NULL,
-    head BLOB NOT NULL, signature BLOB NOT NULL, content BLOB NOT NULL
-  ) STRICT;
-  CREATE INDEX batch_seq ON batch (log, seq);
-  CREATE INDEX batch_permits ON batch (log) WHERE substr(content, 1, 1) = x'02';
-  CREATE TABLE cell (
-    name BLOB NOT NULL, slot INTEGER NOT NULL, stamp INTEGER NOT NULL, place INTEGER NOT NULL,
-    at INTEGER NOT NULL, PRIMARY KEY (name, slot)
-  ) STRICT, WITHOUT ROWID;
-`
+const seriesNumbers: Record<NoteSeries, number> = { effects: 0, eras: 1 }
 
 const batchColumns = 'place, log, seq, id, head, signature, content'
 const cellColumns = 'name, slot, stamp, place, at'
+const cellsOfName = `SELECT ${cellColumns} FROM cell WHERE name = ?`
 
 const keepCell = `INSERT INTO cell VALUES (?, ?, ?, ?, ?) ON CONFLICT DO UPDATE
   SET stamp = excluded.stamp, place = excluded.place, at = excluded.at WHERE excluded.stamp > stamp`
@@ -68,7 +62,7 @@ export class VaultDatabase implements VaultStore {
     try {
       database = Database.open(path, {
         access: 'one-writer',
-        format: { version: 1, schema },
+        format: vaultFormat,
         pageBytes: 8192,
         // GroupCommit syncs the log instead.
         pragmas: `PRAGMA synchronous = NORMAL; PRAGMA wal_autocheckpoint = 8000;
@@ -166,6 +160,7 @@ export class VaultDatabase implements VaultStore {
 
   removeBatch(place: number): void {
     this.#database.run('DELETE FROM batch WHERE place = ?', [place])
+    this.#database.run('DELETE FROM note WHERE series = 0 AND place = ? AND step = 0', [place])
   }
 
   batch(place: number): StoredBatch | undefined {
@@ -193,16 +188,42 @@ export class VaultDatabase implements VaultStore {
     return this.#database.rows(sql, [log]).map(([place]) => place as number)
   }
 
-  cells(name: Uint8Array): readonly Cell[] {
-    return this.#database.rows(`SELECT ${cellColumns} FROM cell WHERE name = ?`, [name]).map(cellOf)
+  note(series: NoteSeries, { place, step }: JournalStep): Uint8Array | undefined {
+    const sql = 'SELECT value FROM note WHERE series = ? AND place = ? AND step = ?'
+    return this.#database.rows(sql, [seriesNumbers[series], place, step])[0]?.[0] as Uint8Array
+  }
+
+  lastNote(series: NoteSeries, upTo: JournalStep): StoredNote | undefined {
+    const sql = `SELECT place, step, value FROM note WHERE series = ? AND (place, step) <= (?, ?)
+      ORDER BY place DESC, step DESC LIMIT 1`
+    const [row] = this.#database.rows(sql, [seriesNumbers[series], upTo.place, upTo.step])
+    return row && ({ place: row[0], step: row[1], value: row[2] } as StoredNote)
+  }
+
+  keepNote(series: NoteSeries, { place, step }: JournalStep, value: Uint8Array): void {
+    const values = [seriesNumbers[series], place, step, value]
+    this.#database.run('INSERT OR REPLACE INTO note VALUES (?, ?, ?, ?)', values)
+  }
+
+  removeNotesFrom(place: number): void {
+    this.#database.run('DELETE FROM note WHERE series IN (0, 1) AND place >= ?', [place])
+  }
+
+  cells(name: Uint8Array, { hasUpdates = true } = {}): readonly Cell[] {
+    const sql = hasUpdates ? cellsOfName : `${cellsOfName} AND slot >= 0`
+    return this.#database.rows(sql, [name]).map(cellOf)
+  }
+
+  cell({ name, slot }: Pick<Cell, 'name' | 'slot'>): Cell | undefined {
+    const [row] = this.#database.rows(`${cellsOfName} AND slot = ?`, [name, slot])
+    return row && cellOf(row)
   }
 
   keepCell(cell: Cell): Cell {
     const { name, slot, stamp, place, at } = cell
     this.#keepCell ??= this.#database.statement(keepCell)
     if (Number(this.#keepCell.run(name, slot, stamp, place, at).changes) > 0) return cell
-    const sql = `SELECT ${cellColumns} FROM cell WHERE name = ? AND slot = ?`
-    return cellOf(this.#database.rows(sql, [name, slot])[0] as Row)
+    return this.cell(cell) as Cell
   }
 
   replaceCell({ name, slot, stamp, place, at }: Cell): void {

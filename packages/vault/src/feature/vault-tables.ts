@@ -3,18 +3,21 @@
 import type { DashboardTable } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { entryValue } from '../entry-value.ts'
+import type { PlacedChange } from '../replica/entries.ts'
+import { wallMsOf } from '../stamp.ts'
 import { valueText } from '../value-text.ts'
 import type { Vault } from '../vault.ts'
 
-/** Changes are looked for in so many of the latest batches. */
+/** Entries are looked for in so many of the latest batches, and of the latest changes. */
 const batchesMax = 200
+const changesMax = 4096
 const rowsMax = 20
 const valueLengthMax = 200
 
 type NameOf = (agent: AgentId) => string
 
-/** With the size of the vault when its table was made. */
-const known = new WeakMap<Vault, { readonly size: number; readonly table: DashboardTable }>()
+/** With the end of the vault's journal when its table was made. */
+const known = new WeakMap<Vault, { readonly end: string; readonly table: DashboardTable }>()
 
 export function vaultTables(
   vaults: readonly { readonly name: string; readonly vault: Vault }[],
@@ -22,24 +25,44 @@ export function vaultTables(
 ): readonly DashboardTable[] {
   return vaults.flatMap(({ name, vault }) => {
     const before = known.get(vault)
-    if (before?.size === vault.size) return [before.table]
+    const end = JSON.stringify(vault.replica.journal.end)
+    if (before?.end === end) return [before.table]
     if (!vault.isReadable) return []
     const table = { id: vault.id, name, rows: rowsOf(vault, nameOf) }
-    known.set(vault, { size: vault.size, table })
+    known.set(vault, { end, table })
     return [table]
   })
 }
 
 function rowsOf(vault: Vault, nameOf: NameOf): DashboardTable['rows'] {
-  const latest = vault.latestChanges(batchesMax)
-  const keys = [...new Set(latest.map(({ key }) => key))].slice(0, rowsMax)
-  return keys.flatMap((key) => {
-    const change = latest.find((one) => one.key === key)
+  const { entries, logs } = vault.replica
+  const rows: DashboardTable['rows'][number][] = []
+  const seen = new Set<string>()
+  for (const { key } of latestOf(vault)) {
+    if (seen.has(key)) continue
+    const changes = entries.changesOf(key)
     // `get` would throw for what a faulty member has stored.
-    const value = entryValue(vault.replica.entries.changesOf(key))
-    if (change === undefined || value === undefined) return []
-    return [{ key, value: textOf(value), by: nameOf(change.by), atMs: change.atMs }]
-  })
+    const value = entryValue(changes)
+    // The change that came last may have lost the merge.
+    const [newest] = changes.toSorted((a, b) => b.cell.stamp - a.cell.stamp)
+    if (value !== undefined && newest !== undefined) {
+      const { place, stamp } = newest.cell
+      const by = nameOf(logs.agentOf(logs.byNumber(entries.logOf(place)).writer))
+      rows.push({ key, value: textOf(value), by, atMs: wallMsOf(stamp) })
+    }
+    if (seen.add(key).size === rowsMax) break
+  }
+  return rows
+}
+
+function* latestOf({ replica, size }: Vault): Generator<PlacedChange> {
+  let left = changesMax
+  for (let place = size; place > Math.max(0, size - batchesMax) && left > 0; place -= 1)
+    for (let at = (replica.entries.countIn(place) ?? 0) - 1; at >= 0 && left > 0; at -= 1) {
+      left -= 1
+      const change = replica.entries.changeAt(place, at)
+      if (change !== undefined && replica.counts(change)) yield change
+    }
 }
 
 function textOf(value: unknown): string {

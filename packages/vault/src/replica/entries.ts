@@ -7,6 +7,8 @@ import {
   type Change,
   type ChangeMark,
   changeSalts,
+  isPermits,
+  isWithdrawal,
   type MarkedContent,
   openChange,
   openContent,
@@ -20,6 +22,10 @@ import type { Cell, LogNumber, StoredBatch, VaultStore } from '../ports.ts'
 import { Counters } from './counters.ts'
 
 interface OpenBatch {
+  readonly log: LogNumber
+  readonly stamp: number
+  /** Whether the batch is there and well-formed, or has no changes. */
+  readonly isSound: boolean
   readonly marks: readonly ChangeMark[]
   /** Undefined if this agent cannot read it. */
   readonly plain: Uint8Array | undefined
@@ -40,6 +46,13 @@ export interface PlacedChange extends Change {
 
 type KeyTest = (key: string) => boolean
 
+export interface MergeOptions {
+  /** For a writer that may change only some keys. */
+  readonly mayChange?: KeyTest | undefined
+  /** Called before an entry may change. It makes the merge slower. */
+  readonly changing?: ((name: Uint8Array) => void) | undefined
+}
+
 const noBytes = new Uint8Array(0)
 
 export class Entries {
@@ -51,29 +64,27 @@ export class Entries {
   constructor(store: VaultStore, keys: DataKeys) {
     this.#store = store
     this.#keys = keys
-    const open = (place: number) => this.#open.take(place, () => this.#openBatch(place))
     this.counters = new Counters(store, {
-      marksOf: (place) => open(place).marks,
-      tallyOf: ({ place, at }) => open(place).tallyAt?.(at),
+      marksOf: (place) => this.#opened(place).marks,
+      tallyOf: ({ place, at }) => this.#opened(place).tallyAt?.(at),
       changeOf: (cell) => this.changeOf(cell),
     })
   }
 
-  /**
-   * Merges a batch. With `mayChange`, only keys that its writer may change. Returns the changes that
-   * are the newest of their keys.
-   */
+  /** Merges a batch. Returns the changes that are the newest of their keys. */
   merge(
-    batch: Pick<Batch, 'head'>,
+    batch: Pick<Batch, 'head'> & Pick<StoredBatch, 'log' | 'place'>,
     { marks }: MarkedContent,
-    { log, place }: { readonly log: LogNumber; readonly place: number },
-    mayChange?: KeyTest,
+    { mayChange, changing }: MergeOptions = {},
   ): readonly Cell[] {
+    const { log, place } = batch
     const { stamp } = batch.head
     const kept: Cell[] = []
     for (const [at, mark] of marks.entries()) {
       if (mayChange !== undefined && !this.isPermitted({ place, at }, mayChange)) continue
       const cell = { name: mark.name, slot: slotOf(mark, log, place, at), stamp, place, at }
+      if (changing !== undefined && !this.#mayWin(cell)) continue
+      changing?.(mark.name)
       if (this.#keep(cell)) kept.push(cell)
     }
     return kept
@@ -90,7 +101,7 @@ export class Entries {
 
   /** Whether a batch that can be read has changes that are not permitted. */
   oversteps(place: number, mayChange: KeyTest): boolean {
-    const { marks, plain } = this.#open.take(place, () => this.#openBatch(place))
+    const { marks, plain } = this.#opened(place)
     return plain !== undefined && marks.some((_, at) => !this.isPermitted({ place, at }, mayChange))
   }
 
@@ -155,6 +166,31 @@ export class Entries {
     return change && { ...change, cell }
   }
 
+  /** Returns undefined if the content cannot be read or was deleted. */
+  changeAt(place: number, at: number): PlacedChange | undefined {
+    const { marks, log, stamp } = this.#opened(place)
+    const mark = marks[at]
+    return (
+      mark &&
+      this.changeOf({ name: mark.name, slot: slotOf(mark, log, place, at), stamp, place, at })
+    )
+  }
+
+  /** The number of changes in a batch. Undefined if it is missing or damaged. */
+  countIn(place: number): number | undefined {
+    const { isSound, marks } = this.#opened(place)
+    return isSound ? marks.length : undefined
+  }
+
+  logOf(place: number): LogNumber {
+    return this.#opened(place).log
+  }
+
+  #mayWin({ name, slot, stamp, place }: Cell): boolean {
+    const known = this.#store.cell({ name, slot })
+    return known === undefined || (known.stamp <= stamp && known.place !== place)
+  }
+
   #changes(cells: readonly Cell[]): readonly PlacedChange[] {
     const current = currentCells(cells)
     const changes = current.map((cell) => this.changeOf(cell))
@@ -175,7 +211,7 @@ export class Entries {
 
   /** What opens the commitment to one change, for a proof. */
   pieceOf({ place, at }: Pick<Cell, 'place' | 'at'>): Piece | undefined {
-    const { marks, plain, salts } = this.#open.take(place, () => this.#openBatch(place))
+    const { marks, plain, salts } = this.#opened(place)
     const mark = marks[at]
     if (mark === undefined || plain === undefined) return undefined
     return { bytes: plain.subarray(mark.from, mark.to), salt: saltAt(salts, at) }
@@ -183,30 +219,43 @@ export class Entries {
 
   #changeAt(place: number, at: number): Change | undefined {
     const piece = this.pieceOf({ place, at })
-    const { marks } = this.#open.take(place, () => this.#openBatch(place))
+    const { marks } = this.#opened(place)
     const mark = marks[at] as ChangeMark
     const change = piece && openChange(mark, piece.bytes, piece.salt)
     // Permissions are about the key, and entries are found by the name.
     return change && equalBytes(this.#keys.nameOf(change.key), mark.name) ? change : undefined
   }
 
+  #opened(place: number): OpenBatch {
+    const opened = this.#open.take(place, () => this.#openBatch(place))
+    // A batch may still come to this place.
+    if (!opened.isSound) this.#open.delete(place)
+    return opened
+  }
+
   #openBatch(place: number): OpenBatch {
-    const { head, content } = this.#batch(place)
+    const empty = { log: 0, stamp: 0, isSound: false, marks: [], plain: undefined, salts: noBytes }
+    const batch = this.#store.batch(place)
+    if (batch === undefined) return empty
+    const { head, content, log } = batch
     const [decoded, marked] = [decodeHead(head), readMarks(content)]
-    if (!decoded.ok || !marked.ok) return { marks: [], plain: undefined, salts: noBytes }
+    if (!decoded.ok || !marked.ok)
+      return { ...empty, isSound: isPermits(content) || isWithdrawal(content) }
     const { marks } = marked.value
-    const batchKey = this.#keys.batchKey(decoded.value.epoch, decoded.value.salt)
-    if (batchKey === undefined || this.#keys.isEmpty)
-      return { marks, plain: undefined, salts: noBytes }
+    const { epoch, salt, stamp } = decoded.value
+    const closed = { ...empty, log, stamp, isSound: true, marks }
+    const batchKey = this.#keys.isEmpty ? undefined : this.#keys.batchKey(epoch, salt)
+    if (batchKey === undefined) return closed
     const plain = openContent(marked.value, batchKey)
-    return { ...splitTallies(marks, plain), plain, salts: changeSalts(batchKey, marks.length) }
+    return {
+      ...closed,
+      ...splitTallies(marks, plain),
+      plain,
+      salts: changeSalts(batchKey, marks.length),
+    }
   }
 
-  #batch(place: number): StoredBatch {
-    return this.#store.batch(place) as StoredBatch
-  }
-
-  /** Call this after new data keys have arrived. */
+  /** Call this after new data keys have arrived, and after batches were replaced or removed. */
   forget(): void {
     this.#open = new RecentMap(openBatchesMax)
     this.counters.forget()

@@ -2,7 +2,7 @@
 // and arrives at the same entries as every other replica that has the same batches. Pure apart from
 // its store.
 
-import { equalBytes, err, ok, type Result } from '@myelin/base'
+import { equalBytes, err, ok, type Random, type Result } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import {
   type Batch,
@@ -19,11 +19,14 @@ import type { DatedPermit } from '../rights/consents.ts'
 import type { Permissions, Verdict } from '../rights/permissions.ts'
 import { decodePermits, type Permit } from '../rights/permits.ts'
 import type { HybridClock } from '../stamp.ts'
-import { type Content, readContent } from './batch-content.ts'
+import { readContent } from './batch-content.ts'
 import { Comparison, type LackedOptions } from './comparison.ts'
+import type { Correction } from './correction.ts'
 import { currentCells, Entries, type PlacedChange } from './entries.ts'
 import { Gaps } from './gaps.ts'
+import { Journal } from './journal.ts'
 import { Logs, noBatch, predecessorOf } from './logs.ts'
+import { Merger } from './merger.ts'
 import { NeededKey } from './needed-key.ts'
 import { Valueless } from './valueless.ts'
 
@@ -46,7 +49,8 @@ export interface ReplicaParts {
   readonly keys: DataKeys
   readonly clock: HybridClock
   readonly permissions: Permissions
-  /** Called when all entries were computed anew. */
+  readonly random: Random
+  /** Called when entries have changed without a new batch. */
   mergedAgain?(): void
 }
 
@@ -67,10 +71,14 @@ export class Replica {
   readonly entries: Entries
   readonly gaps: Gaps
   readonly neededKey: NeededKey
+  readonly journal: Journal
+  readonly #merger: Merger
   readonly #valueless: Valueless
   /** Logs that went on after a gap, with batches here that may be in that gap. */
   readonly #unsettled = new Set<LogNumber>()
   readonly #comparison: Comparison
+  /** Whether a damaged batch was replaced since the entries were last computed. */
+  #isDamaged = false
   /** How often the entries had to be computed anew within `together`. */
   #merges: number | undefined
 
@@ -79,6 +87,14 @@ export class Replica {
     this.gaps = new Gaps({ ...parts, founder: parts.permissions.founder })
     this.logs = new Logs(parts.store, this.gaps, (stamp) => parts.clock.isAhead(stamp))
     this.entries = new Entries(parts.store, parts.keys)
+    this.journal = new Journal(parts)
+    this.#merger = new Merger({
+      ...parts,
+      entries: this.entries,
+      journal: this.journal,
+      newestStamp: this.logs.newestStamp(() => false),
+      verdictOf: (batch) => this.#verdictOf(batch),
+    })
     this.neededKey = new NeededKey(parts)
     this.#valueless = new Valueless(parts.store)
     this.#comparison = new Comparison({ ...parts, logs: this.logs, gaps: this.gaps })
@@ -109,14 +125,15 @@ export class Replica {
     const { place, log } = appended
     const before = predecessorOf(batch.head)
     if (before !== undefined && this.logs.known(before) === undefined) this.#unsettled.add(log)
+    const marked = content.value.kind === 'changes' ? content.value.marked : undefined
+    const counting: Verdict = this.logs.isWithdrawn(log, batch.id) ? { kind: 'refused' } : verdict
+    const cells = this.#merger.take({ ...batch, log, place, marked }, counting)
     if (content.value.kind === 'permits') {
       const { permits } = content.value
       this.#permit(permits)
       return ok({ place, cells: [], permits, isFork, isUnpermitted: false })
     }
     if (content.value.kind === 'withdrawal' && verdict.kind === 'accepted') this.#mergeSoon()
-    const isWithdrawn = this.logs.isWithdrawn(appended.log, batch.id)
-    const cells = isWithdrawn ? [] : this.#merge(batch, content.value, appended, verdict)
     if (isCleaned(batch.content)) this.#valueless.add(place)
     if (verdict.kind === 'accepted') this.neededKey.note(batch.head.epoch)
     const isUnpermitted =
@@ -237,14 +254,18 @@ export class Replica {
   }
 
   /** Puts a batch from another copy into the place of a damaged one. */
-  repair({ log, seq, place }: DamagedBatch, batch: Batch): void {
-    const { store } = this.#parts
+  repair({ log, seq, place, valuesOf }: DamagedBatch, batch: Batch): void {
+    const { store, keys } = this.#parts
     const { id, headBytes: head, signature, content } = batch
     const stored = { log, seq, id, head, signature, content }
     // What was cut off at the end is appended.
     if (place === undefined) store.append({ ...stored, place: store.size + 1 })
     else store.replaceBatch({ ...stored, place })
     if (isCleaned(content)) this.#valueless.add(place ?? store.size)
+    if (place === undefined) this.journal.noteBatch(store.size, [])
+    this.entries.forget()
+    if (place === undefined || valuesOf === undefined) this.#isDamaged = true
+    else if (keys.opens(batch.head.epoch)) this.#correct((correction) => correction.reveal(place))
   }
 
   /** Whether a batch belongs where one is damaged. */
@@ -252,18 +273,33 @@ export class Replica {
     return head.seq === seq && this.logs.find(head)?.number === log
   }
 
-  /** Computes all entries anew, after the store was repaired. */
+  /** Computes all entries anew, because they cannot be trusted. Readers of changes get a reset. */
   mergeAgain(): void {
+    this.#isDamaged = false
     this.entries.forget()
     this.#restore()
-    this.#parts.store.write(() => this.#mergeAgain())
+    this.#parts.store.write(() => {
+      this.#withdrawAgain()
+      this.#correct((correction) => this.#merger.mergeAnew(correction))
+    })
+  }
+
+  /** Call this after `repair`. */
+  repaired(): void {
+    const { store, permissions } = this.#parts
+    if (this.#isDamaged) this.mergeAgain()
+    else if (permissions.dependOnKeys) store.write(() => this.#mergeAgain())
   }
 
   /** Call this after data keys were added. Some permissions depend on the names of entries. */
   keysArrived(): void {
     const { store, permissions } = this.#parts
     this.entries.forget()
-    if (permissions.dependOnKeys) store.write(() => this.#mergeAgain())
+    const reveal = (correction: Correction) => {
+      this.#merger.revealOpened(correction)
+      if (permissions.dependOnKeys) this.#merger.mergeAgain(correction)
+    }
+    store.write(() => this.#correct(reveal))
   }
 
   /** Whether the batch is known, gone or too early, so that nobody has to check its signature. */
@@ -291,17 +327,6 @@ export class Replica {
     return clock.isAhead(head.stamp) ? 'batch_early' : undefined
   }
 
-  #merge(
-    batch: Pick<Batch, 'head'>,
-    content: Content,
-    appended: { readonly log: number; readonly place: number },
-    verdict: Verdict,
-  ): readonly Cell[] {
-    if (verdict.kind !== 'accepted' || content.kind !== 'changes') return []
-    const mayChange = verdict.isWhole ? undefined : verdict.mayChange
-    return this.entries.merge(batch, content.marked, appended, mayChange)
-  }
-
   #permit(permits: readonly Permit[]): void {
     const { permissions } = this.#parts
     const isAffected = permits.some(({ agent, cuts }) => this.#hasAfter(agent, cuts))
@@ -325,18 +350,12 @@ export class Replica {
 
   /** Which batches count has changed, so all entries are computed anew. */
   #mergeAgain(): void {
-    const { store } = this.#parts
     this.#withdrawAgain()
-    store.clearCells()
-    for (let place = 1; place <= store.size; place += 1) {
-      const batch = store.batch(place)
-      if (batch === undefined) continue
-      const head = decodeHead(batch.head)
-      const content = readContent(batch.content)
-      if (!head.ok || !content.ok) continue
-      const at = { log: batch.log, place }
-      this.#merge({ head: head.value }, content.value, at, this.#verdictOf(batch))
-    }
+    this.#correct((correction) => this.#merger.mergeAgain(correction))
+  }
+
+  #correct(work: (correction: Correction) => void): void {
+    this.#merger.correct(work)
     this.#parts.mergedAgain?.()
   }
 

@@ -34,7 +34,7 @@ export async function repairFrom(
     })
     left = left.filter((one) => found(one) === undefined)
   }
-  if (left.length < damaged.length) vault.mergeAgain()
+  if (left.length < damaged.length) vault.replica.repaired()
   return left
 }
 

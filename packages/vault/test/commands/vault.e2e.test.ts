@@ -61,6 +61,19 @@ test('a vault is shared with exceptions, changed, exported and revoked', {
       ['task/1', { title: 'write' }],
     ],
   )
+  const watch = async (...words: string[]) =>
+    linesOf(await bob.ok('vault', 'watch', 'project', '--json', ...words))
+  const [first] = await watch('--all', '--count', '1')
+  const [added] = await watch('--after', first.cursor, '--count', '1')
+  assert.deepEqual([first.key, added.key, added.payload, added.amount], ['task/1', 'done', 2, 2])
+  const all = await watch('--after', '', '--prefix', 'done', '--count', '2')
+  assert.deepEqual(
+    all.map(({ kind, cursor }) => [kind, cursor]),
+    [
+      ['reset', ''],
+      ['set', added.cursor],
+    ],
+  )
   await alice.ok('vault', 'revoke', 'project', 'bob')
   const [record, ...others] = linesOf(await alice.ok('vault', 'export', 'project', '--consents'))
   const states = record.events.map(({ state }: { state: string }) => state)

@@ -1,17 +1,29 @@
 // myelin vault watch: prints changes of a vault as they take effect.
 
-import { agentOptions, defineCommand, numberOption, printable } from '@myelin/command'
-import type { VaultMethods } from '../protocol.ts'
+import { MyelinError } from '@myelin/base'
+import { agentOptions, defineCommand, numberOption, printable, usageError } from '@myelin/command'
+import type { ControlWatchedChange, VaultMethods } from '../protocol.ts'
 import { showVaultValue, vaultValueLine } from './vault-value.ts'
 
 /** How long one call to the agent waits for a change. */
 const turnMs = 30_000
 const countMax = 999_999_999_999
 
+type Shown = Omit<ControlWatchedChange, 'cursor'>
+
 export const vaultWatch = defineCommand({
   name: 'vault watch',
   summary: 'Print the changes of a vault as they arrive.',
+  details: [
+    'With --json, each change has a cursor. If changes behind a cursor are gone, a reset and all entries take their place.',
+  ],
   options: {
+    prefix: { kind: 'text', value: 'PREFIX', describes: 'Only entries below this prefix.' },
+    after: {
+      kind: 'text',
+      value: 'CURSOR',
+      describes: 'Go on behind this change; with "", begin with all entries.',
+    },
     count: { kind: 'text', value: 'N', describes: 'Stop after this many changes.' },
     all: { kind: 'flag', describes: 'Begin with the first change.' },
     ...agentOptions,
@@ -20,24 +32,46 @@ export const vaultWatch = defineCommand({
   examples: ['myelin vault watch project', 'myelin vault watch project --count 1 --json'],
   run: async ({ operands, options, host, output, signal }) => {
     const count = numberOption('count', options.count, { min: 1, max: countMax })
+    const { prefix = '', after, all } = options
+    if (all && after !== undefined) throw usageError('use either --all or --after')
     await using control = await host.openDaemon<VaultMethods>(options)
-    const { vault } = operands
-    let after = options.all ? 0 : undefined
-    for (let left = count ?? Number.POSITIVE_INFINITY; left > 0 && !signal.aborted; ) {
-      const params = { vault, timeoutMs: turnMs, ...(after !== undefined && { after }) }
-      const next = await control.call('vault-next', params, signal)
-      after = next.after
-      for (const { value, ...change } of next.changes.slice(0, left)) {
-        left -= 1
-        const shown = value === undefined ? undefined : showVaultValue(value)
-        const { key, kind, by, byName, atMs } = change
-        const text = shown === undefined ? kind : vaultValueLine(shown)
-        output.record({ ...change, ...shown }, () => {
-          const time = new Date(atMs).toISOString()
-          return `${time} ${printable(byName || by)} ${printable(key)}: ${printable(text)}`
-        })
+    const asked = { vault: operands.vault, timeoutMs: turnMs }
+    async function* changes(): AsyncGenerator<Shown> {
+      const below = prefix === '' ? asked : { ...asked, prefix }
+      let from: object = all ? { from: 'first' } : {}
+      if (after !== undefined) from = after === '' ? { from: 'reset' } : { after }
+      try {
+        while (!signal.aborted) {
+          const page = await control.call('vault-changes', { ...below, ...from }, signal)
+          from = { next: page.next }
+          yield* page.changes
+        }
+      } catch (error) {
+        if (after !== undefined || 'next' in from || !isUnknownMethod(error)) throw error
       }
+      // A daemon of an earlier version has no cursors.
+      for (let place = all ? { after: 0 } : {}; !signal.aborted; ) {
+        const page = await control.call('vault-next', { ...asked, ...place }, signal)
+        place = { after: page.after }
+        yield* page.changes.filter(({ key }) => key.startsWith(prefix))
+      }
+    }
+    let left = count ?? Number.POSITIVE_INFINITY
+    for await (const { value, ...change } of changes()) {
+      const shown = value === undefined ? undefined : showVaultValue(value)
+      const { key, kind, by, byName, atMs } = change
+      const text = shown === undefined ? kind : vaultValueLine(shown)
+      output.record({ ...change, ...shown }, () => {
+        const time = new Date(atMs).toISOString()
+        return `${time} ${printable(byName || by)} ${printable(key)}: ${printable(text)}`
+      })
+      left -= 1
+      if (left === 0) break
     }
     return 0
   },
 })
+
+function isUnknownMethod(error: unknown): boolean {
+  return error instanceof MyelinError && error.code === 'NODE_CONTROL' && error.kind === 'usage'
+}
