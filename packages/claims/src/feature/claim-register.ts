@@ -156,7 +156,7 @@ export class ClaimRegister implements AsyncDisposable {
   get status(): ClaimsStatus {
     const { open, liars } = this.#replica.status
     return {
-      members: this.#members,
+      members: [...this.#members],
       open,
       liars: liars as AgentId[],
       unreachable: this.#network.unreachable,
@@ -212,6 +212,8 @@ export class ClaimRegister implements AsyncDisposable {
 
   async fund(name: string, total: number, options?: ClaimOptions): Promise<BudgetHolding> {
     const key = readName('budget', name)
+    if (!Number.isSafeInteger(total) || total < 0)
+      throw notYours('a total is a whole number from 0')
     const claimed = await this.#claim(
       key,
       (before) => {
@@ -235,6 +237,7 @@ export class ClaimRegister implements AsyncDisposable {
   ): Promise<Spending> {
     if (!Number.isSafeInteger(amount) || amount < 1)
       throw notYours('an amount is a whole number above 0')
+    requireText('note', note)
     if (utf8Length(note) > textBytesMax) throw notYours(`a note has at most ${textBytesMax} bytes`)
     const claimed = await this.#claim(
       readName('budget', name),
@@ -251,8 +254,10 @@ export class ClaimRegister implements AsyncDisposable {
   }
 
   /** The first value that most members hold for the first is decided for good. */
-  async decide(topic: string, value: Uint8Array, timeoutMs: number): Promise<StoredDecision> {
+  async decide(topic: string, given: Uint8Array, timeoutMs: number): Promise<StoredDecision> {
     const key = readName('topic', topic)
+    if (!(given instanceof Uint8Array)) throw notYours('the value of a decision is bytes')
+    const value = new Uint8Array(given)
     const untilMs = this.#clock.wallMs() + timeoutMs
     const next = (before: Vertex | undefined) => (before === undefined ? value : undefined)
     await this.#claim(key, next, { timeoutMs })
@@ -260,7 +265,8 @@ export class ClaimRegister implements AsyncDisposable {
     const { signatures = [] } = this.#replica.get(key) ?? {}
     const isAccepted = vertex.author !== disputed && Buffer.from(vertex.value).equals(value)
     return {
-      ...{ by: vertex.author, topic, value: vertex.value, voters: this.#members, untilMs },
+      ...{ by: vertex.author, topic, voters: [...this.#members], untilMs },
+      value: new Uint8Array(vertex.value),
       votes: Object.fromEntries(signatures.map(({ node }) => [node, true])),
       outcome: isAccepted ? 'accepted' : 'rejected',
     }
@@ -271,7 +277,7 @@ export class ClaimRegister implements AsyncDisposable {
     if (decided === undefined && this.#heritage.get(keyOf(kind, name)) !== undefined)
       throw notYours(`${name} is unchanged since the register before, whose handovers prove it`)
     if (decided === undefined) throw notYours(`there is no ${kind} called ${name}`)
-    return claimProof(this.#members, decided, this.#isPostQuantum, this.kind.lineage)
+    return claimProof([...this.#members], decided, this.#isPostQuantum, this.kind.lineage)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -316,9 +322,16 @@ export class ClaimRegister implements AsyncDisposable {
 
 /** Returns the key of something that is to be claimed. */
 function readName(kind: HoldingKind, name: string): string {
+  requireText('name', name)
   const key = keyOf(kind, name)
   if (name !== '' && utf8Length(key) <= textBytesMax) return key
   throw notYours(`a name has 1 to ${textBytesMax - kind.length - 1} bytes`)
+}
+
+/** The others would read another text than this member has, and their votes would never meet. */
+function requireText(what: string, text: unknown): void {
+  if (typeof text === 'string' && text.isWellFormed()) return
+  throw notYours(`a ${what} is a text without half characters (lone surrogates)`)
 }
 
 /** Undefined if the name is free. */

@@ -139,6 +139,7 @@ export class DagReplica implements AsyncDisposable {
     next: Next,
     { timeoutMs, signal }: ClaimOptions = {},
   ): Promise<Vertex | undefined> {
+    signal?.throwIfAborted()
     const message = 'too few members can be reached; the claim may still succeed when more are back'
     const ending = new AbortController()
     const ended = AbortSignal.any([ending.signal, this.#stopping.signal])

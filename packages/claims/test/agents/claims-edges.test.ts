@@ -1,0 +1,47 @@
+// What a register answers to odd input, and to a member that is cut off.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { NodeAgent } from '@myelin/node'
+import { Simulation } from '@myelin/testkit'
+import { meshOf, patienceMs } from '../../../node/test/mesh-scene.ts'
+
+const refusal = { code: 'NODE_CLAIM' }
+
+async function register() {
+  const simulation = new Simulation({ seed: 3 })
+  const agents = await meshOf(simulation, ['ann', 'ben', 'cem'])
+  const done = <Value>(work: Promise<Value>) => simulation.complete(work, patienceMs, 'the work')
+  await done(Promise.all(agents.map(({ claims }) => claims.start(agents.map(({ id }) => id)))))
+  const [ann, ben] = agents as [NodeAgent, NodeAgent]
+  return { simulation, ann, ben, done }
+}
+
+test('a name, note or total that cannot be stored is refused, and leaves no claim open', async () => {
+  const { ann, done } = await register()
+  await done(ann.claims.fund('tokens', 10))
+  await assert.rejects(done(ann.claims.take('cut \ud83d')), refusal)
+  await assert.rejects(done(ann.claims.take(7 as never)), refusal)
+  await assert.rejects(done(ann.claims.spend('tokens', 1, { note: 'cut \ud83d' })), refusal)
+  for (const total of [Number.NaN, 1.5, -1, 2 ** 53, '5' as never])
+    await assert.rejects(done(ann.claims.fund('other', total)), refusal)
+  await assert.rejects(done(ann.claims.decide('topic', 'text' as never, 1000)), refusal)
+  assert.equal((await ann.claims.status()).open, 0)
+})
+
+test('the bytes of a decision are the own of the caller, before and after', async () => {
+  const { ann, done } = await register()
+  const value = Uint8Array.of(1)
+  const first = await done(ann.claims.decide('topic', value, 1000))
+  value.fill(2)
+  first.value.fill(3)
+  const second = await done(ann.claims.decide('topic', Uint8Array.of(3), 5000))
+  assert.deepEqual([second.outcome, second.value], ['rejected', Uint8Array.of(1)])
+})
+
+test('a spend whose signal has aborted before the call spends nothing', async () => {
+  const { ann, done } = await register()
+  await done(ann.claims.fund('tokens', 10))
+  await assert.rejects(done(ann.claims.spend('tokens', 6, { signal: AbortSignal.abort() })))
+  assert.equal((await done(ann.claims.spend('tokens', 1))).spent, 1)
+})
