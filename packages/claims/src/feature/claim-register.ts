@@ -188,13 +188,16 @@ export class ClaimRegister implements AsyncDisposable {
 
   async take(name: string, options?: ClaimOptions): Promise<AgentId> {
     const key = readName('name', name)
-    await this.#claim(
-      key,
-      (before) => (ownerOf(before) === undefined ? encodeOwner(this.#id) : undefined),
-      options,
-    )
-    // The owner can have changed since, but then there was one before.
-    return ownerOf(this.#latest(key)) ?? this.#id
+    let owner = this.#id
+    const next = (before: Vertex | undefined) => {
+      const found = ownerOf(before)
+      owner = found ?? this.#id
+      return found === undefined ? encodeOwner(this.#id) : undefined
+    }
+    // Only its owner can free a name, so a member is sure of its own.
+    const mayBeOutdated = () => ownerOf(this.#latest(key)) !== this.#id
+    await this.#claim(key, next, { ...options, mayBeOutdated })
+    return owner
   }
 
   async release(name: string, options?: ClaimOptions): Promise<void> {
@@ -248,7 +251,7 @@ export class ClaimRegister implements AsyncDisposable {
         const spent = budget.spent + amount
         return spent > budget.total ? undefined : encodeBudget({ ...budget, spent, note })
       },
-      options,
+      { ...options, mayBeOutdated: () => true },
     )
     return { ...this.#budget(name, claimed), isSpent: claimed !== undefined }
   }
@@ -295,7 +298,7 @@ export class ClaimRegister implements AsyncDisposable {
   #claim(
     key: string,
     next: (before: Vertex | undefined) => Uint8Array | undefined,
-    options?: ClaimOptions,
+    options?: Parameters<DagReplica['claim']>[2],
   ): Promise<Vertex | undefined> {
     return this.#replica.claim(key, (before) => next(before ?? this.#heritage.get(key)), options)
   }

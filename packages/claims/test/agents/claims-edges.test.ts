@@ -45,3 +45,31 @@ test('a spend whose signal has aborted before the call spends nothing', async ()
   await assert.rejects(done(ann.claims.spend('tokens', 6, { signal: AbortSignal.abort() })))
   assert.equal((await done(ann.claims.spend('tokens', 1))).spent, 1)
 })
+
+test('a member that is cut off does not decline by what it knew before', async () => {
+  const { simulation, ann, ben, done } = await register()
+  await done(Promise.all([ann.claims.take('task'), ben.claims.take('own')]))
+  await done(ann.claims.fund('tokens', 1))
+  await simulation.advance(100)
+  for (const other of ['ann', 'cem']) simulation.network.partition('ben', other)
+  const changes = [
+    ann.claims.release('task'),
+    ann.claims.fund('tokens', 9),
+    ann.claims.fund('new', 9),
+  ]
+  await done(Promise.all(changes))
+  const soon = { timeoutMs: 1500 }
+  const calls = [
+    ben.claims.take('task', soon),
+    ben.claims.spend('tokens', 5, soon),
+    ben.claims.spend('new', 5, soon),
+  ]
+  await done(
+    Promise.all(calls.map((call) => assert.rejects(call, { code: 'CONSENSUS_NO_QUORUM' }))),
+  )
+  assert.equal(await done(ben.claims.take('own')), ben.id, 'only its owner can free a name')
+  const taking = ben.claims.take('task')
+  await simulation.advance(1500)
+  simulation.network.healAll()
+  assert.equal(await done(taking), ben.id)
+})

@@ -19,8 +19,6 @@ export class CatchUp {
   readonly #parts: CatchUpParts
   /** Numbers of decisions mean something in one life of a member only. */
   readonly #life: number
-  /** Members that have not answered since `askAll`. */
-  readonly #awaited = new Set<NodeId>()
   readonly #heard = new Map<NodeId, { readonly life: number; readonly upTo: number }>()
 
   constructor(parts: CatchUpParts) {
@@ -33,17 +31,8 @@ export class CatchUp {
     return this.#heard.size === 0
   }
 
-  /** Whether all members have answered that were asked by `askAll`. */
-  get isAnswered(): boolean {
-    return this.#awaited.size === 0
-  }
-
   askAll(): void {
-    for (const member of this.#parts.members)
-      if (member !== this.#parts.id) {
-        this.#awaited.add(member)
-        this.ask(member)
-      }
+    for (const member of this.#parts.members) if (member !== this.#parts.id) this.ask(member)
   }
 
   askOne(): void {
@@ -71,6 +60,5 @@ export class CatchUp {
   heard(from: NodeId, { life, upTo, decided }: DagMessageOf<'news'>): void {
     this.#heard.set(from, { life, upTo })
     if (decided.length === newsMax) this.ask(from)
-    else this.#awaited.delete(from)
   }
 }

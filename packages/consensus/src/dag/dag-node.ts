@@ -117,13 +117,9 @@ export class DagNode {
     return this.#signer.idOf(vertex)
   }
 
-  /** Asks all members what they know. `isRefreshed` says whether they have answered. */
+  /** Asks all members what they know. */
   refresh(): void {
     this.#catchUp.askAll()
-  }
-
-  get isRefreshed(): boolean {
-    return this.#catchUp.isAnswered
   }
 
   /** The vertex of this member that is under way for the next version of a key. */

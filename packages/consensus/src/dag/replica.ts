@@ -3,12 +3,14 @@
 
 import { type Clock, describeError, type Logger, type Random, sleep } from '@myelin/base'
 import { ConsensusError } from '../errors.ts'
+import { quorumOf } from '../pbft/quorum.ts'
 import type { NodeId } from '../raft/membership.ts'
 import { Driver } from '../replica/driver.ts'
 import type { ReplicaStorage } from '../replica/ports.ts'
 import { type RecordFormat, RecordJournal } from '../replica/record-journal.ts'
 import { decodeDagRecord, encodeDagMessage } from './codec.ts'
 import { DagNode, type DagParts } from './dag-node.ts'
+import { newsMax } from './limits.ts'
 import type { DagEvidence, DagFault, DagMessage, DagRecord, Decided, Vertex } from './messages.ts'
 import type { DagOptions } from './options.ts'
 import type { DagReady } from './output.ts'
@@ -51,6 +53,17 @@ export interface ClaimOptions {
   readonly signal?: AbortSignal | undefined
 }
 
+interface DagClaimOptions extends ClaimOptions {
+  /** Whether others may have removed the reason to give up. Then a quorum has to answer first. */
+  readonly mayBeOutdated?: () => boolean
+}
+
+/** The members that have told all they know since a claim has asked. */
+interface Refresh {
+  readonly answered: Set<NodeId>
+  end(): void
+}
+
 const format: RecordFormat<DagRecord> = {
   mark: 0xda,
   name: 'a DAG',
@@ -70,7 +83,7 @@ export class DagReplica implements AsyncDisposable {
   readonly #driver: Driver<DagReady>
   /** Calls that wait for the end of a claim. */
   readonly #waiting = new Map<Vertex, (isWon: boolean) => void>()
-  #refreshed: PromiseWithResolvers<void> | undefined
+  readonly #refreshes = new Set<Refresh>()
   readonly #stopping = new AbortController()
 
   static async open(parts: DagReplicaParts): Promise<DagReplica> {
@@ -137,14 +150,14 @@ export class DagReplica implements AsyncDisposable {
   async claim(
     key: string,
     next: Next,
-    { timeoutMs, signal }: ClaimOptions = {},
+    { timeoutMs, signal, mayBeOutdated = () => false }: DagClaimOptions = {},
   ): Promise<Vertex | undefined> {
     signal?.throwIfAborted()
     const message = 'too few members can be reached; the claim may still succeed when more are back'
     const ending = new AbortController()
     const ended = AbortSignal.any([ending.signal, this.#stopping.signal])
     try {
-      const claimed = this.#claim(key, next, ended)
+      const claimed = this.#claim(key, next, { ended, mayBeOutdated })
       return await this.#driver.inTime(claimed, { timeoutMs, signal, message })
     } finally {
       ending.abort()
@@ -158,7 +171,9 @@ export class DagReplica implements AsyncDisposable {
     this.#attempt(() => {
       fault = this.#node.step(from, message)
     })
-    if (message.kind === 'news' && this.#node.isRefreshed) this.#refreshed?.resolve()
+    if (message.kind === 'news' && fault === undefined && message.decided.length < newsMax)
+      for (const { answered, end } of this.#refreshes)
+        if (answered.add(from).size === this.#parts.members.length) end()
     if (fault !== undefined)
       this.#parts.logger.log('debug', 'dag-refused', { from, kind: message.kind, fault })
     this.#driver.pump()
@@ -170,7 +185,11 @@ export class DagReplica implements AsyncDisposable {
     await this.#journal.close()
   }
 
-  async #claim(key: string, next: Next, ended: AbortSignal): Promise<Vertex | undefined> {
+  async #claim(
+    key: string,
+    next: Next,
+    { ended, mayBeOutdated }: { ended: AbortSignal; mayBeOutdated(): boolean },
+  ): Promise<Vertex | undefined> {
     let isFresh = false
     for (;;) {
       ended.throwIfAborted()
@@ -182,8 +201,8 @@ export class DagReplica implements AsyncDisposable {
       }
       // Before it gives up, it asks the others: the name may be free by now, or the budget there.
       if (!isFresh && !isPossible(next, this.#node.decided(key)?.vertex)) {
-        await this.#refresh(ended)
-        isFresh = true
+        const hasQuorum = await this.#refresh(ended)
+        isFresh = hasQuorum || !mayBeOutdated()
         continue
       }
       const value = next(this.#node.decided(key)?.vertex)
@@ -198,17 +217,16 @@ export class DagReplica implements AsyncDisposable {
     }
   }
 
-  /** Resolves when the other members have told what they know, or are too slow. */
-  async #refresh(ended: AbortSignal): Promise<void> {
-    this.#refreshed ??= Promise.withResolvers()
-    this.#node.refresh()
-    this.#driver.pump()
+  /** Waits until the other members have told what they know, or are too slow. Resolves to whether a quorum has. */
+  async #refresh(ended: AbortSignal): Promise<boolean> {
+    const { id, members, clock } = this.#parts
     const waiting = new AbortController()
-    const late = sleep(this.#parts.clock, refreshMsMax, AbortSignal.any([ended, waiting.signal]))
-    late.catch(() => {})
-    await Promise.race([this.#refreshed.promise, late])
-    waiting.abort()
-    this.#refreshed = undefined
+    const refresh = { answered: new Set([id]), end: () => waiting.abort() }
+    this.#refreshes.add(refresh)
+    this.askAll()
+    await sleep(clock, refreshMsMax, AbortSignal.any([ended, waiting.signal])).catch(() => {})
+    this.#refreshes.delete(refresh)
+    return refresh.answered.size >= quorumOf(members.length)
   }
 
   /** Resolves to whether the vertex has got its place. */
