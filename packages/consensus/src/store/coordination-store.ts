@@ -22,6 +22,7 @@ import {
   type StoredValue,
 } from './store-state.ts'
 import { type Term, Terms } from './terms.ts'
+import { differingKeys, type ValueReader } from './value-change.ts'
 
 export type StoreEvent =
   | { readonly kind: 'value' | 'lock'; readonly key: string }
@@ -35,12 +36,17 @@ export class CoordinationStore implements StateMachine {
   /** The latest version of the rules. */
   readonly version = 2
   readonly #watch: (event: StoreEvent) => void
+  readonly #reader: ValueReader | undefined
   #state = emptyState()
   #events: StoreEvent[] = []
 
-  /** `watch` is called for each change, when its command is applied. What it throws is ignored. */
-  constructor(watch: (event: StoreEvent) => void = () => {}) {
+  /**
+   * `watch` is called for each change, when its command is applied, and for each difference that a
+   * snapshot makes. What it throws is ignored. `reader` gets the values too, and must not throw.
+   */
+  constructor(watch: (event: StoreEvent) => void = () => {}, reader?: ValueReader) {
     this.#watch = watch
+    this.#reader = reader
   }
 
   get(key: string): StoredValue | undefined {
@@ -53,6 +59,12 @@ export class CoordinationStore implements StateMachine {
 
   lock(key: string): StoredLock | undefined {
     return this.#state.locks.get(key)
+  }
+
+  /** The fences of the locks with a prefix. */
+  fences(prefix: string): ReadonlyMap<string, number> {
+    const found = [...this.#state.locks].filter(([key]) => key.startsWith(prefix))
+    return new Map(found.map(([key, { fence }]) => [key, fence]))
   }
 
   decision(id: string): StoredDecision | undefined {
@@ -130,8 +142,12 @@ export class CoordinationStore implements StateMachine {
   restore(snapshot: Uint8Array): void {
     const state = decodeState(snapshot)
     if (state === undefined) throw new TypeError('the snapshot of the store is malformed')
-    const before = this.#state.decisions
+    const { values, locks, decisions: before } = this.#state
     this.#state = state
+    this.#reader?.replaced()
+    for (const key of differingKeys(values, state.values)) this.#events.push({ kind: 'value', key })
+    for (const key of new Set([...locks.keys(), ...state.locks.keys()]))
+      if (locks.get(key)?.fence !== this.lock(key)?.fence) this.#events.push({ kind: 'lock', key })
     // Proposers and judges wait for decisions, also for those whose commands this copy has missed.
     for (const [id, decision] of state.decisions)
       if ((decision.outcome === 'open') !== (before.get(id)?.outcome === 'open'))
@@ -277,6 +293,8 @@ export class CoordinationStore implements StateMachine {
     if (value === undefined) values.delete(key)
     else values.set(key, value)
     this.#events.push({ kind: 'value', key })
+    if (value !== undefined || revision !== 0)
+      this.#reader?.changed({ key, value: value?.value, revision: index })
     return { isDone: true, revision: index }
   }
 

@@ -20,7 +20,7 @@ import {
   writeLock,
   writeMember,
 } from './shared-records.ts'
-import { type SeenLock, StoreMirror } from './store-mirror.ts'
+import { type SeenLock, type SeenTerm, StoreMirror } from './store-mirror.ts'
 import type { StoredValue } from './store-state.ts'
 
 export interface SharedStoreParts {
@@ -31,6 +31,8 @@ export interface SharedStoreParts {
   readonly logger: Logger
   /** Called for each change, in the order of the store. */
   changed(event: StoreEvent): void
+  /** While this is false, `changed` misses the values that change in an outage, and none are listed. */
+  isWatched?(): boolean
 }
 
 /** The owner of a lock and the proposer of a decision get this much more time than they asked for. */
@@ -47,6 +49,7 @@ export class SharedStore implements AsyncDisposable {
   readonly #closing = new AbortController()
   readonly #started = Promise.withResolvers<void>()
   readonly #working: Promise<unknown>
+  #written = 0
   /** Since when, by the monotonic clock, and why the store does not answer. */
   outage: { readonly sinceMs: number; readonly reason: string } | undefined
 
@@ -64,6 +67,17 @@ export class SharedStore implements AsyncDisposable {
   /** The revision up to which this agent knows all changes. */
   get revision(): number {
     return this.#mirror.revision
+  }
+
+  /** The same, or that of its last write. Undefined until the store has answered. */
+  get latest(): number | undefined {
+    return this.#mirror.isWhole ? Math.max(this.revision, this.#written) : undefined
+  }
+
+  /** The fences of the locks with a prefix, as far as this agent has seen them. */
+  fences(prefix: string): ReadonlyMap<string, number> {
+    const found = [...this.#mirror.locks].filter(([key]) => key.startsWith(prefix))
+    return new Map(found.map(([key, { fence }]) => [key, fence]))
   }
 
   async get(key: string): Promise<StoredValue | undefined> {
@@ -135,6 +149,7 @@ export class SharedStore implements AsyncDisposable {
       request.op === 'put'
         ? await values.put(key, request.value, request.if)
         : await values.delete(key, request.if)
+    this.#written = Math.max(this.#written, revision ?? 0)
     if (revision !== undefined) return { isDone: true, revision }
     return { isDone: false, revision: (await values.get(key))?.revision ?? 0 }
   }
@@ -148,10 +163,14 @@ export class SharedStore implements AsyncDisposable {
       if (
         held === undefined ||
         lock === undefined ||
-        this.#isOver(key, { ...lock, revision: held.revision })
+        this.#isOver(key, { fence: held.revision, ...lock, revision: held.revision })
       ) {
         const taken = await values.put(path, writeLock({ owner, ttlMs }), held?.revision ?? 0)
-        return taken && { isDone: true, revision: taken, owner }
+        if (taken !== undefined) return { isDone: true, revision: taken, owner }
+        // Another agent was faster, and may be so each time. The caller had better queue.
+        const { value, revision = 0 } = (await values.get(path)) ?? {}
+        const { owner: winner = '', fence = revision } = readLock(value) ?? {}
+        return winner === owner ? undefined : { isDone: false, revision: fence, owner: winner }
       }
       const { fence = held.revision } = lock
       if (lock.owner !== owner) return { isDone: false, revision: fence, owner: lock.owner }
@@ -205,12 +224,12 @@ export class SharedStore implements AsyncDisposable {
   }
 
   /** Whether nobody has renewed a lock for its time, by the clock of this agent. */
-  #isOver(name: string, lock: { readonly revision: number; readonly ttlMs: number }): boolean {
+  #isOver(name: string, lock: Omit<SeenLock, 'sinceMs'>): boolean {
     const seen = this.#mirror.see(name, lock)
-    return seen.revision === lock.revision && this.#isPast(seen, slackMs)
+    return seen?.revision === lock.revision && this.#isPast(seen, slackMs)
   }
 
-  #isPast({ sinceMs, ttlMs }: SeenLock, moreMs: number): boolean {
+  #isPast({ sinceMs, ttlMs }: SeenTerm, moreMs: number): boolean {
     return this.#parts.clock.monotonicMs() > sinceMs + ttlMs + moreMs
   }
 
@@ -232,23 +251,21 @@ export class SharedStore implements AsyncDisposable {
     }
   }
 
-  /** Tells those that wait for a lock when its time is over, and ends votes. */
+  /** Ends the locks and votes whose time is over. Without the store, it is tried again. */
   async #keepTime(): Promise<void> {
-    const { clock } = this.#parts
+    const { clock, values } = this.#parts
     const { signal } = this.#closing
-    /** Locks whose end was told, with their revisions. */
-    const told = new Map<string, number>()
     while (!signal.aborted) {
       await sleep(clock, lookMs, signal).catch(() => {})
       if (signal.aborted) return
-      for (const [name, lock] of this.#mirror.locks) {
-        if (told.get(name) === lock.revision || !this.#isPast(lock, slackMs)) continue
-        told.set(name, lock.revision)
-        this.#mirror.tell('lock', name)
-      }
-      for (const name of told.keys()) if (!this.#mirror.locks.has(name)) told.delete(name)
-      await this.#endVotes().catch(() => {})
+      await Promise.allSettled([this.#endLocks(), this.#endVotes(), this.#mirror.keepKeys(values)])
     }
+  }
+
+  async #endLocks(): Promise<void> {
+    const { values } = this.#parts
+    for (const [name, lock] of [...this.#mirror.locks])
+      if (this.#isPast(lock, slackMs)) await values.delete(`locks/${name}`, lock.revision)
   }
 
   async #endVotes(): Promise<void> {
