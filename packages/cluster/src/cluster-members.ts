@@ -22,6 +22,10 @@ export function allMembers({ members }: { readonly members: Membership }): reado
   return [...new Set([...members.voters, ...members.outgoing, ...members.learners])] as AgentId[]
 }
 
+export function refusal(what: string, mend: string): NodeError {
+  return clusterFault(`the cluster refuses the ${what}; ${mend}`)
+}
+
 export const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1
 
 /** How many members may lie. */

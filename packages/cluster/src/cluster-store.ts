@@ -13,6 +13,7 @@ import type { ClusterKind } from '@myelin/engines/replicas'
 import type { HealthLine } from '@myelin/feature'
 import type { ClusterStatus, CoreStatus } from './cluster-status.ts'
 import type { RollAnswer } from './roll-frames.ts'
+import type { OpenFeed } from './watch/change-feed.ts'
 
 /** What a member has that keeps a copy itself. */
 export interface OwnCopy {
@@ -27,7 +28,7 @@ export interface OwnCopy {
   recovered(): Promise<SavedReplica>
 }
 
-export interface ClusterStore extends AsyncDisposable {
+export interface ClusterStore extends OpenFeed, AsyncDisposable {
   /** The protocol by which its decisions are made. */
   readonly level: 'raft' | 'pbft'
   readonly decisions: ReadonlyMap<string, StoredDecision>
@@ -39,6 +40,8 @@ export interface ClusterStore extends AsyncDisposable {
   voters(): Promise<readonly string[]>
   get(key: string, isLocal: boolean): Promise<StoredValue | undefined>
   list(prefix: string): Promise<readonly string[]>
+  /** The fences of the locks with a prefix, as far as this agent has seen them. */
+  fences(prefix: string): ReadonlyMap<string, number>
   do(request: StoreRequest): Promise<StoreResult>
   /** Resolves when a lock can be asked for without delay, with the time that it can have at most. */
   prepareLock?(ttlMs: number): Promise<number>

@@ -1,7 +1,6 @@
 /** The types of `agent.cluster`. */
 
 export type { Tolerance } from '@myelin/engines/replicas'
-export type { ClusterLock } from './cluster-lock.ts'
 export type {
   ConsensusLevel,
   DecideOptions,
@@ -13,3 +12,5 @@ export type {
   Recovery,
 } from './cluster-options.ts'
 export type { ClusterStatus } from './cluster-status.ts'
+export type { ClusterLock } from './locks/cluster-lock.ts'
+export type { ChangesOptions, ClusterChange } from './watch/change-feed.ts'

@@ -35,3 +35,14 @@ export const lagEntriesMax = 1000
 
 /** How many removed members, and how many clusters that it has left by force, an agent remembers. */
 export const rememberedMax = 64
+
+/** The bytes of the latest changes that a member keeps for readers, and what each counts besides its key and value. */
+export const changesKeptBytesMax = 16 * 2 ** 20
+export const changeBytes = 150
+
+/** How long a place in the queue of a lock outlasts its agent, in ms: the time of the lock, within these. */
+export const placeMsMin = 1000
+export const placeMsMax = 5000
+
+/** How long after its time a proposer waits for the cluster to end a vote, in ms. */
+export const voteEndMs = 8000

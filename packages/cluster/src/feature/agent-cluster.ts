@@ -1,7 +1,6 @@
 // The cluster of an agent: a few agents that agree on values, locks and decisions, as long as a
 // majority of them is there. The protocols are loaded when the agent takes part in one.
 
-import { describeError, hexEncode, sleep } from '@myelin/base'
 import type { AgentClaims } from '@myelin/claims/feature'
 import type {
   MemberChange,
@@ -19,8 +18,7 @@ import {
 } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { lineageOfName } from '../cluster-lineage.ts'
-import { type ClusterLock, keepLock } from '../cluster-lock.ts'
-import { clusterFault } from '../cluster-members.ts'
+import { clusterFault, refusal } from '../cluster-members.ts'
 import type {
   DecideOptions,
   Decision,
@@ -32,7 +30,14 @@ import type {
 } from '../cluster-options.ts'
 import type { ClusterStatus } from '../cluster-status.ts'
 import type { ClusterStore } from '../cluster-store.ts'
+import type { ClusterLock } from '../locks/cluster-lock.ts'
+import { isAboutQueue, LockQueue } from '../locks/lock-queue.ts'
+import { ownCopy } from '../own-copy.ts'
+import { type ChangesOptions, type ClusterChange, readChanges } from '../watch/change-feed.ts'
+import { AgreedDecisions } from './agreed-decisions.ts'
+import { checkedCondition, checkedText } from './cluster-input.ts'
 import { ClusterLife } from './cluster-life.ts'
+import { ClusterNews, copyOfDecision } from './cluster-news.ts'
 import { forgetMember } from './departures.ts'
 import { type DecisionMesh, GossipDecisions } from './gossip-decisions.ts'
 import type { ClusterListeners } from './listeners.ts'
@@ -59,13 +64,24 @@ export class Cluster implements FeatureDuties {
   readonly #parts: ClusterParts
   readonly #gossip: GossipDecisions
   readonly #life: ClusterLife
+  readonly #news: ClusterNews
+  readonly #locks: LockQueue
+  readonly #agreed: AgreedDecisions
+  readonly #closing = new AbortController()
 
   constructor(parts: ClusterParts) {
     this.#parts = parts
-    this.#life = new ClusterLife(parts, (event) => this.#changed(event))
+    const own = { ...parts, id: parts.fabric.id }
+    this.#life = new ClusterLife(parts, {
+      changed: (event) => this.#changed(event),
+      isWatched: () => parts.listeners.watchers.size > 0,
+    })
+    this.#news = new ClusterNews(own)
+    this.#locks = new LockQueue({ ...own, store: () => this.#cluster })
+    this.#agreed = new AgreedDecisions(own)
     const opened = (id: string, decision: StoredDecision) => {
-      this.#tell({ kind: 'decision', id, decision })
-      this.#judge(decision, (isFor) => this.#gossip.vote(id, isFor, decision))
+      this.#news.tell({ kind: 'decision', id, decision })
+      this.#news.judge(decision, (isFor) => this.#gossip.vote(id, isFor, decision))
     }
     const mesh = () => parts.core.mesh
     this.#gossip = new GossipDecisions({ ...parts, agent: parts.fabric, mesh, opened })
@@ -158,11 +174,20 @@ export class Cluster implements FeatureDuties {
    * copy of this agent answers, which may be out of date.
    */
   async get(key: string, { isLocal = false } = {}): Promise<StoredValue | undefined> {
-    return await (await this.#cluster).get(key, isLocal)
+    const found = await (await this.#cluster).get(checkedText('key', key), isLocal)
+    return found && { value: ownCopy(found.value), revision: found.revision }
   }
 
   async list(prefix = ''): Promise<readonly string[]> {
-    return await (await this.#cluster).list(prefix)
+    return await (await this.#cluster).list(checkedText('prefix', prefix))
+  }
+
+  /** What `agent.cluster.changes` reads. */
+  async follow(options: ChangesOptions = {}): Promise<AsyncGenerator<ClusterChange>> {
+    const prefix = checkedText('prefix', options.prefix ?? '')
+    const store = this.#store ?? (await this.#cluster)
+    const after = checkedText('cursor', options.after ?? store.feed.now())
+    return readChanges(() => this.#cluster, { prefix, after, signal: this.#until(options.signal) })
   }
 
   /**
@@ -170,43 +195,24 @@ export class Cluster implements FeatureDuties {
    * exist. The result says whether it was stored.
    */
   async put(key: string, value: Uint8Array, options: { readonly if?: number } = {}) {
-    const result = await this.#command({ op: 'put', key, value, ...options })
-    if (result.isDone || options.if !== undefined) return result
+    const request = { op: 'put', value, ...checkedCondition(key, options) } as const
+    const store = await this.#cluster
+    // Raft has always taken values of other types too.
+    const isLoose = store.copy !== undefined && store.level === 'raft' && value !== undefined
+    const result = isLoose || value instanceof Uint8Array ? await store.do(request) : undefined
+    if (result !== undefined && (result.isDone || request.if !== undefined)) return result
     throw refusal('value', 'pass a text as its key, and bytes')
   }
 
   async delete(key: string, options: { readonly if?: number } = {}) {
-    return await this.#command({ op: 'delete', key, ...options })
+    return await this.#command({ op: 'delete', ...checkedCondition(key, options) })
   }
 
-  /** Waits until this agent has the lock. The longest waiting agent does not always get it first. */
-  async lock(key: string, options: LockOptions = {}): Promise<ClusterLock> {
-    const { clock, fabric } = this.#parts
-    const { ttlMs: wantedMs = lockTtlMs, signal } = options
+  /** Waits until this agent has the lock. Agents get it in turn, and callers of one agent in order. */
+  async lock(key: string, { ttlMs = lockTtlMs, signal }: LockOptions = {}): Promise<ClusterLock> {
     signal?.throwIfAborted()
-    const ttlMs = (await (await this.#cluster).prepareLock?.(wantedMs)) ?? wantedMs
-    const owner = `${fabric.id} ${this.#newId()}`
-    for (;;) {
-      signal?.throwIfAborted()
-      const { promise, resolve } = Promise.withResolvers<void>()
-      using _watch = this.#parts.listeners.watch((event) => {
-        if (event.kind === 'lock' && event.key === key) resolve()
-      })
-      const askedMs = clock.monotonicMs()
-      const ask = () => this.#command({ op: 'lock', key, owner, ttlMs })
-      const { isDone, revision: fence, owner: holder } = await ask()
-      if (!isDone && holder === undefined) throw refusal('lock', 'check its key and its ttlMs')
-      if (isDone) {
-        const renew = async () => {
-          const kept = await ask()
-          return kept.isDone && kept.revision === fence
-        }
-        const release = () => this.#command({ op: 'unlock', key, owner })
-        return keepLock({ key, fence, ttlMs, askedMs, clock, renew, release })
-      }
-      // It is tried again anyway, because the event may have come while the agent was cut off.
-      await Promise.race([promise, sleep(clock, ttlMs, signal)])
-    }
+    const wish = { key: checkedText('key', key), ttlMs, signal: this.#until(signal) }
+    return await this.#locks.take(wish)
   }
 
   /**
@@ -229,21 +235,10 @@ export class Cluster implements FeatureDuties {
         kind: 'usage',
       })
     }
-    const voters = await store.voters()
-    const by = this.#parts.fabric.id
-    const proposal = { id: this.#newId(), by, topic, value, voters, ttlMs: timeoutMs }
-    const { isDone, id = proposal.id } = await this.#command({ op: 'propose', ...proposal })
-    // The outcome under this id would be that of another member's proposal, or never come.
-    if (!isDone && (store.level === 'pbft' || !(timeoutMs >= 0)))
-      throw refusal('proposal', 'check its value and its timeoutMs')
-    const { promise, resolve } = Promise.withResolvers<StoredDecision>()
-    using _watch = this.#parts.listeners.watch((event) => {
-      if (event.kind === 'decision' && event.id === id && event.decision.outcome !== 'open')
-        resolve(event.decision)
-    })
-    const made = store.decisions.get(id)
-    const decided = made !== undefined && made.outcome !== 'open' ? made : await promise
-    return { ...decided, level: store.level }
+    checkedText('topic', topic)
+    const signal = this.#until(store.closed)
+    const decided = await this.#agreed.propose(store, { topic, value, timeoutMs, signal })
+    return { ...copyOfDecision(decided), level: store.level }
   }
 
   /**
@@ -253,7 +248,8 @@ export class Cluster implements FeatureDuties {
   async decisions(): Promise<ReadonlyMap<string, StoredDecision>> {
     const agreed = this.isMember ? (await this.#cluster).decisions : []
     // Any peer can give a proposal by gossip the id of one in the cluster.
-    return new Map([...agreed, ...this.#gossip.open, ...agreed])
+    const all = new Map([...agreed, ...this.#gossip.open, ...agreed])
+    return new Map([...all].map(([id, decision]) => [id, copyOfDecision(decision)]))
   }
 
   /** Votes without a judge. Returns false if the vote does not count, because it is over or was cast. */
@@ -277,7 +273,9 @@ export class Cluster implements FeatureDuties {
   }
 
   async close(): Promise<void> {
+    this.#closing.abort(new NodeError('NODE_CLUSTER', 'the agent is closed'))
     this.#gossip[Symbol.dispose]()
+    await this.#locks.settle()
     await this.#life.seat.close()
   }
 
@@ -294,7 +292,9 @@ export class Cluster implements FeatureDuties {
   }
 
   #changed(event: StoreEvent): void {
-    this.#tell(event)
+    this.#locks.changed(event)
+    this.#agreed.changed(event)
+    if (!isAboutQueue(event)) this.#news.tell(event)
     if (event.kind !== 'decision') return
     const { id } = event
     const of = this.#store?.revisionOf?.(id)
@@ -304,41 +304,10 @@ export class Cluster implements FeatureDuties {
       by: this.#parts.fabric.id,
       ...(of !== undefined && { of }),
     } as const
-    this.#judge(event.decision, (isFor) => this.#command({ ...vote, isFor }))
+    this.#news.judge(event.decision, (isFor) => this.#command({ ...vote, isFor }))
   }
 
-  #tell(event: StoreEvent): void {
-    for (const watcher of this.#parts.listeners.watchers) {
-      try {
-        watcher(event)
-      } catch (error) {
-        this.#parts.logger.log('warn', 'cluster-watcher-failed', { reason: describeError(error) })
-      }
-    }
+  #until(signal: AbortSignal | undefined): AbortSignal {
+    return AbortSignal.any([this.#closing.signal, ...(signal === undefined ? [] : [signal])])
   }
-
-  /** `cast` is bound to this very proposal, since its id is the choice of its proposer. */
-  #judge(decision: StoredDecision, cast: (isFor: boolean) => Promise<unknown>): void {
-    const by = this.#parts.fabric.id
-    const judge = this.#parts.listeners.judges.get(decision.topic)
-    const isDue = decision.outcome === 'open' && decision.voters.includes(by)
-    if (judge === undefined || !isDue || by in decision.votes) return
-    Promise.resolve()
-      .then(() => judge(decision.value, decision.by as AgentId))
-      .then((isFor) => cast(isFor === true))
-      .catch((error) => {
-        const reason = describeError(error)
-        this.#parts.logger.log('warn', 'cluster-vote-missing', { topic: decision.topic, reason })
-      })
-  }
-
-  #newId(): string {
-    return hexEncode(this.#parts.random.fill(new Uint8Array(8)))
-  }
-}
-
-function refusal(what: string, mend: string): NodeError {
-  return new NodeError('NODE_CLUSTER', `the cluster refuses the ${what}; ${mend}`, {
-    kind: 'usage',
-  })
 }

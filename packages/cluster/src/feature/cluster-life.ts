@@ -3,7 +3,6 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { describeError, hexEncode } from '@myelin/base'
-import type { StoreEvent } from '@myelin/consensus'
 import { type ClusterKind, keepKind, ReplicaSeat, readKind } from '@myelin/engines/replicas'
 import { type FeatureHost, type HealthLine, NodeError } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
@@ -25,11 +24,11 @@ export class ClusterLife {
   readonly #left: LeftClusters
   #starts = 0
 
-  constructor(host: FeatureHost, changed: (event: StoreEvent) => void) {
+  constructor(host: FeatureHost, news: Pick<ReplicatedStoreParts, 'changed' | 'isWatched'>) {
     const { fabric: agent, home, clock, random, logger } = host
     const folder = home.path === undefined ? undefined : join(home.path, clusterFolder)
     this.#host = host
-    this.#parts = { agent, keys: home.keys, folder, clock, random, logger, changed }
+    this.#parts = { agent, keys: home.keys, folder, clock, random, logger, ...news }
     this.#left = new LeftClusters(home.path)
     this.seat = new ReplicaSeat({
       ...{ name: 'cluster', code: 'NODE_CLUSTER', folder, clock, logger },

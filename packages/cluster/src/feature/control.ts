@@ -6,6 +6,7 @@ import { type FeatureCall, type FeatureControl, type MethodCalls, withOpen } fro
 import type { AgentId } from '@myelin/identity'
 import { allMembers, clusterFault } from '../cluster-members.ts'
 import type { Cluster } from './agent-cluster.ts'
+import { nextChanges } from './control-changes.ts'
 import {
   type ClusterMethods,
   type ControlCluster,
@@ -80,6 +81,7 @@ const calls: MethodCalls<ClusterMethods, OpenCall> = {
     return { value: base64urlEncode(found.value), revision: found.revision }
   },
   'cluster-list': async ({ prefix }, call) => ({ keys: await call.running.list(prefix) }),
+  'cluster-changes': nextChanges,
   'cluster-propose': async ({ topic, value, forMs, level }, call) => {
     const options = { ...(forMs !== undefined && { timeoutMs: forMs }), ...(level && { level }) }
     const decision = await call.running.propose(topic, bytesOf(value), options)

@@ -18,6 +18,7 @@ import type { AgentId } from '@myelin/identity'
 import { clusterFault } from '../cluster-members.ts'
 import type { ClusterStore } from '../cluster-store.ts'
 import { silenceMs } from '../limits.ts'
+import { ExternalChanges } from '../watch/external-changes.ts'
 
 export interface ExternalStoreParts {
   readonly agent: { readonly id: AgentId }
@@ -25,6 +26,7 @@ export interface ExternalStoreParts {
   readonly random: Random
   readonly logger: Logger
   changed(event: StoreEvent): void
+  isWatched(): boolean
 }
 
 /** Holds a random name of the data, by which an agent knows it at another address. */
@@ -67,7 +69,7 @@ export async function openExternalStore(
   const values = await openKeyValues({ url: kind.at ?? '', clock })
   let { storeId } = kind
   const store = new SharedStore({
-    ...{ values, self: agent.id, clock, logger },
+    ...{ values, self: agent.id, clock, logger, isWatched: parts.isWatched },
     changed: (event) => parts.changed(event),
   })
   if (isNew) {
@@ -84,10 +86,13 @@ export async function openExternalStore(
     await Promise.race([store.started, sleep(clock, startMs, waited.signal).catch(() => {})])
     waited.abort()
   }
+  const closing = new AbortController()
+  const feed = new ExternalChanges({ values, clock, storeId: storeId ?? '', store })
   const voters = async () =>
     [...(await store.members())].flatMap(([id, isVoter]) => (isVoter ? [id] : []))
   return {
     level: 'raft',
+    ...{ feed, closed: closing.signal, fences: (prefix) => store.fences(prefix) },
     get decisions() {
       return store.decisions
     },
@@ -123,6 +128,9 @@ export async function openExternalStore(
       const message = `${values.place} chooses its leader itself`
       throw new NodeError('NODE_CLUSTER', message, { kind: 'usage' })
     },
-    [Symbol.asyncDispose]: () => store[Symbol.asyncDispose](),
+    [Symbol.asyncDispose]: () => {
+      closing.abort(clusterFault('this agent has left the cluster, or opened it anew'))
+      return store[Symbol.asyncDispose]()
+    },
   }
 }

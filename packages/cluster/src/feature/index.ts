@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { claims } from '@myelin/claims/feature'
 import { type Feature, type FeatureHost, forwardTo } from '@myelin/feature'
+import type { ChangesOptions, ClusterChange } from '../watch/change-feed.ts'
 import type { Cluster, ClusterNeeds } from './agent-cluster.ts'
 import { ClusterListeners } from './listeners.ts'
 import { asideFolder, clusterFolder, leftFile, nextFolder, restoredFolder } from './names.ts'
@@ -31,7 +32,10 @@ const methods = [
 
 export interface AgentCluster
   extends Pick<Cluster, (typeof methods)[number] | 'isMember'>,
-    Pick<ClusterListeners, 'judge' | 'watch'> {}
+    Pick<ClusterListeners, 'judge' | 'watch'> {
+  /** Reads each change of the values in order, or a reset (docs/reference/watching.md). */
+  changes(options?: ChangesOptions): AsyncGenerator<ClusterChange>
+}
 
 export interface ClusterMembers {
   /** Values, locks and decisions that several agents agree on (docs/guides/consensus-clusters.md). */
@@ -77,6 +81,7 @@ export const clusters: Feature<Cluster, Record<never, never>, Shape> = {
   attach: (host, slot) => {
     const listeners = new ClusterListeners()
     const calls = forwardTo(slot, methods)
+    const { follow } = forwardTo(slot, ['follow'])
     let isStarting = false
     const cluster: AgentCluster = {
       ...calls,
@@ -89,6 +94,10 @@ export const clusters: Feature<Cluster, Record<never, never>, Shape> = {
           isStarting = false
         })
       },
+      // The caller may change its bytes while the feature is still loading.
+      put: (key, value, options) => calls.put(key, copied(value), options),
+      propose: (topic, value, options) => calls.propose(topic, copied(value), options),
+      changes: (options) => whenOpen(follow(options)),
       judge: (topic, judge) => listeners.judge(topic, judge),
       watch: (watcher) => listeners.watch(watcher),
     }
@@ -112,9 +121,22 @@ export const clusters: Feature<Cluster, Record<never, never>, Shape> = {
     'cluster transfer': async () => (await import('./commands/transfer.ts')).clusterTransfer,
     'cluster put': async () => (await import('./commands/put.ts')).clusterPut,
     'cluster get': async () => (await import('./commands/get.ts')).clusterGet,
+    'cluster watch': async () => (await import('./commands/watch.ts')).clusterWatch,
     'cluster propose': async () => (await import('./commands/propose.ts')).clusterPropose,
     'cluster vote': async () => (await import('./commands/vote.ts')).clusterVote,
   },
+}
+
+function copied(value: Uint8Array): Uint8Array {
+  return value instanceof Uint8Array ? new Uint8Array(value) : value
+}
+
+/** The reader has its place already, and gets a failure with its first read. */
+function whenOpen<Item>(opening: Promise<AsyncGenerator<Item>>): AsyncGenerator<Item> {
+  opening.catch(() => {})
+  return (async function* () {
+    yield* await opening
+  })()
 }
 
 function hasFolder({ home: { path } }: Pick<FeatureHost, 'home'>): boolean {

@@ -7,7 +7,10 @@ export class ClusterListeners {
   readonly judges = new Map<string, Judge>()
   readonly watchers = new Set<(event: StoreEvent) => void>()
 
-  /** Calls `watcher` for each change, in the order of the cluster. */
+  /**
+   * Calls `watcher` for each change, in the order of the cluster. If this agent has missed changes, it
+   * is called once for each key that differs.
+   */
   watch(watcher: (event: StoreEvent) => void): Disposable {
     this.watchers.add(watcher)
     return { [Symbol.dispose]: () => void this.watchers.delete(watcher) }

@@ -10,6 +10,7 @@ import {
 import type { AgentId } from '@myelin/identity'
 import { checks } from '@myelin/wire'
 import type { Departure, Recovery } from '../cluster-options.ts'
+import type { ClusterChange } from '../watch/change-feed.ts'
 
 export interface ControlClusterMember {
   readonly agent: AgentId
@@ -61,6 +62,11 @@ export interface ControlCluster {
   readonly members: readonly ControlClusterMember[]
   /** Decisions on which this agent can still vote, those by gossip among them. */
   readonly decisions: readonly ControlDecision[]
+}
+
+export interface ControlClusterChange extends Omit<ClusterChange, 'value'> {
+  /** base64url. */
+  readonly value?: string
 }
 
 interface Nothing {
@@ -118,6 +124,21 @@ export interface ClusterMethods {
     params: { readonly prefix?: string }
     result: { readonly keys: readonly string[] }
   }
+  /**
+   * Waits for changes, as `changes` gives them. A connection has one reader: a call with `isNext` goes
+   * on with it, and any other begins a new one.
+   */
+  'cluster-changes': {
+    params: {
+      readonly prefix?: string
+      readonly after?: string
+      /** Stands for the empty cursor. */
+      readonly isReset?: boolean
+      readonly isNext?: boolean
+      readonly timeoutMs: number
+    }
+    result: { readonly changes: readonly ControlClusterChange[] }
+  }
   'cluster-propose': {
     params: {
       readonly topic: string
@@ -156,6 +177,15 @@ export const clusterSchemas: MethodSchemas<ClusterMethods> = {
   'cluster-put': { key: text, value: { ...payloadCheck, isOptional: true }, if: optional(count) },
   'cluster-get': { key: text },
   'cluster-list': { prefix: optional(text) },
+  'cluster-changes': {
+    ...{
+      prefix: optional(text),
+      after: optional(text),
+      isReset: optional(flag),
+      isNext: optional(flag),
+    },
+    timeoutMs: millisecondsCheck(controlTimeoutMsMax),
+  },
   'cluster-propose': {
     topic: text,
     value: payloadCheck,

@@ -23,6 +23,7 @@ import { clusterFault, removedText, supersededText } from '../cluster-members.ts
 import type { ClusterStore } from '../cluster-store.ts'
 import { MemberChanges } from '../member-changes.ts'
 import { RollCall } from '../roll-call.ts'
+import { RecentChanges } from '../watch/recent-changes.ts'
 import { ClusterNotes } from './cluster-notes.ts'
 
 export interface ReplicatedStoreParts extends ClusterFramesParts {
@@ -33,6 +34,7 @@ export interface ReplicatedStoreParts extends ClusterFramesParts {
   readonly random: Random
   readonly logger: Logger
   changed(event: StoreEvent): void
+  isWatched(): boolean
 }
 
 /** Malformed rows of the store whose keys the log names. */
@@ -44,7 +46,12 @@ export async function openReplicatedStore(
   first?: SavedReplica,
 ): Promise<ClusterStore> {
   const { agent, keys, clock, random, logger, folder } = parts
-  const store = new CoordinationStore((event) => parts.changed(event))
+  const closing = new AbortController()
+  const feed: RecentChanges = new RecentChanges({
+    ...{ clock, random, store: () => store },
+    ...{ read: () => read(), requireStanding: () => requireStanding() },
+  })
+  const store = new CoordinationStore((event) => parts.changed(event), feed)
   const machine = new TimedStore(store, clock)
   const frames = new ClusterFrames(parts)
   const files =
@@ -136,6 +143,7 @@ export async function openReplicatedStore(
   })
   return {
     level: kind.tolerates === 'lies' ? 'pbft' : 'raft',
+    ...{ feed, closed: closing.signal, fences: (prefix) => store.fences(prefix) },
     get decisions() {
       return store.decisions
     },
@@ -198,6 +206,7 @@ export async function openReplicatedStore(
     changeMembers: (wanted) => asMember(() => changes.change(wanted)),
     transfer: (to) => replica.transfer(to),
     [Symbol.asyncDispose]: async () => {
+      closing.abort(clusterFault('this agent has left the cluster, or opened it anew'))
       noteMembers()
       roll[Symbol.dispose]()
       member[Symbol.dispose]()

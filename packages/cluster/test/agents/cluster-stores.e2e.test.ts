@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { eventually, skipWithoutTool } from '@myelin/testkit'
 import { etcdServer, freePort, natsServer, type Server } from '../../../engines/test/servers.ts'
+import { take, told } from './store-scene.ts'
 
 const bytes = (value: string) => new TextEncoder().encode(value)
 const text = (value: Uint8Array | undefined) => value && new TextDecoder().decode(value)
@@ -49,6 +50,8 @@ for (const { name, skip = false, open } of places) {
     await t.test('takes all keys', () => takesKeys(ann, ben))
     await t.test('lets one of several agents change a value', () => countsTogether(agents))
     await t.test('tells of changes in order', () => tellsChanges(ann, ben))
+    await t.test('goes on behind a cursor', () => resumes(ann, ben))
+    await t.test('gives turns at a lock evenly', () => takesTurns(agents))
     await t.test('gives a lock to one agent at a time', () => locks(ann, ben))
     await t.test('protects with a lock what has no conditions', () => countsInTurn(agents))
     await t.test('decides by majority', () => decides(agents))
@@ -148,6 +151,36 @@ async function tellsChanges(ann: Cluster, ben: Cluster): Promise<void> {
   await ann.delete('told-1')
   await all.promise
   assert.deepEqual(seen, ['told-1', 'told-2', 'told-3', 'told-1'])
+}
+
+async function resumes(ann: Cluster, ben: Cluster): Promise<void> {
+  const stop = new AbortController()
+  const options = { prefix: 'read/', signal: stop.signal }
+  const changes = ben.changes(options)
+  for (const key of ['read/1', 'read/2', 'read/3']) await ann.put(key, bytes(key))
+  const all = await take(changes, 3)
+  assert.deepEqual(told(all), ['set read/1 read/1', 'set read/2 read/2', 'set read/3 read/3'])
+  assert.deepEqual(await take(ann.changes({ ...options, after: all[0].cursor }), 2), all.slice(1))
+  const whole = await take(ann.changes({ ...options, after: '' }), 4)
+  assert.deepEqual(told(whole), ['reset read/', ...told(all)])
+  stop.abort()
+}
+
+async function takesTurns(agents: readonly NodeAgent[]): Promise<void> {
+  const turns = agents.map(() => 0)
+  const first = await agents[0].cluster.lock('even')
+  const compete = async ({ cluster }: NodeAgent, at: number) => {
+    while (turns.reduce((sum, one) => sum + one) < 90) {
+      await using _lock = await cluster.lock('even')
+      await cluster.get('nothing')
+      turns[at] += 1
+    }
+  }
+  const competing = Promise.all(agents.map(compete))
+  await letOthersWork(agents[0].cluster)
+  await first[Symbol.asyncDispose]()
+  await competing
+  assert.ok(Math.max(...turns) <= 1.5 * Math.min(...turns), `${turns}`)
 }
 
 async function locks(ann: Cluster, ben: Cluster): Promise<void> {

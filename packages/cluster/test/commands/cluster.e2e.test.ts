@@ -59,6 +59,15 @@ test('a cluster keeps its values when its leader is killed', { tags: ['slow'] },
   first.running?.kill('SIGKILL')
   await second.ok('cluster', 'put', 'after', 'the leader')
   assert.equal(await third.ok('cluster', 'get'), 'after\nrate')
+  const watch = async (...words: string[]) =>
+    (await third.ok('cluster', 'watch', '--json', ...words))
+      .split('\n')
+      .map((one) => JSON.parse(one))
+  const [reset, rate] = await watch('--after', '', '--prefix', 'rate', '--count', '2')
+  assert.deepEqual([reset.kind, rate.payload, rate.revision], ['reset', '0.1', revision])
+  await second.ok('cluster', 'put', 'rate', '0.3')
+  const [next] = await watch('--after', rate.cursor, '--count', '1')
+  assert.deepEqual([next.kind, next.key, next.payload], ['set', 'rate', '0.3'])
 
   third.running?.kill('SIGKILL')
   const alone = await second.run('cluster', 'put', 'rate', 'lost')

@@ -1,0 +1,19 @@
+// Refuses what the stores of a cluster would keep under another name, or treat differently.
+
+import { refusal } from '../cluster-members.ts'
+
+/** Half of a surrogate pair has no UTF-8, so two such texts would become one. */
+export function checkedText(what: string, text: string): string {
+  if (typeof text === 'string' && text.isWellFormed()) return text
+  throw refusal(what, 'pass a text without half characters')
+}
+
+export function checkedCondition(
+  key: string,
+  { if: expected }: { readonly if?: number | undefined },
+): { readonly key: string; readonly if?: number } {
+  checkedText('key', key)
+  if (expected === undefined) return { key }
+  if (Number.isSafeInteger(expected) && expected >= 0) return { key, if: expected }
+  throw refusal('condition', '"if" is a revision, or 0 for a key that must not exist')
+}

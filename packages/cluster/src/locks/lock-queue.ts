@@ -1,0 +1,155 @@
+// Gives a lock to those that wait for it in turn. The callers of one agent wait in the order of their
+// calls, and the first of them stands in the queue of the cluster.
+//
+// A place in that queue is itself a lock, `myelin/waiting/HASH/AGENT`, whose fence gives the order. So
+// it ends by itself when its agent disappears, and needs no rule that an early version lacks. Such a
+// version does not queue; the lock still has one owner at a time.
+
+import { type Clock, hexEncode, type Random, utf8Encode, withDeadline } from '@myelin/base'
+import type { StoreEvent, StoreResult } from '@myelin/consensus'
+import { sha256 } from '@myelin/crypto'
+import { refusal } from '../cluster-members.ts'
+import type { ClusterStore } from '../cluster-store.ts'
+import { placeMsMax, placeMsMin } from '../limits.ts'
+import { type ClusterLock, keepLock } from './cluster-lock.ts'
+
+export interface LockQueueParts {
+  readonly id: string
+  readonly clock: Clock
+  readonly random: Random
+  store(): Promise<ClusterStore>
+}
+
+interface Wish {
+  readonly key: string
+  readonly ttlMs: number
+  readonly signal: AbortSignal
+}
+
+const placesPrefix = 'myelin/waiting/'
+
+/** Whether an event is about the queue, and so no news for a program. */
+export function isAboutQueue(event: StoreEvent): boolean {
+  return event.kind === 'lock' && event.key.startsWith(placesPrefix)
+}
+
+export class LockQueue {
+  readonly #parts: LockQueueParts
+  /** For each lock, when the last caller of this agent will have left the queue. */
+  readonly #lines = new Map<string, Promise<unknown>>()
+  /** Wakes the first caller, by the prefix of the places in its queue. */
+  readonly #wakers = new Map<string, () => void>()
+
+  constructor(parts: LockQueueParts) {
+    this.#parts = parts
+  }
+
+  async take(wish: Wish): Promise<ClusterLock> {
+    const { key, signal } = wish
+    if (key.startsWith(placesPrefix)) throw refusal('lock', `"${placesPrefix}" is reserved`)
+    const taken = Promise.withResolvers<ClusterLock>()
+    const before = this.#lines.get(key) ?? Promise.resolve()
+    const line: Promise<unknown> = before
+      .then(() => this.#stand(wish, taken))
+      .catch(taken.reject)
+      .then(() => this.#lines.get(key) === line && this.#lines.delete(key))
+    this.#lines.set(key, line)
+    try {
+      return await withDeadline(taken.promise, { ...this.#parts, signal, what: 'the lock' })
+    } catch (error) {
+      // The answer may have been on its way.
+      taken.promise.then((lock) => lock[Symbol.asyncDispose]()).catch(() => {})
+      throw error
+    }
+  }
+
+  /** After all waits were ended, gives their places a moment to be given up, so that the others can go on. */
+  async settle(): Promise<void> {
+    if (this.#lines.size === 0) return
+    const limit = { clock: this.#parts.clock, timeoutMs: placeMsMin, what: 'leaving' }
+    await withDeadline(Promise.all(this.#lines.values()), limit).catch(() => {})
+  }
+
+  changed(event: StoreEvent): void {
+    if (event.kind !== 'lock' || this.#wakers.size === 0) return
+    const { key } = event
+    const queue = isAboutQueue(event) ? key.slice(0, key.lastIndexOf('/') + 1) : queueOf(key)
+    this.#wakers.get(queue)?.()
+  }
+
+  /** Settles `taken` first, and resolves when the place is given up. */
+  async #stand(wish: Wish, taken: PromiseWithResolvers<ClusterLock>): Promise<void> {
+    const { id, clock } = this.#parts
+    const { key, signal } = wish
+    signal.throwIfAborted()
+    const ttlMs = (await (await this.#parts.store()).prepareLock?.(wish.ttlMs)) ?? wish.ttlMs
+    if (!(Number.isFinite(ttlMs) && ttlMs >= 0)) throw refusal('lock', 'check its ttlMs')
+    const queue = queueOf(key)
+    const own = { key: `${queue}${id}`, owner: `${id} waits` }
+    const placeMs = Math.min(placeMsMax, Math.max(placeMsMin, ttlMs))
+    let [place, renewMs] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY]
+    try {
+      for (;;) {
+        const store = await this.#parts.store()
+        signal.throwIfAborted()
+        const woken = Promise.withResolvers<void>()
+        this.#wakers.set(queue, woken.resolve)
+        const isDue = clock.monotonicMs() >= renewMs
+        const isFirst = [...store.fences(queue)].every(([k, at]) => k === own.key || at > place)
+        // When it is due, it asks anyway, because this agent may have missed the release.
+        const isTurn = isFirst && (isDue || !store.fences(key).has(key))
+        const lock = isTurn ? await this.#ask(key, ttlMs) : undefined
+        if (lock !== undefined) return taken.resolve(lock)
+        if (isDue) {
+          renewMs = clock.monotonicMs() + placeMs / 3
+          const kept = await store.do({ op: 'lock', ...own, ttlMs: placeMs })
+          place = kept.isDone ? kept.revision : Number.POSITIVE_INFINITY
+        }
+        const timeoutMs = Math.max(0, renewMs - clock.monotonicMs())
+        await withDeadline(woken.promise, { clock, signal, timeoutMs, what: 'the turn' }).catch(
+          () => {},
+        )
+      }
+    } catch (error) {
+      taken.reject(error)
+    } finally {
+      this.#wakers.delete(queue)
+      // The next caller would get this place if it asked earlier.
+      const leaving = Number.isFinite(place) ? this.#do({ op: 'unlock', ...own }) : undefined
+      await withDeadline(Promise.resolve(leaving), { clock, timeoutMs: placeMs, what: 'leaving' })
+    }
+  }
+
+  /** Undefined if the lock has another owner. */
+  async #ask(key: string, ttlMs: number): Promise<ClusterLock | undefined> {
+    const { id, clock, random } = this.#parts
+    const owner = `${id} ${hexEncode(random.fill(new Uint8Array(8)))}`
+    const ask = () => this.#do({ op: 'lock', key, owner, ttlMs })
+    const release = () => this.#do({ op: 'unlock', key, owner })
+    const askedMs = clock.monotonicMs()
+    const answer = await ask().catch((error) => {
+      // It may have been given, and would keep the others waiting.
+      release().catch(() => {})
+      throw error
+    })
+    if (!answer.isDone && answer.owner === undefined)
+      throw refusal('lock', 'check its key and its ttlMs')
+    if (!answer.isDone) return undefined
+    const fence = answer.revision
+    const renew = async () => {
+      const kept = await ask()
+      // It had ended, and this very call has taken it anew.
+      if (kept.isDone && kept.revision !== fence) release().catch(() => {})
+      return kept.isDone && kept.revision === fence
+    }
+    return keepLock({ key, fence, ttlMs, askedMs, clock, renew, release })
+  }
+
+  async #do(request: Parameters<ClusterStore['do']>[0]): Promise<StoreResult> {
+    return await (await this.#parts.store()).do(request)
+  }
+}
+
+function queueOf(key: string): string {
+  return `${placesPrefix}${hexEncode(sha256(utf8Encode(key)).subarray(0, 16))}/`
+}
