@@ -31,7 +31,7 @@ export const bench: Bench = defineBench({
 
 /** One cluster after the other, because idle ones would take processor time from the others. */
 async function* contests(options: BenchOptions): AsyncGenerator<Contest> {
-  const all = [crashContests, failoverContests, ...[4, 7, 10, 13].map(lieContests)]
+  const all = [crashContests, failoverContests, lockContests, ...[4, 7, 10, 13].map(lieContests)]
   for (const open of all) yield* open(options)
 }
 
@@ -104,6 +104,26 @@ async function* failoverContests({ isQuick = false, only = '' }: BenchOptions) {
         unit: 'ms',
         goals: [{ atMost: 2 * electionMs }],
       },
+    ],
+    contenders: [{ name: 'myelin', sample }],
+  }
+}
+
+async function* lockContests({ isQuick = false, only = '' }: BenchOptions) {
+  const title = 'lock'
+  if (!title.includes(only)) return
+  await using cluster = await AgentCluster.start(3, 'crashes')
+  const forMs = isQuick ? 2000 : 6000
+  const sample = async () => {
+    const turns = await cluster.turns(forMs)
+    const all = turns.reduce((sum, one) => sum + one)
+    return [(all / forMs) * 1000, Math.max(...turns) / Math.max(1, Math.min(...turns))]
+  }
+  yield {
+    title,
+    metrics: [
+      { metric: 'turns of three agents at one lock', unit: '/s' },
+      { metric: 'most turns of an agent, by the fewest', unit: '×', goals: [{ atMost: 1.5 }] },
     ],
     contenders: [{ name: 'myelin', sample }],
   }

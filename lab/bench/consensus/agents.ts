@@ -77,6 +77,12 @@ export class AgentCluster implements Store {
     return await this.#first.run<number>('call-latency', count, other)
   }
 
+  /** The turns that each member gets at a lock that all want all the time. */
+  async turns(forMs: number): Promise<readonly number[]> {
+    const untilMs = Date.now() + forMs
+    return await Promise.all(this.#members.map((member) => member.run<number>('turns', untilMs)))
+  }
+
   /** Kills the leader, and returns the time until the others have stored a value, in ms. */
   async failover(): Promise<number> {
     const leader = await this.#leader()

@@ -74,6 +74,13 @@ const commands: Readonly<Record<string, (...words: string[]) => unknown>> = {
   /** With PBFT, a read is an operation without content, and without a result. */
   read: (outstanding, count) =>
     rate(Number(outstanding), Number(count), () => agent.cluster.get('none')),
+  /** Takes one lock again and again until a time of the wall clock, and counts its turns. */
+  turns: async (untilMs) => {
+    for (let turns = 0; ; turns += 1) {
+      await using _lock = await agent.cluster.lock('turns')
+      if (Date.now() >= Number(untilMs)) return turns
+    }
+  },
   'put-latency': (count) =>
     latency(Number(count), () => agent.cluster.put('key', new Uint8Array(64))),
   'call-latency': (count, to) =>
