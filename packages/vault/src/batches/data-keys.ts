@@ -1,7 +1,7 @@
 // The data keys of a vault: those who may read it have them. A new one replaces the last when someone
 // may no longer read. Names of entries are hidden with the first key, so that they stay the same.
 
-import { ByteWriter, RecentMap, utf8Encode } from '@myelin/base'
+import { ByteWriter, utf8Encode } from '@myelin/base'
 import { hmac, sha256 } from '@myelin/crypto'
 import { dataKeysMax, nameIdsMax } from '../limits.ts'
 import { nameIdBytes } from './content.ts'
@@ -18,7 +18,9 @@ export function keyMark(epoch: number, key: Uint8Array): Uint8Array {
 
 export class DataKeys {
   readonly #keys = new Map<number, Uint8Array>()
-  readonly #names = new RecentMap<string, Uint8Array>(nameIdsMax)
+  /** Two generations. To drop the oldest of so many from one map takes longer than the hash. */
+  #names = new Map<string, Uint8Array>()
+  #earlierNames = new Map<string, Uint8Array>()
   #nameKey: Uint8Array | undefined
   #epoch = 0
 
@@ -62,9 +64,15 @@ export class DataKeys {
 
   /** Returns what stands for the name of an entry where carriers can see it. */
   nameOf(key: string): Uint8Array {
-    return this.#names.take(key, () => {
-      this.#nameKey ??= sha256(nameContext, this.#keys.get(1))
-      return hmac('sha256', this.#nameKey, utf8Encode(key)).slice(0, nameIdBytes)
-    })
+    const known = this.#names.get(key)
+    if (known !== undefined) return known
+    this.#nameKey ??= sha256(nameContext, this.#keys.get(1))
+    const name =
+      this.#earlierNames.get(key) ??
+      hmac('sha256', this.#nameKey, utf8Encode(key)).slice(0, nameIdBytes)
+    if (this.#names.size >= nameIdsMax / 2)
+      [this.#earlierNames, this.#names] = [this.#names, new Map()]
+    this.#names.set(key, name)
+    return name
   }
 }
