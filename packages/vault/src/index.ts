@@ -56,6 +56,6 @@ export {
 } from './sync/question.ts'
 export type { VaultSuspect } from './sync/suspects.ts'
 export type { VaultTransaction } from './transaction.ts'
-export { Vault, type VaultNews, type VaultParts } from './vault.ts'
+export { Vault, type VaultKeysOptions, type VaultNews, type VaultParts } from './vault.ts'
 export type { VaultChangesOptions } from './watch/change-feed.ts'
 export type { WatchedVaultChange } from './watch/change-pages.ts'

@@ -53,6 +53,15 @@ export const correctedEntriesMax = 100_000
 export const pageChangesMax = 1024
 export const pageBytesMax: number = mib
 export const pageStepsMax = 256
+/** The index of keys is saved after about so many changes. A restart reads the rest from the log. */
+export const unindexedChangesMax = 8192
+/** Decrypted pages of that index that stay in memory. */
+export const keyNodesMax = 64
+export const keyTreeShape: {
+  readonly leafWeightMax: number
+  readonly bufferWeightMax: number
+  readonly childrenMax: number
+} = { leafWeightMax: 32 * kib, bufferWeightMax: 96 * kib, childrenMax: 16 }
 /** Encrypted names of keys that stay in memory. */
 export const nameIdsMax = 16_384
 

@@ -26,6 +26,7 @@ export class MemoryVaultStore implements VaultStore {
   readonly #cells = new Map<string, Map<number, Cell>>()
   /** In the order of their steps. */
   readonly #notes: Record<NoteSeries, StoredNote[]> = { effects: [], eras: [] }
+  readonly #keyPages = new Map<number, Uint8Array>()
 
   get size(): number {
     return this.#batches.length
@@ -136,6 +137,19 @@ export class MemoryVaultStore implements VaultStore {
   removeNotesFrom(place: number): void {
     for (const series of ['effects', 'eras'] as const)
       this.#notes[series].length = this.#countUpTo(series, { place, step: -1 })
+  }
+
+  keyPage(number: number): Uint8Array | undefined {
+    return this.#keyPages.get(number)
+  }
+
+  keepKeyPage(number: number, sealed: Uint8Array | undefined): void {
+    if (sealed === undefined) this.#keyPages.delete(number)
+    else this.#keyPages.set(number, sealed)
+  }
+
+  clearKeyPages(): void {
+    this.#keyPages.clear()
   }
 
   cells(name: Uint8Array, { hasUpdates = true } = {}): readonly Cell[] {

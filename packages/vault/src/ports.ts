@@ -112,6 +112,12 @@ export interface VaultStore {
   /** Removes the notes of both series at this place and later ones. */
   removeNotesFrom(place: number): void
 
+  /** A page of the index of keys, encrypted. */
+  keyPage(number: number): Uint8Array | undefined
+  /** Without content, the page is removed. */
+  keepKeyPage(number: number, sealed: Uint8Array | undefined): void
+  clearKeyPages(): void
+
   /** With `hasUpdates: false`, only those of the value and of sums. */
   cells(name: Uint8Array, options?: { readonly hasUpdates: boolean }): readonly Cell[]
   cell(of: Pick<Cell, 'name' | 'slot'>): Cell | undefined

@@ -8,8 +8,9 @@ import type { Batch, SeenBatch } from './batches/batch.ts'
 import { splitContent } from './batches/content.ts'
 import { type DataKeys, dataKeyBytes, keyMark } from './batches/data-keys.ts'
 import { describeChange, type VaultChange } from './changes.ts'
-import { isThere, readableValue, updatesOf } from './entry-value.ts'
+import { readableValue, updatesOf } from './entry-value.ts'
 import { unreadable, VaultError } from './errors.ts'
+import { KeyIndex } from './keys/key-index.ts'
 import { cutsMax } from './limits.ts'
 import type { StoredBatch, VaultSigner, VaultStore } from './ports.ts'
 import { BatchTree } from './receipts/batch-tree.ts'
@@ -39,8 +40,14 @@ export interface VaultParts {
   readonly random: Random
   /** Stores the data keys. Called before one is used. */
   keepKeys(keys: DataKeys): void
-  /** Gets what a callback of `watch` has thrown. */
+  /** Gets what is thrown after a batch was taken, for example by a callback of `watch`. */
   watcherFailed?(error: unknown): void
+}
+
+export interface VaultKeysOptions {
+  /** Only keys that sort behind this one. */
+  readonly after?: string | undefined
+  readonly limit?: number | undefined
 }
 
 export interface VaultCleaned {
@@ -68,11 +75,10 @@ export class Vault implements AsyncDisposable {
   readonly #writer: Writer
   readonly #transactions: Transactions
   readonly #watchers = new Set<(news: VaultNews) => void>()
-  #tree: BatchTree | undefined
+  readonly #index: KeyIndex
+  readonly #tree: BatchTree
   /** The number of the last data key that was made here. It is used when its permit is written. */
   #epochMade = 0
-  /** The keys that exist, from the first call that lists them on. */
-  #keys: Set<string> | undefined
 
   constructor(parts: VaultParts) {
     this.#parts = parts
@@ -80,10 +86,9 @@ export class Vault implements AsyncDisposable {
     this.#permissions = new Permissions(parts.founder)
     const clock = new HybridClock(parts.clock)
     const shared = { ...parts, vault: parts.id, clock, permissions: this.#permissions }
-    const mergedAgain = () => {
-      this.#keys = undefined
-    }
-    this.replica = new Replica({ ...shared, mergedAgain })
+    this.replica = new Replica(shared)
+    this.#index = new KeyIndex({ ...parts, replica: this.replica })
+    this.#tree = new BatchTree(parts.store)
     this.#writer = new Writer({ ...shared, replica: this.replica, written: this.took })
     this.watch(({ batch, taken }) => this.#writer.reviewSums(batch, taken))
     this.#transactions = new Transactions({
@@ -92,15 +97,11 @@ export class Vault implements AsyncDisposable {
       requireKeys: () => this.#requireKeys(),
       requireRight: (key) => this.#requireRight(key),
     })
-    const keysAfter = (prefix: string, after: string | undefined, limit: number) =>
-      (this.isReadable ? this.keys(prefix) : [])
-        .filter((key) => after === undefined || key > after)
-        .slice(0, limit)
     this.feed = new ChangeFeed({
       ...parts,
       replica: this.replica,
       self: parts.signer.agent,
-      keysAfter,
+      keysIn: (range) => this.#index.list(range),
     })
   }
 
@@ -118,13 +119,14 @@ export class Vault implements AsyncDisposable {
     return updatesOf(this.#transactions.read(key))
   }
 
-  /** The keys with a prefix, sorted. */
-  keys(prefix = ''): readonly string[] {
+  /** The keys with a prefix, sorted. For pages, pass a `limit`, and the last key of a page as `after`. */
+  keys(prefix = '', { after, limit }: VaultKeysOptions = {}): readonly string[] {
     this.#requireKeys()
-    this.#keys ??= this.replica.entries.keys()
-    const found =
-      prefix === '' ? [...this.#keys] : [...this.#keys].filter((key) => key.startsWith(prefix))
-    return found.sort()
+    if (limit !== undefined && !(Number.isSafeInteger(limit) && limit >= 0))
+      throw new VaultError('VAULT_INPUT', `the limit ${limit} is no whole number from 0 on`)
+    if (after !== undefined && typeof after !== 'string')
+      throw new VaultError('VAULT_INPUT', '"after" is a key')
+    return this.#index.list({ prefix: String(prefix), after, limit })
   }
 
   /** Stores a value. Resolves when it is on the disk of this agent. Others get it when they can. */
@@ -220,7 +222,6 @@ export class Vault implements AsyncDisposable {
     const { place, at } = newest.cell
     const { head, signature, content } = store.batch(place) as StoredBatch
     const { bytes: change, salt } = this.replica.entries.pieceOf(newest.cell) as Piece
-    this.#tree ??= new BatchTree(store)
     const { size, root } = this.#tree.head()
     const claims = { keeper: signer.publicKey, vault: id, size, atMs: clock.wallMs() }
     const inclusion = { index: place - 1, root, path: this.#tree.prove(place, size) }
@@ -237,7 +238,6 @@ export class Vault implements AsyncDisposable {
    * for damaged batches see `Exchange.repair`.
    */
   async check(signal?: AbortSignal): Promise<ReplicaCheck> {
-    this.#tree ??= new BatchTree(this.#parts.store)
     const parts = { replica: this.replica, store: this.#parts.store, tree: this.#tree }
     const check = await checkReplica(parts, signal)
     const lacksOnlyValues = check.damaged.every(({ valuesOf }) => valuesOf !== undefined)
@@ -261,7 +261,7 @@ export class Vault implements AsyncDisposable {
     }
     // Without the keys, it is not certain which changes their writers were permitted to make.
     const mayRemove = !keys.isEmpty || !this.#permissions.dependOnKeys
-    this.#tree ??= new BatchTree(store)
+    this.#index.save()
     const cleaned = await deleteUnneeded({ ...copy, tree: this.#tree }, places, { mayRemove })
     await store.shrink?.()
     return cleaned
@@ -373,10 +373,6 @@ export class Vault implements AsyncDisposable {
   /** Tells watchers about a batch that the replica has taken. */
   readonly took = (batch: Batch, taken: Taken): void => {
     const failed = (error: unknown) => this.#parts.watcherFailed?.(error)
-    for (const cell of this.#keys === undefined ? [] : taken.cells) {
-      const change = this.replica.entries.changeOf(cell)
-      if (change !== undefined) this.#refreshKey(change.key)
-    }
     for (const watcher of this.#watchers)
       try {
         const result: unknown = watcher({ batch, taken })
@@ -384,24 +380,29 @@ export class Vault implements AsyncDisposable {
       } catch (error) {
         failed(error)
       }
+    try {
+      this.#index.took(taken.cells.length)
+      this.#tree.keepUp()
+    } catch (error) {
+      // The batch is taken all the same, and both catch up when they are needed.
+      failed(error)
+    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#transactions.close()
     this.feed.close()
     await this.#writer.close()
-    await this.#parts.store.close()
+    try {
+      this.#index.save()
+    } finally {
+      await this.#parts.store.close()
+    }
   }
 
   #changesOf(key: string): readonly PlacedChange[] {
     this.#requireKeys()
     return isEntryKey(key) ? this.replica.entries.changesOf(key) : []
-  }
-
-  #refreshKey(key: string): void {
-    if (this.#keys === undefined) return
-    if (isThere(this.#changesOf(key))) this.#keys.add(key)
-    else this.#keys.delete(key)
   }
 
   #describeAll(changes: readonly PlacedChange[]): readonly VaultChange[] {

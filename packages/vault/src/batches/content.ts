@@ -173,16 +173,46 @@ export function readIndex(index: Uint8Array): readonly ChangeMark[] | undefined 
   const kind = reader.u8()
   const count = reader.u16()
   if (kind !== contentKinds.changes || count > batchChangesMax) return undefined
+  if (index.length !== 3 + count * markBytes) return undefined
+  const view = new DataView(index.buffer, index.byteOffset, index.length)
   const marks: ChangeMark[] = []
-  for (let i = 0; i < count && reader.isValid; i += 1) {
-    const change = changeKinds[reader.u8()]
-    const name = reader.take(nameIdBytes)
-    const from = lengthOf(marks)
-    const to = from + reader.u32()
+  for (let [at, from] = [3, 0]; at < index.length; at += markBytes) {
+    const change = changeKinds[view.getUint8(at)]
     if (change === undefined) return undefined
-    marks.push({ kind: change, name, from, to, commitment: reader.take(commitmentBytes) })
+    const to = from + view.getUint32(at + 1 + nameIdBytes)
+    marks.push(new IndexedMark({ kind: change, from, to }, index, at))
+    from = to
   }
-  return reader.isComplete ? marks : undefined
+  return marks
+}
+
+/** A read needs one of thousands of marks, so their bytes are cut out only when they are asked for. */
+class IndexedMark implements ChangeMark {
+  readonly kind: ChangeKind
+  readonly from: number
+  readonly to: number
+  readonly #index: Uint8Array
+  readonly #at: number
+
+  constructor(
+    { kind, from, to }: Omit<ChangeMark, 'name' | 'commitment'>,
+    index: Uint8Array,
+    at: number,
+  ) {
+    this.kind = kind
+    this.from = from
+    this.to = to
+    this.#index = index
+    this.#at = at
+  }
+
+  get name(): Uint8Array {
+    return this.#index.subarray(this.#at + 1, this.#at + 1 + nameIdBytes)
+  }
+
+  get commitment(): Uint8Array {
+    return this.#index.subarray(this.#at + markBytes - commitmentBytes, this.#at + markBytes)
+  }
 }
 
 /** Returns the keys and values of all changes together. `changeAt` takes one of them out. */
@@ -204,6 +234,11 @@ export function openChange(
   const key = utf8Decode(reader.bytes16(keyBytesMax))
   const value = reader.rest()
   return reader.isValid && key !== undefined ? { kind, key, value } : undefined
+}
+
+/** The key of a change that is known to be sound. */
+export function keyIn(piece: Uint8Array): string {
+  return utf8Decode(piece.subarray(2, 2 + ((piece[0] ?? 0) << 8) + (piece[1] ?? 0))) ?? ''
 }
 
 /** What opens the commitments to the changes of a batch, one after the other. */

@@ -209,6 +209,20 @@ export class VaultDatabase implements VaultStore {
     this.#database.run('DELETE FROM note WHERE series IN (0, 1) AND place >= ?', [place])
   }
 
+  keyPage(number: number): Uint8Array | undefined {
+    const sql = 'SELECT sealed FROM key_page WHERE number = ?'
+    return this.#database.rows(sql, [number])[0]?.[0] as Uint8Array
+  }
+
+  keepKeyPage(number: number, sealed: Uint8Array | undefined): void {
+    if (sealed === undefined) this.#database.run('DELETE FROM key_page WHERE number = ?', [number])
+    else this.#database.run('INSERT OR REPLACE INTO key_page VALUES (?, ?)', [number, sealed])
+  }
+
+  clearKeyPages(): void {
+    this.#database.run('DELETE FROM key_page')
+  }
+
   cells(name: Uint8Array, { hasUpdates = true } = {}): readonly Cell[] {
     const sql = hasUpdates ? cellsOfName : `${cellsOfName} AND slot >= 0`
     return this.#database.rows(sql, [name]).map(cellOf)

@@ -1,5 +1,5 @@
 // The Merkle tree (RFC 9162) over the ids of all batches of a copy, in the order in which it took them.
-// It grows when a receipt is asked for, so that writing costs nothing. Only the tiles above the ids
+// It grows by whole tiles, and by the rest when a receipt is asked for. Only the tiles above the ids
 // are stored, because the ids are in the store anyway.
 //
 // Where batches were removed, hashes stand for them: one for all neighbours that are gone together. So
@@ -59,6 +59,19 @@ export class BatchTree {
   /** The tree over all batches so far. */
   head(): TreeHead {
     return this.#grown().head()
+  }
+
+  /** Call this after each batch. Now and then the tree grows a bit, so that no proof has to wait for it. */
+  keepUp(): void {
+    const store = this.#store
+    if (store.size % tileWidth !== 0) return
+    const tree = this.#opened()
+    const count = Math.min(stepIds, store.size - tree.size)
+    const ids = store.ids(tree.size + 1, count)
+    // A damaged store has to be repaired first.
+    if (ids.length < count) return
+    for (const id of ids) tree.append(merkleLeafHash(id))
+    store.write(() => this.#keep(tree))
   }
 
   /** Proves that the batch at a place is in the tree of this size. */
@@ -142,11 +155,15 @@ export class BatchTree {
     return hashOf
   }
 
+  #opened(): TileTree {
+    const known = new ByteReader(this.#store.record(sizeRecord) ?? new Uint8Array(8)).u53()
+    this.#tree ??= new TileTree(known, this.#source)
+    return this.#tree
+  }
+
   #grown(): TileTree {
     const store = this.#store
-    const known = new ByteReader(store.record(sizeRecord) ?? new Uint8Array(8)).u53()
-    this.#tree ??= new TileTree(known, this.#source)
-    const tree = this.#tree
+    const tree = this.#opened()
     while (tree.size < store.size) {
       for (const id of store.ids(tree.size + 1, stepIds)) tree.append(merkleLeafHash(id))
       store.write(() => this.#keep(tree))

@@ -9,6 +9,7 @@ import {
   changeSalts,
   isPermits,
   isWithdrawal,
+  keyIn,
   type MarkedContent,
   openChange,
   openContent,
@@ -110,22 +111,17 @@ export class Entries {
     return this.#changes(this.#store.cells(this.#keys.nameOf(key)))
   }
 
-  /** The keys of the entries that exist. Reads batch by batch, so that each is decrypted once. */
-  keys(): Set<string> {
-    const byPlace = new Map<number, number[]>()
-    for (const cells of cellsByName(this.#store))
-      for (const { place, at } of currentCells(cells)) {
-        const known = byPlace.get(place)
-        if (known === undefined) byPlace.set(place, [at])
-        else known.push(at)
-      }
-    const keys = new Set<string>()
-    for (const [place, numbers] of byPlace)
-      for (const at of numbers) {
-        const change = this.#changeAt(place, at)
-        if (change !== undefined && change.kind !== 'delete') keys.add(change.key)
-      }
-    return keys
+  /** The changes of a batch that entries consist of at present. */
+  currentIn(place: number): readonly Cell[] {
+    const { marks, log } = this.#opened(place)
+    return marks.flatMap((mark, at) => {
+      const { name } = mark
+      const slot = slotOf(mark, log, place, at)
+      const own = this.#store.cell({ name, slot })
+      if (own?.place !== place || own.at !== at) return []
+      const value = slot === 0 ? undefined : this.#store.cell({ name, slot: 0 })
+      return value === undefined || currentCells([value, own]).includes(own) ? [own] : []
+    })
   }
 
   /** All changes of an entry that are still there, the oldest first. */
@@ -180,6 +176,16 @@ export class Entries {
   countIn(place: number): number | undefined {
     const { isSound, marks } = this.#opened(place)
     return isSound ? marks.length : undefined
+  }
+
+  /**
+   * The keys of all changes of a batch, and whether they exist afterwards. Nothing is compared with its
+   * marks, which takes most of the time, so this is only for batches that this agent has written.
+   */
+  ownKeysIn(place: number): readonly (readonly [key: string, isThere: boolean])[] | undefined {
+    const { marks, plain } = this.#opened(place)
+    if (plain === undefined) return undefined
+    return marks.map(({ kind, from, to }) => [keyIn(plain.subarray(from, to)), kind !== 'delete'])
   }
 
   logOf(place: number): LogNumber {

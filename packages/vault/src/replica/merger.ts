@@ -31,10 +31,13 @@ const waitingRecord = 'keyless-from'
 export class Merger {
   readonly #parts: MergerParts
   #newestStamp: number
+  /** The numbers of the data keys that were here when batches were last revealed. */
+  #epochs: ReadonlySet<number>
 
   constructor(parts: MergerParts) {
     this.#parts = parts
     this.#newestStamp = parts.newestStamp
+    this.#epochs = epochsOf(parts.keys)
   }
 
   /** Merges the batch that was appended last. Returns the changes that are the newest of their keys. */
@@ -66,6 +69,14 @@ export class Merger {
   /** Reveals the batches whose keys have arrived. */
   revealOpened(correction: Correction): void {
     const { store, journal, keys } = this.#parts
+    // What the copy took before it had a journal has no notes.
+    for (let place = 1; place <= store.size && !journal.covers(place); place += 1) {
+      const batch = store.batch(place)
+      const head = batch && decodeHead(batch.head)
+      if (head?.ok && keys.opens(head.value.epoch) && !this.#epochs.has(head.value.epoch))
+        correction.reveal(place)
+    }
+    this.#epochs = epochsOf(keys)
     let waitingFrom: number | undefined
     for (let place = this.#waitingFrom() ?? store.size + 1; place <= store.size; place += 1) {
       const isUnread = journal.noteAt({ place, step: 0 }) === 'unread'
@@ -137,6 +148,10 @@ export class Merger {
     if (place === undefined) store.removeRecord(waitingRecord)
     else store.keepRecord(waitingRecord, new ByteWriter(8).u53(place).finish())
   }
+}
+
+function epochsOf(keys: DataKeys): ReadonlySet<number> {
+  return new Set(keys.isEmpty ? [] : keys.entries().map(([epoch]) => epoch))
 }
 
 type Placed = Pick<AppendedBatch, 'log' | 'place' | 'head'>

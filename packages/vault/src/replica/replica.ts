@@ -50,8 +50,6 @@ export interface ReplicaParts {
   readonly clock: HybridClock
   readonly permissions: Permissions
   readonly random: Random
-  /** Called when entries have changed without a new batch. */
-  mergedAgain?(): void
 }
 
 export interface Taken {
@@ -265,7 +263,8 @@ export class Replica {
     if (place === undefined) this.journal.noteBatch(store.size, [])
     this.entries.forget()
     if (place === undefined || valuesOf === undefined) this.#isDamaged = true
-    else if (keys.opens(batch.head.epoch)) this.#correct((correction) => correction.reveal(place))
+    else if (keys.opens(batch.head.epoch))
+      this.#merger.correct((correction) => correction.reveal(place))
   }
 
   /** Whether a batch belongs where one is damaged. */
@@ -280,7 +279,7 @@ export class Replica {
     this.#restore()
     this.#parts.store.write(() => {
       this.#withdrawAgain()
-      this.#correct((correction) => this.#merger.mergeAnew(correction))
+      this.#merger.correct((correction) => this.#merger.mergeAnew(correction))
     })
   }
 
@@ -299,7 +298,7 @@ export class Replica {
       this.#merger.revealOpened(correction)
       if (permissions.dependOnKeys) this.#merger.mergeAgain(correction)
     }
-    store.write(() => this.#correct(reveal))
+    store.write(() => this.#merger.correct(reveal))
   }
 
   /** Whether the batch is known, gone or too early, so that nobody has to check its signature. */
@@ -351,12 +350,7 @@ export class Replica {
   /** Which batches count has changed, so all entries are computed anew. */
   #mergeAgain(): void {
     this.#withdrawAgain()
-    this.#correct((correction) => this.#merger.mergeAgain(correction))
-  }
-
-  #correct(work: (correction: Correction) => void): void {
-    this.#merger.correct(work)
-    this.#parts.mergedAgain?.()
+    this.#merger.correct((correction) => this.#merger.mergeAgain(correction))
   }
 
   /** A withdrawal needs the right to write, or an agent could erase its work after its revocation. */

@@ -56,7 +56,7 @@ export interface ChangePagesParts {
   readonly self: AgentId
   readonly clock: Pick<Clock, 'wallMs'>
   /** The first keys with a prefix that sort behind `after`. */
-  keysAfter(prefix: string, after: string | undefined, limit: number): readonly string[]
+  keysIn(range: { prefix: string; after: string | undefined; limit: number }): readonly string[]
 }
 
 export class ChangePages {
@@ -159,7 +159,7 @@ export class ChangePages {
 
   /** Entries as they are now. The changes since `position` follow them, so none is missed. */
   #entries(position: Position, prefix: string, after: string | undefined): ChangePage {
-    const keys = this.#parts.keysAfter(prefix, after, pageChangesMax + 1)
+    const keys = this.#parts.keysIn({ prefix, after, limit: pageChangesMax + 1 })
     const changes: WatchedVaultChange[] = []
     let [count, bytes] = [0, 0]
     for (; count < Math.min(keys.length, pageChangesMax) && bytes < pageBytesMax; count += 1) {

@@ -67,6 +67,17 @@ export class JournalReader {
     return { kind: isThere(opened) ? 'set' : 'delete', change, parts: opened }
   }
 
+  /** Less than `open`, and faster for counters. */
+  existence(
+    effect: Effect,
+    step: JournalStep,
+  ): { readonly key: string; readonly isThere: boolean } | undefined {
+    const change = this.#replica.entries.changeAt(...effect.of)
+    const isPlain = effect.parts === undefined || (step.step === 0 && change?.kind === 'add')
+    const kind = isPlain ? change?.kind : this.open(effect, step)?.kind
+    return change && kind && { key: change.key, isThere: kind !== 'delete' }
+  }
+
   /** What could not be read at the time was no part of the value either. */
   #wasCleaned([place]: ChangePlace): boolean {
     const batch = this.#store.batch(place)
