@@ -17,6 +17,8 @@ export interface BenchOptions {
   /** Of the machine that `model` is about. */
   readonly cores?: number | undefined
   readonly gbits?: number | undefined
+  /** Keys in the store, for benches of large ones. */
+  readonly size?: number | undefined
   readonly signal?: AbortSignal | undefined
   /** A line for people: what is left out and why. */
   readonly note?: ((text: string) => void) | undefined

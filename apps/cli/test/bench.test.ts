@@ -232,6 +232,7 @@ test('the repository has its benches, and a part of micro runs', async () => {
     'start',
     'two-hosts',
     'vault',
+    'vault-size',
   ])
   const { rows } = await micro.run({ isQuick: true, only: 'sequence check' })
   assert.equal(rows.length, 3)

@@ -4,6 +4,7 @@
 //   npm run lab -- bench-keep NAME...
 //     --rounds N      turns of each contender, 5 by default
 //     --only TEXT     contests with this text in their title; the other rows stay, with their own commit
+//     --size N        keys in the store, for benches of large ones
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { join, resolve } from 'node:path'
@@ -14,11 +15,11 @@ import { keepRuns, keptRuns, notRenewed, pathOf } from '../kept.ts'
 
 const root = resolve(import.meta.dirname, '../../..')
 const { values, positionals: names } = parseArgs({
-  options: { rounds: { type: 'string' }, only: { type: 'string' } },
+  options: { rounds: { type: 'string' }, only: { type: 'string' }, size: { type: 'string' } },
   allowPositionals: true,
 })
 if (names.length === 0) {
-  console.error('usage: npm run lab -- bench-keep NAME... [--rounds N] [--only TEXT]')
+  console.error('usage: npm run lab -- bench-keep NAME... [--rounds N] [--only TEXT] [--size N]')
   process.exit(2)
 }
 

@@ -19,6 +19,7 @@ const suffix = '.bench.ts'
 const roundsMax = 1000
 const coresMax = 4096
 const gbitsMax = 10_000
+const sizeMax = 500_000_000
 
 /** What a benchmark file exports as `bench`. lab/bench/harness.ts has the complete type. */
 export interface RunnableBench {
@@ -33,6 +34,7 @@ interface RunOptions {
   readonly only?: string | undefined
   readonly cores?: number | undefined
   readonly gbits?: number | undefined
+  readonly size?: number | undefined
   readonly signal?: AbortSignal
   readonly note?: (text: string) => void
   readonly progress?: (text: string) => void
@@ -91,6 +93,11 @@ export const bench = defineCommand({
       value: 'N',
       describes: 'For the bench "model": Gbit/s of the network link (default 100).',
     },
+    size: {
+      kind: 'text',
+      value: 'N',
+      describes: 'For the bench "vault-size": keys in the large vault (default 1000000).',
+    },
   },
   operands: { name: { describes: 'The benchmark to run.', optional: true } },
   examples: ['myelin bench', 'myelin bench agents', 'myelin bench session --only "64 B" --json'],
@@ -98,6 +105,7 @@ export const bench = defineCommand({
     const rounds = countOf('rounds', options.rounds, roundsMax)
     const cores = countOf('cores', options.cores, coresMax)
     const gbits = countOf('gbits', options.gbits, gbitsMax)
+    const size = countOf('size', options.size, sizeMax)
     const names = benchNames(benchFolder)
     if (name === undefined) {
       await list(output, names)
@@ -117,6 +125,7 @@ export const bench = defineCommand({
       only: options.only,
       cores,
       gbits,
+      size,
       signal,
       note: (text) => output.note(text),
       progress: (text) => output.progress(text),
