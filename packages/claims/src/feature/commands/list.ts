@@ -1,6 +1,6 @@
 // myelin claim list: who has which name, and what is left of the budgets.
 
-import { agentOptions, defineCommand, printable } from '@myelin/command'
+import { agentOptions, defineCommand, printable, storedLine } from '@myelin/command'
 import type { ClaimMethods } from '../protocol.ts'
 
 export const claimList = defineCommand({
@@ -19,10 +19,10 @@ export const claimList = defineCommand({
       if (open > 0) yield `${open} undecided`
       const taken = holdings.filter(({ owner }) => owner !== undefined)
       const rows = taken.map((holding) => [
-        printable(holding.name),
+        storedLine(output, holding.name),
         printable(holding.ownerName || (holding.owner ?? '')),
         holding.kind === 'budget' ? `${holding.total - holding.spent} of ${holding.total}` : '',
-        holding.kind === 'budget' ? printable(holding.note) : '',
+        holding.kind === 'budget' ? storedLine(output, holding.note) : '',
       ])
       if (rows.length > 0)
         yield* output.table([['NAME', 'OWNER', 'LEFT', 'LAST SPENT ON'], ...rows])

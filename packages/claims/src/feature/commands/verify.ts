@@ -1,6 +1,6 @@
 // myelin claim verify: checks the proof of a claim. It needs no network.
 
-import { defineCommand, printable, readProof } from '@myelin/command'
+import { defineCommand, printable, readProof, storedLine } from '@myelin/command'
 
 export const claimVerify = defineCommand({
   name: 'claim verify',
@@ -23,7 +23,7 @@ export const claimVerify = defineCommand({
     const { holding, members, signers, isPostQuantum } = verified.value
     const proved = { isProved: true, ...holding, members, signers, isPostQuantum }
     output.result(proved, function* () {
-      const name = printable(holding.name)
+      const name = storedLine(output, holding.name)
       if (holding.kind === 'budget')
         yield `proved: ${holding.spent} of ${holding.total} were spent from ${name}`
       else
