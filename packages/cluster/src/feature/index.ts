@@ -122,6 +122,8 @@ export const clusters: Feature<Cluster, Record<never, never>, Shape> = {
     'cluster put': async () => (await import('./commands/put.ts')).clusterPut,
     'cluster get': async () => (await import('./commands/get.ts')).clusterGet,
     'cluster watch': async () => (await import('./commands/watch.ts')).clusterWatch,
+    'cluster list': async () => (await import('./commands/list.ts')).clusterList,
+    'cluster delete': async () => (await import('./commands/delete.ts')).clusterDelete,
     'cluster propose': async () => (await import('./commands/propose.ts')).clusterPropose,
     'cluster vote': async () => (await import('./commands/vote.ts')).clusterVote,
   },

@@ -5,8 +5,9 @@ import {
   agentOptions,
   CliError,
   defineCommand,
-  payloadLine,
-  printable,
+  printKeys,
+  printStored,
+  rawOption,
   showValue,
 } from '@myelin/command'
 import type { ClusterMethods } from '../protocol.ts'
@@ -14,24 +15,22 @@ import type { ClusterMethods } from '../protocol.ts'
 export const clusterGet = defineCommand({
   name: 'cluster get',
   summary: 'Read a value of the cluster, or list the keys.',
-  options: { ...agentOptions },
+  options: { ...rawOption, ...agentOptions },
   operands: { key: { describes: 'Name of the value.', optional: true } },
-  examples: ['myelin cluster get learning-rate', 'myelin cluster get'],
+  examples: ['myelin cluster get learning-rate', 'myelin cluster get logo --raw > logo.png'],
   run: async ({ operands, options, host, output, signal }) => {
     await using control = await host.openAgent<ClusterMethods>(options)
     const { key } = operands
     if (key === undefined) {
-      const found = await control.call('cluster-list', {}, signal)
-      output.result(found, () => found.keys.map((key) => printable(key)))
+      printKeys(output, await control.call('cluster-list', {}, signal))
       return 0
     }
     const found = await control.call('cluster-get', { key }, signal)
     if (found.value === undefined)
       throw new CliError('CLI_INPUT', `the cluster has no value called ${key}`)
-    const shown = showValue(base64urlDecode(found.value) ?? emptyBytes)
-    output.result({ key, revision: found.revision, ...shown }, () => [
-      printable(payloadLine(shown)),
-    ])
+    const value = base64urlDecode(found.value) ?? emptyBytes
+    const document = { key, revision: found.revision, ...showValue(value) }
+    printStored(output, { document, value, isRaw: options.raw })
     return 0
   },
 })

@@ -1,10 +1,11 @@
 // myelin cluster propose: asks the members for a decision.
 
-import { base64urlEncode, utf8Encode } from '@myelin/base'
+import { base64urlEncode, packetPayloadBytesMax } from '@myelin/base'
 import {
   agentOptions,
   defineCommand,
   durationOption,
+  textOrInput,
   timeoutMsMax,
   usageError,
 } from '@myelin/command'
@@ -33,25 +34,26 @@ export const clusterPropose = defineCommand({
   },
   operands: {
     topic: { describes: 'What the decision is about.' },
-    value: { describes: 'The proposal.' },
+    value: { describes: 'The proposal, or "-" for the standard input.' },
   },
   examples: [
     'myelin cluster propose learning-rate 0.01 --for 1m',
     'myelin cluster propose lunch pizza --level gossip',
   ],
-  run: async ({ operands, options, host, output, signal }) => {
+  run: async (context) => {
+    const { operands, options, host, output } = context
     const level = levels.find((name) => name === options.level)
     if (options.level !== undefined && level === undefined)
       throw usageError(`--level must be raft, pbft, dag or gossip, not "${options.level}"`)
+    const value = base64urlEncode(await textOrInput(operands.value, packetPayloadBytesMax))
     await using control = await host.openAgent<ClusterMethods>(options)
     const forMs = durationOption('for', options.for, timeoutMsMax)
-    const value = base64urlEncode(utf8Encode(operands.value))
     const params = {
       ...{ topic: operands.topic, value },
       ...(forMs !== undefined && { forMs }),
       ...(level !== undefined && { level }),
     }
-    const decision = await control.call('cluster-propose', params, signal)
+    const decision = await control.call('cluster-propose', params, context.signal)
     const { outcome, votesFor, votesAgainst, voters } = decision
     const among = decision.level === 'gossip' ? 'agents (best effort)' : 'members'
     output.result(decision, () => [

@@ -1,7 +1,14 @@
 // myelin cluster status: the members, and who leads.
 
 import { base64urlDecode, emptyBytes, shellWord } from '@myelin/base'
-import { agentOptions, defineCommand, payloadLine, printable, showValue } from '@myelin/command'
+import {
+  agentOptions,
+  defineCommand,
+  payloadLine,
+  printable,
+  showValue,
+  storedLine,
+} from '@myelin/command'
 import { removedText, supersededText } from '../../cluster-members.ts'
 import type { ClusterMethods } from '../protocol.ts'
 
@@ -45,7 +52,10 @@ export const clusterStatus = defineCommand({
         yield* output.table([['NAME', 'AGENT', 'ROLE', 'LAG', ''], ...rows])
       }
       for (const { id, topic, value } of decisions) {
-        const shown = printable(payloadLine(showValue(base64urlDecode(value) ?? emptyBytes)))
+        const shown = storedLine(
+          output,
+          payloadLine(showValue(base64urlDecode(value) ?? emptyBytes)),
+        )
         // The proposer chooses the id, and the reader pastes this line into a shell.
         const command = `myelin cluster vote ${shellWord(printable(id))} yes|no`
         yield `vote on ${printable(topic)} ${shown} with: ${command}`
