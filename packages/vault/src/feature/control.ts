@@ -1,6 +1,6 @@
 // The implementation of the control methods for vaults.
 
-import { base64urlDecode, base64urlEncode, emptyBytes } from '@myelin/base'
+import { base64urlEncode } from '@myelin/base'
 import { timeoutSignal } from '@myelin/base/system'
 import {
   type FeatureCall,
@@ -12,11 +12,12 @@ import {
   withOpen,
 } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
-import { decodeStored, encodeStored, UnreadableValue } from '../batches/value-codec.ts'
 import type { VaultChange } from '../changes.ts'
+import { isThere } from '../entry-value.ts'
 import { unreadable } from '../errors.ts'
 import type { VaultRight } from '../rights/permits.ts'
 import type { ListedVault, VaultOffer, Vaults } from './agent-vaults.ts'
+import { decodeControlValue, encodeControlValue } from './control-value.ts'
 import type {
   ControlVault,
   ControlVaultChange,
@@ -24,6 +25,7 @@ import type {
   VaultMethods,
 } from './protocol.ts'
 import { vaultSchemas } from './protocol.ts'
+import { storeChanges, tryChanges } from './vault-import.ts'
 
 type Call = FeatureCall<Vaults>
 
@@ -54,7 +56,7 @@ const calls: MethodCalls<VaultMethods, Call & { readonly running: Vaults }> = {
     const [value, updates] = [vault.get(key), vault.updates(key)]
     return {
       ...awaiting(vault),
-      ...(value !== undefined && { value: encode(value) }),
+      ...(value !== undefined && { value: encodeControlValue(value) }),
       ...(updates.length > 0 && { updates: updates.map((update) => base64urlEncode(update)) }),
     }
   },
@@ -63,14 +65,22 @@ const calls: MethodCalls<VaultMethods, Call & { readonly running: Vaults }> = {
   }),
   'vault-set': async ({ vault: name, key, value }, call) => {
     const vault = await call.running.get(name)
-    if (value === undefined) await vault.delete(key)
-    else await vault.set(key, decode(value))
+    if (value !== undefined) {
+      await vault.set(key, decodeControlValue(value))
+      return {}
+    }
+    const wasThere = vault.isReadable && isThere(vault.replica.entries.changesOf(key))
+    await vault.delete(key)
+    return { wasThere }
+  },
+  'vault-import': async ({ vault: name, changes, isTrial }, call) => {
+    await (isTrial ? tryChanges : storeChanges)(await call.running.get(name), changes)
     return {}
   },
   'vault-add': async ({ vault: name, key, amount }, call) => {
     const vault = await call.running.get(name)
     await vault.add(key, Number(amount))
-    return { value: encode(vault.get(key)) }
+    return { value: encodeControlValue(vault.get(key)) }
   },
   'vault-history': async ({ vault: name, key }, call) => {
     const changes = (await call.running.get(name)).history(key)
@@ -165,19 +175,9 @@ function awaiting({ isAwaitingContent }: ListedVault['vault']): { isAwaitingCont
 function describeChange(change: VaultChange, call: Call): ControlVaultChange {
   const { key, kind, value, by, atMs } = change
   const described = { key, kind, by, byName: nameOf(by, call), atMs }
-  return value === undefined ? described : { ...described, value: encode(value) }
+  return value === undefined ? described : { ...described, value: encodeControlValue(value) }
 }
 
 function nameOf(id: AgentId, call: Call): string {
   return id === call.host.fabric.id ? call.host.fabric.name : call.peers.nameOf(id)
-}
-
-function encode(value: unknown): string {
-  return base64urlEncode(value instanceof UnreadableValue ? value.bytes : encodeStored(value))
-}
-
-function decode(value: string): unknown {
-  const decoded = decodeStored(base64urlDecode(value) ?? emptyBytes)
-  if (!(decoded instanceof UnreadableValue)) return decoded
-  throw new NodeError('NODE_CONTROL', 'the value is not MessagePack', { kind: 'usage' })
 }

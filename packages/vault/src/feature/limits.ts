@@ -11,5 +11,7 @@ export const offersOfPeerMax = 32
  * first comparison.
  */
 export const offerKeysMax = 16
+/** Changes in one call of an import. */
+export const importedChangesMax = 4000
 
 assert(offersOfPeerMax * 2 <= offersMax, 'one peer must leave room for others')

@@ -8,12 +8,13 @@ import {
   payloadCheck,
 } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
-import { checks } from '@myelin/wire'
+import { type Check, checks } from '@myelin/wire'
 import type { VaultProof } from '../receipts/proof.ts'
 import type { ConsentRecord } from '../rights/consents.ts'
 import type { VaultRule } from '../rights/permits.ts'
 import type { VaultSuspect } from '../sync/suspects.ts'
 import type { VaultCheck } from './agent-vaults.ts'
+import { importedChangesMax } from './limits.ts'
 import type { VaultFailure } from './vault-names.ts'
 
 export interface ControlVault {
@@ -56,6 +57,13 @@ export interface ControlWatchedChange extends Omit<ControlVaultChange, 'kind'> {
   /** For `add`, what its writer has added so far. */
   readonly amount?: number
   readonly cursor: string
+}
+
+export interface ControlImportedChange {
+  readonly kind: 'set' | 'delete' | 'append'
+  readonly key: string
+  /** For `append` the update in base64url, and for `delete` empty. */
+  readonly value: string
 }
 
 type Awaiting = Pick<ControlVault, 'isAwaitingContent'>
@@ -103,6 +111,14 @@ export interface VaultMethods {
   'vault-set': {
     /** Without a value, the entry is deleted. */
     params: Named & { readonly key: string; readonly value?: string }
+    result: { readonly wasThere?: boolean }
+  }
+  /** Makes the changes in their order. With `isTrial`, it only fails if one would be refused. */
+  'vault-import': {
+    params: Named & {
+      readonly changes: readonly ControlImportedChange[]
+      readonly isTrial?: boolean
+    }
     result: Nothing
   }
   'vault-add': {
@@ -162,6 +178,21 @@ export interface VaultMethods {
 
 const text = checks.text(controlTextBytesMax)
 const { count, listOf, optional } = checks
+/** The empty text is a key, too. */
+const key: Check<string> = {
+  ...text,
+  expects: `text of up to ${controlTextBytesMax} bytes`,
+  accepts: (value): value is string => value === '' || text.accepts(value),
+}
+const importedChange: Check<ControlImportedChange> = {
+  expects: 'a change with kind, key and value',
+  isOptional: false,
+  accepts: (change): change is ControlImportedChange => {
+    const { kind, key: name, value } = Object(change)
+    const isKind = ['set', 'delete', 'append'].includes(kind)
+    return isKind && key.accepts(name) && payloadCheck.accepts(value)
+  },
+}
 
 export const vaultSchemas: MethodSchemas<VaultMethods> = {
   'vault-list': {},
@@ -174,11 +205,16 @@ export const vaultSchemas: MethodSchemas<VaultMethods> = {
   'vault-decline': { vault: text, from: optional(text) },
   'vault-forget': { vault: text },
   'vault-resume': { vault: text },
-  'vault-get': { vault: text, key: text },
+  'vault-get': { vault: text, key },
   'vault-keys': { vault: text, prefix: optional(text) },
-  'vault-set': { vault: text, key: text, value: { ...payloadCheck, isOptional: true } },
-  'vault-add': { vault: text, key: text, amount: text },
-  'vault-history': { vault: text, key: text },
+  'vault-set': { vault: text, key, value: { ...payloadCheck, isOptional: true } },
+  'vault-import': {
+    vault: text,
+    changes: listOf(importedChange, importedChangesMax),
+    isTrial: optional(checks.flag),
+  },
+  'vault-add': { vault: text, key, amount: text },
+  'vault-history': { vault: text, key },
   'vault-next': {
     vault: text,
     after: optional(count),
@@ -204,5 +240,5 @@ export const vaultSchemas: MethodSchemas<VaultMethods> = {
   'vault-clean': { vault: text, olderThanMs: count },
   'vault-consents': { vault: text },
   'vault-check': { vault: text },
-  'vault-prove': { vault: text, key: text },
+  'vault-prove': { vault: text, key },
 }

@@ -27,7 +27,7 @@ test('a vault is shared with exceptions, changed, exported and revoked', {
   await alice.ok('vault', 'create', 'project')
   await alice.ok('vault', 'set', 'project', 'task/1', '{"title":"write"}')
   for (const words of [
-    ['set', 'project', 'n', '12345678901234567890'],
+    ['set', 'project', 'n', '12345678901234567890', '--as', 'json'],
     ['set', 'project', 'n', '{"n":[1e999]}'],
     ['add', 'project', 'n', '9007199254740993'],
   ])

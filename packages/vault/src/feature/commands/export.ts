@@ -3,7 +3,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { agentOptions, defineCommand } from '@myelin/command'
 import type { VaultMethods } from '../protocol.ts'
-import { showVaultValue } from './vault-value.ts'
+import { entryLine } from './entry-line.ts'
 
 /** Entries that are asked for at the same time. */
 const stepEntries = 16
@@ -12,6 +12,7 @@ export const vaultExport = defineCommand({
   name: 'vault export',
   summary: 'Print all entries of a vault, or its consent records, as lines of JSON.',
   details: [
+    '"myelin vault import" stores the entries again.',
     'A consent record says what the founder has permitted an agent, for which purpose, and when that ended. Its fields are aligned with ISO/IEC TS 27560.',
   ],
   options: {
@@ -39,11 +40,9 @@ export const vaultExport = defineCommand({
       // Without a daemon nothing here waits, so Ctrl-C and a closed pipe would go unnoticed.
       await setImmediate(undefined, { signal })
       const read = keys.slice(from, from + stepEntries).map(async (key) => {
-        return { key, ...(await control.call('vault-get', { vault, key }, signal)) }
+        return entryLine(key, await control.call('vault-get', { vault, key }, signal))
       })
-      for (const { key, value, updates } of await Promise.all(read))
-        if (updates !== undefined) print({ key, updates })
-        else if (value !== undefined) print({ key, ...showVaultValue(value) })
+      for (const line of await Promise.all(read)) if (line !== undefined) print(line)
     }
     return 0
   },

@@ -1,17 +1,24 @@
 // myelin vault get: reads an entry.
 
-import { agentOptions, CliError, defineCommand, printable } from '@myelin/command'
+import {
+  agentOptions,
+  CliError,
+  defineCommand,
+  printKeys,
+  printStored,
+  rawOption,
+} from '@myelin/command'
 import { sessionNeeded } from '../names.ts'
 import type { VaultMethods } from '../protocol.ts'
-import { showVaultValue, vaultValueLine } from './vault-value.ts'
-
-const valueLengthMax = 100_000
+import { showDecoded, vaultValueLine, vaultValueOf } from './vault-value.ts'
 
 export const vaultGet = defineCommand({
   name: 'vault get',
   summary: 'Read an entry of a vault, or list the keys.',
-  details: ['Lists all keys if there is none, or those below a prefix that ends in a slash.'],
-  options: { ...agentOptions },
+  details: [
+    'Lists all keys if there is none, or those below a prefix that ends in a slash. With --raw, it reads such a key.',
+  ],
+  options: { ...rawOption, ...agentOptions },
   operands: {
     vault: { describes: 'Name or id of the vault.' },
     key: { describes: 'Key of the entry.', optional: true },
@@ -20,18 +27,26 @@ export const vaultGet = defineCommand({
   run: async ({ operands, options, host, output, signal }) => {
     await using control = await host.openAgent<VaultMethods>(options)
     const { vault, key } = operands
-    if (key === undefined || key.endsWith('/')) {
+    if (key === undefined || (key.endsWith('/') && !options.raw)) {
       const params = key === undefined ? { vault } : { vault, prefix: key }
       const found = await control.call('vault-keys', params, signal)
-      output.result(found, () => found.keys.map((one) => printable(one)))
+      printKeys(output, found)
       return 0
     }
-    const { value, isAwaitingContent } = await control.call('vault-get', { vault, key }, signal)
+    const { value, updates, isAwaitingContent } = await control.call(
+      'vault-get',
+      { vault, key },
+      signal,
+    )
     if (isAwaitingContent)
       throw new CliError('CLI_INPUT', `${vault} has got no content yet; ${sessionNeeded}`)
+    if (value === undefined && updates !== undefined)
+      throw new CliError('CLI_INPUT', `${key} is a document; "myelin vault export" has its updates`)
     if (value === undefined) throw new CliError('CLI_INPUT', `${vault} has no entry ${key}`)
-    const shown = showVaultValue(value)
-    output.result({ key, ...shown }, () => [printable(vaultValueLine(shown), valueLengthMax)])
+    const stored = vaultValueOf(value)
+    const shown = showDecoded(stored)
+    const content = stored instanceof Uint8Array ? stored : vaultValueLine(shown)
+    printStored(output, { document: { key, ...shown }, value: content, isRaw: options.raw })
     return 0
   },
 })

@@ -1,6 +1,6 @@
 // myelin vault history: who has changed an entry, and when.
 
-import { agentOptions, defineCommand, printable } from '@myelin/command'
+import { agentOptions, defineCommand, printable, storedLine } from '@myelin/command'
 import type { VaultMethods } from '../protocol.ts'
 import { showVaultValue, vaultValueLine } from './vault-value.ts'
 
@@ -24,7 +24,7 @@ export const vaultHistory = defineCommand({
         new Date(atMs).toISOString(),
         printable(byName || by),
         kind,
-        value === undefined ? '' : printable(vaultValueLine(showVaultValue(value))),
+        value === undefined ? '' : storedLine(output, vaultValueLine(showVaultValue(value))),
       ])
       yield* output.table([['TIME', 'AGENT', 'CHANGE', 'VALUE'], ...rows])
     })

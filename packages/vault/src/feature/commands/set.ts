@@ -1,31 +1,53 @@
 // myelin vault set: stores an entry.
 
-import { agentOptions, defineCommand } from '@myelin/command'
+import { agentOptions, defineCommand, printable, textOrInput, usageError } from '@myelin/command'
+import { valueBytesMax } from '../../limits.ts'
+import { encodeControlValue } from '../control-value.ts'
 import type { VaultMethods } from '../protocol.ts'
-import { readVaultValue } from './vault-value.ts'
+import { typedValue, valueForms } from './typed-value.ts'
+
+/** Indented JSON is much longer than what is stored of it. */
+const inputBytesMax = 16 * valueBytesMax
 
 export const vaultSet = defineCommand({
   name: 'vault set',
   summary: 'Store an entry in a vault, or delete one.',
   details: [
-    'Without a value, the entry is deleted. A value that is JSON is stored as such; a number that a double would change is refused.',
+    'JSON is stored as such, and refused if it is broken. Anything else stays as you wrote it, also a number such as 3.10 or a long id. Input that is not UTF-8 is stored as bytes. Without a value, the entry is deleted.',
   ],
-  options: { ...agentOptions },
+  options: {
+    as: {
+      kind: 'text',
+      value: 'FORM',
+      values: valueForms,
+      describes: 'Store the value as text, json or bytes, whatever it looks like.',
+    },
+    ...agentOptions,
+  },
   operands: {
     vault: { describes: 'Name or id of the vault.' },
     key: { describes: 'Key of the entry.' },
-    value: { describes: 'Text or JSON.', optional: true },
+    value: { describes: 'Text or JSON, or "-" for the standard input.', optional: true },
   },
   examples: [
     'myelin vault set project task/1 "write the summary"',
     `myelin vault set project task/2 '{"title":"test","by":"bob"}'`,
+    'myelin vault set project notes - --as text < notes.md',
   ],
-  run: async ({ operands, options, host, output, signal }) => {
-    await using control = await host.openAgent<VaultMethods>(options)
+  run: async (context) => {
+    const { operands, options, host, output } = context
     const { vault, key, value } = operands
-    const encoded = value === undefined ? {} : { value: readVaultValue(value) }
-    await control.call('vault-set', { vault, key, ...encoded }, signal)
-    output.result({ vault, key }, () => [`${value === undefined ? 'deleted' : 'stored'} ${key}`])
+    const form = valueForms.find((name) => name === options.as)
+    if (options.as !== form)
+      throw usageError(`--as must be text, json or bytes, not "${printable(options.as ?? '')}"`)
+    if (form !== undefined && value === undefined)
+      throw usageError('VALUE is missing; write "-" for the standard input')
+    // Until `signal` is read, Ctrl-C ends the wait for the input.
+    const written = value === undefined ? undefined : await textOrInput(value, inputBytesMax)
+    const encoded = written && { value: encodeControlValue(typedValue(written, form)) }
+    await using control = await host.openAgent<VaultMethods>(options)
+    await control.call('vault-set', { vault, key, ...encoded }, context.signal)
+    output.result({ vault, key }, () => [`${encoded ? 'stored' : 'deleted'} ${printable(key)}`])
     return 0
   },
 })

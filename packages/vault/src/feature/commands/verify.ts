@@ -1,7 +1,8 @@
 // myelin vault verify: checks the proof of an entry. It needs neither the vault nor a network.
 
-import { defineCommand, payloadLine, printable, readProof, showValue } from '@myelin/command'
+import { defineCommand, payloadLine, readProof, storedLine } from '@myelin/command'
 import { verifyProof } from '../../receipts/proof.ts'
+import { showDecoded, vaultValueLine } from './vault-value.ts'
 
 export const vaultVerify = defineCommand({
   name: 'vault verify',
@@ -19,11 +20,13 @@ export const vaultVerify = defineCommand({
       return 1
     }
     const { key, kind, value, by, atMs, keptBy, keptAtMs } = verified.value
-    const shown = showValue(value)
+    const shown = showDecoded(value)
+    const text = shown.msgpack === undefined ? payloadLine(shown) : vaultValueLine(shown)
+    const part = kind === 'add' ? ' (what this writer has added, not the total)' : ''
     const facts = { by, atMs, keptBy, keptAtMs }
     output.result({ isProved: true, key, kind, ...shown, ...facts }, () => [
       `proved: ${by} has written this at ${new Date(atMs).toISOString()}`,
-      `${kind} ${printable(key)}: ${printable(payloadLine(shown), 2000)}`,
+      `${kind} ${storedLine(output, key)}${value === undefined ? '' : `: ${storedLine(output, text, 2000)}`}${part}`,
       `${keptBy} had it at ${new Date(keptAtMs).toISOString()}`,
     ])
     return 0
