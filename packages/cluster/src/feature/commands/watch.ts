@@ -6,8 +6,8 @@ import {
   defineCommand,
   numberOption,
   payloadLine,
-  printable,
   showValue,
+  storedLine,
 } from '@myelin/command'
 import type { ClusterMethods } from '../protocol.ts'
 
@@ -48,7 +48,7 @@ export const clusterWatch = defineCommand({
         const bytes = value === undefined ? undefined : (base64urlDecode(value) ?? emptyBytes)
         const shown = bytes && showValue(bytes)
         const text = shown === undefined ? change.kind : payloadLine(shown)
-        output.record({ ...change, ...shown }, () => printable(`${change.key}: ${text}`))
+        output.record({ ...change, ...shown }, () => storedLine(output, `${change.key}: ${text}`))
       }
     }
     return 0

@@ -1,7 +1,14 @@
 // myelin vault watch: prints changes of a vault as they take effect.
 
 import { MyelinError } from '@myelin/base'
-import { agentOptions, defineCommand, numberOption, printable, usageError } from '@myelin/command'
+import {
+  agentOptions,
+  defineCommand,
+  numberOption,
+  printable,
+  storedLine,
+  usageError,
+} from '@myelin/command'
 import type { ControlWatchedChange, VaultMethods } from '../protocol.ts'
 import { showVaultValue, vaultValueLine } from './vault-value.ts'
 
@@ -63,7 +70,7 @@ export const vaultWatch = defineCommand({
       const text = shown === undefined ? kind : vaultValueLine(shown)
       output.record({ ...change, ...shown }, () => {
         const time = new Date(atMs).toISOString()
-        return `${time} ${printable(byName || by)} ${printable(key)}: ${printable(text)}`
+        return `${time} ${printable(byName || by)} ${storedLine(output, key)}: ${storedLine(output, text)}`
       })
       left -= 1
       if (left === 0) break
