@@ -60,8 +60,8 @@ const calls: MethodCalls<VaultMethods, Call & { readonly running: Vaults }> = {
       ...(updates.length > 0 && { updates: updates.map((update) => base64urlEncode(update)) }),
     }
   },
-  'vault-keys': async ({ vault: name, prefix }, call) => ({
-    keys: (await call.running.get(name)).keys(prefix),
+  'vault-keys': async ({ vault: name, prefix, ...page }, call) => ({
+    keys: (await call.running.get(name)).keys(prefix, page),
   }),
   'vault-set': async ({ vault: name, key, value }, call) => {
     const vault = await call.running.get(name)

@@ -105,7 +105,7 @@ export interface VaultMethods {
     result: { readonly value?: string; readonly updates?: readonly string[] } & Awaiting
   }
   'vault-keys': {
-    params: Named & { readonly prefix?: string }
+    params: Named & { readonly prefix?: string; readonly after?: string; readonly limit?: number }
     result: { readonly keys: readonly string[] }
   }
   'vault-set': {
@@ -206,7 +206,12 @@ export const vaultSchemas: MethodSchemas<VaultMethods> = {
   'vault-forget': { vault: text },
   'vault-resume': { vault: text },
   'vault-get': { vault: text, key },
-  'vault-keys': { vault: text, prefix: optional(text) },
+  'vault-keys': {
+    vault: text,
+    prefix: optional(text),
+    after: optional(text),
+    limit: optional(count),
+  },
   'vault-set': { vault: text, key, value: { ...payloadCheck, isOptional: true } },
   'vault-import': {
     vault: text,

@@ -4,6 +4,7 @@ import { setImmediate } from 'node:timers/promises'
 import { agentOptions, defineCommand } from '@myelin/command'
 import type { VaultMethods } from '../protocol.ts'
 import { entryLine } from './entry-line.ts'
+import { keyPages } from './listed-keys.ts'
 
 /** Entries that are asked for at the same time. */
 const stepEntries = 16
@@ -30,20 +31,19 @@ export const vaultExport = defineCommand({
         print(record)
       return 0
     }
-    const { prefix } = options
-    const { keys } = await control.call(
-      'vault-keys',
-      prefix ? { vault, prefix } : { vault },
-      signal,
-    )
-    for (let from = 0; from < keys.length; from += stepEntries) {
-      // Without a daemon nothing here waits, so Ctrl-C and a closed pipe would go unnoticed.
-      await setImmediate(undefined, { signal })
-      const read = keys.slice(from, from + stepEntries).map(async (key) => {
-        return entryLine(key, await control.call('vault-get', { vault, key }, signal))
-      })
-      for (const line of await Promise.all(read)) if (line !== undefined) print(line)
-    }
+    const range = { vault, prefix: options.prefix }
+    for await (const keys of keyPages(
+      (params) => control.call('vault-keys', params, signal),
+      range,
+    ))
+      for (let from = 0; from < keys.length; from += stepEntries) {
+        // Without a daemon nothing here waits, so Ctrl-C and a closed pipe would go unnoticed.
+        await setImmediate(undefined, { signal })
+        const read = keys.slice(from, from + stepEntries).map(async (key) => {
+          return entryLine(key, await control.call('vault-get', { vault, key }, signal))
+        })
+        for (const line of await Promise.all(read)) if (line !== undefined) print(line)
+      }
     return 0
   },
 })

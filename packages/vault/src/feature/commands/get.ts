@@ -10,6 +10,7 @@ import {
 } from '@myelin/command'
 import { sessionNeeded } from '../names.ts'
 import type { VaultMethods } from '../protocol.ts'
+import { keyPages } from './listed-keys.ts'
 import { showDecoded, vaultValueLine, vaultValueOf } from './vault-value.ts'
 
 export const vaultGet = defineCommand({
@@ -28,9 +29,11 @@ export const vaultGet = defineCommand({
     await using control = await host.openAgent<VaultMethods>(options)
     const { vault, key } = operands
     if (key === undefined || (key.endsWith('/') && !options.raw)) {
-      const params = key === undefined ? { vault } : { vault, prefix: key }
-      const found = await control.call('vault-keys', params, signal)
-      printKeys(output, found)
+      const range = { vault, prefix: key }
+      const pages = keyPages((params) => control.call('vault-keys', params, signal), range)
+      const keys: string[] = []
+      for await (const page of pages) keys.push(...page)
+      printKeys(output, { keys })
       return 0
     }
     const { value, updates, isAwaitingContent } = await control.call(

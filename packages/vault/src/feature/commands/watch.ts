@@ -1,6 +1,5 @@
 // myelin vault watch: prints changes of a vault as they take effect.
 
-import { MyelinError } from '@myelin/base'
 import {
   agentOptions,
   defineCommand,
@@ -10,6 +9,7 @@ import {
   usageError,
 } from '@myelin/command'
 import type { ControlWatchedChange, VaultMethods } from '../protocol.ts'
+import { isOfOlderDaemon } from './listed-keys.ts'
 import { showVaultValue, vaultValueLine } from './vault-value.ts'
 
 /** How long one call to the agent waits for a change. */
@@ -54,7 +54,7 @@ export const vaultWatch = defineCommand({
           yield* page.changes
         }
       } catch (error) {
-        if (after !== undefined || 'next' in from || !isUnknownMethod(error)) throw error
+        if (after !== undefined || 'next' in from || !isOfOlderDaemon(error)) throw error
       }
       // A daemon of an earlier version has no cursors.
       for (let place = all ? { after: 0 } : {}; !signal.aborted; ) {
@@ -78,7 +78,3 @@ export const vaultWatch = defineCommand({
     return 0
   },
 })
-
-function isUnknownMethod(error: unknown): boolean {
-  return error instanceof MyelinError && error.code === 'NODE_CONTROL' && error.kind === 'usage'
-}
