@@ -12,6 +12,7 @@ import {
   isText,
   isVoter,
   listOf,
+  losesMark,
   optional,
 } from './store-fields.ts'
 
@@ -117,7 +118,10 @@ export function encodeCommand(command: StoreCommand): Uint8Array {
 export function decodeCommand(bytes: Uint8Array): StoreCommand | undefined {
   const decoded = decodeMsgpack(bytes, { depthMax: commandDepthMax })
   if (!decoded.ok || !isRecord(decoded.value)) return undefined
-  const command = decoded.value
+  const command: Record<string, unknown> = decoded.value
+  // Members and logs of version 0.1 have to give the same state.
+  for (const name of ['key', 'topic'])
+    if (losesMark(command[name])) command[name] = command[name].slice(1)
   if (!hasFields(command, commandFields.get(command.op) ?? {})) return undefined
   return (isNumber(command.nowMs) ? command : { ...command, nowMs: 0 }) as StoreCommand
 }

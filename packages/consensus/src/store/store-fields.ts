@@ -6,7 +6,7 @@ import { storeTimeMsMax } from '../limits.ts'
 
 export type Fields = Readonly<Record<string, (value: unknown) => boolean>>
 
-/** From this length on, the decoder of MessagePack drops a byte order mark from a text. */
+/** Version 0.1 drops a byte order mark from a text that is longer. */
 const keptMarkBytesMax = 200
 
 export function hasFields(value: unknown, fields: Fields): boolean {
@@ -20,8 +20,11 @@ export function isRecord(value: unknown): value is Readonly<Record<string, unkno
 }
 
 export function isText(value: unknown): value is string {
-  if (typeof value !== 'string') return false
-  return !value.startsWith('\ufeff') || utf8Length(value) <= keptMarkBytesMax
+  return typeof value === 'string' && !losesMark(value)
+}
+
+export function losesMark(value: unknown): value is `\ufeff${string}` {
+  return typeof value === 'string' && value[0] === '\ufeff' && utf8Length(value) > keptMarkBytesMax
 }
 
 /** Voters become the keys of a map, and MessagePack refuses this one. */

@@ -14,6 +14,7 @@ import {
   type StoreRequest,
   type StoreResult,
 } from './commands.ts'
+import { losesMark } from './store-fields.ts'
 import type { TimedStore } from './timed-store.ts'
 
 export interface StoreMemberParts {
@@ -54,6 +55,10 @@ export class StoreMember implements Disposable {
 
   async do(request: StoreRequest): Promise<StoreResult> {
     const { machine, replica, versions } = this.#parts
+    if (losesMark('key' in request ? request.key : 'topic' in request && request.topic)) {
+      const message = 'a key or topic of more than 200 bytes cannot begin with U+FEFF; leave it out'
+      throw new ConsensusError('CONSENSUS_REFUSED', message, { kind: 'usage' })
+    }
     const hasTerm = request.op === 'lock' || request.op === 'propose'
     if (hasTerm) await this.prepare()
     if (!machine.store.checksAuthors) {
