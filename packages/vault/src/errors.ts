@@ -12,7 +12,7 @@ export type VaultErrorCode =
   | 'VAULT_STORE'
   /** A faulty member has stored what is no value. */
   | 'VAULT_UNREADABLE'
-  /** No vault has this name, or its keys have not arrived yet. */
+  /** No vault has this name, or the copy lacks the content, key or value that is needed. */
   | 'VAULT_UNKNOWN'
 
 export class VaultError extends MyelinError<VaultErrorCode> {}

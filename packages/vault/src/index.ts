@@ -36,6 +36,7 @@ export {
   signReceipt,
   verifyReceipt,
 } from './receipts/receipt.ts'
+export type { VaultLack } from './replica/lacks.ts'
 export type { ConsentEvent, ConsentRecord } from './rights/consents.ts'
 export { encodePermits, type VaultRight, type VaultRule, vaultRights } from './rights/permits.ts'
 export { Exchange, type ExchangeParts } from './sync/exchange.ts'

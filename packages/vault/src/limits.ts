@@ -2,6 +2,8 @@
 
 import { assert, kib, mib } from '@myelin/base'
 
+const dayMs = 86_400_000
+
 /** Changes in one batch. A larger transaction is refused. */
 export const batchChangesMax = 4096
 /** The encrypted part of a batch. */
@@ -65,6 +67,46 @@ export const keyTreeShape: {
 /** Encrypted names of keys that stay in memory. */
 export const nameIdsMax = 16_384
 
+/** One mail of a letter. Radios, brokers and agents with little memory all take this much. */
+export const pieceBytesMax: number = 40 * kib
+export const piecesMax = 255
+/** The batches of a letter, unless one alone is larger, and what the smallest letter counts as. */
+export const letterBytes: number = 32 * kib
+export const letterBytesMin: number = 8 * kib
+/** Data keys in a letter, and batches whose values it asks for. */
+export const letterKeysMax = 1024
+export const wantedMax = 1024
+/** A parcel that is mailed as it is, to a member that may not read letters. A radio still takes it. */
+export const bareParcelBytesMax: number = 200 * kib
+/** Mail of a vault that its members have not answered. Each has its share, and half at most. */
+export const unreadBytesMax: number = 16 * mib
+export const unreadBatchesMax = 32_768
+/** Reminders for a member that has never answered, and may never join. */
+export const greetingsMax = 3
+/** How long changes are collected for a letter. */
+export const postDelayMs = 300
+/** Repeats are counted anew after so long without one. */
+export const repeatsKeptMs: number = 7 * dayMs
+
+/** Between letters to a member, after so many without an answer. */
+export function postPauseMs(postings: number): number {
+  return postings < 8 ? 0 : Math.min(dayMs / 4, Math.ceil(1000 * 2 ** ((postings - 8) / 2)))
+}
+
+/** Until a member is asked for its answer, after so many reminders. */
+export function remindPauseMs(reminders: number): number {
+  return Math.min(7 * dayMs, 600_000 * 4 ** reminders)
+}
+
+/** Until a member gets again what it says it lacks, after so many repeats. */
+export function repeatPauseMs(repeats: number): number {
+  return repeats < 3 ? 0 : Math.min(dayMs, 15_000 * 4 ** (repeats - 3))
+}
+
+assert(
+  contentBytesMax * 2 + gapsBytesMax + headsMax * 64 + mib < piecesMax * pieceBytesMax,
+  'a letter must fit in its pieces',
+)
 assert(valueBytesMax + keyBytesMax < contentBytesMax, 'a value must fit in a batch')
 assert(contentBytesMax * 2 < parcelBytesMax, 'a batch must fit in a message')
 assert(cutsMax * 64 <= contentBytesMax, 'a revocation must fit in a batch')

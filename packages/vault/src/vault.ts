@@ -19,6 +19,7 @@ import { signReceipt } from './receipts/receipt.ts'
 import { checkReplica, type ReplicaCheck } from './replica/check.ts'
 import { deleteUnneeded, findGaps, findUnneeded } from './replica/clean.ts'
 import type { Piece, PlacedChange } from './replica/entries.ts'
+import { Lacks, lackMend, lackTexts, type VaultLack } from './replica/lacks.ts'
 import { Replica, type Taken } from './replica/replica.ts'
 import { Writer } from './replica/writer.ts'
 import { type ConsentRecord, consentRecords } from './rights/consents.ts'
@@ -70,6 +71,7 @@ export class Vault implements AsyncDisposable {
   readonly replica: Replica
   /** Its changes page by page, for readers in other processes. */
   readonly feed: ChangeFeed
+  readonly lacks: Lacks
   readonly #parts: VaultParts
   readonly #permissions: Permissions
   readonly #writer: Writer
@@ -89,6 +91,7 @@ export class Vault implements AsyncDisposable {
     this.replica = new Replica(shared)
     this.#index = new KeyIndex({ ...parts, replica: this.replica })
     this.#tree = new BatchTree(parts.store)
+    this.lacks = new Lacks({ ...parts, replica: this.replica, permissions: this.#permissions })
     this.#writer = new Writer({ ...shared, replica: this.replica, written: this.took })
     this.watch(({ batch, taken }) => this.#writer.reviewSums(batch, taken))
     this.#transactions = new Transactions({
@@ -126,6 +129,7 @@ export class Vault implements AsyncDisposable {
       throw new VaultError('VAULT_INPUT', `the limit ${limit} is no whole number from 0 on`)
     if (after !== undefined && typeof after !== 'string')
       throw new VaultError('VAULT_INPUT', '"after" is a key')
+    this.lacks.requireList()
     return this.#index.list({ prefix: String(prefix), after, limit })
   }
 
@@ -175,9 +179,14 @@ export class Vault implements AsyncDisposable {
     return !this.#parts.keys.isEmpty
   }
 
-  /** Whether this copy was joined, and has got nothing from another one yet. */
+  /** Whether this copy was joined, and has not got all the content of another one yet. */
   get isAwaitingContent(): boolean {
-    return this.size === 0 && this.#parts.signer.agent !== this.founder
+    return this.lacks.isAwaitingContent
+  }
+
+  /** What this copy knows that it lacks. Reads that need it throw `VAULT_UNKNOWN`. */
+  get lack(): VaultLack | undefined {
+    return this.lacks.present
   }
 
   /** The number of batches in this copy. */
@@ -402,7 +411,9 @@ export class Vault implements AsyncDisposable {
 
   #changesOf(key: string): readonly PlacedChange[] {
     this.#requireKeys()
-    return isEntryKey(key) ? this.replica.entries.changesOf(key) : []
+    if (!isEntryKey(key)) return []
+    this.lacks.requireEntry(key)
+    return this.replica.entries.changesOf(key)
   }
 
   #describeAll(changes: readonly PlacedChange[]): readonly VaultChange[] {
@@ -417,7 +428,7 @@ export class Vault implements AsyncDisposable {
   #requireRight(key: string): void {
     if (this.may(this.#parts.signer.agent, 'write', key)) return
     const message = this.isAwaitingContent
-      ? `this copy has got no content yet, and so no permission to change "${key}"; it needs a session with a member, which a relay or a radio does not give`
+      ? `cannot change "${key}": this copy of the vault ${lackTexts.content}, with the permissions; ${lackMend}`
       : `this agent may not change "${key}"; the founder of the vault can permit it`
     throw new VaultError('VAULT_FORBIDDEN', message)
   }

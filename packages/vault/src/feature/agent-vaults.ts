@@ -10,6 +10,7 @@ import { NodeError } from '@myelin/feature'
 import { type AgentId, openHomeKey } from '@myelin/identity'
 import type { ProvenEntry } from '../receipts/proof.ts'
 import { verifyProof } from '../receipts/proof.ts'
+import type { VaultLack } from '../replica/lacks.ts'
 import { decodeInvitation, isVaultName } from '../sync/invitation.ts'
 import {
   decodeAnswer,
@@ -65,6 +66,8 @@ export interface VaultCheck {
   readonly isRepaired: boolean
   /** Set if some entries do not show, because no connected member has given their key. */
   readonly lacksKey?: true
+  /** What the copy knows that it lacks. */
+  readonly lack?: VaultLack
   /** Agents that have sent or signed something wrong. */
   readonly suspects: readonly VaultSuspect[]
 }
@@ -137,6 +140,7 @@ export class Vaults implements FeatureDuties {
   /**
    * Accepts a vault that was shared with this agent, by name or id. Waits for the offer if it is not
    * here yet. Throws `NODE_VAULT` if several fit. If another vault has the name, it keeps it.
+   * If the content does not come in time, the copy has `isAwaitingContent`, and reads throw.
    */
   async join(name: string, { from, signal }: JoinVaultOptions = {}): Promise<Vault> {
     const shelf = await this.#load()
@@ -148,7 +152,8 @@ export class Vaults implements FeatureDuties {
       signal?.addEventListener('abort', wake)
       try {
         const found = await shelf.join(name, from)
-        if (found !== undefined) return await this.#filled(found, signal)
+        const isJoined = found?.isJoined || found?.copy.vault.isAwaitingContent === true
+        if (found !== undefined) return await this.#filled({ ...found, isJoined }, signal)
         if (!isVaultId(name) && !isVaultName(name)) throw invalidName(name)
         if (signal?.aborted !== true) await changed
         signal?.throwIfAborted()
@@ -214,7 +219,8 @@ export class Vaults implements FeatureDuties {
   ): Promise<VaultCheck> {
     const copy = await (await this.#load()).get(name)
     const { vault, exchange, store } = copy
-    if (exchange.lack === 'key') await copy.meetConnected()
+    if (vault.lack !== undefined) await copy.meetConnected()
+    exchange.askByMail()
     const { batches, damaged, areEntriesWhole } = await vault.check(signal)
     const left = damaged.length === 0 ? [] : await exchange.repair(damaged)
     await store.settled()
@@ -223,7 +229,8 @@ export class Vaults implements FeatureDuties {
     const isRepaired = !isWhole && left.length === 0
     const found = { batches, damaged: damaged.length, isWhole, isRepaired }
     const suspects = exchange.suspects()
-    return { ...found, suspects, ...(exchange.lack === 'key' && { lacksKey: true }) }
+    const { lack } = vault
+    return { ...found, suspects, ...(lack && { lack }), ...(lack === 'key' && { lacksKey: true }) }
   }
 
   /** Deletes the copy of this agent. Others keep theirs. */
@@ -269,6 +276,8 @@ export class Vaults implements FeatureDuties {
     this.#watching.dispose()
     // The offers of a peer that was removed during this run have to go in this run.
     await this.#resuming
+    const copies = [...(this.#shelf?.copies.values() ?? [])]
+    await Promise.all(copies.map((copy) => copy.handOver()))
     this.#isClosed = true
     await this.#loading?.catch(() => {})
     this.#cleaning?.cancel()
@@ -345,13 +354,7 @@ export class Vaults implements FeatureDuties {
 
   /** If the founder is away, or too slow for `signal`, the content comes later. */
   async #filled({ copy, isJoined }: Found, signal?: AbortSignal): Promise<Vault> {
-    if (!isJoined) return copy.vault
-    const { promise, resolve } = Promise.withResolvers<void>()
-    const stop = () => resolve()
-    copy.meet(copy.founder).then(stop, stop)
-    signal?.addEventListener('abort', stop)
-    if (signal?.aborted !== true) await promise
-    signal?.removeEventListener('abort', stop)
+    if (isJoined) await copy.fill(signal)
     return copy.vault
   }
 
@@ -369,11 +372,9 @@ export class Vaults implements FeatureDuties {
     const bytes = payload.slice()
     const shelf = await this.#loadIfAny()
     const copy = shelf?.addressedBy(bytes)
-    const answer =
-      kind === 'request'
-        ? ((await copy?.exchange.receive(from, bytes)) ?? new Uint8Array(0))
-        : void (await copy?.exchange.hear(from, bytes))
-    // The answer, or the receipt for mail, tells the sender that this copy has the batches.
+    if (kind !== 'request') return void (await copy?.hear(from, bytes))
+    const answer = (await copy?.exchange.receive(from, bytes)) ?? new Uint8Array(0)
+    // The answer tells the sender that this copy has the batches.
     await copy?.store.settled()
     return answer
   }

@@ -53,6 +53,7 @@ const calls: MethodCalls<VaultMethods, Call & { readonly running: Vaults }> = {
   'vault-resume': async ({ vault }, call) => ({ wasHeld: await call.running.release(vault) }),
   'vault-get': async ({ vault: name, key }, call) => {
     const vault = await call.running.get(name)
+    if (vault.isReadable && vault.lacks.of(key) === 'content') return awaiting(vault)
     const [value, updates] = [vault.get(key), vault.updates(key)]
     return {
       ...awaiting(vault),
@@ -168,8 +169,10 @@ function describe({ name, vault, holdsName }: ListedVault, call: Call): ControlV
   return { name, id, founder, holdsName, members, ...awaiting(vault) }
 }
 
-function awaiting({ isAwaitingContent }: ListedVault['vault']): { isAwaitingContent?: true } {
-  return isAwaitingContent ? { isAwaitingContent } : {}
+function awaiting({
+  lack,
+}: ListedVault['vault']): Pick<ControlVault, 'isAwaitingContent' | 'lack'> {
+  return { ...(lack && { lack }), ...(lack === 'content' && { isAwaitingContent: true }) }
 }
 
 function describeChange(change: VaultChange, call: Call): ControlVaultChange {

@@ -1,6 +1,6 @@
-// The bounds on what peers can make an agent keep about vaults that it has not joined.
+// The bounds on what peers can make an agent keep about vaults, and on waits for them.
 
-import { assert } from '@myelin/base'
+import { assert, mib } from '@myelin/base'
 
 /** Offers that wait for the owner. */
 export const offersMax = 100
@@ -13,5 +13,12 @@ export const offersOfPeerMax = 32
 export const offerKeysMax = 16
 /** Changes in one call of an import. */
 export const importedChangesMax = 4000
+/** With this much unconfirmed mail of any kind for a member, vaults add none. */
+export const waitingMailsMax = 4096
+export const waitingBytesMax: number = 24 * mib
+/** How long an agent that closes waits for a path to take the last mail. */
+export const handoverMs = 3000
+/** How long `join` waits for the next content that comes by mail. */
+export const contentWaitMs = 10_000
 
 assert(offersOfPeerMax * 2 <= offersMax, 'one peer must leave room for others')

@@ -11,6 +11,3 @@ export const offersPrefix = `${offersFolder}/`
 export const keyName = 'vault.key'
 /** The ending of the file beside a restored copy that has not caught up yet. */
 export const restoredEnding = 'restored'
-
-export const sessionNeeded =
-  'copies are compared in a session, which a relay or a radio does not give'

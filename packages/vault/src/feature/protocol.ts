@@ -10,6 +10,7 @@ import {
 import type { AgentId } from '@myelin/identity'
 import { type Check, checks } from '@myelin/wire'
 import type { VaultProof } from '../receipts/proof.ts'
+import type { VaultLack } from '../replica/lacks.ts'
 import type { ConsentRecord } from '../rights/consents.ts'
 import type { VaultRule } from '../rights/permits.ts'
 import type { VaultSuspect } from '../sync/suspects.ts'
@@ -24,8 +25,10 @@ export interface ControlVault {
   /** False if the name means another vault, or several, so that only the id opens this one. */
   readonly holdsName: boolean
   readonly members: readonly ControlVaultMember[]
-  /** Set if the copy was joined, and has got nothing from another one yet. */
+  /** Set if the copy was joined, and has not got all the content of another one yet. */
   readonly isAwaitingContent?: true
+  /** What the copy knows that it lacks. */
+  readonly lack?: VaultLack
 }
 
 export interface ControlVaultMember {
@@ -66,7 +69,7 @@ export interface ControlImportedChange {
   readonly value: string
 }
 
-type Awaiting = Pick<ControlVault, 'isAwaitingContent'>
+type Awaiting = Pick<ControlVault, 'isAwaitingContent' | 'lack'>
 
 interface Nothing {
   readonly [name: string]: never

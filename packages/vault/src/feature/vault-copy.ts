@@ -9,16 +9,19 @@ import type { VaultStore } from '../ports.ts'
 import { Exchange } from '../sync/exchange.ts'
 import { encodeInvitation } from '../sync/invitation.ts'
 import { Vault, type VaultNews } from '../vault.ts'
+import { contentWaitMs } from './limits.ts'
 import { invitationType } from './names.ts'
 import type { VaultFile, VaultFiles } from './vault-file.ts'
 import type { NameHolder } from './vault-names.ts'
-import { type VaultCarrier, vaultNetwork } from './vault-network.ts'
+import { AgentNetwork, type VaultCarrier } from './vault-network.ts'
+import type { VaultPeers } from './vault-peers.ts'
 import { VaultProgress } from './vault-progress.ts'
 
 export interface VaultCopyParts {
   readonly agent: Pick<Agent, 'id'> & VaultCarrier
   readonly home: FeatureHome
   readonly files: VaultFiles
+  readonly peers: VaultPeers
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
@@ -39,6 +42,10 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
   sharedMs: number
   readonly #parts: VaultCopyParts
   readonly #file: VaultFile
+  readonly #network: AgentNetwork
+  /** Calls that wait for the first content. */
+  readonly #waiting = new Set<() => void>()
+  #isClosed = false
 
   constructor(parts: VaultCopyParts, file: VaultFile, store: VaultStore, restoreMark?: string) {
     const { agent, home, files, clock, random, logger } = parts
@@ -56,7 +63,8 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
     const watcherFailed = (error: unknown) =>
       logger.log('error', 'vault-watcher-failed', { vault: vault.id, reason: describeError(error) })
     const vault: Vault = new Vault({ ...shared, id, founder, signer, watcherFailed })
-    const network = vaultNetwork(agent)
+    const network = new AgentNetwork(agent, parts.peers)
+    this.#network = network
     const own = { ...shared, self: agent.id, logger }
     const members = () => this.exchange.members()
     const progress = new VaultProgress({
@@ -64,7 +72,10 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
       founder,
       restoreMark,
       members,
-      resumed: () => void this.meetConnected(),
+      resumed: () => {
+        void this.meetConnected()
+        this.exchange.askByMail()
+      },
     })
     this.exchange = new Exchange({ ...own, vault, vaultId: id, network, progress })
     this.progress = progress
@@ -88,7 +99,47 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
     await Promise.all(this.#parts.agent.peers().map(({ agent }) => this.meet(agent)))
   }
 
+  /** Takes what a peer has told or posted. Resolves when it is on the disk. */
+  async hear(from: AgentId, bytes: Uint8Array): Promise<void> {
+    await this.exchange.hear(from, bytes)
+    await this.store.settled()
+    for (const wake of this.#waiting) wake()
+  }
+
+  /** Resolves when a joined copy has its content, or none comes for now, or on `signal`. */
+  async fill(signal?: AbortSignal): Promise<void> {
+    const { vault, founder } = this
+    let isCompared = false
+    void this.meet(founder).then(() => {
+      isCompared = true
+      for (const wake of this.#waiting) wake()
+    })
+    // In a session, the comparison brings all that there is.
+    const isConnected = () => this.#network.isConnected(founder)
+    const isOver = () => (isConnected() ? isCompared : !vault.isAwaitingContent)
+    while (!isOver() && !this.#isClosed && signal?.aborted !== true) {
+      const { promise, resolve } = Promise.withResolvers<boolean>()
+      const wake = () => resolve(true)
+      const timer = this.#parts.clock.setTimer(contentWaitMs, () => resolve(false))
+      this.#waiting.add(wake)
+      signal?.addEventListener('abort', wake)
+      const isWoken = await promise
+      timer.cancel()
+      this.#waiting.delete(wake)
+      signal?.removeEventListener('abort', wake)
+      if (!isWoken && !isConnected()) return
+    }
+  }
+
+  /** Posts the last changes for members without a session. Call this before the agent closes. */
+  async handOver(): Promise<void> {
+    await this.exchange.flush()
+    await this.#network.handOver(this.#parts.clock)
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#isClosed = true
+    for (const wake of this.#waiting) wake()
     await this.exchange[Symbol.asyncDispose]()
     await this.vault[Symbol.asyncDispose]()
   }
@@ -114,6 +165,6 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
     const mayRead = this.vault.may(member, 'read') && !this.progress.withholdsFrom(member)
     const keys = mayRead ? this.#file.keys.entries() : []
     const invitation = encodeInvitation({ vault, name, keys })
-    await this.#parts.agent.send(member, invitationType, invitation, { receipt: 'none' })
+    await this.#network.mail(member, invitationType, invitation, 'normal')
   }
 }

@@ -2,7 +2,7 @@
 
 import { describeError } from '@myelin/base'
 import type { HealthLine } from '@myelin/feature'
-import { sessionNeeded } from './names.ts'
+import { lackTexts } from '../replica/lacks.ts'
 import type { VaultCopy } from './vault-copy.ts'
 import type { VaultFailure } from './vault-names.ts'
 
@@ -37,11 +37,17 @@ export async function copyLines(copy: VaultCopy, nowMs: number): Promise<readonl
       figures: { damaged_batches: damaged },
     })
   }
-  const { lack } = exchange
-  if (lack !== undefined) {
-    const says = `the vault ${name} lacks the ${lack} of some entries, which do not show`
-    const mend = `connect to its founder or another reader, and run: ${check}`
+  const { lack } = copy.vault
+  if (lack === 'key' || lack === 'values') {
+    const says = `the vault ${name} ${lackTexts[lack]}, which cannot be read`
+    const mend = `let its founder or another reader run, and then run: ${check}`
     lines.push({ check: 'unreadable', state: 'warning', says, mend })
+  }
+  const claims = lack === 'batches' ? copy.vault.lacks.claims() : []
+  const late = claims.find(({ sinceMs }) => nowMs - sinceMs >= joinMs)
+  if (late !== undefined) {
+    const says = `the vault ${name} lacks changes that ${late.agent} says it has`
+    lines.push({ check: 'behind', state: 'warning', says, mend: reachMend(late.agent) })
   }
   await copy.store.settled().catch((error) => {
     const mend = 'make room on the disk, and restart the agent'
@@ -65,13 +71,13 @@ function syncLines(copy: VaultCopy, nowMs: number): HealthLine[] {
   const sinceMs = Math.max(0, nowMs - (progress.comparedMs ?? sharedMs))
   const line = { check: 'sync', figures: { since_compared_seconds: Math.floor(sinceMs / 1000) } }
   const after = (ms: number, state: HealthLine['state']) => (nowMs - sharedMs < ms ? 'ok' : state)
-  const mend = `${sessionNeeded}; open one with: myelin request ${member} ping`
+  const mend = reachMend(member)
   const trouble = (state: HealthLine['state'], fact: string, how = mend): HealthLine[] => [
     { ...line, state, says: `the vault ${name} ${fact}`, ...(state !== 'ok' && { mend: how }) },
   ]
-  if (vault.isAwaitingContent) return trouble(after(startMs, 'fault'), 'has got no content yet')
+  if (vault.isAwaitingContent) return trouble(after(startMs, 'fault'), lackTexts.content)
   if (progress.comparedMs === undefined) {
-    const how = `each member has to run "myelin vault join ${copy.id}", and ${mend}`
+    const how = `each member has to run "myelin vault join ${copy.id}"; ${mend}`
     return trouble(after(joinMs, 'warning'), 'has not been compared with another copy yet', how)
   }
   const ago =
@@ -79,9 +85,13 @@ function syncLines(copy: VaultCopy, nowMs: number): HealthLine[] {
       ? `${Math.floor(sinceMs / 60_000)} min`
       : `${Math.floor(sinceMs / 3_600_000)} h`
   return trouble(
-    sinceMs < staleMs ? 'ok' : after(startMs, 'warning'),
+    sinceMs < staleMs || exchange.isInStepByMail ? 'ok' : after(startMs, 'warning'),
     `was last compared ${ago} ago`,
   )
+}
+
+function reachMend(member: string): string {
+  return `copies meet by mail, or at once in a session; open one with: myelin request ${member} ping`
 }
 
 function restoreLines({ id, name, progress, exchange }: VaultCopy): HealthLine[] {

@@ -1,34 +1,88 @@
 // Carries what copies of a vault tell each other, over sessions and as mail.
 
-import type { Agent, Audience } from '@myelin/fabric'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { type Clock, withDeadline } from '@myelin/base'
+import type { Audience, Fabric } from '@myelin/fabric'
+import type { AgentId } from '@myelin/identity'
 import type { VaultNetwork } from '../sync/network.ts'
+import { handoverMs, waitingBytesMax, waitingMailsMax } from './limits.ts'
 import { parcelType } from './names.ts'
+import type { VaultPeers } from './vault-peers.ts'
 
-/** A member that is away for longer gets everything when it returns. */
+/** A member that is away for longer says what it lacks when it returns. */
 const mailTtlMs = 30 * 86_400_000
 
-export interface VaultCarrier extends Pick<Agent, 'send' | 'request' | 'peers'> {
+export interface VaultCarrier extends Pick<Fabric, 'send' | 'request' | 'peers' | 'mailbox'> {
   readonly audience: Pick<Audience, 'includes'>
 }
 
-export function vaultNetwork(agent: VaultCarrier): VaultNetwork {
-  return {
-    async request(to, parcel) {
-      const { payload } = await agent.request(to, parcelType, parcel)
-      // The payload's memory belongs to the session.
-      return (payload as Uint8Array).slice()
-    },
-    tell(to, parcel) {
-      agent.send(to, parcelType, parcel).catch(() => {})
-    },
-    async post(to, parcel) {
-      await agent.send(to, parcelType, parcel, { receipt: 'read', ttlMs: mailTtlMs })
-    },
-    connected: () =>
-      agent
-        .peers()
-        .map(({ agent: id }) => id)
-        .filter((id) => agent.audience.includes(id, { type: parcelType }) === true),
-    isConnected: (member) => agent.peers().some(({ agent: id }) => id === member),
+export class AgentNetwork implements VaultNetwork {
+  readonly #agent: VaultCarrier
+  readonly #peers: Pick<VaultPeers, 'mayOffer'>
+  /** Mail that no path has taken yet, with its recipient. */
+  readonly #leaving = new Map<Promise<unknown>, AgentId>()
+
+  constructor(agent: VaultCarrier, peers: Pick<VaultPeers, 'mayOffer'>) {
+    this.#agent = agent
+    this.#peers = peers
+  }
+
+  async request(to: AgentId, parcel: Uint8Array): Promise<Uint8Array> {
+    const { payload } = await this.#agent.request(to, parcelType, parcel)
+    // The payload's memory belongs to the session.
+    return (payload as Uint8Array).slice()
+  }
+
+  tell(to: AgentId, parcel: Uint8Array): void {
+    this.#agent.send(to, parcelType, parcel).catch(() => {})
+  }
+
+  async post(to: AgentId, parcel: Uint8Array): Promise<void> {
+    // A member can ask and ask without ever fetching its mail.
+    const waiting = this.#agent.mailbox.stats.outbox.find((one) => one.to === to)
+    if (waiting && (waiting.messages >= waitingMailsMax || waiting.bytes >= waitingBytesMax))
+      throw new Error('too much mail waits for the member')
+    // A large vault must not hold up the other mail to a member.
+    await this.mail(to, parcelType, parcel, 'low')
+  }
+
+  /** Rejects if the mailbox refuses the mail. */
+  async mail(to: AgentId, type: string, bytes: Uint8Array, priority: 'low' | 'normal') {
+    const leaving = this.#agent
+      .send(to, type, bytes, { receipt: 'sent', ttlMs: mailTtlMs, priority })
+      .finally(() => this.#leaving.delete(leaving))
+    this.#leaving.set(leaving, to)
+    await Promise.race([leaving, nextTurn()])
+  }
+
+  /** Gives mail a moment to reach a relay or a bundle node. The rest leaves at the next start. */
+  async handOver(clock: Clock): Promise<void> {
+    const open = new Set([...new Set(this.#leaving.values())].filter((to) => this.hasMailPath(to)))
+    const leaving = [...this.#leaving].flatMap(([mail, to]) => (open.has(to) ? [mail] : []))
+    if (leaving.length === 0) return
+    const deadline = { clock, timeoutMs: handoverMs, what: 'the mail of a vault' }
+    await withDeadline(Promise.allSettled(leaving), deadline).catch(() => {})
+  }
+
+  hasMailPath(agent: AgentId): boolean {
+    const { paths } = this.#agent.mailbox.explain(agent)
+    return paths.some(
+      ({ name, isOpen, isOpening }) =>
+        (name === 'relay' || name === 'bundle') && (isOpen || isOpening === true),
+    )
+  }
+
+  trusts(agent: AgentId): boolean {
+    return this.#peers.mayOffer(agent)
+  }
+
+  connected(): readonly AgentId[] {
+    const { audience } = this.#agent
+    const all = this.#agent.peers().map(({ agent }) => agent)
+    return all.filter((id) => audience.includes(id, { type: parcelType }) === true)
+  }
+
+  isConnected(member: AgentId): boolean {
+    return this.#agent.peers().some(({ agent }) => agent === member)
   }
 }

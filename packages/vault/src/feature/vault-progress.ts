@@ -1,7 +1,7 @@
 // How far a copy is in step with the others: when it last had all that a member has, and whether it
 // still holds back after a restore, because it may not know of a revocation.
 
-import { rmSync } from 'node:fs'
+import { rmSync, statSync } from 'node:fs'
 import { type Clock, describeError, type Logger, utf8Decode, utf8Encode } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { VaultStore } from '../ports.ts'
@@ -58,8 +58,8 @@ export class VaultProgress {
     return members().length < 2 ? [] : members().filter((member) => !this.#met.has(member))
   }
 
-  /** Call this when the copy has all that a member has. */
-  caughtUp(member: AgentId): void {
+  /** Call this when the copy has all that a member has, or had when it wrote a mail. */
+  caughtUp(member: AgentId, writtenMs?: number): void {
     const { self, founder, store, clock, logger, members } = this.#parts
     const nowMs = Math.floor(clock.wallMs())
     this.comparedMs = nowMs
@@ -67,7 +67,10 @@ export class VaultProgress {
       this.#storedMs = nowMs
       store.write(() => store.keepRecord(comparedRecord, utf8Encode(String(nowMs))))
     }
-    if (!this.isHeld) return
+    if (this.#restoreMark === undefined) return
+    // A mail from before the restore says nothing about the revocations since.
+    const restoredMs = statSync(this.#restoreMark, { throwIfNoEntry: false })?.mtimeMs ?? 0
+    if (writtenMs !== undefined && writtenMs < restoredMs) return
     this.#met.add(member)
     const hasMetAll = this.#met.size > 1 && members().every((one) => this.#met.has(one))
     if (self === founder ? hasMetAll : member === founder)

@@ -9,6 +9,10 @@ import { keyOf, type Logs, type StampTest } from './logs.ts'
 
 export interface LackedOptions {
   readonly limit: number
+  /** The batch that passes this size is the last. */
+  readonly bytesMax?: number
+  /** Leaves out the batches up to this place. They count towards `limit`. */
+  readonly afterPlace?: number
   readonly forkDepth?: number
   readonly wallMs?: number | undefined
 }
@@ -36,7 +40,7 @@ export class Comparison {
    */
   lackedBy(
     heads: readonly SeenBatch[],
-    { limit, forkDepth = 64, wallMs }: LackedOptions,
+    { limit, forkDepth = 64, wallMs, bytesMax = Infinity, afterPlace = 0 }: LackedOptions,
   ): readonly StoredBatch[] {
     const { store, logs, gaps } = this.#parts
     const isAhead = this.#isAheadAt(wallMs)
@@ -53,12 +57,19 @@ export class Comparison {
       return store.placesAfter(log.number, gap === undefined ? after : gap.first - 1, limit)
     })
     places.sort((a, b) => a - b)
-    const batches = places.slice(0, limit).map((place) => store.batch(place) as StoredBatch)
-    // Nobody takes what is gone, or dated in the future.
-    return batches.filter(({ head: bytes }) => {
-      const head = decodeHead(bytes)
-      return head.ok && !isAhead(head.value.stamp) && !gaps.isGone(head.value)
-    })
+    const batches: StoredBatch[] = []
+    let bytes = 0
+    for (const place of places.slice(0, limit)) {
+      if (bytes > bytesMax) break
+      if (place <= afterPlace) continue
+      const batch = store.batch(place) as StoredBatch
+      const head = decodeHead(batch.head)
+      // Nobody takes what is gone, or dated in the future.
+      if (!head.ok || isAhead(head.value.stamp) || gaps.isGone(head.value)) continue
+      batches.push(batch)
+      bytes += batch.head.length + batch.content.length
+    }
+    return batches
   }
 
   #byLog(heads: readonly SeenBatch[]): (log: StoredLog) => readonly SeenBatch[] {

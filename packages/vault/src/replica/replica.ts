@@ -238,6 +238,11 @@ export class Replica {
     return needed.map(({ log, seq, place, id }) => ({ log, seq, place, valuesOf: id }))
   }
 
+  /** A cheap test: false if `valueless` would find none. */
+  get mayBeValueless(): boolean {
+    return !this.#valueless.isEmpty
+  }
+
   /** What is withdrawn or gone counts as refused. */
   #verdictOf({ head: bytes, log, id }: StoredBatch): Verdict {
     const head = decodeHead(bytes)

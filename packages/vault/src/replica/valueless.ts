@@ -22,6 +22,10 @@ export class Valueless {
     this.#kept = [...this.#places].join()
   }
 
+  get isEmpty(): boolean {
+    return this.#places.size === 0
+  }
+
   add(place: number): void {
     this.#places.add(place)
   }

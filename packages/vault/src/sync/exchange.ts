@@ -3,100 +3,99 @@
 
 import { describeError, type Random, type Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import type { SeenBatch } from '../batches/batch.ts'
 import { isCleaned } from '../batches/content.ts'
 import { comparisonRoundsMax } from '../limits.ts'
-import type { DamagedBatch, StoredBatch } from '../ports.ts'
-import type { Taken } from '../replica/replica.ts'
+import type { DamagedBatch } from '../ports.ts'
 import { Intake, type IntakeParts, type ParcelOutcome } from './intake.ts'
+import { isPiece } from './letter.ts'
 import { sendingWhenSettled, type VaultNetwork } from './network.ts'
-import { encodeParcel, type Parcel } from './parcel.ts'
+import { News } from './news.ts'
+import {
+  forkDepthFirst,
+  forkDepthMax,
+  namesEnds,
+  Packing,
+  type PackingParts,
+  type PeerCopy,
+} from './packing.ts'
+import type { Parcel } from './parcel.ts'
+import { Post } from './post.ts'
 import { Repairs } from './repairs.ts'
 import type { VaultSuspect } from './suspects.ts'
 
-export interface ExchangeParts extends IntakeParts {
-  readonly vaultId: Uint8Array
-  readonly self: AgentId
+export interface ExchangeParts extends IntakeParts, PackingParts {
   readonly network: VaultNetwork
   readonly random: Random
-  readonly progress?: {
-    /** Whether a member gets no batches and keys for now. */
-    withholdsFrom(member: AgentId): boolean
-    /** Called when this copy has all that a member has. */
-    caughtUp(member: AgentId): void
-  }
 }
 
-/** What a member has said of its copy. */
-type PeerCopy = Pick<Parcel, 'heads' | 'epoch' | 'gapsNumber' | 'wallMs'>
+/** How a parcel has come: `mail` is a bare one, as version 0.1 posts them. */
+type Way = 'session' | 'mail' | 'letter'
 
-interface KnownPeer {
-  readonly heads: readonly SeenBatch[]
-  /** How much its clock is ahead of this agent's. */
-  readonly aheadMs: number
-}
-
-const batchesMax = 10_000
-const forkDepthFirst = 64
-const forkDepthMax = 2 ** 20
 /** Copies are compared this often after a change, and less and less often without one. */
 const compareMs = 10_000
 const compareMsMax = 20 * 60_000
-/** How long batches are collected for members that are away. */
-const mailDelayMs = 1000
 
 export class Exchange implements AsyncDisposable {
   readonly #parts: ExchangeParts
   readonly #watch: Disposable
-  /** What others were last known to have. */
-  readonly #known = new Map<AgentId, KnownPeer>()
   readonly #comparing = new Map<AgentId, Promise<void>>()
   /** Members with which another comparison follows the present one. */
   readonly #due = new Set<AgentId>()
-  readonly #posting = new Set<AgentId>()
+  readonly #packing: Packing
   readonly #intake: Intake
   readonly #repairs: Repairs
-  #news: StoredBatch[] = []
+  readonly #news: News
+  readonly #post: Post
+  /** Mails are handled side by side, but each builds on the one before it. */
+  readonly #reading = new Map<AgentId, Promise<unknown>>()
   #timer: Timer | undefined
   #pauseMs = compareMs
-  #mailTimer: Timer | undefined
   #isClosed = false
 
-  constructor(parts: ExchangeParts) {
-    const settled = () => parts.vault.settled()
-    const network = sendingWhenSettled(parts.network, settled, (work) => this.#attempt(work))
-    this.#parts = { ...parts, network }
+  constructor(given: ExchangeParts) {
+    const attempt = (work: () => void) => this.#attempt(work)
+    const network = sendingWhenSettled(given.network, () => given.vault.settled(), attempt)
+    const packing = new Packing(given)
+    const parts = { ...given, network, packing, attempt }
+    this.#parts = parts
+    this.#packing = packing
     this.#intake = new Intake(parts)
+    const isComparing = () => [...this.#comparing.keys()].some(network.isConnected)
+    this.#post = new Post({ ...parts, isComparing })
+    this.#news = new News({ ...parts, hasMet: (agent) => this.#post.hasMet(agent) })
     this.#repairs = new Repairs({
       ...parts,
       intake: this.#intake,
-      request: (member, heads) => network.request(member, this.#encode({ heads })),
+      request: (member, heads) => network.request(member, packing.encode({ heads })),
+      completed: (places) => this.#news.spreadValues(places),
     })
     this.#watch = parts.vault.watch(({ taken }) => {
-      this.#spread(taken.place)
-      for (const { agent } of taken.permits) if (!this.#mayHave(agent)) this.#dismiss(agent, taken)
+      this.#pauseMs = compareMs
+      this.#news.spread(taken)
+      this.#post.lookSoon()
     })
     this.#compareLater()
   }
 
   /** Takes a request of a member. Resolves with the answer. */
   async receive(from: AgentId, bytes: Uint8Array): Promise<Uint8Array> {
-    const parcel = await this.hear(from, bytes)
+    const parcel = await this.#hearParcel(from, bytes, 'session')
     if (parcel === undefined) return new Uint8Array(0)
-    const answer = this.#parcelFor(from, parcel, parcel.forkDepth)
+    const answer = this.#packing.parcelFor(from, parcel, { forkDepth: parcel.forkDepth })
     await this.#parts.vault.settled()
     return answer
   }
 
   /** Takes what a member has told or posted. Resolves with its contents if they are sound. */
-  async hear(from: AgentId, bytes: Uint8Array): Promise<Parcel | undefined> {
-    const parcel = this.#intake.decode(from, bytes)
-    if (parcel === undefined) return undefined
-    const { isBehind } = await this.#take(from, parcel)
-    const isKeyThere = parcel.epoch > this.#parts.keys.epoch && this.#isReader
-    if (isKeyThere) this.#compareAfresh(from)
-    else if (isBehind) void this.compare(from)
-    return parcel
+  hear(from: AgentId, bytes: Uint8Array): Promise<Parcel | undefined> {
+    const isLetter = isPiece(bytes)
+    if (!isLetter && this.#parts.network.isConnected(from))
+      return this.#hearParcel(from, bytes, 'session')
+    const read = () =>
+      isLetter ? this.#hearLetter(from, bytes) : this.#hearParcel(from, bytes, 'mail')
+    const reading = this.#reading.get(from)?.then(read, read) ?? read()
+    this.#reading.set(from, reading)
+    return reading.finally(() => this.#reading.get(from) === reading && this.#reading.delete(from))
   }
 
   /** Makes this copy and that of a connected member equal. */
@@ -108,7 +107,10 @@ export class Exchange implements AsyncDisposable {
         const fields = { peer, vault: this.#parts.vault.id, reason: describeError(error) }
         this.#parts.logger.log('debug', 'vault-comparison-failed', fields)
       })
-      .finally(() => this.#comparing.delete(peer))
+      .finally(() => {
+        this.#comparing.delete(peer)
+        this.#post.lookSoon()
+      })
     this.#comparing.set(peer, comparing)
     return comparing
   }
@@ -122,11 +124,21 @@ export class Exchange implements AsyncDisposable {
     void running.then(() => this.#due.delete(peer)).then(() => this.compare(peer))
   }
 
-  /** What keeps this agent from reading all entries, although it may. */
-  get lack(): 'key' | 'values' | undefined {
-    const { replica } = this.#parts.vault
-    if (this.#isReader && replica.neededKey.isMissing) return 'key'
-    return replica.valueless().length > 0 ? 'values' : undefined
+  /** Asks the members without a session what they have. Their answers come by mail. */
+  askByMail(): void {
+    const { network } = this.#parts
+    for (const member of this.members()) if (!network.isConnected(member)) this.#post.ask(member)
+  }
+
+  /** Whether some member writes by mail, and has answered everything. Equal copies send no mail. */
+  get isInStepByMail(): boolean {
+    return this.members().some((member) => this.#post.isInStep(member))
+  }
+
+  /** Posts the changes that were collected for members without a session. Call this before the end. */
+  async flush(): Promise<void> {
+    await Promise.allSettled(this.#reading.values())
+    await this.#post.flush()
   }
 
   /** Gets damaged batches from connected members. Returns those that nobody had. */
@@ -142,49 +154,58 @@ export class Exchange implements AsyncDisposable {
     return this.#intake.suspects.all()
   }
 
-  /** What is not given stays empty. */
-  #encode(parcel: Partial<Parameters<typeof encodeParcel>[0]>): Uint8Array {
-    const { vaultId, keys, clock } = this.#parts
-    const wallMs = Math.max(0, Math.floor(clock.wallMs()))
-    const gaps = { gapsNumber: 0, gaps: undefined, isInOrder: false }
-    const nothing = { forkDepth: 0, ...gaps, heads: [], keys: [], batches: [] }
-    return encodeParcel({ vault: vaultId, wallMs, epoch: keys.epoch, ...nothing, ...parcel })
-  }
-
   /** Members other than this agent that may have a copy. */
   members(): readonly AgentId[] {
-    const { vault, self } = this.#parts
-    const all = [vault.founder, ...vault.members().keys()]
-    return all.filter((agent) => agent !== self && this.#mayHave(agent))
+    return this.#packing.members()
+  }
+
+  /** Gives readers the data keys. Call this when there is a new one. */
+  spreadKeys(): void {
+    const spread = () => {
+      if (this.#isClosed) return
+      this.#attempt(() => this.#news.spreadKeys())
+      this.#post.lookSoon()
+    }
+    // After a crash, the founder could give the number of a key that was not stored to another one.
+    this.#parts.store.settled().then(spread, () => {})
+  }
+
+  /** Takes data keys from the founder. */
+  takeKeys(received: Parcel['keys']): void {
+    this.#intake.takeKeys(received)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true
     this.#watch[Symbol.dispose]()
     this.#timer?.cancel()
-    this.#mailTimer?.cancel()
-    await Promise.allSettled(this.#comparing.values())
+    this.#post[Symbol.dispose]()
+    await Promise.allSettled([...this.#comparing.values(), ...this.#reading.values()])
   }
 
   async #compare(peer: AgentId): Promise<void> {
     const { network, vault } = this.#parts
+    const packing = this.#packing
     let theirs: PeerCopy | undefined
-    let sent = 0
+    let sent = ''
     let forkDepth = forkDepthFirst
     for (let round = 0; round < comparisonRoundsMax; round += 1) {
       if (forkDepth > forkDepthMax || this.#isClosed) return
-      const parcel = this.#parcelFor(peer, theirs, forkDepth)
+      const parcel = packing.parcelFor(peer, theirs, { forkDepth, wallMs: this.#news.timeAt(peer) })
       const answer = this.#intake.decode(peer, await network.request(peer, parcel))
       if (answer === undefined) return
-      const { taken } = await this.#take(peer, answer)
+      const { taken } = await this.#take(peer, answer, 'session')
       theirs = answer
-      const lacked = this.#withholdsFrom(peer) ? 0 : this.#lackedBy(theirs, forkDepth).length
+      const lacked = packing.withholdsFrom(peer) ? [] : packing.lackedBy(theirs, forkDepth)
       const isForked = vault.replica.isForked(theirs.heads, theirs.wallMs)
       // The first parcel has no keys.
-      if (round === 0 && this.#keysFor(peer, theirs.epoch).length > 0) continue
-      if (taken === 0 && lacked === 0 && !isForked) return await this.#repairs.askForValues(peer)
-      const isStuck = taken === 0 && lacked === sent
-      sent = lacked
+      if (round === 0 && packing.keysFor(peer, theirs.epoch).length > 0) continue
+      if (taken === 0 && lacked.length === 0 && !isForked)
+        return await this.#repairs.askForValues(peer)
+      // Full parcels have the same length, so only their places show progress.
+      const next = lacked.length === 0 ? '' : `${lacked.length} ${lacked.at(-1)?.place}`
+      const isStuck = taken === 0 && next === sent
+      sent = next
       if (!isStuck) continue
       // The peer refuses the rest for now, for example because its clock differs.
       if (!isForked) return
@@ -193,156 +214,66 @@ export class Exchange implements AsyncDisposable {
     }
   }
 
-  /** What a peer lacks, if it may have it. Without `told`, only where this copy's logs end. */
-  #parcelFor(peer: AgentId, told: PeerCopy | undefined, forkDepth: number): Uint8Array {
-    const { vault } = this.#parts
-    const mayHave = this.#mayHave(peer)
-    const { wallMs } = told ?? this.#copyOf(peer) ?? {}
-    const heads = mayHave ? vault.replica.headsAt(wallMs) : []
-    const theirs = this.#withholdsFrom(peer) ? undefined : told
-    const batches = mayHave && theirs ? this.#lackedBy(theirs, forkDepth) : []
-    const sent = theirs ? this.#keysFor(peer, theirs.epoch) : []
-    const gapsNumber = vault.replica.gaps.number
-    const gaps = mayHave && theirs ? vault.replica.gaps.listFor(theirs.gapsNumber) : undefined
-    const parcel = { forkDepth, gapsNumber, gaps, heads, keys: sent, batches }
-    return this.#encode({ isInOrder: true, ...parcel })
-  }
-
-  /** A key may be here before the revocation that it follows, which is the permit that names it. */
-  #keysFor(peer: AgentId, after: number): Parcel['keys'] {
+  async #hearParcel(from: AgentId, bytes: Uint8Array, way: Way): Promise<Parcel | undefined> {
+    const parcel = this.#intake.decode(from, bytes)
+    if (parcel === undefined) return undefined
+    const { isBehind } = await this.#take(from, parcel, way)
     const { vault, keys, self } = this.#parts
-    if (after >= keys.epoch || !vault.may(peer, 'read') || this.#withholdsFrom(peer)) return []
-    const later = keys.entries().filter(([epoch]) => epoch > after)
-    return self === vault.founder ? later : later.filter((key) => vault.isNamedKey(...key))
+    if (parcel.epoch > keys.epoch && vault.may(self, 'read')) this.#compareAfresh(from)
+    else if (isBehind) void this.compare(from)
+    return parcel
   }
 
-  #lackedBy(
-    { heads, wallMs }: Pick<PeerCopy, 'heads' | 'wallMs'>,
-    forkDepth: number,
-  ): readonly StoredBatch[] {
-    return this.#parts.vault.replica.lackedBy(heads, { limit: batchesMax, forkDepth, wallMs })
+  async #hearLetter(from: AgentId, bytes: Uint8Array): Promise<Parcel | undefined> {
+    // Its pieces would take room. A new member writes again, or is greeted when its permit is here.
+    if (!this.#packing.mayHave(from)) return undefined
+    const letter = this.#intake.decodeLetter(from, bytes)
+    const parcel = letter && this.#intake.decode(from, letter.parcel)
+    if (letter === undefined || parcel === undefined) return undefined
+    const ordered = { ...parcel, isInOrder: this.#post.continues(from, letter) }
+    const { isBehind } = await this.#take(from, ordered, 'letter')
+    // A session that has begun meanwhile says more than mail that has waited for it.
+    if (this.#parts.network.isConnected(from)) this.#compareAfresh(from)
+    else if (this.#packing.mayHave(from)) this.#post.read(from, letter, parcel, !isBehind)
+    return parcel
   }
 
-  async #take(from: AgentId, parcel: Parcel): Promise<ParcelOutcome> {
-    const aheadMs = parcel.wallMs - this.#parts.clock.wallMs()
-    this.#known.set(from, { heads: parcel.heads, aheadMs })
+  async #take(from: AgentId, parcel: Parcel, way: Way): Promise<ParcelOutcome> {
+    const { replica } = this.#parts.vault
+    const known = replica.mayBeValueless
+      ? parcel.batches.filter((one) => replica.isFutile(one))
+      : []
+    // The time in a mail says nothing about the clock of its sender.
+    if (way === 'session') this.#news.note(from, parcel)
     try {
       const outcome = await this.#intake.take(from, parcel)
-      const { heads, isInOrder, forkDepth } = parcel
-      // A request for a repair does not say where the logs of its sender end.
-      const areEnds = heads.length > 0 && (isInOrder || forkDepth > 0)
-      const { vault, progress } = this.#parts
-      if (areEnds && this.#mayHave(from) && !heads.some((head) => vault.replica.lacks(head)))
-        progress?.caughtUp(from)
+      if (known.length > 0) await this.#repairs.takeValues(from, known)
+      if (this.#packing.mayHave(from) && (way === 'letter' || namesEnds(parcel)))
+        this.#noteEnds(from, parcel, way)
       // The sender may only carry the vault, or have cleaned its copy.
       if (outcome.taken > 0 && !outcome.isBehind && this.#isLacking(parcel))
         for (const member of this.#connected()) this.#compareAfresh(member)
       return outcome
     } finally {
       // The permit of the sender may be in the parcel, so this is known only afterwards.
-      if (!this.#mayHave(from)) this.#known.delete(from)
+      if (!this.#packing.mayHave(from)) this.#news.forget(from)
     }
+  }
+
+  #noteEnds(member: AgentId, parcel: Parcel, way: Way): void {
+    const { vault, progress } = this.#parts
+    if (vault.lacks.compare(member, parcel.heads))
+      progress?.caughtUp(member, way === 'session' ? undefined : parcel.wallMs)
+    if (way === 'session') this.#post.met(member, parcel)
+    else if (way === 'mail') this.#post.told(member, parcel)
   }
 
   #isLacking({ batches }: Parcel): boolean {
-    const { neededKey } = this.#parts.vault.replica
-    const mayLack = neededKey.isMissing || batches.some(({ content }) => isCleaned(content))
-    return mayLack && this.lack !== undefined
-  }
-
-  /** Gives connected readers the data keys. Call this when there is a new one. */
-  spreadKeys(): void {
-    const { vault, network, store } = this.#parts
-    const tell = (member: AgentId) => {
-      const keys = this.#keysFor(member, 0)
-      if (keys.length === 0 || member === vault.founder) return
-      network.tell(member, this.#encode({ heads: vault.replica.logs.heads(), keys }))
-    }
-    // After a crash, the founder could give the number of a key that was not stored to another one.
-    const spread = () => this.#isClosed || this.#attempt(() => this.#connected().forEach(tell))
-    store.settled().then(spread, () => {})
-  }
-
-  /** Takes data keys from the founder. */
-  takeKeys(received: Parcel['keys']): void {
-    this.#intake.takeKeys(received)
-  }
-
-  /** Tells connected members about a new batch, together with others of this turn. */
-  #spread(place: number): void {
-    const { store } = this.#parts
-    this.#pauseMs = compareMs
-    if (this.#news.length === 0) queueMicrotask(() => this.#attempt(() => this.#tell()))
-    this.#news.push(store.batch(place) as StoredBatch)
-    this.#mailTimer ??= this.#parts.clock.setTimer(mailDelayMs, () => {
-      this.#mailTimer = undefined
-      this.#attempt(() => this.#postAll())
-    })
-  }
-
-  /** Tells an agent that its permission has ended, because it gets nothing else any more. */
-  #dismiss(agent: AgentId, { place }: Taken): void {
-    const { store, network, self, vault } = this.#parts
-    if (agent === self) return
-    const parcel = this.#encode({ epoch: 0, batches: [store.batch(place) as StoredBatch] })
-    if (network.isConnected(agent)) network.tell(agent, parcel)
-    // The founder can name any agents, and others would have to keep mail for all of them.
-    else if (self === vault.founder || this.#known.has(agent))
-      network.post(agent, parcel).catch(() => {})
-    this.#known.delete(agent)
-  }
-
-  #tell(): void {
-    const { vault, network } = this.#parts
-    const batches = this.#news
-    this.#news = []
-    const heads = vault.replica.logs.heads()
-    const gapsNumber = vault.replica.gaps.number
-    let encoded: Uint8Array | undefined
-    for (const member of this.members()) {
-      if (!network.isConnected(member) || this.#withholdsFrom(member)) continue
-      if (this.#has(member, batches)) continue
-      encoded ??= this.#encode({ forkDepth: forkDepthFirst, gapsNumber, heads, batches })
-      network.tell(member, encoded)
-    }
-  }
-
-  /** Whether a member was the one that sent these batches, or has them from others. */
-  #has(member: AgentId, batches: readonly StoredBatch[]): boolean {
-    const copy = this.#copyOf(member)
-    if (copy === undefined) return false
-    const lacked = new Set(this.#lackedBy(copy, 0).map(({ place }) => place))
-    return !batches.some(({ place }) => lacked.has(place))
-  }
-
-  #copyOf(member: AgentId): PeerCopy | undefined {
-    const known = this.#known.get(member)
-    if (known === undefined) return undefined
-    const wallMs = this.#parts.clock.wallMs() + known.aheadMs
-    return { heads: known.heads, wallMs, epoch: 0, gapsNumber: 0 }
-  }
-
-  #postAll(): void {
-    const { network, logger, vault, clock } = this.#parts
-    for (const member of this.members()) {
-      const copy = this.#copyOf(member)
-      // It gets everything when it comes back. Mail is for those who can be reached only by mail.
-      if (network.isConnected(member) || this.#posting.has(member) || copy === undefined) continue
-      if (this.#withholdsFrom(member) || this.#lackedBy(copy, 0).length === 0) continue
-      const parcel = this.#parcelFor(member, copy, 0)
-      this.#posting.add(member)
-      const sent = vault.replica.logs.heads()
-      network
-        .post(member, parcel)
-        .then(() => {
-          this.#known.set(member, { heads: sent, aheadMs: copy.wallMs - clock.wallMs() })
-        })
-        .catch((error) => {
-          const fields = { member, vault: vault.id, reason: describeError(error) }
-          logger.log('debug', 'vault-mail-failed', fields)
-        })
-        .finally(() => this.#posting.delete(member))
-    }
+    const { vault } = this.#parts
+    const mayLack =
+      vault.replica.neededKey.isMissing || batches.some(({ content }) => isCleaned(content))
+    const lack = mayLack ? vault.lack : undefined
+    return lack === 'key' || lack === 'values'
   }
 
   /** The less there is to say, the longer the pause. */
@@ -356,6 +287,7 @@ export class Exchange implements AsyncDisposable {
       const chosen = there[Math.floor(jitter * there.length)] ?? there[0]
       this.#pauseMs = Math.min(this.#pauseMs * 2, compareMsMax)
       if (chosen !== undefined) void this.compare(chosen)
+      this.#post.lookSoon()
       this.#compareLater()
     })
   }
@@ -370,20 +302,7 @@ export class Exchange implements AsyncDisposable {
     }
   }
 
-  get #isReader(): boolean {
-    return this.#parts.vault.may(this.#parts.self, 'read')
-  }
-
   #connected(): readonly AgentId[] {
     return this.members().filter((member) => this.#parts.network.isConnected(member))
-  }
-
-  #withholdsFrom(member: AgentId): boolean {
-    return this.#parts.progress?.withholdsFrom(member) === true
-  }
-
-  #mayHave(agent: AgentId): boolean {
-    const { vault } = this.#parts
-    return vault.may(agent, 'read') || vault.may(agent, 'carry')
   }
 }

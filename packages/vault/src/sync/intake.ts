@@ -11,7 +11,9 @@ import type { VaultStore } from '../ports.ts'
 import type { TakeFault, Taken } from '../replica/replica.ts'
 import { isAheadOf } from '../stamp.ts'
 import type { Vault } from '../vault.ts'
+import { decodeLetter, decodePiece, type Letter } from './letter.ts'
 import { type DataKey, decodeParcel, type Parcel } from './parcel.ts'
+import { addPiece } from './pieces.ts'
 import { Suspects, type WrongSending } from './suspects.ts'
 
 export interface IntakeParts {
@@ -53,6 +55,17 @@ export class Intake {
     return undefined
   }
 
+  /** Undefined if it is malformed, or if pieces of it are still missing. */
+  decodeLetter(from: AgentId, bytes: Uint8Array): Letter | undefined {
+    if (this.suspects.isIgnored(from)) return undefined
+    const piece = decodePiece(bytes)
+    const whole = piece && addPiece(this.#parts.store, from, piece)
+    if (piece !== undefined && whole === undefined) return undefined
+    const letter = whole && decodeLetter(whole)
+    if (letter === undefined) this.#refuse(from, 'vault-parcel-refused', 'parcel_malformed')
+    return letter
+  }
+
   async take(from: AgentId, parcel: Parcel): Promise<ParcelOutcome> {
     const { vault, logger, clock } = this.#parts
     const { heads, keys, batches, gaps, isInOrder } = parcel
@@ -65,6 +78,9 @@ export class Intake {
       this.suspects.note(from, 'batch_early')
     const news = batches.filter((batch) => !vault.replica.isFutile(batch))
     const areGenuine = await this.areGenuine(news)
+    // The permit that names a key may have come in another parcel meanwhile.
+    this.#takeKeysOf(from, keys)
+    if (batches.length > 0) vault.lacks.expect(heads)
     let [taken, isBehind] = [0, false]
     const missing = new Set<string>()
     const takeAt = (batch: Batch, i: number) => {

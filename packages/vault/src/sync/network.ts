@@ -7,9 +7,13 @@ export interface VaultNetwork {
   request(to: AgentId, parcel: Uint8Array): Promise<Uint8Array>
   /** Sends to a connected member. It may get lost. */
   tell(to: AgentId, parcel: Uint8Array): void
-  /** Sends mail to a member that is away. Resolves when it has arrived. */
+  /** Sends mail to a member that is away. Resolves when the mailbox has taken it. */
   post(to: AgentId, parcel: Uint8Array): Promise<void>
   isConnected(agent: AgentId): boolean
+  /** Whether mail can leave for an agent now, without a session. */
+  hasMailPath?(agent: AgentId): boolean
+  /** Whether this agent knows another one apart from the vault. */
+  trusts?(agent: AgentId): boolean
   /** Connected agents that may learn of a vault although they are not known to be its members. */
   connected(): readonly AgentId[]
 }
@@ -35,6 +39,8 @@ export function sendingWhenSettled(
       )
     },
     isConnected: (agent) => network.isConnected(agent),
+    hasMailPath: (agent) => network.hasMailPath?.(agent) === true,
+    trusts: (agent) => network.trusts?.(agent) === true,
     connected: () => network.connected(),
   }
 }

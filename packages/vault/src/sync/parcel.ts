@@ -18,6 +18,7 @@ import {
 import { dataKeyBytes } from '../batches/data-keys.ts'
 import { gapsBytesMax, headsMax, parcelBytesMax } from '../limits.ts'
 import type { StoredBatch } from '../ports.ts'
+import { isPiece, vaultOfPiece } from './letter.ts'
 
 const version = 1
 
@@ -106,7 +107,7 @@ function fitting(batches: readonly StoredBatch[]): readonly StoredBatch[] {
   return end === -1 ? batches : batches.slice(0, Math.max(1, end))
 }
 
-/** Returns the id of the vault that a parcel is for, without reading the rest. */
+/** Returns the id of the vault that a parcel or a letter is for, without reading the rest. */
 export function vaultOfParcel(bytes: Uint8Array): Uint8Array {
-  return bytes.subarray(1, 1 + vaultIdBytes)
+  return isPiece(bytes) ? vaultOfPiece(bytes) : bytes.subarray(1, 1 + vaultIdBytes)
 }

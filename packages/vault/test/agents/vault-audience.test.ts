@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import type { Fabric } from '@myelin/fabric'
 import type { NodeAgent } from '@myelin/node'
 import { hiddenSwarm } from '../../../node/test/hidden-swarm.ts'
-import { vaultNetwork } from '../../src/feature/vault-network.ts'
+import { AgentNetwork } from '../../src/feature/vault-network.ts'
 
 test('a domain that was called is not asked to repair a vault', { tags: ['slow'] }, async () => {
   const { agent, complete } = await hiddenSwarm(1)
@@ -13,7 +13,7 @@ test('a domain that was called is not asked to repair a vault', { tags: ['slow']
   const shop = await complete(agent('fay').network.dark.open({ name: 'shop' }), 'the domain')
   shop.agent.handle('echo', ({ payload }) => payload)
   await complete(ann.request(shop.address, 'echo', Uint8Array.of(1)), 'a call')
-  const asked = vaultNetwork(ann.fabric).connected()
+  const asked = new AgentNetwork(ann.fabric, { mayOffer: () => true }).connected()
   assert.ok(asked.includes(agent('ben').id))
   assert.equal(asked.includes(shop.agent.id), false)
 })

@@ -98,10 +98,10 @@ test('a copy that gets no content says so', slow, async () => {
   const alice = await homes.start()
   await homes.offer(await homes.peer('bob'), idOf(1), 'far')
   assert.equal((await control(alice).call('vault-join', { vault: 'far' })).isAwaitingContent, true)
-  await assert.rejects((await alice.vault.get('far')).set('a', 1), /needs a session/)
+  await assert.rejects((await alice.vault.get('far')).set('a', 1), /has not got its content yet/)
   const [line] = await linesOf(alice)
   assert.deepEqual([line?.check, line?.state], ['sync', 'ok'])
-  assert.match(line?.says ?? '', /no content yet/)
+  assert.match(line?.says ?? '', /has not got its content yet/)
 })
 
 test('a copy that is not compared becomes a trouble with time', async () => {

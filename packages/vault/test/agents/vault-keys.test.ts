@@ -16,7 +16,7 @@ async function rotated(isConnected = false): Promise<Members> {
   await all.alice.vault.permit(all.liar.keys.agent, [])
   await all.alice.vault.set('after', 1)
   meet(all.alice.vault, all.bob.vault)
-  assert.equal(all.bob.vault.get('after'), undefined)
+  assert.throws(() => all.bob.vault.get('after'), /lacks the key/)
   return all
 }
 
@@ -51,13 +51,13 @@ test('a comparison brings the key, also if the one that has it begins', async ()
 test('a reader asks for a key as soon as it hears that a member has one more', async () => {
   const all = await rotated()
   await all.bob.exchange.hear(idOf(all.alice), parcelOf(all, { epoch: 2 }))
-  await eventually(() => all.bob.vault.get('after') === 1)
+  await eventually(() => !all.bob.vault.lack && all.bob.vault.get('after') === 1)
 })
 
 test('a reader that gets entries without their key asks the other members', async () => {
   const all = await rotated(true)
   await all.carol.exchange.compare(idOf(all.bob))
-  await eventually(() => all.carol.vault.get('after') === 1)
+  await eventually(() => !all.carol.vault.lack && all.carol.vault.get('after') === 1)
 })
 
 test('a member that has a key before the revocation does not pass it on', async () => {
@@ -88,6 +88,6 @@ for (const isConnected of [false, true])
     await alice.vault.set('plan', 'new')
     const batch = lastOf(alice)
     await send(bob, [{ ...batch, content: withoutValues(batch.content) as Uint8Array }])
-    if (isConnected) await eventually(() => bob.vault.get('plan') === 'new')
-    assert.equal(bob.exchange.lack, isConnected ? undefined : 'values')
+    if (isConnected) await eventually(() => !bob.vault.lack && bob.vault.get('plan') === 'new')
+    assert.equal(bob.vault.lack, isConnected ? undefined : 'values')
   })

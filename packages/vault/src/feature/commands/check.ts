@@ -1,11 +1,11 @@
 // myelin vault check: looks for damage in the copy of this agent, and repairs it.
 
 import { agentOptions, defineCommand, printable } from '@myelin/command'
-import { sessionNeeded } from '../names.ts'
 import type { VaultMethods } from '../protocol.ts'
+import { lackLine } from './lack-line.ts'
 
 const keyMissing =
-  'the key of some entries is missing; connect to the founder or another reader and try again'
+  'the key of some entries is missing; the founder and other readers are asked for it, so try again'
 
 export const vaultCheck = defineCommand({
   name: 'vault check',
@@ -23,13 +23,14 @@ export const vaultCheck = defineCommand({
     const { batches, damaged, isWhole, isRepaired, lacksKey, suspects } = check
     output.result(check, () => [
       check.isAwaitingContent
-        ? `empty: no content has arrived yet; ${sessionNeeded}`
+        ? `${batches === 0 ? 'empty' : 'INCOMPLETE'}: ${lackLine(operands.vault, check)}`
         : isWhole
-          ? `${lacksKey ? 'INCOMPLETE' : 'intact'}: ${batches} batches`
+          ? `${check.lack || lacksKey ? 'INCOMPLETE' : 'intact'}: ${batches} batches`
           : isRepaired
             ? `repaired: ${damaged} of ${batches} batches were damaged`
             : `DAMAGED: ${damaged} of ${batches} batches; connect to an agent that has a copy and try again`,
       ...(lacksKey ? [keyMissing] : []),
+      ...(check.lack === 'batches' ? [`${lackLine(operands.vault, check)}`] : []),
       ...suspects.flatMap(({ agent, name, faults, isIgnored }) => {
         const who = printable(name || agent)
         const lines = Object.entries(faults).map(([fault, count]) => `${who}: ${count} × ${fault}`)

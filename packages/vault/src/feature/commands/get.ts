@@ -8,8 +8,8 @@ import {
   printStored,
   rawOption,
 } from '@myelin/command'
-import { sessionNeeded } from '../names.ts'
 import type { VaultMethods } from '../protocol.ts'
+import { lackLine } from './lack-line.ts'
 import { keyPages } from './listed-keys.ts'
 import { showDecoded, vaultValueLine, vaultValueOf } from './vault-value.ts'
 
@@ -36,13 +36,10 @@ export const vaultGet = defineCommand({
       printKeys(output, { keys })
       return 0
     }
-    const { value, updates, isAwaitingContent } = await control.call(
-      'vault-get',
-      { vault, key },
-      signal,
-    )
-    if (isAwaitingContent)
-      throw new CliError('CLI_INPUT', `${vault} has got no content yet; ${sessionNeeded}`)
+    const { value, updates, ...copy } = await control.call('vault-get', { vault, key }, signal)
+    const lacking = lackLine(vault, copy)
+    if (value === undefined && copy.isAwaitingContent) throw new CliError('CLI_INPUT', `${lacking}`)
+    if (lacking !== undefined) output.note(lacking)
     if (value === undefined && updates !== undefined)
       throw new CliError('CLI_INPUT', `${key} is a document; "myelin vault export" has its updates`)
     if (value === undefined) throw new CliError('CLI_INPUT', `${vault} has no entry ${key}`)

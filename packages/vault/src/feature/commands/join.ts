@@ -1,9 +1,9 @@
 // myelin vault join: gets a copy of a vault that another agent has shared.
 
 import { agentOptions, defineCommand, printable, timeoutOf, timeoutOption } from '@myelin/command'
-import { sessionNeeded } from '../names.ts'
 import type { VaultMethods } from '../protocol.ts'
 import { founderOption } from './founder-option.ts'
+import { lackLine } from './lack-line.ts'
 
 export const vaultJoin = defineCommand({
   name: 'vault join',
@@ -28,7 +28,7 @@ export const vaultJoin = defineCommand({
     )
     output.result(joined, () => [
       joined.isAwaitingContent
-        ? `joined ${printable(joined.name)}, but no content has arrived from ${joined.founder} yet; ${sessionNeeded}`
+        ? `joined ${printable(joined.name)}, founded by ${joined.founder}, but ${lackLine(joined.name, joined)}`
         : `this agent has a copy of ${printable(joined.name)}, founded by ${joined.founder}`,
     ])
     if (joined.holdsName === false)

@@ -1,8 +1,8 @@
 // myelin vault list: the vaults of this agent, and those that were shared with it.
 
 import { agentOptions, defineCommand, printable, printableReason } from '@myelin/command'
-import { sessionNeeded } from '../names.ts'
 import type { VaultMethods } from '../protocol.ts'
+import { lackLine } from './lack-line.ts'
 
 export const vaultList = defineCommand({
   name: 'vault list',
@@ -35,8 +35,7 @@ export const vaultList = defineCommand({
       for (const { name, id, founder, holdsName } of found.vaults)
         if (holdsName === false)
           yield `${printable(name)} of ${founder} does not hold its name; use its id, ${id}`
-      for (const { name, isAwaitingContent } of found.vaults)
-        if (isAwaitingContent) yield `${printable(name)} has got no content yet; ${sessionNeeded}`
+      yield* found.vaults.flatMap((vault) => lackLine(vault.name, vault) ?? [])
       for (const { id, reason } of unavailable)
         yield `${id} is unavailable: ${printableReason(reason)}`
       for (const { name, id, from, fromName } of found.offers) {
