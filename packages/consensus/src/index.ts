@@ -61,7 +61,13 @@ export {
 } from './dag/replica.ts'
 export { isDecidedBy, isVertexBy } from './dag/signer.ts'
 export { ConsensusError, type ConsensusErrorCode } from './errors.ts'
-export { snapshotBytesMax, termMsMax } from './limits.ts'
+export {
+  largeProposalBytes,
+  proposalGroupBytesMax,
+  slowLinkBytesPerMs,
+  snapshotBytesMax,
+  termMsMax,
+} from './limits.ts'
 export {
   decodePbftMessage,
   decodePbftRecord,

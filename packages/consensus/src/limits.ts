@@ -14,6 +14,32 @@ export const entryBytesMax = 8 * mib
 /** Bytes of the proposals of one turn that enter the log together. */
 export const proposalGroupBytesMax = 256 * kib
 
+/** Bytes of a proposal above which it is large, and smaller ones may pass it. */
+export const largeProposalBytes = 64 * kib
+
+/** Bytes of small proposals, and again of large ones, from which a member holds further ones back. */
+export const windowBytes = 4 * mib
+
+/** What a proposal counts for there at least, which bounds their number. */
+export const proposalBytesMin = 2 * kib
+
+/** The slowest link for which a proposal gets the time that it needs, in bytes per ms. */
+export const slowLinkBytesPerMs = 32
+
+/** Ticks after which a proposal that may be lost is made again, and its bytes that add one more. */
+export const retryTicks = 20
+export const repeatBytesPerTick = 100 * kib
+
+/** Ticks for which a large message can hold up heartbeats: a session has 256 KiB in flight. */
+export const delayTicks = 50
+
+/** Ticks between two messages that show a slow link, up to so many after a large message. */
+export const burstTicks = 4
+export const largeMessageTicks = 100
+
+/** Bytes of the entries with which a leader finds out what a follower has. */
+export const probeBytesMax = 64 * kib
+
 /** How long a leader waits for further entries that would tell followers of a commit, in ms. */
 export const commitNoticeMs = 2
 
@@ -23,8 +49,11 @@ export const entriesMax = 1_000_000
 /** Bytes of a snapshot, which is held in memory and sent in one piece. */
 export const snapshotBytesMax = 256 * mib
 
-/** Bytes of the log that are kept before a snapshot replaces them. */
+/** Bytes of the log that are kept at least before a snapshot replaces them. */
 export const logBytesMax = 16 * mib
+
+/** What an entry takes in the log besides its content, in bytes. */
+export const entryOverheadBytes = 22
 
 /** Entries that stay in the log behind a snapshot, for followers that are a little late. */
 export const entriesKept = 1000

@@ -231,7 +231,9 @@ export class Agreement {
       if (sequence <= Math.max(executed, this.low)) continue
       if (voted?.view === view) {
         const batch = slot.batches.get(voted.digest)
-        if (this.isPrimary && sequence > this.#renewed && batch !== undefined) {
+        // One that has voted for the batch has it.
+        const isLacking = slot.votes.get(to)?.view !== view
+        if (this.isPrimary && sequence > this.#renewed && batch !== undefined && isLacking) {
           const { signature } = voted
           out.promise(to, { kind: 'propose', view, sequence, batch, signature })
         } else out.promise(to, { kind: 'prepare', vote: voted, proposal: undefined })

@@ -1,10 +1,11 @@
 // Members that miss something tell the others how far they are, and get what they lack: votes, batches, the current
 // view, or a whole state. So lost messages need no acknowledgements.
 
+import { largeProposalBytes } from '../limits.ts'
 import type { NodeId } from '../raft/membership.ts'
 import type { Agreement } from './agreement.ts'
 import type { Checkpoints } from './checkpoints.ts'
-import { catchUpBatchesMax } from './limits.ts'
+import { catchUpBatchesMax, travelBytesPerTick } from './limits.ts'
 import type { Evidence, PbftMessageOf } from './messages.ts'
 import type { PbftOptions } from './options.ts'
 import type { Output } from './output.ts'
@@ -35,6 +36,9 @@ export class CatchUp {
   readonly #parts: CatchUpParts
   /** How far this member was when it last told the others. */
   #told = -1
+  #tick = 0
+  /** How far each of the others has last said that it is, and since when. */
+  readonly #others = new Map<NodeId, { readonly executed: number; readonly sinceTick: number }>()
 
   constructor(parts: CatchUpParts) {
     this.#parts = parts
@@ -42,6 +46,7 @@ export class CatchUp {
   }
 
   tick(tick: number): void {
+    this.#tick = tick
     const { statusTicks } = this.#parts.options
     if (tick % (this.#isWaiting ? statusTicks : idleFactor * statusTicks) === 0) this.report(tick)
   }
@@ -106,11 +111,18 @@ export class CatchUp {
   #sendExecuted(to: NodeId, executed: number): void {
     const { agreement, state, out, options } = this.#parts
     const last = Math.min(state.executed, executed + catchUpBatchesMax)
+    const known = this.#others.get(to)
+    const sinceTick = known?.executed === executed ? known.sinceTick : this.#tick
+    this.#others.set(to, { executed, sinceTick })
+    const isNear = state.executed - executed <= options.openMax
     let bytes = 0
     for (let sequence = executed + 1; sequence <= last; sequence += 1) {
       const batch = agreement.decided(sequence)
       if (batch === undefined || bytes > options.batchBytesMax) break
       for (const { command } of batch) bytes += command.length
+      // One that is only a little behind is most likely getting a large batch from the primary.
+      const isOnItsWay = this.#tick - sinceTick < bytes / travelBytesPerTick
+      if (isNear && bytes > largeProposalBytes && isOnItsWay) break
       out.send(to, { kind: 'executed', sequence, batch })
     }
   }

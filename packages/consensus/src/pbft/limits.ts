@@ -53,7 +53,12 @@ export const membersMin = 4
 export const patienceDoublingsMax = 4
 /** How many times as long a request may wait while the primary goes on deciding others. */
 export const busyPatience = 8
-/** The same for members that are asked for the state in vain. */
+/** Bytes of waiting requests for which a primary gets one tick more, and the most that they add. */
+export const travelBytesPerTick = 4 * kib
+export const travelTicksMax = 300
+/** A member that has spoken within so many ticks is there. An idle one speaks every 50. */
+export const heardTicks = 70
+/** Doublings of the time for members that are asked for the state in vain. */
 export const transferDoublingsMax = 6
 
 assert(

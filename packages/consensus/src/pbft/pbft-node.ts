@@ -7,7 +7,7 @@ import type { NodeId } from '../raft/membership.ts'
 import type { StateMachine } from '../replica/ports.ts'
 import { type EpochState, EpochStates } from './epoch-states.ts'
 import { epochIn, firstViewOf } from './epochs.ts'
-import { busyPatience, messagesPerTickMax } from './limits.ts'
+import { busyPatience, heardTicks, messagesPerTickMax } from './limits.ts'
 import { encodeMembersCommand } from './members-command.ts'
 import type {
   Certificate,
@@ -57,6 +57,7 @@ export class PbftNode {
   readonly #evidence = new Map<NodeId, Evidence>()
   /** Costly messages of this tick, by kind and member. */
   readonly #counts = new Map<string, number>()
+  readonly #heardTicks = new Map<NodeId, number>()
   #ticks = 0
   /** The last batch that has taken effect, and when it did. */
   #progress = { executed: 0, tick: 0 }
@@ -143,6 +144,12 @@ export class PbftNode {
     return versionOf(this.#state.lastNumberOf(member))
   }
 
+  /** Whether a member has spoken lately, as even an idle one does. */
+  hears(member: NodeId): boolean {
+    const tick = this.#heardTicks.get(member)
+    return member === this.id || (tick !== undefined && this.#ticks - tick < heardTicks)
+  }
+
   /** The members against which there is proof. */
   get liars(): readonly NodeId[] {
     return this.members.filter((member) => this.#evidence.has(member))
@@ -195,11 +202,13 @@ export class PbftNode {
     if (this.executed > this.#progress.executed)
       this.#progress = { executed: this.executed, tick: this.#ticks }
     const isBusy = this.#ticks - this.#progress.tick <= patienceTicks
-    return patienceTicks * (isBusy ? busyPatience : 1)
+    const isThere = this.primary !== undefined && this.hears(this.primary)
+    return patienceTicks * (isBusy ? busyPatience : 1) + (isThere ? this.#pending.travelTicks : 0)
   }
 
   /** Takes a message from the session with a member or client. */
   step(from: NodeId, message: PbftMessage): PbftFault | undefined {
+    if (this.members.includes(from)) this.#heardTicks.set(from, this.#ticks)
     const fault = from === this.id ? 'pbft_sender_unknown' : this.#take(from, message)
     if (fault !== undefined) this.#faults.set(fault, (this.#faults.get(fault) ?? 0) + 1)
     return fault

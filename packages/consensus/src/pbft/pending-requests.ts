@@ -2,8 +2,9 @@
 // the others watch how long they wait.
 
 import { equalBytes } from '@myelin/base'
+import { largeProposalBytes } from '../limits.ts'
 import type { NodeId } from '../raft/membership.ts'
-import { requestsPerClientMax } from './limits.ts'
+import { requestsPerClientMax, travelBytesPerTick, travelTicksMax } from './limits.ts'
 import type { Batch, Request } from './messages.ts'
 import type { PbftOptions } from './options.ts'
 
@@ -21,6 +22,12 @@ export class PendingRequests {
   readonly #pending = new Map<string, Pending>()
   /** The numbers that wait of each client. */
   readonly #numbers = new Map<NodeId, Set<number>>()
+  #bytes = 0
+
+  /** How long the requests may need to reach all members over a slow link. */
+  get travelTicks(): number {
+    return this.#bytes > largeProposalBytes ? travelTicksOf(this.#bytes) : 0
+  }
 
   get size(): number {
     return this.#pending.size
@@ -54,17 +61,20 @@ export class PendingRequests {
     const { client, number } = request
     const numbers = this.#numbers.get(client) ?? new Set()
     this.#numbers.set(client, numbers.add(number))
+    this.#bytes += request.command.length
     this.#pending.set(name, {
       request,
       since: tick,
       isProposed: false,
-      repeatAt: tick + repeatTicks,
+      repeatAt: tick + repeatTicks + travelTicksOf(request.command.length),
     })
     if (numbers.size > requestsPerClientMax) this.remove({ client, number: Math.min(...numbers) })
   }
 
   remove({ client, number }: Name): void {
-    this.#pending.delete(nameOf({ client, number }))
+    const name = nameOf({ client, number })
+    this.#bytes -= this.#pending.get(name)?.request.command.length ?? 0
+    this.#pending.delete(name)
     this.#numbers.get(client)?.delete(number)
   }
 
@@ -118,6 +128,10 @@ export class PendingRequests {
     }
     return repeated
   }
+}
+
+function travelTicksOf(bytes: number): number {
+  return Math.min(Math.floor(bytes / travelBytesPerTick), travelTicksMax)
 }
 
 function nameOf({ client, number }: Name): string {

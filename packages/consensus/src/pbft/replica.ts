@@ -3,11 +3,13 @@
 
 import { assert, type Clock, type Logger } from '@myelin/base'
 import { ConsensusError } from '../errors.ts'
+import { largeProposalBytes } from '../limits.ts'
 import type { NodeId } from '../raft/membership.ts'
 import { tooLarge } from '../replica/decision.ts'
 import { Driver } from '../replica/driver.ts'
 import type { ReplicaStorage, StateMachine } from '../replica/ports.ts'
 import { type RecordFormat, RecordJournal } from '../replica/record-journal.ts'
+import { SendWindow } from '../replica/send-window.ts'
 import { bundleBytes, decodeResults, encodeBundle, isForCluster } from './bundles.ts'
 import { decodePbftRecord, encodePbftRecord } from './codec.ts'
 import { bundledMax, requestsOpenMax } from './limits.ts'
@@ -93,7 +95,10 @@ interface Bundle {
 /** Waits until the cluster has certain members. */
 interface Change {
   readonly members: string
-  readonly resolve: () => void
+  /** A wish counts only until the members change. */
+  readonly epoch: number
+  readonly resolve: (isMade: boolean) => void
+  readonly reject: (error: Error) => void
 }
 
 const format: RecordFormat<PbftRecord> = {
@@ -114,6 +119,10 @@ export class PbftReplica implements AsyncDisposable {
   readonly #open = new Map<number, Bundle>()
   /** Proposals that begin when earlier ones have ended. */
   readonly #queue = new Set<Proposal>()
+  /** One large request at a time, because each travels to all members twice. */
+  readonly #window = new SendWindow<Proposal>(largeProposalBytes)
+  /** With those that the window holds back. */
+  readonly #all = new Set<Proposal>()
   readonly #changes = new Set<Change>()
   /** The members that this one has heard. Undefined when it has shown them its version. */
   #heard: Set<NodeId> | undefined = new Set()
@@ -154,7 +163,12 @@ export class PbftReplica implements AsyncDisposable {
 
   /** Why the replica takes no further part. */
   get failure(): string | undefined {
-    return this.#driver.stopped?.message
+    return this.stopped?.message
+  }
+
+  /** The same as the error of all further calls. */
+  get stopped(): Error | undefined {
+    return this.#driver.stopped
   }
 
   /**
@@ -166,11 +180,17 @@ export class PbftReplica implements AsyncDisposable {
     if (command.length > this.#commandBytesMax) throw tooLarge(this.#commandBytesMax)
     const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>()
     const proposal: Proposal = { command, resolve, reject }
-    this.#queue.add(proposal)
+    this.#all.add(proposal)
+    if (this.#window.add(proposal)) this.#queue.add(proposal)
     this.#driver.pump()
-    const message = 'too few members can be reached; the cluster decides again when more are back'
+    const message = () =>
+      this.#hearsQuorum
+        ? 'the members have not decided in time; check their load, disks and links'
+        : 'too few members can be reached; the cluster decides again when more are back'
+    // A request travels to each member twice: from its client, and from the primary.
+    const grace = { ms: 2 * this.#window.travelMs, holds: () => this.#hearsQuorum }
     try {
-      return await this.#driver.inTime(promise, { signal, message })
+      return await this.#driver.inTime(promise, { signal, message, grace })
     } finally {
       this.#forget(proposal)
     }
@@ -185,6 +205,7 @@ export class PbftReplica implements AsyncDisposable {
   /**
    * Asks for other members: at least four, and all but as many of the present ones as may lie. Resolves when they have taken over. Since this member may lie, one more than may
    * lie have to ask for the same; if they do not do so in time, it rejects with `CONSENSUS_NO_QUORUM`.
+   * If the members make another change first, it rejects with `CONSENSUS_REFUSED`.
    */
   async changeMembers(
     members: readonly NodeId[],
@@ -194,15 +215,17 @@ export class PbftReplica implements AsyncDisposable {
       canSucceed(this.#node.members, [...new Set(members)]),
       'four members have to remain, and no more may leave at once than may lie',
     )
+    const { epoch } = this.#node
     const result = await this.propose(encodeMembersCommand(members), signal && { signal })
     const { asked = 0, needed = 0 } = decodeConsent(result) ?? {}
-    const { promise, resolve } = Promise.withResolvers<void>()
-    const change = { members: nameOf(members), resolve }
+    const { promise, resolve, reject } = Promise.withResolvers<boolean>()
+    const change = { members: nameOf(members), epoch, resolve, reject }
+    if (this.#driver.stopped !== undefined) throw this.#driver.stopped
     this.#changes.add(change)
     this.#checkChanges()
     const message = `${needed} members have to ask for this, and ${asked} did; repeat it at another one`
     try {
-      await this.#driver.inTime(promise, { signal, message })
+      if (!(await this.#driver.inTime(promise, { signal, message }))) throw overtaken()
     } finally {
       this.#changes.delete(change)
     }
@@ -224,6 +247,11 @@ export class PbftReplica implements AsyncDisposable {
     await this.#journal.close()
   }
 
+  get #hearsQuorum(): boolean {
+    const { members } = this.#node
+    return members.filter((one) => this.#node.hears(one)).length >= quorumOf(members.length)
+  }
+
   /**
    * An idle member has to show its version, too, which any request does. It waits for a quorum,
    * since a request that cannot be decided would make it give up its primary.
@@ -240,6 +268,7 @@ export class PbftReplica implements AsyncDisposable {
 
   /** What was proposed in one turn shares a request, as far as it fits. */
   #propose(): void {
+    for (const proposal of this.#window.admitted()) this.#queue.add(proposal)
     while (this.#queue.size > 0 && this.#open.size < requestsOpenMax) {
       const proposals = this.#takeQueued()
       const command = encodeBundle(proposals.map((one) => one.command))
@@ -279,7 +308,10 @@ export class PbftReplica implements AsyncDisposable {
 
   /** Nobody waits for the proposal any more. */
   #forget(proposal: Proposal): void {
+    this.#all.delete(proposal)
     this.#queue.delete(proposal)
+    this.#window.remove(proposal)
+    if (this.#window.isHolding) this.#driver.pump()
     const { bundle } = proposal
     if (bundle === undefined) return
     bundle.waiting -= 1
@@ -304,7 +336,9 @@ export class PbftReplica implements AsyncDisposable {
 
   #checkChanges(): void {
     const members = nameOf(this.#node.members)
-    for (const change of this.#changes) if (change.members === members) change.resolve()
+    for (const change of this.#changes)
+      if (change.members === members) change.resolve(true)
+      else if (change.epoch !== this.#node.epoch) change.resolve(false)
   }
 
   #saved(ready: PbftReady): void {
@@ -314,8 +348,7 @@ export class PbftReplica implements AsyncDisposable {
   }
 
   #rejectAll(error: ConsensusError): void {
-    const open = [...this.#open.values()].flatMap(({ proposals }) => proposals)
-    for (const { reject } of [...open, ...this.#queue]) reject(error)
+    for (const { reject } of [...this.#all, ...this.#changes]) reject(error)
   }
 }
 
@@ -323,6 +356,11 @@ export class PbftReplica implements AsyncDisposable {
 function forgotten(): ConsensusError {
   const message = 'the command has taken effect, but its result was too large to be remembered'
   return new ConsensusError('CONSENSUS_TOO_LARGE', message)
+}
+
+function overtaken(): ConsensusError {
+  const message = 'the members have made another change first; ask again'
+  return new ConsensusError('CONSENSUS_REFUSED', message, { kind: 'recoverable' })
 }
 
 function nameOf(members: readonly NodeId[]): string {

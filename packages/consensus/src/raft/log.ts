@@ -56,13 +56,14 @@ export class RaftLog {
   /** Entries from `first` to `last`, with at most `bytesMax` of data, but at least one. */
   slice(first: number, last: number, bytesMax = Number.POSITIVE_INFINITY): readonly Entry[] {
     assert(first >= this.firstIndex, 'the entries are no longer in the log')
-    const found = this.#entries.slice(first - this.firstIndex, last + 1 - this.firstIndex)
-    let bytes = 0
-    const end = found.findIndex((entry, i) => {
-      bytes += entryBytes(entry)
-      return i > 0 && bytes > bytesMax
-    })
-    return end < 0 ? found : found.slice(0, end)
+    const from = first - this.firstIndex
+    const to = Math.min(this.#entries.length, last + 1 - this.firstIndex)
+    let end = from
+    for (let bytes = 0; end < to; end += 1) {
+      bytes += entryBytes(this.#entries[end] as Entry)
+      if (end > from && bytes > bytesMax) break
+    }
+    return this.#entries.slice(from, end)
   }
 
   /** Adds entries of a leader at the end. */

@@ -172,6 +172,13 @@ export class RaftNode {
     if (progress?.state === 'replicate') progress.become('probe')
   }
 
+  /** Says that a node is there, although its messages are held up. It confirms no read. */
+  excuse(node: NodeId): void {
+    const progress = this.progressOf(node)
+    if (progress !== undefined) progress.isActive = true
+    else if (node === this.leader) this.#sinceElection = 0
+  }
+
   /** Says whether a node has taken the snapshot that it was sent. */
   snapshotSent(node: NodeId, isTaken: boolean): void {
     const progress = this.progressOf(node)

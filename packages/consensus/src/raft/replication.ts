@@ -1,8 +1,9 @@
 // How a leader brings its log to the other nodes: entries, snapshots and heartbeats (Raft, section 5.3).
 
+import { probeBytesMax } from '../limits.ts'
 import { entryBytes, type RaftLog } from './log.ts'
 import { type Membership, type NodeId, nodesOf } from './membership.ts'
-import type { Draft, MessageOf, ReadId } from './messages.ts'
+import type { Draft, Entry, MessageOf, ReadId } from './messages.ts'
 import type { RaftOptions } from './options.ts'
 import { Progress } from './progress.ts'
 import { voteOutcome } from './quorum.ts'
@@ -68,12 +69,11 @@ export class Replication {
   sendTo(to: NodeId, { ifAny = false } = {}): boolean {
     const progress = this.#progress.get(to)
     if (progress === undefined || progress.isWaiting) return false
-    const { log, options, send } = this.#parts
+    const { log, send } = this.#parts
     const index = progress.next - 1
     const term = log.termAt(index)
     if (term === undefined) return this.#sendSnapshot(to, progress)
-    const mayAdd = progress.state !== 'replicate' || !progress.isFull
-    const entries = mayAdd ? log.slice(progress.next, log.last.index, options.messageBytesMax) : []
+    const entries = this.#entriesFor(progress)
     if (entries.length === 0 && ifAny) return false
     const commit = log.committed
     send({ kind: 'append', to, before: { term, index }, entries, commit })
@@ -121,6 +121,20 @@ export class Replication {
       progress.become('replicate')
     }
     return true
+  }
+
+  #entriesFor({ state, next, isFull, counts }: Progress): readonly Entry[] {
+    const { log, options } = this.#parts
+    if (state === 'replicate' && isFull) return []
+    if (state === 'replicate' || !counts)
+      return log.slice(next, log.last.index, options.messageBytesMax)
+    // A probe is repeated with every heartbeat, which a slow link could not carry if it were large.
+    const entries = log.slice(
+      next,
+      log.last.index,
+      Math.min(options.messageBytesMax, probeBytesMax),
+    )
+    return entries.some((entry) => entryBytes(entry) > probeBytesMax) ? [] : entries
   }
 
   #isPresent(node: NodeId): boolean {

@@ -32,8 +32,10 @@ export interface DriverParts<Ready> {
 export interface DecisionOptions {
   readonly timeoutMs?: number | undefined
   readonly signal: AbortSignal | undefined
-  /** Says that too few members can be reached. */
-  readonly message: string
+  /** Says why nothing was decided. */
+  readonly message: string | (() => string)
+  /** Further time for what has to travel, as long as the cluster seems to work. */
+  readonly grace?: { readonly ms: number; holds(): boolean }
 }
 
 const tickMsDefault = 100
@@ -107,16 +109,23 @@ export class Driver<Ready> {
   /** Settles as the decision does. Rejects with `CONSENSUS_NO_QUORUM` if there is none in time. */
   async inTime<Value>(
     decision: Promise<Value>,
-    { timeoutMs = this.timeoutMs, signal, message }: DecisionOptions,
+    { timeoutMs = this.timeoutMs, signal, message, grace }: DecisionOptions,
   ): Promise<Value> {
     const { clock } = this.#parts
-    try {
-      const what = 'the decision of the cluster'
-      return await withDeadline(decision, { clock, timeoutMs, signal, what })
-    } catch (cause) {
-      if (cause instanceof BaseError && cause.code === 'BASE_DEADLINE') throw noQuorum(message)
-      throw cause
-    }
+    const what = 'the decision of the cluster'
+    for (let leftMs = grace?.ms ?? 0; ; leftMs -= timeoutMs)
+      try {
+        return await withDeadline(decision, { clock, timeoutMs, signal, what })
+      } catch (cause) {
+        if (!(cause instanceof BaseError && cause.code === 'BASE_DEADLINE')) throw cause
+        if (leftMs < timeoutMs || grace?.holds() !== true)
+          throw noQuorum(typeof message === 'string' ? message : message())
+      }
+  }
+
+  /** Runs a step in a later turn, unless the replica has stopped by then. */
+  later(step: () => void, ticks = 0): void {
+    this.#parts.clock.setTimer(ticks * this.tickMs, () => this.#guard(() => this.confirm(step)))
   }
 
   diskFailed(cause: unknown): void {

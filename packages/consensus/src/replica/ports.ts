@@ -66,6 +66,11 @@ export interface StateMachine {
   /** Returns the result for the proposer. A refusal is a result, too. Raft gives no `origin`. */
   apply(command: Uint8Array, index: number, origin?: CommandOrigin): Uint8Array
   snapshot(): Uint8Array
+  /**
+   * Makes the same bytes in short steps, between which Raft goes on and applies commands. They hold
+   * the state at the first step.
+   */
+  snapshotSteps?(): Generator<void, Uint8Array>
   restore(snapshot: Uint8Array): void
   /**
    * Raft asks this before a command enters the log, and takes what it returns in its place.

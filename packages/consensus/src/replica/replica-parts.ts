@@ -17,6 +17,8 @@ export interface ReplicaParts {
   readonly random: Random
   readonly logger: Logger
   readonly options?: ReplicaOptions
+  /** The leader asks this before a change of members enters the log, and drops it otherwise. */
+  readonly mayBecome?: ((members: Membership) => boolean) | undefined
 }
 
 export interface ReplicaOptions extends Partial<RaftOptions> {

@@ -1,35 +1,22 @@
 // A replica: the Raft core with its disk, its network and its state machine. Entries that come while
 // the disk is busy are saved together, so many proposals cost one sync.
 
-import { emptyBytes, hexEncode, sleep } from '@myelin/base'
-import type { ConsensusError } from '../errors.ts'
-import { entriesKept, entryBytesMax, logBytesMax } from '../limits.ts'
-import { entryBytes } from '../raft/log.ts'
-import type { MemberChange, MembersChange, Membership, NodeId } from '../raft/membership.ts'
+import { retryTicks } from '../limits.ts'
+import { type MemberChange, type Membership, type NodeId, nodesOf } from '../raft/membership.ts'
 import type { Entry, Message } from '../raft/messages.ts'
 import type { Ready } from '../raft/outbox.ts'
 import { RaftNode } from '../raft/raft-node.ts'
+import { type ChangeOptions, changeMembers } from './changing-members.ts'
 import { CommitNotices } from './commit-notices.ts'
-import { noQuorum, refused, tooLarge } from './decision.ts'
+import { Compaction } from './compaction.ts'
 import { Driver } from './driver.ts'
 import { foundedReplica } from './founded-replica.ts'
+import { LinkDelays } from './link-delays.ts'
 import type { SavedReplica, Snapshot } from './ports.ts'
-import { ProposalQueue } from './proposal-queue.ts'
 import type { ReplicaParts, ReplicaStatus } from './replica-parts.ts'
-import { proposalIdBytes, RememberedResults } from './results.ts'
-import { type Screening, screenContents, screenMessage } from './screening.ts'
-
-interface Waiting {
-  resolve(result: Uint8Array): void
-  reject(error: Error): void
-  readonly command: Uint8Array
-}
-
-/** How long a proposal may be under way before it is made again, if the leader stays the same. */
-const retryTicks = 20
-const commandBytesMax = entryBytesMax - proposalIdBytes
-const noMajority =
-  'no majority of the cluster can be reached; it will decide again when one is back'
+import { Requests } from './requests.ts'
+import { RememberedResults } from './results.ts'
+import { type Screening, screenMessage } from './screening.ts'
 
 export class Replica implements AsyncDisposable {
   readonly #parts: ReplicaParts
@@ -37,19 +24,15 @@ export class Replica implements AsyncDisposable {
   readonly #machine: RememberedResults
   readonly #screening: Screening
   readonly #notices: CommitNotices
-  readonly #queue = new ProposalQueue()
   readonly #driver: Driver<Ready>
-  readonly #proposals = new Map<string, Waiting>()
-  readonly #reads = new Map<string, Waiting>()
-  /** Reads that wait until the state machine has come so far. */
-  #readsDue: { readonly index: number; readonly done: () => void }[] = []
-  #snapshot: Snapshot
-  /** Snapshots that were received, by their index, until they are saved. */
+  readonly #requests: Requests
+  readonly #compaction: Compaction
+  /** A snapshot that was received, until it is saved. */
   #received: Snapshot | undefined
-  #logBytes = 0
+  /** Messages for new members, which wait for a snapshot that names them. */
+  readonly #offers = new Map<NodeId, Message>()
+  readonly #delays = new LinkDelays()
   #ticks = 0
-  /** The term whose leader was asked for everything that waits. */
-  #askedTerm = 0
 
   static async open(parts: ReplicaParts): Promise<Replica> {
     const saved = (await parts.storage.load()) ?? (await foundedReplica(parts))
@@ -62,7 +45,6 @@ export class Replica implements AsyncDisposable {
     this.#parts = parts
     this.#notices = new CommitNotices(parts.transport, parts.clock)
     this.#machine = new RememberedResults(machine)
-    this.#snapshot = saved.snapshot
     // A replica that has lost its log begins without a state.
     if (saved.snapshot.data.length > 0) this.#machine.restore(saved.snapshot.data)
     const { hardState, snapshot, entries } = saved
@@ -73,18 +55,26 @@ export class Replica implements AsyncDisposable {
       options: raft,
       random: () => new DataView(random.fill(bytes).buffer).getUint32(0) / 2 ** 32,
     })
-    this.#screening = { node: this.#node, machine: this.#machine }
+    this.#screening = { node: this.#node, machine: this.#machine, mayBecome: parts.mayBecome }
     this.#driver = new Driver({
       ...{ clock: parts.clock, logger: parts.logger, tickMs, timeoutMs, node: this.#node },
       stopsOnThrow: true,
       tick: () => this.#tick(),
-      propose: () => {
-        this.#askNewLeader()
-        this.#proposeQueued()
-      },
+      propose: () => this.#requests.flush(),
       handle: (ready) => this.#handle(ready),
-      stopped: (error) => this.#rejectAll(error),
+      stopped: (error) => {
+        this.#notices.flush()
+        this.#requests.rejectAll(error)
+      },
     })
+    const shared = { node: this.#node, machine: this.#machine, driver: this.#driver }
+    const compacted = () => {
+      const offers = [...this.#offers.values()]
+      this.#offers.clear()
+      this.#sendAll(offers)
+    }
+    this.#requests = new Requests({ ...shared, delays: this.#delays, random })
+    this.#compaction = new Compaction({ ...shared, storage: parts.storage, compacted }, saved)
     this.#driver.start()
   }
 
@@ -105,7 +95,12 @@ export class Replica implements AsyncDisposable {
 
   /** Why the replica takes no further part. */
   get failure(): string | undefined {
-    return this.#driver.stopped?.message
+    return this.stopped?.message
+  }
+
+  /** The same as the error of all further calls. */
+  get stopped(): Error | undefined {
+    return this.#driver.stopped
   }
 
   /**
@@ -114,49 +109,43 @@ export class Replica implements AsyncDisposable {
    * time; the command may still take effect then.
    */
   async propose(command: Uint8Array, { signal }: { readonly signal?: AbortSignal } = {}) {
-    if (command.length > commandBytesMax) throw tooLarge(commandBytesMax)
-    const marked = new Uint8Array(proposalIdBytes + command.length)
-    const id = this.#newId(marked)
-    marked.set(command, proposalIdBytes)
-    return await this.#wait(this.#proposals, id, marked, signal)
+    return await this.#requests.propose(command, signal)
   }
 
   /** Resolves when the state machine has everything that was committed before the call. */
   async read({ signal }: { readonly signal?: AbortSignal } = {}): Promise<void> {
-    await this.#wait(this.#reads, this.#newId(new Uint8Array(proposalIdBytes)), emptyBytes, signal)
+    await this.#requests.read(signal)
   }
 
-  /** Resolves when the change is committed and all members have agreed to it. */
+  /**
+   * Resolves when the change is committed and all members have agreed to it. It waits for a change
+   * that is under way. Rejects with `CONSENSUS_REFUSED` if no voter would be left.
+   */
   async changeMembers(
     changes: readonly MemberChange[],
-    { transition = 'auto' }: Partial<Pick<MembersChange, 'transition'>> = {},
+    options: ChangeOptions = {},
   ): Promise<Membership> {
     await this.read()
-    this.#node.propose([{ kind: 'members', change: { changes, transition } }])
-    this.#driver.pump()
-    const isDone = () =>
-      changes.every(({ kind, node }) => {
-        const { voters, outgoing, learners } = this.#node.members
-        if (outgoing.length > 0) return false
-        if (kind === 'voter') return voters.includes(node)
-        if (kind === 'learner') return learners.includes(node)
-        return kind === 'update' || !(voters.includes(node) || learners.includes(node))
-      })
-    const { clock } = this.#parts
-    const endMs = clock.monotonicMs() + this.#driver.timeoutMs
-    while (!isDone()) {
-      if (clock.monotonicMs() > endMs) throw noQuorum(noMajority)
-      await sleep(clock, this.#driver.tickMs)
-    }
-    return this.#node.members
+    const parts = { node: this.#node, driver: this.#driver, clock: this.#parts.clock }
+    return await changeMembers(changes, options, { ...this.#screening, ...parts })
   }
 
   /** Lets another voter lead. */
   transfer(to: NodeId): void {
     // A leader that is handing over takes no proposals.
-    this.#proposeQueued()
+    this.#requests.flush()
     this.#node.transfer(to)
     this.#driver.pump()
+  }
+
+  /** Says that a large message to or from a member begins, which may hold up heartbeats. */
+  expectDelay(member: NodeId): void {
+    this.#delays.expect(member)
+  }
+
+  /** Says that a snapshot has not reached its receiver, so that it is sent again soon. */
+  snapshotLost(to: NodeId): void {
+    this.#driver.later(() => this.#node.snapshotSent(to, false), retryTicks / 2)
   }
 
   /** Takes a message of another member. `snapshot` is what came with one of that kind. */
@@ -169,7 +158,9 @@ export class Replica implements AsyncDisposable {
     }
     if (message.kind === 'snapshot' && snapshot !== undefined)
       this.#received = { mark: message.snapshot, data: snapshot }
+    this.#delays.heard(message)
     if (message.kind === 'propose' || message.kind === 'read') this.#notices.asked(message.from)
+    if (message.kind === 'propose' && this.#requests.isRepeated(message)) return
     const { isRecovering } = this.#node
     this.#node.step(screened)
     if (isRecovering && !this.#node.isRecovering)
@@ -182,74 +173,19 @@ export class Replica implements AsyncDisposable {
     await this.#parts.storage.close()
   }
 
-  /** Writes an id at the beginning of the bytes. A member that could guess it could use it up. */
-  #newId(target: Uint8Array): string {
-    return hexEncode(this.#parts.random.fill(target.subarray(0, proposalIdBytes)))
-  }
-
-  async #wait(
-    waiting: Map<string, Waiting>,
-    id: string,
-    command: Uint8Array,
-    signal: AbortSignal | undefined,
-  ): Promise<Uint8Array> {
-    if (this.#driver.stopped !== undefined) throw this.#driver.stopped
-    signal?.throwIfAborted()
-    const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>()
-    waiting.set(id, { command, resolve, reject })
-    this.#ask(waiting, id, command)
-    this.#driver.pump()
-    try {
-      return await this.#driver.inTime(promise, { signal, message: noMajority })
-    } finally {
-      waiting.delete(id)
-    }
-  }
-
-  #ask(waiting: Map<string, Waiting>, id: string, command: Uint8Array): void {
-    if (waiting === this.#reads) this.#node.read(id)
-    else {
-      const own = [{ kind: 'data', data: command }] as const
-      const [content] = screenContents(own, this.#node.id, this.#screening)
-      if (content !== undefined) this.#queue.add(content)
-      else waiting.get(id)?.reject(refused())
-    }
-  }
-
   #tick(): void {
+    this.#delays.tick((member) => this.#node.excuse(member))
     this.#node.tick()
+    this.#requests.tick()
     this.#ticks += 1
-    if (this.#ticks % retryTicks !== 0) return
-    // The messages may have been lost.
-    this.#askAgain()
-    this.#notices.forgetAskers()
-  }
-
-  #askAgain(): void {
-    for (const waiting of [this.#proposals, this.#reads])
-      for (const [id, { command }] of waiting) this.#ask(waiting, id, command)
-  }
-
-  /** What waits for a decision was made without a leader, or the one before may have lost it. */
-  #askNewLeader(): void {
-    const { leader, term } = this.#node
-    if (leader === undefined || term === this.#askedTerm) return
-    this.#askedTerm = term
-    // All that is queued waits, too, and would be proposed twice.
-    this.#queue.take()
-    this.#askAgain()
-  }
-
-  #proposeQueued(): void {
-    for (const contents of this.#queue.take()) this.#node.propose(contents)
+    if (this.#ticks % retryTicks === 0) this.#notices.forgetAskers()
   }
 
   #handle(ready: Ready): void {
     const { hardState, entries } = ready
     this.#sendAll(ready.messages)
-    for (const { read, index } of ready.reads) this.#readReady(read, index)
+    for (const { read, index } of ready.reads) this.#requests.readReady(read, index)
     const snapshot = ready.snapshot === undefined ? undefined : this.#received
-    for (const entry of entries) this.#logBytes += entryBytes(entry)
     const saved = () => this.#saved(ready, snapshot)
     // A commit index alone is not saved, since a majority knows it anyway.
     if (ready.mustSync)
@@ -263,9 +199,10 @@ export class Replica implements AsyncDisposable {
   #saved(ready: Ready, snapshot: Snapshot | undefined): void {
     if (snapshot !== undefined) {
       this.#machine.restore(snapshot.data)
-      this.#snapshot = snapshot
-      this.#received = undefined
+      this.#compaction.replaced(snapshot)
+      if (this.#received === snapshot) this.#received = undefined
       this.#node.applied(snapshot.mark.index)
+      this.#requests.restored()
     }
     this.#node.saved(ready)
     this.#sendAll(ready.afterSave)
@@ -274,59 +211,28 @@ export class Replica implements AsyncDisposable {
   #sendAll(messages: readonly Message[]): void {
     for (const message of messages) {
       if (message.to === this.#node.id) continue
-      if (message.kind === 'snapshot') {
-        // There may be a later one by now, which is as good, if it says so.
-        const { mark, data } = this.#snapshot
-        this.#notices.send({ ...message, snapshot: mark }, data)
-      } else this.#notices.send(message, undefined)
+      if (message.kind !== 'snapshot') {
+        this.#notices.send(message, undefined)
+        continue
+      }
+      // There may be a later one by now, which is as good, if it says so.
+      const { mark, data } = this.#compaction.snapshot
+      if (this.#compaction.isMaking && !nodesOf(mark.members).includes(message.to))
+        this.#offers.set(message.to, message)
+      else this.#notices.send({ ...message, snapshot: mark }, data)
     }
   }
 
   #apply(entries: readonly Entry[]): void {
     for (const { index, content } of entries) {
       if (content.kind === 'members') this.#node.changeMembers(content.change)
-      else if (content.kind === 'data') {
-        const result = this.#machine.apply(content.data, index)
-        const id = hexEncode(content.data.subarray(0, proposalIdBytes))
-        this.#proposals.get(id)?.resolve(result)
-      }
+      else if (content.kind === 'data')
+        this.#requests.answer(content, this.#machine.apply(content.data, index))
     }
     const last = entries.at(-1)
     if (last === undefined) return
     this.#node.applied(last.index)
-    this.#readsDue = this.#readsDue.filter(({ index, done }) => {
-      if (index > last.index) return true
-      done()
-      return false
-    })
-    // An agent that was added can only begin with a snapshot in which it is a member.
-    const isChanged = entries.some(({ content }) => content.kind === 'members')
-    if (isChanged || this.#logBytes > logBytesMax) this.#compact()
-  }
-
-  #readReady(id: string, index: number): void {
-    const done = () => this.#reads.get(id)?.resolve(emptyBytes)
-    if (index <= this.#node.log.applied) done()
-    else this.#readsDue.push({ index, done })
-  }
-
-  /** Replaces the beginning of the log by a snapshot. */
-  #compact(): void {
-    const { log, members } = this.#node
-    const index = log.applied
-    const term = log.termAt(index)
-    if (term === undefined) return
-    this.#logBytes = 0
-    const snapshot = { mark: { term, index, members }, data: this.#machine.snapshot() }
-    this.#snapshot = snapshot
-    const entries = log.slice(index + 1, log.last.index)
-    this.#parts.storage.save({ snapshot, entries }).catch((cause) => this.#driver.diskFailed(cause))
-    log.compact(snapshot.mark, entriesKept)
-  }
-
-  #rejectAll(error: ConsensusError): void {
-    this.#notices.flush()
-    for (const waiting of [this.#proposals, this.#reads])
-      for (const { reject } of [...waiting.values()]) reject(error)
+    this.#requests.applied()
+    this.#compaction.applied(entries)
   }
 }

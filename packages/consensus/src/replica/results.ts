@@ -53,14 +53,19 @@ export class RememberedResults implements StateMachine {
     return reader.isValid && (this.#machine.isSnapshot?.(reader.rest()) ?? true)
   }
 
+  resultOf(id: string): Uint8Array | undefined {
+    return this.#results.get(id)
+  }
+
   snapshot(): Uint8Array {
-    const state = this.#machine.snapshot()
-    const writer = new ByteWriter(state.length + 64 * this.#results.size + 16).u32(
-      this.#results.size,
-    )
-    for (const [id, result] of this.#results)
-      writer.put(hexDecode(id) ?? emptyBytes).bytes32(result)
-    return writer.put(state).finish()
+    return concatBytes(this.#encodeResults(), this.#machine.snapshot())
+  }
+
+  *snapshotSteps(): Generator<void, Uint8Array> {
+    const machine = this.#machine
+    const results = this.#encodeResults()
+    const state = machine.snapshotSteps ? yield* machine.snapshotSteps() : machine.snapshot()
+    return concatBytes(results, state)
   }
 
   restore(snapshot: Uint8Array): void {
@@ -69,6 +74,13 @@ export class RememberedResults implements StateMachine {
     this.#ids = [...this.#results.keys()]
     this.#next = this.#ids.length % resultsRemembered
     this.#machine.restore(reader.rest())
+  }
+
+  #encodeResults(): Uint8Array {
+    const writer = new ByteWriter(64 * this.#results.size + 16).u32(this.#results.size)
+    for (const [id, result] of this.#results)
+      writer.put(hexDecode(id) ?? emptyBytes).bytes32(result)
+    return writer.finish()
   }
 }
 

@@ -1,15 +1,16 @@
 // What a Raft replica checks while it still knows the sender. The log names no authors, so a command
 // is screened before it gets there: by its own member, by one that passes it on, and by the leader.
 
-import { firstTermMax, termStepMax } from '../limits.ts'
-import { type Membership, type NodeId, nodesOf } from '../raft/membership.ts'
+import { entryBytesMax, firstTermMax, termStepMax } from '../limits.ts'
+import { changeMembership, type Membership, type NodeId, nodesOf } from '../raft/membership.ts'
 import type { EntryContent, Message } from '../raft/messages.ts'
 import type { RaftNode } from '../raft/raft-node.ts'
 import type { RememberedResults } from './results.ts'
 
 export interface Screening {
-  readonly node: Pick<RaftNode, 'term' | 'members'>
+  readonly node: Pick<RaftNode, 'term' | 'members' | 'role'>
   readonly machine: RememberedResults
+  readonly mayBecome?: ((members: Membership) => boolean) | undefined
 }
 
 /**
@@ -35,13 +36,18 @@ export function screenMessage(
 export function screenContents(
   contents: readonly EntryContent[],
   author: NodeId,
-  { node, machine }: Screening,
+  { node, machine, mayBecome }: Screening,
 ): readonly EntryContent[] {
   const sender = senderOf(author, node.members)
   return contents.flatMap((content): EntryContent[] => {
+    if (content.kind === 'members' && node.role === 'leader') {
+      const after = changeMembership(node.members, content.change)
+      if (after.ok && mayBecome?.(after.value) === false) return []
+    }
     if (content.kind !== 'data') return [content]
     const data = machine.screen(content.data, sender)
-    return data === undefined ? [] : [{ kind: 'data', data }]
+    // No member could read a longer entry, and the machine may have added to it.
+    return data === undefined || data.length > entryBytesMax ? [] : [{ kind: 'data', data }]
   })
 }
 

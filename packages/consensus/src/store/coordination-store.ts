@@ -57,6 +57,11 @@ export class CoordinationStore implements StateMachine {
     return [...this.#state.values.keys()].filter((key) => key.startsWith(prefix)).sort()
   }
 
+  /** The room that all keys and values take, in bytes. */
+  get valuesBytes(): number {
+    return this.#state.valuesBytes
+  }
+
   lock(key: string): StoredLock | undefined {
     return this.#state.locks.get(key)
   }

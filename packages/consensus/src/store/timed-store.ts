@@ -14,10 +14,13 @@ export class TimedStore implements StateMachine {
   readonly store: CoordinationStore
   readonly version: number
   readonly #clock: Clock
+  readonly #began: (command: Uint8Array) => void
   #toldMs = 0
   #atMs = 0
 
-  constructor(store: CoordinationStore, clock: Clock) {
+  /** `began` gets the first command that the store takes, which is the same on all members. */
+  constructor(store: CoordinationStore, clock: Clock, began = (_command: Uint8Array) => {}) {
+    this.#began = began
     this.store = store
     this.version = store.version
     this.#clock = clock
@@ -57,7 +60,9 @@ export class TimedStore implements StateMachine {
   }
 
   apply(command: Uint8Array, index: number, origin?: CommandOrigin): Uint8Array {
+    const wasNew = this.#isNew
     const result = this.store.apply(command, index, origin)
+    if (wasNew && !this.#isNew) this.#began(command)
     this.#note()
     return result
   }
@@ -73,6 +78,10 @@ export class TimedStore implements StateMachine {
 
   isSnapshot(snapshot: Uint8Array): boolean {
     return this.store.isSnapshot(snapshot)
+  }
+
+  get #isNew(): boolean {
+    return this.store.nowMs === 0 && !this.store.checksAuthors
   }
 
   #note(): void {

@@ -1,0 +1,54 @@
+// On a slow link, what is in flight of a large message holds up heartbeats and their answers, which is
+// no reason for an election. So a member is excused from the beginning of such a message, and for as
+// long as its messages come in bursts. On a fast link, the next heartbeat ends that. Pure.
+
+import { burstTicks, delayTicks, largeMessageTicks } from '../limits.ts'
+import type { NodeId } from '../raft/membership.ts'
+import type { Message } from '../raft/messages.ts'
+
+/** All are ticks. */
+interface Link {
+  heardAt: number
+  excusedUntil: number
+  /** Until then, a pause is put down to a large message. */
+  loadedUntil: number
+  slowUntil: number
+}
+
+export class LinkDelays {
+  readonly #links = new Map<NodeId, Link>()
+  #ticks = 0
+
+  /** A large message to or from the member begins. */
+  expect(member: NodeId): void {
+    const now = this.#ticks
+    const { heardAt = now, slowUntil = 0 } = this.#links.get(member) ?? {}
+    const until = { excusedUntil: now + delayTicks, loadedUntil: now + largeMessageTicks }
+    this.#links.set(member, { heardAt, slowUntil, ...until })
+  }
+
+  heard({ from, kind }: Message): void {
+    const link = this.#links.get(from)
+    if (link === undefined) return
+    const now = this.#ticks
+    if (now - link.heardAt >= burstTicks) {
+      link.slowUntil = now + delayTicks
+      link.loadedUntil = now + largeMessageTicks
+    }
+    link.heardAt = now
+    if (now < link.slowUntil) link.excusedUntil = now + delayTicks
+    else if (kind === 'heartbeat') link.excusedUntil = now
+  }
+
+  isExcused(member: NodeId | undefined): boolean {
+    return this.#ticks < (this.#links.get(member ?? '')?.excusedUntil ?? 0)
+  }
+
+  /** Calls `excuse` for the members that count as there, although nothing may come from them. */
+  tick(excuse: (member: NodeId) => void): void {
+    this.#ticks += 1
+    for (const [member, { loadedUntil }] of this.#links)
+      if (this.#ticks > loadedUntil) this.#links.delete(member)
+      else if (this.isExcused(member)) excuse(member)
+  }
+}
