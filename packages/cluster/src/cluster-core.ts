@@ -8,6 +8,8 @@ import {
   encodeMessage,
   encodePbftMessage,
   type MemberChange,
+  type Membership,
+  type Message,
   membershipOf,
   type PbftMessage,
   PbftReplica,
@@ -18,17 +20,28 @@ import {
 } from '@myelin/consensus'
 import { sha256, verifyEd25519 } from '@myelin/crypto'
 import { type AgentId, parseAgentId, publicKeyOf } from '@myelin/identity'
-import type { ClusterFrames, FrameReceiver } from './cluster-frames.ts'
+import type { FrameReceiver } from './cluster-frames.ts'
 import { readLineage, withLineage } from './cluster-lineage.ts'
 import { clusterFault } from './cluster-members.ts'
 import type { CoreStatus } from './cluster-status.ts'
+import type { FrameLanes } from './frame-lanes.ts'
+import { pbftName, raftName } from './frame-names.ts'
+import { wishFor } from './pbft-wishes.ts'
 import { RaftPeers } from './raft-peers.ts'
+
+/** A frame of this one byte says that a large one follows. Earlier versions ignore it. */
+const largeFrameNotice = 0xf6
+
+type IsWanted = (members: Membership) => boolean
 
 export interface ClusterCore extends AsyncDisposable, FrameReceiver {
   readonly status: CoreStatus
   propose(command: Uint8Array): Promise<Uint8Array>
   read(): Promise<void>
-  changeMembers(changes: readonly MemberChange[]): Promise<unknown>
+  /** `isWanted` runs before each attempt. It throws to give up, and returns false if none is needed. */
+  changeMembers(changes: readonly MemberChange[], isWanted: IsWanted): Promise<unknown>
+  /** Why the replica takes no further part. */
+  readonly stopped: Error | undefined
   /** Makes the replica of another agent speak, whatever its version. The answer comes to `heard`. */
   probe(node: string): void
   transfer(to: string): void
@@ -44,12 +57,14 @@ export interface ClusterCoreParts {
   readonly lastMembers: readonly string[] | undefined
   readonly storage: ReplicaStorage
   readonly machine: StateMachine
-  readonly frames: Pick<ClusterFrames, 'send'>
+  readonly frames: Pick<FrameLanes, 'send'>
   /** Empty if the cluster has none. An agent that waits for Raft adopts that of the member that adds it. */
   lineage(): string
   adopt(lineage: string): void
   /** A frame of this cluster has come. Some say what their sender has committed. */
   heard(from: AgentId, committed?: number): void
+  /** Whether a leader of Raft may let the members become these. */
+  mayBecome(members: Membership): boolean
   /** Signs with the identity key. Undefined if the key is in a device that is too slow for it. */
   readonly sign: ((bytes: Uint8Array) => Uint8Array) | undefined
   readonly clock: Clock
@@ -59,13 +74,19 @@ export interface ClusterCoreParts {
 
 export async function raftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
   const { frames, lineage } = parts
-  const replica = await Replica.open({
-    ...parts,
-    transport: {
-      send: (message, snapshot) =>
-        frames.send(message.to, withLineage(lineage(), encodeMessage(message)), snapshot),
-    },
-  })
+  const send = (message: Message, snapshot: Uint8Array | undefined) => {
+    const { to, kind } = message
+    const frame = withLineage(lineage(), encodeMessage(message))
+    frames.send(to, frame, {
+      ...{ snapshot, isOrdered: kind === 'append', name: raftName(message) },
+      begins: () => {
+        frames.send(to, Uint8Array.of(largeFrameNotice))
+        replica.expectDelay(to)
+      },
+      lost: () => void (snapshot && replica.snapshotLost(to)),
+    })
+  }
+  const replica: Replica = await Replica.open({ ...parts, transport: { send } })
   const peers = new RaftPeers({
     ...parts,
     status: () => replica.status,
@@ -80,7 +101,10 @@ export async function raftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
     },
     propose: (command) => replica.propose(command),
     read: () => replica.read(),
-    changeMembers: (changes) => replica.changeMembers(changes),
+    changeMembers: (changes, isWanted) => replica.changeMembers(changes, { isWanted }),
+    get stopped() {
+      return replica.stopped
+    },
     // Every version answers a pre-vote, and one that is refused changes nothing.
     probe: (to) => {
       const question = {
@@ -96,6 +120,7 @@ export async function raftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
     take: (from, bytes, snapshot) => {
       if (peers.take(from, bytes)) return undefined
       if (!peers.admits(from)) return 'sender_no_member'
+      if (bytes[0] === largeFrameNotice) return void replica.expectDelay(from)
       const [theirs, frame] = readLineage(bytes)
       const decoded = decodeMessage(frame)
       if (!decoded.ok) return decoded.fault
@@ -136,8 +161,12 @@ export async function pbftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
         return agent.ok && verifyEd25519(publicKeyOf(agent.value), bytes, signature)
       },
     },
-    transport: { send: (to, message) => frames.send(to, encodeOnce(message)) },
+    transport: {
+      send: (to, message) =>
+        frames.send(to, encodeOnce(message), { name: pbftName(message), isRepeated: true }),
+    },
   })
+  let lastChange: Promise<unknown> = Promise.resolve()
   return {
     isMember: (from) => replica.status.members.includes(from),
     versions: () => replica.status,
@@ -160,8 +189,14 @@ export async function pbftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
     },
     propose: (command) => replica.propose(command),
     read: () => replica.read(),
-    changeMembers: async (changes) => {
-      await replica.changeMembers(membersAfter(replica.status.members, changes))
+    // A member has one wish at a time, and a later one would take its place.
+    changeMembers: (changes, isWanted) => {
+      const changed = lastChange.then(() => wishFor(replica, changes, isWanted))
+      lastChange = changed.catch(() => {})
+      return changed
+    },
+    get stopped() {
+      return replica.stopped
     },
     // Also an agent that is no member yet answers the status of an epoch that it does not know.
     probe: (to) => {
@@ -191,24 +226,4 @@ function onceForAll(lineage: string): (message: PbftMessage) => Uint8Array {
     last = message
     return bytes
   }
-}
-
-function membersAfter(
-  before: readonly string[],
-  changes: readonly MemberChange[],
-): readonly string[] {
-  const members = new Set(before)
-  for (const { kind, node } of changes) {
-    if (kind === 'learner') throw clusterFault('a cluster that tolerates lies has no learners')
-    if (kind === 'voter') members.add(node)
-    else if (kind === 'remove') members.delete(node)
-  }
-  if (members.size < 4)
-    throw clusterFault(
-      'a cluster that tolerates lies needs four members; add another one first, or swap two with "myelin cluster add AGENT --replace MEMBER"',
-    )
-  const leaving = before.filter((node) => !members.has(node)).length
-  if (leaving > Math.floor((before.length - 1) / 3))
-    throw clusterFault('too many members would leave at once; remove one after the other')
-  return [...members]
 }

@@ -1,5 +1,5 @@
 // Carries the messages of replicas over sessions. Large ones, such as snapshots, travel in a stream.
-// Messages that get lost are sent again by the protocol itself.
+// Messages that get lost are sent again by the protocol itself. frame-lanes.ts decides on their order.
 
 import { ByteReader, ByteWriter, emptyBytes, type Logger, mib } from '@myelin/base'
 import { snapshotBytesMax } from '@myelin/consensus'
@@ -15,6 +15,11 @@ export interface FrameReceiver {
   take(from: AgentId, message: Uint8Array, snapshot: Uint8Array | undefined): string | undefined
 }
 
+export interface Delivery {
+  readonly snapshot?: Uint8Array | undefined
+  readonly priority?: 'high' | 'critical'
+}
+
 interface Droppable {
   stop(): void
   reset(): void
@@ -27,13 +32,14 @@ export interface ClusterFramesParts {
 
 /** Batches of a cluster that tolerates lies have up to 1 MiB of commands, and their signatures. */
 const messageBytesMax = 2 * mib
-/** A stream has one large message, or a small one with a snapshot. */
-const streamBytesMax = snapshotBytesMax + messageBytesMax
+/**
+ * A stream has one large message, or a small one with a snapshot. That of Raft can exceed its limit by
+ * what was under way, or because an earlier version has filled the cluster.
+ */
+const streamBytesMax = 2 * snapshotBytesMax
 
 export class ClusterFrames {
   readonly #parts: ClusterFramesParts
-  /** Peers to which a stream is under way. */
-  readonly #streaming = new Set<string>()
 
   constructor(parts: ClusterFramesParts) {
     this.#parts = parts
@@ -71,8 +77,9 @@ export class ClusterFrames {
       }
       const reader = new ByteReader(joined(chunks, bytes))
       const message = reader.bytes32(snapshotBytesMax)
-      note(from, reader.isValid ? receiver.take(from, message, reader.rest()) : 'frame_malformed')
-      return stream.finish()
+      const fault = reader.isValid ? receiver.take(from, message, reader.rest()) : 'frame_malformed'
+      note(from, fault)
+      return fault === undefined ? stream.finish() : drop(stream)
     })
     return {
       [Symbol.dispose]: () => {
@@ -83,26 +90,20 @@ export class ClusterFrames {
   }
 
   send(to: string, message: Uint8Array, snapshot?: Uint8Array): void {
-    const { agent } = this.#parts
-    const sent =
-      snapshot === undefined && message.length <= messageBytesMax
-        ? agent.send(to, clusterFrameType, message, { priority: 'high' })
-        : this.#stream(to, message, snapshot ?? emptyBytes)
-    sent.catch(() => {})
+    this.deliver(to, message, { snapshot }).catch(() => {})
   }
 
-  async #stream(to: string, message: Uint8Array, snapshot: Uint8Array): Promise<void> {
-    if (this.#streaming.has(to)) return
-    this.#streaming.add(to)
-    try {
-      const stream = await this.#parts.agent.stream(to, clusterFrameType)
-      stream.write(new ByteWriter(4 + message.length).bytes32(message).finish())
-      if (!stream.write(snapshot)) await stream.drained()
-      stream.finish()
-      await stream.closed()
-    } finally {
-      this.#streaming.delete(to)
-    }
+  /** Resolves when a frame that follows cannot pass this one. A peer takes one stream at a time. */
+  async deliver(to: string, message: Uint8Array, delivery: Delivery): Promise<void> {
+    const { agent } = this.#parts
+    const { snapshot, priority = 'high' } = delivery
+    if (snapshot === undefined && message.length <= messageBytesMax)
+      return void (await agent.send(to, clusterFrameType, message, { priority }))
+    const stream = await agent.stream(to, clusterFrameType)
+    stream.write(new ByteWriter(4 + message.length).bytes32(message).finish())
+    if (!stream.write(snapshot ?? emptyBytes)) await stream.drained()
+    stream.finish()
+    await stream.closed()
   }
 }
 

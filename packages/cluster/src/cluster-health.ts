@@ -1,8 +1,7 @@
 // What an operator should know of a cluster whose members keep it themselves. Pure.
 
-import { quorumOf } from '@myelin/consensus'
 import type { HealthLine } from '@myelin/feature'
-import { majorityOf, removedText, supersededText } from './cluster-members.ts'
+import { quorumFor, removedText, supersededText } from './cluster-members.ts'
 import type { CoreStatus } from './cluster-status.ts'
 import { electionMs, lagEntriesMax } from './limits.ts'
 import type { Attendance } from './roll-call.ts'
@@ -55,7 +54,7 @@ function quorumLine({ status, unreachable, leaderlessMs, isStarting }: ClusterVi
   const voters = members.voters.length
   const reachable = members.voters.filter((one) => !unreachable.includes(one)).length
   const line = { check: 'quorum', figures: { voters, reachable } }
-  const needed = tolerates === 'lies' ? quorumOf(voters) : majorityOf(voters)
+  const needed = quorumFor(tolerates, voters)
   const isLed = leader !== undefined
   if (tolerates === 'lies' ? reachable >= needed : isLed)
     return { ...line, state: 'ok', says: `${reachable} of ${voters} voters can be reached` }
@@ -70,11 +69,16 @@ function quorumLine({ status, unreachable, leaderlessMs, isStarting }: ClusterVi
   return { ...line, state: 'fault', says: `nothing is decided: ${why}`, mend }
 }
 
-function membersLine({ unreachable, heirs, isStarting }: ClusterView): HealthLine {
+function membersLine({ unreachable, heirs, foreign, isStarting }: ClusterView): HealthLine {
   const check = 'members'
   if (heirs.length > 0) {
     const says = `${heirs.join(', ')} says that it has recovered the cluster as a new one`
     return { check, state: 'warning', says, mend: 'ask its owner' }
+  }
+  if (foreign.length > 0) {
+    const says = `in another cluster: ${foreign.join(', ')}`
+    const mend = 'where the wrong one runs, run "myelin cluster leave" and "myelin cluster join"'
+    return { check, state: 'warning', says, mend }
   }
   if (unreachable.length === 0 || isStarting)
     return { check, state: 'ok', says: 'no member is missing' }

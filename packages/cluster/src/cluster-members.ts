@@ -1,6 +1,6 @@
 // Who belongs to a cluster, and what it takes to remove a member.
 
-import { faultyMax, type Membership } from '@myelin/consensus'
+import { faultyMax, type Membership, quorumOf } from '@myelin/consensus'
 import { NodeError, type RemainingPart } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { ClusterStatus } from './cluster-status.ts'
@@ -27,6 +27,11 @@ export function refusal(what: string, mend: string): NodeError {
 }
 
 export const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1
+
+/** How many voters it takes to decide. */
+export function quorumFor(tolerates: ClusterStatus['tolerates'], voters: number): number {
+  return tolerates === 'lies' ? quorumOf(voters) : majorityOf(voters)
+}
 
 /** How many members may lie. */
 export function faultyOf(status: Pick<ClusterStatus, 'members' | 'tolerates'>): number {

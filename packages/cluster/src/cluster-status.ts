@@ -4,6 +4,11 @@ import type { ReplicaStatus } from '@myelin/consensus'
 import type { Tolerance } from '@myelin/engines/replicas'
 
 export interface ClusterStatus extends ReplicaStatus {
+  /**
+   * Tells the cluster from every other one, and is the same at all members. A cluster of several founders
+   * has it from its first decision on.
+   */
+  readonly id?: string
   readonly tolerates: Tolerance
   /** Where the cluster keeps everything, if that is a store that others run. */
   readonly at?: string
@@ -14,6 +19,8 @@ export interface ClusterStatus extends ReplicaStatus {
   readonly checksAuthors?: boolean
   /** Members that this agent, or its leader, has not heard for some seconds. */
   readonly unreachable?: readonly string[]
+  /** Members that say that they are in another cluster. They count as unreachable. */
+  readonly foreign?: readonly string[]
   /** Members that have contradicted themselves. */
   readonly liars?: readonly string[]
   /** The cluster has removed this agent. */

@@ -48,5 +48,6 @@ export interface ClusterStore extends OpenFeed, AsyncDisposable {
   /** What tells an open decision from an earlier one with the same id. */
   revisionOf?(id: string): number | undefined
   changeMembers(changes: readonly MemberChange[]): Promise<unknown>
-  transfer(to: string): void
+  /** Resolves when the member leads. */
+  transfer(to: string): Promise<void>
 }

@@ -1,5 +1,7 @@
 // The limits of an agent in a cluster.
 
+import { mib } from '@myelin/base'
+
 /** How often an agent asks the members that it knows for their leader, at most, in ms. */
 export const leaderQuestionMs = 1000
 
@@ -24,11 +26,23 @@ export const answersMs = 2000
 /** An agent that is to be added and says nothing for this long, in ms, is not added. */
 export const newcomerSilenceMs = 10_000
 
-/** How long one that answers gets to catch up, in ms. */
+/** How long one that answers gets to catch up, in ms, besides the time for the values to travel. */
 export const catchUpMs = 60_000
 
 /** The longest pause between two questions to it, in ms. */
 export const newcomerAskMs = 250
+
+/** How long a member gets to take over the lead, in ms. */
+export const transferMs = 10_000
+
+/** Bytes of large frames that wait for one member. Raft has at most half as many under way. */
+export const laneBytesMax = 144 * mib
+
+/** How long after a large frame heartbeats and votes still get the highest priority, in ms. */
+export const busyLaneMs = 60_000
+
+/** A large frame of PBFT is not repeated before a link of so many bytes per ms has carried it. */
+export const repeatBytesPerMs = 128
 
 /** A member that lacks more entries is far behind. */
 export const lagEntriesMax = 1000

@@ -1,61 +1,43 @@
-// Changes the members of a cluster without costing its quorum. A new member of Raft is a learner until
-// it has caught up (Ongaro 2014, §4.2.1). PBFT has no learners, so there it has to show that it waits.
+// Changes the members of a cluster, or its leader, without costing its quorum. A new member of Raft is a
+// learner until it has caught up (Ongaro 2014, §4.2.1). PBFT has no learners, so there it has to show
+// that it waits.
 
 import { type Clock, describeError, sleep } from '@myelin/base'
-import { type MemberChange, quorumOf } from '@myelin/consensus'
+import { type MemberChange, type Membership, nodesOf } from '@myelin/consensus'
+import { NodeError } from '@myelin/feature'
+import { parseAgentId } from '@myelin/identity'
 import type { ClusterCore } from './cluster-core.ts'
-import { allMembers, clusterFault, majorityOf } from './cluster-members.ts'
-import { catchUpMs, newcomerAskMs, newcomerSilenceMs } from './limits.ts'
-import type { RollAnswer } from './roll-frames.ts'
+import { clusterFault, quorumFor } from './cluster-members.ts'
+import { answersMs, electionMs, rollMs, silenceMs, transferMs } from './limits.ts'
+import type { Presence, PresenceParts } from './member-presence.ts'
 
-export interface MemberChangesParts {
+export interface MemberChangesParts extends Pick<PresenceParts, 'ask' | 'requireStanding'> {
   readonly id: string
   readonly core: ClusterCore
+  readonly presence: Presence
   readonly clock: Clock
-  /** Sends the question of the roll call. */
-  ask(node: string): void
   unreachable(): readonly string[]
+  isRemoved(): boolean
 }
 
-interface Newcomer {
-  readonly node: string
-  /** What it has to have committed. */
-  readonly mark: number
-  heardMs: number | undefined
-  isReady: boolean
-  /** It has said in the roll call that it is in another cluster of PBFT, for which its replica speaks. */
-  isForeign?: boolean
-}
+const changeKinds: readonly unknown[] = ['voter', 'learner', 'remove', 'update']
 
 export class MemberChanges {
   readonly #parts: MemberChangesParts
-  readonly #newcomers = new Set<Newcomer>()
 
   constructor(parts: MemberChangesParts) {
     this.#parts = parts
   }
 
-  /** A replica of this cluster has spoken. That of Raft may have said what it has committed. */
-  heard(from: string, committed = 0): void {
-    this.#note(from, (one) => committed >= one.mark)
-  }
-
-  answered(from: string, { awaits, standing }: RollAnswer): void {
-    if (this.#newcomers.size === 0) return
-    const { tolerates } = this.#parts.core.status
-    for (const one of this.#newcomers)
-      if (one.node === from)
-        one.isForeign = tolerates === 'lies' && awaits !== 'lies' && standing !== 'member'
-    if (awaits === tolerates) this.#note(from, () => tolerates === 'lies')
-  }
-
   /** Throws `NODE_CLUSTER` if a new member is not there, or if too few voters would be. */
-  async change(changes: readonly MemberChange[]): Promise<void> {
-    const { id, core } = this.#parts
+  async change(wanted: readonly MemberChange[]): Promise<void> {
+    const { id, core, presence } = this.#parts
     const isRaft = core.status.tolerates === 'crashes'
+    for (const change of wanted) checkChange(change)
     if (isRaft) await core.read()
+    const members = nodesOf(core.status.members)
+    const changes = wanted.filter(({ node }) => members.includes(node) || parseAgentId(node).ok)
     this.#requireQuorumAfter(changes)
-    const members: readonly string[] = allMembers(core.status)
     const { voters } = core.status.members
     const newcomers = changes.flatMap(({ kind, node }) => {
       const isLearning = isRaft && kind === 'learner' && !members.includes(node)
@@ -64,55 +46,109 @@ export class MemberChanges {
         : []
     })
     const learners = isRaft ? newcomers.filter((node) => !members.includes(node)) : []
-    for (const node of learners) await core.changeMembers([{ kind: 'learner', node }])
-    const faults = await Promise.all(newcomers.map((node) => this.#faultOf(node)))
-    const fault = faults.find((one) => one !== undefined)
-    if (fault !== undefined) throw clusterFault(`${fault}${await this.#takeBack(learners)}`)
-    await core.changeMembers(changes)
+    // Another call may add the same agent, which must not become a learner again.
+    for (const node of learners)
+      await core.changeMembers([{ kind: 'learner', node }], (now) => !nodesOf(now).includes(node))
+    try {
+      const faults = await Promise.all(newcomers.map((node) => presence.faultOf(node)))
+      const fault = faults.find((one) => one !== undefined)
+      if (fault !== undefined) throw clusterFault(fault)
+      await this.#awaitQuorumAfter(changes)
+      await core.changeMembers(changes, () => this.#isWanted(changes))
+    } catch (error) {
+      if (!(error instanceof NodeError) || this.#parts.isRemoved()) throw error
+      throw clusterFault(`${error.message}${await this.#takeBack(learners)}`)
+    }
   }
 
-  /** Without a quorum now, the change itself says so. */
-  #requireQuorumAfter(changes: readonly MemberChange[]): void {
-    const { members, tolerates } = this.#parts.core.status
+  /** Whether the voters that a change would leave can decide. Without a quorum now, nothing is worse. */
+  mayBecome({ voters }: Pick<Membership, 'voters'>): boolean {
     const unreachable = this.#parts.unreachable()
-    const hasQuorum = (voters: readonly string[]) =>
-      voters.filter((one) => !unreachable.includes(one)).length >=
-      (tolerates === 'lies' ? quorumOf : majorityOf)(voters.length)
-    const after = new Set(members.voters)
-    for (const { kind, node } of changes)
-      if (kind === 'voter') after.add(node)
-      else if (kind !== 'update') after.delete(node)
-    const missing = unreachable.filter((one) => after.has(one))
-    if (missing.length === 0 || !hasQuorum(members.voters) || hasQuorum([...after])) return
+    const hasQuorum = (some: readonly string[]) =>
+      some.filter((one) => !unreachable.includes(one)).length >= this.#quorumOf(some)
+    return hasQuorum(voters) || !hasQuorum(this.#parts.core.status.members.voters)
+  }
+
+  /** Resolves when the member leads. Throws `NODE_CLUSTER` if it cannot, or does not in time. */
+  async transfer(to: string): Promise<void> {
+    const { id, core, clock, presence, requireStanding } = this.#parts
+    const refuse = (why: string) => clusterFault(`${to} cannot lead, because ${why}`)
+    if (core.status.tolerates === 'lies') return core.transfer(to)
+    await core.read()
+    const { members, leader } = core.status
+    if (leader === to) return
+    if (members.learners.includes(to))
+      throw refuse('it is a learner; first make it a voter with "myelin cluster add"')
+    if (!members.voters.includes(to)) throw refuse('it is no member of the cluster')
+    // The leader takes no proposals while it waits for the other one.
+    const asked = to === id ? [] : [to]
+    const there = await presence.whoIsThere(
+      asked,
+      (some) => some.length === asked.length,
+      silenceMs,
+    )
+    if (there.length < asked.length) throw refuse('it does not answer')
+    const endMs = clock.monotonicMs() + transferMs
+    for (let dueMs = 0; core.status.leader !== to; await sleep(clock, answersMs / 100)) {
+      const nowMs = clock.monotonicMs()
+      requireStanding()
+      if (nowMs > endMs)
+        throw clusterFault(
+          `${to} has not taken the lead in ${transferMs / 1000} s; "myelin cluster status" at the leader shows whether it lags`,
+        )
+      if (nowMs < dueMs) continue
+      dueMs = nowMs + electionMs
+      core.transfer(to)
+    }
+  }
+
+  /** The leader tells a removed member nothing more, so one that removes itself has to ask. */
+  #isWanted(changes: readonly MemberChange[]): boolean {
+    const { id, core, ask, isRemoved, requireStanding } = this.#parts
+    const isLeaving = changes.some(({ kind, node }) => kind === 'remove' && node === id)
+    if (isLeaving && changes.length === 1 && isRemoved()) return false
+    const { leader } = core.status
+    if (leader !== undefined && leader !== id) ask(leader)
+    requireStanding()
+    this.#requireQuorumAfter(changes)
+    return true
+  }
+
+  /** A member that has just gone does not count as unreachable yet, so the voters are asked. */
+  async #awaitQuorumAfter(changes: readonly MemberChange[]): Promise<void> {
+    const { id, core, presence } = this.#parts
+    const after = this.#votersAfter(changes)
+    if (`${after}` === `${core.status.members.voters}`) return
+    const others = after.filter((one) => one !== id)
+    const needed = this.#quorumOf(after) - (after.length - others.length)
+    // After that time, the leader has told this agent whom it misses.
+    await presence.whoIsThere(others, ({ length }) => length >= needed, silenceMs + 2 * rollMs)
+    this.#requireQuorumAfter(changes)
+  }
+
+  #requireQuorumAfter(changes: readonly MemberChange[]): void {
+    const voters = this.#votersAfter(changes)
+    if (voters.length === 0)
+      throw clusterFault(
+        'nothing has changed, because no voter would be left; "myelin cluster leave" at the last member ends the cluster',
+      )
+    if (this.mayBecome({ voters })) return
+    const missing = this.#parts.unreachable().filter((one) => voters.includes(one))
     throw clusterFault(
-      `nothing has changed, because no quorum would be left; first start or remove ${missing.join(', ')}`,
+      `the voters have not changed, because no quorum would be left; first start or remove ${missing.join(', ')}`,
     )
   }
 
-  /** Resolves with undefined when the agent is ready, or with why it is not. */
-  async #faultOf(node: string): Promise<string | undefined> {
-    const { core, clock, ask } = this.#parts
-    const isRaft = core.status.tolerates === 'crashes'
-    const mark = isRaft ? core.status.committed : 0
-    const newcomer: Newcomer = { node, mark, heardMs: undefined, isReady: false }
-    const startMs = clock.monotonicMs()
-    this.#newcomers.add(newcomer)
-    try {
-      for (let pauseMs = newcomerAskMs / 32; !newcomer.isReady; ) {
-        const nowMs = clock.monotonicMs()
-        if (nowMs - (newcomer.heardMs ?? startMs) > newcomerSilenceMs)
-          return `${node} was not added, because it does not answer, or is in another cluster; start it, and run "myelin cluster join" there${isRaft ? '' : ' with the founders'}`
-        if (nowMs - startMs > catchUpMs)
-          return `${node} was not added, because it has not caught up in ${catchUpMs / 1000} s; check its network, and that its "myelin cluster join --from" names a member`
-        ask(node)
-        core.probe(node)
-        await sleep(clock, pauseMs)
-        pauseMs = Math.min(2 * pauseMs, newcomerAskMs)
-      }
-      return undefined
-    } finally {
-      this.#newcomers.delete(newcomer)
-    }
+  #votersAfter(changes: readonly MemberChange[]): readonly string[] {
+    const after = new Set(this.#parts.core.status.members.voters)
+    for (const { kind, node } of changes)
+      if (kind === 'voter') after.add(node)
+      else if (kind !== 'update') after.delete(node)
+    return [...after]
+  }
+
+  #quorumOf(voters: readonly string[]): number {
+    return quorumFor(this.#parts.core.status.tolerates, voters.length)
   }
 
   /** Resolves with the rest of the error message. */
@@ -120,20 +156,18 @@ export class MemberChanges {
     const { core } = this.#parts
     try {
       for (const node of learners)
-        if (core.status.members.learners.includes(node))
-          await core.changeMembers([{ kind: 'remove', node }])
+        await core.changeMembers([{ kind: 'remove', node }], (now) => now.learners.includes(node))
       return ''
     } catch (error) {
       return `; it is still a learner, which "myelin cluster remove" ends (${describeError(error)})`
     }
   }
+}
 
-  #note(from: string, isReady: (newcomer: Newcomer) => boolean): void {
-    if (this.#newcomers.size === 0) return
-    for (const newcomer of this.#newcomers) {
-      if (newcomer.node !== from || newcomer.isForeign === true) continue
-      newcomer.heardMs = this.#parts.clock.monotonicMs()
-      newcomer.isReady ||= isReady(newcomer)
-    }
-  }
+/** No member could read a log with such a change in it. */
+function checkChange({ kind, node }: MemberChange): void {
+  if (!changeKinds.includes(kind) || typeof node !== 'string')
+    throw clusterFault('a change has a "node", and the "kind" voter, learner or remove')
+  if ((kind === 'voter' || kind === 'learner') && !parseAgentId(node).ok)
+    throw clusterFault('a new member is named by the id of its agent')
 }

@@ -15,6 +15,7 @@ import {
   type RollAnswer,
   type RollQuestion,
 } from './roll-frames.ts'
+import { isPair, type StuckPair, stuckPairOf } from './stuck-pair.ts'
 
 export interface RollCallParts {
   readonly id: string
@@ -22,6 +23,10 @@ export interface RollCallParts {
   status(): CoreStatus
   kind(): ClusterKind
   send(to: string, frame: Uint8Array): void
+  /** Whether a peer says that it is in another cluster. */
+  isForeign(peer: string): boolean
+  /** Is called with each roll. */
+  rolled(): void
   /** Gets every answer, also of agents that are no members. */
   answered(from: string, answer: RollAnswer): void
   /** A voter has recovered the cluster from its copy. */
@@ -30,13 +35,17 @@ export interface RollCallParts {
 
 export interface Attendance {
   readonly unreachable: readonly string[]
+  /** Members that answer, and yet do not count: in another cluster, stopped, or without their log. */
+  readonly foreign: readonly string[]
+  readonly stopped: readonly string[]
+  readonly recovering: readonly string[]
   /** Entries that this agent lacks. */
   readonly lag: number
   readonly isRemoved: boolean
   /** Members that say that they have recovered the cluster. */
   readonly heirs: readonly string[]
   /** Of two voters, the one that has lost its log, and the other one. They elect no leader. */
-  readonly stuckPair: { readonly lost: string; readonly whole: string } | undefined
+  readonly stuckPair: StuckPair | undefined
   /** For how long no leader is known. */
   readonly leaderlessMs: number
   /** The agent has only just started, and has not met enough members yet. */
@@ -111,17 +120,22 @@ export class RollCall implements Disposable {
     this.#look(status)
     const isFollowing = tolerates === 'crashes' && leader !== undefined && leader !== id
     const told = (isFollowing && this.#answers.get(leader)?.absent) || []
-    const unreachable = this.#others(status).filter((one) =>
-      isFollowing && one !== leader ? told.includes(one) : this.#isSilent(one),
-    )
     const answers = [...this.#answers].filter(([, { atMs }]) => nowMs - atMs < silenceMs)
+    const saying = (says: (answer: RollAnswer) => boolean | undefined) =>
+      answers.flatMap(([one, answer]) => (says(answer) === true ? [one] : []))
+    const foreign = this.#others(status).filter(this.#parts.isForeign)
+    const stopped = saying(({ hasFailed }) => hasFailed)
+    const unreachable = this.#others(status).filter((one) => {
+      if (foreign.includes(one) || stopped.includes(one)) return true
+      return isFollowing && one !== leader ? told.includes(one) : this.#isSilent(one)
+    })
     const ahead = answers.map(([, answer]) => answer.committed).sort((a, b) => b - a)
     const hasMet = tolerates === 'crashes' && this.#ledMs !== undefined
     return {
-      unreachable,
+      ...{ unreachable, foreign, stopped, recovering: saying(({ isRecovering }) => isRecovering) },
       lag: Math.max(0, (ahead[faultyOf(status)] ?? 0) - applied),
       isRemoved: this.isRemoved,
-      heirs: answers.flatMap(([one, { standing }]) => (standing === 'superseded' ? [one] : [])),
+      heirs: saying(({ standing }) => standing === 'superseded'),
       stuckPair: stuckPairOf(id, status, new Map(answers)),
       leaderlessMs: nowMs - (this.#ledMs ?? this.#startMs),
       isStarting: !hasMet && nowMs - this.#startMs < startGraceMs,
@@ -139,6 +153,7 @@ export class RollCall implements Disposable {
     const { leader, tolerates } = status
     this.#look(status)
     if (this.isRemoved || status.failure !== undefined) return
+    this.#parts.rolled()
     const others = this.#others(status)
     if (tolerates === 'lies' || leader === undefined) this.ask(others)
     else this.ask(leader === id ? others.filter((one) => this.#isSilent(one)) : [leader])
@@ -194,7 +209,7 @@ export class RollCall implements Disposable {
     const { members, committed, last, leader, role, tolerates, failure } = status
     if (question.lineage === replaces?.lineage && replaces.members.includes(from))
       return bareAnswer('superseded')
-    if (question.lineage !== lineage) return bareAnswer('stranger')
+    if (question.lineage !== lineage || this.#parts.isForeign(from)) return bareAnswer('stranger')
     if (!nodesOf(members).includes(from)) {
       // One that knows more may have been added again.
       const isRemoved = formerMembers.includes(from) && committed >= question.committed
@@ -206,6 +221,7 @@ export class RollCall implements Disposable {
     const absent = role === 'leader' ? this.attendance.unreachable : []
     const flags = {
       isHeir: this.isHeir,
+      hasFailed: failure !== undefined,
       isRecovering: status.isRecovering,
       isPair: isPair(status, this.#parts.id, from),
     }
@@ -217,7 +233,9 @@ export class RollCall implements Disposable {
     answered(from, answer)
     const status = this.#parts.status()
     this.#look(status)
-    if (!this.#expectedMs.has(from)) return
+    // A cluster that was recovered is another one.
+    const isForeign = this.#parts.isForeign(from) && answer.standing !== 'superseded'
+    if (!this.#expectedMs.has(from) || isForeign) return
     this.#answers.set(from, { ...answer, atMs: clock.monotonicMs() })
     if (answer.standing === 'member') this.heard(from)
     // Where members may lie, the word of one changes nothing.
@@ -227,22 +245,4 @@ export class RollCall implements Disposable {
     if (answer.standing === 'removed' && mayRemove) this.#removedAt = status.committed
     else if (answer.standing === 'superseded') superseded(from)
   }
-}
-
-function isPair({ members: { voters } }: CoreStatus, one: string, other: string): boolean {
-  return voters.length === 2 && voters.includes(one) && voters.includes(other)
-}
-
-/** The members in a log that was restored may be out of date, so those of the other one count. */
-function stuckPairOf(
-  id: string,
-  status: CoreStatus,
-  answers: ReadonlyMap<string, RollAnswer>,
-): Attendance['stuckPair'] {
-  for (const [other, answer] of answers) {
-    if (status.isRecovering === answer.isRecovering) continue
-    if (status.isRecovering && answer.isPair) return { lost: id, whole: other }
-    if (answer.isRecovering && isPair(status, id, other)) return { lost: other, whole: id }
-  }
-  return undefined
 }

@@ -26,6 +26,8 @@ export interface RollAnswer {
   readonly awaits?: 'crashes' | 'lies' | undefined
   /** It has lost its log, and does not count. */
   readonly isRecovering?: boolean
+  /** Its replica has stopped, because its disk has failed. */
+  readonly hasFailed?: boolean
   /** It and the one that asks are the only voters. */
   readonly isPair?: boolean
   readonly committed: number
@@ -35,7 +37,15 @@ export interface RollAnswer {
 }
 
 const frameKinds = { question: 0xf3, answer: 0xf4 } as const
-const flagBits = { isLed: 1, isHeir: 2, crashes: 4, lies: 8, isRecovering: 16, isPair: 32 } as const
+const flagBits = {
+  isLed: 1,
+  isHeir: 2,
+  crashes: 4,
+  lies: 8,
+  isRecovering: 16,
+  isPair: 32,
+  hasFailed: 64,
+} as const
 const frameBytesMax = 16_384
 
 export function bareAnswer(standing: RollAnswer['standing']): RollAnswer {
@@ -48,7 +58,7 @@ export function encodeRoll(roll: RollQuestion | RollAnswer): Uint8Array {
   if (roll.kind === 'question')
     return writer.u53(roll.committed).put(utf8Encode(roll.lineage)).finish()
   let flags = roll.awaits === undefined ? 0 : flagBits[roll.awaits]
-  for (const name of ['isLed', 'isHeir', 'isRecovering', 'isPair'] as const)
+  for (const name of ['isLed', 'isHeir', 'isRecovering', 'isPair', 'hasFailed'] as const)
     if (roll[name] === true) flags |= flagBits[name]
   writer.u8(standings.indexOf(roll.standing)).u8(flags)
   writer.u53(roll.committed).u53(roll.last.term).u53(roll.last.index)
@@ -73,7 +83,12 @@ export function decodeRoll(frame: Uint8Array): RollQuestion | RollAnswer | undef
   const has = (name: keyof typeof flagBits) => (flags & flagBits[name]) !== 0
   const [isLed, isHeir] = [has('isLed'), has('isHeir')]
   const awaits = (['crashes', 'lies'] as const).find(has)
-  const rest = { awaits, isRecovering: has('isRecovering'), isPair: has('isPair') }
+  const rest = {
+    awaits,
+    isRecovering: has('isRecovering'),
+    isPair: has('isPair'),
+    hasFailed: has('hasFailed'),
+  }
   const absent = ids === '' ? [] : ids.split(' ')
   return { kind: 'answer', standing, isLed, isHeir, ...rest, committed, last, absent }
 }

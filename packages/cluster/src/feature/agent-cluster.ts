@@ -165,8 +165,9 @@ export class Cluster implements FeatureDuties {
     await (await this.#cluster).changeMembers(changes)
   }
 
+  /** Resolves when the voter leads. Rejects with `NODE_CLUSTER` if it cannot, or does not in time. */
   async transfer(to: AgentId): Promise<void> {
-    ;(await this.#cluster).transfer(to)
+    await (await this.#cluster).transfer(to)
   }
 
   /**

@@ -6,6 +6,7 @@ import { describeError, hexEncode } from '@myelin/base'
 import { type ClusterKind, keepKind, ReplicaSeat, readKind } from '@myelin/engines/replicas'
 import { type FeatureHost, type HealthLine, NodeError } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
+import { foundedAs } from '../cluster-identity.ts'
 import { lineageBytes } from '../cluster-lineage.ts'
 import { allMembers, clusterFault, removedText } from '../cluster-members.ts'
 import type { Departure, Recovery } from '../cluster-options.ts'
@@ -53,7 +54,8 @@ export class ClusterLife {
     return { store, id: this.#host.fabric.id, clock: this.#host.clock }
   }
 
-  async start(wanted: ClusterKind): Promise<void> {
+  async start(asked: ClusterKind): Promise<void> {
+    const wanted = asJoining(asked, this.#host.fabric.id)
     this.#starts += 1
     const starting = this.seat.step(async () => {
       if (this.seat.opened !== undefined || this.#isKept) throw await this.#inClusterAlready()
@@ -61,7 +63,7 @@ export class ClusterLife {
       // Members of the cluster that it has left may be added to this one later.
       const isAlone = `${wanted.members}` === this.#host.fabric.id
       const kind = isNear && isAlone ? { ...wanted, lineage: this.#newLineage() } : wanted
-      this.seat.opened = await openStore(this.#parts, kind)
+      this.seat.opened = await openStore(this.#parts, this.#founded(kind))
     })
     await starting.finally(() => {
       this.#starts -= 1
@@ -114,7 +116,7 @@ export class ClusterLife {
       const others = allMembers(status).filter((one) => one !== fabric.id)
       const replaces = { lineage: copy.kind.lineage ?? '', members: others }
       const lineage = this.#newLineage()
-      const kind: ClusterKind = { tolerates: 'crashes', members: [fabric.id], lineage, replaces }
+      const kind = this.#founded({ tolerates: 'crashes', members: [fabric.id], lineage, replaces })
       await this.#left.add(leftClusterOf(copy.kind, status.committed))
       const { index: entries } = copy.last
       await this.seat.shut()
@@ -176,9 +178,21 @@ export class ClusterLife {
     return clusterFault(`this agent is in a cluster already; ${mend}`)
   }
 
+  #founded(kind: ClusterKind): ClusterKind {
+    return { ...kind, ...foundedAs(kind, this.#host.random) }
+  }
+
   #newLineage(): string {
     return hexEncode(this.#host.random.fill(new Uint8Array(lineageBytes)))
   }
+}
+
+/** An agent that names members of Raft, and not itself, waits until one of them adds it. */
+function asJoining(kind: ClusterKind, id: AgentId): ClusterKind {
+  const { tolerates, members, at } = kind
+  const isFounder = members.length === 0 || members.includes(id)
+  if (isFounder || tolerates === 'lies' || at !== undefined) return kind
+  return { tolerates, members: [], from: members }
 }
 
 function required(store: ClusterStore | undefined): ClusterStore {

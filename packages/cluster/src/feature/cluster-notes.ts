@@ -1,4 +1,4 @@
-// What a member notes beside its log: its lineage, whom to believe if the log gets damaged, and who
+// What a member notes beside its log: its lineage and identity, whom to believe if the log gets damaged, and who
 // was removed.
 
 import { nodesOf, type ReplicaStorage, type Snapshot } from '@myelin/consensus'
@@ -15,22 +15,24 @@ export class ClusterNotes {
     this.kind = kind
   }
 
-  note(changes: Partial<ClusterKind>): void {
+  /** Resolves when it is on the disk. Nobody has to wait for that. */
+  note(changes: Partial<ClusterKind>): Promise<void> {
     const kind = { ...this.kind, ...changes }
     const folder = this.#folder
-    if (JSON.stringify(kind) === JSON.stringify(this.kind)) return
+    if (JSON.stringify(kind) === JSON.stringify(this.kind)) return this.#written
     this.kind = kind
-    if (folder === undefined) return
+    if (folder === undefined) return this.#written
     this.#written = this.#written.then(() => keepKind(folder, kind))
     // The next save fails with it.
     this.#written.catch(() => {})
+    return this.#written
   }
 
   noteMembers(lastMembers: readonly string[]): void {
     const { lastMembers: before = this.kind.members, formerMembers: earlier = [] } = this.kind
     if (lastMembers.length === 0) return
     const former = [...new Set([...earlier, ...before])].filter((one) => !lastMembers.includes(one))
-    this.note({ lastMembers, formerMembers: former.slice(-rememberedMax) })
+    void this.note({ lastMembers, formerMembers: former.slice(-rememberedMax) })
   }
 
   /** Every save waits for the notes, so a log is never on the disk without its lineage. */

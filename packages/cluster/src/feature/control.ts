@@ -111,6 +111,7 @@ async function describe(call: OpenCall): Promise<ControlCluster> {
   const { role, term, leader, members, committed, applied, matches, tolerates, at } = status
   const { isRecovering, checksAuthors, unreachable, liars = [], isRemoved, supersededBy } = status
   return {
+    ...(status.id !== undefined && { id: status.id }),
     ...(at !== undefined && { at }),
     tolerates,
     role,
@@ -129,6 +130,7 @@ async function describe(call: OpenCall): Promise<ControlCluster> {
         isLeader: id === leader,
         isVoter: members.voters.includes(id),
         ...(unreachable !== undefined && { isReachable: !unreachable.includes(id) }),
+        ...(status.foreign?.includes(id) === true && { isForeign: true }),
         ...(liars.includes(id) && { hasLied: true }),
         ...(match !== undefined && { lag: Math.max(0, committed - match) }),
       }

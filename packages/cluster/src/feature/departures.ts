@@ -1,6 +1,6 @@
 // How a member goes without harm to the others, and when one may go on without them.
 
-import { type Clock, describeError, sleep, withDeadline } from '@myelin/base'
+import { type Clock, describeError, withDeadline } from '@myelin/base'
 import { ConsensusError, isAtLeast } from '@myelin/consensus'
 import type { RemainingParts } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
@@ -13,7 +13,7 @@ import {
   supersededText,
 } from '../cluster-members.ts'
 import type { ClusterStore, OwnCopy } from '../cluster-store.ts'
-import { answersMs, electionMs } from '../limits.ts'
+import { electionMs } from '../limits.ts'
 
 export interface Departing {
   readonly store: ClusterStore
@@ -34,6 +34,8 @@ export async function depart(departing: Departing): Promise<void> {
   if (status.isRemoved === true || status.supersededBy !== undefined) return
   const members = allMembers(status)
   if (!status.isRecovering && (!members.includes(id) || members.length === 1)) return
+  // It has founded a cluster with agents that are all in another one.
+  if (status.id === undefined && status.foreign?.length === members.length - 1) return
   if (status.tolerates === 'lies') {
     if (members.length > 4) return void (await store.changeMembers(removal))
     const mend = `at two members, run "myelin cluster add AGENT --replace ${id}" first`
@@ -47,19 +49,7 @@ export async function depart(departing: Departing): Promise<void> {
   if (!canGoOnWithout(id, status))
     throw clusterFault('the others would have no majority; start or remove the missing members')
   if (status.leader === id) await handOver(departing, [...answers.keys()])
-  const changing = store.changeMembers(removal)
-  let isOver = false
-  const settled = changing.finally(() => {
-    isOver = true
-  })
-  // The leader tells a removed member nothing more, so that has to ask.
-  const asking = (async () => {
-    while (!isOver && (await store.status()).isRemoved !== true) {
-      await copy.askAll()
-      await sleep(departing.clock, answersMs / 20)
-    }
-  })()
-  await Promise.race([settled, asking])
+  await store.changeMembers(removal)
 }
 
 /** Spares the others an election. Voters that have just answered come first. */
@@ -67,10 +57,9 @@ async function handOver({ store, id, clock }: Departing, near: readonly string[]
   const { members, matches } = await store.status()
   const rank = (one: string) => (near.includes(one) ? 2 : 1) * (1 + (matches.get(one) ?? 0))
   const [next] = members.voters.filter((one) => one !== id).sort((a, b) => rank(b) - rank(a))
-  if (next !== undefined) store.transfer(next)
-  const endMs = clock.monotonicMs() + electionMs
-  while (clock.monotonicMs() < endMs && ((await store.status()).leader ?? id) === id)
-    await sleep(clock, answersMs / 40)
+  if (next === undefined) return
+  const what = 'the handover'
+  await withDeadline(store.transfer(next), { clock, timeoutMs: electionMs, what }).catch(() => {})
 }
 
 /** Removes a peer if this agent can do so alone, and the others can go on. */

@@ -112,6 +112,7 @@ export async function openExternalStore(
       return {
         ...{ at: values.place, tolerates: 'crashes', role: 'follower', term: 0, leader: undefined },
         ...{ committed: revision, applied: revision, matches: new Map(), isRecovering: false },
+        ...(storeId !== undefined && { id: storeId }),
         isRemoved: !members.has(agent.id),
         members: membershipOf(await voters(), learners),
       }

@@ -3,13 +3,14 @@
 
 import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type Clock, sleep, utf8Encode } from '@myelin/base'
+import { type Clock, concatBytes, sleep, utf8Encode } from '@myelin/base'
 import { writeFileAtomic } from '@myelin/base/system'
 import { faultyMax } from '@myelin/consensus'
 import type { ClusterKind } from '@myelin/engines/replicas'
 import { NodeError } from '@myelin/feature'
 import { ClusterFrames, type ClusterFramesParts } from '../cluster-frames.ts'
 import { clusterFault } from '../cluster-members.ts'
+import { encodeHead, readHead } from '../identity-frames.ts'
 import { answersMs, rememberedMax } from '../limits.ts'
 import { decodeRoll, encodeRoll, type RollAnswer } from '../roll-frames.ts'
 import { leftFile } from './names.ts'
@@ -118,12 +119,14 @@ async function ask(
   using _listening = frames.listen({
     isMember: () => false,
     take: (from, frame) => {
-      const roll = decodeRoll(frame)
+      const roll = decodeRoll(readHead(frame)[1])
       if (roll?.kind === 'answer' && members.includes(from)) standings.set(from, roll.standing)
       return undefined
     },
   })
-  const question = encodeRoll({ kind: 'question', lineage, committed })
+  // Without a head, the members would take this agent for what it has last said that it is.
+  const head = encodeHead({ isWitness: false })
+  const question = concatBytes(head, encodeRoll({ kind: 'question', lineage, committed }))
   for (let tries = 0; tries < 20 && standings.size < members.length; tries += 1) {
     for (const member of members) if (!standings.has(member)) frames.send(member, question)
     await sleep(parts.clock, answersMs / 20)

@@ -22,6 +22,8 @@ export interface ControlClusterMember {
   readonly lag?: number | undefined
   /** False if this agent, or its leader, has not heard it for some seconds. */
   readonly isReachable?: boolean
+  /** It says that it is in another cluster. */
+  readonly isForeign?: boolean
   /** It has contradicted itself. */
   readonly hasLied?: boolean
 }
@@ -43,6 +45,8 @@ export interface ControlOutcome extends ControlDecision {
 }
 
 export interface ControlCluster {
+  /** Tells the cluster from every other one. It comes with the first decision at the latest. */
+  readonly id?: string
   readonly tolerates: 'crashes' | 'lies'
   /** The store that keeps everything, if others run it. */
   readonly at?: string

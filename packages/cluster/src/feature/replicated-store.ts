@@ -16,13 +16,14 @@ import {
 import type { ClusterKind } from '@myelin/engines/replicas'
 import { ReplicaFiles } from '@myelin/engines/replicas'
 import { AgentKeys, type ProvidedAgentKeys } from '@myelin/identity'
+import { Attendant } from '../cluster-attendant.ts'
 import { pbftCore, raftCore } from '../cluster-core.ts'
 import { ClusterFrames, type ClusterFramesParts } from '../cluster-frames.ts'
 import { clusterHealth } from '../cluster-health.ts'
-import { clusterFault, removedText, supersededText } from '../cluster-members.ts'
+import { ClusterIdentity } from '../cluster-identity.ts'
+import { clusterFault } from '../cluster-members.ts'
 import type { ClusterStore } from '../cluster-store.ts'
-import { MemberChanges } from '../member-changes.ts'
-import { RollCall } from '../roll-call.ts'
+import { FrameLanes } from '../frame-lanes.ts'
 import { RecentChanges } from '../watch/recent-changes.ts'
 import { ClusterNotes } from './cluster-notes.ts'
 
@@ -49,10 +50,9 @@ export async function openReplicatedStore(
   const closing = new AbortController()
   const feed: RecentChanges = new RecentChanges({
     ...{ clock, random, store: () => store },
-    ...{ read: () => read(), requireStanding: () => requireStanding() },
+    ...{ read: () => read(), requireStanding: () => own.requireStanding() },
   })
   const store = new CoordinationStore((event) => parts.changed(event), feed)
-  const machine = new TimedStore(store, clock)
   const frames = new ClusterFrames(parts)
   const files =
     folder === undefined
@@ -71,64 +71,37 @@ export async function openReplicatedStore(
   const open = kind.tolerates === 'lies' ? pbftCore : raftCore
   // A cluster that was recovered elsewhere must decide nothing more.
   const isOver = () => notes.kind.supersededBy !== undefined
-  const send: ClusterFrames['send'] = (...frame) => void (isOver() || frames.send(...frame))
+  const lanes = new FrameLanes(frames, clock)
+  const shared = { id: agent.id, clock, random, logger, notes }
+  let attendant: Attendant | undefined
+  const identity: ClusterIdentity = new ClusterIdentity({
+    ...shared,
+    lanes: { send: (...frame) => void (isOver() || lanes.send(...frame)) },
+    status: () => attendant && replica.status,
+  })
+  const machine = new TimedStore(store, clock, (command) => identity.began(command))
   const replica = await open({
-    ...{ id: agent.id, members: kind.members, inviters: kind.from, storage, machine },
-    ...{ lastMembers: kind.lastMembers, frames: { send }, sign, clock, random, logger },
+    ...{ ...shared, members: kind.members, inviters: kind.from, storage, machine },
+    ...{ lastMembers: kind.lastMembers, frames: identity, sign },
     lineage: () => notes.kind.lineage ?? '',
-    adopt: (lineage) => notes.note({ lineage }),
-    heard: (from, committed) => {
-      roll.heard(from)
-      changes.heard(from, committed)
-    },
+    adopt: (lineage) => void notes.note({ lineage }),
+    heard: (from, committed) => attendant?.heard(from, committed),
+    mayBecome: (members) => attendant?.changes.mayBecome(members) ?? true,
   })
-  const changes: MemberChanges = new MemberChanges({
-    ...{ id: agent.id, core: replica, clock },
-    ask: (node) => roll.ask([node]),
-    unreachable: () => roll.attendance.unreachable,
+  const own: Attendant = new Attendant({
+    ...{ ...shared, core: replica, identity, stateBytes: () => store.valuesBytes },
+    begin: () => member.do({ op: 'time', over: [] }),
   })
-  const noteMembers = () => {
-    if (kind.tolerates === 'lies') notes.noteMembers(replica.status.members.voters)
-  }
-  const roll: RollCall = new RollCall({
-    ...{ id: agent.id, clock, send, status: () => replica.status },
-    kind: () => {
-      noteMembers()
-      return notes.kind
-    },
-    answered: (from, answer) => changes.answered(from, answer),
-    superseded: (by) => {
-      if (!isOver()) logger.log('error', 'cluster-superseded', { by })
-      notes.note({ supersededBy: by })
-    },
-  })
-  const requireStanding = () => {
-    const { supersededBy } = notes.kind
-    if (supersededBy === undefined && !roll.isRemoved) return
-    const { says, mend } = supersededBy === undefined ? removedText : supersededText(supersededBy)
-    throw clusterFault(`${says}; ${supersededBy === undefined ? `run: ${mend}` : mend}`)
-  }
-  /** A removed agent must not blame a missing majority. */
-  const asMember = async <Value>(work: () => Promise<Value>): Promise<Value> => {
-    requireStanding()
-    try {
-      return await work()
-    } catch (error) {
-      requireStanding()
-      throw error
-    }
-  }
-  const read = () => asMember(() => replica.read())
+  attendant = own
+  const { roll, changes } = own
+  const read = () => own.asMember(() => replica.read())
   if (store.setAside.length > 0) {
     const keys = store.setAside.slice(0, setAsideNamedMax).map(nameOfRow)
     logger.log('warn', 'cluster-rows-set-aside', { count: store.setAside.length, keys: `${keys}` })
   }
   const listening = frames.listen({
     isMember: replica.isMember,
-    take: (from, frame, snapshot) => {
-      if (roll.take(from, frame)) return undefined
-      return isOver() ? 'cluster_superseded' : replica.take(from, frame, snapshot)
-    },
+    take: (from, frame, snapshot) => own.take(from, frame, snapshot),
   })
   const isLeader = () => replica.status.role === 'leader'
   const { versions } = replica
@@ -149,8 +122,7 @@ export async function openReplicatedStore(
     },
     copy: {
       get kind() {
-        noteMembers()
-        return notes.kind
+        return own.kind
       },
       get last() {
         return replica.status.last
@@ -168,22 +140,16 @@ export async function openReplicatedStore(
         return recoveredReplica({ ...from, id: agent.id, last: replica.status.last.index })
       },
     },
-    health: () => {
-      const { supersededBy } = notes.kind
-      return clusterHealth({
-        ...roll.attendance,
-        id: agent.id,
-        status: replica.status,
-        supersededBy,
-      })
-    },
+    health: () => clusterHealth({ ...own.view, supersededBy: notes.kind.supersededBy }),
     status: async () => {
       const { last: _last, failure: _failure, leader, ...status } = replica.status
-      const { unreachable, isRemoved } = roll.attendance
+      const { unreachable, isRemoved, foreign } = roll.attendance
       const { supersededBy } = notes.kind
       const isGone = isRemoved || isOver() || unreachable.includes(leader ?? '')
       return {
         ...{ ...status, leader: isGone ? undefined : leader, unreachable, isRemoved },
+        ...(identity.name !== undefined && { id: identity.name }),
+        ...(foreign.length > 0 && { foreign }),
         ...(supersededBy !== undefined && { supersededBy }),
         ...(kind.tolerates === 'lies' && { checksAuthors: store.checksAuthors }),
       }
@@ -197,18 +163,18 @@ export async function openReplicatedStore(
       await read()
       return store.list(prefix)
     },
-    do: (request) => asMember(() => member.do(request)),
+    do: (request) => own.asMember(() => member.do(request), `the ${request.op}`),
     prepareLock: async (ttlMs) => {
-      await asMember(() => member.prepare())
+      await own.asMember(() => member.prepare())
       return kind.tolerates === 'lies' ? Math.min(ttlMs, termMsMax) : ttlMs
     },
     revisionOf: (id) => store.revisionOf(id),
-    changeMembers: (wanted) => asMember(() => changes.change(wanted)),
-    transfer: (to) => replica.transfer(to),
+    changeMembers: (wanted) => own.asMember(() => changes.change(wanted), 'the change'),
+    transfer: (to) => own.asMember(() => changes.transfer(to)),
     [Symbol.asyncDispose]: async () => {
       closing.abort(clusterFault('this agent has left the cluster, or opened it anew'))
-      noteMembers()
-      roll[Symbol.dispose]()
+      own[Symbol.dispose]()
+      lanes[Symbol.dispose]()
       member[Symbol.dispose]()
       listening[Symbol.dispose]()
       await replica[Symbol.asyncDispose]()

@@ -5,34 +5,8 @@ import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
 import { AgentKeys } from '@myelin/identity'
 import type { NodeAgent } from '@myelin/node'
-import { Simulation } from '@myelin/testkit'
-import { meshOf } from '../../../node/test/mesh-scene.ts'
 import { clusters } from '../../src/feature/index.ts'
-
-const slow = { tags: ['slow'] }
-const value = Uint8Array.of(1)
-const names = ['ann', 'ben', 'cem', 'dan', 'eve']
-
-async function scene(count: number, tolerates: 'crashes' | 'lies' = 'crashes', spare = 0) {
-  const simulation = new Simulation({ seed: 5 })
-  const agents = await meshOf(simulation, names.slice(0, count + spare))
-  const done = <Value>(work: Promise<Value>) => simulation.complete(work, 60_000, 'the work')
-  const founders = agents.slice(0, count)
-  const ids = founders.map(({ id }) => id)
-  await done(Promise.all(founders.map(({ cluster }) => cluster.start(ids, { tolerates }))))
-  await done((agents[0] as NodeAgent).cluster.put('key', value))
-  await simulation.advance(3_000)
-  const { leader } = await (agents[0] as NodeAgent).cluster.status()
-  // The leader comes first.
-  const sorted = agents.toSorted((a, b) => Number(b.id === leader) - Number(a.id === leader))
-  const cut = (...some: NodeAgent[]) => {
-    for (const one of some)
-      for (const other of agents)
-        if (other !== one) simulation.network.partition(one.name, other.name)
-  }
-  type Five = [NodeAgent, NodeAgent, NodeAgent, NodeAgent, NodeAgent]
-  return { simulation, agents: sorted as Five, ids, done, cut }
-}
+import { scene, slow, value } from './cluster-scene.ts'
 
 async function troubles({ features }: NodeAgent): Promise<string[]> {
   const lines = (await features.health()).filter(({ about }) => about === 'cluster')

@@ -21,6 +21,11 @@ export interface ClusterKind {
   readonly formerMembers?: readonly string[]
   /** In hex. It tells the cluster from others with the same members. */
   readonly lineage?: string
+  /** In hex. A hash of how the cluster was founded, and what tells it from every other one. */
+  readonly origin?: string
+  readonly identity?: string
+  /** Members that this agent has seen with that identity. Without it, they have begun anew. */
+  readonly witnessed?: readonly string[]
   /** The cluster from which this one was recovered. */
   readonly replaces?: { readonly lineage: string; readonly members: readonly string[] }
   /** The member that has recovered this cluster as a new one. */

@@ -10,7 +10,7 @@ import {
   storedLine,
 } from '@myelin/command'
 import { removedText, supersededText } from '../../cluster-members.ts'
-import type { ClusterMethods } from '../protocol.ts'
+import type { ClusterMethods, ControlClusterMember } from '../protocol.ts'
 
 export const clusterStatus = defineCommand({
   name: 'cluster status',
@@ -36,19 +36,18 @@ export const clusterStatus = defineCommand({
         yield at === undefined
           ? `term ${term}, ${committed} entries${leaders}`
           : `${at}, revision ${committed}`
+        if (status.id !== undefined) yield `cluster ${status.id}`
         if (isRecovering)
           yield 'the log of this agent was damaged or restored; it votes again when it has caught up with a majority of the others'
         if (status.checksAuthors === false)
           yield 'votes and locks can be forged until more members run this version of Myelin'
-        const rows = members.map(
-          ({ name, agent, isLeader, isVoter, lag, isReachable, hasLied }) => [
-            printable(name),
-            agent,
-            isLeader ? 'leader' : isVoter ? 'voter' : 'learner',
-            lag === undefined ? '' : String(lag),
-            hasLied === true ? 'has lied' : isReachable === false ? 'unreachable' : '',
-          ],
-        )
+        const rows = members.map(({ name, agent, isLeader, isVoter, lag, ...standing }) => [
+          printable(name),
+          agent,
+          isLeader ? 'leader' : isVoter ? 'voter' : 'learner',
+          lag === undefined ? '' : String(lag),
+          remarkOn(standing),
+        ])
         yield* output.table([['NAME', 'AGENT', 'ROLE', 'LAG', ''], ...rows])
       }
       for (const { id, topic, value } of decisions) {
@@ -64,3 +63,9 @@ export const clusterStatus = defineCommand({
     return 0
   },
 })
+
+function remarkOn({ hasLied, isForeign, isReachable }: Partial<ControlClusterMember>): string {
+  if (hasLied === true) return 'has lied'
+  if (isForeign === true) return 'in another cluster'
+  return isReachable === false ? 'unreachable' : ''
+}

@@ -1,0 +1,68 @@
+// Large values, in simulated time: at their limit, many at once, and over slow links.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { mib } from '@myelin/base'
+import { systemRandom } from '@myelin/base/system'
+import type { NodeAgent } from '@myelin/node'
+import type { Simulation } from '@myelin/testkit'
+import { scene, slow, value } from './cluster-scene.ts'
+
+/** Above 2 MiB, frames travel in streams. */
+const sizes = { crashes: 2.25 * mib, lies: mib - 200 }
+
+/** Sessions would compress anything else. */
+function noise(bytes: number): Uint8Array {
+  const block = systemRandom.fill(new Uint8Array(65_536))
+  return new Uint8Array(Buffer.alloc(bytes, block))
+}
+
+function limit({ network }: Simulation, agents: readonly NodeAgent[], bandwidth: number): void {
+  for (const one of agents)
+    for (const other of agents) network.setLink(one.name, other.name, { bandwidth, delayMs: 20 })
+}
+
+for (const tolerates of ['crashes', 'lies'] as const) {
+  const count = tolerates === 'lies' ? 4 : 3
+
+  test(`large puts at once cross slow links without an election (${tolerates})`, slow, async () => {
+    const { simulation, agents, done } = await scene(count, tolerates)
+    const [leader, ben, cem] = agents
+    const before = await leader.cluster.status()
+    const large = noise(sizes[tolerates])
+    const bandwidth = tolerates === 'lies' ? 150 : 80
+    limit(simulation, agents, bandwidth)
+    const startMs = simulation.nowMs
+    const puts = [ben, cem, ben, cem].map(({ cluster }, i) => cluster.put(`large/${i}`, large))
+    await done(Promise.all(puts))
+    // Simulated time counts the bytes on the busiest link, which carries each value at most twice.
+    assert.ok((simulation.nowMs - startMs) * bandwidth < 2 * puts.length * large.length)
+    const after = await leader.cluster.status()
+    assert.equal(after.term, before.term)
+    assert.ok(after.committed <= before.committed + puts.length)
+    assert.equal((await done(cem.cluster.list('large/'))).length, puts.length)
+  })
+}
+
+test(
+  'a member catches up on large values over a slow link, and so does a new one',
+  slow,
+  async () => {
+    const { simulation, agents, done, cut } = await scene(3, 'crashes', 1)
+    const [leader, ben, away, added] = agents
+    const large = noise(sizes.crashes)
+    cut(away)
+    await simulation.advance(120_000)
+    await done(Promise.all([1, 2].map((i) => ben.cluster.put(`large/${i}`, large))))
+    limit(simulation, agents, 70)
+    simulation.network.healAll()
+    await done(added.cluster.start([]))
+    const { term } = await leader.cluster.status()
+    await done(leader.cluster.change([{ kind: 'voter', node: added.id }]))
+    await simulation.advance(60_000)
+    for (const { cluster } of [away, added])
+      assert.equal((await cluster.get('large/2', { isLocal: true }))?.value.length, large.length)
+    await done(away.cluster.put('key', value))
+    assert.equal((await leader.cluster.status()).term, term)
+  },
+)
