@@ -40,11 +40,13 @@ export interface PbftParts {
   readonly machine: StateMachine
   /** What was saved, in that order. Empty for a new member. */
   readonly records: Iterable<PbftRecord>
+  /** The time of the start, for `numbersFrom`. */
+  readonly wallMs?: number
   readonly options?: Partial<PbftOptions>
 }
 
 /** Own requests whose numbers are reserved with one record. */
-const numbersReserved = 1_000_000
+const numbersReserved = 10_000
 
 export class PbftNode {
   readonly id: NodeId
@@ -86,7 +88,7 @@ export class PbftNode {
       begun: () => this.#begun(),
     })
     this.#restore(records)
-    this.#number = Math.max(this.#number, numbersFrom(machine.version ?? 1))
+    this.#number = Math.max(this.#number, numbersFrom(machine.version ?? 1, parts.wallMs))
   }
 
   get members(): readonly NodeId[] {

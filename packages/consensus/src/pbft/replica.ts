@@ -138,7 +138,8 @@ export class PbftReplica implements AsyncDisposable {
     this.#journal = journal
     this.#commandBytesMax = pbft.batchBytesMax ?? pbftDefaults.batchBytesMax
     const { records } = journal
-    this.#node = new PbftNode({ id, cluster, members, keys, machine, records, options: pbft })
+    const start = { records, wallMs: parts.clock.wallMs(), options: pbft }
+    this.#node = new PbftNode({ id, cluster, members, keys, machine, ...start })
     this.#driver = new Driver({
       ...{ clock: parts.clock, logger: parts.logger, tickMs, timeoutMs, node: this.#node },
       stopsOnThrow: true,

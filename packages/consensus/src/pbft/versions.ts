@@ -5,12 +5,19 @@
 
 import { faultyMax } from './quorum.ts'
 
-/** A member that uses a million numbers with each start does not get this far. */
+/** A member that uses thousands of numbers with each start does not get this far. */
 const numbersPerVersion = 2 ** 48
 
-/** The number after which the requests of a version begin. */
-export function numbersFrom(version: number): number {
-  return (version - 1) * numbersPerVersion
+/** More requests than a member makes in a ms. Times the clock, it fills half a version in the year 2109. */
+const numbersPerMs = 32
+
+/**
+ * The number after which the requests of a version begin. A member that has lost its disk and is added again cannot know
+ * which numbers it has used, and would get the results of its old requests. So they rise with the clock.
+ */
+export function numbersFrom(version: number, wallMs = 0): number {
+  const passed = Math.min(Math.max(0, Math.floor(wallMs)) * numbersPerMs, numbersPerVersion / 2)
+  return (version - 1) * numbersPerVersion + passed
 }
 
 export function versionOf(number: number): number {
