@@ -142,7 +142,7 @@ test('etcd and NATS ask for a certificate', {
     assert.ok(
       await put(`${ca}&cert=${encodeURIComponent(authority)}&key=${encodeURIComponent(key)}`),
     )
-    await assert.rejects(put(ca), { code: 'CONSENSUS_NO_QUORUM' })
+    await assert.rejects(put(ca), { code: 'CONSENSUS_REFUSED' })
   }
 })
 

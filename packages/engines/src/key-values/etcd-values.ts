@@ -1,108 +1,98 @@
-// Keys and values in etcd, from version 3.4. Numbers of 64 bits are text in its JSON, and bytes are
-// base64.
+// Keys and values in etcd, from version 3.4. Its reads are linearizable at every server.
 
 import type { Clock } from '@myelin/base'
 import type { KeyChange, KeyValue, KeyValues } from '@myelin/consensus'
-import { EtcdClient } from './etcd-client.ts'
+import { barriers, EtcdCluster } from './etcd-cluster.ts'
+import { Compacted } from './etcd-faults.ts'
+import { watchEtcd } from './etcd-watch.ts'
+import { writeEtcd } from './etcd-write.ts'
+import { pageBytes } from './limits.ts'
 import type { StoreAddress } from './store-address.ts'
+import { checkKey, isRevision, unanswered } from './trouble.ts'
 
-interface EtcdEntry {
-  readonly key: string
-  readonly value?: string
-  readonly mod_revision: string
-}
-
-interface EtcdAnswer {
-  readonly header: { readonly revision: string }
-  readonly kvs?: readonly EtcdEntry[]
-  readonly succeeded?: boolean
-}
-
-interface EtcdEvents {
-  readonly result?: {
-    readonly canceled?: boolean
-    readonly events?: readonly { readonly type?: 'DELETE'; readonly kv: EtcdEntry }[]
-  }
-}
+/** How many keys the first page of a list has. Values may have megabytes. */
+const firstPage = { keys: 10_000, values: 128 }
+/** etcd counts all further keys for each page, so few large pages are much cheaper. */
+const pageKeysMax = 100_000
+/** How many keys a slow server lists in a millisecond. */
+const keysPerMs = 20
+/** How often a list begins again because its revision was compacted meanwhile. */
+const listsMax = 3
 
 export class EtcdValues implements KeyValues {
-  readonly #client: EtcdClient
-  readonly #prefix: string
+  readonly #etcd: EtcdCluster
 
   constructor(address: StoreAddress, clock: Clock) {
-    this.#client = new EtcdClient(address, clock)
-    this.#prefix = `${address.name}/`
+    this.#etcd = new EtcdCluster(address, clock)
   }
 
   get place(): string {
-    return this.#client.place
+    return this.#etcd.failover.place
   }
 
   async get(key: string): Promise<KeyValue | undefined> {
-    const { kvs = [] } = await this.#call('range', { key: this.#encode(key) })
-    return kvs.map((entry) => this.#entry(entry))[0]
+    const { kvs = [] } = await this.#etcd.ask('range', { key: this.#etcd.encode(key) })
+    return kvs.map((entry) => this.#etcd.decode(entry))[0]
   }
 
   async put(key: string, value: Uint8Array, expected?: number): Promise<number | undefined> {
-    const encoded = { key: this.#encode(key), value: Buffer.from(value).toString('base64') }
-    return await this.#write(encoded.key, { request_put: encoded }, expected)
+    return await this.#write(key, Buffer.from(value), expected)
   }
 
   async delete(key: string, expected?: number): Promise<number | undefined> {
-    const encoded = this.#encode(key)
-    return await this.#write(encoded, { request_delete_range: { key: encoded } }, expected)
+    return await this.#write(key, undefined, expected)
   }
 
   async list(prefix: string, { withValues = false } = {}) {
-    const question = { ...this.#range(prefix), keys_only: !withValues }
-    const { header, kvs = [] } = await this.#call('range', question)
-    return { entries: kvs.map((entry) => this.#entry(entry)), revision: Number(header.revision) }
+    for (let count = 1; ; count += 1) {
+      try {
+        return await this.#pages(prefix, withValues)
+      } catch (error) {
+        if (!(error instanceof Compacted)) throw error
+        const mend = 'raise its --auto-compaction-retention'
+        if (count === listsMax) throw unanswered(this.place, `${error.message}; ${mend}`)
+      }
+    }
   }
 
   async *changes(after: number, signal: AbortSignal): AsyncIterable<KeyChange> {
-    const question = { ...this.#range(''), start_revision: String(after + 1) }
-    const answers = this.#client.stream('/v3/watch', { create_request: question }, signal)
-    for await (const { result } of answers as AsyncIterable<EtcdEvents>) {
-      if (result === undefined || result.canceled) break
-      for (const { type, kv } of result.events ?? []) {
-        const { key, value, revision } = this.#entry(kv)
-        yield { key, revision, value: type === 'DELETE' ? undefined : value }
-      }
-    }
-    if (!signal.aborted) throw new Error('etcd has ended the watch')
+    for await (const change of watchEtcd(this.#etcd, after, signal))
+      if (!change.key.startsWith(barriers)) yield change
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#client[Symbol.dispose]()
+    this.#etcd[Symbol.dispose]()
   }
 
-  async #write(key: string, write: object, expected?: number): Promise<number | undefined> {
-    const revision = { key, target: 'MOD', result: 'EQUAL', mod_revision: String(expected) }
-    const compare = expected === undefined ? [] : [revision]
-    const { header, succeeded } = await this.#call('txn', { compare, success: [write] })
-    return succeeded ? Number(header.revision) : undefined
+  async #write(key: string, value: Buffer | undefined, expected: number | undefined) {
+    checkKey(key)
+    if (expected !== undefined && !isRevision(expected)) return undefined
+    return await writeEtcd(this.#etcd, { key, value, expected })
   }
 
-  async #call(what: 'range' | 'txn', question: Readonly<Record<string, unknown>>) {
-    return (await this.#client.call(`/v3/kv/${what}`, question)) as unknown as EtcdAnswer
-  }
-
-  #encode(key: string): string {
-    return Buffer.from(this.#prefix + key).toString('base64')
-  }
-
-  /** All keys with a prefix: from it to the one whose last byte is one higher. */
-  #range(prefix: string): { readonly key: string; readonly range_end: string } {
-    const end = Buffer.from(this.#prefix + prefix)
-    end[end.length - 1] = (end.at(-1) ?? 0) + 1
-    return { key: this.#encode(prefix), range_end: end.toString('base64') }
-  }
-
-  #entry({ key, value = '', mod_revision }: EtcdEntry): KeyValue {
-    return {
-      key: Buffer.from(key, 'base64').toString('utf8').slice(this.#prefix.length),
-      value: new Uint8Array(Buffer.from(value, 'base64')),
-      revision: Number(mod_revision),
+  /** All pages are read at the revision of the first. */
+  async #pages(prefix: string, withValues: boolean) {
+    const etcd = this.#etcd
+    const entries: KeyValue[] = []
+    let range = etcd.range(prefix)
+    let limit = withValues ? firstPage.values : firstPage.keys
+    let revision = 0
+    for (;;) {
+      const page = { ...range, limit, revision: String(revision), keys_only: !withValues }
+      const workMs = revision === 0 ? 0 : limit / keysPerMs
+      const { header, kvs = [], more } = await etcd.ask('range', page, { workMs })
+      revision ||= Number(header.revision)
+      let bytes = 0
+      for (const entry of kvs) {
+        bytes += entry.key.length + (entry.value?.length ?? 0)
+        const decoded = etcd.decode(entry)
+        if (!decoded.key.startsWith(barriers)) entries.push(decoded)
+      }
+      const last = kvs.at(-1)
+      if (!more || last === undefined) return { entries, revision }
+      const next = Buffer.concat([Buffer.from(last.key, 'base64'), Buffer.of(0)])
+      range = { ...range, key: next.toString('base64') }
+      limit = Math.min(Math.ceil((limit * pageBytes) / bytes), limit * 8, pageKeysMax)
     }
   }
 }

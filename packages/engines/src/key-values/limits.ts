@@ -1,0 +1,16 @@
+// The limits for keys and values in etcd and NATS.
+
+/** How long a call may take on all servers together, in ms. */
+export const answerMs = 10_000
+/** How long a server may be silent before the next one is asked too, in ms. */
+export const patienceMs = 1000
+/** The same for a server that answers other calls meanwhile, and so is only busy. */
+export const busyPatienceMs = 2500
+/** The pause before a server that has failed is asked again, in ms. */
+export const pauseMs = 100
+/** A watch that has been quiet for this long, in ms, checks its server. */
+export const quietMs = 1500
+/** About how many bytes one page of a list, or one batch of changes, has. */
+export const pageBytes = 8 * 1024 * 1024
+/** How many keys there are for barriers. The more, the less two calls get in each other's way. */
+export const barriersMax = 1024

@@ -1,0 +1,221 @@
+// A key-value bucket on the servers of NATS, and reads of it that are never out of date.
+//
+// The leader of a stream answers reads from its own copy, also for some seconds after it was
+// replaced. So with several replicas, a read first has a majority store a barrier, which looks like
+// the deletion of a key that never was, and then takes only an answer from a copy that has it.
+
+import { randomInt } from 'node:crypto'
+import type { Clock } from '@myelin/base'
+import { type AskOptions, type Attempt, Failover } from './failover.ts'
+import { barriersMax, busyPatienceMs } from './limits.ts'
+import { hasCode, natsCodes } from './nats-faults.ts'
+import { isDeletion, NatsKeys, operationHeader } from './nats-keys.ts'
+import { type NatsClient, NatsServer, type NatsServerParts } from './nats-server.ts'
+import type { StoreAddress } from './store-address.ts'
+import { Trouble } from './trouble.ts'
+
+export const nanosPerMs = 1_000_000
+/** How many values of each key a new bucket keeps for watchers: the most that NATS allows. */
+const history = 64
+const replicas = 3
+/** How long a new bucket recognises a write that is sent again, in ms. */
+const repeatMs = 600_000
+
+export interface BucketInfo {
+  readonly config: { readonly num_replicas: number; readonly max_msgs_per_subject: number }
+  readonly state: {
+    readonly messages: number
+    readonly first_seq: number
+    readonly last_seq: number
+    readonly subjects?: Readonly<Record<string, number>>
+  }
+  readonly cluster?: {
+    readonly leader?: string
+    readonly replicas?: readonly { readonly active: number }[]
+  }
+}
+
+export interface StoredMessage {
+  readonly revision: number
+  readonly value: Uint8Array
+  readonly isDeleted: boolean
+  header(name: string): string | undefined
+}
+
+export interface Barrier {
+  readonly subject: string
+  readonly revision: number
+}
+
+interface MessageAnswer {
+  readonly message: { readonly seq: number; readonly data?: string; readonly hdrs?: string }
+}
+
+export class NatsBucket implements AsyncDisposable {
+  readonly failover: Failover<NatsServer>
+  readonly keys: NatsKeys
+  /** The name of its stream. */
+  readonly stream: string
+  /** What a server has last said of the bucket. */
+  known: BucketInfo | undefined
+  #barriers = randomInt(barriersMax)
+  /** The barrier that is about to be written, which all reads share that begin until then. */
+  #nextBarrier: Promise<Barrier> | undefined
+
+  constructor(client: NatsClient, address: StoreAddress, clock: Clock) {
+    const place = `NATS at ${address.hosts.join(', ')}`
+    const parts: NatsServerParts = {
+      ...{ client, address, place },
+      found: (hosts, name) => {
+        const { servers } = this.failover
+        // Addresses that the servers tell may be of no use from here, so those that were named win.
+        if (address.hosts.length > 1) return
+        for (const host of hosts)
+          if (!servers.some((known) => known.host === host))
+            servers.push(new NatsServer(host, parts, name))
+      },
+    }
+    const servers = address.hosts.map((host) => new NatsServer(host, parts))
+    this.failover = new Failover(place, servers, clock)
+    this.keys = new NatsKeys(address.name)
+    this.stream = `KV_${address.name}`
+  }
+
+  get isReplicated(): boolean {
+    return this.known?.config.num_replicas !== 1
+  }
+
+  /** Asks any server, and possibly several. The bucket is made if it is missing. */
+  async ask<Answer>(attempt: Attempt<NatsServer, Answer>, options?: AskOptions): Promise<Answer> {
+    let isInDoubt = false
+    return await this.failover.ask(async (server, signal) => {
+      if (this.known === undefined || isInDoubt) await this.info(server, signal)
+      try {
+        return await attempt(server, signal)
+      } catch (error) {
+        isInDoubt = true
+        throw error
+      }
+    }, options)
+  }
+
+  /** With `subject`, it also says how many messages that has. */
+  async info(server: NatsServer, signal: AbortSignal, subject?: string): Promise<BucketInfo> {
+    const body = subject === undefined ? new Uint8Array() : { subjects_filter: subject }
+    const info = await server
+      .call<BucketInfo>({ subject: `$JS.API.STREAM.INFO.${this.stream}`, body }, signal)
+      .catch((error) => {
+        if (!hasCode(error, natsCodes.streamMissing)) throw error
+        return this.#create(server, signal)
+      })
+    this.known = info
+    return info
+  }
+
+  /** Like `info`, but only from a leader that has heard a majority lately. */
+  async infoOfLeader(server: NatsServer, signal: AbortSignal): Promise<BucketInfo> {
+    const info = await this.info(server, signal)
+    const { leader, replicas: others = [] } = info.cluster ?? {}
+    const heard = others.filter(({ active }) => active > 0 && active < busyPatienceMs * nanosPerMs)
+    const hasMajority = Boolean(leader) && (heard.length + 1) * 2 > others.length + 1
+    if (this.isReplicated && !hasMajority) throw new Trouble('unsure', 'the bucket has no majority')
+    return info
+  }
+
+  /** The last message of a subject, after all writes that were confirmed before the call. */
+  async last(subject: string, endMs = this.failover.endMs): Promise<StoredMessage | undefined> {
+    if (this.known === undefined) await this.ask(async () => {}, { endMs })
+    const barrier = this.isReplicated ? await this.#sharedBarrier() : undefined
+    return await this.ask(
+      (server, signal) => this.message(server, { last_by_subj: subject }, { barrier, signal }),
+      { endMs },
+    )
+  }
+
+  /** Asks for one message. With a barrier, it refuses the answer of a copy that lacks that. */
+  async message(
+    server: NatsServer,
+    question: object,
+    { barrier, signal }: { readonly barrier?: Barrier | undefined; readonly signal: AbortSignal },
+  ): Promise<StoredMessage | undefined> {
+    const subject = `$JS.API.STREAM.MSG.GET.${this.stream}`
+    using inbox = await server.inbox(signal)
+    // An answer does not say who has sent it. But a server that answers the second question has
+    // answered the first one before, and two may do so while one of them is being replaced.
+    if (barrier) inbox.send({ subject, body: { last_by_subj: barrier.subject } }, 'barrier')
+    inbox.send({ subject, body: question })
+    let isCurrent = barrier === undefined
+    let answer: { readonly found: StoredMessage | undefined } | undefined
+    while (answer === undefined || !isCurrent) {
+      const message = await inbox.next()
+      const found = storedOf(() => server.read(message))
+      if (!message.subject.endsWith('.barrier')) answer ??= { found }
+      else if ((found?.revision ?? 0) >= (barrier?.revision ?? 0)) isCurrent = true
+      else throw new Trouble('unsure', 'a copy of the bucket is behind')
+    }
+    return answer.found
+  }
+
+  /** A revision that is not before any write that was confirmed before the call. */
+  async present(): Promise<{ readonly revision: number; readonly barrier?: Barrier }> {
+    if (this.known === undefined || !this.isReplicated) {
+      const { state } = await this.failover.ask((server, signal) => this.info(server, signal))
+      if (!this.isReplicated) return { revision: state.last_seq }
+    }
+    const barrier = await this.#sharedBarrier()
+    return { revision: barrier.revision, barrier }
+  }
+
+  async barrier(server: NatsServer, signal: AbortSignal): Promise<Barrier> {
+    this.#barriers += 1
+    const subject = this.keys.barrier(this.#barriers % barriersMax)
+    const request = { subject, body: new Uint8Array(), headers: { [operationHeader]: 'DEL' } }
+    const { seq } = await server.call<{ readonly seq: number }>(request, signal)
+    return { subject, revision: seq }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.failover.close()
+    for (const server of this.failover.servers) await server[Symbol.asyncDispose]()
+  }
+
+  #sharedBarrier(): Promise<Barrier> {
+    this.#nextBarrier ??= Promise.resolve().then(() => {
+      this.#nextBarrier = undefined
+      return this.ask((server, signal) => this.barrier(server, signal))
+    })
+    return this.#nextBarrier
+  }
+
+  /** An operator may have made the bucket before, with other settings; they stay. */
+  async #create(server: NatsServer, signal: AbortSignal): Promise<BucketInfo> {
+    const { cluster, connect_urls: told = [] } = server.info ?? {}
+    const count = cluster ? Math.max(this.failover.servers.length, told.length) : 1
+    const body = {
+      name: this.stream,
+      subjects: [this.keys.all],
+      num_replicas: count >= replicas ? replicas : 1,
+      max_msgs_per_subject: history,
+      duplicate_window: repeatMs * nanosPerMs,
+      ...{ discard: 'new', allow_rollup_hdrs: true, deny_delete: true, allow_direct: true },
+    }
+    return await server.call({ subject: `$JS.API.STREAM.CREATE.${this.stream}`, body }, signal)
+  }
+}
+
+function storedOf(read: () => MessageAnswer): StoredMessage | undefined {
+  try {
+    const { seq, data = '', hdrs = '' } = read().message
+    const lines = Buffer.from(hdrs, 'base64').toString().split('\r\n')
+    const header = (name: string) =>
+      lines
+        .find((line) => line.startsWith(`${name}:`))
+        ?.slice(name.length + 1)
+        .trim()
+    const value = new Uint8Array(Buffer.from(data, 'base64'))
+    return { revision: seq, value, header, isDeleted: isDeletion(header) }
+  } catch (error) {
+    if (hasCode(error, natsCodes.messageMissing)) return undefined
+    throw error
+  }
+}

@@ -1,0 +1,142 @@
+// Writes to a bucket at most once, although a write is sent again until a server answers.
+//
+// NATS recognises a plain write by its id. A write with a condition can succeed only once, since
+// even a deleted key keeps a revision that rises. If the condition fails, the history of the key
+// tells whether that was the work of an earlier copy of the same write.
+
+import { randomUUID } from 'node:crypto'
+import { sleep } from '@myelin/base'
+import { ConsensusError } from '@myelin/consensus'
+import { pauseMs } from './limits.ts'
+import type { NatsBucket } from './nats-bucket.ts'
+import { hasCode, natsCodes } from './nats-faults.ts'
+import { operationHeader } from './nats-keys.ts'
+import { inDoubt, Trouble, unanswered } from './trouble.ts'
+
+/** Servers keep the id of a write that they have refused, so one with a condition has its own. */
+const ownIdHeader = 'Myelin-Write'
+/** From 2.11 on, a replicated bucket says this while another write of the key is under way. */
+const keyInUse = 10164
+
+export interface NatsWrite {
+  readonly subject: string
+  /** Without one, the key is deleted. */
+  readonly value: Uint8Array | undefined
+  readonly expected: number | undefined
+}
+
+/** Returns the revision, or undefined if the key has another one than `expected`. */
+export async function writeNats(bucket: NatsBucket, write: NatsWrite): Promise<number | undefined> {
+  const writing = new Writing(bucket, write)
+  try {
+    return await writing.run()
+  } catch (error) {
+    const isOpen = writing.isInDoubt && error instanceof ConsensusError
+    throw isOpen && error.code !== 'CONSENSUS_CLOSED'
+      ? inDoubt(bucket.failover.place, error)
+      : error
+  }
+}
+
+class Writing {
+  readonly #bucket: NatsBucket
+  readonly #write: NatsWrite
+  readonly #id = randomUUID()
+  readonly #endMs: number
+  /** How many copies were sent and not refused. */
+  #open = 0
+
+  constructor(bucket: NatsBucket, write: NatsWrite) {
+    this.#bucket = bucket
+    this.#write = write
+    this.#endMs = bucket.failover.endMs
+  }
+
+  get isInDoubt(): boolean {
+    return this.#open > 0
+  }
+
+  async run(): Promise<number | undefined> {
+    const { subject, expected } = this.#write
+    const { clock, place, closed } = this.#bucket.failover
+    if (expected === undefined) return await this.#publish({ 'Nats-Msg-Id': this.#id })
+    const read = () => this.#bucket.last(subject, this.#endMs)
+    // A deleted key still has a last message, which has to be the expected one then. The revision
+    // of a deletion is not that of a value, though, and the server does not know the difference.
+    const first = await this.#bucket.ask(
+      (server, signal) => this.#bucket.message(server, { last_by_subj: subject }, { signal }),
+      { endMs: this.#endMs },
+    )
+    if (first?.isDeleted && first.revision === expected) return undefined
+    let base = expected === 0 && first?.isDeleted ? first.revision : expected
+    for (let count = 0; clock.monotonicMs() < this.#endMs; count += 1) {
+      const condition = { 'Nats-Expected-Last-Subject-Sequence': String(base) }
+      const revision = await this.#publish({ ...condition, [ownIdHeader]: this.#id })
+      if (revision !== undefined) return revision
+      // A server that is no longer the leader refuses by its old copy, so the refusal proves nothing.
+      const last = await read()
+      if (last?.header(ownIdHeader) === this.#id) return last.revision
+      if ((last?.revision ?? 0) === base) {
+        await sleep(clock, Math.min(count, pauseMs), closed)
+        continue
+      }
+      const earlier = this.isInDoubt ? await this.#findEarlier(base) : undefined
+      if (earlier !== undefined) return earlier
+      this.#open = 0
+      if (expected !== 0 || last?.isDeleted === false) return undefined
+      base = last?.revision ?? 0
+    }
+    throw unanswered(place, 'other writes of the same key were in the way all the time')
+  }
+
+  /** Undefined if the server has refused it for its condition. */
+  async #publish(fields: Readonly<Record<string, string>>): Promise<number | undefined> {
+    const { subject, value } = this.#write
+    const headers = { ...fields, ...(value === undefined && { [operationHeader]: 'DEL' }) }
+    return await this.#bucket.ask(
+      async (server, signal) => {
+        using inbox = await server.inbox(signal)
+        inbox.send({ subject, body: value ?? new Uint8Array(), headers })
+        this.#open += 1
+        try {
+          const answer = await inbox.next()
+          // Nobody was there to take it.
+          if (answer.headers?.hasError) this.#open -= 1
+          const { seq } = server.read<{ readonly seq?: number }>(answer)
+          // Some versions answer so while the first copy is not stored yet.
+          if (!seq) throw new Trouble('unsure', 'an earlier copy of the write is under way')
+          return seq
+        } catch (error) {
+          const isFailed = hasCode(error, natsCodes.wrongLastSequence) || hasCode(error, keyInUse)
+          if (isFailed || error instanceof ConsensusError) this.#open -= 1
+          if (isFailed) return undefined
+          throw error
+        }
+      },
+      { endMs: this.#endMs },
+    )
+  }
+
+  /** The revision of the message that followed `base`, if that is a copy of this write. */
+  async #findEarlier(base: number): Promise<number | undefined> {
+    const bucket = this.#bucket
+    const { subject } = this.#write
+    return await bucket.ask(
+      async (server, signal) => {
+        const barrier = bucket.isReplicated ? await bucket.barrier(server, signal) : undefined
+        const from = (seq: number) =>
+          bucket.message(server, { seq, next_by_subj: subject }, { barrier, signal })
+        const next = await from(base + 1)
+        if (next?.header(ownIdHeader) === this.#id) return next.revision
+        // A bucket drops the oldest messages of a key first.
+        if (base > 0 && (await from(base))?.revision === base) return undefined
+        const { config, state } = await bucket.info(server, signal, subject)
+        const count = state.subjects?.[subject] ?? Number.POSITIVE_INFINITY
+        if (count < config.max_msgs_per_subject) return undefined
+        const message = `${bucket.failover.place} has lost an answer, and keeps too short a history`
+        throw new ConsensusError('CONSENSUS_NO_QUORUM', message)
+      },
+      { endMs: this.#endMs },
+    )
+  }
+}
