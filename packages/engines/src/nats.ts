@@ -14,6 +14,7 @@ import { EngineError, loadClient } from './errors.ts'
 import * as limits from './limits.ts'
 import type { MailEngine, Taking } from './mail-engine.ts'
 import { fetchSome } from './nats-fetch.ts'
+import { silence, tlsOf } from './nats-options.ts'
 import { isFull, mailStream, makeConsumer, makeStreams, recordStream } from './nats-streams.ts'
 
 /** Options of `nats` and `openEngine`. */
@@ -52,6 +53,7 @@ export async function nats(options: NatsOptions): Promise<MailEngine> {
     connection = await client.connect({
       servers: url,
       ...tlsOf(url),
+      ...silence,
       ...(user !== undefined && { user }),
       ...(password !== undefined && { pass: password }),
       maxReconnectAttempts: -1,
@@ -72,16 +74,6 @@ export async function nats(options: NatsOptions): Promise<MailEngine> {
     const message = `NATS cannot be used: ${reason}; check relay.engine and that the server runs with -js`
     throw new EngineError('ENGINE_UNREACHABLE', message, { cause, kind: 'recoverable' })
   }
-}
-
-/**
- * For the client, the scheme alone means TLS only if the server offers it, and an attacker in
- * between can say that it does not. The client also gives TLS no host name where the host is an IP
- * address, so that a certificate for "localhost" would pass.
- */
-function tlsOf(url: string): { readonly tls?: object } {
-  const { protocol, hostname = '' } = URL.parse(url) ?? {}
-  return protocol === 'tls:' ? { tls: { host: hostname.replace(/^\[|\]$/g, '') } } : {}
 }
 
 interface NatsParts extends NatsOptions {
