@@ -9,10 +9,10 @@ import { inspect } from 'node:util'
 import { utf8Decode, utf8Encode } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import { openKeyValues } from '@myelin/engines'
-import { eventually, runTool, skipWithoutTool, VirtualClock } from '@myelin/testkit'
+import { eventually, skipWithoutTool, VirtualClock } from '@myelin/testkit'
 import { jetstreamManager } from '@nats-io/jetstream'
 import { connect } from '@nats-io/transport-node'
-import { etcdServer, freePort, natsServer, type Server } from './servers.ts'
+import { etcdctl, etcdServer, freePort, natsServer } from './servers.ts'
 
 const clock = systemClock
 const secret = 'p@ss:w/rd%'
@@ -28,16 +28,6 @@ async function refusal(work: Promise<unknown>): Promise<string> {
   for (const shown of [secret, encodeURIComponent(secret)])
     assert.ok(!inspect(error, { depth: 20, showHidden: true }).includes(shown), inspect(error))
   return String(error)
-}
-
-async function etcdctl({ url, folder }: Server, ...words: string[]): Promise<string> {
-  const isSecure = url.startsWith('etcds:')
-  const endpoint = url.replace(/^etcds?/, isSecure ? 'https' : 'http')
-  const ca = isSecure ? ['--cacert', join(folder, 'cert.pem')] : []
-  const environment = { ETCDCTL_API: '3' }
-  const run = await runTool('etcdctl', ['--endpoints', endpoint, ...ca, ...words], { environment })
-  assert.equal(run.code, 0, run.stderr)
-  return run.stdout
 }
 
 test('etcdctl reads what an agent stores in etcd, and the other way round', etcd, async () => {
@@ -142,7 +132,8 @@ test('etcd and NATS ask for a certificate', {
     assert.ok(
       await put(`${ca}&cert=${encodeURIComponent(authority)}&key=${encodeURIComponent(key)}`),
     )
-    await assert.rejects(put(ca), { code: 'CONSENSUS_REFUSED' })
+    // The alert of TLS may be overtaken by the end of the connection.
+    await assert.rejects(put(ca), { code: /^CONSENSUS_(REFUSED|NO_QUORUM)$/ })
   }
 })
 
@@ -154,7 +145,8 @@ test('a value that is too large is refused by name', {
   for (const { url } of [first, second]) {
     await using values = await openKeyValues({ url, clock })
     const put = (length: number) => values.put('values/a', new Uint8Array(length))
-    await assert.rejects(put(2_000_000), { code: 'CONSENSUS_TOO_LARGE', message: /raise its/ })
+    for (const length of [2_000_000, 3_000_000])
+      await assert.rejects(put(length), { code: 'CONSENSUS_TOO_LARGE', message: /raise its/ })
     assert.ok(await put(1_000_000))
   }
 })

@@ -1,12 +1,13 @@
 // Real servers on free loopback ports, killed with SIGKILL and started again on the same files.
 
+import assert from 'node:assert/strict'
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { eventually } from '@myelin/testkit'
+import { eventually, runTool } from '@myelin/testkit'
 
 export interface Server extends AsyncDisposable {
   readonly url: string
@@ -35,7 +36,7 @@ export async function natsServer(name?: string, settings = ''): Promise<Server> 
 }
 
 /** With TLS where a name is given for its certificate. */
-export async function etcdServer(name?: string): Promise<Server> {
+export async function etcdServer(name?: string, more: readonly string[] = []): Promise<Server> {
   const peers = `http://127.0.0.1:${await freePort()}`
   return await server('etcd', name === undefined ? 'etcd' : 'etcds', (folder, port) => {
     const clients = `${name === undefined ? 'http' : 'https'}://127.0.0.1:${port}`
@@ -48,9 +49,20 @@ export async function etcdServer(name?: string): Promise<Server> {
       ...['--data-dir', join(folder, 'etcd'), '--log-level', 'error', '--logger', 'zap', ...tls],
       ...['--listen-client-urls', clients, '--advertise-client-urls', clients],
       ...['--listen-peer-urls', peers, '--initial-advertise-peer-urls', peers],
-      ...['--initial-cluster', `default=${peers}`],
+      ...['--initial-cluster', `default=${peers}`, ...more],
     ]
   })
+}
+
+/** Returns what it prints. */
+export async function etcdctl({ url, folder }: Server, ...words: string[]): Promise<string> {
+  const isSecure = url.startsWith('etcds:')
+  const endpoint = url.replace(/^etcds?/, isSecure ? 'https' : 'http')
+  const ca = isSecure ? ['--cacert', join(folder, certificateName)] : []
+  const common = ['--endpoints', endpoint, '--command-timeout=60s', '--dial-timeout=60s', ...ca]
+  const run = await runTool('etcdctl', [...common, ...words], { environment: { ETCDCTL_API: '3' } })
+  assert.equal(run.code, 0, run.stderr)
+  return run.stdout
 }
 
 function certificate(folder: string, name: string): string {

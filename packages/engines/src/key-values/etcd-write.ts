@@ -70,7 +70,7 @@ async function settle(etcd: EtcdCluster, sending: Sending): Promise<Outcome> {
   while (first === undefined && isAwaited(patienceMs) && etcd.term === term)
     first = await within(clock, pauseMs, sent)
   if (first !== undefined && 'outcome' in first) return first.outcome
-  failover.leave(server)
+  if (first !== undefined || !isAwaited(patienceMs)) failover.leave(server)
   const answered = sent.then((late) => ('outcome' in late ? late : new Promise<never>(() => {})))
   const calledOff = callOff(etcd, sending).catch((error) => {
     throw inDoubt(place, error)
@@ -129,7 +129,7 @@ function outcomeOf({ header, succeeded, responses }: EtcdAnswer, since: number):
 /** Makes sure that the write takes no effect from now on. Returns whether it may have. */
 async function callOff(etcd: EtcdCluster, sending: Sending): Promise<boolean> {
   const { write, barrier, since, endMs, signal } = sending
-  await etcd.ask('put', { key: etcd.encode(barrier) }, { endMs, signal })
+  await etcd.ask('put', { key: etcd.encode(barrier) }, { endMs, signal, isUrgent: true })
   for await (const { key, value } of watchEtcd(etcd, since, signal)) {
     if (key === barrier) return false
     const isSame = value && write.value ? write.value.equals(value) : value === write.value

@@ -17,6 +17,8 @@ export interface AskOptions {
   readonly endMs?: number
   /** The time that a healthy server needs for this question, in ms, if it is a large one. */
   readonly workMs?: number
+  /** Whether the servers are in doubt already, so that none gets more time than the others. */
+  readonly isUrgent?: boolean
   readonly signal?: AbortSignal
 }
 
@@ -72,10 +74,11 @@ export class Failover<Server> {
    * time is over, and at once if every server is down or refuses.
    */
   async ask<Answer>(attempt: Attempt<Server, Answer>, options: AskOptions = {}): Promise<Answer> {
-    const { endMs = this.endMs, workMs = 0, signal } = options
+    const { endMs = this.endMs, workMs = 0, isUrgent = false, signal } = options
     const stop = AbortSignal.any([this.closed, ...(signal ? [signal] : [])])
     stop.throwIfAborted()
-    using question = new Question(this, attempt, { endMs: endMs + workMs, workMs, signal: stop })
+    const settled = { endMs: endMs + workMs, workMs, isUrgent, signal: stop }
+    using question = new Question(this, attempt, settled)
     const { server, answer } = await question.answered
     this.#current = server
     this.heard(server)
@@ -136,7 +139,7 @@ class Question<Server, Answer> implements Disposable {
     this.#running.set(running, server)
     this.#latest = running
     this.#count += 1
-    const isFirst = this.#count === 1
+    const isFirst = this.#count === 1 && !this.#options.isUrgent
     const waitMs = this.#options.workMs + limits.patienceMs / (isFirst ? 1 : 2)
     this.#later(waitMs, () => {
       const isBusy = isFirst && this.#failover.silentMs(server) < limits.patienceMs / 2

@@ -36,6 +36,7 @@ export interface BucketInfo {
 }
 
 export interface StoredMessage {
+  readonly subject: string
   readonly revision: number
   readonly value: Uint8Array
   readonly isDeleted: boolean
@@ -47,8 +48,13 @@ export interface Barrier {
   readonly revision: number
 }
 
+interface MessageOptions {
+  readonly barrier?: Barrier | undefined
+  readonly signal: AbortSignal
+}
+
 interface MessageAnswer {
-  readonly message: { readonly seq: number; readonly data?: string; readonly hdrs?: string }
+  readonly message: { subject: string; seq: number; data?: string; hdrs?: string }
 }
 
 export class NatsBucket implements AsyncDisposable {
@@ -58,6 +64,8 @@ export class NatsBucket implements AsyncDisposable {
   readonly stream: string
   /** What a server has last said of the bucket. */
   known: BucketInfo | undefined
+  /** The filters of the folders that have turned out to hold very many keys. */
+  readonly largeFolders = new Set<string>()
   #barriers = randomInt(barriersMax)
   /** The barrier that is about to be written, which all reads share that begin until then. */
   #nextBarrier: Promise<Barrier> | undefined
@@ -108,7 +116,7 @@ export class NatsBucket implements AsyncDisposable {
         if (!hasCode(error, natsCodes.streamMissing)) throw error
         return this.#create(server, signal)
       })
-    this.known = info
+    this.known = { config: info.config, state: { ...info.state, subjects: {} } }
     return info
   }
 
@@ -132,28 +140,33 @@ export class NatsBucket implements AsyncDisposable {
     )
   }
 
-  /** Asks for one message. With a barrier, it refuses the answer of a copy that lacks that. */
-  async message(
+  async message(server: NatsServer, question: object, options: MessageOptions) {
+    return (await this.messages(server, [question], options))[0]
+  }
+
+  /** With a barrier, it refuses the answers of a copy that lacks that. */
+  async messages(
     server: NatsServer,
-    question: object,
-    { barrier, signal }: { readonly barrier?: Barrier | undefined; readonly signal: AbortSignal },
-  ): Promise<StoredMessage | undefined> {
+    questions: readonly object[],
+    { barrier, signal }: MessageOptions,
+  ): Promise<readonly (StoredMessage | undefined)[]> {
     const subject = `$JS.API.STREAM.MSG.GET.${this.stream}`
     using inbox = await server.inbox(signal)
-    // An answer does not say who has sent it. But a server that answers the second question has
-    // answered the first one before, and two may do so while one of them is being replaced.
+    // An answer does not say who has sent it, and two servers may answer while one of them is being
+    // replaced. But a server that answers the later questions has answered the first one before.
     if (barrier) inbox.send({ subject, body: { last_by_subj: barrier.subject } }, 'barrier')
-    inbox.send({ subject, body: question })
+    for (const [i, body] of questions.entries()) inbox.send({ subject, body }, String(i))
     let isCurrent = barrier === undefined
-    let answer: { readonly found: StoredMessage | undefined } | undefined
-    while (answer === undefined || !isCurrent) {
+    const answers = new Map<string | undefined, StoredMessage | undefined>()
+    while (answers.size < questions.length || !isCurrent) {
       const message = await inbox.next()
       const found = storedOf(() => server.read(message))
-      if (!message.subject.endsWith('.barrier')) answer ??= { found }
+      const tag = message.subject.split('.').at(-1)
+      if (tag !== 'barrier') answers.set(tag, found)
       else if ((found?.revision ?? 0) >= (barrier?.revision ?? 0)) isCurrent = true
       else throw new Trouble('unsure', 'a copy of the bucket is behind')
     }
-    return answer.found
+    return questions.map((_, i) => answers.get(String(i)))
   }
 
   /** A revision that is not before any write that was confirmed before the call. */
@@ -205,7 +218,7 @@ export class NatsBucket implements AsyncDisposable {
 
 function storedOf(read: () => MessageAnswer): StoredMessage | undefined {
   try {
-    const { seq, data = '', hdrs = '' } = read().message
+    const { subject, seq, data = '', hdrs = '' } = read().message
     const lines = Buffer.from(hdrs, 'base64').toString().split('\r\n')
     const header = (name: string) =>
       lines
@@ -213,7 +226,7 @@ function storedOf(read: () => MessageAnswer): StoredMessage | undefined {
         ?.slice(name.length + 1)
         .trim()
     const value = new Uint8Array(Buffer.from(data, 'base64'))
-    return { revision: seq, value, header, isDeleted: isDeletion(header) }
+    return { subject, revision: seq, value, header, isDeleted: isDeletion(header) }
   } catch (error) {
     if (hasCode(error, natsCodes.messageMissing)) return undefined
     throw error

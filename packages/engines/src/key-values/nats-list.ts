@@ -7,6 +7,7 @@
 
 import type { KeyValue } from '@myelin/consensus'
 import type { NatsBucket } from './nats-bucket.ts'
+import { readFew } from './nats-few.ts'
 import { type NatsReader, openReader, type ReadMessage } from './nats-reader.ts'
 import { Trouble, unanswered } from './trouble.ts'
 
@@ -14,6 +15,7 @@ import { Trouble, unanswered } from './trouble.ts'
 const messagesPerMs = 50
 /** How many messages are asked for at once. A server drops a client for which 64 MB wait. */
 const batches = { keys: 5000, values: 48 }
+const nothing = new Uint8Array()
 
 export interface Listed {
   readonly entries: readonly KeyValue[]
@@ -54,15 +56,23 @@ class Listing {
   }
 
   async run(): Promise<Listed> {
-    const { barrier, revision } = await this.#bucket.present()
-    const question = { last_by_subj: this.#filter }
-    const newest = await this.#bucket.ask((server, signal) =>
-      this.#bucket.message(server, question, { barrier, signal }),
-    )
-    if (newest === undefined) return { entries: [], revision }
-    await this.#readFolder(newest.revision)
-    this.#revision = Math.max(this.#revision, revision)
-    const end = await this.#newest()
+    const bucket = this.#bucket
+    const { barrier, revision } = await bucket.present()
+    const where = { prefix: this.#prefix, revision, barrier }
+    const few = await bucket.ask((server, signal) => readFew(bucket, server, { ...where, signal }))
+    if (few === undefined) {
+      const question = { last_by_subj: this.#filter }
+      const newest = await bucket.ask((server, signal) =>
+        bucket.message(server, question, { barrier, signal }),
+      )
+      if (newest !== undefined) await this.#readFolder(newest.revision)
+      this.#revision = Math.max(this.#revision, revision)
+    } else {
+      for (const { value, isDeleted, ...message } of [...few.lasts, ...(few.later ?? [])])
+        this.#take({ ...message, value: isDeleted ? undefined : value })
+      this.#revision = few.later?.at(-1)?.revision ?? revision
+    }
+    const end = few?.later === undefined ? await this.#newest() : 0
     if (end > this.#revision) await this.#readChanges(end)
     return { entries: [...this.#entries.values()], revision: this.#revision }
   }
@@ -125,7 +135,8 @@ class Listing {
   #take({ subject, value, revision }: ReadMessage): void {
     const key = this.#bucket.keys.decode(subject)
     if (value === undefined) this.#entries.delete(key)
-    else if (key.startsWith(this.#prefix)) this.#entries.set(key, { key, value, revision })
+    else if (key.startsWith(this.#prefix))
+      this.#entries.set(key, { key, value: this.#withValues ? value : nothing, revision })
     this.#revision = revision
   }
 }

@@ -7,6 +7,9 @@ import { ConsensusError } from '@myelin/consensus'
 const unreached = ['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN']
 const certificateFault = /CERT|SELF_SIGNED|UNABLE_TO_VERIFY|ERR_SSL_|ERR_OSSL_|^EPROTO$/
 
+/** OpenSSL gives a `reason` without the places in its source. */
+type SocketError = NodeJS.ErrnoException & { readonly reason?: string }
+
 export type TroubleKind =
   /** The server was not reached. */
   | 'down'
@@ -27,8 +30,8 @@ export class Trouble extends Error {
 
 /** Sorts a failure of a socket or of TLS. */
 export function troubleOfSocket(error: unknown): Trouble {
-  const { code = '', syscall } = (error ?? {}) as NodeJS.ErrnoException
-  const reason = describeError(error).trim() || code
+  const { code = '', syscall, reason: short } = (error ?? {}) as SocketError
+  const reason = (short ?? describeError(error)).trim() || code
   if (syscall === 'connect' || unreached.includes(code)) return new Trouble('down', reason, error)
   if (!certificateFault.test(code)) return new Trouble('unsure', reason, error)
   const mend = 'check the scheme, ca=, cert= and key= in the address'
