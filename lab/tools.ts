@@ -111,6 +111,12 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'lab/faults/outage/main.ts',
       summary: 'kill sender, relay and receiver while mail flows',
     },
+    stores: {
+      file: 'lab/faults/stores/main.ts',
+      summary: 'kill, freeze and cut off servers of etcd or NATS under a cluster',
+      nodeFlags: quiet,
+      needsOwnNetwork: true,
+    },
     'backup-size': {
       file: 'lab/faults/backup-size/main.ts',
       summary: 'measure memory and delays while a large agent is backed up',
