@@ -4,6 +4,7 @@
 //
 //   npm run install:servers                what is ready to run
 //   npm run install:servers -- --build     what must be compiled, too: takes minutes, once for each user
+//   npm run install:servers -- --newest    also the newest etcd and NATS, for: npm run lab -- stores
 
 import { type ExecFileSyncOptions, execFileSync } from 'node:child_process'
 import { accessSync, constants, mkdirSync, rmSync, symlinkSync } from 'node:fs'
@@ -151,22 +152,34 @@ const toBuild: readonly (Server & {
   },
 ]
 
+/** No test needs them. Their versions are in the go.mod of that folder. */
+const newest: typeof toBuild = Object.entries({
+  'etcd-newest': 'go.etcd.io/etcd/server/v3',
+  'nats-server-newest': 'github.com/nats-io/nats-server/v2',
+}).map(([program, source]) => ({
+  ...{ package: program, program, for: 'clusters on the newest servers' },
+  command: ['go', 'build', '-o', join(tools, 'bin', program), source],
+  folder: join(import.meta.dirname, '..', 'lab', 'faults', 'stores', 'newest'),
+}))
+
 /** A network that is not there is given up soon; an installation that has begun gets its time. */
 const network = ['Acquire::Retries=0', 'Acquire::http::Timeout=10', 'Acquire::https::Timeout=10']
 const timeoutMs = 600_000
 const buildMs = 900_000
 
 const { values } = parseArgs({
-  options: { build: { type: 'boolean', default: false } },
+  options: { build: { type: 'boolean', default: false }, newest: { type: 'boolean' } },
 })
 process.env.PATH = [process.env.PATH, join(tools, 'bin')].join(delimiter)
 const all = [...fromDebian, ...browsers, ...fromPython, ...fromConda, ...toBuild]
+if (values.newest) all.push(...newest)
 const before = all.filter(isMissing)
 installFromDebian(fromDebian.filter(isMissing))
 installFromDebian(browsers.filter(isMissing))
 installFromPython(fromPython.filter(isMissing))
 installFromConda(fromConda.filter(isMissing))
 if (values.build) for (const server of toBuild.filter(isMissing)) build(server)
+if (values.newest) for (const server of newest) build(server)
 const after = all.filter(isMissing)
 const installed = before.filter((server) => !after.includes(server)).map((server) => server.package)
 if (installed.length > 0) console.log(`servers: installed ${installed.join(', ')}`)

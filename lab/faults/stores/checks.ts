@@ -10,8 +10,8 @@ import {
   type Value,
 } from '@myelin/testkit/histories'
 
-/** Keys that never change, and so belong in every list. */
-export const steadyKeys = Array.from({ length: 10 }, (_, i) => `steady/${i}`)
+/** Keys that never change, and so belong in every list. NATS lists so many through a consumer. */
+export const steadyKeys = Array.from({ length: 300 }, (_, i) => `steady/${i}`)
 
 /** A deletion writes null, and `has` is what a list says of one key. */
 export type Call = KeyValueCall | { readonly kind: 'has'; readonly key: string }

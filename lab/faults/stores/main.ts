@@ -5,7 +5,7 @@
 //   npm run lab -- stores etcd --rounds 100
 //     etcd | nats      which store
 //     --rounds N       10 by default
-//     --program NAME   the server, such as etcd-newest or nats-server-newest from: npm run install:servers -- --build
+//     --program NAME   the server, such as etcd-newest or nats-server-newest from: npm run install:servers -- --newest
 //     --verbose        a line for each round
 //
 // It needs Linux, with ip and nft.
@@ -37,7 +37,7 @@ if (Object.keys(networkInterfaces()).length > 0)
   refuse('this needs a network of its own; start it with: npm run lab -- stores')
 const program = values.program ?? store.program
 if (!program.includes('/') && skipWithoutTool(program as 'etcd'))
-  refuse(`there is no ${program}; run: npm run install:servers -- --build`)
+  refuse(`there is no ${program}; run: npm run install:servers -- --newest`)
 
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(130))
 const folder = mkdtempSync(join(tmpdir(), 'myelin-stores-'))

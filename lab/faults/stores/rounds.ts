@@ -1,6 +1,5 @@
 // In each round something happens to one server, and lasts until every agent has got on without it.
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import { mishaps, type Servers } from './servers.ts'
 import { pauseMsMax } from './stores.ts'
 import type { Pauses, Workers } from './workers.ts'
@@ -36,8 +35,8 @@ export async function playRounds(options: RoundsOptions): Promise<readonly Round
     const waited = `after ${seconds(performance.now() - healedMs)} s`
     if (number % roundsForKeys === 0) workers.renewKeys()
     const [mishap, begin] = kinds[number % kinds.length] as (typeof kinds)[number]
-    // Each mishap meets the leader in one round of three.
-    const at = (standings.findIndex(({ leadsValues }) => leadsValues) + number) % 3
+    // Each mishap meets the leader in one round of four.
+    const at = (standings.findIndex(({ leadsValues }) => leadsValues) + [0, 1, 2, 1][number % 4]!) % 3
     const end = await begin(servers.all[at] as Servers['all'][number])
     const pauses = await workers.pauses(waitMsMax)
     end()
@@ -53,8 +52,6 @@ export async function playRounds(options: RoundsOptions): Promise<readonly Round
     const late = [...over('calls', callsMs, isElection), ...over('lists', listsMs, isSlowList)]
     rounds.push({ ...pauses, mishap, isElection, late })
     tell(`${name} ${waited}: calls ${seconds(callsMs)} s, lists ${seconds(listsMs)} s`)
-    // What a thawed or reconnected server does first is the most interesting.
-    await sleep(200)
   }
   await servers.whole()
   return rounds

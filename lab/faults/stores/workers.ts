@@ -10,7 +10,7 @@ import { type Call, type Notes, type Seen, steadyKeys } from './checks.ts'
 
 const agentCount = 5
 const keyCount = 3
-const restMs = { values: 60, lists: 600, locks: 300 }
+const restMs = { values: 60, lists: 600, longLists: 1500, locks: 300 }
 const lockTtlMs = 4000
 
 /** How long the slowest agent has needed for a read and a write, and for a list, in ms. */
@@ -22,6 +22,13 @@ export interface Pauses {
 type Cluster = NodeAgent['cluster']
 type Work = 'read' | 'write' | 'list'
 
+interface Timing {
+  readonly beganMs: number
+  /** When each work of each agent has first succeeded, in ms from the beginning. */
+  readonly done: Map<string, number>
+  finish(): void
+}
+
 export class Workers implements AsyncDisposable {
   readonly #agents: readonly NodeAgent[]
   readonly #notes: Notes = {
@@ -31,7 +38,9 @@ export class Workers implements AsyncDisposable {
   readonly #stop = new AbortController()
   readonly #stopWatching = new AbortController()
   readonly #working: Promise<unknown>[] = []
-  readonly #listeners = new Set<(client: number, work: Work, calledAt: number) => void>()
+  #timing: Timing | undefined
+  /** Ends the rests, so that they do not count as pauses. */
+  #begun = Promise.withResolvers<void>()
   #keys: readonly string[] = []
   #count = 0
 
@@ -41,8 +50,12 @@ export class Workers implements AsyncDisposable {
     for (const [client, { cluster }] of agents.entries()) {
       void this.#watch(cluster).catch((error) => this.#notes.faults.push(`a watcher: ${error}`))
       const known = new Map<string, { value: Value; revision: number }>()
-      this.#repeat(restMs.values, () => this.#useValue(cluster, client, known))
-      this.#repeat(restMs.lists, () => this.#list(cluster, client))
+      const isDue = (...works: Work[]) => works.some((work) => this.#isDue(client, work))
+      const useValue = () => this.#useValue(cluster, client, known)
+      this.#repeat(restMs.values, useValue, () => isDue('read', 'write'))
+      const list = () => this.#list(cluster, client, false)
+      this.#repeat(restMs.lists, list, () => isDue('list'))
+      if (client === 0) this.#repeat(restMs.longLists, () => this.#list(cluster, client, true))
       this.#repeat(restMs.locks, () => this.#lock(cluster, client))
     }
   }
@@ -65,19 +78,14 @@ export class Workers implements AsyncDisposable {
 
   /** Waits until each agent has succeeded with calls that it has begun from now on. */
   async pauses(waitMsMax: number): Promise<Pauses> {
-    const beganMs = performance.now()
     const done = new Map<string, number>()
     const all = Promise.withResolvers<void>()
-    const listener = (client: number, work: Work, calledAt: number) => {
-      const name = `${work} ${client}`
-      if (calledAt > beganMs && !done.has(name)) done.set(name, performance.now() - beganMs)
-      if (done.size === 3 * agentCount) all.resolve()
-    }
-    this.#listeners.add(listener)
+    this.#timing = { beganMs: performance.now(), done, finish: all.resolve }
+    this.#begun.resolve()
+    this.#begun = Promise.withResolvers()
     const timer = setTimeout(all.resolve, waitMsMax)
     await all.promise
     clearTimeout(timer)
-    this.#listeners.delete(listener)
     const longest = (work: Work) =>
       Math.max(...this.#agents.map((_, i) => done.get(`${work} ${i}`) ?? waitMsMax))
     return { callsMs: Math.max(longest('read'), longest('write')), listsMs: longest('list') }
@@ -103,7 +111,7 @@ export class Workers implements AsyncDisposable {
     await Promise.all(this.#agents.map((agent) => agent.close({ drainMs: 0 })))
   }
 
-  #repeat(meanMs: number, work: () => Promise<void>): void {
+  #repeat(meanMs: number, work: () => Promise<void>, isDue?: () => boolean): void {
     const { errors } = this.#notes
     const loop = async () => {
       while (!this.#stop.signal.aborted) {
@@ -111,7 +119,8 @@ export class Workers implements AsyncDisposable {
           const reason = describeError(error).replace(/(?:[\d.]+:\d+(?:, )?)+/g, '…')
           if (!this.#stop.signal.aborted) errors.set(reason, (errors.get(reason) ?? 0) + 1)
         })
-        await sleep(Math.random() * 2 * meanMs)
+        const rest = sleep(isDue?.() ? 5 : Math.random() * 2 * meanMs)
+        await Promise.race([rest, ...(isDue ? [this.#begun.promise] : [])])
       }
     }
     this.#working.push(loop())
@@ -124,7 +133,8 @@ export class Workers implements AsyncDisposable {
   ): Promise<void> {
     const key = this.#keys[Math.floor(Math.random() * keyCount)] as string
     const calledAt = performance.now()
-    if (Math.random() < 0.45) {
+    const [isReadDue, isWriteDue] = [this.#isDue(client, 'read'), this.#isDue(client, 'write')]
+    if (isReadDue === isWriteDue ? Math.random() < 0.45 : isReadDue) {
       const found = await cluster.get(key)
       known.set(key, { value: textOf(found?.value), revision: found?.revision ?? 0 })
       this.#note(client, { kind: 'get', key }, calledAt, textOf(found?.value))
@@ -150,14 +160,14 @@ export class Workers implements AsyncDisposable {
     this.#succeeded(client, 'write', calledAt)
   }
 
-  async #list(cluster: Cluster, client: number): Promise<void> {
+  async #list(cluster: Cluster, client: number, isLong: boolean): Promise<void> {
     const [keys, calledAt] = [this.#keys, performance.now()]
-    const listed = await cluster.list()
+    const listed = await cluster.list(isLong ? '' : keys[0]?.slice(0, -1))
     for (const key of keys) this.#note(client, { kind: 'has', key }, calledAt, listed.includes(key))
     if (new Set(listed).size < listed.length) this.#notes.faults.push('a list has a key twice')
-    if (steadyKeys.some((key) => !listed.includes(key)))
+    if (!isLong) this.#succeeded(client, 'list', calledAt)
+    else if (steadyKeys.some((key) => !listed.includes(key)))
       this.#notes.faults.push('a list lacks a key')
-    this.#succeeded(client, 'list', calledAt)
   }
 
   async #lock(cluster: Cluster, client: number): Promise<void> {
@@ -183,7 +193,14 @@ export class Workers implements AsyncDisposable {
   }
 
   #succeeded(client: number, work: Work, calledAt: number): void {
-    for (const listener of this.#listeners) listener(client, work, calledAt)
+    const timing = this.#timing
+    if (timing === undefined || calledAt < timing.beganMs || !this.#isDue(client, work)) return
+    timing.done.set(`${work} ${client}`, performance.now() - timing.beganMs)
+    if (timing.done.size === 3 * agentCount) timing.finish()
+  }
+
+  #isDue(client: number, work: Work): boolean {
+    return this.#timing?.done.has(`${work} ${client}`) === false
   }
 }
 
