@@ -107,7 +107,7 @@ function faultsOfWatcher(seen: readonly Seen[], { revisions, final }: Notes): re
       else if (known !== revision) faults.push(`has seen ${value} at ${revision} and at ${known}`)
       heard.set(value, revision)
     }
-    const isNews = kind !== 'reset' && !isReplayed && !wasReplayed
+    const isNews: boolean = kind !== 'reset' && !isReplayed && !wasReplayed
     if (isNews && revision <= last) faults.push(`has seen revision ${revision} after ${last}`)
     const missed = isNews && isWhole && confirmed.find((one) => one > last && one < revision)
     if (missed) faults.push(`has missed revision ${missed}`)

@@ -36,7 +36,8 @@ export async function playRounds(options: RoundsOptions): Promise<readonly Round
     if (number % roundsForKeys === 0) workers.renewKeys()
     const [mishap, begin] = kinds[number % kinds.length] as (typeof kinds)[number]
     // Each mishap meets the leader in one round of four.
-    const at = (standings.findIndex(({ leadsValues }) => leadsValues) + [0, 1, 2, 1][number % 4]!) % 3
+    const at =
+      (standings.findIndex(({ leadsValues }) => leadsValues) + [0, 1, 2, 1][number % 4]!) % 3
     const end = await begin(servers.all[at] as Servers['all'][number])
     const pauses = await workers.pauses(waitMsMax)
     end()
