@@ -56,6 +56,11 @@ export function ambiguousVault(written: string, found: readonly NamedVault[]): N
   return vaultFault(`"${written}" can mean ${found.length} vaults: ${listed(found)}; ${mend}`)
 }
 
+export function ownVault(name: string): NodeError {
+  const mend = `to wait for that of another agent, name it: myelin vault join ${name} --from AGENT`
+  return vaultFault(`"${name}" is a vault that this agent has created and not shared; ${mend}`)
+}
+
 /** `others` are offers and copies that have this name without holding it. */
 export function unknownVault(written: string, others: readonly NamedVault[] = []): NodeError {
   const mend =

@@ -19,6 +19,7 @@ import {
   isVaultId,
   type NamedVault,
   onlyOne,
+  ownVault,
   unavailableVault,
   unknownVault,
   type VaultFailure,
@@ -119,6 +120,9 @@ export class VaultShelf {
       // It would be wrong to report the owner's vault as joined, and to replace it.
       if (holder?.founder === this.#parts.agent.id && offers.length > 0)
         throw ambiguousVault(written, [holder, ...offers])
+      // The offer that was meant may be on its way, and this vault would never get its entries.
+      if (holder?.founder === this.#parts.agent.id && holder.vault.members().size === 0)
+        throw ownVault(written)
       if (holder !== undefined) return { copy: holder, isJoined: false }
       if (!isExact) this.#requireAvailable(written)
       const copies = matching(this.copies.values(), written, from)

@@ -29,6 +29,13 @@ test('an offer does not take the name of a vault, whatever its id', async () => 
   await assert.rejects(alice.vault.join('notes'), /can mean 3 vaults/)
 })
 
+test('join does not give the own vault that open has created before the offer came', async () => {
+  await using homes = new VaultHomes()
+  const alice = await homes.start()
+  await alice.vault.open('notes')
+  await assert.rejects(alice.vault.join('notes'), /has created and not shared.*--from AGENT/)
+})
+
 test('open with a name never joins an offer, and calls at once get one vault', async () => {
   await using homes = new VaultHomes()
   const alice = await homes.start()
