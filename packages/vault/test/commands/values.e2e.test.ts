@@ -48,3 +48,17 @@ test('bytes come back from pipes, an export is imported, and a bad one changes n
   }
   await Promise.all([inVaults(), inCluster()])
 })
+
+test('without a daemon, an export gives back an import and warns of nothing', {
+  tags: ['slow'],
+}, async () => {
+  const cwd = mkdtempSync(join(root, 'alone-'))
+  const entries = Array.from({ length: 20 }, (_, at) => {
+    return { key: at === 0 ? '' : `${100 + at}`, payload: at, encoding: 'json' }
+  })
+  const input = entries.map((entry) => `${JSON.stringify(entry)}\n`).join('')
+  for (const line of ['init bob --listen /ip4/127.0.0.1/tcp/0', 'vault create a', 'vault import a'])
+    assert.equal((await runMyelin(line.split(' '), { cwd, input })).code, 0, line)
+  const { stdout, stderr } = await runMyelin(['vault', 'export', 'a'], { cwd })
+  assert.deepEqual([stdout, stderr], [input, ''])
+})

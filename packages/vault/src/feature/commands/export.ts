@@ -6,8 +6,8 @@ import type { VaultMethods } from '../protocol.ts'
 import { entryLine } from './entry-line.ts'
 import { keyPages } from './listed-keys.ts'
 
-/** Entries that are asked for at the same time. */
-const stepEntries = 16
+/** Entries that are asked for at the same time. From ten calls on, Node.js warns of their listeners. */
+const stepEntries = 8
 
 export const vaultExport = defineCommand({
   name: 'vault export',
