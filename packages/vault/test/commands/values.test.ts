@@ -77,6 +77,6 @@ test('a line that would store something else than it says is refused', () => {
 test('lines are read from UTF-8 and UTF-16, however the bytes arrive', async () => {
   for (const encoding of ['utf8', 'utf16le'] as const) {
     const bytes = [...Buffer.from('\ufeffä🔑\nb', encoding)].map((byte) => Uint8Array.of(byte))
-    assert.deepEqual(await Array.fromAsync(textLines(Readable.from(bytes))), ['ä🔑', 'b'])
+    assert.deepEqual(await Readable.from(textLines(Readable.from(bytes))).toArray(), ['ä🔑', 'b'])
   }
 })
