@@ -1,38 +1,22 @@
 // The entries of a vault: for each key the place of its newest change. Pure function of the batches
 // that count, in whatever order they came.
 
-import { compareBytes, equalBytes, RecentMap } from '@myelin/base'
+import { compareBytes, equalBytes } from '@myelin/base'
 import { type Batch, decodeHead } from '../batches/batch.ts'
 import {
   type Change,
   type ChangeMark,
-  changeSalts,
-  isPermits,
-  isWithdrawal,
   keyIn,
   type MarkedContent,
   openChange,
-  openContent,
   readMarks,
   saltAt,
 } from '../batches/content.ts'
 import type { DataKeys } from '../batches/data-keys.ts'
-import { splitTallies, type Tally } from '../batches/tallies.ts'
-import { batchChangesMax, openBatchesMax } from '../limits.ts'
+import { batchChangesMax } from '../limits.ts'
 import type { Cell, LogNumber, StoredBatch, VaultStore } from '../ports.ts'
 import { Counters } from './counters.ts'
-
-interface OpenBatch {
-  readonly log: LogNumber
-  readonly stamp: number
-  /** Whether the batch is there and well-formed, or has no changes. */
-  readonly isSound: boolean
-  readonly marks: readonly ChangeMark[]
-  /** Undefined if this agent cannot read it. */
-  readonly plain: Uint8Array | undefined
-  readonly salts: Uint8Array
-  readonly tallyAt?: (at: number) => Tally | undefined
-}
+import { OpenBatches } from './open-batches.ts'
 
 /** The key and the value of a change, and the salt of their commitment. */
 export interface Piece {
@@ -60,14 +44,15 @@ export class Entries {
   readonly counters: Counters
   readonly #store: VaultStore
   readonly #keys: DataKeys
-  #open = new RecentMap<number, OpenBatch>(openBatchesMax)
+  readonly #open: OpenBatches
 
   constructor(store: VaultStore, keys: DataKeys) {
     this.#store = store
     this.#keys = keys
+    this.#open = new OpenBatches(store, keys)
     this.counters = new Counters(store, {
-      marksOf: (place) => this.#opened(place).marks,
-      tallyOf: ({ place, at }) => this.#opened(place).tallyAt?.(at),
+      marksOf: (place) => this.#open.at(place).marks,
+      tallyOf: ({ place, at }) => this.#open.at(place).tallyAt?.(at),
       changeOf: (cell) => this.changeOf(cell),
     })
   }
@@ -102,7 +87,7 @@ export class Entries {
 
   /** Whether a batch that can be read has changes that are not permitted. */
   oversteps(place: number, mayChange: KeyTest): boolean {
-    const { marks, plain } = this.#opened(place)
+    const { marks, plain } = this.#open.at(place)
     return plain !== undefined && marks.some((_, at) => !this.isPermitted({ place, at }, mayChange))
   }
 
@@ -113,7 +98,7 @@ export class Entries {
 
   /** The changes of a batch that entries consist of at present. */
   currentIn(place: number): readonly Cell[] {
-    const { marks, log } = this.#opened(place)
+    const { marks, log } = this.#open.at(place)
     return marks.flatMap((mark, at) => {
       const { name } = mark
       const slot = slotOf(mark, log, place, at)
@@ -164,7 +149,7 @@ export class Entries {
 
   /** Returns undefined if the content cannot be read or was deleted. */
   changeAt(place: number, at: number): PlacedChange | undefined {
-    const { marks, log, stamp } = this.#opened(place)
+    const { marks, log, stamp } = this.#open.at(place)
     const mark = marks[at]
     return (
       mark &&
@@ -174,7 +159,7 @@ export class Entries {
 
   /** The number of changes in a batch. Undefined if it is missing or damaged. */
   countIn(place: number): number | undefined {
-    const { isSound, marks } = this.#opened(place)
+    const { isSound, marks } = this.#open.at(place)
     return isSound ? marks.length : undefined
   }
 
@@ -183,13 +168,13 @@ export class Entries {
    * marks, which takes most of the time, so this is only for batches that this agent has written.
    */
   ownKeysIn(place: number): readonly (readonly [key: string, isThere: boolean])[] | undefined {
-    const { marks, plain } = this.#opened(place)
+    const { marks, plain } = this.#open.at(place)
     if (plain === undefined) return undefined
     return marks.map(({ kind, from, to }) => [keyIn(plain.subarray(from, to)), kind !== 'delete'])
   }
 
   logOf(place: number): LogNumber {
-    return this.#opened(place).log
+    return this.#open.at(place).log
   }
 
   #mayWin({ name, slot, stamp, place }: Cell): boolean {
@@ -217,7 +202,7 @@ export class Entries {
 
   /** What opens the commitment to one change, for a proof. */
   pieceOf({ place, at }: Pick<Cell, 'place' | 'at'>): Piece | undefined {
-    const { marks, plain, salts } = this.#opened(place)
+    const { marks, plain, salts } = this.#open.at(place)
     const mark = marks[at]
     if (mark === undefined || plain === undefined) return undefined
     return { bytes: plain.subarray(mark.from, mark.to), salt: saltAt(salts, at) }
@@ -225,45 +210,16 @@ export class Entries {
 
   #changeAt(place: number, at: number): Change | undefined {
     const piece = this.pieceOf({ place, at })
-    const { marks } = this.#opened(place)
+    const { marks } = this.#open.at(place)
     const mark = marks[at] as ChangeMark
     const change = piece && openChange(mark, piece.bytes, piece.salt)
     // Permissions are about the key, and entries are found by the name.
     return change && equalBytes(this.#keys.nameOf(change.key), mark.name) ? change : undefined
   }
 
-  #opened(place: number): OpenBatch {
-    const opened = this.#open.take(place, () => this.#openBatch(place))
-    // A batch may still come to this place.
-    if (!opened.isSound) this.#open.delete(place)
-    return opened
-  }
-
-  #openBatch(place: number): OpenBatch {
-    const empty = { log: 0, stamp: 0, isSound: false, marks: [], plain: undefined, salts: noBytes }
-    const batch = this.#store.batch(place)
-    if (batch === undefined) return empty
-    const { head, content, log } = batch
-    const [decoded, marked] = [decodeHead(head), readMarks(content)]
-    if (!decoded.ok || !marked.ok)
-      return { ...empty, isSound: isPermits(content) || isWithdrawal(content) }
-    const { marks } = marked.value
-    const { epoch, salt, stamp } = decoded.value
-    const closed = { ...empty, log, stamp, isSound: true, marks }
-    const batchKey = this.#keys.isEmpty ? undefined : this.#keys.batchKey(epoch, salt)
-    if (batchKey === undefined) return closed
-    const plain = openContent(marked.value, batchKey)
-    return {
-      ...closed,
-      ...splitTallies(marks, plain),
-      plain,
-      salts: changeSalts(batchKey, marks.length),
-    }
-  }
-
   /** Call this after new data keys have arrived, and after batches were replaced or removed. */
   forget(): void {
-    this.#open = new RecentMap(openBatchesMax)
+    this.#open.forget()
     this.counters.forget()
   }
 }
