@@ -20,6 +20,8 @@ export class MemoryVaultStore implements VaultStore {
   readonly #ends = new Map<LogNumber, readonly LogEnd[]>()
   readonly #batches: (StoredBatch | undefined)[] = []
   readonly #places = new Map<LogNumber, number[]>()
+  /** Logs in which a batch came after one with a greater number. */
+  readonly #unordered = new Set<LogNumber>()
   /** By log and number. */
   readonly #found = new Map<string, readonly StoredBatch[]>()
   /** By name and slot. */
@@ -72,6 +74,7 @@ export class MemoryVaultStore implements VaultStore {
     this.#batches.push(batch)
     const places = this.#places.get(batch.log) ?? []
     this.#places.set(batch.log, places)
+    if ((this.batch(places.at(-1) ?? 0)?.seq ?? 0) > batch.seq) this.#unordered.add(batch.log)
     places.push(batch.place)
     this.#index(batch, [batch])
   }
@@ -110,8 +113,11 @@ export class MemoryVaultStore implements VaultStore {
   }
 
   placesAfter(log: LogNumber, seq: number, limit: number): readonly number[] {
-    const later = this.#batchesOf(log).filter((batch) => batch.seq > seq)
-    return later.slice(0, limit).map(({ place }) => place)
+    const places = this.#places.get(log) ?? []
+    const isLater = (place: number) => (this.batch(place)?.seq ?? 0) > seq
+    if (this.#unordered.has(log)) return places.filter(isLater).slice(0, limit)
+    const from = places.findLastIndex((place) => !isLater(place)) + 1
+    return places.slice(from, from + limit)
   }
 
   permitPlaces(log: LogNumber): readonly number[] {
