@@ -44,6 +44,11 @@ export class Correction {
       })
   }
 
+  /** False if an entry was not touched. */
+  mayHave(name: Uint8Array): boolean {
+    return this.#isReset || this.#touched.has(hexEncode(name))
+  }
+
   /** Call this for a batch that could not be read until now. */
   reveal(place: number): void {
     const { store, journal } = this.#parts

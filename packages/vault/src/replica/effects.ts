@@ -11,32 +11,37 @@ export interface MergedBatch {
   readonly kept: readonly Cell[]
   /** Whether no batch in this copy has a later stamp, or the same one. */
   readonly isNewest: boolean
+  /** Whether the changes of an earlier batch have yet to take effect. */
+  isUnread(place: number): boolean
 }
 
 /** Call this right after the merge. Undefined if each change took effect as it is. */
-export function effectsOf(
-  store: VaultStore,
-  { marks, kept, isNewest }: MergedBatch,
-): readonly Effect[] | undefined {
+export function effectsOf(store: VaultStore, batch: MergedBatch): readonly Effect[] | undefined {
+  const { marks, kept, isNewest } = batch
   const isWhole = kept.length === marks.length
   // The usual batches need no look at the entries.
   const isOfOneSort = kept.every(({ slot }) => slot === 0) || kept.every(isUpdate)
   if (isNewest && isWhole && isOfOneSort) return undefined
-  const effects = kept.flatMap((cell) => effectsOfCell(store, cell, isNewest))
+  const effects = kept.flatMap((cell) => effectsOfCell(store, cell, batch))
   const isPlain = ({ of, parts }: Effect, i: number) =>
     parts === undefined && of[0] === kept[i]?.place && of[1] === i
   return isWhole && effects.length === kept.length && effects.every(isPlain) ? undefined : effects
 }
 
-function effectsOfCell(store: VaultStore, cell: Cell, isNewest: boolean): readonly Effect[] {
+function effectsOfCell(
+  store: VaultStore,
+  cell: Cell,
+  { isNewest, isUnread }: MergedBatch,
+): readonly Effect[] {
   if (cell.slot === 0 && isNewest) return [alone(cell)]
   // A document can have very many updates, and only a late value needs to know them.
   const known = store.cells(cell.name, { hasUpdates: cell.slot === 0 })
   const current = currentCells(isUpdate(cell) ? [...known, cell] : known)
   if (!current.some((one) => isSame(one, cell))) return []
   if (isUpdate(cell) || current.length === 1) return [alone(cell)]
-  const earlier = current.filter((one) => isUpdate(one) && one.place !== cell.place)
-  return restated(cell, [...current.filter((one) => !isUpdate(one)), ...earlier])
+  // Updates of the same batch have effects of their own.
+  const isShown = (one: Cell) => (one.place === cell.place ? !isUpdate(one) : !isUnread(one.place))
+  return restated(cell, current.filter(isShown))
 }
 
 /** Says all of an entry: its value, which ends a document for a reader, and then its updates. */

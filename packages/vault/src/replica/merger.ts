@@ -4,7 +4,7 @@ import { ByteReader, ByteWriter } from '@myelin/base'
 import { type BatchHead, decodeHead } from '../batches/batch.ts'
 import { isCleaned, type MarkedContent, readMarks } from '../batches/content.ts'
 import type { DataKeys } from '../batches/data-keys.ts'
-import type { Cell, StoredBatch } from '../ports.ts'
+import type { Cell, LogNumber, StoredBatch } from '../ports.ts'
 import type { Verdict } from '../rights/permissions.ts'
 import { Correction, type CorrectionParts } from './correction.ts'
 import { effectsOf } from './effects.ts'
@@ -23,6 +23,8 @@ export interface AppendedBatch extends Pick<StoredBatch, 'log' | 'place' | 'cont
   /** Undefined if it has no changes. */
   readonly marked: MarkedContent | undefined
 }
+
+type Placed = Omit<AppendedBatch, 'marked'>
 
 /** The first place with a batch that waits for its key. */
 const waitingRecord = 'keyless-from'
@@ -53,9 +55,9 @@ export class Merger {
     const kept = this.#merge(batch, marked, verdict)
     const lacksKey = !keys.opens(head.epoch)
     if (lacksKey && this.#waitingFrom() === undefined) this.#keepWaitingFrom(place)
-    const isUnread = lacksKey || isCleaned(content)
-    const { marks } = marked
-    journal.noteBatch(place, isUnread ? 'unread' : effectsOf(store, { marks, kept, isNewest }))
+    const isUnread = (at: number) => journal.noteAt({ place: at, step: 0 }) === 'unread'
+    const merged = { marks: marked.marks, kept, isNewest, isUnread }
+    journal.noteBatch(place, lacksKey || isCleaned(content) ? 'unread' : effectsOf(store, merged))
     return kept
   }
 
@@ -91,39 +93,62 @@ export class Merger {
 
   /** Makes the entries follow from the batches that count at present. */
   mergeAgain(correction: Correction): void {
-    const { store, entries } = this.#parts
+    const { store, journal } = this.#parts
     // What counts no more goes first, because older changes take its place.
-    for (const [batch, marked, verdict] of this.#batches()) {
-      if (verdict.kind === 'accepted' && verdict.isWhole) continue
-      for (const [at, mark] of marked.marks.entries()) {
-        const { log, place } = batch
-        if (verdict.kind === 'accepted' && entries.isPermitted({ place, at }, verdict.mayChange))
-          continue
-        const cell = store.cell({ name: mark.name, slot: slotOf(mark, log, place, at) })
-        if (cell?.place !== place || cell.at !== at) continue
-        correction.touch(mark.name)
-        store.removeCell(cell)
-      }
+    let hasRemoved = false
+    for (const [batch, verdict] of this.#batches())
+      if (!isWhole(verdict) && this.#unmerge(batch, verdict, correction)) hasRemoved = true
+    const changing = (name: Uint8Array) => correction.touch(name)
+    for (const [batch, verdict] of this.#batches()) {
+      const wasWhole =
+        store.record(limitedRecord(batch.log)) === undefined && journal.covers(batch.place)
+      const marked = wasWhole && !hasRemoved ? undefined : marksOf(batch)
+      if (marked === undefined) continue
+      // Nearly all batches are merged already, and a look at each of their entries takes long.
+      if (!wasWhole || marked.marks.some(({ name }) => correction.mayHave(name)))
+        this.#merge(batch, marked, verdict, changing)
     }
-    for (const [batch, marked, verdict] of this.#batches())
-      this.#merge(batch, marked, verdict, (name) => correction.touch(name))
   }
 
   /** The same for a store whose entries cannot be trusted. */
   mergeAnew(correction: Correction): void {
     correction.reset()
     this.#parts.store.clearCells()
-    for (const [batch, marked, verdict] of this.#batches()) this.#merge(batch, marked, verdict)
+    for (const [batch, verdict] of this.#batches()) {
+      const marked = marksOf(batch)
+      if (marked !== undefined) this.#merge(batch, marked, verdict)
+    }
   }
 
-  *#batches(): Generator<readonly [Placed, MarkedContent, Verdict]> {
+  /** Removes the cells of changes that do not count. Returns whether there were any. */
+  #unmerge(batch: Placed, verdict: Verdict, correction: Correction): boolean {
+    const { store, entries } = this.#parts
+    const { log, place } = batch
+    let hasRemoved = false
+    for (const [at, mark] of marksOf(batch)?.marks.entries() ?? []) {
+      const cell = store.cell({ name: mark.name, slot: slotOf(mark, log, place, at) })
+      if (cell?.place !== place || cell.at !== at) continue
+      if (verdict.kind === 'accepted' && entries.isPermitted(cell, verdict.mayChange)) continue
+      correction.touch(mark.name)
+      store.removeCell(cell)
+      hasRemoved = true
+    }
+    this.#noteLimited(log)
+    return hasRemoved
+  }
+
+  #noteLimited(log: LogNumber): void {
+    const { store } = this.#parts
+    const name = limitedRecord(log)
+    if (store.record(name) === undefined) store.keepRecord(name, Uint8Array.of(1))
+  }
+
+  *#batches(): Generator<readonly [Placed, Verdict]> {
     const { store, verdictOf } = this.#parts
     for (let place = 1; place <= store.size; place += 1) {
       const batch = store.batch(place)
-      if (batch === undefined) continue
-      const [head, marked] = [decodeHead(batch.head), readMarks(batch.content)]
-      if (head.ok && marked.ok)
-        yield [{ log: batch.log, place, head: head.value }, marked.value, verdictOf(batch)]
+      const head = batch && decodeHead(batch.head)
+      if (batch !== undefined && head?.ok) yield [{ ...batch, head: head.value }, verdictOf(batch)]
     }
   }
 
@@ -133,6 +158,7 @@ export class Merger {
     verdict: Verdict,
     changing?: (name: Uint8Array) => void,
   ): readonly Cell[] {
+    if (!isWhole(verdict)) this.#noteLimited(batch.log)
     if (verdict.kind !== 'accepted') return []
     const mayChange = verdict.isWhole ? undefined : verdict.mayChange
     return this.#parts.entries.merge(batch, marked, { mayChange, changing })
@@ -154,4 +180,16 @@ function epochsOf(keys: DataKeys): ReadonlySet<number> {
   return new Set(keys.isEmpty ? [] : keys.entries().map(([epoch]) => epoch))
 }
 
-type Placed = Pick<AppendedBatch, 'log' | 'place' | 'head'>
+function isWhole(verdict: Verdict): boolean {
+  return verdict.kind === 'accepted' && verdict.isWhole
+}
+
+function marksOf({ content }: Placed): MarkedContent | undefined {
+  const marked = readMarks(content)
+  return marked.ok ? marked.value : undefined
+}
+
+/** It exists for a log of which some change has not counted at some time. */
+function limitedRecord(log: LogNumber): string {
+  return `limited/${log}`
+}

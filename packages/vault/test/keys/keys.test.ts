@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { mock, test } from 'node:test'
 import { AgentKeys } from '@myelin/identity'
-import { DataKeys, type Vault, type VaultStore } from '@myelin/vault'
+import { DataKeys, MemoryVaultStore, type Vault, type VaultStore } from '@myelin/vault'
 import { unindexedChangesMax } from '../../src/limits.ts'
 import { backupOf, meet, pull } from '../copies.ts'
 import { members } from '../members.ts'
@@ -63,6 +63,22 @@ test('after a crash, the index reads only the last batches', { tags: ['slow'] },
   await alice.delete('1234/1234')
   const reads = await readsOf(store, () => assert.equal(openAlice().keys('1234/').length, 9))
   assert.ok(reads < unindexedChangesMax / 500 + 10, `${reads} rows`)
+})
+
+test('undoing the writes of a revoked member looks at few entries', {
+  tags: ['slow'],
+}, async () => {
+  const { alice, bob, bobKeys, later } = await pair()
+  await fill(alice, 10_000)
+  pull(bob, alice)
+  later()
+  await bob.set('0/0', 'bob')
+  await alice.permit(bobKeys.agent, [])
+  const looks = mock.method(MemoryVaultStore.prototype, 'cell')
+  pull(bob, alice)
+  assert.equal(bob.get('0/0'), 0)
+  assert.ok(looks.mock.callCount() < 1000)
+  mock.restoreAll()
 })
 
 test('an index that is damaged or missing is built anew', async () => {

@@ -10,7 +10,7 @@ import { Reader } from './readers.ts'
 
 const writes = ['set', 'delete', 'add', 'append'] as const
 const others = ['pull', 'pull', 'pull', 'read'] as const
-const troubles = ['revoke', 'narrow', 'keys', 'clean'] as const
+const troubles = ['revoke', 'narrow', 'admit', 'keys', 'clean'] as const
 
 const stepsOf = (kinds: readonly string[]) =>
   fc.array(
@@ -56,6 +56,7 @@ async function play(steps: Steps, begin: (vaults: readonly Vault[]) => void = ()
       revoke: () => at > 0 && founder.vault.permit(agent, []),
       narrow: () =>
         at > 0 && founder.vault.permit(agent, [{ may: ['read', 'write'], prefix: key }]),
+      admit: () => at > 0 && founder.vault.permit(agent, [{ may: ['read', 'write'] }]),
       keys: () => giveKeys(member),
       clean: () => vault.clean(0),
     }
@@ -111,6 +112,24 @@ test('readers end on the entries, whatever stops counting or is cleaned', {
           }
       },
     ),
+    { seed: 16, numRuns: 60 },
+  )
+})
+
+test('corrected entries are those that all batches give when merged anew', {
+  tags: ['slow'],
+}, async () => {
+  const kinds = [...writes, ...others, 'pull', 'revoke', 'narrow', 'admit', 'keys']
+  const entriesOf = (vault: Vault) =>
+    vault.keys().map((key) => [key, vault.get(key), vault.updates(key)])
+  await fc.assert(
+    fc.asyncProperty(stepsOf(kinds), async (steps) => {
+      for (const { vault } of await play(steps)) {
+        const corrected = entriesOf(vault)
+        vault.mergeAgain()
+        assert.deepEqual(corrected, entriesOf(vault))
+      }
+    }),
     { seed: 16, numRuns: 60 },
   )
 })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { AgentKeys } from '@myelin/identity'
-import { DataKeys } from '@myelin/vault'
+import { DataKeys, MemoryVaultStore } from '@myelin/vault'
 import { batchOf } from '../../src/batches/batch.ts'
 import { pageChangesMax } from '../../src/limits.ts'
 import type { StoredBatch } from '../../src/ports.ts'
@@ -110,6 +110,23 @@ test('writes that a revocation undoes are corrected by plain changes', async () 
   reader.assertEqual()
 })
 
+test('a change that its writer withdraws is undone, and then written again', async () => {
+  const { copies, alice, bobKeys, later } = await pair()
+  const store = new MemoryVaultStore()
+  const early = copies.open({ keys: bobKeys, store, offsetMs: 3_600_000 })
+  pull(early, alice)
+  await early.set('a', 1)
+  later()
+  const bob = copies.open({ keys: bobKeys, store })
+  const reader = new Reader(bob)
+  await bob.set('b', 2)
+  assert.deepEqual(await reader.read(), [
+    ['delete', 'a', undefined],
+    ['set', 'a', 1],
+    ['set', 'b', 2],
+  ])
+})
+
 test('changes take effect once, when their key arrives', async () => {
   const { copies, alice, bobKeys, dataKeys } = await pair()
   const [keys, own] = [AgentKeys.generate(copies.random), new DataKeys([[1, copies.key]])]
@@ -124,6 +141,27 @@ test('changes take effect once, when their key arrives', async () => {
   carol.keysArrived()
   carol.keysArrived()
   for (const reader of [quick, slow]) assert.deepEqual(await reader.read(), [['set', 'a', 1]])
+})
+
+test('an update whose key comes late is given once, also behind a late value', async () => {
+  const { copies, alice, bob, dataKeys, later } = await pair()
+  const [gone, keys] = [AgentKeys.generate(copies.random), AgentKeys.generate(copies.random)]
+  for (const { agent } of [gone, keys]) await alice.permit(agent, [{ may: ['read'] }])
+  const own = new DataKeys([[1, copies.key]])
+  const carol = copies.open({ keys, dataKeys: own })
+  const reader = new Reader(carol)
+  await bob.set('a', 1)
+  later()
+  await alice.permit(gone.agent, [])
+  await alice.append('a', Uint8Array.of(7))
+  pull(alice, bob)
+  pull(carol, alice)
+  for (const key of dataKeys.entries()) own.add(...key)
+  carol.keysArrived()
+  assert.deepEqual(await reader.read(), [
+    ['set', 'a', 1],
+    ['append', 'a', Uint8Array.of(7)],
+  ])
 })
 
 test('a value that came late takes effect when it is repaired', async () => {
