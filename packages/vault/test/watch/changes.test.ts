@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { AgentKeys } from '@myelin/identity'
 import { DataKeys, MemoryVaultStore } from '@myelin/vault'
 import { batchOf } from '../../src/batches/batch.ts'
+import { vaultTables } from '../../src/feature/vault-tables.ts'
 import { pageChangesMax } from '../../src/limits.ts'
 import type { StoredBatch } from '../../src/ports.ts'
 import { backupOf, meet, pull, pullBatches } from '../copies.ts'
@@ -254,6 +255,19 @@ test('computing the entries anew gives a reset, and so does a change that cannot
   await send(alice, [signed(sealed('other', 'false', 'plan'))])
   assert.equal(alice.vault.get('plan'), undefined)
   assert.deepEqual(await reader.read(), [['reset', '', undefined]])
+})
+
+test('the dashboard names the writer whose change holds, not that of the last one', async () => {
+  const { alice, bob, later } = await pair()
+  await bob.set('a', 'old')
+  later()
+  await alice.set('a', 'new')
+  meet(alice, bob)
+  const [table] = vaultTables([{ name: 'notes', vault: alice }], (agent) => agent)
+  assert.deepEqual(
+    table?.rows.map(({ value, by }) => [value, by]),
+    [['new', alice.founder]],
+  )
 })
 
 test('a reader gets a change only when it is on the disk', async () => {
