@@ -36,6 +36,7 @@ type IsWanted = (members: Membership) => boolean
 
 export interface ClusterCore extends AsyncDisposable, FrameReceiver {
   readonly status: CoreStatus
+  readonly commandBytesMax: number
   propose(command: Uint8Array): Promise<Uint8Array>
   read(): Promise<void>
   /** `isWanted` runs before each attempt. It throws to give up, and returns false if none is needed. */
@@ -99,6 +100,7 @@ export async function raftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
       const { status, last, failure } = replica
       return { ...status, last, failure, liars: [], tolerates: 'crashes' } as const
     },
+    commandBytesMax: replica.commandBytesMax,
     propose: (command) => replica.propose(command),
     read: () => replica.read(),
     changeMembers: (changes, isWanted) => replica.changeMembers(changes, { isWanted }),
@@ -187,6 +189,7 @@ export async function pbftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
         tolerates: 'lies',
       } as const
     },
+    commandBytesMax: replica.commandBytesMax,
     propose: (command) => replica.propose(command),
     read: () => replica.read(),
     // A member has one wish at a time, and a later one would take its place.

@@ -46,7 +46,7 @@ export const commitNoticeMs = 2
 /** Entries in one message. */
 export const entriesMax = 1_000_000
 
-/** Bytes of a snapshot, which is held in memory and sent in one piece. */
+/** Bytes of a state of PBFT, which is held in memory and sent in one piece. Raft sends twice as many. */
 export const snapshotBytesMax = 256 * mib
 
 /** Bytes of the log that are kept at least before a snapshot replaces them. */
@@ -93,6 +93,20 @@ export const storeNameLengthMax = 4096
 /** Bytes of all keys and values where members may lie, so that a snapshot can always be read. */
 export const valuesBytesMax = 160 * mib
 
+/**
+ * Bytes of all keys and values with Raft, and of the decisions that are kept. Its leader checks them
+ * before a command enters the log, so what is in the log already can exceed them.
+ */
+export const raftValuesBytesMax = 256 * mib
+export const raftDecisionsBytesMax = 64 * mib
+
+/** Keys that a store sorts or writes into a snapshot before it pauses, and the bytes that it writes. */
+export const keysPerStep = 4096
+export const bytesPerStep = 8 * mib
+
+/** Sorted keys that stand in one array. */
+export const keysPerBlock = 512
+
 /** Bytes of one member's locks and open proposals there, and again of its decisions that are kept. */
 export const memberBytesMax = 8 * mib
 
@@ -107,6 +121,10 @@ assert(storeTimeMsMax + 2 * termMsMax < 2 ** 53, 'the end of a lock must be an e
 assert(
   valuesBytesMax + 4 * 2 * memberBytesMax < snapshotBytesMax,
   'four members that take all their room must leave a snapshot that can be read',
+)
+assert(
+  raftValuesBytesMax + 2 * raftDecisionsBytesMax < 2 * snapshotBytesMax,
+  'a full cluster of Raft, with as much again as its decisions under way, must fit into a stream',
 )
 assert(3 * storeNameLengthMax < resultBytesMax, 'a result must have room for an owner')
 

@@ -1,7 +1,7 @@
 // The store of a cluster that keeps everything itself: each member has a copy, on its disk or in
 // memory.
 
-import type { Clock, Logger, Random } from '@myelin/base'
+import type { Clock, Logger, Random, Timer } from '@myelin/base'
 import {
   CoordinationStore,
   memoryStorage,
@@ -103,6 +103,12 @@ export async function openReplicatedStore(
     isMember: replica.isMember,
     take: (from, frame, snapshot) => own.take(from, frame, snapshot),
   })
+  let sorting: Timer | undefined
+  /** Until the keys are sorted, each list looks at all of them. */
+  const sortLater = () => {
+    sorting?.cancel()
+    if (!closing.signal.aborted && store.sortSome()) sorting = clock.setTimer(0, sortLater)
+  }
   const isLeader = () => replica.status.role === 'leader'
   const { versions } = replica
   const member = new StoreMember({
@@ -161,7 +167,9 @@ export async function openReplicatedStore(
     },
     list: async (prefix) => {
       await read()
-      return store.list(prefix)
+      const keys = store.list(prefix)
+      sortLater()
+      return keys
     },
     do: (request) => own.asMember(() => member.do(request), `the ${request.op}`),
     prepareLock: async (ttlMs) => {

@@ -66,3 +66,36 @@ test(
     assert.equal((await leader.cluster.status()).term, term)
   },
 )
+
+for (const [tolerates, limitBytes] of [
+  ['crashes', 8 * mib],
+  ['lies', mib],
+] as const)
+  test(`the largest value is the one that the error names (${tolerates})`, slow, async () => {
+    const { agents, done } = await scene(tolerates === 'lies' ? 4 : 2, tolerates)
+    const [leader, { cluster }] = agents
+    const put = (bytes: number) => done(cluster.put('key', new Uint8Array(bytes)))
+    const refusal = await put(limitBytes).catch((error) => error)
+    assert.equal(refusal.code, 'CONSENSUS_TOO_LARGE')
+    const bytesMax = Number(/at most (\d+) bytes/.exec(refusal.message)?.[1])
+    assert.ok('key'.length + bytesMax >= limitBytes - 100)
+    await assert.rejects(put(bytesMax + 1), { code: 'CONSENSUS_TOO_LARGE' })
+    await put(bytesMax)
+    assert.equal((await done(leader.cluster.get('key')))?.value.length, bytesMax)
+  })
+
+test(
+  'a new member gets a snapshot that is made in steps, and all that follows it',
+  slow,
+  async () => {
+    const { agents, done } = await scene(1, 'crashes', 1)
+    const [ann, ben] = agents
+    const keys = Array.from({ length: 10_000 }, (_, i) => `many/${i}`)
+    await done(Promise.all(keys.map((key) => ann.cluster.put(key, value))))
+    await done(ben.cluster.start([]))
+    const adding = ann.cluster.change([{ kind: 'voter', node: ben.id }])
+    for (const key of keys.splice(0, 20)) await done(ann.cluster.delete(key))
+    await done(adding)
+    assert.deepEqual(await done(ben.cluster.list('many/')), keys.sort())
+  },
+)

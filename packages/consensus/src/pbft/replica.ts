@@ -167,6 +167,11 @@ export class PbftReplica implements AsyncDisposable {
     return this.stopped?.message
   }
 
+  /** Bytes of the largest command. */
+  get commandBytesMax(): number {
+    return this.#commandBytesMax
+  }
+
   /** The same as the error of all further calls. */
   get stopped(): Error | undefined {
     return this.#driver.stopped

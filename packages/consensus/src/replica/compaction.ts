@@ -53,7 +53,7 @@ export class Compaction {
 
   /** The log grows with the state, or a large one would be written again and again. */
   get #logBytesMax(): number {
-    return Math.max(logBytesMax, this.snapshot.data.length / 2)
+    return Math.max(logBytesMax, this.snapshot.data.length / 4)
   }
 
   #beginIfDue(): void {

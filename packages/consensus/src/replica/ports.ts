@@ -57,6 +57,8 @@ export interface CommandSender {
   /** With the learners. */
   readonly members: readonly NodeId[]
   readonly voters: readonly NodeId[]
+  /** This member leads, so the command enters the log next. Others may lag behind. */
+  readonly isForLog?: boolean
 }
 
 /** What all replicas have a copy of. It must depend on nothing but the commands and their origins. */

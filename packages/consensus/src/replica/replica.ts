@@ -14,7 +14,7 @@ import { foundedReplica } from './founded-replica.ts'
 import { LinkDelays } from './link-delays.ts'
 import type { SavedReplica, Snapshot } from './ports.ts'
 import type { ReplicaParts, ReplicaStatus } from './replica-parts.ts'
-import { Requests } from './requests.ts'
+import { commandBytesMax, Requests } from './requests.ts'
 import { RememberedResults } from './results.ts'
 import { type Screening, screenMessage } from './screening.ts'
 
@@ -96,6 +96,11 @@ export class Replica implements AsyncDisposable {
   /** Why the replica takes no further part. */
   get failure(): string | undefined {
     return this.stopped?.message
+  }
+
+  /** Bytes of the largest command. */
+  get commandBytesMax(): number {
+    return commandBytesMax
   }
 
   /** The same as the error of all further calls. */

@@ -34,7 +34,7 @@ interface Waiting {
   repeats: number
 }
 
-const commandBytesMax = entryBytesMax - proposalIdBytes
+export const commandBytesMax = entryBytesMax - proposalIdBytes
 
 export class Requests {
   readonly #parts: RequestsParts

@@ -38,7 +38,7 @@ export function screenContents(
   author: NodeId,
   { node, machine, mayBecome }: Screening,
 ): readonly EntryContent[] {
-  const sender = senderOf(author, node.members)
+  const sender = { ...senderOf(author, node.members), isForLog: node.role === 'leader' }
   return contents.flatMap((content): EntryContent[] => {
     if (content.kind === 'members' && node.role === 'leader') {
       const after = changeMembership(node.members, content.change)

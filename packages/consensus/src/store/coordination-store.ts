@@ -17,7 +17,9 @@ import { bytesOfTerm, bytesOfValue, dispensableOf, hasRoom } from './store-room.
 import {
   decodeState,
   emptyState,
+  encodeInSteps,
   encodeState,
+  isState,
   type StoredLock,
   type StoredValue,
 } from './store-state.ts'
@@ -54,7 +56,12 @@ export class CoordinationStore implements StateMachine {
   }
 
   list(prefix = ''): readonly string[] {
-    return [...this.#state.values.keys()].filter((key) => key.startsWith(prefix)).sort()
+    return this.#state.values.list(prefix)
+  }
+
+  /** Sorts some more keys, which makes `list` fast. Returns false when none is left. */
+  sortSome(): boolean {
+    return this.#state.values.sortSome()
   }
 
   /** The room that all keys and values take, in bytes. */
@@ -144,6 +151,10 @@ export class CoordinationStore implements StateMachine {
     return encodeState(this.#state)
   }
 
+  snapshotSteps(): Generator<void, Uint8Array> {
+    return encodeInSteps(this.#state)
+  }
+
   restore(snapshot: Uint8Array): void {
     const state = decodeState(snapshot)
     if (state === undefined) throw new TypeError('the snapshot of the store is malformed')
@@ -162,7 +173,7 @@ export class CoordinationStore implements StateMachine {
 
   /** Whether `restore` would take these bytes. */
   isSnapshot(snapshot: Uint8Array): boolean {
-    return decodeState(snapshot) !== undefined
+    return isState(snapshot)
   }
 
   // The first version

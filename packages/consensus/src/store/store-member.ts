@@ -15,6 +15,7 @@ import {
   type StoreResult,
 } from './commands.ts'
 import { losesMark } from './store-fields.ts'
+import { noRoomFor, tooLong } from './store-refusals.ts'
 import type { TimedStore } from './timed-store.ts'
 
 export interface StoreMemberParts {
@@ -24,6 +25,7 @@ export interface StoreMemberParts {
   readonly replica: {
     propose(command: Uint8Array): Promise<Uint8Array>
     read(): Promise<void>
+    readonly commandBytesMax?: number
   }
   isLeader(): boolean
   /** Undefined for Raft. */
@@ -109,10 +111,12 @@ export class StoreMember implements Disposable {
 
   async #send(request: StoreRequest, nowMs = this.#parts.machine.nowMs): Promise<StoreResult> {
     const command = encodeCommand({ ...request, nowMs } as StoreCommand)
-    const result = decodeResult(await this.#parts.replica.propose(command))
+    const { replica, versions } = this.#parts
+    const excessBytes = command.length - (replica.commandBytesMax ?? command.length)
+    if (excessBytes > 0 && 'value' in request) throw tooLong(request.value, excessBytes)
+    const result = decodeResult(await replica.propose(command))
     if (result.isFull !== true) return result
-    const mend = request.op === 'put' ? 'delete some values' : 'let some locks or proposals end'
-    throw new ConsensusError('CONSENSUS_TOO_LARGE', `the cluster has no room for this; ${mend}`)
+    throw noRoomFor(request, versions === undefined)
   }
 
   async #keepTime(): Promise<void> {

@@ -1,8 +1,15 @@
-// How much a store holds whose members may lie. A member cannot make it so large that its snapshot
-// is unreadable, nor take the room of the locks and decisions of others. Pure.
+// How much a store holds. No member can make it so large that its snapshot is unreadable. Where members
+// may lie, none can take the room of the locks and decisions of others. Pure.
 
 import { utf8Length } from '@myelin/base'
-import { decisionsKept, memberBytesMax, termBytesMin, valuesBytesMax } from '../limits.ts'
+import {
+  decisionsKept,
+  memberBytesMax,
+  raftDecisionsBytesMax,
+  raftValuesBytesMax,
+  termBytesMin,
+  valuesBytesMax,
+} from '../limits.ts'
 import type { StoreCommand } from './commands.ts'
 import type { StoredDecision } from './decision.ts'
 import type { Terms } from './terms.ts'
@@ -14,6 +21,12 @@ interface Contents {
   readonly values: ReadonlyMap<string, { readonly value: Uint8Array }>
   readonly valuesBytes: number
   readonly terms: Terms
+}
+
+interface RaftContents {
+  get(key: string): { readonly value: Uint8Array } | undefined
+  readonly valuesBytes: number
+  readonly decisions: ReadonlyMap<string, StoredDecision>
 }
 
 /** 0 for a key that has no value. */
@@ -54,6 +67,20 @@ export function hasRoom(
     default:
       return true
   }
+}
+
+/** What the leader of Raft lets into its log. A small proposal pushes an old one out, so it always fits. */
+export function hasRaftRoom(command: StoreCommand, store: RaftContents): boolean {
+  if (command.op === 'put') {
+    const { key } = command
+    const moreBytes = bytesOfValue(key, command) - bytesOfValue(key, store.get(key))
+    return moreBytes <= 0 || store.valuesBytes + moreBytes <= raftValuesBytesMax
+  }
+  if (command.op !== 'propose') return true
+  let bytes = bytesOfTerm(command.id, command)
+  if (bytes <= 4 * termBytesMin) return true
+  for (const [id, decision] of store.decisions) bytes += bytesOfTerm(id, decision)
+  return bytes <= raftDecisionsBytesMax
 }
 
 /**

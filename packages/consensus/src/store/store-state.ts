@@ -2,6 +2,7 @@
 // `locks` and `decisions`. Further keys are written only when they are in use, so that members of
 // version 1 get the same hash for the same state.
 
+import { ByteWriter, concatBytes } from '@myelin/base'
 import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
 import type { StoredDecision } from './decision.ts'
 import {
@@ -17,6 +18,8 @@ import {
 } from './store-fields.ts'
 import { bytesOfValue } from './store-room.ts'
 import { type SavedTerms, Terms } from './terms.ts'
+import { readRows, writeRows } from './value-rows.ts'
+import { ValueTable } from './value-table.ts'
 
 export interface StoredValue {
   readonly value: Uint8Array
@@ -36,7 +39,7 @@ export interface StoredLock {
 
 export interface StoreState {
   nowMs: number
-  readonly values: Map<string, StoredValue>
+  readonly values: ValueTable<StoredValue>
   /** The room that all values take. */
   valuesBytes: number
   readonly locks: Map<string, StoredLock>
@@ -58,6 +61,11 @@ const unlimited = {
   stringBytesMax: many,
 }
 
+/** A snapshot begins with the head of its map, and the name `nowMs`. Then come the time and the values. */
+const placeOfTime = 7
+const valuesName = encodeMsgpack('values')
+const noRows = encodeMsgpack([])
+
 const isList = Array.isArray
 const isNumeric = (value: unknown) => typeof value === 'number'
 const termFields = { revision: isNumber, name: isText, forMs: isNumber, witnesses: isList }
@@ -76,15 +84,44 @@ const rowFields = {
 } satisfies Record<string, Fields>
 
 export function emptyState(): StoreState {
-  const rows = { values: new Map(), locks: new Map(), decisions: new Map() }
+  const rows = { values: new ValueTable<StoredValue>(), locks: new Map(), decisions: new Map() }
   return { nowMs: 0, ...rows, valuesBytes: 0, terms: undefined, isTimeReset: false, aside: [] }
 }
 
 export function encodeState(state: StoreState): Uint8Array {
-  const { nowMs, values, locks, decisions, terms, isTimeReset, aside } = state
+  const steps = encodeInSteps(state)
+  for (;;) {
+    const { done, value } = steps.next()
+    if (done === true) return value
+  }
+}
+
+/** The bytes hold the state at the first step, whatever happens to it between the steps. */
+export function* encodeInSteps(state: StoreState): Generator<void, Uint8Array> {
+  const rest = encodeWithoutValues(state)
+  const at = placeOfTime + encodeMsgpack(state.nowMs).length + valuesName.length
+  const writer = new ByteWriter(rest.length + state.valuesBytes + 4).put(rest.subarray(0, at))
+  yield* writeRows(writer, state.values)
+  return writer.put(rest.subarray(at + noRows.length)).view()
+}
+
+/** Whether `decodeState` would take these bytes. It builds no values. */
+export function isState(snapshot: Uint8Array): boolean {
+  return decodeWhole(withoutValues(snapshot) ?? snapshot, new ValueTable()) !== undefined
+}
+
+/** Undefined for what is no snapshot of a store. Its size is bounded by that of snapshots. */
+export function decodeState(snapshot: Uint8Array): StoreState | undefined {
+  const values = new ValueTable<StoredValue>()
+  const rest = withoutValues(snapshot, (key, row) => values.set(key, row))
+  return rest === undefined ? decodeWhole(snapshot, new ValueTable()) : decodeWhole(rest, values)
+}
+
+function encodeWithoutValues(state: StoreState): Uint8Array {
+  const { nowMs, locks, decisions, terms, isTimeReset, aside } = state
   return encodeMsgpack({
     nowMs,
-    values: [...values],
+    values: [],
     locks: [...locks],
     decisions: [...decisions],
     ...(terms !== undefined && { terms: terms.saved }),
@@ -93,25 +130,47 @@ export function encodeState(state: StoreState): Uint8Array {
   })
 }
 
-/** Undefined for what is no snapshot of a store. Its size is bounded by that of snapshots. */
-export function decodeState(snapshot: Uint8Array): StoreState | undefined {
+/** Undefined if the snapshot begins in another way than usual. */
+function placeOfValues(snapshot: Uint8Array): number | undefined {
+  const head = snapshot[placeOfTime] ?? 0
+  // A float or an integer of 64 bits, one of 8 to 32 bits, or a small one.
+  const numberBytes = head === 0xcb ? 9 : head >= 0xcc && head <= 0xcf ? 1 + 2 ** (head - 0xcc) : 1
+  const at = placeOfTime + numberBytes
+  const isUsual = snapshot[1] === 0xa5 && (numberBytes > 1 || head < 0x80)
+  const isNamed = valuesName.every((byte, i) => snapshot[at + i] === byte)
+  return isUsual && isNamed ? at + valuesName.length : undefined
+}
+
+/** Hands the values to `take`. Undefined if only the general decoder can read them. */
+function withoutValues(
+  snapshot: Uint8Array,
+  take?: (key: string, row: StoredValue) => void,
+): Uint8Array | undefined {
+  const at = placeOfValues(snapshot)
+  const rest = at === undefined ? undefined : readRows(snapshot.subarray(at), take)
+  return rest && concatBytes(snapshot.subarray(0, at), noRows, rest)
+}
+
+/** Adds the values that it finds to those that were read before. */
+function decodeWhole(snapshot: Uint8Array, values: StoreState['values']): StoreState | undefined {
   const decoded = decodeMsgpack(snapshot, unlimited)
   if (!decoded.ok || !hasFields(decoded.value, snapshotFields)) return undefined
   const saved = decoded.value as Readonly<Record<string, unknown>>
   const aside = (saved.aside ?? []) as unknown[]
-  const read = <Row>(table: keyof typeof rowFields) => {
-    const rows = new Map<string, Row>()
+  const read = <Row>(table: keyof typeof rowFields, rows = new Map<string, Row>()) => {
     for (const row of saved[table] as unknown[])
       if (isList(row) && isText(row[0]) && hasFields(row[1], rowFields[table]))
         rows.set(row[0], row[1])
       else aside.push(row)
     return rows
   }
-  const values = read<StoredValue>('values')
+  read('values', values)
+  let valuesBytes = 0
+  for (const [key, row] of values) valuesBytes += bytesOfValue(key, row)
   return {
     nowMs: isNumber(saved.nowMs) ? saved.nowMs : Number.POSITIVE_INFINITY,
     values,
-    valuesBytes: [...values].reduce((sum, [key, row]) => sum + bytesOfValue(key, row), 0),
+    valuesBytes,
     locks: read<StoredLock>('locks'),
     decisions: read<StoredDecision>('decisions'),
     terms: saved.terms === undefined ? undefined : new Terms(saved.terms as SavedTerms),

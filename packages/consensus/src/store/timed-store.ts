@@ -3,12 +3,19 @@
 // Members do not send the time of their own clocks, since one that is ahead would end the locks of
 // all others. They add to the last time that the store was told how long ago that was.
 
-import type { Clock } from '@myelin/base'
+import { type Clock, emptyBytes } from '@myelin/base'
 import type { CommandOrigin, CommandSender, StateMachine } from '../replica/ports.ts'
 import { isForged } from './authorship.ts'
-import { decodeCommand, encodeCommand } from './commands.ts'
+import { decodeCommand, encodeCommand, encodeResult } from './commands.ts'
 import type { CoordinationStore } from './coordination-store.ts'
 import { isSoundTime } from './store-fields.ts'
+import { hasRaftRoom } from './store-room.ts'
+
+/**
+ * Takes the place of a command for which there is no room. Members of all versions refuse it, since no
+ * value has this revision.
+ */
+const noRoom = encodeCommand({ op: 'put', key: '', value: emptyBytes, if: -1, nowMs: 0 })
 
 export class TimedStore implements StateMachine {
   readonly store: CoordinationStore
@@ -50,6 +57,7 @@ export class TimedStore implements StateMachine {
     const command = decodeCommand(bytes)
     if (command === undefined) return bytes
     if (isForged(command, sender)) return undefined
+    if (sender.isForLog === true && !hasRaftRoom(command, this.store)) return noRoom
     const nowMs = Math.min(command.nowMs, this.nowMs)
     if (command.op === 'propose') return encodeCommand({ ...command, nowMs, voters: sender.voters })
     return nowMs === command.nowMs ? bytes : encodeCommand({ ...command, nowMs })
@@ -60,6 +68,10 @@ export class TimedStore implements StateMachine {
   }
 
   apply(command: Uint8Array, index: number, origin?: CommandOrigin): Uint8Array {
+    const isNoRoom =
+      command.length === noRoom.length && command.every((one, i) => one === noRoom[i])
+    if (isNoRoom && origin === undefined)
+      return encodeResult({ isDone: false, revision: 0, isFull: true })
     const wasNew = this.#isNew
     const result = this.store.apply(command, index, origin)
     if (wasNew && !this.#isNew) this.#began(command)
@@ -69,6 +81,10 @@ export class TimedStore implements StateMachine {
 
   snapshot(): Uint8Array {
     return this.store.snapshot()
+  }
+
+  snapshotSteps(): Generator<void, Uint8Array> {
+    return this.store.snapshotSteps()
   }
 
   restore(snapshot: Uint8Array): void {

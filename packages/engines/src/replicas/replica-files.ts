@@ -178,9 +178,9 @@ function encodeRecords(hardState: HardState | undefined, entries: readonly Entry
 }
 
 function encodeSnapshot({ mark, data }: Snapshot): Uint8Array {
-  const writer = new ByteWriter(data.length + 256).u8(formatVersion).u32(0)
+  const writer = new ByteWriter(data.length + 4096).u8(formatVersion).u32(0)
   writeSnapshotMark(writer, mark)
-  const bytes = writer.put(data).finish()
+  const bytes = writer.put(data).view()
   new DataView(bytes.buffer, bytes.byteOffset).setUint32(1, checksumOf(bytes))
   return bytes
 }
