@@ -5,12 +5,12 @@ import { LineProgram } from '../peers/line-program.ts'
 import { temporaryFolder } from '../peers/temporary.ts'
 import { type Puts, processorMsOf, type Store } from './puts.ts'
 
-class Member extends LineProgram {
+export class Member extends LineProgram {
   readonly name: string
   readonly home: string
 
-  constructor(name: string, home = temporaryFolder()) {
-    const words = [resolve(import.meta.dirname, 'member.ts'), name, home]
+  constructor(name: string, home = temporaryFolder(), program = 'member.ts') {
+    const words = [resolve(import.meta.dirname, program), name, home]
     super(process.execPath, ['--conditions=@myelin/source', ...words])
     this.name = name
     this.home = home

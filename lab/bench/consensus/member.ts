@@ -4,6 +4,7 @@
 import { createInterface } from 'node:readline'
 import { createAgent, keepHeapRoomy, serveControl } from '@myelin/node'
 import { median } from '../harness.ts'
+import { decided } from './decided.ts'
 
 const [name = '', home = ''] = process.argv.slice(2)
 keepHeapRoomy()
@@ -32,17 +33,6 @@ async function rate(
   }
   await Promise.all(Array.from({ length: outstanding }, work))
   return (count / (performance.now() - startMs)) * 1000
-}
-
-/** Asks again after a cluster that is overloaded has not decided in time. */
-async function decided(act: () => Promise<unknown>): Promise<void> {
-  for (;;)
-    try {
-      await act()
-      return
-    } catch (error) {
-      if ((error as { readonly code?: unknown }).code !== 'CONSENSUS_NO_QUORUM') throw error
-    }
 }
 
 /** The median of how long one call takes, in ms. */
