@@ -59,7 +59,7 @@ const features: Readonly<Record<string, (ends: Ends) => Trial | Promise<Trial>>>
         await (await vaultOf(from, pair)).set(word, 1)
         copy = await vaultOf(to, pair)
       },
-      has: (word) => copy?.get(word) !== undefined,
+      has: (word) => copy?.isAwaitingContent === false && copy.get(word) !== undefined,
     }
   },
   cluster: async ({ from, to, pair }) => {

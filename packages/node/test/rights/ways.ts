@@ -7,6 +7,7 @@ import type { NodeAgent } from '@myelin/node'
 import { eventually, patientMs } from '@myelin/testkit'
 import { groupName, type Listener, multicastName, type Peer, type Scene, topic } from './scene.ts'
 import { darkNameOf } from './states.ts'
+import { passOnEntry, shareVault } from './vault-way.ts'
 
 export interface Way {
   readonly name: string
@@ -136,6 +137,12 @@ export const ways: readonly Way[] = [
     prepare: enterGroup,
     say: async ({ agent }, _to, word) =>
       await (await agent.group.open(groupName)).send('data', utf8Encode(word)),
+  },
+  {
+    name: 'vault: entry by mail',
+    doors: ['node/src/relay/agent-relay.ts'],
+    prepare: shareVault,
+    say: passOnEntry,
   },
   {
     name: 'neural network protocol',
