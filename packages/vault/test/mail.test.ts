@@ -148,6 +148,19 @@ test('a copy that was restored, or forgotten and joined again, is filled again',
   }
 })
 
+test('a restored copy asks for a fresh letter, although an old one is waiting', async () => {
+  const { office, alice, bob } = await pair()
+  await office.stop(bob)
+  await alice.vault.set('plan', 2)
+  await office.settle(1, 60_000)
+  const restoredMs = office.clock.wallMs()
+  const written: boolean[] = []
+  const caughtUp = (_member: unknown, writtenMs = 0) => void written.push(writtenMs >= restoredMs)
+  office.start(bob, { progress: { isHeld: true, withholdsFrom: () => false, caughtUp } })
+  await office.settle()
+  assert.deepEqual(written, [false, true])
+})
+
 test('a forked log becomes equal', async () => {
   const { office, alice, bob } = await pair()
   await bob.vault.set('first', 1)

@@ -4,7 +4,14 @@
 import { silentLogger } from '@myelin/base'
 import { type AgentId, AgentKeys } from '@myelin/identity'
 import { SeededRandom, VirtualClock } from '@myelin/testkit'
-import { DataKeys, Exchange, MemoryVaultStore, Vault, type VaultRight } from '@myelin/vault'
+import {
+  DataKeys,
+  Exchange,
+  type ExchangeParts,
+  MemoryVaultStore,
+  Vault,
+  type VaultRight,
+} from '@myelin/vault'
 
 export interface Mail {
   readonly from: AgentId
@@ -55,7 +62,7 @@ export class PostOffice {
     return one
   }
 
-  start(one: Resident): void {
+  start(one: Resident, more: Pick<ExchangeParts, 'progress'> = {}): void {
     const { id: self, keys, store, dataKeys } = one
     const { clock, random, vaultId } = this
     const keepKeys = () => one.exchange.spreadKeys()
@@ -77,7 +84,7 @@ export class PostOffice {
       hasMailPath: () => this.hasPaths,
     }
     const own = { ...parts, vault, vaultId, self, network, logger: silentLogger }
-    const exchange = new Exchange({ ...own, verify: async () => true })
+    const exchange = new Exchange({ ...own, ...more, verify: async () => true })
     this.#all.set(self, Object.assign(one, { vault, exchange, isUp: true }))
   }
 

@@ -219,9 +219,12 @@ export class Post implements Disposable {
 
   /** What this copy has to ask for. Members send batches unasked once they know its heads. */
   #needFrom({ known }: Contact): { readonly name: string; readonly wanted: readonly SeenBatch[] } {
-    const { vault, isComparing } = this.#parts
+    const { vault, isComparing, progress } = this.#parts
     const { replica, lack } = vault
-    if (lack === undefined || lack === 'batches' || isComparing()) return { name: '', wanted: [] }
+    if (isComparing()) return { name: '', wanted: [] }
+    // Only a letter that was written after a restore ends the wait.
+    if (lack === undefined || lack === 'batches')
+      return { name: progress?.isHeld === true ? 'news' : '', wanted: [] }
     // Later batches may replace the values that are missing so far.
     if (lack !== 'values' || known.heads.some((head) => replica.lacks(head)))
       return { name: lack, wanted: [] }
@@ -234,7 +237,7 @@ export class Post implements Disposable {
 
   /** In how many ms a member is asked what it has, if no batches leave before. */
   #askMs(member: AgentId, { known, askedFor }: Contact, need: string): number {
-    const { network, vault, packing, self, progress } = this.#parts
+    const { network, vault, packing, self } = this.#parts
     const isNeedy = need !== '' || askedFor === 'again'
     if (!packing.mayHave(self) && !vault.isAwaitingContent) return never
     // The founder can name any agents, and others would have to keep mail for all of them.
@@ -247,8 +250,7 @@ export class Post implements Disposable {
       return leftMs > 0 || hasPath() ? leftMs : never
     }
     // Members greet the founder, and each other unless it passes their changes on at once.
-    const greets =
-      self === vault.founder ? progress?.isHeld === true : !network.isConnected(vault.founder)
+    const greets = self !== vault.founder && !network.isConnected(vault.founder)
     return ((isNeedy && need !== askedFor) || (greets && !known.isMet)) && hasPath() ? 0 : never
   }
 
