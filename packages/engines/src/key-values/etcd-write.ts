@@ -11,7 +11,15 @@ import { barriers, type EtcdCluster } from './etcd-cluster.ts'
 import type { EtcdAnswer, EtcdServer } from './etcd-server.ts'
 import { watchEtcd } from './etcd-watch.ts'
 import { within } from './failover.ts'
-import { answerMs, barriersMax, busyPatienceMs, patienceMs, pauseMs } from './limits.ts'
+import {
+  answerMs,
+  barriersMax,
+  busyPatienceMs,
+  patienceMs,
+  pauseMs,
+  uploadBytesPerMs,
+  uploadMsMax,
+} from './limits.ts'
 import { inDoubt, refused, Trouble, unanswered } from './trouble.ts'
 
 export interface EtcdWrite {
@@ -63,8 +71,9 @@ async function settle(etcd: EtcdCluster, sending: Sending): Promise<Outcome> {
   const { clock, place } = failover
   const { term } = etcd
   const sent = send(etcd, sending)
+  const uploadMs = Math.min((sending.write.value?.length ?? 0) / uploadBytesPerMs, uploadMsMax)
   const isAwaited = (silentMs: number) =>
-    failover.silentMs(server) < silentMs && clock.monotonicMs() < endMs
+    failover.silentMs(server) < silentMs + uploadMs && clock.monotonicMs() < endMs
   let first = await within(clock, patienceMs, sent)
   // A busy server gets its time, but what was on its way to an earlier leader is lost.
   while (first === undefined && isAwaited(patienceMs) && etcd.term === term)

@@ -6,6 +6,9 @@ export const answerMs = 10_000
 export const patienceMs = 1000
 /** The same for a server that answers other calls meanwhile, and so is only busy. */
 export const busyPatienceMs = 2500
+/** A server is silent while a value is on its way. It is given the time for this many bytes per ms, up to a limit in ms. */
+export const uploadBytesPerMs = 200
+export const uploadMsMax = 5000
 /** The pause before a server that has failed is asked again, in ms. */
 export const pauseMs = 100
 /** A watch that has been quiet for this long, in ms, checks its server. */
