@@ -20,8 +20,8 @@ for (const store of stores) {
     await done(ann.put('job/2', bytes('c')))
     const all = await done(take(changes, 4))
     assert.deepEqual(told(all), ['set job/1 a', 'set job/1 b', 'delete job/1', 'set job/2 c'])
-    assert.equal(all[0].revision, revision)
-    const resumed = cem.changes({ prefix: 'job/', after: all[1].cursor })
+    assert.equal(all[0]?.revision, revision)
+    const resumed = cem.changes({ prefix: 'job/', after: all[1]?.cursor })
     assert.deepEqual(await done(take(resumed, 2)), all.slice(2))
   })
 
@@ -29,7 +29,7 @@ for (const store of stores) {
     const [first, second] = [await clusterIn(store, 2), await clusterIn(store, 3)]
     const changes = first.ann.changes()
     await first.done(first.ann.put('a', bytes('first')))
-    const [{ cursor }] = await first.done(take(changes, 1))
+    const { cursor } = (await first.done(changes.next())).value
     const { done, ann } = second
     for (const key of ['a', 'c', 'b']) await done(ann.put(key, bytes(key)))
     for (const after of [cursor, '', 'nonsense']) {
@@ -42,7 +42,7 @@ for (const store of stores) {
     }
     const [, , , last] = await done(take(ann.changes({ after: '' }), 4))
     await done(ann.delete('a'))
-    assert.deepEqual(told(await done(take(ann.changes({ after: last.cursor }), 1))), ['delete a'])
+    assert.deepEqual(told(await done(take(ann.changes({ after: last?.cursor }), 1))), ['delete a'])
   })
 
   test(`${store}: values that go in and out belong to the caller`, async () => {
@@ -52,27 +52,27 @@ for (const store of stores) {
     const putting = ann.put('a', value)
     value.fill(0)
     await done(putting)
-    ;(await done(ann.get('a'))).value.fill(0)
-    ;(await done(take(changes, 1)))[0].value.fill(0)
+    ;(await done(ann.get('a')))?.value.fill(0)
+    ;(await done(take(changes, 1)))[0]?.value?.fill(0)
     for (const cluster of [ann, ben]) {
       cluster.judge('plan', (judged) => judged.fill(0).length > 0)
-      cluster.watch((event) => event.decision?.voters.splice(0))
+      cluster.watch((event) => 'decision' in event && (event.decision.voters as string[]).splice(0))
     }
     const decision = await done(ann.propose('plan', bytes('go'), { timeoutMs: 500 }))
     assert.deepEqual([text(decision.value), Object.keys(decision.votes).length], ['go', 2])
     decision.value.fill(0)
     const [kept] = (await ann.decisions()).values()
-    assert.deepEqual([text((await done(ann.get('a'))).value), text(kept.value)], ['kept', 'go'])
+    assert.deepEqual([text((await done(ann.get('a')))?.value), text(kept?.value)], ['kept', 'go'])
   })
 
   test(`${store}: half characters and malformed conditions are refused`, async () => {
     const { done, ann } = await clusterIn(store)
-    const calls = [
+    const calls: (() => Promise<unknown>)[] = [
       () => ann.put('cut \ud83d', bytes('x')),
       () => ann.get('cut \ud83d'),
       () => ann.list('\ud83d'),
-      () => ann.put('a', undefined),
-      () => ann.put('a', bytes('x'), { if: '0' }),
+      () => ann.put('a', undefined as never),
+      () => ann.put('a', bytes('x'), { if: '0' as never }),
       () => ann.delete('a', { if: -1 }),
       () => ann.lock('a', { ttlMs: Number.NaN }),
       () => ann.propose('a', bytes('x'), { timeoutMs: -1 }),
@@ -89,7 +89,7 @@ for (const store of stores) {
     await done(ann.get('a'))
     stop.abort()
     await done(cem.leave({ isForced: true }))
-    await done(agents[1].close({ drainMs: 0 }))
+    await done(agents[1]!.close({ drainMs: 0 }))
     assert.deepEqual(
       (await done(Promise.all(reads))).map(({ done }) => done),
       [true, true],
@@ -109,7 +109,7 @@ test('a member that catches up by a snapshot tells what differs', slow, async ()
   const { simulation, done, cutOff, ann, cem } = await clusterIn('Raft')
   for (const key of ['job/old', 'job/same']) await done(cem.put(key, bytes('1')))
   const heard = new Set()
-  cem.watch(({ key }) => heard.add(key))
+  cem.watch((event) => 'key' in event && heard.add(event.key))
   const [late, slowly] = [cem.changes({ prefix: 'job/' }), ann.changes({ prefix: 'job/' })]
   cutOff('cem')
   await simulation.advance(60_000)
@@ -131,7 +131,7 @@ test('a cursor holds after a restart', slow, async (t) => {
   await at('ann').cluster.start(ids)
   const changes = at('ann').cluster.changes()
   for (const value of ['1', '2', '3']) await at('ann').cluster.put('a', bytes(value))
-  const [{ cursor }] = await take(changes, 1)
+  const { cursor } = (await changes.next()).value
   await stop('ann')
   await start('ann')
   const resumed = await take(at('ann').cluster.changes({ after: cursor }), 2)
@@ -155,6 +155,6 @@ test('a proposal ends when the majority goes, and when its agent closes', async 
   const closed = assert.rejects(ben.propose('plan', bytes('go'), { timeoutMs: 1e9 }), /closed/)
   await simulation.advance(500)
   cutOff('ann')
-  await done(agents[1].close({ drainMs: 0 }))
+  await done(agents[1]!.close({ drainMs: 0 }))
   await simulation.complete(Promise.all([alone, closed]), 11_000, 'the proposals')
 })

@@ -160,7 +160,7 @@ async function resumes(ann: Cluster, ben: Cluster): Promise<void> {
   for (const key of ['read/1', 'read/2', 'read/3']) await ann.put(key, bytes(key))
   const all = await take(changes, 3)
   assert.deepEqual(told(all), ['set read/1 read/1', 'set read/2 read/2', 'set read/3 read/3'])
-  assert.deepEqual(await take(ann.changes({ ...options, after: all[0].cursor }), 2), all.slice(1))
+  assert.deepEqual(await take(ann.changes({ ...options, after: all[0]?.cursor }), 2), all.slice(1))
   const whole = await take(ann.changes({ ...options, after: '' }), 4)
   assert.deepEqual(told(whole), ['reset read/', ...told(all)])
   stop.abort()
@@ -168,16 +168,16 @@ async function resumes(ann: Cluster, ben: Cluster): Promise<void> {
 
 async function takesTurns(agents: readonly NodeAgent[]): Promise<void> {
   const turns = agents.map(() => 0)
-  const first = await agents[0].cluster.lock('even')
+  const first = await agents[0]!.cluster.lock('even')
   const compete = async ({ cluster }: NodeAgent, at: number) => {
     while (turns.reduce((sum, one) => sum + one) < 90) {
       await using _lock = await cluster.lock('even')
       await cluster.get('nothing')
-      turns[at] += 1
+      turns[at]! += 1
     }
   }
   const competing = Promise.all(agents.map(compete))
-  await letOthersWork(agents[0].cluster)
+  await letOthersWork(agents[0]!.cluster)
   await first[Symbol.asyncDispose]()
   await competing
   assert.ok(Math.max(...turns) <= 1.5 * Math.min(...turns), `${turns}`)

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { clusterIn, stores } from './store-scene.ts'
+import { type Cluster, clusterIn, stores } from './store-scene.ts'
 
 for (const store of stores) {
   test(`${store}: three agents that want a lock all the time get as many turns`, {
@@ -11,14 +11,14 @@ for (const store of stores) {
     const { done, ann, ben, cem } = await clusterIn(store)
     const turns = [0, 0, 0]
     let [total, holders] = [0, 0]
-    const compete = async (cluster, at) => {
+    const compete = async (cluster: Cluster, at: number) => {
       while (total < 45) {
         await using _lock = await cluster.lock('printer')
         holders += 1
         await cluster.get('page')
         assert.equal(holders, 1)
         holders -= 1
-        turns[at] += 1
+        turns[at]! += 1
         total += 1
       }
     }
@@ -29,11 +29,12 @@ for (const store of stores) {
   test(`${store}: callers get a lock in order, and one that gives up holds up nobody`, async () => {
     const { simulation, done, ann, ben, cem } = await clusterIn(store)
     const heard = new Set()
-    ann.watch(({ key }) => heard.add(key))
+    ann.watch((event) => 'key' in event && heard.add(event.key))
     const first = await done(ann.lock('printer'))
-    const [order, waits] = [[], []]
+    const order: string[] = []
+    const waits: Promise<unknown>[] = []
     const impatient = new AbortController()
-    const wait = async (name, cluster, signal) => {
+    const wait = async (name: string, cluster: Cluster, signal = new AbortController().signal) => {
       const turn = async () => {
         await using _lock = await cluster.lock('printer', { signal })
         order.push(name)
@@ -74,7 +75,7 @@ test('closing an agent ends its wait, and gives up its place', async () => {
   const closed = assert.rejects(cem.lock('printer'), /closed/)
   await simulation.advance(100)
   const waiting = ben.lock('printer')
-  await done(Promise.all([agents[2].close({ drainMs: 0 }), closed]))
+  await done(Promise.all([agents[2]!.close({ drainMs: 0 }), closed]))
   await done(first[Symbol.asyncDispose]())
   await simulation.complete(waiting, 100, 'the turn')
 })
