@@ -38,7 +38,7 @@ test('what would read back as something else is refused, and the old value stays
   const { alice } = await pair()
   await alice.set('a', 'before')
   const values = [
-    ...[undefined, { a: undefined }, new Array(2), 'cut \ud83d', { '\ud83d': 1 }, 5n, 2n ** 64n],
+    ...[undefined, { a: undefined }, new Array(2), 'cut \ud83d', { '\ud83d': 1 }, 2n ** 64n],
     ...[JSON.parse('{"__proto__":1}'), new Float32Array(1), new Date(0), new Map(), nested(33)],
     ...[{ [Symbol('a')]: 1 }, Object.assign([1], { a: 1 }), new (class List extends Array {})()],
   ]

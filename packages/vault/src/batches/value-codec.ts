@@ -2,9 +2,10 @@
 // Values are MessagePack, and their size is their only limit.
 
 import { ByteReader, ByteWriter } from '@myelin/base'
-import { decodeMsgpack, encodeMsgpack, MsgpackExtension, MsgpackTimestamp } from '@myelin/wire'
+import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
 import { VaultError } from '../errors.ts'
 import { contentBytesMax } from '../limits.ts'
+import { encodeExactly, isContainer, needsExactForm, withBigints } from './exact-numbers.ts'
 
 /** Each item takes a byte at least, so no value in a batch exceeds these. */
 const limits = {
@@ -28,18 +29,19 @@ export class UnreadableValue {
 export function encodeStored(value: unknown): Uint8Array {
   // This comes first, because it refuses a value that contains itself.
   const bytes = encodeMsgpack(value)
-  if (!hasNegativeZero(value)) return bytes
-  // The encoder writes -0 as the integer 0. These two floats differ from -0 only in their last byte.
-  const one = encodeMsgpack(withZeroAs(-Number.MIN_VALUE, value))
-  const other = encodeMsgpack(withZeroAs(-2 * Number.MIN_VALUE, value))
-  return one.map((byte, at) => (byte === other[at] ? byte : 0))
+  return hasExactForms(value) ? encodeExactly(value) : bytes
 }
 
 /** The result shares no memory with `bytes`. It is an `UnreadableValue` if they are malformed. */
 export function decodeStored(bytes: Uint8Array): unknown {
   const own = new Uint8Array(bytes)
-  const decoded = decodeMsgpack(own, limits)
-  return decoded.ok ? decoded.value : new UnreadableValue(own)
+  const value = decodePlainly(own)
+  return value instanceof UnreadableValue ? value : withBigints(value, own, decodePlainly)
+}
+
+function decodePlainly(bytes: Uint8Array): unknown {
+  const decoded = decodeMsgpack(bytes, limits)
+  return decoded.ok ? decoded.value : new UnreadableValue(bytes)
 }
 
 export function encodeSum(sum: number): Uint8Array {
@@ -53,10 +55,8 @@ export function decodeSum(bytes: Uint8Array): number {
 }
 
 /** Throws on its way for what MessagePack would change without a word. */
-function hasNegativeZero(value: unknown): boolean {
-  if (typeof value === 'bigint' && Number.isSafeInteger(Number(value)))
-    throw refusal(`${value}n would read back as a number; store it with Number() or String()`)
-  if (!isContainer(value)) return Object.is(value, -0)
+function hasExactForms(value: unknown): boolean {
+  if (!isContainer(value)) return needsExactForm(value)
   const items = Object.values(value)
   const isWhole =
     !Array.isArray(value) ||
@@ -66,20 +66,8 @@ function hasNegativeZero(value: unknown): boolean {
   if (Object.getOwnPropertySymbols(value).some(isListed))
     throw refusal('a field whose key is a symbol would be lost; use a text as its key')
   let isFound = false
-  for (const item of items) if (hasNegativeZero(item)) isFound = true
+  for (const item of items) if (hasExactForms(item)) isFound = true
   return isFound
-}
-
-function withZeroAs(other: number, value: unknown): unknown {
-  if (!isContainer(value)) return Object.is(value, -0) ? other : value
-  if (Array.isArray(value)) return value.map((item) => withZeroAs(other, item))
-  const fields = Object.entries(value).map(([key, item]) => [key, withZeroAs(other, item)])
-  return Object.fromEntries(fields)
-}
-
-function isContainer(value: unknown): value is object {
-  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return false
-  return !(value instanceof MsgpackExtension || value instanceof MsgpackTimestamp)
 }
 
 function refusal(message: string): VaultError {

@@ -1,0 +1,103 @@
+// -0 and bigints below 2^53, which MessagePack in its shortest form would turn into other values. They
+// get nine bytes that no number is written as, and that any other reader takes for the equal number:
+//
+//   -0                    float 64
+//   bigint from -2^31     int 64
+//   bigint below -2^31    float 64
+
+import { encodeMsgpack, MsgpackExtension, MsgpackTimestamp } from '@myelin/wire'
+
+const [float64, int64] = [0xcb, 0xd3]
+const int32Min = -(2 ** 31)
+
+/** The bytes that follow the heads c4 to df: a fixed number, or if negative, the size of their length. */
+const following = [
+  ...[-1, -2, -4, -1, -2, -4, 4, 8, 1, 2, 4, 8, 1, 2, 4, 8],
+  ...[2, 3, 5, 9, 17, -1, -2, -4, 2, 4, 2, 4],
+]
+
+export function needsExactForm(value: unknown): value is number | bigint {
+  return typeof value === 'bigint' ? Number.isSafeInteger(Number(value)) : Object.is(value, -0)
+}
+
+export function isContainer(value: unknown): value is Record<string, unknown> {
+  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return false
+  return !(value instanceof MsgpackExtension || value instanceof MsgpackTimestamp)
+}
+
+export function encodeExactly(value: unknown): Uint8Array {
+  const found: (number | bigint)[] = []
+  // These two floats differ only in their last byte, which shows where they are.
+  const bytes = encodeMsgpack(replaced(value, Number.MIN_VALUE, found))
+  const other = encodeMsgpack(replaced(value, 2 * Number.MIN_VALUE, []))
+  const view = viewOf(bytes)
+  let end = 0
+  for (const number of found) {
+    while (bytes[end] === other[end]) end += 1
+    end += 1
+    if (typeof number === 'bigint' && number >= int32Min) {
+      view.setUint8(end - 9, int64)
+      view.setBigInt64(end - 8, number)
+    } else view.setFloat64(end - 8, Number(number))
+  }
+  return bytes
+}
+
+/** `value` is what `decode` has made of the well-formed `bytes`. Returns it with its bigints. */
+export function withBigints(
+  value: unknown,
+  bytes: Uint8Array,
+  decode: (bytes: Uint8Array) => unknown,
+): unknown {
+  const places = bytes.includes(int64) || bytes.includes(float64) ? placesOfBigints(bytes) : []
+  if (places.length === 0) return value
+  const marked = new Uint8Array(bytes)
+  for (const at of places) {
+    marked[at] = float64
+    viewOf(marked).setFloat64(at + 1, Number.NaN)
+  }
+  return restored(value, decode(marked))
+}
+
+function replaced(value: unknown, by: number, found: (number | bigint)[]): unknown {
+  if (needsExactForm(value)) found.push(value)
+  if (!isContainer(value)) return needsExactForm(value) ? by : value
+  if (Array.isArray(value)) return value.map((item) => replaced(item, by, found))
+  const fields = Object.entries(value).map(([key, item]) => [key, replaced(item, by, found)])
+  return Object.fromEntries(fields)
+}
+
+function restored(value: unknown, marked: unknown): unknown {
+  if (Number.isSafeInteger(value) && Number.isNaN(marked)) return BigInt(value as number)
+  if (isContainer(value) && isContainer(marked))
+    for (const key of Object.keys(value)) value[key] = restored(value[key], marked[key])
+  return value
+}
+
+/** Items follow the heads of their lists and maps, so one pass meets all heads. */
+function placesOfBigints(bytes: Uint8Array): readonly number[] {
+  const view = viewOf(bytes)
+  const places: number[] = []
+  for (let at = 0; at < bytes.length; at += 1 + bytesAfterHead(view, at)) {
+    const isWide = bytes[at] === int64
+    if (!isWide && bytes[at] !== float64) continue
+    const number = isWide ? Number(view.getBigInt64(at + 1)) : view.getFloat64(at + 1)
+    if (Number.isSafeInteger(number) && isWide === number >= int32Min) places.push(at)
+  }
+  return places
+}
+
+function bytesAfterHead(view: DataView, at: number): number {
+  const head = view.getUint8(at)
+  if (head >= 0xa0 && head < 0xc0) return head & 0x1f
+  const size = following[head - 0xc4] ?? 0
+  if (size >= 0) return size
+  let length = 0
+  for (let i = 1; i <= -size; i += 1) length = length * 256 + view.getUint8(at + i)
+  const isExtension = head >= 0xc7 && head <= 0xc9
+  return -size + length + (isExtension ? 1 : 0)
+}
+
+function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+}
