@@ -116,4 +116,7 @@ test('a leader of Raft lets nothing in that its snapshot has no room for', {
   }
   assert.equal(Array.from({ length: 10 }, (_, i) => propose(`${i}`, large)).indexOf(true), 9)
   assert.equal(propose('small', value), undefined)
+  const lock = (i: number) =>
+    send(encodeCommand({ op: 'lock', key: `${i}`.repeat(1e6), owner: 'a', ttlMs: 1, nowMs: 1 }))
+  assert.deepEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 0].map((i) => lock(i).isFull).indexOf(true), 8)
 })

@@ -15,7 +15,7 @@ export function noRoomFor({ op }: StoreRequest, isRaft: boolean): ConsensusError
   const valuesMib = (isRaft ? raftValuesBytesMax : valuesBytesMax) / mib
   let mend = 'let some locks or proposals end'
   if (op === 'put') mend = `keys and values share ${valuesMib} MiB, so delete some values`
-  else if (isRaft)
+  else if (isRaft && op === 'propose')
     mend = `the latest proposals share ${raftDecisionsBytesMax / mib} MiB, so propose a hash instead`
   return new ConsensusError('CONSENSUS_TOO_LARGE', `the cluster has no room for this; ${mend}`)
 }

@@ -27,6 +27,7 @@ interface RaftContents {
   get(key: string): { readonly value: Uint8Array } | undefined
   readonly valuesBytes: number
   readonly decisions: ReadonlyMap<string, StoredDecision>
+  fences(prefix: string): ReadonlyMap<string, number>
 }
 
 /** 0 for a key that has no value. */
@@ -75,6 +76,10 @@ export function hasRaftRoom(command: StoreCommand, store: RaftContents): boolean
     const { key } = command
     const moreBytes = bytesOfValue(key, command) - bytesOfValue(key, store.get(key))
     return moreBytes <= 0 || store.valuesBytes + moreBytes <= raftValuesBytesMax
+  }
+  if (command.op === 'lock' && command.key.length > termBytesMin) {
+    const keys = new Set(store.fences('').keys()).add(command.key)
+    return [...keys].reduce((sum, key) => sum + utf8Length(key), 0) <= memberBytesMax
   }
   if (command.op !== 'propose') return true
   let bytes = bytesOfTerm(command.id, command)
