@@ -165,7 +165,10 @@ export async function pbftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
     },
     transport: {
       send: (to, message) =>
-        frames.send(to, encodeOnce(message), { name: pbftName(message), isRepeated: true }),
+        frames.send(to, encodeOnce(message), {
+          name: pbftName(message),
+          isRepeated: message.kind !== 'state',
+        }),
     },
   })
   let lastChange: Promise<unknown> = Promise.resolve()

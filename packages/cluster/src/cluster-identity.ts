@@ -60,7 +60,7 @@ export class ClusterIdentity {
     this.#told = parts.notes.kind
   }
 
-  /** A cluster of PBFT that an earlier version has founded has only the hash of its founders. */
+  /** A cluster of PBFT that an earlier version has founded may have only the hash of its founders. */
   get name(): string | undefined {
     const { kind } = this.#parts.notes
     const isEarlier = kind.tolerates === 'lies' && kind.origin === undefined
@@ -75,7 +75,9 @@ export class ClusterIdentity {
 
   /** All members see the same first command. */
   began(command: Uint8Array): void {
-    if (this.awaitsCommand) this.#adopt({ identity: hashOf(command) })
+    const { tolerates, identity } = this.#parts.notes.kind
+    if (this.awaitsCommand || (tolerates === 'lies' && identity === undefined))
+      this.#adopt({ identity: hashOf(command) })
   }
 
   /** Whether a peer has lately said that it is in another cluster. */

@@ -106,8 +106,10 @@ export class MemberChanges {
   #isWanted(changes: readonly MemberChange[]): boolean {
     const { id, core, ask, isRemoved, requireStanding } = this.#parts
     const isLeaving = changes.some(({ kind, node }) => kind === 'remove' && node === id)
-    if (isLeaving && changes.length === 1 && isRemoved()) return false
-    const { leader } = core.status
+    const { leader, members } = core.status
+    // It has seen the first half of a change of several members.
+    if (isLeaving && (changes.length === 1 || members.outgoing.includes(id)) && isRemoved())
+      return false
     if (leader !== undefined && leader !== id) ask(leader)
     requireStanding()
     this.#requireQuorumAfter(changes)

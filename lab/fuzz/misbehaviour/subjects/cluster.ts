@@ -6,6 +6,7 @@ import { once } from 'node:events'
 import { PbftReplica } from '@myelin/consensus'
 import { encodeMsgpack } from '@myelin/wire'
 import { lineageOfName, withLineage } from '../../../../packages/cluster/src/cluster-lineage.ts'
+import { encodeHead } from '../../../../packages/cluster/src/identity-frames.ts'
 import { encodeRoll } from '../../../../packages/cluster/src/roll-frames.ts'
 import { around } from '../around.ts'
 import { sendBytes } from '../messages.ts'
@@ -107,6 +108,11 @@ function rollLie({ random, twister, wiretap }: Scene): Uint8Array {
   const named = lineageOfName(random.pick(twister.words))
   const frame = random.pick([
     () => withLineage(named, random.pick(wiretap.samples('cluster-frame'))),
+    () => {
+      const [origin, identity] = [random.pick([undefined, named]), random.pick([undefined, named])]
+      const head = encodeHead({ origin, identity, isWitness: random.chance(0.5) })
+      return Uint8Array.from([...head, ...random.pick([[], ...wiretap.samples('cluster-frame')])])
+    },
     () => {
       const lineage = random.pick(['', named, twister.text().toWellFormed()])
       return encodeRoll({ kind: 'question', lineage, committed: count() })

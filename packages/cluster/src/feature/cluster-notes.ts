@@ -9,6 +9,8 @@ export class ClusterNotes {
   kind: ClusterKind
   readonly #folder: string | undefined
   #written: Promise<void> = Promise.resolve()
+  /** The folder may be deleted by then, and a note would create it again. */
+  #isClosed = false
 
   constructor(folder: string | undefined, kind: ClusterKind) {
     this.#folder = folder
@@ -21,7 +23,7 @@ export class ClusterNotes {
     const folder = this.#folder
     if (JSON.stringify(kind) === JSON.stringify(this.kind)) return this.#written
     this.kind = kind
-    if (folder === undefined) return this.#written
+    if (folder === undefined || this.#isClosed) return this.#written
     this.#written = this.#written.then(() => keepKind(folder, kind))
     // The next save fails with it.
     this.#written.catch(() => {})
@@ -51,6 +53,7 @@ export class ClusterNotes {
       },
       save: (saving) => note(saving.snapshot).then(() => storage.save(saving)),
       close: async () => {
+        this.#isClosed = true
         await this.#written.catch(() => {})
         await storage.close()
       },

@@ -10,6 +10,7 @@ import {
   type SavedReplica,
   type StoreEvent,
   StoreMember,
+  type StoreRequest,
   TimedStore,
   termMsMax,
 } from '@myelin/consensus'
@@ -148,10 +149,11 @@ export async function openReplicatedStore(
     },
     health: () => clusterHealth({ ...own.view, supersededBy: notes.kind.supersededBy }),
     status: async () => {
-      const { last: _last, failure: _failure, leader, ...status } = replica.status
+      const { last: _last, failure, leader, ...status } = replica.status
       const { unreachable, isRemoved, foreign } = roll.attendance
       const { supersededBy } = notes.kind
-      const isGone = isRemoved || isOver() || unreachable.includes(leader ?? '')
+      const isOut = isRemoved || isOver() || failure !== undefined
+      const isGone = isOut || unreachable.includes(leader ?? '')
       return {
         ...{ ...status, leader: isGone ? undefined : leader, unreachable, isRemoved },
         ...(identity.name !== undefined && { id: identity.name }),
@@ -171,7 +173,7 @@ export async function openReplicatedStore(
       sortLater()
       return keys
     },
-    do: (request) => own.asMember(() => member.do(request), `the ${request.op}`),
+    do: (request) => own.asMember(() => member.do(request), effectOf(request)),
     prepareLock: async (ttlMs) => {
       await own.asMember(() => member.prepare())
       return kind.tolerates === 'lies' ? Math.min(ttlMs, termMsMax) : ttlMs
@@ -188,6 +190,10 @@ export async function openReplicatedStore(
       await replica[Symbol.asyncDispose]()
     },
   }
+}
+
+function effectOf({ op }: StoreRequest): string {
+  return `the ${op === 'propose' ? 'proposal' : op}`
 }
 
 function nameOfRow(row: unknown): string {

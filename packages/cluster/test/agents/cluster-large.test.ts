@@ -3,19 +3,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { mib } from '@myelin/base'
-import { systemRandom } from '@myelin/base/system'
 import type { NodeAgent } from '@myelin/node'
 import type { Simulation } from '@myelin/testkit'
 import { scene, slow, value } from './cluster-scene.ts'
 
 /** Above 2 MiB, frames travel in streams. */
 const sizes = { crashes: 2.25 * mib, lies: mib - 200 }
-
-/** Sessions would compress anything else. */
-function noise(bytes: number): Uint8Array {
-  const block = systemRandom.fill(new Uint8Array(65_536))
-  return new Uint8Array(Buffer.alloc(bytes, block))
-}
 
 function limit({ network }: Simulation, agents: readonly NodeAgent[], bandwidth: number): void {
   for (const one of agents)
@@ -29,7 +22,7 @@ for (const tolerates of ['crashes', 'lies'] as const) {
     const { simulation, agents, done } = await scene(count, tolerates)
     const [leader, ben, cem] = agents
     const before = await leader.cluster.status()
-    const large = noise(sizes[tolerates])
+    const large = new Uint8Array(sizes[tolerates])
     const bandwidth = tolerates === 'lies' ? 150 : 80
     limit(simulation, agents, bandwidth)
     const startMs = simulation.nowMs
@@ -50,7 +43,7 @@ test(
   async () => {
     const { simulation, agents, done, cut } = await scene(3, 'crashes', 1)
     const [leader, ben, away, added] = agents
-    const large = noise(sizes.crashes)
+    const large = new Uint8Array(sizes.crashes)
     cut(away)
     await simulation.advance(120_000)
     await done(Promise.all([1, 2].map((i) => ben.cluster.put(`large/${i}`, large))))

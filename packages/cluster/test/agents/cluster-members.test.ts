@@ -143,3 +143,19 @@ test('an agent that waits to be added blames no majority', slow, async () => {
   await done(add(ann, ben))
   assert.deepEqual((await done(ben.cluster.get('key')))?.value, value)
 })
+
+test('a follower swaps itself out, and is added again with its old log', slow, async () => {
+  const { agents, done } = await scene(3, 'crashes', 1)
+  const [ann, ben, cem, dan] = agents
+  await done(dan.cluster.start([]))
+  await done(
+    ben.cluster.change([
+      { kind: 'voter', node: dan.id },
+      { kind: 'remove', node: ben.id },
+    ]),
+  )
+  await done(cem.cluster.put('later', value))
+  assert.deepEqual(await votersAt(cem), idsOf(ann, cem, dan))
+  await done(add(cem, ben))
+  assert.deepEqual((await done(ben.cluster.get('later')))?.value, value)
+})

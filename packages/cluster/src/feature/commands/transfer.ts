@@ -14,7 +14,7 @@ export const clusterTransfer = defineCommand({
   run: async ({ operands, options, host, output, signal }) => {
     await using control = await host.openAgent<ClusterMethods>(options)
     const found = await control.call('cluster-transfer', { agent: operands.agent }, signal)
-    output.result(found, () => [`leadership goes to ${found.agent}`])
+    output.result(found, () => [`leadership has gone to ${found.agent}`])
     return 0
   },
 })
