@@ -53,6 +53,11 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
   },
   Simulations: {
     sim: { file: 'lab/sim/main.ts', summary: 'run the deterministic scenarios under many seeds' },
+    histories: {
+      file: 'lab/histories/main.ts',
+      summary: 'compare random calls of vaults, claims and clusters with a model',
+      nodeFlags: quiet,
+    },
     explore: {
       file: 'lab/sim/explore/main.ts',
       summary: 'explore every state of small Raft and PBFT clusters',

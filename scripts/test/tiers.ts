@@ -28,6 +28,7 @@ export const featurePaths: Readonly<Record<string, string>> = {
   datagrams: 'packages/node/test/datagrams.e2e.test.ts',
   door: 'apps/cli/test/door.e2e.test.ts',
   groups: 'packages/node/test/restored-member.e2e.test.ts',
+  histories: 'lab/histories/test/histories.sim.test.ts',
   htx: 'packages/htx/test/agents/htx.e2e.test.ts',
   keys: 'packages/keystore/test/vault.e2e.test.ts',
   libp2p: 'packages/libp2p/test/p2p-node.e2e.test.ts',
