@@ -26,7 +26,7 @@ const members = 3
 /** How old the reason may be for which a claim is declined, in ms. */
 const momentMs = 20
 
-interface ClaimStep extends Step {
+export interface ClaimStep extends Step {
   readonly do: 'take' | 'release' | 'fund' | 'spend' | 'decide'
   readonly name: string
   readonly amount: string
