@@ -92,3 +92,28 @@ test(
     assert.deepEqual(await done(ben.cluster.list('many/')), keys.sort())
   },
 )
+
+test('a snapshot whose connection breaks is sent again soon', slow, async () => {
+  const { simulation, agents, done } = await scene(1, 'crashes', 1)
+  const [ann, ben] = agents
+  await done(ann.cluster.put('large', new Uint8Array(mib)))
+  limit(simulation, agents, 200)
+  await done(ben.cluster.start([]))
+  const adding = ann.cluster.change([{ kind: 'voter', node: ben.id }])
+  await simulation.advance(2_000)
+  while (simulation.network.breakOne());
+  await simulation.complete(adding, 30_000, 'the add')
+})
+
+test('a Byzantine member catches up on large values over a slow link', slow, async () => {
+  const { simulation, agents, done, cut } = await scene(4, 'lies')
+  const [, ben, cem, away] = agents
+  const large = new Uint8Array(mib / 2)
+  cut(away)
+  await simulation.advance(120_000)
+  await done(Promise.all([ben, cem, ben].map(({ cluster }, i) => cluster.put(`large/${i}`, large))))
+  limit(simulation, agents, 100)
+  simulation.network.healAll()
+  await simulation.advance(120_000)
+  assert.equal((await done(away.cluster.list('large/'))).length, 3)
+})

@@ -3,6 +3,7 @@
 
 import { entriesKept, entryOverheadBytes, logBytesMax } from '../limits.ts'
 import { entryBytes } from '../raft/log.ts'
+import { nodesOf } from '../raft/membership.ts'
 import type { Entry, SnapshotMark } from '../raft/messages.ts'
 import type { Ready } from '../raft/outbox.ts'
 import type { RaftNode } from '../raft/raft-node.ts'
@@ -39,7 +40,6 @@ export class Compaction {
   applied(entries: readonly Entry[]): void {
     for (const entry of entries) {
       this.#logBytes += entryOverheadBytes + entryBytes(entry)
-      // An agent that was added can only begin with a snapshot in which it is a member.
       this.#isChanged ||= entry.content.kind === 'members'
     }
     this.#beginIfDue()
@@ -56,8 +56,20 @@ export class Compaction {
     return Math.max(logBytesMax, this.snapshot.data.length / 4)
   }
 
+  /**
+   * An agent that was added can only begin with a snapshot in which it is a member. That a learner has
+   * become a voter is not worth a large one.
+   */
+  get #lacksMembers(): boolean {
+    if (!this.#isChanged) return false
+    const { data, mark } = this.snapshot
+    this.#isChanged =
+      data.length < logBytesMax || `${nodesOf(mark.members)}` !== `${nodesOf(this.#parts.node.members)}`
+    return this.#isChanged
+  }
+
   #beginIfDue(): void {
-    if (this.#isMaking || !(this.#isChanged || this.#logBytes > this.#logBytesMax)) return
+    if (this.#isMaking || !(this.#lacksMembers || this.#logBytes > this.#logBytesMax)) return
     const { log, members } = this.#parts.node
     const index = log.applied
     const term = log.termAt(index)
