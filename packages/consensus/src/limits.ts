@@ -33,6 +33,9 @@ export const repeatBytesPerTick = 100 * kib
 /** Ticks for which a large message can hold up heartbeats: a session has 256 KiB in flight. */
 export const delayTicks = 50
 
+/** Bytes of the state for which a member may be silent one tick longer, up to `delayTicks`. */
+export const stateBytesPerTick = 2 * mib
+
 /** Ticks between two messages that show a slow link, up to so many after a large message. */
 export const burstTicks = 4
 export const largeMessageTicks = 100

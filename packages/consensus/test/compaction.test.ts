@@ -35,6 +35,7 @@ test('a large state is written for a new member, and less often than its log fil
   await write(4)
   assert.equal(snapshots, 0)
   await write(1)
+  await simulation.advance(1_000)
   assert.equal(snapshots, 1)
   for (const kind of ['learner', 'voter'] as const)
     await done(leader.changeMembers([{ kind, node: 'b' }]))

@@ -64,7 +64,8 @@ export class Compaction {
     if (!this.#isChanged) return false
     const { data, mark } = this.snapshot
     this.#isChanged =
-      data.length < logBytesMax || `${nodesOf(mark.members)}` !== `${nodesOf(this.#parts.node.members)}`
+      data.length < logBytesMax ||
+      `${nodesOf(mark.members)}` !== `${nodesOf(this.#parts.node.members)}`
     return this.#isChanged
   }
 

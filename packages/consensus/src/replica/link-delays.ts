@@ -1,8 +1,10 @@
 // On a slow link, what is in flight of a large message holds up heartbeats and their answers, which is
 // no reason for an election. So a member is excused from the beginning of such a message, and for as
-// long as its messages come in bursts. On a fast link, the next heartbeat ends that. Pure.
+// long as its messages come in bursts. On a fast link, the next heartbeat ends that.
+//
+// Members with a large state pause for their garbage and their tables, so they always get longer. Pure.
 
-import { burstTicks, delayTicks, largeMessageTicks } from '../limits.ts'
+import { burstTicks, delayTicks, largeMessageTicks, stateBytesPerTick } from '../limits.ts'
 import type { NodeId } from '../raft/membership.ts'
 import type { Message } from '../raft/messages.ts'
 
@@ -17,6 +19,8 @@ interface Link {
 
 export class LinkDelays {
   readonly #links = new Map<NodeId, Link>()
+  /** Until when members with a large state may be pausing. */
+  readonly #pauses = new Map<NodeId, number>()
   #ticks = 0
 
   /** A large message to or from the member begins. */
@@ -27,7 +31,9 @@ export class LinkDelays {
     this.#links.set(member, { heardAt, slowUntil, ...until })
   }
 
-  heard({ from, kind }: Message): void {
+  heard({ from, kind }: Message, stateBytes: number): void {
+    const pauseTicks = Math.min(Math.floor(stateBytes / stateBytesPerTick), delayTicks)
+    if (pauseTicks > 0) this.#pauses.set(from, this.#ticks + pauseTicks)
     const link = this.#links.get(from)
     if (link === undefined) return
     const now = this.#ticks
@@ -47,6 +53,9 @@ export class LinkDelays {
   /** Calls `excuse` for the members that count as there, although nothing may come from them. */
   tick(excuse: (member: NodeId) => void): void {
     this.#ticks += 1
+    for (const [member, untilTick] of this.#pauses)
+      if (this.#ticks <= untilTick) excuse(member)
+      else this.#pauses.delete(member)
     for (const [member, { loadedUntil }] of this.#links)
       if (this.#ticks > loadedUntil) this.#links.delete(member)
       else if (this.isExcused(member)) excuse(member)

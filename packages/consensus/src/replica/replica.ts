@@ -163,7 +163,7 @@ export class Replica implements AsyncDisposable {
     }
     if (message.kind === 'snapshot' && snapshot !== undefined)
       this.#received = { mark: message.snapshot, data: snapshot }
-    this.#delays.heard(message)
+    this.#delays.heard(message, this.#compaction.snapshot.data.length)
     if (message.kind === 'propose' || message.kind === 'read') this.#notices.asked(message.from)
     if (message.kind === 'propose' && this.#requests.isRepeated(message)) return
     const { isRecovering } = this.#node

@@ -2,7 +2,7 @@
 // the log twice, and counts once. What is remembered for that is a part of the replicated state.
 
 import { ByteReader, ByteWriter, concatBytes, emptyBytes, hexDecode, hexEncode } from '@myelin/base'
-import { resultBytesMax, resultsRemembered, snapshotBytesMax } from '../limits.ts'
+import { bytesPerStep, resultBytesMax, resultsRemembered, snapshotBytesMax } from '../limits.ts'
 import type { CommandSender, StateMachine } from './ports.ts'
 
 export const proposalIdBytes = 16
@@ -65,7 +65,13 @@ export class RememberedResults implements StateMachine {
     const machine = this.#machine
     const results = this.#encodeResults()
     const state = machine.snapshotSteps ? yield* machine.snapshotSteps() : machine.snapshot()
-    return concatBytes(results, state)
+    const snapshot = new Uint8Array(results.length + state.length)
+    snapshot.set(results)
+    for (let at = 0; at < state.length; at += bytesPerStep) {
+      if (at > 0) yield
+      snapshot.set(state.subarray(at, at + bytesPerStep), results.length + at)
+    }
+    return snapshot
   }
 
   restore(snapshot: Uint8Array): void {

@@ -5,6 +5,7 @@
 
 import { copyFile, mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
 import { ByteReader, ByteWriter } from '@myelin/base'
 import { writeFileAtomic } from '@myelin/base/system'
@@ -27,6 +28,7 @@ import {
 } from '@myelin/consensus'
 import { NodeError } from '@myelin/feature'
 import { BatchFile } from './batch-file.ts'
+import { copyStepBytes } from './limits.ts'
 
 const formatVersion = 2
 const records = { state: 1, entry: 2 } as const
@@ -117,7 +119,7 @@ export class ReplicaFiles implements ReplicaStorage {
   ): Promise<void> {
     const before = this.#log
     this.#number += 1
-    await writeFileAtomic(this.#path('snapshot'), encodeSnapshot(snapshot))
+    await writeFileAtomic(this.#path('snapshot'), await encodeSnapshot(snapshot))
     this.#log = await BatchFile.create(this.#path('log'), encodeRecords(hardState, entries))
     await before?.close()
     await this.#removeOthers()
@@ -177,11 +179,20 @@ function encodeRecords(hardState: HardState | undefined, entries: readonly Entry
   return writer.finish()
 }
 
-function encodeSnapshot({ mark, data }: Snapshot): Uint8Array {
-  const writer = new ByteWriter(data.length + 4096).u8(formatVersion).u32(0)
+/** A large snapshot is copied in steps, between which the replica answers the others. */
+async function encodeSnapshot({ mark, data }: Snapshot): Promise<Uint8Array> {
+  const writer = new ByteWriter().u8(formatVersion).u32(0)
   writeSnapshotMark(writer, mark)
-  const bytes = writer.put(data).view()
-  new DataView(bytes.buffer, bytes.byteOffset).setUint32(1, checksumOf(bytes))
+  const bytes = new Uint8Array(writer.length + data.length)
+  bytes.set(writer.view())
+  let checksum = checksumOf(writer.view())
+  for (let at = 0; at < data.length; at += copyStepBytes) {
+    if (at > 0) await setImmediate()
+    const part = data.subarray(at, at + copyStepBytes)
+    bytes.set(part, writer.length + at)
+    checksum = crc32(part, checksum)
+  }
+  new DataView(bytes.buffer).setUint32(1, checksum)
   return bytes
 }
 
