@@ -11,6 +11,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { type Entry, lostReplica, membershipOf, type SavedReplica } from '@myelin/consensus'
+import { copyStepBytes } from '../src/replicas/limits.ts'
 import { ReplicaFiles } from '../src/replicas/replica-files.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-replica-'))
@@ -135,4 +136,14 @@ test('a replica that may get its log from others begins anew, and keeps the dama
   assert.deepEqual(readFileSync(join(folder, 'damaged-log-1')), damaged)
   // It still does not know for whom it has voted.
   assert.deepEqual(await read(folder), lostReplica())
+})
+
+test('a snapshot that is copied in several steps comes back whole', async () => {
+  const folder = await filled()
+  const data = new Uint8Array(Buffer.alloc(copyStepBytes + 5, 'abcdefg'))
+  const files = new ReplicaFiles(folder)
+  await files.load()
+  await files.save({ snapshot: { mark, data }, entries: [] })
+  await files.close()
+  assert.equal(Buffer.compare((await read(folder))?.snapshot.data ?? Buffer.alloc(0), data), 0)
 })
