@@ -33,3 +33,8 @@ test('a series gives the same counts each time', { tags: ['slow'] }, async () =>
   const run = () => assertAgreement({ of: 'raft', from: 0, count: 15 }, ['partitions'])
   assert.deepEqual(await run(), await run())
 })
+
+test('followers stop excusing a leader that has stepped down', { tags: ['slow'] }, async () => {
+  // In the last history, the leader loses both followers for a while, soon after a large message.
+  await assertAgreement({ of: 'raft', from: 450, count: 47 }, ['partitions'])
+})

@@ -46,6 +46,12 @@ export class LinkDelays {
     else if (kind === 'heartbeat') link.excusedUntil = now
   }
 
+  /** Its messages come through, and show that there is nothing to wait for. */
+  forget(member: NodeId): void {
+    this.#links.delete(member)
+    this.#pauses.delete(member)
+  }
+
   isExcused(member: NodeId | undefined): boolean {
     return this.#ticks < (this.#links.get(member ?? '')?.excusedUntil ?? 0)
   }

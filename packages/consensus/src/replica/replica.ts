@@ -164,6 +164,9 @@ export class Replica implements AsyncDisposable {
     if (message.kind === 'snapshot' && snapshot !== undefined)
       this.#received = { mark: message.snapshot, data: snapshot }
     this.#delays.heard(message, this.#compaction.snapshot.data.length)
+    // A leader that has stepped down asks for votes, and each of its questions would excuse it anew.
+    if (message.kind === 'pre-vote' && message.from === this.#node.leader)
+      this.#delays.forget(message.from)
     if (message.kind === 'propose' || message.kind === 'read') this.#notices.asked(message.from)
     if (message.kind === 'propose' && this.#requests.isRepeated(message)) return
     const { isRecovering } = this.#node
