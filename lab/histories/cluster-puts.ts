@@ -30,7 +30,10 @@ export class Puts {
       })
       last = !isReplayed ? revision : cursor === '' ? -1 : 0
     }
-    for (const { kind, key, value, revision = 0 } of this.#play.isTroubled ? [] : changes)
+    // A copy that lags behind may still get changes of the history before.
+    const first = Math.min(...this.all.map(({ revision }) => revision ?? Infinity))
+    const own = changes.filter(({ revision = 0 }) => revision >= first)
+    for (const { kind, key, value, revision = 0 } of this.#play.isTroubled ? [] : own)
       demand(
         kind !== 'set' || this.wasPut(key, value, revision),
         'a watcher sees what was never put',
