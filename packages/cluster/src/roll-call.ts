@@ -109,6 +109,8 @@ export class RollCall implements Disposable {
     const { members, committed } = status()
     if (this.#removedAt === committed) return true
     if (members.voters.length === 0 || members.voters.includes(id)) return false
+    // An agent that waits to return to PBFT hears of its earlier removal on the way.
+    if (kind().tolerates === 'lies' && committed === 0 && !kind().members.includes(id)) return false
     return !nodesOf(members).includes(id) && kind().formerMembers?.includes(id) === true
   }
 

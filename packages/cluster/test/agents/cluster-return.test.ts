@@ -24,6 +24,8 @@ test('a member that returns does not get the results of its earlier requests', {
   await done(Promise.all(founders.map(start)))
   for (const visit of [1, 2]) {
     await done(start(eva))
+    await simulation.advance(3000)
+    assert.equal((await eva.cluster.status()).isRemoved, false)
     await change('voter')
     assert.equal((await done(eva.cluster.put('visit', Uint8Array.of(visit)))).isDone, true)
     assert.deepEqual((await done(ann.cluster.get('visit')))?.value, Uint8Array.of(visit))
