@@ -61,6 +61,17 @@ test('a call fails at once if all servers are down, and for good if the others r
   assert.match(await scene({ a: 'down', b: 'refused' }).ask(10), /^CONSENSUS_REFUSED usage/)
 })
 
+test('a refusal that comes slowly is still a refusal', async () => {
+  const clock = new VirtualClock()
+  const asked = new Failover('the store', ['a'], clock).ask(async () => {
+    await sleep(clock, 1200)
+    throw new Trouble('refused', 'wrong password')
+  })
+  const refused = assert.rejects(asked, { code: 'CONSENSUS_REFUSED', message: /wrong password$/ })
+  await clock.advance(3000)
+  await refused
+})
+
 test('closing ends the questions that are open', async () => {
   const { ask, failover } = scene({ a: never })
   const asked = ask(0)

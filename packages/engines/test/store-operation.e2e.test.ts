@@ -77,6 +77,17 @@ test('etcd as it is run', etcd, async (t) => {
     await etcdctl(server, 'compact', '--physical', String(await values.delete('values/a')))
     await assert.rejects(nextChange(values, before), /compacted/)
   })
+  await t.test('gives a watch all of a transaction, also in fragments', async () => {
+    await using large = await etcdServer(undefined, ['--max-request-bytes', '20000'])
+    await using store = await openKeyValues({ url: large.url, clock })
+    const keys = Array.from({ length: 40 }, (_, i) => `values/${i + 10}`)
+    for (const key of keys) await store.put(key, new Uint8Array(15_000))
+    await etcdctl(large, 'del', '--prefix', 'myelin/values/')
+    const seen: string[] = []
+    for await (const { key } of store.changes(0, new AbortController().signal))
+      if (seen.push(key) === 2 * keys.length) break
+    assert.deepEqual(seen, [...keys, ...keys])
+  })
   await t.test('tells a watch that it is ahead of the store', async () => {
     await assert.rejects(nextChange(values, 1e9), /has gone back/)
   })

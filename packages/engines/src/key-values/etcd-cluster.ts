@@ -17,6 +17,7 @@ export class EtcdCluster implements Disposable {
   revision = 0
   /** Rises with each election. */
   term = 0
+  #checking: Promise<unknown> | undefined
 
   constructor(address: StoreAddress, clock: Clock) {
     const place = `etcd at ${address.hosts.join(', ')}`
@@ -45,6 +46,16 @@ export class EtcdCluster implements Disposable {
     this.term = Number(answer.header.raft_term ?? 0)
     this.failover.heard(server)
     return answer
+  }
+
+  /** Resolves when a server has answered, which is the current one then, or when none has. */
+  check(): Promise<unknown> {
+    this.#checking ??= this.ask('range', this.probe, { isUrgent: true })
+      .catch(() => {})
+      .finally(() => {
+        this.#checking = undefined
+      })
+    return this.#checking
   }
 
   /** The cheapest question that only a server with a majority answers. */

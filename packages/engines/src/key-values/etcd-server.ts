@@ -34,6 +34,8 @@ export interface EtcdAnswer {
 
 export interface EtcdEvents extends Pick<EtcdAnswer, 'header'> {
   readonly created?: boolean
+  /** Whether the next answer continues this one. */
+  readonly fragment?: boolean
   readonly canceled?: boolean
   readonly cancel_reason?: string
   readonly compact_revision?: string
@@ -59,6 +61,7 @@ export class EtcdServer implements Disposable {
   readonly #parts: EtcdServerParts
   readonly #agent: HttpAgent
   #login: Login | undefined
+  #hasAnswered = false
 
   constructor(host: string, parts: EtcdServerParts) {
     const { scheme, ca, cert, key } = parts.address
@@ -177,11 +180,16 @@ export class EtcdServer implements Disposable {
       return await new Promise((resolve, reject) => {
         signal.throwIfAborted()
         const request = (isSecure ? requestHttps : requestHttp)(url, options, resolve)
-        request.on('error', reject)
+        request.on('error', reject).once('response', () => {
+          this.#hasAnswered = true
+        })
         request.end(JSON.stringify(body))
       })
     } catch (error) {
-      throw troubleOfSocket(error)
+      const trouble = troubleOfSocket(error)
+      if (this.#hasAnswered || trouble.kind !== 'unsure') throw trouble
+      const mend = 'check the port, and whether it needs etcd:// or etcds://'
+      throw new Trouble('unsure', `${trouble.message} (${mend})`, error)
     }
   }
 }

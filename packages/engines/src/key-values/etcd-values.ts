@@ -6,12 +6,12 @@ import { barriers, EtcdCluster } from './etcd-cluster.ts'
 import { Compacted } from './etcd-faults.ts'
 import { watchEtcd } from './etcd-watch.ts'
 import { writeEtcd } from './etcd-write.ts'
-import { pageBytes } from './limits.ts'
+import { pageBytes, patienceMs } from './limits.ts'
 import type { StoreAddress } from './store-address.ts'
 import { checkKey, isRevision, unanswered } from './trouble.ts'
 
 /** How many keys the first page of a list has. Values may have megabytes. */
-const firstPage = { keys: 10_000, values: 128 }
+const firstPage = { keys: 10_000, values: 16 }
 /** etcd counts all further keys for each page, so few large pages are much cheaper. */
 const pageKeysMax = 100_000
 /** How many keys a slow server lists in a millisecond. */
@@ -79,8 +79,17 @@ export class EtcdValues implements KeyValues {
     let revision = 0
     for (;;) {
       const page = { ...range, limit, revision: String(revision), keys_only: !withValues }
-      const workMs = revision === 0 ? 0 : limit / keysPerMs
-      const { header, kvs = [], more } = await etcd.ask('range', page, { workMs })
+      const workMs = revision === 0 ? 0 : patienceMs + limit / keysPerMs
+      const answer = await etcd.ask('range', page, { workMs }).catch((error) => {
+        // Large values may have followed small ones.
+        const isTooMuch = ['CONSENSUS_NO_QUORUM', 'CONSENSUS_TOO_LARGE'].includes(error.code)
+        if (!isTooMuch || !withValues || limit <= firstPage.values) throw error
+      })
+      if (answer === undefined) {
+        limit = firstPage.values
+        continue
+      }
+      const { header, kvs = [], more } = answer
       revision ||= Number(header.revision)
       let bytes = 0
       for (const entry of kvs) {

@@ -29,12 +29,16 @@ export async function* watchEtcd(
   try {
     for (;;) {
       using watch = await openWatch(etcd, last, signal)
-      for await (const { header, events = [], ...end } of answersOf(etcd, watch)) {
+      let held: NonNullable<EtcdEvents['events']> = []
+      for await (const { header, events = [], fragment, ...end } of answersOf(etcd, watch)) {
         if (Number(end.compact_revision ?? 0) > 0)
           throw new Compacted(`${place} has compacted the changes after revision ${last}`)
         if (end.canceled) break
-        // The changes of one revision come in one answer.
-        const news = events.filter(({ kv }) => Number(kv.mod_revision) > last)
+        // A transaction may go on in the next fragment, and is passed on only when it is whole.
+        const open = fragment ? events.at(-1)?.kv.mod_revision : undefined
+        const all = [...held, ...events].filter(({ kv }) => Number(kv.mod_revision) > last)
+        const news = all.filter(({ kv }) => kv.mod_revision !== open)
+        held = all.slice(news.length)
         for (const { type, kv } of news) {
           const { key, value, revision } = etcd.decode(kv)
           last = revision
@@ -56,7 +60,7 @@ async function openWatch(etcd: EtcdCluster, last: number, signal: AbortSignal): 
   const ending = new AbortController()
   // It begins one early: a compaction at the very revision of a deletion drops that deletion, and
   // older servers do not tell a watch that begins there.
-  const start = { start_revision: String(Math.max(last, 1)), progress_notify: true }
+  const start = { start_revision: String(Math.max(last, 1)), progress_notify: true, fragment: true }
   return await etcd.failover.ask(
     async (server, lost) => {
       const stop = AbortSignal.any([lost, signal, ending.signal])
@@ -66,7 +70,7 @@ async function openWatch(etcd: EtcdCluster, last: number, signal: AbortSignal): 
       const answers = await server.watch({ ...etcd.range(''), ...start }, stop)
       return { server, answers, signal: stop, [Symbol.dispose]: () => ending.abort() }
     },
-    { signal },
+    { signal, isUrgent: true },
   )
 }
 

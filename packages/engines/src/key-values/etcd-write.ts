@@ -11,15 +11,7 @@ import { barriers, type EtcdCluster } from './etcd-cluster.ts'
 import type { EtcdAnswer, EtcdServer } from './etcd-server.ts'
 import { watchEtcd } from './etcd-watch.ts'
 import { within } from './failover.ts'
-import {
-  answerMs,
-  barriersMax,
-  busyPatienceMs,
-  patienceMs,
-  pauseMs,
-  uploadBytesPerMs,
-  uploadMsMax,
-} from './limits.ts'
+import { answerMs, barriersMax, patienceMs, pauseMs } from './limits.ts'
 import { inDoubt, refused, Trouble, unanswered } from './trouble.ts'
 
 export interface EtcdWrite {
@@ -42,6 +34,7 @@ interface Sending {
 
 /** The revision, or undefined if the condition failed; a trouble if it has certainly not happened. */
 type Outcome = number | undefined | Trouble
+type Sent = { readonly outcome: Outcome } | { readonly doubt: Trouble }
 
 /** Returns the revision, or undefined if the key has another one than `expected`. */
 export async function writeEtcd(etcd: EtcdCluster, write: EtcdWrite): Promise<number | undefined> {
@@ -60,7 +53,7 @@ export async function writeEtcd(etcd: EtcdCluster, write: EtcdWrite): Promise<nu
     const outcome = await settle(etcd, sending).finally(() => over.abort())
     if (!(outcome instanceof Trouble)) return outcome
     if (clock.monotonicMs() >= endMs) throw unanswered(failover.place, outcome.message)
-    isDoubted = true
+    isDoubted = outcome.kind !== 'unsure'
     if (count > 0) await sleep(clock, pauseMs, failover.closed)
   }
 }
@@ -69,17 +62,10 @@ async function settle(etcd: EtcdCluster, sending: Sending): Promise<Outcome> {
   const { failover } = etcd
   const { server, endMs } = sending
   const { clock, place } = failover
-  const { term } = etcd
   const sent = send(etcd, sending)
-  const uploadMs = Math.min((sending.write.value?.length ?? 0) / uploadBytesPerMs, uploadMsMax)
-  const isAwaited = (silentMs: number) =>
-    failover.silentMs(server) < silentMs + uploadMs && clock.monotonicMs() < endMs
-  let first = await within(clock, patienceMs, sent)
-  // A busy server gets its time, but what was on its way to an earlier leader is lost.
-  while (first === undefined && isAwaited(patienceMs) && etcd.term === term)
-    first = await within(clock, pauseMs, sent)
+  let first = await unlessLost(etcd, server, sent)
   if (first !== undefined && 'outcome' in first) return first.outcome
-  if (first !== undefined || !isAwaited(patienceMs)) failover.leave(server)
+  if (first !== undefined) failover.leave(server)
   const answered = sent.then((late) => ('outcome' in late ? late : new Promise<never>(() => {})))
   const calledOff = callOff(etcd, sending).catch((error) => {
     throw inDoubt(place, error)
@@ -88,16 +74,36 @@ async function settle(etcd: EtcdCluster, sending: Sending): Promise<Outcome> {
   if (typeof found === 'object') return found.outcome
   if (!found) return first?.doubt ?? new Trouble('unsure', 'a write got no answer')
   // The change may be the same one by another agent. Only the server can tell.
-  do first = await within(clock, patienceMs, sent)
-  while (first === undefined && isAwaited(busyPatienceMs))
+  do first = await within(clock, pauseMs, sent)
+  while (!first && failover.silentMs(server) < 2 * patienceMs && clock.monotonicMs() < endMs)
   if (first !== undefined && 'outcome' in first) return first.outcome
   throw inDoubt(place, first?.doubt)
+}
+
+/** Calling off costs more than the write, so a server that is only busy gets its time. */
+async function unlessLost(
+  etcd: EtcdCluster,
+  server: EtcdServer,
+  sent: Promise<Sent>,
+): Promise<Sent | undefined> {
+  const { failover, term } = etcd
+  const { clock } = failover
+  const endMs = clock.monotonicMs() + answerMs / 2
+  const isSilent = () => failover.silentMs(server) >= patienceMs / 2
+  let answer = await within(clock, patienceMs / 2, sent)
+  while (answer === undefined && clock.monotonicMs() < endMs) {
+    if (isSilent()) answer = await Promise.race([sent, etcd.check().then(() => undefined)])
+    // What was on its way to an earlier leader is lost.
+    if (answer !== undefined || isSilent() || etcd.term !== term) break
+    answer = await within(clock, pauseMs, sent)
+  }
+  return answer
 }
 
 async function send(
   etcd: EtcdCluster,
   { write, server, barrier, since, signal }: Sending,
-): Promise<{ readonly outcome: Outcome } | { readonly doubt: Trouble }> {
+): Promise<Sent> {
   const key = etcd.encode(write.key)
   const has = (encoded: string, result: string, revision: number) => ({
     ...{ key: encoded, target: 'MOD', result, mod_revision: String(revision) },

@@ -190,10 +190,10 @@ class Question<Server, Answer> implements Disposable {
     const { place } = this.#failover
     const troubles = [...this.#troubles.values()]
     const reasons = new Set(troubles.map(({ message }) => message))
-    if (this.#running.size > 0 || reasons.size === 0)
-      reasons.add(`there was no answer for ${limits.answerMs / 1000} s`)
+    const isSilent = [...this.#running.values()].some((server) => !this.#troubles.has(server))
+    if (isSilent) reasons.add(`there was no answer for ${limits.answerMs / 1000} s`)
     const kinds = new Set(troubles.map(({ kind }) => kind))
-    const isRefused = kinds.has('refused') && !kinds.has('unsure') && this.#running.size === 0
+    const isRefused = kinds.has('refused') && !kinds.has('unsure') && !isSilent
     const error = isRefused ? refused : unanswered
     this.#outcome.reject(error(place, [...reasons].join('; '), troubles.at(-1)?.cause))
   }
