@@ -7,9 +7,9 @@ import { engineAnswerMs } from './limits.ts'
 
 /** By default, the client stays with a silent server for minutes, and calls one for 20 s. */
 export const silence = {
-  pingInterval: engineAnswerMs / 2,
-  maxPingOut: 2,
-  timeout: engineAnswerMs,
+  pingInterval: engineAnswerMs / 5,
+  maxPingOut: 4,
+  timeout: engineAnswerMs / 2,
 } as const satisfies ConnectionOptions
 
 /**
