@@ -86,6 +86,9 @@ export async function openExternalStore(
     await Promise.race([store.started, sleep(clock, startMs, waited.signal).catch(() => {})])
     waited.abort()
   }
+  void store.started.then(() => {
+    if (values.warning) logger.log('warn', 'cluster-store-unsafe', values.warning)
+  })
   const closing = new AbortController()
   const feed = new ExternalChanges({ values, clock, storeId: storeId ?? '', store })
   const voters = async () =>
@@ -99,10 +102,14 @@ export async function openExternalStore(
     outside: { kind: { ...kind, ...(storeId && { storeId }) }, revision: () => store.revision },
     health: () => {
       const { outage } = store
-      if (outage === undefined || clock.monotonicMs() - outage.sinceMs < silenceMs)
+      const isOut = outage !== undefined && clock.monotonicMs() - outage.sinceMs >= silenceMs
+      if (!isOut && values.warning) return [{ check: 'store', state: 'warning', ...values.warning }]
+      if (!isOut)
         return [{ check: 'store', state: 'ok', says: `the cluster is kept at ${values.place}` }]
       const says = `nothing is decided: ${outage.reason}`
-      const mend = `start ${values.place}; if it has moved, run: myelin cluster move ADDRESS`
+      const mend = outage.reason.startsWith('CONSENSUS_REFUSED')
+        ? 'put that right at the server, or name another login with: myelin cluster move ADDRESS'
+        : `start ${values.place}; if it has moved, run: myelin cluster move ADDRESS`
       return [{ check: 'store', state: 'fault', says, mend }]
     },
     status: async () => {

@@ -14,11 +14,14 @@ export interface KeyChange extends Omit<KeyValue, 'value'> {
 
 /**
  * All methods but `changes` reject with `CONSENSUS_NO_QUORUM` if the store does not answer. A write
- * may have taken effect then.
+ * may have taken effect then, but not twice. They reject with `CONSENSUS_REFUSED` if it does not let
+ * this agent in, or is full.
  */
 export interface KeyValues extends AsyncDisposable {
   /** Where the store is, for messages. It contains no secret. */
   readonly place: string
+  /** Set while the store runs in a way in which it may break these promises. */
+  readonly warning?: { readonly says: string; readonly mend: string } | undefined
   /** Returns the value as it is after all writes that were confirmed before the call. */
   get(key: string): Promise<KeyValue | undefined>
   /**

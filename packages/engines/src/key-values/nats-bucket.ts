@@ -6,6 +6,7 @@
 
 import { randomInt } from 'node:crypto'
 import type { Clock } from '@myelin/base'
+import type { KeyValues } from '@myelin/consensus'
 import { type AskOptions, type Attempt, Failover } from './failover.ts'
 import { barriersMax, busyPatienceMs } from './limits.ts'
 import { hasCode, natsCodes } from './nats-faults.ts'
@@ -91,6 +92,14 @@ export class NatsBucket implements AsyncDisposable {
 
   get isReplicated(): boolean {
     return this.known?.config.num_replicas !== 1
+  }
+
+  get warning(): KeyValues['warning'] {
+    const old = this.failover.servers.find((server) => server.info && !server.replicatesSafely)
+    if (old === undefined || this.known === undefined || !this.isReplicated) return undefined
+    const risk = 'the replicas of a bucket can come to differ, and two agents can get one lock'
+    const mend = 'upgrade the servers to 2.10.29 or later, or give the bucket one replica'
+    return { says: `with NATS ${old.info?.version}, ${risk}`, mend }
   }
 
   /** Asks any server, and possibly several. The bucket is made if it is missing. */
@@ -203,7 +212,7 @@ export class NatsBucket implements AsyncDisposable {
   /** An operator may have made the bucket before, with other settings; they stay. */
   async #create(server: NatsServer, signal: AbortSignal): Promise<BucketInfo> {
     const { cluster, connect_urls: told = [] } = server.info ?? {}
-    const count = cluster ? Math.max(this.failover.servers.length, told.length) : 1
+    const count = cluster && server.replicatesSafely ? Math.max(this.failover.servers.length, told.length) : 1
     const body = {
       name: this.stream,
       subjects: [this.keys.all],

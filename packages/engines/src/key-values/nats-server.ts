@@ -66,6 +66,12 @@ export class NatsServer implements AsyncDisposable {
     return this.#connection?.info
   }
 
+  /** In 2.9, replicas can give one message different revisions after a restart. */
+  get replicatesSafely(): boolean {
+    const [major = 0, minor = 0] = (this.info?.version ?? '').split('.').map(Number)
+    return major > 2 || minor >= 10
+  }
+
   /** Makes a request to JetStream. */
   async call<Answer>(request: Outgoing, signal: AbortSignal): Promise<Answer> {
     using inbox = await this.inbox(signal)

@@ -28,6 +28,10 @@ class NatsValues implements KeyValues {
     return this.#bucket.failover.place
   }
 
+  get warning(): KeyValues['warning'] {
+    return this.#bucket.warning
+  }
+
   async get(key: string): Promise<KeyValue | undefined> {
     const found = await this.#bucket.last(this.#bucket.keys.encode(key))
     if (found === undefined || found.isDeleted) return undefined

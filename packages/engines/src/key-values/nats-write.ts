@@ -8,7 +8,7 @@ import { randomUUID } from 'node:crypto'
 import { sleep } from '@myelin/base'
 import { ConsensusError } from '@myelin/consensus'
 import { pauseMs } from './limits.ts'
-import type { NatsBucket } from './nats-bucket.ts'
+import type { NatsBucket, StoredMessage } from './nats-bucket.ts'
 import { hasCode, natsCodes } from './nats-faults.ts'
 import { operationHeader } from './nats-keys.ts'
 import { inDoubt, Trouble, unanswered } from './trouble.ts'
@@ -57,36 +57,38 @@ class Writing {
   }
 
   async run(): Promise<number | undefined> {
+    const bucket = this.#bucket
     const { subject, expected } = this.#write
-    const { clock, place, closed } = this.#bucket.failover
+    const { clock, place, closed } = bucket.failover
+    const endMs = this.#endMs
     if (expected === undefined) return await this.#publish({ 'Nats-Msg-Id': this.#id })
-    const read = () => this.#bucket.last(subject, this.#endMs)
-    // A deleted key still has a last message, which has to be the expected one then. The revision
-    // of a deletion is not that of a value, though, and the server does not know the difference.
-    const first = await this.#bucket.ask(
-      (server, signal) => this.#bucket.message(server, { last_by_subj: subject }, { signal }),
-      { endMs: this.#endMs },
+    // The server compares with the last message, and does not know that a deletion is no value.
+    const holds = (last: StoredMessage | undefined) =>
+      expected === (last === undefined || last.isDeleted ? 0 : last.revision)
+    // This read may be out of date. That does no harm if the condition seems to hold.
+    let last = await bucket.ask(
+      (server, signal) => bucket.message(server, { last_by_subj: subject }, { signal }),
+      { endMs },
     )
-    if (first?.isDeleted && first.revision === expected) return undefined
-    let base = expected === 0 && first?.isDeleted ? first.revision : expected
-    for (let count = 0; clock.monotonicMs() < this.#endMs; count += 1) {
+    if (!holds(last) && bucket.isReplicated) last = await bucket.last(subject, endMs)
+    for (let count = 0; holds(last); count += 1) {
+      if (clock.monotonicMs() >= endMs)
+        throw unanswered(place, 'other writes of the same key were in the way all the time')
+      const base = last?.revision ?? 0
       const condition = { 'Nats-Expected-Last-Subject-Sequence': String(base) }
       const revision = await this.#publish({ ...condition, [ownIdHeader]: this.#id })
       if (revision !== undefined) return revision
       // A server that is no longer the leader refuses by its old copy, so the refusal proves nothing.
-      const last = await read()
+      last = await bucket.last(subject, endMs)
       if (last?.header(ownIdHeader) === this.#id) return last.revision
-      if ((last?.revision ?? 0) === base) {
-        await sleep(clock, Math.min(count, pauseMs), closed)
-        continue
+      if ((last?.revision ?? 0) === base) await sleep(clock, Math.min(count, pauseMs), closed)
+      else if (this.isInDoubt) {
+        const earlier = await this.#findEarlier(base)
+        if (earlier !== undefined) return earlier
+        this.#open = 0
       }
-      const earlier = this.isInDoubt ? await this.#findEarlier(base) : undefined
-      if (earlier !== undefined) return earlier
-      this.#open = 0
-      if (expected !== 0 || last?.isDeleted === false) return undefined
-      base = last?.revision ?? 0
     }
-    throw unanswered(place, 'other writes of the same key were in the way all the time')
+    return undefined
   }
 
   /** Undefined if the server has refused it for its condition. */
