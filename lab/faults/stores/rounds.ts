@@ -1,11 +1,16 @@
 // In each round something happens to one server, and lasts until every agent has got on without it.
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import { mishaps, type Servers } from './servers.ts'
 import { pauseMsMax } from './stores.ts'
 import type { Pauses, Workers } from './workers.ts'
 
 /** How long a round waits for the agents at all, in ms. */
 const waitMsMax = 60_000
+/** How long a server stays away that has the only copy of the values, in ms. */
+const withoutCopyMs = 3000
+/** Each mishap meets the leader in one round of four. */
+const placesFromLeader = [0, 1, 2, 1]
 /** Fresh keys after so many rounds keep the search for an order short. */
 const roundsForKeys = 2
 
@@ -30,27 +35,31 @@ export async function playRounds(options: RoundsOptions): Promise<readonly Round
   const rounds: Round[] = []
   for (let number = 0; number < count; number += 1) {
     const healedMs = performance.now()
-    const standings = await servers.whole()
     await workers.pauses(waitMsMax)
+    const standings = await servers.whole()
     const waited = `after ${seconds(performance.now() - healedMs)} s`
     if (number % roundsForKeys === 0) workers.renewKeys()
     const [mishap, begin] = kinds[number % kinds.length] as (typeof kinds)[number]
-    // Each mishap meets the leader in one round of four.
+    const leader = standings.findIndex(({ leadsValues }) => leadsValues)
     const at =
-      (standings.findIndex(({ leadsValues }) => leadsValues) + [0, 1, 2, 1][number % 4]!) % 3
+      (Math.max(0, leader) + (placesFromLeader[number % 4] ?? 0)) % 3
     const end = await begin(servers.all[at] as Servers['all'][number])
+    const isGone = mishap !== 'cut off from the agents'
+    if (isGone && standings[at]?.isOnlyCopy) {
+      // Nothing can go on before it is back, but nothing may go wrong either.
+      await sleep(withoutCopyMs)
+      end()
+      tell(`round ${number + 1}, the only copy ${mishap} ${waited}`)
+      continue
+    }
     const pauses = await workers.pauses(waitMsMax)
     end()
-    const isGone = mishap !== 'cut off from the agents'
     const isElection = isGone && standings[at]?.leadsValues === true
-    const isSlowList = isElection || (isGone && standings[at]?.leadsConsumers === true)
     const name = `round ${number + 1}, ${isElection ? 'the leader' : 'a server'} ${mishap}`
-    const over = (what: string, ms: number, isSlow: boolean) =>
-      ms > (isSlow ? servers.store.electionMs : pauseMsMax)
-        ? [`${name}: ${what} paused for ${seconds(ms)} s`]
-        : []
     const { callsMs, listsMs } = pauses
-    const late = [...over('calls', callsMs, isElection), ...over('lists', listsMs, isSlowList)]
+    const pauseMs = Math.max(callsMs, listsMs)
+    const isLate = pauseMs > (isElection ? servers.store.electionMs : pauseMsMax)
+    const late = isLate ? [`${name}: the calls paused for ${seconds(pauseMs)} s`] : []
     rounds.push({ ...pauses, mishap, isElection, late })
     tell(`${name} ${waited}: calls ${seconds(callsMs)} s, lists ${seconds(listsMs)} s`)
   }

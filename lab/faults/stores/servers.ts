@@ -30,6 +30,8 @@ export interface ServersOptions {
   readonly store: Store
   readonly program: string
   readonly folder: string
+  /** Undefined leaves it to the agents. */
+  readonly replicas: number | undefined
 }
 
 export interface Servers extends AsyncDisposable {
@@ -38,7 +40,7 @@ export interface Servers extends AsyncDisposable {
   readonly version: string
   /** The address for an agent, which begins with another server for each. */
   url(agent: number): string
-  /** Resolves when all three have caught up, and one of them leads. */
+  /** Resolves when all three have caught up. */
   whole(): Promise<readonly Standing[]>
 }
 
@@ -51,12 +53,13 @@ export async function startServers(options: ServersOptions): Promise<Servers> {
   const all = hosts.map((host, i) => new Server(host, `server${i}`, options))
   const standings = async () => {
     const found = await Promise.all(hosts.map((host) => store.standing(host))).catch(() => [])
-    const isLed = found.filter(({ leadsValues }) => leadsValues).length === 1
-    return isLed && found.every(({ isWell }) => isWell) ? found : undefined
+    const isLed = found.filter(({ leadsValues }) => leadsValues).length <= 1
+    return found.length > 0 && isLed && found.every(({ isWell }) => isWell) ? found : undefined
   }
-  const whole = () => eventually(standings, { withinMs: recoveryMsMax, everyMs: 100 })
+  const whole = () => eventually(standings, { what: 'the servers to catch up', withinMs: recoveryMsMax, everyMs: 100 })
   for (const server of all) server.start()
   await whole()
+  if (options.replicas) await store.prepare?.(hosts[0] as string, options.replicas)
   const turned = (by: number) => hosts.map((_, i) => `${hosts[(i + by) % 3]}:${store.port}`)
   return {
     ...{ store, all, whole },

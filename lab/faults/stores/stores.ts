@@ -1,14 +1,15 @@
 // How three servers of each store are started, with their default timing, and asked how they are.
 
 import { join } from 'node:path'
+import { connect } from '@nats-io/transport-node'
 
 export interface Standing {
   /** Whether it has caught up with a majority. */
   readonly isWell: boolean
   /** Whether it orders the writes. */
   readonly leadsValues: boolean
-  /** Whether it makes consumers, which lists need. Only NATS has such a second leader. */
-  readonly leadsConsumers: boolean
+  /** Whether no other server has the values. */
+  readonly isOnlyCopy: boolean
 }
 
 export interface Store {
@@ -19,6 +20,8 @@ export interface Store {
   readonly electionMs: number
   words(host: string, hosts: readonly string[], folder: string): readonly string[]
   standing(host: string): Promise<Standing>
+  /** Makes the place for the values beforehand, as an operator would. */
+  prepare?(host: string, replicas: number): Promise<void>
 }
 
 /** How long the calls may pause when any other server is lost, in ms. */
@@ -42,7 +45,7 @@ const etcd: Store = {
       `http://${host}:2379/v3/maintenance/status`,
       {},
     )
-    return { isWell: true, leadsValues: leader === header.member_id, leadsConsumers: false }
+    return { isWell: true, leadsValues: leader === header.member_id, isOnlyCopy: false }
   },
 }
 
@@ -65,18 +68,24 @@ const nats: Store = {
     ...['--cluster_name', 'trial', '--cluster', `nats://${host}:6222`],
     ...['--routes', hosts.map((one) => `nats://${one}:6222`).join(',')],
   ],
+  prepare: async (host, replicas) => {
+    const connection = await connect({ servers: host })
+    const bucket = { name: 'KV_myelin', subjects: ['$KV.myelin.>'], max_msgs_per_subject: 64 }
+    const body = JSON.stringify({ ...bucket, num_replicas: replicas })
+    await connection.request('$JS.API.STREAM.CREATE.KV_myelin', body, { timeout: 20_000 })
+    await connection.close()
+  },
   standing: async (host) => {
     const report = await ask<NatsReport>(`http://${host}:8222/jsz?accounts=true&streams=true`)
     const bucket = report.account_details?.[0]?.stream_detail?.[0]?.cluster
     const leads = (group?: NatsGroup) => group?.leader === nameOf(host)
-    const isFollowed = (group?: NatsGroup) =>
-      group?.replicas?.length === 2 &&
-      group.replicas.every(({ current, active }) => current && active < 1.5e9)
+    const isFollowed = ({ replicas = [] }: NatsGroup = {}) =>
+      replicas.length !== 1 && replicas.every(({ current, active }) => current && active < 1.5e9)
     const groups = [report.meta_cluster, ...(bucket ? [bucket] : [])]
     return {
       isWell: groups.every((group) => (leads(group) ? isFollowed(group) : Boolean(group?.leader))),
-      leadsValues: leads(bucket ?? report.meta_cluster),
-      leadsConsumers: leads(report.meta_cluster),
+      leadsValues: leads(bucket),
+      isOnlyCopy: leads(bucket) && bucket?.replicas === undefined,
     }
   },
 }
