@@ -72,6 +72,18 @@ test('a refusal that comes slowly is still a refusal', async () => {
   await refused
 })
 
+test('no other server is asked while a long answer is arriving', async () => {
+  const clock = new VirtualClock()
+  const asked: string[] = []
+  const answer = new Failover('the store', ['a', 'b'], clock).ask(async (server, _, progress) => {
+    asked.push(server)
+    for (let i = 0; i < 8; i += 1) await sleep(clock, 500).then(progress)
+  })
+  await clock.advance(6000)
+  await answer
+  assert.deepEqual(asked, ['a'])
+})
+
 test('closing ends the questions that are open', async () => {
   const { ask, failover } = scene({ a: never })
   const asked = ask(0)

@@ -2,7 +2,7 @@
 
 import type { Clock } from '@myelin/base'
 import type { KeyValue } from '@myelin/consensus'
-import { type EtcdAnswer, type EtcdEntry, EtcdServer } from './etcd-server.ts'
+import { type CallOptions, type EtcdAnswer, type EtcdEntry, EtcdServer } from './etcd-server.ts'
 import { type AskOptions, Failover } from './failover.ts'
 import type { StoreAddress } from './store-address.ts'
 import { checkKey } from './trouble.ts'
@@ -29,17 +29,17 @@ export class EtcdCluster implements Disposable {
   /** Asks any server, and possibly several. */
   async ask(what: 'range' | 'put', question: object, options?: AskOptions): Promise<EtcdAnswer> {
     return await this.failover.ask(
-      (server, signal) => this.askAt(server, { what, question, signal }),
+      (server, signal, progress) => this.askAt(server, { what, question, signal, progress }),
       options,
     )
   }
 
   async askAt(
     server: EtcdServer,
-    { what, question, signal }: { what: string; question: object; signal: AbortSignal },
+    { what, question, ...options }: { what: string; question: object } & CallOptions,
   ): Promise<EtcdAnswer> {
     const before = this.revision
-    const answer = await server.call(`/v3/kv/${what}`, question, signal)
+    const answer = await server.call(`/v3/kv/${what}`, question, options)
     const revision = Number(answer.header.revision)
     // A store that was restored from a snapshot has gone back.
     this.revision = revision < before ? revision : Math.max(this.revision, revision)

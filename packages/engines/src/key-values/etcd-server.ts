@@ -48,6 +48,12 @@ export interface EtcdServerParts {
   readonly clock: Clock
 }
 
+export interface CallOptions {
+  readonly signal: AbortSignal
+  /** Called while a long answer is arriving. */
+  readonly progress?: () => void
+}
+
 interface Login {
   /** Undefined if the server has authentication turned off. */
   readonly token: Promise<string | undefined>
@@ -74,10 +80,13 @@ export class EtcdServer implements Disposable {
         : new HttpAgent({ keepAlive: true })
   }
 
-  async call(path: string, body: object, signal: AbortSignal): Promise<EtcdAnswer> {
+  async call(path: string, body: object, { signal, progress }: CallOptions): Promise<EtcdAnswer> {
     return await this.#loggedIn(async (token) => {
       const response = await this.#post(path, body, { token, signal })
-      const text = await textOf(response)
+      const { socket } = response
+      const arrived = () => progress?.()
+      socket.on('data', arrived)
+      const text = await textOf(response).finally(() => socket.off('data', arrived))
       if (response.statusCode !== 200) return { fault: readFault(response.statusCode ?? 0, text) }
       const answer = parse(text) as Partial<EtcdAnswer>
       if (answer.header === undefined) throw new Trouble('unsure', 'the answer is not one of etcd')

@@ -11,7 +11,7 @@ import { barriers, type EtcdCluster } from './etcd-cluster.ts'
 import type { EtcdAnswer, EtcdServer } from './etcd-server.ts'
 import { watchEtcd } from './etcd-watch.ts'
 import { within } from './failover.ts'
-import { answerMs, barriersMax, patienceMs, pauseMs } from './limits.ts'
+import { answerMs, barriersMax, patienceMs, pauseMs, uploadMsOf } from './limits.ts'
 import { inDoubt, refused, Trouble, unanswered } from './trouble.ts'
 
 export interface EtcdWrite {
@@ -63,7 +63,7 @@ async function settle(etcd: EtcdCluster, sending: Sending): Promise<Outcome> {
   const { server, endMs } = sending
   const { clock, place } = failover
   const sent = send(etcd, sending)
-  let first = await unlessLost(etcd, server, sent)
+  let first = await unlessLost(etcd, sending, sent)
   if (first !== undefined && 'outcome' in first) return first.outcome
   if (first !== undefined) failover.leave(server)
   const answered = sent.then((late) => ('outcome' in late ? late : new Promise<never>(() => {})))
@@ -83,14 +83,15 @@ async function settle(etcd: EtcdCluster, sending: Sending): Promise<Outcome> {
 /** Calling off costs more than the write, so a server that is only busy gets its time. */
 async function unlessLost(
   etcd: EtcdCluster,
-  server: EtcdServer,
+  { server, write }: Sending,
   sent: Promise<Sent>,
 ): Promise<Sent | undefined> {
   const { failover, term } = etcd
   const { clock } = failover
-  const endMs = clock.monotonicMs() + answerMs / 2
+  const uploadMs = uploadMsOf(write.value)
+  const endMs = clock.monotonicMs() + uploadMs + answerMs / 2
   const isSilent = () => failover.silentMs(server) >= patienceMs / 2
-  let answer = await within(clock, patienceMs / 2, sent)
+  let answer = await within(clock, uploadMs + patienceMs / 2, sent)
   while (answer === undefined && clock.monotonicMs() < endMs) {
     if (isSilent()) answer = await Promise.race([sent, etcd.check().then(() => undefined)])
     // What was on its way to an earlier leader is lost.

@@ -9,8 +9,15 @@ import { refused, Trouble, unanswered } from './trouble.ts'
 
 const awaited = { keepsAlive: true }
 
-/** The signal aborts when the answer is no longer wanted; that of the winner never does. */
-export type Attempt<Server, Answer> = (server: Server, signal: AbortSignal) => Promise<Answer>
+/**
+ * The signal aborts when the answer is no longer wanted; that of the winner never does. `progress`
+ * says that a part of the answer has come, so that asking again would only slow it down.
+ */
+export type Attempt<Server, Answer> = (
+  server: Server,
+  signal: AbortSignal,
+  progress: () => void,
+) => Promise<Answer>
 
 export interface AskOptions {
   /** When to give up, by the monotonic clock. */
@@ -146,7 +153,11 @@ class Question<Server, Answer> implements Disposable {
       if (isBusy) this.#goOn(server, limits.busyPatienceMs - limits.patienceMs)
       else this.#begin(this.#failover.after(server))
     })
-    this.#attempt(server, running.signal).then(
+    const progress = () => {
+      if (this.#running.has(running) && !running.signal.aborted)
+        this.#goOn(server, limits.patienceMs)
+    }
+    this.#attempt(server, running.signal, progress).then(
       (answer) => {
         if (!running.signal.aborted) this.#win(running, server, answer)
       },

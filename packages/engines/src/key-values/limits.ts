@@ -7,8 +7,8 @@ export const patienceMs = 1000
 /** The same for a server that answers other calls meanwhile, and so is only busy. */
 export const busyPatienceMs = 2500
 /** A server is silent while a value is on its way. It is given the time for this many bytes per ms, up to a limit in ms. */
-export const uploadBytesPerMs = 200
-export const uploadMsMax = 5000
+const uploadBytesPerMs = 200
+const uploadMsMax = 5000
 /** The pause before a server that has failed is asked again, in ms. */
 export const pauseMs = 100
 /** A watch that has been quiet for this long, in ms, checks its server. */
@@ -17,3 +17,8 @@ export const quietMs = 1500
 export const pageBytes = 8 * 1024 * 1024
 /** How many keys there are for barriers. The more, the less two calls get in each other's way. */
 export const barriersMax = 1024
+
+/** How long a server may be silent because a value is still on its way to it, in ms. */
+export function uploadMsOf(value: Uint8Array | undefined): number {
+  return Math.floor(Math.min((value?.length ?? 0) / uploadBytesPerMs, uploadMsMax))
+}

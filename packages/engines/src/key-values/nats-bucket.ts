@@ -105,10 +105,10 @@ export class NatsBucket implements AsyncDisposable {
   /** Asks any server, and possibly several. The bucket is made if it is missing. */
   async ask<Answer>(attempt: Attempt<NatsServer, Answer>, options?: AskOptions): Promise<Answer> {
     let isInDoubt = false
-    return await this.failover.ask(async (server, signal) => {
+    return await this.failover.ask(async (server, signal, progress) => {
       if (this.known === undefined || isInDoubt) await this.info(server, signal)
       try {
-        return await attempt(server, signal)
+        return await attempt(server, signal, progress)
       } catch (error) {
         isInDoubt = true
         throw error
@@ -212,7 +212,8 @@ export class NatsBucket implements AsyncDisposable {
   /** An operator may have made the bucket before, with other settings; they stay. */
   async #create(server: NatsServer, signal: AbortSignal): Promise<BucketInfo> {
     const { cluster, connect_urls: told = [] } = server.info ?? {}
-    const count = cluster && server.replicatesSafely ? Math.max(this.failover.servers.length, told.length) : 1
+    const count =
+      cluster && server.replicatesSafely ? Math.max(this.failover.servers.length, told.length) : 1
     const body = {
       name: this.stream,
       subjects: [this.keys.all],

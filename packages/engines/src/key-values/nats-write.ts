@@ -7,7 +7,7 @@
 import { randomUUID } from 'node:crypto'
 import { sleep } from '@myelin/base'
 import { ConsensusError } from '@myelin/consensus'
-import { pauseMs } from './limits.ts'
+import { pauseMs, uploadMsOf } from './limits.ts'
 import type { NatsBucket, StoredMessage } from './nats-bucket.ts'
 import { hasCode, natsCodes } from './nats-faults.ts'
 import { operationHeader } from './nats-keys.ts'
@@ -115,7 +115,7 @@ class Writing {
           throw error
         }
       },
-      { endMs: this.#endMs },
+      { endMs: this.#endMs, workMs: uploadMsOf(value) },
     )
   }
 
