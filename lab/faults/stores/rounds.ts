@@ -41,8 +41,7 @@ export async function playRounds(options: RoundsOptions): Promise<readonly Round
     if (number % roundsForKeys === 0) workers.renewKeys()
     const [mishap, begin] = kinds[number % kinds.length] as (typeof kinds)[number]
     const leader = standings.findIndex(({ leadsValues }) => leadsValues)
-    const at =
-      (Math.max(0, leader) + (placesFromLeader[number % 4] ?? 0)) % 3
+    const at = (Math.max(0, leader) + (placesFromLeader[number % 4] ?? 0)) % 3
     const end = await begin(servers.all[at] as Servers['all'][number])
     const isGone = mishap !== 'cut off from the agents'
     if (isGone && standings[at]?.isOnlyCopy) {

@@ -56,7 +56,12 @@ export async function startServers(options: ServersOptions): Promise<Servers> {
     const isLed = found.filter(({ leadsValues }) => leadsValues).length <= 1
     return found.length > 0 && isLed && found.every(({ isWell }) => isWell) ? found : undefined
   }
-  const whole = () => eventually(standings, { what: 'the servers to catch up', withinMs: recoveryMsMax, everyMs: 100 })
+  const whole = () =>
+    eventually(standings, {
+      what: 'the servers to catch up',
+      withinMs: recoveryMsMax,
+      everyMs: 100,
+    })
   for (const server of all) server.start()
   await whole()
   if (options.replicas) await store.prepare?.(hosts[0] as string, options.replicas)
