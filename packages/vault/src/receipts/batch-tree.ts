@@ -150,7 +150,7 @@ export class BatchTree {
       if (known !== undefined) return known
       if (node < tileWidth) return merkleNodeHash(hashOf(2 * node), hashOf(2 * node + 1))
       const place = tile * tileWidth + node - tileWidth + 1
-      return merkleLeafHash((this.#store.batch(place) as StoredBatch).id)
+      return merkleLeafHash(this.#store.ids(place, 1)[0] as Uint8Array)
     }
     return hashOf
   }
