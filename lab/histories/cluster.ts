@@ -35,11 +35,13 @@ class ClusterPlayer implements Player<ClusterStep> {
   readonly #followers: Follower[] = []
   readonly #puts: Puts
   readonly #snapshotsBefore: number
+  readonly #unknownBefore: number
   #marks = 0
 
   constructor(play: Play, kind: ClusterKind) {
     this.#play = play
     this.#kind = kind
+    this.#unknownBefore = play.counts.unknown
     this.#puts = new Puts(play)
     this.#agreements = new Agreements(play)
     this.#members = new Members(play, kind)
@@ -76,6 +78,9 @@ class ClusterPlayer implements Player<ClusterStep> {
   async finish(): Promise<void> {
     const play = this.#play
     const founders = [...play.world.agents.keys()].slice(0, -1)
+    // PBFT repeats a request that was given up after as long as it has waited, and behind later ones.
+    if (this.#kind === 'pbft' && play.counts.unknown > this.#unknownBefore)
+      await play.world.sleep(play.moment())
     // What an agent had under way is decided when its next write is.
     for (const at of play.isTroubled ? founders : [])
       await play.surely(at, 'delete the filler', () => this.#cluster(at).delete(filler))

@@ -130,8 +130,12 @@ class VaultPlayer implements Player<VaultStep> {
         .at(founder)
         .permit(this.#play.world.at(tenant).id, isRevoked ? everything : [])
     await this.#play.surely(founder, isRevoked ? 'permit cem' : 'revoke cem', permit)
-    if (isRevoked) this.#copies.model.permit()
-    else this.#copies.model.revoke()
+    if (!isRevoked) return this.#copies.model.revoke()
+    this.#copies.model.permit()
+    // What the agent writes before it has heard of its new rights falls under the revocation.
+    const countAt = (at: number) => this.#copies.at(at).consents().length
+    const hasHeard = () => demand(countAt(tenant) === countAt(founder), 'new rights do not arrive')
+    await this.#play.until(hasHeard, syncMs)
   }
 
   async #prove(at: number, { value: key, fate }: { value: string; fate: Fate }): Promise<void> {

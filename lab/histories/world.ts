@@ -78,8 +78,8 @@ export class World implements AsyncDisposable {
 
   async stop(at: number): Promise<void> {
     this.stopped.add(at)
-    if (this.cutOff.size > 0 && !this.ground.isReal) this.#resetDueMs = this.nowMs + lostResetMs
     await this.at(at).close({ drainMs: 0 })
+    if (this.cutOff.size > 0 && !this.ground.isReal) this.#resetDueMs = this.nowMs + lostResetMs
   }
 
   async start(at: number): Promise<void> {
