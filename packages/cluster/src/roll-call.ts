@@ -110,7 +110,8 @@ export class RollCall implements Disposable {
     if (this.#removedAt === committed) return true
     if (members.voters.length === 0 || members.voters.includes(id)) return false
     // An agent that waits to return to PBFT hears of its earlier removal on the way.
-    if (kind().tolerates === 'lies' && committed === 0 && !kind().members.includes(id)) return false
+    const isFounder = kind().members.some((one) => one === id)
+    if (kind().tolerates === 'lies' && committed === 0 && !isFounder) return false
     return !nodesOf(members).includes(id) && kind().formerMembers?.includes(id) === true
   }
 
