@@ -12,6 +12,11 @@ export { entryValue }
 /** It has no cell until it is written. */
 export type EntryChange = Change & { readonly cell?: Cell }
 
+export interface ListedUpdates {
+  readonly updates: readonly Uint8Array[]
+  readonly order: readonly number[]
+}
+
 /** Like `entryValue`, but throws `VAULT_UNREADABLE` for what is no value. */
 export function readableValue(key: string, changes: readonly Change[]): unknown {
   const value = entryValue(changes)
@@ -23,11 +28,19 @@ export function readableValue(key: string, changes: readonly Change[]): unknown 
 /** The oldest first, in the same order on every copy. */
 export function updatesOf(changes: readonly EntryChange[]): readonly Uint8Array[] {
   const updates = changes.filter(({ kind }) => kind === 'append')
-  const order = (a: EntryChange, b: EntryChange) => {
-    if (a.cell === undefined || b.cell === undefined) return Number(!a.cell) - Number(!b.cell)
-    return a.cell.stamp - b.cell.stamp || a.cell.at - b.cell.at || compareBytes(a.value, b.value)
-  }
-  return updates.sort(order).map(({ value }) => new Uint8Array(value))
+  return updates.sort(byAge).map(({ value }) => new Uint8Array(value))
+}
+
+/** The updates as version 0.1 lists them, by their slots, and their positions with the oldest first. */
+export function listedUpdates(changes: readonly EntryChange[]): ListedUpdates {
+  const listed = changes.filter(({ kind }) => kind === 'append')
+  const order = [...listed.entries()].sort(([, a], [, b]) => byAge(a, b)).map(([at]) => at)
+  return { updates: listed.map(({ value }) => new Uint8Array(value)), order }
+}
+
+function byAge(a: EntryChange, b: EntryChange): number {
+  if (a.cell === undefined || b.cell === undefined) return Number(!a.cell) - Number(!b.cell)
+  return a.cell.stamp - b.cell.stamp || a.cell.at - b.cell.at || compareBytes(a.value, b.value)
 }
 
 export function isThere(changes: readonly Change[]): boolean {

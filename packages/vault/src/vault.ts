@@ -8,7 +8,7 @@ import type { Batch, SeenBatch } from './batches/batch.ts'
 import { splitContent } from './batches/content.ts'
 import { type DataKeys, dataKeyBytes, keyMark } from './batches/data-keys.ts'
 import { describeChange, type VaultChange } from './changes.ts'
-import { readableValue, updatesOf } from './entry-value.ts'
+import { type ListedUpdates, listedUpdates, readableValue, updatesOf } from './entry-value.ts'
 import { unreadable, VaultError } from './errors.ts'
 import { KeyIndex } from './keys/key-index.ts'
 import { cutsMax } from './limits.ts'
@@ -120,6 +120,11 @@ export class Vault implements AsyncDisposable {
   /** The updates of a document, for the library that merges them. */
   updates(key: string): readonly Uint8Array[] {
     return updatesOf(this.#transactions.read(key))
+  }
+
+  /** The same as an export has them. */
+  listedUpdates(key: string): ListedUpdates {
+    return listedUpdates(this.#transactions.read(key))
   }
 
   /** The keys with a prefix, sorted. For pages, pass a `limit`, and the last key of a page as `after`. */

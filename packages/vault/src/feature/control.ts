@@ -54,11 +54,12 @@ const calls: MethodCalls<VaultMethods, Call & { readonly running: Vaults }> = {
   'vault-get': async ({ vault: name, key }, call) => {
     const vault = await call.running.get(name)
     if (vault.isReadable && vault.lacks.of(key) === 'content') return awaiting(vault)
-    const [value, updates] = [vault.get(key), vault.updates(key)]
+    const [value, { updates, order }] = [vault.get(key), vault.listedUpdates(key)]
     return {
       ...awaiting(vault),
       ...(value !== undefined && { value: encodeControlValue(value) }),
       ...(updates.length > 0 && { updates: updates.map((update) => base64urlEncode(update)) }),
+      ...(order.some((position, at) => position !== at) && { order }),
     }
   },
   'vault-keys': async ({ vault: name, prefix, ...page }, call) => ({

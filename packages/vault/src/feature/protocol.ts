@@ -104,8 +104,12 @@ export interface VaultMethods {
   'vault-resume': { params: Named; result: { readonly wasHeld: boolean } }
   'vault-get': {
     params: Named & { readonly key: string }
-    /** `updates`, in base64url, are those of a document. */
-    result: { readonly value?: string; readonly updates?: readonly string[] } & Awaiting
+    /** `updates`, in base64url, are those of a document. `order` has their positions, the oldest first. */
+    result: {
+      readonly value?: string
+      readonly updates?: readonly string[]
+      readonly order?: readonly number[]
+    } & Awaiting
   }
   'vault-keys': {
     params: Named & { readonly prefix?: string; readonly after?: string; readonly limit?: number }

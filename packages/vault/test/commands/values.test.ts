@@ -50,9 +50,9 @@ test('every kind of entry comes back from its line, also in a second import', as
       { a: [Uint8Array.of(1)] },
     ],
   ]
-  const updates = ['AQ', '-wA']
+  const document = { updates: ['-wA', 'AQ'], order: [1, 0] }
   const changes = values.flatMap((value, at) => {
-    const entry = { ...(value !== undefined && { value: encodeControlValue(value) }), updates }
+    const entry = { ...(value !== undefined && { value: encodeControlValue(value) }), ...document }
     return changesOfLine(JSON.stringify(entryLine(`${at}`, entry)))
   })
   for (let run = 0; run < 2; run += 1) await storeChanges(alice, changes)
@@ -64,6 +64,7 @@ test('every kind of entry comes back from its line, also in a second import', as
 
 test('a line that would store something else than it says is refused', () => {
   const lines = [
+    '{"key":"a","updates":["AQ","Ag"],"order":[1,1]}',
     ...['[]', '{"key":"a"', '{"key":"a"}', '{"key":1,"payload":1}', '{"key":"a","value":1}'],
     '{"key":"a","payload":12345678901234567890}',
     '{"key":"a","payload":"?","encoding":"base64"}',

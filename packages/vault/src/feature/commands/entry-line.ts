@@ -9,15 +9,16 @@ import { decodeControlValue } from '../control-value.ts'
 import type { ControlImportedChange, VaultMethods } from '../protocol.ts'
 import { showDecoded, showVaultValue } from './vault-value.ts'
 
-const fields = ['key', 'payload', 'encoding', 'msgpack', 'updates']
+const fields = ['key', 'payload', 'encoding', 'msgpack', 'updates', 'order']
 
 /** Undefined if the entry does not exist. */
 export function entryLine(
   key: string,
-  { value, updates }: VaultMethods['vault-get']['result'],
+  { value, updates, order }: VaultMethods['vault-get']['result'],
 ): object | undefined {
   if (value === undefined && updates === undefined) return undefined
-  return { key, ...(value !== undefined && showVaultValue(value)), ...(updates && { updates }) }
+  const shown = value !== undefined && showVaultValue(value)
+  return { key, ...shown, ...(updates && { updates }), ...(order && { order }) }
 }
 
 /** Returns the changes that replace an entry with that of a line. Throws if a vault would refuse one. */
@@ -31,11 +32,15 @@ export function changesOfLine(text: string): readonly ControlImportedChange[] {
   const { key, updates = [] } = line
   if (typeof key !== 'string') throw new Error('"key" must be a text')
   if (!Array.isArray(updates)) throw new Error('"updates" must be a list')
+  const { order = [...updates.keys()] } = line
+  const positions = Array.isArray(order) && order.toSorted((a, b) => a - b)
+  if (!isDeepStrictEqual(positions, [...updates.keys()]))
+    throw new Error('"order" must name each position in "updates" once')
   const { transaction, end } = beginDraft({ read: () => [], requireRight: () => {} })
   if ('payload' in line) transaction.set(key, valueOfLine(line))
   else if (updates.length > 0 && !('msgpack' in line)) transaction.delete(key)
   else throw new Error('"payload" is missing')
-  for (const update of updates) transaction.append(key, bytesOf('updates', update))
+  for (const at of order as number[]) transaction.append(key, bytesOf('updates', updates[at]))
   return end().map(({ kind, value }) => {
     return { kind: kind as ControlImportedChange['kind'], key, value: base64urlEncode(value) }
   })

@@ -36,7 +36,12 @@ export const vaultGet = defineCommand({
       printKeys(output, { keys })
       return 0
     }
-    const { value, updates, ...copy } = await control.call('vault-get', { vault, key }, signal)
+    const {
+      value,
+      updates,
+      order: _,
+      ...copy
+    } = await control.call('vault-get', { vault, key }, signal)
     const lacking = lackLine(vault, copy)
     if (value === undefined && copy.isAwaitingContent) throw new CliError('CLI_INPUT', `${lacking}`)
     if (lacking !== undefined) output.note(lacking)
