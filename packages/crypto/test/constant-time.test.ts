@@ -118,6 +118,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'packages/assistants/src/feature/connect/user-file.ts': 'a file of settings and its own decoding',
   'packages/assistants/src/feature/team/team-exchange.ts': 'the own note, which the team gets',
   'packages/assistants/src/feature/directory/directory.ts': 'two rosters of one machine',
+  'packages/engines/src/key-values/etcd-write.ts': 'a value that this agent has sent to etcd',
   'packages/dtn/src/feature/radios/advertisements.ts': 'what everyone in range hears',
   'packages/claims/src/feature/claim-register.ts': 'claims, which all members get',
   'packages/dtn/src/feature/contacts/bundle-tls.ts': 'the name of a node in its certificate',

@@ -3,7 +3,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { NodeAgent } from '@myelin/node'
-import { scene, slow, value } from './cluster-scene.ts'
+import { scene, value } from './cluster-scene.ts'
+
+const slow = { tags: ['slow'] }
 
 const other = Uint8Array.of(2)
 const idAt = async ({ cluster }: NodeAgent) => (await cluster.status()).id

@@ -5,7 +5,9 @@ import { test } from 'node:test'
 import { mib } from '@myelin/base'
 import type { NodeAgent } from '@myelin/node'
 import type { Simulation } from '@myelin/testkit'
-import { scene, slow, value } from './cluster-scene.ts'
+import { scene, value } from './cluster-scene.ts'
+
+const slow = { tags: ['slow'] }
 
 /** Above 2 MiB, frames travel in streams. */
 const sizes = { crashes: 2.25 * mib, lies: mib - 200 }

@@ -6,7 +6,9 @@ import { systemRandom } from '@myelin/base/system'
 import { AgentKeys } from '@myelin/identity'
 import type { NodeAgent } from '@myelin/node'
 import { clusters } from '../../src/feature/index.ts'
-import { scene, slow, value } from './cluster-scene.ts'
+import { scene, value } from './cluster-scene.ts'
+
+const slow = { tags: ['slow'] }
 
 async function troubles({ features }: NodeAgent): Promise<string[]> {
   const lines = (await features.health()).filter(({ about }) => about === 'cluster')

@@ -3,7 +3,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { NodeAgent } from '@myelin/node'
-import { scene, slow, value } from './cluster-scene.ts'
+import { scene, value } from './cluster-scene.ts'
+
+const slow = { tags: ['slow'] }
 
 const add = (at: NodeAgent, { id }: NodeAgent) => at.cluster.change([{ kind: 'voter', node: id }])
 const remove = (at: NodeAgent, { id }: NodeAgent) =>

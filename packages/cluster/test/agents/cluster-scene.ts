@@ -4,7 +4,6 @@ import type { NodeAgent } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
 import { meshOf } from '../../../node/test/mesh-scene.ts'
 
-export const slow = { tags: ['slow'] }
 export const value = Uint8Array.of(1)
 const names = ['ann', 'ben', 'cem', 'dan', 'eve', 'fay']
 
