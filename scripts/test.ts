@@ -111,7 +111,9 @@ function stepJob([name, { command, needs = [], expectedMs }]: readonly [string, 
 
 function batchJob(batch: Batch): Job {
   const [first = '', ...others] = batch.files
-  const name = basename(first, '.test.ts') + (others.length > 0 ? ` +${others.length}` : '')
+  const short = basename(first, '.test.ts') + (others.length > 0 ? ` +${others.length}` : '')
+  // Under the name of a build, it would wait for itself.
+  const name = short in builds ? basename(first) : short
   const expectedMs = expectedMsOf(batch)
   return job({ name, needs: needsOf(batch), expectedMs }, async () => {
     const beganMs = performance.now()
