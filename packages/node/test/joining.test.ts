@@ -72,3 +72,14 @@ test('a failed join stores no trust by a pass, and a home that has stored some o
   assert.equal(host.trust.get(bob.id), undefined)
   await host.trust.add({ ...lent, source: 'manual' })
 })
+
+test('a token lets an agent in while its call without one is being refused', async () => {
+  await using relay = await listening('relay')
+  await using bob = await listening('bob')
+  const token = await relay.invite()
+  await bob.trust.add({ agent: relay.id, roles: ['member'], source: 'manual', addedMs: 1 })
+  const early = bob.connect(relay.addresses[0] as string)
+  const [refused, joined] = await Promise.allSettled([early, bob.join(token)])
+  assert.equal(refused.status, 'rejected')
+  assert.deepEqual(joined, { status: 'fulfilled', value: relay.id })
+})

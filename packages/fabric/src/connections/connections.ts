@@ -67,6 +67,7 @@ export interface ConnectionParts {
 interface Attempt {
   readonly link: Promise<Link>
   readonly stop: AbortController
+  readonly token: Uint8Array | undefined
   waiting: number
 }
 
@@ -172,19 +173,21 @@ export class Connections {
 
   /**
    * A caller that stops waiting leaves the attempt to the others. The attempt is cancelled when no
-   * caller is left.
+   * caller is left. The failure of an attempt without a caller's token is no answer to that caller.
    */
   async #dial(agent: AgentId, options: LinkOptions, isAsked: boolean): Promise<Link> {
     const { clock } = this.#parts.environment
-    const { signal } = options
+    const { signal, token } = options
     const what = 'the session'
     let attempt = this.#attempts.get(agent)
-    while (attempt?.stop.signal.aborted === true) {
+    while (attempt && (attempt.stop.signal.aborted || (token && token !== attempt.token))) {
       const ended = attempt.link.then(
         () => {},
         () => {},
       )
       await withDeadline(ended, { clock, signal, what })
+      const open = token && this.links.get(agent)
+      if (open) return open
       attempt = this.#attempts.get(agent)
     }
     attempt ??= this.#attempt(agent, options, isAsked)
@@ -200,7 +203,7 @@ export class Connections {
   #attempt(agent: AgentId, options: LinkOptions, isAsked: boolean): Attempt {
     const stop = new AbortController()
     const link = this.#dialer.link(agent, { ...options, signal: stop.signal }, isAsked)
-    const attempt = { link, stop, waiting: 0 }
+    const attempt = { link, stop, token: options.token, waiting: 0 }
     this.#attempts.set(agent, attempt)
     const forget = () => void this.#attempts.delete(agent)
     link.then(forget, forget)
