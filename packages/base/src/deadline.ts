@@ -70,3 +70,23 @@ export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal): Prom
     signal?.addEventListener('abort', onAbort, { once: true })
   })
 }
+
+/**
+ * A generator queues `return` and `throw` behind a `next` that waits, perhaps for ever. Here they first
+ * abort the signal that `start` gets, on which its generator has to end. `signal` aborts that too.
+ */
+export function stoppable<Item>(
+  start: (signal: AbortSignal) => AsyncGenerator<Item>,
+  signal?: AbortSignal,
+): AsyncGenerator<Item> {
+  const stop = new AbortController()
+  const items = start(AbortSignal.any([stop.signal, ...(signal === undefined ? [] : [signal])]))
+  for (const name of ['return', 'throw'] as const) {
+    const end = items[name].bind(items)
+    items[name] = (given: unknown) => {
+      stop.abort()
+      return end(given)
+    }
+  }
+  return items
+}

@@ -29,7 +29,7 @@ export {
 } from './bytes.ts'
 export { choreClock } from './chore-clock.ts'
 export { type Containment, containedClock, containmentOf } from './contained-clock.ts'
-export { type DeadlineOptions, sleep, withDeadline } from './deadline.ts'
+export { type DeadlineOptions, sleep, stoppable, withDeadline } from './deadline.ts'
 export {
   assert,
   BaseError,

@@ -1,7 +1,7 @@
 // Gives readers the changes of a vault as they take effect. They read from the store at their own
 // pace, and get only what is on the disk, so a cursor holds after a crash.
 
-import type { Clock } from '@myelin/base'
+import { type Clock, stoppable } from '@myelin/base'
 import type { VaultChange } from '../changes.ts'
 import { VaultError } from '../errors.ts'
 import {
@@ -46,7 +46,7 @@ export class ChangeFeed {
     if (typeof prefix !== 'string') throw new VaultError('VAULT_INPUT', 'a prefix is a string')
     // The body of a generator would run only at the first `next`.
     const from = this.#isClosed ? { position: undefined } : this.pages.bookmark(after)
-    return this.#follow(from, prefix, signal)
+    return stoppable((ended) => this.#follow(from, prefix, ended), signal)
   }
 
   /**
