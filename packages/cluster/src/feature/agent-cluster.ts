@@ -77,7 +77,11 @@ export class Cluster implements FeatureDuties {
       isWatched: () => parts.listeners.watchers.size > 0,
     })
     this.#news = new ClusterNews(own)
-    this.#locks = new LockQueue({ ...own, store: () => this.#cluster })
+    this.#locks = new LockQueue({
+      ...own,
+      closing: this.#closing.signal,
+      store: () => this.#cluster,
+    })
     this.#agreed = new AgreedDecisions(own)
     const opened = (id: string, decision: StoredDecision) => {
       this.#news.tell({ kind: 'decision', id, decision })

@@ -11,7 +11,7 @@ export interface ClusterLock extends AsyncDisposable {
    * refuse lower numbers.
    */
   readonly fence: number
-  /** Aborts when the lock may belong to another agent. */
+  /** Aborts when the lock may belong to another agent, and when this agent closes. */
   readonly signal: AbortSignal
 }
 
@@ -22,6 +22,8 @@ export interface LockParts {
   /** When the cluster was asked for the lock, by the monotonic clock. Its time began then or later. */
   readonly askedMs: number
   readonly clock: Clock
+  /** Aborts when the agent closes. Nothing renews the lock from then on. */
+  readonly closing: AbortSignal
   /** Resolves to whether the lock still belongs to this agent. Rejects if the cluster cannot tell. */
   renew(): Promise<boolean>
   release(): Promise<unknown>
@@ -30,8 +32,9 @@ export interface LockParts {
 export function keepLock(parts: LockParts): ClusterLock {
   const lost = new AbortController()
   const released = new AbortController()
-  void keep(parts, released.signal).then((isLost) => {
-    if (isLost) lost.abort(new NodeError('NODE_CLUSTER', `the lock "${parts.key}" is lost`))
+  void keep(parts, AbortSignal.any([released.signal, parts.closing])).then((isLost) => {
+    if (isLost || !released.signal.aborted)
+      lost.abort(new NodeError('NODE_CLUSTER', `the lock "${parts.key}" is lost`))
   })
   return {
     fence: parts.fence,
@@ -43,7 +46,7 @@ export function keepLock(parts: LockParts): ClusterLock {
   }
 }
 
-/** Resolves to true when the lock is lost, and to false when it was released. */
+/** Resolves to true when the lock is lost, and to false when it is no longer wanted. */
 async function keep(
   { ttlMs, askedMs, clock, renew }: LockParts,
   released: AbortSignal,

@@ -17,6 +17,7 @@ export interface LockQueueParts {
   readonly id: string
   readonly clock: Clock
   readonly random: Random
+  readonly closing: AbortSignal
   store(): Promise<ClusterStore>
 }
 
@@ -122,7 +123,7 @@ export class LockQueue {
 
   /** Undefined if the lock has another owner. */
   async #ask(key: string, ttlMs: number): Promise<ClusterLock | undefined> {
-    const { id, clock, random } = this.#parts
+    const { id, clock, random, closing } = this.#parts
     const owner = `${id} ${hexEncode(random.fill(new Uint8Array(8)))}`
     const ask = () => this.#do({ op: 'lock', key, owner, ttlMs })
     const release = () => this.#do({ op: 'unlock', key, owner })
@@ -142,7 +143,7 @@ export class LockQueue {
       if (kept.isDone && kept.revision !== fence) release().catch(() => {})
       return kept.isDone && kept.revision === fence
     }
-    return keepLock({ key, fence, ttlMs, askedMs, clock, renew, release })
+    return keepLock({ key, fence, ttlMs, askedMs, clock, closing, renew, release })
   }
 
   async #do(request: Parameters<ClusterStore['do']>[0]): Promise<StoreResult> {

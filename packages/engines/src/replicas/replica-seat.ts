@@ -55,6 +55,7 @@ export class ReplicaSeat<Opened extends AsyncDisposable> {
   /** Undefined if the agent is no member. */
   async get(): Promise<Opened | undefined> {
     if (this.opened !== undefined) return this.opened
+    this.#closing.signal.throwIfAborted()
     if (this.#steps === 0 && !this.#parts.isKept()) return undefined
     return await this.step(async () => await this.load())
   }
