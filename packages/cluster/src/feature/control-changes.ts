@@ -5,6 +5,7 @@ import { clusterFault } from '../cluster-members.ts'
 import type { ClusterChange } from '../watch/change-feed.ts'
 import type { Cluster } from './agent-cluster.ts'
 import type { ClusterMethods, ControlClusterChange } from './protocol.ts'
+import { valueBytes } from './value-bytes.ts'
 
 type Method = ClusterMethods['cluster-changes']
 
@@ -44,8 +45,7 @@ export async function nextChanges(params: Method['params'], call: Call): Promise
     }
     reader.pending = undefined
     const { value, ...change } = read.value.value
-    // An early version has stored values of any type.
-    const content = value instanceof Uint8Array ? value : emptyBytes
+    const content = value === undefined ? emptyBytes : valueBytes(value)
     changes.push(value === undefined ? change : { ...change, value: base64urlEncode(content) })
     bytes += change.key.length + content.length
   }

@@ -13,6 +13,7 @@ import {
   type ControlDecision,
   clusterSchemas,
 } from './protocol.ts'
+import { valueBytes } from './value-bytes.ts'
 
 type Call = FeatureCall<Cluster>
 type OpenCall = Call & { readonly running: Cluster }
@@ -78,7 +79,7 @@ const calls: MethodCalls<ClusterMethods, OpenCall> = {
   'cluster-get': async ({ key }, call) => {
     const found = await call.running.get(key)
     if (found === undefined) return { revision: 0 }
-    return { value: base64urlEncode(found.value), revision: found.revision }
+    return { value: base64urlEncode(valueBytes(found.value)), revision: found.revision }
   },
   'cluster-list': async ({ prefix }, call) => ({ keys: await call.running.list(prefix) }),
   'cluster-changes': nextChanges,

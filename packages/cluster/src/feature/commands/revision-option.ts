@@ -18,6 +18,7 @@ export function conditionOf(options: { readonly if: string | undefined }): { if?
 
 /** Throws `CLI_INPUT` if the condition did not hold. */
 export function requireDone(key: string, result: ClusterMethods['cluster-put']['result']): void {
-  if (!result.isDone)
-    throw new CliError('CLI_INPUT', `${key} has revision ${result.revision} by now; read it again`)
+  if (result.isDone) return
+  const state = result.revision === 0 ? 'does not exist' : `has revision ${result.revision} by now`
+  throw new CliError('CLI_INPUT', `${key} ${state}; read it again`)
 }
