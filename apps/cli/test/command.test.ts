@@ -62,6 +62,7 @@ test('faults of a command line name the option and what to write', () => {
     [['x', '--to', 'a', '--to', 'b'], /^--to is given twice/],
     [['x', '--constructor'], /^unknown option "--constructor"$/],
     [['x', '-z'], /^unknown option "-z"$/],
+    [['x', '-0.5'], /^"-0.5" looks like an option; write the options, then --, then the number$/],
     [[], /^FILE is missing; usage: myelin sample FILE \[REST…\] \[options\]$/],
   ]
   for (const [words, message] of faults) {

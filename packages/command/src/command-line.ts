@@ -23,7 +23,10 @@ export function parseCommandLine(command: Command<never>, words: readonly string
   const positionals: string[] = []
   for (const token of tokens) {
     if (token.kind === 'positional') positionals.push(token.value)
-    else if (token.kind === 'option') addOption(command, options, token)
+    else if (token.kind === 'option') {
+      refuseNegativeNumber(command, words[token.index] as string)
+      addOption(command, options, token)
+    }
   }
   if (options.help === true) return { options, operands: {} }
   return { options, operands: assignOperands(command, positionals) }
@@ -36,6 +39,14 @@ function emptyOptions(command: Command<never>): Record<string, boolean | string[
       name,
       kind === 'flag' ? false : repeats ? [] : undefined,
     ]),
+  )
+}
+
+/** It would be reported as an unknown option, by its first digit alone. */
+function refuseNegativeNumber(command: Command<never>, word: string): void {
+  if (!/^-\.?\d/.test(word) || Object.keys(command.operands).length === 0) return
+  throw usageError(
+    `${quoted(word)} looks like an option; write the options, then --, then the number`,
   )
 }
 
