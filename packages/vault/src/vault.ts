@@ -24,7 +24,7 @@ import { Replica, type Taken } from './replica/replica.ts'
 import { Writer } from './replica/writer.ts'
 import { type ConsentRecord, consentRecords } from './rights/consents.ts'
 import { Permissions } from './rights/permissions.ts'
-import { encodePermits, type VaultRight, type VaultRule } from './rights/permits.ts'
+import { encodePermits, requireGrant, type VaultRight, type VaultRule } from './rights/permits.ts'
 import { HybridClock, stampAt } from './stamp.ts'
 import { isEntryKey, type VaultTransaction } from './transaction.ts'
 import { Transactions } from './transactions.ts'
@@ -266,8 +266,10 @@ export class Vault implements AsyncDisposable {
    */
   async clean(olderThanMs: number): Promise<VaultCleaned> {
     const { store, signer, founder, clock, keys } = this.#parts
+    if (typeof olderThanMs !== 'number' || Number.isNaN(olderThanMs))
+      throw new VaultError('VAULT_INPUT', 'pass the age of the values to delete, in milliseconds')
     const copy = { replica: this.replica, store }
-    const before = stampAt(clock.wallMs() - olderThanMs)
+    const before = stampAt(Math.max(0, clock.wallMs() - olderThanMs))
     const places = await findUnneeded(copy, before)
     if (signer.agent === founder) {
       const gaps = await findGaps(copy, places, before)
@@ -322,6 +324,7 @@ export class Vault implements AsyncDisposable {
     const { signer, founder, keys, random, keepKeys, store } = this.#parts
     if (signer.agent !== founder)
       throw new VaultError('VAULT_FORBIDDEN', 'only the founder of a vault can share it')
+    requireGrant(agent, rules)
     const stopsReading = this.may(agent, 'read') && !rules.some(({ may }) => may.includes('read'))
     const fresh = stopsReading ? random.fill(new Uint8Array(dataKeyBytes)) : undefined
     const epoch = Math.max(keys.epoch, this.#epochMade) + 1
@@ -412,6 +415,12 @@ export class Vault implements AsyncDisposable {
     } finally {
       await this.#parts.store.close()
     }
+  }
+
+  /** Resolves when the changes that nobody has awaited are on the disk too. */
+  protected async flush(): Promise<void> {
+    await this.#writer.close()
+    await this.settled()
   }
 
   #changesOf(key: string): readonly PlacedChange[] {

@@ -11,6 +11,7 @@ import { type AgentId, openHomeKey } from '@myelin/identity'
 import type { ProvenEntry } from '../receipts/proof.ts'
 import { verifyProof } from '../receipts/proof.ts'
 import type { VaultLack } from '../replica/lacks.ts'
+import { requireAgentId } from '../rights/permits.ts'
 import { decodeInvitation, isVaultName } from '../sync/invitation.ts'
 import {
   decodeAnswer,
@@ -143,6 +144,7 @@ export class Vaults implements FeatureDuties {
    * If the content does not come in time, the copy has `isAwaitingContent`, and reads throw.
    */
   async join(name: string, { from, signal }: JoinVaultOptions = {}): Promise<Vault> {
+    if (from !== undefined) requireAgentId(from)
     const shelf = await this.#load()
     for (;;) {
       // The wait begins before the search, or an offer in between would be missed.
@@ -166,6 +168,7 @@ export class Vaults implements FeatureDuties {
 
   /** Deletes an offer, by name or id, and never a copy. Its founder is not told. */
   async decline(name: string, { from }: Pick<JoinVaultOptions, 'from'> = {}): Promise<VaultOffer> {
+    if (from !== undefined) requireAgentId(from)
     const offer = await (await this.#load()).decline(name, from)
     return { id: offer.id, name: offer.name, from: offer.founder }
   }
@@ -281,7 +284,10 @@ export class Vaults implements FeatureDuties {
     this.#isClosed = true
     await this.#loading?.catch(() => {})
     this.#cleaning?.cancel()
-    await this.#shelf?.close()
+    const closed = this.#shelf?.close()
+    // Those that wait for an offer search again, and find the shelf closed.
+    for (const wake of this.#offered) wake()
+    await closed
     if (this.#homeKey !== undefined) wipe(this.#homeKey)
   }
 

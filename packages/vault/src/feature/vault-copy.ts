@@ -8,9 +8,10 @@ import type { AgentId } from '@myelin/identity'
 import type { VaultStore } from '../ports.ts'
 import { Exchange } from '../sync/exchange.ts'
 import { encodeInvitation } from '../sync/invitation.ts'
-import { Vault, type VaultNews } from '../vault.ts'
+import type { Vault, VaultNews } from '../vault.ts'
 import { contentWaitMs } from './limits.ts'
 import { invitationType } from './names.ts'
+import { SharedVault } from './shared-vault.ts'
 import type { VaultFile, VaultFiles } from './vault-file.ts'
 import type { NameHolder } from './vault-names.ts'
 import { AgentNetwork, type VaultCarrier } from './vault-network.ts'
@@ -62,7 +63,7 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
     const shared = { store, keys, clock, random, keepKeys }
     const watcherFailed = (error: unknown) =>
       logger.log('error', 'vault-watcher-failed', { vault: vault.id, reason: describeError(error) })
-    const vault: Vault = new Vault({ ...shared, id, founder, signer, watcherFailed })
+    const vault: Vault = new SharedVault({ ...shared, id, founder, signer, watcherFailed })
     const network = new AgentNetwork(agent, parts.peers)
     this.#network = network
     const own = { ...shared, self: agent.id, logger }
@@ -141,7 +142,7 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
     this.#isClosed = true
     for (const wake of this.#waiting) wake()
     await this.exchange[Symbol.asyncDispose]()
-    await this.vault[Symbol.asyncDispose]()
+    await SharedVault.close(this.vault)
   }
 
   #inviteAll({ taken: { permits } }: VaultNews): void {

@@ -6,6 +6,7 @@ import { type AgentId, parseAgentId } from '@myelin/identity'
 import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
 import { type BatchPlace, instanceBytes, shortIdBytes } from '../batches/batch.ts'
 import { permitsContent } from '../batches/content.ts'
+import { VaultError } from '../errors.ts'
 import { keyBytesMax, permitsMax, permitVersionMax, rulesMax } from '../limits.ts'
 
 /**
@@ -27,6 +28,9 @@ export interface VaultRule {
   readonly purpose?: string | undefined
   readonly untilMs?: number | undefined
 }
+
+const ruleFields = ['may', 'prefix', 'except', 'purpose', 'untilMs']
+const ruleForm = `it has "may", an array of ${vaultRights.join(', ')}, and can have the texts "prefix" and "purpose", the array "except", and "untilMs" in whole milliseconds`
 
 /** The last batch of a log that counts under the permits before. */
 export interface Cut extends Omit<BatchPlace, 'writer'> {
@@ -93,6 +97,30 @@ function isRule(value: unknown): value is VaultRule {
     isText(purpose) &&
     (untilMs === undefined || isCount(untilMs))
   )
+}
+
+/**
+ * Throws `VAULT_INPUT` for a grant that would not mean what it says. A copy ignores fields that it does
+ * not know, so a misspelt limit would grant everything.
+ */
+export function requireGrant(agent: AgentId, rules: readonly VaultRule[]): void {
+  requireAgentId(agent)
+  if (!Array.isArray(rules) || rules.length > rulesMax)
+    throw new VaultError('VAULT_INPUT', `pass an array of up to ${rulesMax} rules; [] revokes`)
+  for (const rule of rules) {
+    const fields = typeof rule === 'object' && rule !== null ? Object.keys(rule) : []
+    const unknown = fields.find((field) => !ruleFields.includes(field))
+    if (unknown === undefined && isRule(rule)) continue
+    const fault = unknown === undefined ? 'is not valid' : `has no field "${unknown}"`
+    throw new VaultError('VAULT_INPUT', `a rule ${fault}; ${ruleForm}`)
+  }
+}
+
+/** Throws `VAULT_INPUT` for anything else, such as the name of an agent. */
+export function requireAgentId(agent: AgentId): void {
+  if (typeof agent === 'string' && parseAgentId(agent).ok) return
+  const message = `"${String(agent).slice(0, 80)}" is no id of an agent; agent.peers() has the ids`
+  throw new VaultError('VAULT_INPUT', message)
 }
 
 function readCut(value: unknown): Cut | undefined {

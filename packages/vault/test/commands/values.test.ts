@@ -6,6 +6,7 @@ import { test } from 'node:test'
 import { utf8Encode } from '@myelin/base'
 import { MsgpackTimestamp } from '@myelin/wire'
 import { changesOfLine, entryLine } from '../../src/feature/commands/entry-line.ts'
+import { limitsText } from '../../src/feature/commands/share.ts'
 import { textLines } from '../../src/feature/commands/text-lines.ts'
 import { typedValue } from '../../src/feature/commands/typed-value.ts'
 import { showVaultValue, vaultValueLine } from '../../src/feature/commands/vault-value.ts'
@@ -80,4 +81,13 @@ test('lines are read from UTF-8 and UTF-16, however the bytes arrive', async () 
     const bytes = [...Buffer.from('\ufeffä🔑\nb', encoding)].map((byte) => Uint8Array.of(byte))
     assert.deepEqual(await Readable.from(textLines(Readable.from(bytes))).toArray(), ['ä🔑', 'b'])
   }
+})
+
+test('sharing with a prefix says that it does not limit reading', () => {
+  assert.equal(limitsText(['read', 'write'], undefined, []), '')
+  assert.equal(limitsText(['read'], 'task/', []), ' (read all entries)')
+  assert.equal(
+    limitsText(['read', 'write'], 'task/', ['task/0']),
+    ' (read all entries; write only below task/, not below task/0)',
+  )
 })

@@ -60,8 +60,27 @@ export const vaultShare = defineCommand({
     const permitted = await control.call('vault-permit', params, signal)
     const then = may.every((right) => right === 'ask') ? '' : `, after: myelin vault join ${vault}`
     output.result({ vault, ...permitted, may }, () => [
-      `${agent} may ${may.join(' and ')} ${vault}${then}`,
+      `${agent} may ${may.join(' and ')} ${vault}${limitsText(may, prefix, except)}${then}`,
     ])
     return 0
   },
 })
+
+/** A prefix does not limit reading, which the one who shares may not expect. */
+export function limitsText(
+  may: readonly string[],
+  prefix: string | undefined,
+  except: readonly string[],
+): string {
+  const limits = [
+    ...(prefix ? [`only below ${prefix}`] : []),
+    ...except.map((one) => `not below ${one}`),
+  ]
+  if (limits.length === 0) return ''
+  const limited = may.filter((right) => right === 'write' || right === 'ask')
+  const parts = [
+    ...(may.includes('read') ? ['read all entries'] : []),
+    ...(limited.length > 0 ? [`${limited.join(' and ')} ${limits.join(', ')}`] : []),
+  ]
+  return parts.length === 0 ? '' : ` (${parts.join('; ')})`
+}

@@ -1,0 +1,15 @@
+// The vault that an agent hands out. All its callers get the same one, and the agent keeps it equal
+// with other copies, so a caller that is done with it must not close it.
+
+import { Vault } from '../vault.ts'
+
+export class SharedVault extends Vault {
+  /** The vault stays open until the agent closes or forgets it. */
+  override async [Symbol.asyncDispose](): Promise<void> {
+    await this.flush()
+  }
+
+  static async close(vault: Vault): Promise<void> {
+    await Vault.prototype[Symbol.asyncDispose].call(vault)
+  }
+}
