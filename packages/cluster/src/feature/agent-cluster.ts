@@ -35,7 +35,7 @@ import { isAboutQueue, LockQueue } from '../locks/lock-queue.ts'
 import { ownCopy } from '../own-copy.ts'
 import { type ChangesOptions, type ClusterChange, readChanges } from '../watch/change-feed.ts'
 import { AgreedDecisions } from './agreed-decisions.ts'
-import { checkedCondition, checkedText } from './cluster-input.ts'
+import { checkedAgents, checkedCondition, checkedText, requireOneOf } from './cluster-input.ts'
 import { ClusterLife } from './cluster-life.ts'
 import { ClusterNews, copyOfDecision } from './cluster-news.ts'
 import { forgetMember } from './departures.ts'
@@ -108,13 +108,15 @@ export class Cluster implements FeatureDuties {
    * A cluster that tolerates `byzantine` faults goes on correctly while fewer than a third of its
    * members are faulty or malicious: one of four, two of seven.
    *
-   * With `at`, this agent becomes a member of the cluster at that address, and `members` do not
+   * With `at`, this agent becomes a member of the cluster at that address, and `founders` do not
    * matter. Throws `CONSENSUS_NO_QUORUM` if the store there does not answer.
    */
   async start(
-    members: readonly AgentId[],
+    founders: readonly AgentId[],
     { tolerates: faults = 'crashes', at, from, name }: StartOptions = {},
   ): Promise<void> {
+    requireOneOf('tolerates', faults, ['crashes', 'byzantine', 'lies'])
+    const members = at === undefined ? checkedAgents('members', founders) : founders
     const tolerates = faults === 'byzantine' ? 'lies' : faults
     if (tolerates === 'lies' && at !== undefined) {
       const message = 'a store that others run cannot tolerate lies; leave out one of the two'
@@ -131,7 +133,10 @@ export class Cluster implements FeatureDuties {
     if (name !== undefined && members.length === 0)
       throw clusterFault('a name is for founders, and for an agent that names them')
     const lineage = name === undefined ? {} : { lineage: lineageOfName(name) }
-    const place = { ...(at !== undefined && { at }), ...(from && { from }) }
+    const place = {
+      ...(at !== undefined && { at }),
+      ...(from && { from: checkedAgents('option "from"', from) }),
+    }
     await this.#life.start({ tolerates, members, ...place, ...lineage })
   }
 
@@ -229,6 +234,7 @@ export class Cluster implements FeatureDuties {
     value: Uint8Array,
     { timeoutMs = decideMs, level = 'agreed' }: DecideOptions = {},
   ): Promise<Decision> {
+    requireOneOf('level', level, ['agreed', 'raft', 'pbft', 'dag', 'gossip'])
     if (level === 'gossip')
       return { ...(await this.#gossip.propose(topic, value, timeoutMs)), level }
     if (level === 'dag')

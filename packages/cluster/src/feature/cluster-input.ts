@@ -1,5 +1,6 @@
 // Refuses what the stores of a cluster would keep under another name, or treat differently.
 
+import { type AgentId, parseAgentId } from '@myelin/identity'
 import { refusal } from '../cluster-members.ts'
 
 /** Half of a surrogate pair has no UTF-8, so two such texts would become one. */
@@ -16,4 +17,16 @@ export function checkedCondition(
   if (expected === undefined) return { key }
   if (Number.isSafeInteger(expected) && expected >= 0) return { key, if: expected }
   throw refusal('condition', '"if" is a revision, or 0 for a key that must not exist')
+}
+
+/** A misspelt guarantee must not become a weaker one. */
+export function requireOneOf(what: string, given: string, known: readonly string[]): void {
+  if (!known.includes(given)) throw refusal(`option "${what}"`, `pass one of ${known.join(', ')}`)
+}
+
+/** Each id once, because a member that is named twice would count twice and vote once. */
+export function checkedAgents(what: string, agents: readonly AgentId[]): readonly AgentId[] {
+  const isId = (one: unknown) => typeof one === 'string' && parseAgentId(one).ok
+  if (Array.isArray(agents) && agents.every(isId)) return [...new Set(agents)]
+  throw refusal(what, 'pass an array with the ids of agents, not their names')
 }
