@@ -77,6 +77,8 @@ export interface VaultStore {
   /** Gives the room of what was deleted back to the disk. */
   shrink?(): Promise<void>
   close(): Promise<void>
+  /** Whether it cannot be read any more. */
+  readonly isClosed?: boolean
 
   record(name: string): Uint8Array | undefined
   keepRecord(name: string, value: Uint8Array): void

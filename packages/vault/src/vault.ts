@@ -436,6 +436,8 @@ export class Vault implements AsyncDisposable {
   }
 
   #requireKeys(): void {
+    if (this.#parts.store.isClosed === true)
+      throw new VaultError('VAULT_STORE', 'this vault is closed, with its agent or by "forget"')
     if (this.#parts.keys.isEmpty) throw unreadable()
   }
 

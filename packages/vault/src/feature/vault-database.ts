@@ -102,6 +102,10 @@ export class VaultDatabase implements VaultStore {
     }
   }
 
+  get isClosed(): boolean {
+    return this.#closing !== undefined
+  }
+
   close(): Promise<void> {
     this.#closing ??= this.#commits.close().finally(() => this.#database[Symbol.dispose]())
     return this.#closing

@@ -160,3 +160,12 @@ test('a second process on a home neither doubles nor deletes a vault', slow, asy
   await alice.close()
   assert.equal((await second.vault.open('notes')).id, id)
 })
+
+test('a vault whose file is closed says so', async () => {
+  await using homes = new VaultHomes()
+  const vault = await (await homes.start()).vault.open('project')
+  await vault.set('a', 1)
+  await homes.alice.vault.forget('project')
+  for (const read of [() => vault.get('a'), () => vault.keys(), () => vault.history('a')])
+    assert.throws(read, { code: 'VAULT_STORE', message: /is closed/ })
+})
