@@ -11,9 +11,12 @@ export function checkedText(what: string, text: string): string {
 
 export function checkedCondition(
   key: string,
-  { if: expected }: { readonly if?: number | undefined },
+  { if: expected, ...others }: { readonly if?: number | undefined },
 ): { readonly key: string; readonly if?: number } {
   checkedText('key', key)
+  // A misspelt condition must not become none.
+  const misspelt = Object.keys(others).find((name) => /^if|^rev|^expect|^when/i.test(name))
+  if (misspelt !== undefined) throw refusal(`option "${misspelt}"`, 'a condition is called "if"')
   if (expected === undefined) return { key }
   if (Number.isSafeInteger(expected) && expected >= 0) return { key, if: expected }
   throw refusal('condition', '"if" is a revision, or 0 for a key that must not exist')

@@ -73,6 +73,7 @@ for (const store of stores) {
       () => ann.list('\ud83d'),
       () => ann.put('a', undefined as never),
       () => ann.put('a', bytes('x'), { if: '0' as never }),
+      () => ann.put('a', bytes('x'), { ifRevision: 0 } as never),
       () => ann.delete('a', { if: -1 }),
       () => ann.lock('a', { ttlMs: Number.NaN }),
       () => ann.propose('a', bytes('x'), { timeoutMs: -1 }),
