@@ -49,6 +49,8 @@ export const ignoredMs = 600_000
 export const openBatchesMax = 64
 /** Sums that were counted anew after a reset, and stay in memory. */
 export const recountsMax = 4096
+/** Branches of forked logs whose ids stay in memory. */
+export const branchesMax = 16
 /** Entries that one revocation, late key or repair can change for readers. More cause a reset. */
 export const correctedEntriesMax = 100_000
 /** A reader of changes gets a page of them at a time, and looks at so many batches for it. */

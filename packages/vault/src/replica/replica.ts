@@ -16,16 +16,17 @@ import type { DataKeys } from '../batches/data-keys.ts'
 import { mergesAtOnceMax } from '../limits.ts'
 import type { Cell, DamagedBatch, LogEnd, LogNumber, StoredBatch, VaultStore } from '../ports.ts'
 import type { DatedPermit } from '../rights/consents.ts'
-import type { Permissions, Verdict } from '../rights/permissions.ts'
+import { cutsAfter, type Permissions, type Verdict } from '../rights/permissions.ts'
 import { decodePermits, type Permit } from '../rights/permits.ts'
 import type { HybridClock } from '../stamp.ts'
 import { readContent } from './batch-content.ts'
+import { Branches } from './branches.ts'
 import { Comparison, type LackedOptions } from './comparison.ts'
 import type { Correction } from './correction.ts'
 import { currentCells, Entries, type PlacedChange } from './entries.ts'
 import { Gaps } from './gaps.ts'
 import { Journal } from './journal.ts'
-import { Logs, noBatch, predecessorOf } from './logs.ts'
+import { Logs, noBatch, predecessorOf, shortened } from './logs.ts'
 import { Merger } from './merger.ts'
 import { NeededKey } from './needed-key.ts'
 import { Valueless } from './valueless.ts'
@@ -70,6 +71,7 @@ export class Replica {
   readonly gaps: Gaps
   readonly neededKey: NeededKey
   readonly journal: Journal
+  readonly #branches: Branches
   readonly #merger: Merger
   readonly #valueless: Valueless
   /** Logs that went on after a gap, with batches here that may be in that gap. */
@@ -84,6 +86,7 @@ export class Replica {
     this.#parts = parts
     this.gaps = new Gaps({ ...parts, founder: parts.permissions.founder })
     this.logs = new Logs(parts.store, this.gaps, (stamp) => parts.clock.isAhead(stamp))
+    this.#branches = new Branches({ store: parts.store, logs: this.logs, gaps: this.gaps })
     this.entries = new Entries(parts.store, parts.keys)
     this.journal = new Journal(parts)
     this.#merger = new Merger({
@@ -110,7 +113,7 @@ export class Replica {
     if (fault !== undefined) return err(fault)
     const content = readContent(batch.content)
     if (!content.ok) return content
-    const verdict = permissions.judge(writer, batch.head)
+    const verdict = this.#judge(batch)
     if (verdict.kind === 'unknown') return err('batch_missing')
     // What a former member has written stays, because the founder can admit it later.
     if (verdict.kind === 'refused' && permissions.of(writer).length === 0)
@@ -126,6 +129,10 @@ export class Replica {
     const marked = content.value.kind === 'changes' ? content.value.marked : undefined
     const counting: Verdict = this.logs.isWithdrawn(log, batch.id) ? { kind: 'refused' } : verdict
     const cells = this.#merger.take({ ...batch, log, place, marked }, counting)
+    if (verdict.kind === 'accepted' && this.#showsBranch(batch.head, log)) {
+      this.#branches.forget()
+      this.#mergeSoon()
+    }
     if (content.value.kind === 'permits') {
       const { permits } = content.value
       this.#permit(permits)
@@ -156,10 +163,26 @@ export class Replica {
   }
 
   /** Whether a present or former member has written a batch without the right to write. */
-  isOverstepping(head: BatchHead): boolean {
-    const { permissions } = this.#parts
-    const writer = this.logs.agentOf(head.writer)
-    return permissions.of(writer).length > 0 && permissions.judge(writer, head).kind === 'refused'
+  isOverstepping(head: BatchHead, id: Uint8Array): boolean {
+    const permits = this.#parts.permissions.of(this.logs.agentOf(head.writer))
+    return permits.length > 0 && this.#judge({ head, id }).kind === 'refused'
+  }
+
+  #judge({ head, id }: Pick<Batch, 'head' | 'id'>): Verdict {
+    const { seq } = head
+    return this.#parts.permissions.judge(this.logs.agentOf(head.writer), head, (cut) => {
+      // The first batch of a log has no number for it yet.
+      const log = this.logs.find(head)?.number
+      if (log !== undefined) return this.#branches.leadsTo(log, { seq, id }, cut)
+      return seq < cut.seq || equalBytes(shortened(id), shortened(cut.id))
+    })
+  }
+
+  /** Whether a new batch may show that another branch of its log is not the one that a permit names. */
+  #showsBranch(head: BatchHead, log: LogNumber): boolean {
+    if (this.logs.endsOf(log).length === 1) return false
+    const permits = this.#parts.permissions.of(this.logs.agentOf(head.writer))
+    return permits.some((permit) => cutsAfter(permit, head).length > 0)
   }
 
   lackedBy(heads: readonly SeenBatch[], options: LackedOptions): readonly StoredBatch[] {
@@ -248,7 +271,7 @@ export class Replica {
     const head = decodeHead(bytes)
     if (!head.ok || this.logs.isWithdrawn(log, id) || this.gaps.isGone(head.value))
       return { kind: 'refused' }
-    return this.#parts.permissions.judge(this.logs.agentOf(head.value.writer), head.value)
+    return this.#judge({ head: head.value, id })
   }
 
   stampOf({ head }: StoredBatch): number {
@@ -347,8 +370,9 @@ export class Replica {
   #hasAfter(agent: AgentId, cuts: Permit['cuts']): boolean {
     return this.logs.all().some(({ number, writer, instance }) => {
       if (this.logs.agentOf(writer) !== agent) return false
-      const cut = cuts.find((one) => equalBytes(one.instance, instance))
-      return this.logs.endsOf(number).some(({ seq }) => seq > (cut?.seq ?? 0))
+      const own = cuts.filter((one) => equalBytes(one.instance, instance))
+      const isCut = (end: LogEnd) => own.some((cut) => this.#branches.leadsTo(number, end, cut))
+      return !this.logs.endsOf(number).every(isCut)
     })
   }
 
@@ -366,7 +390,7 @@ export class Replica {
       const batch = store.batch(place)
       if (batch === undefined || !isWithdrawal(batch.content)) continue
       const [head, withdrawal] = [decodeHead(batch.head), decodeWithdrawal(batch.content)]
-      if (!head.ok || !withdrawal.ok || this.isOverstepping(head.value)) continue
+      if (!head.ok || !withdrawal.ok || this.isOverstepping(head.value, batch.id)) continue
       const { instance, batches } = withdrawal.value
       const ids = batches.map(({ id }) => id)
       this.logs.withdraw({ writer: head.value.writer, instance }, ids)

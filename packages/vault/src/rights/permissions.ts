@@ -2,14 +2,14 @@
 // permits, so all replicas that know the same permits agree, whatever arrived first.
 //
 // A batch names how many permits its writer knew. It counts if its writer had permission by then, and
-// by each later permit as well, unless it lies before the cut of that permit. So nobody can evade a
-// withdrawal with an old date, and no merge undoes one.
+// by each later permit as well, unless it leads to a cut of that permit. So nobody can evade a
+// withdrawal with an old date or number, and no merge undoes one.
 
 import { equalBytes, hexEncode } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { BatchHead } from '../batches/batch.ts'
 import { wallMsOf } from '../stamp.ts'
-import { encodePermits, type Permit, type VaultRight, type VaultRule } from './permits.ts'
+import { type Cut, encodePermits, type Permit, type VaultRight, type VaultRule } from './permits.ts'
 
 /** Which keys a batch may change. */
 export type Verdict =
@@ -106,13 +106,14 @@ export class Permissions {
     return rules.some(permits) && !isBlocked(rules, key)
   }
 
-  judge(writer: AgentId, head: BatchHead): Verdict {
+  /** `leadsTo` tells whether the batch is on the branch of a cut that has its number or a later one. */
+  judge(writer: AgentId, head: BatchHead, leadsTo: (cut: Cut) => boolean = () => true): Verdict {
     if (writer === this.#founder) return accepted
     if (head.permits > this.#version) return { kind: 'unknown' }
     const permits = this.of(writer)
     const known = permits.findLast(({ version }) => version <= head.permits)
     const later = permits.filter(
-      (permit) => permit.version > head.permits && !isBeforeCut(permit, head),
+      (permit) => permit.version > head.permits && !cutsAfter(permit, head).some(leadsTo),
     )
     const current = [known?.rules ?? [], ...later.map(({ rules }) => rules)].map((rules) =>
       rules.filter((rule) => isCurrent(rule, wallMsOf(head.stamp))),
@@ -148,8 +149,8 @@ function isCurrent({ untilMs }: VaultRule, nowMs: number): boolean {
 }
 
 /** A log that the cut does not name was unknown when the permit was signed. */
-function isBeforeCut({ cuts }: Permit, { instance, seq }: BatchHead): boolean {
-  return cuts.some((cut) => equalBytes(cut.instance, instance) && seq <= cut.seq)
+export function cutsAfter({ cuts }: Permit, { instance, seq }: BatchHead): readonly Cut[] {
+  return cuts.filter((cut) => equalBytes(cut.instance, instance) && seq <= cut.seq)
 }
 
 function isSame(a: Permit, b: Permit): boolean {

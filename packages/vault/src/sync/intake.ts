@@ -106,18 +106,18 @@ export class Intake {
    * Whether a batch would only fill this copy. What another member passes on is always taken, because
    * that member may have built on it, so the copies still become equal.
    */
-  #isUnwelcome(from: AgentId, { head }: Batch): boolean {
+  #isUnwelcome(from: AgentId, { head, id }: Batch): boolean {
     const { vault } = this.#parts
     const { replica } = vault
     const writer = replica.logs.agentOf(head.writer)
     if (from !== writer && (vault.may(from, 'read') || vault.may(from, 'carry'))) return false
-    if (replica.isOverstepping(head) && !vault.may(writer, 'write')) {
+    if (replica.isOverstepping(head, id) && !vault.may(writer, 'write')) {
       this.suspects.note(writer, 'batch_unpermitted')
       return true
     }
     const log = replica.logs.find(head)
     const ends = log === undefined ? [] : replica.logs.endsOf(log.number)
-    if (ends.some(({ id }) => equalBytes(id, head.prev))) return false
+    if (ends.some((end) => equalBytes(end.id, head.prev))) return false
     if (replica.logs.endsOfWriter(writer).length < endsOfWriterMax) return false
     this.suspects.note(writer, 'too_many_logs')
     return true
