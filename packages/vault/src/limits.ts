@@ -87,6 +87,8 @@ export const unreadBatchesMax = 32_768
 export const greetingsMax = 3
 /** How long changes are collected for a letter. */
 export const postDelayMs = 300
+/** How long a copy leaves what it lacks to comparisons in sessions, before it also asks by mail. */
+export const comparingMsMax = 120_000
 /** Repeats are counted anew after so long without one. */
 export const repeatsKeptMs: number = 7 * dayMs
 

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { DataKeys, MemoryVaultStore } from '@myelin/vault'
 import { withoutValues } from '../src/batches/content.ts'
+import { wantedMax } from '../src/limits.ts'
 import type { StoredBatch } from '../src/ports.ts'
 import { decodeLetter, decodePiece, encodeLetter, isPiece } from '../src/sync/letter.ts'
 import { decodeParcel, encodeParcel } from '../src/sync/parcel.ts'
@@ -279,3 +280,46 @@ for (const seed of ['a', 'b', 'c'])
       ids.includes(from) && ids.includes(to)
     assert.equal(office.posted.slice(length).filter(isAmong).length, 0)
   })
+
+/** Bob gets the last change of Alice without its value, and the letter that has it is lost. */
+async function leaveOut({ office, alice, bob }: Awaited<ReturnType<typeof pair>>, by: Resident) {
+  await alice.vault.set('plan', 2)
+  const batch = alice.store.batch(alice.store.size) as StoredBatch
+  const batches = [{ ...batch, content: withoutValues(batch.content) }]
+  await bob.exchange.hear(by.id, parcelOf(office, { batches, isInOrder: false }))
+  await office.clock.advance(1000)
+  office.waiting = office.waiting.filter(({ to }) => to === alice.id)
+  assert.equal(bob.vault.lack, 'values')
+}
+
+test('values that a liar gives nobody do not crowd out those that others have', slow, async () => {
+  const scene = await pair()
+  const { office, bob } = scene
+  const liar = await office.join()
+  await office.settle()
+  await office.stop(liar)
+  const from = liar.store.size + 1
+  for (let i = 0; i < wantedMax; i += 1) await liar.vault.set(`empty/${i}`, i)
+  const batches = Array.from({ length: wantedMax }, (_, i) => {
+    const batch = liar.store.batch(from + i) as StoredBatch
+    return { ...batch, content: withoutValues(batch.content) }
+  })
+  await bob.exchange.hear(liar.id, parcelOf(office, { batches, isInOrder: false }))
+  await office.settle(8, 60_000)
+  await leaveOut(scene, liar)
+  await office.settle(8, 60_000)
+  assert.equal(bob.vault.get('plan'), 2)
+})
+
+test('a peer whose comparison never ends does not stop the questions by mail', async () => {
+  const scene = await pair()
+  const { office, bob } = scene
+  const liar = await office.join()
+  await office.settle()
+  await office.stop(liar)
+  liar.exchange = { receive: () => new Promise(() => {}), hear: async () => {} } as never
+  void office.connect(bob, liar)
+  await leaveOut(scene, liar)
+  await office.settle(8, 60_000)
+  assert.equal(bob.vault.get('plan'), 2)
+})

@@ -2,7 +2,7 @@
 // question gets one answer, and an answer gets none, so copies that are equal are silent. The longer
 // a member does not answer, the more changes are collected for one letter.
 
-import { describeError, type Logger, type Timer } from '@myelin/base'
+import { describeError, hexEncode, type Logger, type Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { SeenBatch } from '../batches/batch.ts'
 import * as limits from '../limits.ts'
@@ -43,6 +43,8 @@ export class Post implements Disposable {
   readonly #parts: PostParts
   readonly #contacts = new Map<AgentId, Contact>()
   #next: { readonly atMs: number; readonly timer: Timer } | undefined
+  /** Since when comparisons have run at each look. */
+  #comparingMs: number | undefined
   #isClosed = false
 
   constructor(parts: PostParts) {
@@ -145,7 +147,8 @@ export class Post implements Disposable {
   }
 
   #look(isLast: boolean): void {
-    const { packing, network } = this.#parts
+    const { packing, network, clock, isComparing } = this.#parts
+    this.#comparingMs = isComparing() ? (this.#comparingMs ?? clock.monotonicMs()) : undefined
     for (const member of packing.members()) {
       const contact = this.#contactOf(member)
       if (isLast && !contact.isStored) this.#keep(member, contact)
@@ -219,9 +222,14 @@ export class Post implements Disposable {
 
   /** What this copy has to ask for. Members send batches unasked once they know its heads. */
   #needFrom({ known }: Contact): { readonly name: string; readonly wanted: readonly SeenBatch[] } {
-    const { vault, isComparing, progress } = this.#parts
+    const { vault, clock, progress } = this.#parts
     const { replica, lack } = vault
-    if (isComparing()) return { name: '', wanted: [] }
+    // A peer can keep a comparison going without giving anything.
+    const leftMs = (this.#comparingMs ?? -never) + limits.comparingMsMax - clock.monotonicMs()
+    if (leftMs > 0) {
+      this.lookSoon(Math.ceil(leftMs))
+      return { name: '', wanted: [] }
+    }
     // Only a letter that was written after a restore ends the wait.
     if (lack === undefined || lack === 'batches')
       return { name: progress?.isHeld === true ? 'news' : '', wanted: [] }
@@ -229,7 +237,8 @@ export class Post implements Disposable {
     if (lack !== 'values' || known.heads.some((head) => replica.lacks(head)))
       return { name: lack, wanted: [] }
     const valueless = replica.valueless()
-    const wanted = valueless.slice(0, limits.wantedMax).map(({ log, seq, valuesOf: id }) => {
+    const fair = inTurns(valueless, ({ log }) => hexEncode(replica.logs.byNumber(log).writer))
+    const wanted = fair.slice(0, limits.wantedMax).map(({ log, seq, valuesOf: id }) => {
       return { ...replica.logs.byNumber(log), seq, id }
     })
     return { name: `${lack} ${valueless.length} ${valueless.at(-1)?.place}`, wanted }
@@ -284,4 +293,12 @@ export class Post implements Disposable {
   get #nowMs(): number {
     return Math.max(0, Math.floor(this.#parts.clock.wallMs()))
   }
+}
+
+/** The first item of each writer, then the second of each: one that keeps its values takes no other's room. */
+function inTurns<Item>(items: readonly Item[], writerOf: (item: Item) => string): readonly Item[] {
+  return [...Map.groupBy(items, writerOf).values()]
+    .flatMap((own) => own.map((item, turn) => ({ item, turn })))
+    .sort((a, b) => a.turn - b.turn)
+    .map(({ item }) => item)
 }
