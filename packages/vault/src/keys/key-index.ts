@@ -142,6 +142,7 @@ export class KeyIndex {
       const opened = this.#reader.existence(effect, step)
       if (opened !== undefined) index.recent.set(opened.key, opened.isThere)
       else if (step.step === 0) index.hidden.add(step.place)
+      else if (this.#reader.isUnreadable(effect.of)) index.hidden.add(effect.of[0])
       else return undefined
     }
     return effects.length

@@ -82,6 +82,11 @@ export class Correction {
     const known = before.filter(({ place }) => !this.#revealed.has(place))
     const [knownIds, nowIds] = [new Set(known.map(idOf)), new Set(now.map(idOf))]
     const isReadable = (cell: Cell) => entries.changeOf(cell) !== undefined
+    // A value that turns out to be unreadable has replaced one. Its key is unknown, so readers get a reset.
+    const hiding = now.find(
+      (cell) => cell.slot === 0 && this.#revealed.has(cell.place) && !isReadable(cell),
+    )
+    if (hiding !== undefined) return [alone(hiding)]
     const added = now.filter((cell) => !knownIds.has(idOf(cell)) && isReadable(cell))
     const gone = known.filter((cell) => !nowIds.has(idOf(cell)))
     // After a reset, a sum is counted from batches that no cell names.

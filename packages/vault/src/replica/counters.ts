@@ -9,6 +9,7 @@ import type { TalliedSum, Tally } from '../batches/tallies.ts'
 import { decodeSum, encodeSum } from '../batches/value-codec.ts'
 import { recountsMax } from '../limits.ts'
 import type { Cell, LogNumber, VaultStore } from '../ports.ts'
+import type { Branches } from './branches.ts'
 
 type Placed = Change & { readonly cell: Cell }
 
@@ -18,10 +19,18 @@ export interface OpenBatches {
   changeOf(cell: Cell): Placed | undefined
 }
 
+export interface CounterLogs {
+  readonly branches: Pick<Branches, 'leadsTo'>
+  /** Called with a batch whose amount a sum needs, and which cannot be read. */
+  missed(place: number): void
+}
+
 interface Count {
   readonly sum: number
   /** The stamp of its oldest amount. */
   readonly since: number
+  /** The stamp of the newest amount that cannot be read. Those before it are missing too. */
+  readonly missing?: number | undefined
 }
 
 const noId = new Uint8Array(shortIdBytes)
@@ -29,11 +38,13 @@ const noId = new Uint8Array(shortIdBytes)
 export class Counters {
   readonly #store: VaultStore
   readonly #batches: OpenBatches
+  readonly #logs: CounterLogs
   #recounts = new RecentMap<string, Count>(recountsMax)
 
-  constructor(store: VaultStore, batches: OpenBatches) {
+  constructor(store: VaultStore, batches: OpenBatches, logs: CounterLogs) {
     this.#store = store
     this.#batches = batches
+    this.#logs = logs
   }
 
   /** Returns the changes of an entry with only those amounts in its sums that follow its value. */
@@ -75,6 +86,13 @@ export class Counters {
     })
   }
 
+  /** Whether the sum of a log lacks what was added to an entry at this stamp. */
+  lacks({ name, slot, stamp }: Pick<Cell, 'name' | 'slot' | 'stamp'>): boolean {
+    const [reset, own] = [0, slot].map((at) => this.#store.cell({ name, slot: at }))
+    if (reset === undefined || own === undefined || stamp <= reset.stamp) return false
+    return stamp <= (this.#count(own, reset.stamp).missing ?? 0)
+  }
+
   /** Call this when batches were cleaned or repaired, or can be read for the first time. */
   forget(): void {
     this.#recounts = new RecentMap(recountsMax)
@@ -89,13 +107,17 @@ export class Counters {
       const tally = this.#batches.tallyOf(cell)
       const known = this.#recounts.peek(nameOf(cell)) ?? this.#whole(cell, tally, reset)
       start = known ?? { sum: 0, since: cell.stamp }
+      if (known === undefined && tally === undefined && cell !== last) {
+        start = { ...start, missing: cell.stamp }
+        this.#logs.missed(cell.place)
+      }
       if (known !== undefined || tally === undefined) break
       amounts.push(tally.amount)
       cell = this.#before(cell, tally)
     }
     if (amounts.length === 0) return start
     const sum = amounts.reduceRight((total, amount) => total + amount, start.sum)
-    return this.#recounts.take(nameOf(last), () => ({ sum, since: start.since }))
+    return this.#recounts.take(nameOf(last), () => ({ ...start, sum }))
   }
 
   /** A sum without a tally counts as one amount, as it does for its writer. */
@@ -105,12 +127,18 @@ export class Counters {
     return change && { sum: decodeSum(change.value), since }
   }
 
-  /** Undefined if it was cleaned up. Stamps fall on the way, so that no writer can make it a circle. */
+  /**
+   * Undefined if it was cleaned up. Stamps fall on the way, so that no writer can make it a circle. A batch
+   * of another branch does not count, because copies get it at different times.
+   */
   #before(cell: Cell, { seq, id }: Tally): Cell | undefined {
     const batches = this.#store.find(cell.slot, seq)
     const batch = batches.find((one) => equalBytes(one.id.subarray(0, shortIdBytes), id))
     const head = batch && decodeHead(batch.head)
     if (batch === undefined || !head?.ok || head.value.stamp >= cell.stamp) return undefined
+    const later = this.#store.batch(cell.place)
+    if (later === undefined || !this.#logs.branches.leadsTo(cell.slot, batch, later))
+      return undefined
     const { place } = batch
     const marks = this.#batches.marksOf(place)
     const at = marks.findIndex(({ kind, name }) => kind === 'add' && equalBytes(name, cell.name))

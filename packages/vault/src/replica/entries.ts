@@ -15,7 +15,7 @@ import {
 import type { DataKeys } from '../batches/data-keys.ts'
 import { batchChangesMax } from '../limits.ts'
 import type { Cell, LogNumber, StoredBatch, VaultStore } from '../ports.ts'
-import { Counters } from './counters.ts'
+import { type CounterLogs, Counters } from './counters.ts'
 import { OpenBatches } from './open-batches.ts'
 
 /** The key and the value of a change, and the salt of their commitment. */
@@ -46,15 +46,19 @@ export class Entries {
   readonly #keys: DataKeys
   readonly #open: OpenBatches
 
-  constructor(store: VaultStore, keys: DataKeys) {
+  constructor(store: VaultStore, keys: DataKeys, logs: CounterLogs) {
     this.#store = store
     this.#keys = keys
     this.#open = new OpenBatches(store, keys)
-    this.counters = new Counters(store, {
-      marksOf: (place) => this.#open.at(place).marks,
-      tallyOf: ({ place, at }) => this.#open.at(place).tallyAt?.(at),
-      changeOf: (cell) => this.changeOf(cell),
-    })
+    this.counters = new Counters(
+      store,
+      {
+        marksOf: (place) => this.#open.at(place).marks,
+        tallyOf: ({ place, at }) => this.#open.at(place).tallyAt?.(at),
+        changeOf: (cell) => this.changeOf(cell),
+      },
+      logs,
+    )
   }
 
   /** Merges a batch. Returns the changes that are the newest of their keys. */

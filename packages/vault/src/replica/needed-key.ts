@@ -28,6 +28,12 @@ export class NeededKey {
     return this.#epoch > this.#parts.keys.epoch
   }
 
+  /** Whether a key has yet to arrive. A writer can also name one that the founder has not made. */
+  isAwaited(epoch: number): boolean {
+    const { keys, permissions } = this.#parts
+    return keys.isEmpty || (epoch > keys.epoch && epoch <= permissions.keyCount)
+  }
+
   /** Call this within the change of the store that takes a batch. */
   note(epoch: number): void {
     const { store, keys, permissions } = this.#parts

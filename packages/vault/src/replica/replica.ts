@@ -87,7 +87,10 @@ export class Replica {
     this.gaps = new Gaps({ ...parts, founder: parts.permissions.founder })
     this.logs = new Logs(parts.store, this.gaps, (stamp) => parts.clock.isAhead(stamp))
     this.#branches = new Branches({ store: parts.store, logs: this.logs, gaps: this.gaps })
-    this.entries = new Entries(parts.store, parts.keys)
+    this.entries = new Entries(parts.store, parts.keys, {
+      branches: this.#branches,
+      missed: (place) => this.#valueless.add(place),
+    })
     this.journal = new Journal(parts)
     this.#merger = new Merger({
       ...parts,
@@ -97,7 +100,7 @@ export class Replica {
       verdictOf: (batch) => this.#verdictOf(batch),
     })
     this.neededKey = new NeededKey(parts)
-    this.#valueless = new Valueless(parts.store)
+    this.#valueless = new Valueless(parts.store, this.entries.counters)
     this.#comparison = new Comparison({ ...parts, logs: this.logs, gaps: this.gaps })
     this.#restore()
   }

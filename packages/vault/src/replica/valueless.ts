@@ -5,18 +5,21 @@ import { ByteReader, ByteWriter } from '@myelin/base'
 import { decodeHead } from '../batches/batch.ts'
 import { readMarks } from '../batches/content.ts'
 import type { Cell, StoredBatch, VaultStore } from '../ports.ts'
+import type { Counters } from './counters.ts'
 import { slotOf } from './entries.ts'
 
 const recordName = 'valueless'
 
 export class Valueless {
   readonly #store: VaultStore
+  readonly #counters: Pick<Counters, 'lacks'>
   readonly #places = new Set<number>()
   /** What the record in the store says. */
   #kept = ''
 
-  constructor(store: VaultStore) {
+  constructor(store: VaultStore, counters: Pick<Counters, 'lacks'>) {
     this.#store = store
+    this.#counters = counters
     const reader = new ByteReader(store.record(recordName) ?? new Uint8Array(0))
     while (reader.isValid && !reader.isComplete) this.#places.add(reader.u53())
     this.#kept = [...this.#places].join()
@@ -49,7 +52,9 @@ export class Valueless {
       const slot = slotOf(mark, log, place, at)
       const replaces = (cell: Cell) =>
         (cell.slot === 0 || cell.slot === slot) && cell.place !== place && cell.stamp >= stamp
-      return !this.#store.cells(mark.name).some(replaces)
+      if (!this.#store.cells(mark.name).some(replaces)) return true
+      // After a reset, a sum is counted from the batches that it has replaced.
+      return mark.kind === 'add' && this.#counters.lacks({ name: mark.name, slot, stamp })
     })
   }
 

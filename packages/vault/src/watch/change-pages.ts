@@ -141,7 +141,8 @@ export class ChangePages {
       return this.#reader.guessedEffectsAt(step.place)
     const effects = this.#reader.effectsAt(step)
     if (effects === 'gone' && isLenient) return []
-    return typeof effects === 'string' ? undefined : effects
+    if (typeof effects === 'string') return undefined
+    return effects.length === 0 && this.#reader.hidesEntries(step) ? undefined : effects
   }
 
   #reset(prefix: string): ChangePage {

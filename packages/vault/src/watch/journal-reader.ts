@@ -1,5 +1,6 @@
 // Turns steps of the journal into the changes that took effect.
 
+import { decodeHead } from '../batches/batch.ts'
 import { type ChangeKind, isCleaned } from '../batches/content.ts'
 import { isThere } from '../entry-value.ts'
 import type { JournalStep, VaultStore } from '../ports.ts'
@@ -34,6 +35,23 @@ export class JournalReader {
     const count = entries.countIn(place)
     if (count === undefined) return 'gone'
     return Array.from({ length: count }, (_, at) => ({ of: [place, at] }))
+  }
+
+  /** Whether a batch has replaced entries under a key that nobody has, so that `get` gives nothing. */
+  hidesEntries(step: JournalStep): boolean {
+    const { journal, entries, neededKey } = this.#replica
+    const batch = journal.noteAt(step) === 'unread' ? this.#store.batch(step.place) : undefined
+    if (batch === undefined || isCleaned(batch.content)) return false
+    const head = decodeHead(batch.head)
+    if (!head.ok || neededKey.isAwaited(head.value.epoch)) return false
+    return entries.currentIn(step.place).some((cell) => !isUpdate(cell))
+  }
+
+  /** Whether a change has its sealed value, and yet cannot be opened. */
+  isUnreadable([place, at]: ChangePlace): boolean {
+    const batch = this.#store.batch(place)
+    if (batch === undefined || isCleaned(batch.content)) return false
+    return this.#replica.entries.changeAt(place, at) === undefined
   }
 
   /** For a batch from before the journal: its changes, unless one that came earlier has beaten them. */
