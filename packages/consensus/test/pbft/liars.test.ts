@@ -82,3 +82,21 @@ test('a member that was restarted does not vote for another batch', () => {
   cluster.run(5)
   assert.equal(new Set(votes).size, 1)
 })
+
+test('a primary that pads the queue and passes over a request is replaced within 47 seconds', {
+  tags: ['slow'],
+}, () => {
+  const cluster = new TestCluster(4)
+  const large = [1e6, 1e6 + 1].map((at) => signerOf('a').request(at, new Uint8Array(700_000)))
+  cluster.deliver = (post) => (post.to === 'a' && post.message.kind === 'request' ? [] : [post])
+  for (const id of members.slice(1))
+    for (const request of large) cluster.get(id).node.step('a', { kind: 'request', request })
+  const { node, journal } = cluster.get('b')
+  node.propose(Uint8Array.of(7))
+  let ticks = 0
+  for (; !journal.commands.includes(7) && ticks < 1000; ticks += 1) {
+    if (ticks % 10 === 0) cluster.get('a').node.propose(Uint8Array.of(1))
+    cluster.run(1)
+  }
+  assert.ok(ticks > 160 && ticks <= 470, `${ticks}`)
+})
