@@ -58,5 +58,11 @@ export const changeBytes = 150
 export const placeMsMin = 1000
 export const placeMsMax = 5000
 
+/** Places whose agents leave a lock free for this long, in ms, are passed over. */
+export const turnMs = 2 * placeMsMax
+
+/** Locks for which an agent remembers such places. */
+export const passedQueuesMax = 64
+
 /** How long after its time a proposer waits for the cluster to end a vote, in ms. */
 export const voteEndMs = 8000

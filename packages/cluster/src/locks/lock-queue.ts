@@ -3,14 +3,22 @@
 //
 // A place in that queue is itself a lock, `myelin/waiting/HASH/AGENT`, whose fence gives the order. So
 // it ends by itself when its agent disappears, and needs no rule that an early version lacks. Such a
-// version does not queue; the lock still has one owner at a time.
+// version does not queue; the lock still has one owner at a time. A member that lies can hold any
+// place, so those that do not take their turn are passed over, and a place that is taken gets another name.
 
-import { type Clock, hexEncode, type Random, utf8Encode, withDeadline } from '@myelin/base'
+import {
+  type Clock,
+  hexEncode,
+  type Random,
+  RecentMap,
+  utf8Encode,
+  withDeadline,
+} from '@myelin/base'
 import type { StoreEvent, StoreResult } from '@myelin/consensus'
 import { sha256 } from '@myelin/crypto'
 import { refusal } from '../cluster-members.ts'
 import type { ClusterStore } from '../cluster-store.ts'
-import { placeMsMax, placeMsMin } from '../limits.ts'
+import { passedQueuesMax, placeMsMax, placeMsMin, turnMs } from '../limits.ts'
 import { type ClusterLock, keepLock } from './cluster-lock.ts'
 
 export interface LockQueueParts {
@@ -40,6 +48,8 @@ export class LockQueue {
   readonly #lines = new Map<string, Promise<unknown>>()
   /** Wakes the first caller, by the prefix of the places in its queue. */
   readonly #wakers = new Map<string, () => void>()
+  /** The places that were passed over, with their fences, by the same prefix. */
+  readonly #passed = new RecentMap<string, ReadonlyMap<string, number>>(passedQueuesMax)
 
   constructor(parts: LockQueueParts) {
     this.#parts = parts
@@ -80,7 +90,7 @@ export class LockQueue {
 
   /** Settles `taken` first, and resolves when the place is given up. */
   async #stand(wish: Wish, taken: PromiseWithResolvers<ClusterLock>): Promise<void> {
-    const { id, clock } = this.#parts
+    const { id, clock, random } = this.#parts
     const { key, signal } = wish
     signal.throwIfAborted()
     const ttlMs = (await (await this.#parts.store()).prepareLock?.(wish.ttlMs)) ?? wish.ttlMs
@@ -89,6 +99,7 @@ export class LockQueue {
     const own = { key: `${queue}${id}`, owner: `${id} waits` }
     const placeMs = Math.min(placeMsMax, Math.max(placeMsMin, ttlMs))
     let [place, renewMs] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY]
+    let heldMs = clock.monotonicMs()
     try {
       for (;;) {
         const store = await this.#parts.store()
@@ -96,15 +107,22 @@ export class LockQueue {
         const woken = Promise.withResolvers<void>()
         this.#wakers.set(queue, woken.resolve)
         const isDue = clock.monotonicMs() >= renewMs
-        const isFirst = [...store.fences(queue)].every(([k, at]) => k === own.key || at > place)
+        const isHeld = store.fences(key).has(key)
+        if (isHeld) heldMs = clock.monotonicMs()
+        const ahead = [...store.fences(queue)].filter(([k, at]) => k !== own.key && at <= place)
+        const isFirst = this.#mayPass(queue, ahead, clock.monotonicMs() - heldMs)
         // When it is due, it asks anyway, because this agent may have missed the release.
-        const isTurn = isFirst && (isDue || !store.fences(key).has(key))
+        const isTurn = isFirst && (isDue || !isHeld)
         const lock = isTurn ? await this.#ask(key, ttlMs) : undefined
         if (lock !== undefined) return taken.resolve(lock)
         if (isDue) {
           renewMs = clock.monotonicMs() + placeMs / 3
           const kept = await store.do({ op: 'lock', ...own, ttlMs: placeMs })
           place = kept.isDone ? kept.revision : Number.POSITIVE_INFINITY
+          if (!kept.isDone && kept.owner !== undefined && kept.owner !== own.owner) {
+            if (own.key.endsWith(id)) renewMs = clock.monotonicMs()
+            own.key = `${queue}${id}-${hexEncode(random.fill(new Uint8Array(8)))}`
+          }
         }
         const timeoutMs = Math.max(0, renewMs - clock.monotonicMs())
         await withDeadline(woken.promise, { clock, signal, timeoutMs, what: 'the turn' }).catch(
@@ -119,6 +137,16 @@ export class LockQueue {
       const leaving = Number.isFinite(place) ? this.#do({ op: 'unlock', ...own }) : undefined
       await withDeadline(Promise.resolve(leaving), { clock, timeoutMs: placeMs, what: 'leaving' })
     }
+  }
+
+  /** Whether all places ahead have let their turn go by. `freeMs` is how long the lock has been free. */
+  #mayPass(queue: string, ahead: readonly (readonly [string, number])[], freeMs: number): boolean {
+    const passed = this.#passed.peek(queue)
+    if (ahead.every(([key, fence]) => passed?.get(key) === fence)) return true
+    if (freeMs < turnMs) return false
+    this.#passed.delete(queue)
+    this.#passed.take(queue, () => new Map(ahead))
+    return true
   }
 
   /** Undefined if the lock has another owner. */

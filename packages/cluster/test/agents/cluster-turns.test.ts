@@ -2,6 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { concatBytes, hexEncode, silentLogger, utf8Encode } from '@myelin/base'
+import { encodeCommand, encodeMessage } from '@myelin/consensus'
+import { sha256 } from '@myelin/crypto'
+import { ClusterFrames } from '../../src/cluster-frames.ts'
 import { type Cluster, clusterIn, stores } from './store-scene.ts'
 
 for (const store of stores) {
@@ -78,4 +82,41 @@ test('closing an agent ends its wait, and gives up its place', async () => {
   await done(Promise.all([agents[2]!.close({ drainMs: 0 }), closed]))
   await done(first[Symbol.asyncDispose]())
   await simulation.complete(waiting, 100, 'the turn')
+})
+
+test('a member that holds places, also those of others, stops no lock and takes no turn', {
+  tags: ['slow'],
+}, async () => {
+  const { simulation, done, agents, ann, ben, cem } = await clusterIn('Raft')
+  await done(ann.put('page', Uint8Array.of(1)))
+  const { leader: to = '' } = await ann.status()
+  const liar = agents.find(({ id }) => id !== to)!
+  const queue = `myelin/waiting/${hexEncode(sha256(utf8Encode('printer')).subarray(0, 16))}/`
+  const frames = new ClusterFrames({ agent: liar, logger: silentLogger })
+  const contents = ['nobody', agents[1]!.id].map((name, i) => {
+    const place = { key: `${queue}${name}`, owner: liar.id, ttlMs: 86_400_000, nowMs: 0 }
+    const data = concatBytes(
+      new Uint8Array(16).fill(i + 1),
+      encodeCommand({ op: 'lock', ...place }),
+    )
+    return { kind: 'data', data } as const
+  })
+  frames.send(to, encodeMessage({ kind: 'propose', from: liar.id, to, term: 0, contents }))
+  await simulation.advance(1000)
+  const first = await simulation.complete(ann.lock('printer'), 15_000, 'the turn')
+  const order: string[] = []
+  const waits: Promise<unknown>[] = []
+  for (const [name, cluster] of Object.entries({ ben, cem })) {
+    const turn = async () => {
+      await using _lock = await cluster.lock('printer')
+      order.push(name)
+      await cluster.get('page')
+    }
+    waits.push(turn())
+    await simulation.advance(500)
+  }
+  await done(Promise.all([first[Symbol.asyncDispose](), ...waits]))
+  assert.deepEqual(order, ['ben', 'cem'])
+  // Places that were passed over once cost no more time.
+  await simulation.complete(ann.lock('printer'), 2000, 'the turn')
 })
