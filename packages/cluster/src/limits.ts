@@ -61,6 +61,9 @@ export const placeMsMax = 5000
 /** Places whose agents leave a lock free for this long, in ms, are passed over. */
 export const turnMs = 2 * placeMsMax
 
+/** How often an agent asks for a lock whose time is half over when the answer comes. */
+export const lockAsksMax = 3
+
 /** Locks for which an agent remembers such places. */
 export const passedQueuesMax = 64
 

@@ -18,7 +18,7 @@ import type { StoreEvent, StoreResult } from '@myelin/consensus'
 import { sha256 } from '@myelin/crypto'
 import { refusal } from '../cluster-members.ts'
 import type { ClusterStore } from '../cluster-store.ts'
-import { passedQueuesMax, placeMsMax, placeMsMin, turnMs } from '../limits.ts'
+import { lockAsksMax, passedQueuesMax, placeMsMax, placeMsMin, turnMs } from '../limits.ts'
 import { type ClusterLock, keepLock } from './cluster-lock.ts'
 
 export interface LockQueueParts {
@@ -155,12 +155,19 @@ export class LockQueue {
     const owner = `${id} ${hexEncode(random.fill(new Uint8Array(8)))}`
     const ask = () => this.#do({ op: 'lock', key, owner, ttlMs })
     const release = () => this.#do({ op: 'unlock', key, owner })
-    const askedMs = clock.monotonicMs()
-    const answer = await ask().catch((error) => {
-      // It may have been given, and would keep the others waiting.
-      release().catch(() => {})
-      throw error
-    })
+    let askedMs: number
+    let answer: StoreResult
+    let asks = 0
+    // Its time counts from the question, so after a late answer little or nothing of it is left.
+    do {
+      askedMs = clock.monotonicMs()
+      asks += 1
+      answer = await ask().catch((error) => {
+        // It may have been given, and would keep the others waiting.
+        release().catch(() => {})
+        throw error
+      })
+    } while (answer.isDone && clock.monotonicMs() - askedMs > ttlMs / 2 && asks < lockAsksMax)
     if (!answer.isDone && answer.owner === undefined)
       throw refusal('lock', 'check its key and its ttlMs')
     if (!answer.isDone) return undefined
