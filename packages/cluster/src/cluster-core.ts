@@ -45,6 +45,8 @@ export interface ClusterCore extends AsyncDisposable, FrameReceiver {
   readonly stopped: Error | undefined
   /** Makes the replica of another agent speak, whatever its version. The answer comes to `heard`. */
   probe(node: string): void
+  /** The session with an agent has ended. */
+  disconnected?(node: string): void
   transfer(to: string): void
   readonly versions: StoreMemberParts['versions']
 }
@@ -118,6 +120,7 @@ export async function raftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
       }
       frames.send(to, withLineage(lineage(), encodeMessage({ kind: 'pre-vote', ...question })))
     },
+    disconnected: (node) => replica.expectNothing(node),
     transfer: (to) => replica.transfer(to),
     take: (from, bytes, snapshot) => {
       if (peers.take(from, bytes)) return undefined

@@ -16,6 +16,7 @@ import {
 } from '@myelin/consensus'
 import type { ClusterKind } from '@myelin/engines/replicas'
 import { ReplicaFiles } from '@myelin/engines/replicas'
+import type { Agent } from '@myelin/fabric'
 import { AgentKeys, type ProvidedAgentKeys } from '@myelin/identity'
 import { Attendant } from '../cluster-attendant.ts'
 import { pbftCore, raftCore } from '../cluster-core.ts'
@@ -29,6 +30,7 @@ import { RecentChanges } from '../watch/recent-changes.ts'
 import { ClusterNotes } from './cluster-notes.ts'
 
 export interface ReplicatedStoreParts extends ClusterFramesParts {
+  readonly agent: ClusterFramesParts['agent'] & Pick<Agent, 'watchPeers'>
   readonly keys: AgentKeys | ProvidedAgentKeys
   /** The folder of the cluster. Undefined keeps it in memory. */
   readonly folder: string | undefined
@@ -103,6 +105,9 @@ export async function openReplicatedStore(
   const listening = frames.listen({
     isMember: replica.isMember,
     take: (from, frame, snapshot) => own.take(from, frame, snapshot),
+  })
+  const sessions = agent.watchPeers((event) => {
+    if (event.kind === 'disconnected') replica.disconnected?.(event.agent)
   })
   let sorting: Timer | undefined
   /** Until the keys are sorted, each list looks at all of them. */
@@ -187,6 +192,7 @@ export async function openReplicatedStore(
       lanes[Symbol.dispose]()
       member[Symbol.dispose]()
       listening[Symbol.dispose]()
+      sessions[Symbol.dispose]()
       await replica[Symbol.asyncDispose]()
     },
   }

@@ -119,3 +119,24 @@ test('a Byzantine member catches up on large values over a slow link', slow, asy
   await simulation.advance(120_000)
   assert.equal((await done(away.cluster.list('large/'))).length, 3)
 })
+
+test(
+  'a leader that stops right after a large value is replaced as soon as any other',
+  slow,
+  async () => {
+    const { simulation, agents, done } = await scene(3)
+    const [leader, ben] = agents
+    await done(leader.cluster.put('large', new Uint8Array(mib)))
+    await done(leader.close({ drainMs: 0 }))
+    await simulation.complete(ben.cluster.put('key', value), 4000, 'the next write')
+  },
+)
+
+test('a lock that was asked for before an election still has its time after it', slow, async () => {
+  const { simulation, agents, done, cut } = await scene(3)
+  const [leader, ben] = agents
+  cut(leader)
+  const lock = await done(ben.cluster.lock('printer', { ttlMs: 600 }))
+  await simulation.advance(3000)
+  assert.equal(lock.signal.aborted, false)
+})

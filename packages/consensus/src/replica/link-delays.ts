@@ -46,7 +46,7 @@ export class LinkDelays {
     else if (kind === 'heartbeat') link.excusedUntil = now
   }
 
-  /** Its messages come through, and show that there is nothing to wait for. */
+  /** There is nothing to wait for: its messages come through, or its connection has ended. */
   forget(member: NodeId): void {
     this.#links.delete(member)
     this.#pauses.delete(member)

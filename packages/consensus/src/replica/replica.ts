@@ -148,6 +148,11 @@ export class Replica implements AsyncDisposable {
     this.#delays.expect(member)
   }
 
+  /** Says that the connection to a member has ended, so no message is on its way. */
+  expectNothing(member: NodeId): void {
+    this.#delays.forget(member)
+  }
+
   /** Says that a snapshot has not reached its receiver, so that it is sent again soon. */
   snapshotLost(to: NodeId): void {
     this.#driver.later(() => this.#node.snapshotSent(to, false), retryTicks / 2)
