@@ -22,7 +22,7 @@ export const plantedVaultBugs = [
     what: 'what an agent writes after its permission ended counts if it is dated back',
     edits: edit(
       `${vault}/rights/permissions.ts`,
-      '(permit) => permit.version > head.permits && !isBeforeCut(permit, head),',
+      '(permit) => permit.version > head.permits && !cutsAfter(permit, head).some(leadsTo),',
       '() => false,',
     ),
     by: {
