@@ -28,8 +28,11 @@ export function plant(edits: readonly Edit[]): void {
   planted.push(...edits)
 }
 
-/** Counts of messages. What they limit is no matter within one step. */
-const counters: ReadonlySet<string> = new Set(['_counts', '_faults'])
+/**
+ * Counts of messages: what they limit is no matter within one step. Who was heard when only makes a member more
+ * patient, and here it may lose its patience at any time.
+ */
+const counters: ReadonlySet<string> = new Set(['_counts', '_faults', '_heardTicks'])
 
 /** By member. In which order they have spoken changes nothing. */
 const unordered: ReadonlySet<string> = new Set(['votes', '_votes', 'commits', '_changes'])
