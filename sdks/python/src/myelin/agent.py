@@ -298,7 +298,7 @@ class Agent:
         """The round trip to a peer, in seconds."""
         return float((await self.call("ping", to=to))["roundTripMs"]) / 1000
 
-    async def invite(self, **params: Any) -> str:
+    async def invite(self, /, **params: Any) -> str:
         """Returns a token with which another agent can join this one."""
         return str((await self.call("invite", **params))["token"])
 
@@ -309,7 +309,7 @@ class Agent:
         """
         return dict(await self.call("join", token=token, roles=roles and list(roles)))
 
-    async def call(self, method: str, **params: Any) -> Any:
+    async def call(self, /, method: str, **params: Any) -> Any:
         """Calls a method of docs/reference/sdk-protocol.md."""
         return await self.link.json(method, params)
 

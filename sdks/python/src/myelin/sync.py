@@ -13,123 +13,134 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
+import inspect
+import logging
 import threading
-from collections.abc import Callable, Coroutine, Iterator
+from collections.abc import Awaitable, Callable, Iterator
+from functools import partial
 from typing import Any, Generic, TypeVar
 
+from . import _fork, channels, messages
 from . import agent as asynchronous
-from ._frames import Buffer
+from ._loop import NotRunning
+from ._twin import Bridge, Twin, blocking, declare
 from .channels import Handler, Item
-from .channels import Reader as AsyncReader
-from .channels import Stream as AsyncStream
-from .messages import Mail, Message, Publication
+from .messages import Message, Publication
 
-Result = TypeVar("Result")
+log = logging.getLogger("myelin")
+
 Function = TypeVar("Function", bound=Callable[..., Any])
 
-
-class _Loop:
-    """An event loop in a thread, which ends with the program."""
-
-    def __init__(self) -> None:
-        self._loop = asyncio.new_event_loop()
-        self._thread = threading.Thread(target=self._loop.run_forever, name="myelin", daemon=True)
-        self._thread.start()
-
-    def run(self, work: Coroutine[Any, Any, Result]) -> Result:
-        future = asyncio.run_coroutine_threadsafe(work, self._loop)
-        try:
-            return future.result()
-        except BaseException:
-            # An interrupt of the terminal ends the work as well.
-            future.cancel()
-            raise
-
-    def stop(self) -> None:
-        self._loop.call_soon_threadsafe(self._loop.stop)
-        self._thread.join()
-        self._loop.close()
+# How long ``close`` waits for the handlers of messages that have arrived already.
+_HANDLERS_SECONDS = 5
 
 
-class Reader(Generic[Item]):
-    """Reads what arrives with ``for``."""
+class Mail(messages.Mail):
+    """Mail that waits to be acknowledged. It is delivered again until then, even after a crash."""
 
-    def __init__(self, loop: _Loop, reader: AsyncReader[Item]) -> None:
-        self._loop = loop
-        self._reader = reader
+    def __init__(self, bridge: Bridge, inner: messages.Mail) -> None:
+        vars(self).update(vars(inner))
+        self._bridge = bridge
+        self._inner = inner
+
+    def ack(self) -> None:  # type: ignore[override]
+        """Acknowledges the mail. Once this returns, it is never delivered again."""
+        self.is_done = True
+        self._bridge.call(self._inner.ack)
+
+    def _fail(self, kind: str) -> None:
+        self.is_done = True
+        self._bridge.call(self._inner._fail, kind)
+
+
+declare(messages.Mail, Mail)
+
+
+class Reader(Twin[channels.Reader[Item]], Generic[Item], of=channels.Reader):
+    """Reads what arrives with ``for``. The loop ends when you close the reader or the agent, and raises
+    ``AgentGone`` when the agent ends otherwise."""
 
     def __iter__(self) -> Iterator[Item]:
         while (item := self.next()) is not None:
             yield item
 
     def next(self, timeout: float | None = None) -> Item | None:
-        """The next item, or None if there is none in time."""
-        return self._loop.run(self._reader.next(timeout))
+        """The next item, or None if there is none in time or you have closed the reader or the agent."""
+        try:
+            item: Item | None = self._bridge.call(self._inner.next, timeout)
+        except NotRunning:
+            return None
+        return item
 
     def close(self) -> None:
-        self._loop.run(self._reader.aclose())
-
-    def __enter__(self) -> Reader[Item]:
-        return self
+        if self._bridge.is_running:
+            with contextlib.suppress(NotRunning):
+                self._bridge.call(self._inner.aclose)
 
     def __exit__(self, *_: object) -> None:
         self.close()
 
 
-class Stream:
+class Stream(Twin[channels.Stream], of=channels.Stream):
     """Bytes in order, in both directions."""
 
-    def __init__(self, loop: _Loop, stream: AsyncStream) -> None:
-        self._loop = loop
-        self._stream = stream
-
-    def write(self, data: Buffer) -> None:
-        self._loop.run(self._stream.write(data))
-
-    def finish(self) -> None:
-        async def finish() -> None:
-            self._stream.finish()
-
-        self._loop.run(finish())
-
-    def read(self) -> bytes:
-        """Everything until the peer has finished."""
-        return self._loop.run(self._stream.read())
-
-    def __enter__(self) -> Stream:
-        return self
-
-    def __exit__(self, *how: object) -> None:
-        self._loop.run(self._stream.__aexit__(*how))
+    write = blocking(channels.Stream.write)
+    finish = blocking(channels.Stream.finish)
+    read = blocking(channels.Stream.read)
 
 
-class Agent:
-    """Takes the arguments of ``myelin.Agent``. Handlers run in the thread of the event loop, so they
-    must not call the agent; use a coroutine function for that."""
+class Agent(Twin[asynchronous.Agent]):
+    """Takes the arguments of ``myelin.Agent``, and has its methods. Any thread may call them, also a
+    handler."""
+
+    id: str
+    name: str
+    addresses: tuple[str, ...]
 
     def __init__(self, *args: Any, **options: Any) -> None:
-        self._agent = asynchronous.Agent(*args, **options)
-        self._running: _Loop | None = None
+        super().__init__(Bridge(), asynchronous.Agent(*args, **options))
+        self._life = threading.RLock()
+        # Messages whose handlers have not returned.
+        self._unhandled: set[asyncio.Future[Any]] = set()
+        _fork.watch(self)
+
+    def forked(self) -> None:
+        self._life = threading.RLock()
+        self._unhandled = set()
 
     def start(self) -> Agent:
-        if self._running is None:
-            self._running = _Loop()
+        """Starts the agent, or connects to the running one, also again after ``AgentGone``."""
+        with self._life:
+            was_running = self._bridge.is_running
+            self._bridge.start()
             try:
-                self._running.run(self._agent.start())
+                self._bridge.run(self._inner.start())
             except BaseException:
-                self._end_loop()
+                if not was_running:
+                    self._bridge.stop()
                 raise
         return self
 
     def close(self) -> None:
-        if self._running is not None:
-            self._running.run(self._agent.close())
-            self._end_loop()
+        """Lets the handlers of messages that have arrived finish, for a few seconds, and closes the agent."""
+        if not self._bridge.is_running:
+            return
+        try:
+            with contextlib.suppress(NotRunning):
+                self._bridge.run(self._close(_is_in_handler()))
+        finally:
+            with self._life:
+                self._bridge.stop()
 
-    def _end_loop(self) -> None:
-        loop, self._running = self._running, None
-        if loop is not None:
-            loop.stop()
+    async def _close(self, is_in_handler: bool) -> None:
+        try:
+            if self._unhandled and not is_in_handler:
+                _, left = await asyncio.wait(self._unhandled, timeout=_HANDLERS_SECONDS)
+                if left:
+                    log.warning("the agent closes, and %d messages have not been handled", len(left))
+        finally:
+            await self._inner.close()
 
     def __enter__(self) -> Agent:
         return self.start()
@@ -137,65 +148,66 @@ class Agent:
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    @property
-    def _loop(self) -> _Loop:
-        if self._running is None:
-            raise RuntimeError("the agent is not running; start it with: with agent")
-        return self._running
+    def on(self, type: str, *, shared: bool = False, concurrency: int = 1) -> Callable[[Function], Function]:
+        """Decorator for the function that handles messages and requests of a type; see ``handle``."""
 
-    @property
-    def id(self) -> str:
-        return self._agent.id
+        def decorate(function: Function) -> Function:
+            if self._bridge.is_running:
+                self.handle(type, function, shared=shared, concurrency=concurrency)
+            else:
+                self._inner.on(type, shared=shared)(self._handler(type, function, concurrency))
+            return function
 
-    @property
-    def name(self) -> str:
-        return self._agent.name
+        return decorate
 
-    @property
-    def addresses(self) -> tuple[str, ...]:
-        return self._agent.addresses
+    def handle(self, type: str, handler: Handler, *, shared: bool = False, concurrency: int = 1) -> Any:
+        """Calls ``handler`` for each message and request of a type, until ``remove`` gets the result.
 
-    def on(self, type: str, *, shared: bool = False) -> Callable[[Function], Function]:
-        return self._agent.on(type, shared=shared)
+        :param concurrency: how many calls of a plain function run at once, each in a thread. With 1,
+            messages are handled in their order. A call that waits for the agent lets requests pass.
+        """
+        handling = self._inner.handle(type, self._handler(type, handler, concurrency), shared=shared)
+        return self._bridge.run(handling)
 
-    def handle(self, type: str, handler: Handler, *, shared: bool = False) -> None:
-        self._loop.run(self._agent.handle(type, handler, shared=shared))
+    def _handler(self, type: str, function: Handler, concurrency: int) -> Handler:
+        if not isinstance(concurrency, int) or concurrency < 1:
+            raise ValueError(f"concurrency must be a whole number from 1, not {concurrency!r}")
+        is_coroutine = inspect.iscoroutinefunction(function)
 
-    def send(self, to: str, type: str, value: Any = b"", **options: Any) -> None:
-        self._loop.run(self._agent.send(to, type, value, **options))
+        def handle(message: Message) -> Any:
+            callbacks, is_told = self._bridge.callbacks, not message.is_request
+            result: Awaitable[Any]
+            if is_coroutine:
+                result = callbacks.wait(function(message), serial=is_told)
+            else:
+                threads = callbacks.threads((type, concurrency), concurrency)
+                result = callbacks.call(
+                    partial(function, message), threads, serial=is_told and concurrency == 1
+                )
+            if is_told:
+                result = asyncio.ensure_future(result)
+                self._unhandled.add(result)
+                result.add_done_callback(self._unhandled.discard)
+            return result
 
-    def request(self, to: str, type: str, value: Any = b"", **options: Any) -> Message:
-        return self._loop.run(self._agent.request(to, type, value, **options))
+        return handle
 
-    def mail(self, to: str, type: str, value: Any = b"", **options: Any) -> dict[str, Any] | None:
-        return self._loop.run(self._agent.mail(to, type, value, **options))
+    send = blocking(asynchronous.Agent.send)
+    post = blocking(asynchronous.Agent.post)
+    request = blocking(asynchronous.Agent.request)
+    mail = blocking(asynchronous.Agent.mail)
+    messages = blocking(asynchronous.Agent.messages, Reader[Message])
+    inbox = blocking(asynchronous.Agent.inbox, Reader[Mail])
+    publish = blocking(asynchronous.Agent.publish)
+    subscribe = blocking(asynchronous.Agent.subscribe, Reader[Publication])
+    stream = blocking(asynchronous.Agent.stream, Stream)
+    status = blocking(asynchronous.Agent.status)
+    peers = blocking(asynchronous.Agent.peers)
+    ping = blocking(asynchronous.Agent.ping)
+    invite = blocking(asynchronous.Agent.invite)
+    join = blocking(asynchronous.Agent.join)
+    call = blocking(asynchronous.Agent.call)
 
-    def messages(self, type: str, *, shared: bool = False) -> Reader[Message]:
-        return Reader(self._loop, self._loop.run(self._agent.messages(type, shared=shared)))
 
-    def inbox(self, *types: str) -> Reader[Mail]:
-        return Reader(self._loop, self._loop.run(self._agent.inbox(*types)))
-
-    def publish(self, topic: str, value: Any = b"", **options: Any) -> int:
-        return self._loop.run(self._agent.publish(topic, value, **options))
-
-    def subscribe(self, topic: str) -> Reader[Publication]:
-        return Reader(self._loop, self._loop.run(self._agent.subscribe(topic)))
-
-    def stream(self, to: str, type: str) -> Stream:
-        return Stream(self._loop, self._loop.run(self._agent.stream(to, type)))
-
-    def peers(self) -> list[dict[str, Any]]:
-        return self._loop.run(self._agent.peers())
-
-    def ping(self, to: str) -> float:
-        return self._loop.run(self._agent.ping(to))
-
-    def invite(self, **params: Any) -> str:
-        return self._loop.run(self._agent.invite(**params))
-
-    def join(self, token: str, **options: Any) -> dict[str, Any]:
-        return self._loop.run(self._agent.join(token, **options))
-
-    def call(self, method: str, **params: Any) -> Any:
-        return self._loop.run(self._agent.call(method, **params))
+def _is_in_handler() -> bool:
+    return threading.current_thread().name.startswith("myelin-handler")
