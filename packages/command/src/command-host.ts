@@ -12,6 +12,9 @@ export type MethodTypes<Methods> = {
   readonly [Method in keyof Methods]: { readonly params: object; readonly result: unknown }
 }
 
+/** The values of a method that streams, or else its result. */
+export type ItemOf<Result> = Result extends AsyncIterable<infer Item> ? Item : Result
+
 export interface AgentCalls<Methods extends MethodTypes<Methods>> extends AsyncDisposable {
   /** False if the home was opened for this command alone. */
   readonly isDaemon: boolean
@@ -21,6 +24,12 @@ export interface AgentCalls<Methods extends MethodTypes<Methods>> extends AsyncD
     params: Methods[Method]['params'],
     signal?: AbortSignal,
   ): Promise<Methods[Method]['result']>
+  /** Resolves when a method that streams has begun. Leaving the loop ends it, and so does `signal`, with its reason. */
+  follow<Method extends keyof Methods & string>(
+    method: Method,
+    params: Methods[Method]['params'],
+    signal?: AbortSignal,
+  ): Promise<AsyncIterableIterator<ItemOf<Methods[Method]['result']>>>
   /** The known names by agent id. Names in the trust store come first. */
   names(): Promise<ReadonlyMap<string, string>>
 }

@@ -44,7 +44,7 @@ export {
   type RunContext,
   usageLine,
 } from './command.ts'
-export type { AgentCalls, AgentChoice, CommandHost, MethodTypes } from './command-host.ts'
+export type { AgentCalls, AgentChoice, CommandHost, ItemOf, MethodTypes } from './command-host.ts'
 export { parseCommandLine } from './command-line.ts'
 export { CliError, type UnknownName, usageError } from './errors.ts'
 export { parseExactJson, requireExactNumber } from './exact-json.ts'

@@ -195,6 +195,8 @@ export interface Feature<
   control?(): Promise<FeatureControl<MethodsOf<Shape>, FeatureCall<Running, Settings, Shape>>>
   /** Those of the methods that programs at the door may call. */
   readonly doorCalls?: { readonly [Method in keyof ShapePart<Shape, 'methods'>]?: DoorCaller }
+  /** Those whose results name peers, as `agent` and `name`. The door corrects names that could mislead. */
+  readonly doorNames?: readonly (keyof ShapePart<Shape, 'methods'>)[]
   /** Binary operations at the door. */
   readonly doorOperations?: readonly DoorOperation<Running>[]
   /** Commands of `myelin` by name, and a summary for each first word that several share. */

@@ -21,6 +21,7 @@ export { registerBytes } from './byte-types.ts'
 export { parameterFault, peerFault, quoted } from './control/faults.ts'
 export type {
   CallBasics,
+  CallValues,
   DoorCaller,
   FeatureControl,
   MethodCalls,
@@ -28,7 +29,7 @@ export type {
   PeerLookup,
   RawLines,
 } from './control/methods.ts'
-export { withOpen } from './control/methods.ts'
+export { perConnection, withOpen } from './control/methods.ts'
 export {
   controlTextBytesMax,
   controlTimeoutMsMax,

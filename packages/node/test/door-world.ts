@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { AnyFeature } from '@myelin/feature'
 import { createAgent, type DoorLimits, openDoor } from '@myelin/node'
 import { type FrameParts, op } from '../src/door/door-frame.ts'
 import { type DoorClient, dialDoor } from './door-client.ts'
@@ -11,16 +12,26 @@ import { type DoorClient, dialDoor } from './door-client.ts'
 let agents = 0
 
 /** An agent that others can reach. */
-export function listening(name: string, home?: string) {
+export function listening(name: string, home?: string, features: readonly AnyFeature[] = []) {
   agents += 1
-  return createAgent({ name, listen: [`/memory/door-world-${agents}`], ...(home && { home }) })
+  return createAgent({
+    name,
+    features,
+    listen: [`/memory/door-world-${agents}`],
+    ...(home && { home }),
+  })
 }
 
-export async function openDoorWorld({ hasHome = false } = {}) {
+export async function openDoorWorld({
+  hasHome = false,
+  features = [] as readonly AnyFeature[],
+} = {}) {
   const opened = new AsyncDisposableStack()
   const folder = mkdtempSync(join(tmpdir(), 'myelin-'))
   opened.defer(() => rmSync(folder, { recursive: true }))
-  const host = opened.use(await listening('host', hasHome ? join(folder, 'home') : undefined))
+  const host = opened.use(
+    await listening('host', hasHome ? join(folder, 'home') : undefined, features),
+  )
   const alice = opened.use(await listening('alice'))
   const bob = opened.use(await listening('bob'))
   for (const peer of [alice, bob]) await peer.join(await host.invite())
@@ -31,7 +42,7 @@ export async function openDoorWorld({ hasHome = false } = {}) {
     assert.equal(await client.outcome(), 'ok')
     return client
   }
-  return { host, alice, bob, program, [Symbol.asyncDispose]: () => opened.disposeAsync() }
+  return { host, alice, bob, folder, program, [Symbol.asyncDispose]: () => opened.disposeAsync() }
 }
 
 let numbers = 1000

@@ -55,16 +55,21 @@ export async function openHome(
 }
 
 function wrap(control: Control, isDaemon: boolean, close: () => Promise<void>): AgentControl {
+  const answered = async <Value>(answer: Promise<Value>) => {
+    try {
+      return await (isDaemon ? answer : unlessEndless(answer))
+    } catch (error) {
+      const isParameter = error instanceof MyelinError && error.code === 'NODE_CONTROL'
+      throw isParameter && error.kind === 'usage' ? usageError(error.message) : error
+    }
+  }
   return {
     isDaemon,
-    call: async (method, params, signal) => {
-      try {
-        const answer = control.call(method, params, { signal })
-        return await (isDaemon ? answer : unlessEndless(answer))
-      } catch (error) {
-        const isParameter = error instanceof MyelinError && error.code === 'NODE_CONTROL'
-        throw isParameter && error.kind === 'usage' ? usageError(error.message) : error
-      }
+    call: (method, params, signal) => answered(control.call(method, params, { signal })),
+    follow: async (method, params, signal) => {
+      const values = await answered(control.follow(method, params, { signal }))
+      const flow = { ...values, next: () => answered(values.next()) }
+      return Object.assign(flow, { [Symbol.asyncIterator]: () => flow })
     },
     names: () => namesOf(control),
     [Symbol.asyncDispose]: async () => {

@@ -62,7 +62,7 @@ export const openDoor: OpenSubject = async (scene) => {
       const numbers = {
         id,
         number: random.pick([0, 1, 2 ** 32 - 1]),
-        flags: random.pick([0, 0, 0, 1]),
+        flags: random.pick([0, 0, 0, 1, 2]),
       }
       const payload = program.isLimited ? secret : some
       program.write({ op: code, peer, type, options, payload, ...numbers })

@@ -13,7 +13,7 @@ interface Call {
   readonly running: Cluster
   readonly host: { readonly clock: Clock }
   /** Aborts when the connection ends. */
-  readonly signal: AbortSignal
+  readonly connection: AbortSignal
 }
 
 interface Reader {
@@ -28,7 +28,7 @@ const pageBytes = mib / 4
 const readers = new WeakMap<AbortSignal, Reader>()
 
 export async function nextChanges(params: Method['params'], call: Call): Promise<Method['result']> {
-  const reader = params.isNext === true ? readers.get(call.signal) : await begin(params, call)
+  const reader = params.isNext === true ? readers.get(call.connection) : await begin(params, call)
   if (reader === undefined) throw clusterFault('this connection has not begun to read changes')
   const changes: ControlClusterChange[] = []
   for (let bytes = 0; bytes < pageBytes && changes.length < pageChangesMax; ) {
@@ -54,10 +54,10 @@ export async function nextChanges(params: Method['params'], call: Call): Promise
 
 async function begin(params: Method['params'], call: Call): Promise<Reader> {
   const { prefix, isReset, after = isReset === true ? '' : undefined } = params
-  readers.get(call.signal)?.ending.abort()
+  readers.get(call.connection)?.ending.abort()
   const ending = new AbortController()
-  const signal = AbortSignal.any([call.signal, ending.signal])
+  const signal = AbortSignal.any([call.connection, ending.signal])
   const reader = { changes: await call.running.follow({ prefix, after, signal }), ending }
-  readers.set(call.signal, reader)
+  readers.set(call.connection, reader)
   return reader
 }

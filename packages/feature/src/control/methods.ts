@@ -23,11 +23,25 @@ export interface RawLines {
   take(line: Uint8Array): void
 }
 
+/**
+ * The way for values that a feature only keeps or passes on. JavaScript cannot tell 1 from 1.0, so
+ * these stay MessagePack between programs that can.
+ */
+export interface CallValues {
+  /** The MessagePack of a parameter, such as `packed('items', 0, 'value')`. Undefined if it is missing. */
+  packed(...path: readonly (string | number)[]): Uint8Array | undefined
+  /** What stands for this MessagePack in a result. Throws `NODE_CONTROL` if it is malformed. */
+  unpacked(bytes: Uint8Array): unknown
+}
+
 /** What every call has, whichever feature it is for. */
 export interface CallBasics {
   readonly peers: PeerLookup
-  /** Aborts when the connection ends. */
+  /** Aborts when the caller closes this call or its connection ends, and when a flow has ended. */
   readonly signal: AbortSignal
+  /** Aborts when the connection ends. It is the same for all of its calls; see `perConnection`. */
+  readonly connection: AbortSignal
+  readonly values: CallValues
   /** The setting `request.timeoutMs`. */
   readonly timeoutMs: number
   /** Calls another control method of the agent, for the same caller. */
@@ -49,6 +63,11 @@ export type MethodSchemas<Methods extends MethodTypes<Methods>> = {
   readonly [Method in keyof Methods]: Schema<Methods[Method]['params']>
 }
 
+/**
+ * A method streams if its `result` is an `AsyncIterable`. Write it as an async generator, which has
+ * begun when it first waits. One that has to wait before it can refuse, or before it watches, is an
+ * async function that returns the iterable.
+ */
 export type MethodCalls<Methods extends MethodTypes<Methods>, Call> = {
   readonly [Method in keyof Methods]: (
     params: Methods[Method]['params'],
@@ -63,6 +82,23 @@ export interface FeatureControl<Methods extends MethodTypes<Methods>, Call> {
 
 /** Which programs at the door may call a method: all, those without narrowed rights, or the owner of the agent. */
 export type DoorCaller = 'any' | 'whole' | 'owner'
+
+/** State that each connection has for itself. It is made at its first use, and `end` gets it with the end of the connection. */
+export function perConnection<State>(
+  make: () => State,
+  end: (state: State) => void = () => {},
+): (call: Pick<CallBasics, 'connection'>) => State {
+  const states = new WeakMap<AbortSignal, State>()
+  return ({ connection }) => {
+    connection.throwIfAborted()
+    if (!states.has(connection)) {
+      const state = make()
+      states.set(connection, state)
+      connection.addEventListener('abort', () => end(state))
+    }
+    return states.get(connection) as State
+  }
+}
 
 /** For methods that all need their feature: opens it, and passes it to each of them as `running`. */
 export function withOpen<

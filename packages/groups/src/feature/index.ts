@@ -85,6 +85,18 @@ export const groups: Feature<RunningGroups, Record<never, never>, Shape> = {
     'group-vote': 'whole',
     'group-votes': 'whole',
   },
+  doorNames: [
+    'group-create',
+    'group-list',
+    'group-invite',
+    'group-accept',
+    'group-decline',
+    'group-remove',
+    'group-leave',
+    'group-propose',
+    'group-vote',
+    'group-votes',
+  ],
   doorOperations,
   completions: {
     groups: {

@@ -2,6 +2,7 @@
 
 import { MyelinError, utf8Encode } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
+import { followPages, type ItemOf, toJsonForm } from '@myelin/feature/calls'
 import { type ByteStream, ipc, TransportError } from '@myelin/transport'
 import { nearControlAddress } from './control-address.ts'
 import { parseControlResponse } from './control-lines.ts'
@@ -20,6 +21,12 @@ export interface Control extends AsyncDisposable {
     params: ControlMethods[Method]['params'],
     options?: { readonly signal?: AbortSignal | undefined },
   ): Promise<ControlMethods[Method]['result']>
+  /** Resolves when a method that streams has begun. Leaving the loop ends it. */
+  follow<Method extends ControlMethod>(
+    method: Method,
+    params: ControlMethods[Method]['params'],
+    options?: { readonly signal?: AbortSignal | undefined },
+  ): Promise<AsyncIterableIterator<ItemOf<ControlMethods[Method]['result']>>>
 }
 
 /** Connects to the daemon of a home. Throws `NODE_DAEMON_ABSENT` if none is running. */
@@ -79,7 +86,7 @@ class ControlClient implements Control {
     if (this.#failure !== undefined) return Promise.reject(this.#failure)
     const id = this.#nextId
     this.#nextId += 1
-    const line = utf8Encode(`${JSON.stringify({ id, method, params })}\n`)
+    const line = utf8Encode(`${JSON.stringify({ id, method, params: toJsonForm(params) })}\n`)
     if (line.length > controlLineBytesMax) {
       const message = `a call can have at most ${controlLineBytesMax} bytes; send less at once`
       return Promise.reject(new NodeError('NODE_CONTROL', message, { kind: 'usage' }))
@@ -102,6 +109,13 @@ class ControlClient implements Control {
       this.#writer.write(line)
     })
   }
+
+  readonly follow: Control['follow'] = (method, params, { signal } = {}) =>
+    followPages(
+      this.call.bind(this) as never,
+      { flow: this.#nextId, method, params },
+      signal,
+    ) as never
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#fail('the caller closed the connection')

@@ -1,6 +1,15 @@
 // Reads the lines of the control protocol (control-protocol.ts). Pure.
 
-import { err, jsonDepthMax, ok, parseBoundedJson, type Result, utf8Decode } from '@myelin/base'
+import {
+  describeError,
+  err,
+  jsonDepthMax,
+  ok,
+  parseBoundedJson,
+  type Result,
+  utf8Decode,
+} from '@myelin/base'
+import { fromJsonForm } from '@myelin/feature/calls'
 import { type Check, checks } from '@myelin/wire'
 import type { ControlMethod, ControlRequest, ControlResponse } from './control-protocol.ts'
 
@@ -73,8 +82,14 @@ function parseObject(line: Uint8Array): Result<Record<string, unknown>, string> 
   const decoded = utf8Decode(line)
   if (decoded === undefined) return err('a line must be UTF-8')
   const parsed = parseBoundedJson(decoded)
-  if (parsed.ok)
-    return isObject(parsed.value) ? ok(parsed.value) : err('a line must be a JSON object')
+  if (parsed.ok) {
+    try {
+      const value = decoded.includes('{"$') ? fromJsonForm(parsed.value) : parsed.value
+      return isObject(value) ? ok(value) : err('a line must be a JSON object')
+    } catch (error) {
+      return err(describeError(error))
+    }
+  }
   const isTooDeep = parsed.fault === 'json_too_deep'
   return err(
     isTooDeep ? `a line can be nested at most ${jsonDepthMax} deep` : 'a line must be JSON',

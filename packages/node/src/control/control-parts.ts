@@ -1,7 +1,8 @@
 // The parts of the agent that the methods of the control endpoint use.
 
 import type { Clock } from '@myelin/base'
-import type { RawLines } from '@myelin/feature'
+import type { CallValues, RawLines } from '@myelin/feature'
+import type { FlowPages } from '@myelin/feature/calls'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import type { ControlListeners } from './control-listeners.ts'
 import type { ReloadOutcome } from './control-protocol.ts'
@@ -26,8 +27,12 @@ export interface ControlParts {
 }
 
 export interface CallParts extends ControlParts {
-  /** Aborts when the connection ends. */
+  /** Aborts when the caller closes the call, or the connection ends. */
   readonly signal: AbortSignal
+  /** Aborts when the connection ends. The default is `signal`. */
+  readonly connection?: AbortSignal
+  readonly values?: CallValues | undefined
+  readonly flows?: FlowPages
   /**
    * Hands the connection over to another protocol of lines, after the answer to this call. Undefined
    * for a call without a connection.

@@ -13,6 +13,7 @@ import {
 } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import { NodeError, type RawLines } from '@myelin/feature'
+import { begin, FlowPages, refuseFlow, toJsonForm } from '@myelin/feature/calls'
 import { type ByteStream, ipc, type Listener, TransportError } from '@myelin/transport'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { runnerOf } from '../features/agent-features.ts'
@@ -28,8 +29,9 @@ import {
   controlRequestsMax,
 } from './limits.ts'
 import { LineReader } from './line-reader.ts'
-import { callControlMethod, loadMethods, type MethodTable } from './method-table.ts'
+import { callControlMethod, flowMethods, loadMethods, type MethodTable } from './method-table.ts'
 import { NetworkEvents } from './network-events.ts'
+import { ownSchemas } from './own-schemas.ts'
 import type { PeerKeeper } from './peer-keeper.ts'
 import { TurnWriter } from './turn-writer.ts'
 
@@ -56,7 +58,7 @@ export async function serveControl(
 ): Promise<ControlServer> {
   const { home, logger = silentLogger, clock = systemClock } = options
   const { keeper, reload, listeners, stop, logFile } = options
-  const methods = await loadMethods(runnerOf(agent).features)
+  const methods = new Map([...(await loadMethods(runnerOf(agent).features)), ...flowMethods])
   const address = controlAddress(home)
   const transport = ipc({ mode: 0o600, connectionsMax: controlConnectionsMax, logger })
   const events = new NetworkEvents(agent, clock)
@@ -93,11 +95,18 @@ export async function serveControl(
 
 /** Offers the same methods for an agent in this process. Disposing does not affect the agent. */
 export function localControl(parts: ControlParts): Control {
+  const stop = new AbortController()
+  const connection = stop.signal
+  const run: Control['call'] = (method, params, { signal = neverAborted } = {}) =>
+    callControlMethod(method, params, { ...parts, signal, connection })
   return {
     isOpen: true,
-    call: (method, params, { signal = neverAborted } = {}) =>
-      callControlMethod(method, params, { ...parts, signal }),
-    [Symbol.asyncDispose]: async () => {},
+    call: async (method, ...rest) => refuseFlow(method, await run(method, ...rest)),
+    follow: (method, params, { signal: given = connection } = {}) =>
+      begin(AbortSignal.any([given, connection]), (signal) =>
+        run(method, params, { signal }),
+      ) as never,
+    [Symbol.asyncDispose]: async () => stop.abort(hungUp()),
   }
 }
 
@@ -116,6 +125,7 @@ class ControlConnection {
   readonly #stream: ByteStream
   readonly #parts: ServedParts
   readonly #writer: TurnWriter
+  readonly #flows: FlowPages
   readonly #reader = new LineReader(controlLineBytesMax)
   readonly #stop = new AbortController()
   readonly #gone = Promise.withResolvers<void>()
@@ -132,6 +142,7 @@ class ControlConnection {
     this.#stream = stream
     this.#writer = new TurnWriter(stream)
     this.#parts = parts
+    this.#flows = new FlowPages(parts.clock)
     stream.attach({
       data: (chunk) => {
         this.#isHomeRead = false
@@ -145,6 +156,7 @@ class ControlConnection {
       closed: () => {
         this.#isEnding = true
         this.#stop.abort(hungUp())
+        this.#flows.closeAll(hungUp())
         this.#gone.resolve()
         onClosed()
       },
@@ -183,10 +195,13 @@ class ControlConnection {
   async #run({ id, method, params }: ControlRequest): Promise<void> {
     try {
       const takeOver = (lines: RawLines) => this.#handOver(lines)
-      const parts = { ...this.#parts, signal: this.#stop.signal, takeOver }
+      const { signal } = this.#stop
+      const parts = { ...this.#parts, signal, connection: signal, flows: this.#flows, takeOver }
       if (!this.#isHomeRead) parts.agent.refreshHome()
       this.#isHomeRead = true
-      this.#answer({ id, result: await parts.methods.get(method)?.call(params, parts) })
+      const result = refuseFlow(method, await parts.methods.get(method)?.call(params, parts))
+      const isJson = Object.hasOwn(ownSchemas, method) || flowMethods.has(method)
+      this.#answer({ id, result: isJson ? result : toJsonForm(result) })
       this.#raw = this.#next
     } catch (error) {
       this.#answer({ id, error: faultOf(error) })
@@ -214,6 +229,8 @@ class ControlConnection {
 
   #end(): void {
     this.#isEnding = true
+    // A caller that was killed only seems to have stopped writing, and a flow may never answer.
+    this.#flows.closeAll(this.#stop.signal.reason ?? hungUp())
     if (this.#calls > 0) return
     this.#writer.flush()
     this.#stream.end()

@@ -1,7 +1,13 @@
 // All control methods of an agent: its own, and those of its features. Those of features are loaded when
 // a control socket opens, or when one of them is called in this process.
 
-import { type AnyFeature, type FeatureCall, parameterFault } from '@myelin/feature'
+import {
+  type AnyFeature,
+  type FeatureCall,
+  type MethodCalls,
+  parameterFault,
+} from '@myelin/feature'
+import { type FlowMethods, type FlowPages, flowSchemas, plainValues } from '@myelin/feature/calls'
 import { runnerOf } from '../features/agent-features.ts'
 import { featureFault } from '../features/declaration-check.ts'
 import { within } from './control-deadline.ts'
@@ -23,14 +29,26 @@ export type MethodTable = ReadonlyMap<string, Method>
 
 type Calls<Parts> = Readonly<Record<string, (params: never, parts: Parts) => unknown>>
 
+const flowCalls: MethodCalls<FlowMethods, CallParts & { readonly flows: FlowPages }> = {
+  follow: ({ flow, method, params }, { takeOver: _, ...parts }) =>
+    parts.flows.open(flow, (signal) =>
+      callControlMethod(method as ControlMethod, params, { ...parts, signal }),
+    ),
+  'follow-next': ({ flow }, { flows }) => flows.next(flow),
+  'follow-close': ({ flow }, { flows }) => flows.close(flow),
+}
+
+/** The methods by which a connection follows others. */
+export const flowMethods: MethodTable = new Map(methodsOf(flowSchemas, flowCalls, (parts) => parts))
+
 /** Throws `NODE_FEATURE` if two features have the same method. */
 export async function loadMethods(features: readonly AnyFeature[]): Promise<MethodTable> {
   const table = new Map(methodsOf(ownSchemas, ownCalls, (parts) => parts))
   const controls = await Promise.all(features.map((feature) => feature.control?.()))
   for (const [at, feature] of features.entries()) {
     const { schemas = {}, calls = {} } = controls[at] ?? {}
-    for (const [name, method] of methodsOf(schemas, calls, (parts) => callOf(feature, parts))) {
-      if (table.has(name))
+    for (const [name, method] of methodsOf(schemas, calls, callOf.bind(undefined, feature))) {
+      if (table.has(name) || flowMethods.has(name))
         throw featureFault(
           `the feature "${feature.name}" has the control method "${name}", which an agent has already`,
         )
@@ -67,24 +85,27 @@ function tableOf(features: readonly AnyFeature[]): Promise<MethodTable> {
 function methodsOf<Parts>(
   schemas: object,
   calls: object,
-  partsOf: (parts: CallParts) => Parts,
+  partsOf: (parts: CallParts, params: object) => Parts,
 ): (readonly [string, Method])[] {
   return Object.entries(schemas as Record<string, ParameterChecks>).map(([name, schema]) => {
     const run = (calls as Calls<Parts>)[name]
     if (run === undefined) throw featureFault(`the control method "${name}" has no call`)
-    return [name, { schema, call: (params, parts) => run(params as never, partsOf(parts)) }]
+    return [name, { schema, call: (params, parts) => run(params as never, partsOf(parts, params)) }]
   })
 }
 
-function callOf(feature: AnyFeature, parts: CallParts): FeatureCall<object> {
-  const { agent, signal, takeOver } = parts
+function callOf(feature: AnyFeature, parts: CallParts, params: object): FeatureCall<object> {
+  const { agent, signal, connection = signal, values = plainValues(params), takeOver } = parts
   const slot = runnerOf(agent).slotOf(feature)
   return {
     ...({ slot, host: slot.host, service: slot.service } as unknown as FeatureCall<object>),
     signal,
+    connection,
+    values,
     takeOver,
     timeoutMs: agent.configuration.request.timeoutMs,
-    callMethod: (name, params) => callControlMethod(name as ControlMethod, params, parts),
+    callMethod: (name, its) =>
+      callControlMethod(name as ControlMethod, its, { ...parts, values: undefined }),
     within: (limit, work) => within(parts, limit, work),
     peers: {
       target: (written) => targetOf(agent, written),

@@ -1,18 +1,30 @@
-// The calls of a narrowed agent: operations that need no speed. Their parameters and results are JSON,
-// as at the control socket, of which these are the ones that concern a program.
+// The control methods that concern a program, with the rights that each needs.
 
-import { jsonDepthMax, parseBoundedJson, redactAddresses, utf8Decode } from '@myelin/base'
+import { redactAddresses, utf8Encode } from '@myelin/base'
+import { systemClock as clock } from '@myelin/base/system'
 import type { AnyFeature, DoorCaller } from '@myelin/feature'
+import { type CallForm, jsonCall, packedCall } from '@myelin/feature/calls'
 import { decodeJoinToken } from '@myelin/identity'
 import type { NodeAgent } from '../agent/node-agent.ts'
-import type { Control } from '../control/control-client.ts'
-import type { ControlMethod, ControlMethods, ControlStatus } from '../control/control-protocol.ts'
+import type { ControlMethod, ControlStatus } from '../control/control-protocol.ts'
+import { callControlMethod } from '../control/method-table.ts'
 import { PeerNames } from '../control/peer-names.ts'
 import { runnerOf } from '../features/agent-features.ts'
 import { builtInFeatures } from '../features/feature-list.ts'
 import { forbidden, misuse } from './door-faults.ts'
+import { type DoorFrame, headBytes, packedFlag } from './door-frame.ts'
 import type { DoorRights } from './door-rights.ts'
-import { doorCallBytesMax } from './limits.ts'
+import { doorCallBytesMax, doorFrameBytesMax } from './limits.ts'
+
+export type AskedCall = Pick<DoorFrame, 'type' | 'flags' | 'payload'>
+
+export interface PermittedMethod {
+  /** Throws `NODE_DOOR_FORBIDDEN` if the program has lost the right to it. */
+  check(): void
+  run(signal: AbortSignal): Promise<unknown>
+  /** The payload for a result, or for one value of a method that streams. */
+  encode(result: unknown): Uint8Array
+}
 
 type Params = Readonly<Record<string, unknown>>
 
@@ -48,28 +60,51 @@ export function doorCalls(
 /** The roles that a program at a shared agent may give an issuer: the usual one, or less. */
 const sharedRoles: readonly unknown[] = ['member', 'coordinator', 'worker', 'observer']
 
-/** Makes a call for a program, and returns the result as JSON. */
-export async function callFor(
-  { agent, control, rights }: { agent: NodeAgent; control: Control; rights: DoorRights },
-  asked: { readonly method: string; readonly params: Uint8Array; readonly signal: AbortSignal },
-): Promise<string> {
-  const calls = doorCalls(runnerOf(agent).features)
-  const caller = calls.get(asked.method)
-  if (caller === undefined) {
-    const known = [...calls.keys()].join(', ')
-    throw misuse(`there is no call "${asked.method}"; use one of ${known}`)
-  }
-  const method = asked.method as ControlMethod
-  requireCaller(method, caller, rights)
-  const given = parse(asked.params)
+const callers = new WeakMap<readonly AnyFeature[], ReturnType<typeof doorCalls>>()
+
+/** Throws if the program may not make the call, or its parameters cannot be read. */
+export function methodFor(
+  { agent, rights }: { agent: NodeAgent; rights: DoorRights },
+  asked: AskedCall,
+  connection: AbortSignal,
+): PermittedMethod {
+  const { features } = runnerOf(agent)
+  const calls = callers.get(features) ?? doorCalls(features)
+  callers.set(features, calls)
+  const method = asked.type as ControlMethod
+  const caller = calls.get(method)
+  if (caller === undefined)
+    throw misuse(`there is no call "${method}"; use one of ${[...calls.keys()].join(', ')}`)
+  const check = () => requireCaller(method, caller, rights)
+  check()
+  const isOwn = Object.hasOwn(ownCalls, method)
+  const isPacked = (asked.flags & packedFlag) !== 0
+  if (isOwn && asked.payload.length > doorCallBytesMax)
+    throw misuse(`the parameters of "${method}" can have at most ${doorCallBytesMax} bytes`)
+  const { params: given, values, encode } = read(isPacked ? packedCall : jsonCall, asked.payload)
   const params = method === 'join' && !rights.isOwner ? sharedJoin(agent, given) : given
-  const typed = params as ControlMethods[typeof method]['params']
-  const result = await control.call(method, typed, { signal: asked.signal })
-  // The program may have lost the right while it waited.
-  requireCaller(method, caller, rights)
-  if (method === 'status') return JSON.stringify(counters(result as ControlStatus, rights))
-  const answer = JSON.stringify(new PeerNames(agent).within(result))
-  return rights.isOwner || !hasAddresses.has(method) ? answer : redactAddresses(answer)
+  const hasNames = isOwn || features.some(({ doorNames }) => doorNames?.includes(method))
+  const payloadOf = (result: unknown) => {
+    if (!hasNames) return encode(result)
+    const isStatus = method === 'status'
+    const shown = isStatus
+      ? counters(result as ControlStatus, rights)
+      : new PeerNames(agent).within(result)
+    if (!isOwn) return encode(shown)
+    const text = JSON.stringify(shown)
+    const answer = rights.isOwner || !hasAddresses.has(method) ? text : redactAddresses(text)
+    return isPacked ? encode(JSON.parse(answer)) : utf8Encode(answer)
+  }
+  return {
+    check,
+    run: (signal) =>
+      callControlMethod(method, params, { agent, clock, signal, connection, values }),
+    encode: (result) => {
+      const payload = payloadOf(result)
+      if (payload.length + headBytes <= doorFrameBytesMax) return payload
+      throw misuse(`the result of "${method}" has ${payload.length} bytes, which no frame holds`)
+    },
+  }
 }
 
 /** Any program may ask, so the answer names no peer and no file. */
@@ -98,12 +133,10 @@ function sharedJoin(agent: NodeAgent, { roles, ...rest }: Params): Params {
   return isStranger ? { ...rest, roles } : rest
 }
 
-function parse(payload: Uint8Array): Params {
-  if (payload.length === 0) return {}
-  if (payload.length > doorCallBytesMax)
-    throw misuse(`the parameters of a call can have at most ${doorCallBytesMax} bytes`)
-  const parsed = parseBoundedJson(utf8Decode(payload) ?? '')
-  const value = parsed.ok ? parsed.value : undefined
-  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Params
-  throw misuse(`the parameters of a call must be a JSON object, at most ${jsonDepthMax} deep`)
+function read(form: (payload: Uint8Array) => CallForm, payload: Uint8Array): CallForm {
+  try {
+    return form(payload)
+  } catch (error) {
+    throw misuse((error as Error).message)
+  }
 }

@@ -27,7 +27,11 @@ export const op = {
   data: 15,
   end: 16,
   call: 17,
+  follow: 18,
 } as const
+
+/** On `call` and `follow`: parameters and results are MessagePack. */
+export const packedFlag = 2
 
 /** Numbers that the agent chooses begin here, so that they never meet those of the program. */
 export const agentNumberMin = 2 ** 31

@@ -46,6 +46,13 @@ export class DoorOutput {
     return bytes
   }
 
+  /** The same for frames that come one by one through promises, which then share a write. */
+  readonly gather = (parts: FrameParts): number => {
+    if (!this.#isScheduled) process.nextTick(this.flush)
+    this.#isScheduled = true
+    return this.write(parts)
+  }
+
   /** Writes what is queued. */
   readonly flush = (): void => {
     this.#isScheduled = false

@@ -4,6 +4,7 @@
 import { describeError, type Logger, MyelinError } from '@myelin/base'
 import type { ByteStream } from '@myelin/transport'
 import { describeFault, misuse } from './door-faults.ts'
+import { call, follow } from './door-follow.ts'
 import { agentNumberMin, type DoorFrame, FrameReader, op } from './door-frame.ts'
 import { readOptions } from './door-options.ts'
 import { DoorOutput } from './door-output.ts'
@@ -19,7 +20,7 @@ import {
   doorWindowBytes,
 } from './limits.ts'
 import type { NarrowedAgent } from './narrowed-agent.ts'
-import { type Answer, call, json, publish, request, send } from './outgoing.ts'
+import { type Answer, json, publish, request, send } from './outgoing.ts'
 import { Posts } from './posts.ts'
 import type { Entry, ProgramParts } from './program-parts.ts'
 import { Questions } from './questions.ts'
@@ -44,6 +45,7 @@ const operations: Readonly<Record<number, Operation>> = {
   [op.inbox]: inbox,
   [op.stream]: openStream,
   [op.call]: call,
+  [op.follow]: follow,
 }
 
 const continuations: ReadonlySet<number> = new Set([op.credit, op.data, op.end, op.close])
@@ -220,6 +222,7 @@ export class DoorProgram {
       }),
       signal: this.#gone.signal,
       write: this.#write,
+      gather: this.#output.gather,
       open: this.#open,
       forget: (number) => void this.#entries.delete(number),
       finish: this.#finish,

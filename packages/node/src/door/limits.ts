@@ -45,7 +45,7 @@ export const doorPatternsMax = 64
 /** How often the types of a program can be limited. Each message is checked against all limits. */
 export const doorLimitsMax = 16
 
-/** Bytes of JSON in the parameters of a call, and in the reason of a `fail` frame. */
+/** Bytes of the parameters of a call that belongs to no feature, and of the reason of a `fail` frame. */
 export const doorCallBytesMax = mib
 
 /** Characters of a peer or type that the agent repeats in a `fail` frame. */

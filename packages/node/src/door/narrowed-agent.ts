@@ -19,9 +19,8 @@ import type { AgentId } from '@myelin/identity'
 import type { SessionStream } from '@myelin/session'
 import { featureTypeProblem, isFeatureType } from '@myelin/wire'
 import type { NodeAgent } from '../agent/node-agent.ts'
-import type { Control } from '../control/control-client.ts'
 import { runnerOf } from '../features/agent-features.ts'
-import { callFor } from './door-calls.ts'
+import { type AskedCall, methodFor, type PermittedMethod } from './door-calls.ts'
 import { forbidden } from './door-faults.ts'
 import type { DoorLimits, DoorRights } from './door-rights.ts'
 import { payloadBytes, payloadValue } from './payloads.ts'
@@ -30,7 +29,6 @@ import { Targets } from './targets.ts'
 
 export interface NarrowedAgentParts {
   readonly agent: NodeAgent
-  readonly control: Control
   readonly shared: SharedTypes
   readonly rights: DoorRights
 }
@@ -264,9 +262,9 @@ export class NarrowedAgent {
     return undefined
   }
 
-  /** Calls a method of the control socket, and returns its result as JSON. */
-  call(method: string, params: Uint8Array, signal: AbortSignal): Promise<string> {
-    return callFor(this.#parts, { method, params, signal })
+  /** The method of the control socket that a frame asks for. */
+  method(asked: AskedCall, connection: AbortSignal): PermittedMethod {
+    return methodFor(this.#parts, asked, connection)
   }
 
   // ── Checks ─────────────────────────────────────────────────────────────────────────────────────────────

@@ -1,4 +1,4 @@
-// What a program sends: messages, mail, requests, publications and calls.
+// What a program sends: messages, mail, requests and publications.
 
 import { utf8Encode } from '@myelin/base'
 import { describeReceipt } from '../control/control-mail.ts'
@@ -45,10 +45,6 @@ export async function request(frame: DoorFrame, { agent }: ProgramParts): Promis
 export async function publish(frame: DoorFrame, { agent }: ProgramParts): Promise<Answer> {
   const { credit: _, type = 'data', ...options } = readOptions('publish', frame.options)
   return json(await agent.publish(frame.type, { type, payload: frame.payload }, options))
-}
-
-export async function call(frame: DoorFrame, { agent, signal }: ProgramParts): Promise<Answer> {
-  return { payload: utf8Encode(await agent.call(frame.type, frame.payload, signal)) }
 }
 
 export function json(value: unknown): Answer {

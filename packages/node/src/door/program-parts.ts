@@ -25,6 +25,8 @@ export interface ProgramParts {
   readonly signal: AbortSignal
   /** Writes a frame and returns its length. */
   write(parts: FrameParts): number
+  /** The same, at the end of the turn. */
+  gather(parts: FrameParts): number
   /** Adds an entry. Throws `NODE_DOOR` if the number is taken. */
   open(id: number, entry: Entry): void
   /** Forgets an entry. Nothing is called. */

@@ -3,10 +3,8 @@
 
 import { basename, dirname, join, resolve } from 'node:path'
 import { type Logger, silentLogger } from '@myelin/base'
-import { systemClock } from '@myelin/base/system'
 import { type ByteStream, ipc, ipcAddress } from '@myelin/transport'
 import type { NodeAgent } from '../agent/node-agent.ts'
-import { localControl } from '../control/control-server.ts'
 import { socketPath } from '../home/socket-path.ts'
 import { DoorProgram } from './door-program.ts'
 import { type DoorLimits, DoorRights } from './door-rights.ts'
@@ -36,11 +34,10 @@ export function doorAddress(path: string): string {
 }
 
 export function openDoor(agent: NodeAgent, { logger = silentLogger }: DoorOptions = {}): Door {
-  const control = localControl({ agent, clock: systemClock })
   const shared = new SharedTypes(agent)
   const programs = new Set<DoorProgram>()
   const resources = new AsyncDisposableStack()
-  const narrowed = (rights: DoorRights) => new NarrowedAgent({ agent, control, shared, rights })
+  const narrowed = (rights: DoorRights) => new NarrowedAgent({ agent, shared, rights })
   const admit = (stream: ByteStream, own: NarrowedAgent, left: () => void) => {
     const onClosed = () => {
       programs.delete(program)

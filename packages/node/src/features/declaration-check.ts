@@ -36,6 +36,7 @@ const featureKeys: Readonly<Record<keyof AnyFeature, true>> = {
   serve: true,
   control: true,
   doorCalls: true,
+  doorNames: true,
   doorOperations: true,
   commands: true,
   examine: true,

@@ -1,0 +1,17 @@
+/**
+ * What the agent needs to carry the control methods of features: the forms of their values, and
+ * the methods that stream. Features do not import it.
+ *
+ * ```ts
+ * // Fragment: the package `myelin` does not export this entry.
+ * import { readJson, toJsonForm } from '@myelin/feature/calls'
+ *
+ * console.log(readJson(JSON.stringify(toJsonForm({ id: 2n ** 60n }))))
+ * ```
+ */
+
+export type { ItemOf } from '@myelin/command'
+export { type CallForm, jsonCall, packedCall, plainValues } from './call-form.ts'
+export { type Begun, begin, isFlow, refuseFlow } from './flow.ts'
+export { type FlowMethods, FlowPages, flowSchemas, followPages } from './flow-pages.ts'
+export { fromJsonForm, readJson, toJsonForm } from './json-form.ts'

@@ -1,0 +1,106 @@
+// Values that JSON lacks, written as objects with one member (docs/reference/sdk-protocol.md#values).
+// What is written here is read as an equal value.
+
+import { base64Decode, base64Encode, isJsonTooDeep, jsonDepthMax } from '@myelin/base'
+import { encodeMsgpack, MsgpackExtension, MsgpackTimestamp } from '@myelin/wire'
+import { parameterFault } from '../control/faults.ts'
+import { isPlainObject, unfit, unpack } from './packed-form.ts'
+
+const { rawJSON } = JSON as JSON & { rawJSON(text: string): unknown }
+
+const floats: Readonly<Record<string, number>> = {
+  NaN: Number.NaN,
+  Infinity: Number.POSITIVE_INFINITY,
+  '-Infinity': Number.NEGATIVE_INFINITY,
+  '-0': -0,
+}
+
+/** Each returns undefined for a member that is malformed. */
+const readers: Readonly<Record<string, (member: unknown) => unknown>> = {
+  $bytes: bytesOf,
+  $integer: (text) => (typeof text === 'string' ? integerOf(text) : undefined),
+  $float: (text) => (Object.hasOwn(floats, String(text)) ? floats[String(text)] : undefined),
+  $msgpack: (text) => {
+    const bytes = bytesOf(text)
+    return bytes && unpack(bytes)
+  },
+  $object: (object) => (isPlainObject(object) ? mapMembers(object, fromJsonForm) : undefined),
+}
+
+/** Makes what `JSON.stringify` writes without loss. With `isStrict`, objects of a class are refused. */
+export function toJsonForm(value: unknown, isStrict = false): unknown {
+  if (typeof value === 'number') return numberForm(value)
+  if (typeof value === 'bigint')
+    return Number.isSafeInteger(Number(value)) ? Number(value) : { $integer: `${value}` }
+  if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) return value.map((item) => toJsonForm(item, isStrict))
+  if (isPlainObject(value)) {
+    const members = mapMembers(value, (member) => toJsonForm(member, isStrict))
+    return tagOf(members) === undefined ? members : { $object: members }
+  }
+  if (value instanceof Uint8Array) return { $bytes: base64Encode(value) }
+  if (value instanceof MsgpackExtension || value instanceof MsgpackTimestamp)
+    return { $msgpack: base64Encode(encodeMsgpack(value)) }
+  if (isStrict) throw unfit(value)
+  return value
+}
+
+/** The reverse, for what `JSON.parse` has made. Throws `NODE_CONTROL`. */
+export function fromJsonForm(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(fromJsonForm)
+  if (!isPlainObject(value)) return value
+  const tag = tagOf(value)
+  if (tag === undefined) return mapMembers(value, fromJsonForm)
+  const read = readers[tag]?.(value[tag])
+  if (read !== undefined) return read
+  const mend = 'if it is meant as an object, write {"$object": …} around it'
+  throw parameterFault(`an object with the only member "${tag}" is malformed; ${mend}`)
+}
+
+/** Parses the JSON of another program, whose integers may have 64 bits. Throws `NODE_CONTROL`. */
+export function readJson(text: string): unknown {
+  if (isJsonTooDeep(text)) throw parameterFault(`JSON can be at most ${jsonDepthMax} deep`)
+  let value: unknown
+  try {
+    value = /\d{16}|\d[eE]\+?\d{3}/.test(text) ? JSON.parse(text, exactNumber) : JSON.parse(text)
+  } catch (error) {
+    throw error instanceof SyntaxError ? parameterFault('the parameters are not JSON') : error
+  }
+  return /"(?:\$|\\u0024)/.test(text) ? fromJsonForm(value) : value
+}
+
+function numberForm(value: number): unknown {
+  if (Object.is(value, -0)) return { $float: '-0' }
+  if (!Number.isFinite(value)) return { $float: `${value}` }
+  // Written in digits, it would be read as an integer, and as another one.
+  return Math.abs(value) > Number.MAX_SAFE_INTEGER ? rawJSON(value.toExponential()) : value
+}
+
+function exactNumber(_key: string, value: unknown, { source = '' }: { source?: string } = {}) {
+  if (typeof value !== 'number' || Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value
+  const isFloat = /[.e]/i.test(source) ? Number.isFinite(value) : `${value}` === source
+  const exact = integerOf(source) ?? (isFloat ? value : undefined)
+  if (exact !== undefined) return exact
+  throw parameterFault(`the number ${source.slice(0, 40)} does not fit 64 bits; send it as a text`)
+}
+
+function integerOf(text: string): number | bigint | undefined {
+  if (!/^-?\d{1,20}$/.test(text)) return undefined
+  const integer = BigInt(text)
+  if (integer >= 2n ** 64n || integer < -(2n ** 63n)) return undefined
+  return Number.isSafeInteger(Number(integer)) ? Number(integer) : integer
+}
+
+function bytesOf(text: unknown): Uint8Array | undefined {
+  return typeof text === 'string' ? base64Decode(text) : undefined
+}
+
+function tagOf(object: Readonly<Record<string, unknown>>): string | undefined {
+  const [first = '', second] = Object.keys(object)
+  return second === undefined && Object.hasOwn(readers, first) ? first : undefined
+}
+
+function mapMembers(object: object, map: (member: unknown) => unknown): Record<string, unknown> {
+  const members = Object.entries(object).filter(([, member]) => member !== undefined)
+  return Object.fromEntries(members.map(([key, member]) => [key, map(member)]))
+}
