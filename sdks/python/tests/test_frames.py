@@ -74,7 +74,7 @@ class Payloads(unittest.TestCase):
             self.assertEqual(_msgpack.decode(bytes.fromhex(encoded)), value)
 
     def test_malformed_messagepack_is_an_error(self):
-        for encoded in ("", "c1", "a2", "92", "cd00", "c0c0", "a1ff", "c70101ff"):
+        for encoded in ("", "c1", "a2", "92", "cd00", "c0c0", "a1ff", "c70201ff"):
             with self.assertRaises(ValueError, msg=encoded):
                 _msgpack.decode(bytes.fromhex(encoded))
 

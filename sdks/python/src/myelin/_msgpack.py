@@ -1,15 +1,17 @@
-"""MessagePack, as far as the built-in message types of Myelin need it: maps, lists, text, bytes,
-numbers, booleans and nil. https://github.com/msgpack/msgpack/blob/master/spec.md"""
+"""MessagePack, as far as Myelin needs it: maps, lists, text, bytes, numbers, booleans, nil and
+extensions. https://github.com/msgpack/msgpack/blob/master/spec.md"""
 
 from __future__ import annotations
 
 import struct
+from dataclasses import dataclass
 from typing import Any
 
 _LENGTHS = {
     # The first byte of a value, with the format of the length that follows.
     0xC4: (">B", "bytes"), 0xC5: (">H", "bytes"), 0xC6: (">I", "bytes"),
     0xD9: (">B", "text"), 0xDA: (">H", "text"), 0xDB: (">I", "text"),
+    0xC7: (">B", "extension"), 0xC8: (">H", "extension"), 0xC9: (">I", "extension"),
     0xDC: (">H", "list"), 0xDD: (">I", "list"),
     0xDE: (">H", "map"), 0xDF: (">I", "map"),
 }  # fmt: skip
@@ -18,6 +20,14 @@ _NUMBERS = {
     0xD0: ">b", 0xD1: ">h", 0xD2: ">i", 0xD3: ">q",
 }  # fmt: skip
 _CONSTANTS = {0xC0: None, 0xC2: False, 0xC3: True}
+
+
+@dataclass(frozen=True)
+class Extension:
+    """Bytes with a MessagePack extension type from -128 to 127. Type -1 is a timestamp."""
+
+    type: int
+    data: bytes
 
 
 def encode(value: Any) -> bytes:
@@ -52,6 +62,9 @@ def _write(out: bytearray, value: Any) -> None:
         _write_length(out, len(value), (0x90, 16), (None, 0xDC, 0xDD))
         for item in value:
             _write(out, item)
+    elif isinstance(value, Extension):
+        _write_length(out, len(value.data), (0, 0), (0xC7, 0xC8, 0xC9))
+        out += value.type.to_bytes(1, "big", signed=True) + value.data
     else:
         raise TypeError(f"a payload cannot contain {type(value).__name__}")
 
@@ -116,7 +129,9 @@ def _read(data: bytes, at: int) -> tuple[Any, int]:
     if code in _LENGTHS:
         form, kind = _LENGTHS[code]
         return _read_items(data, at + struct.calcsize(form), kind, struct.unpack_from(form, data, at)[0])
-    raise ValueError("MessagePack extensions are not used")
+    if 0xD4 <= code <= 0xD8:
+        return _read_items(data, at, "extension", 1 << (code - 0xD4))
+    raise ValueError("malformed MessagePack: a reserved byte")
 
 
 def _read_items(data: bytes, at: int, kind: str, length: int) -> tuple[Any, int]:
@@ -125,6 +140,9 @@ def _read_items(data: bytes, at: int, kind: str, length: int) -> tuple[Any, int]
         if end > len(data):
             raise IndexError
         return (data[at:end].decode() if kind == "text" else data[at:end]), end
+    if kind == "extension":
+        content, end = _read_items(data, at + 1, "bytes", length)
+        return Extension(struct.unpack_from(">b", data, at)[0], content), end
     if kind == "list":
         items = []
         for _ in range(length):
