@@ -32,6 +32,43 @@ test('flags limit the program that has started its agent', async () => {
   assert.deepEqual(await exited, [0, null])
 })
 
+test('programs that open one home at once share its agent, which stays for the last', async () => {
+  using opened = new DisposableStack()
+  const words = [...commandWords, 'door', '--home', 'common', '--stay']
+  const doors = [1, 2].map(() => {
+    const agent = spawn(commandProgram, words, here)
+    opened.defer(() => void agent.kill('SIGKILL'))
+    return {
+      agent,
+      program: new DoorClient(agent.stdout, agent.stdin),
+      exited: once(agent, 'exit'),
+    }
+  })
+  const [one, other] = await Promise.all(doors.map(({ program }) => program.next()))
+  assert.equal(one?.peer, other?.peer)
+  const last = dialDoor(join(folder, 'common/door.sock'))
+  await last.next()
+  const said = doors.map(({ agent }) => once(agent.stderr, 'data'))
+  for (const { agent } of doors) agent.stdin.end()
+  assert.match(String(await Promise.race(said)), /"event":"door-stays"/)
+  assert.equal(await listen(last, 2, 'question'), 'ok')
+  last.end()
+  for (const { exited } of doors) assert.deepEqual(await exited, [0, null])
+})
+
+test('an agent in a numbered home ends with its program', async () => {
+  using opened = new DisposableStack()
+  const alone = ['--listen', '/ip4/127.0.0.1/tcp/0', '--set', 'udp.multicastInterface=127.0.0.1']
+  const agent = spawn(commandProgram, [...commandWords, 'door', '--mesh', ...alone], {
+    ...here,
+    env: { ...process.env, XDG_DATA_HOME: join(folder, 'data') },
+  })
+  opened.defer(() => void agent.kill('SIGKILL'))
+  assert.equal(await new DoorClient(agent.stdout, agent.stdin).outcome(), 'ok')
+  agent.stdin.end()
+  assert.deepEqual(await once(agent, 'exit'), [0, null])
+})
+
 test('programs at a socket share the running agent, within its limits', async () => {
   await using opened = new AsyncDisposableStack()
   await runMyelin(['init', '--name', 'alice', '--listen', '/ip4/127.0.0.1/tcp/0'], here)

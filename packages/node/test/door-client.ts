@@ -42,6 +42,10 @@ export class DoorClient {
     this.write(encodeFrame(parts))
   }
 
+  end(): void {
+    this.#output.end()
+  }
+
   write(bytes: Uint8Array): void {
     this.#output.write(bytes)
   }

@@ -19,6 +19,10 @@ export const door = defineCommand({
       value: 'PATH',
       describes: 'Listen on this Unix socket, for programs that share the running agent.',
     },
+    stay: {
+      kind: 'flag',
+      describes: 'When the program ends, keep the agent running as long as others share it.',
+    },
     'only-type': {
       kind: 'text',
       value: 'TYPE',

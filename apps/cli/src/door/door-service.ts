@@ -7,7 +7,7 @@ import { isGiven, loadEffectiveConfiguration } from '../configuration/configurat
 import { loadFolderSettings } from './folder-settings.ts'
 
 export interface DoorRequest extends AgentRequest {
-  readonly options: Parameters<typeof loadMeshSettings>[0]['options']
+  readonly options: Parameters<typeof loadMeshSettings>[0]['options'] & { readonly stay: boolean }
   readonly only: DoorLimits
   readonly signal: AbortSignal
 }
@@ -17,13 +17,23 @@ export async function serveDoorHere(request: DoorRequest): Promise<void> {
   const { configureLogger, keepHeapRoomy, servePrivately } = await import('@myelin/node')
   const { stdioStream } = await import('@myelin/transport')
   const { environment, only, signal } = request
-  const settings = await privateSettings(request)
+  const { claim, ...settings } = await privateSettings(request)
+  await using _claim = claim
   const { configuration } = settings
   // The standard output belongs to the program.
   const streams = { stdout: process.stderr, stderr: process.stderr, environment }
   using log = configureLogger(configuration, streams)
   using _room = keepHeapRoomy()
-  await servePrivately(stdioStream(), { ...settings, logger: log.logger, only, signal })
+  // A program that has gone reads nothing, and the agent still has work to finish.
+  for (const stream of [process.stdout, process.stderr])
+    stream.removeAllListeners('error').on('error', () => {})
+  const onStay = request.options.stay ? sayThatItStays : undefined
+  await servePrivately(stdioStream(), { ...settings, logger: log.logger, only, signal, onStay })
+}
+
+/** The program waits for this line or for the end of the process, so no setting of the log applies. */
+function sayThatItStays(): void {
+  process.stderr.write(`${JSON.stringify({ level: 'info', event: 'door-stays' })}\n`)
 }
 
 /** Serves programs at a socket. They share the agent that is running. */
@@ -42,6 +52,8 @@ interface PrivateSettings {
   /** Undefined for an agent that lives in memory. */
   readonly home: string | undefined
   readonly passphrase: string | undefined
+  /** Reserves a numbered home, and keeps the process alive until it is disposed. */
+  readonly claim?: AsyncDisposable
 }
 
 async function privateSettings(request: DoorRequest): Promise<PrivateSettings> {

@@ -2,7 +2,11 @@
 // program, even if the program is killed.
 
 import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Logger } from '@myelin/base'
+import { NodeError } from '@myelin/feature'
+import { lockBeside } from '@myelin/storage'
 import { type ByteStream, TransportError } from '@myelin/transport'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
@@ -10,7 +14,10 @@ import { createAgent } from '../create-agent.ts'
 import { dialDoor, relay } from '../door/door-relay.ts'
 import type { DoorLimits } from '../door/door-rights.ts'
 import { openDoor } from '../door/serve-door.ts'
-import { answerUsualTypes, startDaemon } from './daemon.ts'
+import { answerUsualTypes, type Daemon, type DaemonOptions, startDaemon } from './daemon.ts'
+
+/** Time for another process to start the agent on a busy machine, or to finish its open work. */
+const turn = { attemptsMax: 300, pauseMs: 100 }
 
 export interface PrivateAgentOptions {
   readonly configuration: Configuration
@@ -21,6 +28,8 @@ export interface PrivateAgentOptions {
   /** What the program may do. By default it may do everything. */
   readonly only?: DoorLimits
   readonly signal: AbortSignal
+  /** With it, the agent stays for other programs that share it, and calls this when it begins to. */
+  readonly onStay?: (() => void) | undefined
 }
 
 /**
@@ -29,7 +38,7 @@ export interface PrivateAgentOptions {
  */
 export async function servePrivately(
   program: ByteStream,
-  { configuration, home, passphrase, logger, only = {}, signal }: PrivateAgentOptions,
+  { configuration, home, passphrase, logger, only = {}, signal, onStay }: PrivateAgentOptions,
 ): Promise<void> {
   if (home === undefined) {
     const prepare = (made: NodeAgent) => void answerUsualTypes(made)
@@ -38,10 +47,39 @@ export async function servePrivately(
     await untilAborted(door.serve(program, only), signal)
     return
   }
-  const running = await runningDoor(home)
-  if (running !== undefined) return await relay(program, running, only)
-  await using daemon = await startDaemon({ configuration, home, passphrase, logger })
+  const found = await joinOrStart({ configuration, home, passphrase, logger }, signal)
+  if (!('door' in found)) return await untilAborted(relay(program, found, only), signal)
+  await using daemon = found
   await untilAborted(daemon.door.serve(program, only), signal)
+  if (onStay === undefined || signal.aborted) return
+  const vacated = daemon.door.vacated()
+  if (vacated !== undefined) onStay()
+  await untilAborted(vacated ?? Promise.resolve(), signal)
+  // A program that comes from now on starts the agent again, instead of joining one that ends.
+  await daemon.door[Symbol.asyncDispose]()
+}
+
+/** Of several processes that find no agent in a home, one starts it, and the others wait for its door. */
+async function joinOrStart(
+  options: DaemonOptions,
+  signal: AbortSignal,
+): Promise<Daemon | ByteStream> {
+  const { home } = options
+  const message = `another process is starting the agent in ${home}, and does not finish; stop it`
+  const busy = (cause: unknown) => new NodeError('NODE_DAEMON_RUNS', message, { cause })
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      const running = await runningDoor(home)
+      if (running !== undefined) return running
+      using _turn = lockBeside(join(home, 'door'), busy)
+      return await startDaemon(options)
+    } catch (error) {
+      // The other agent is starting, or ending.
+      const isPassing = error instanceof NodeError && error.code === 'NODE_DAEMON_RUNS'
+      if (!isPassing || attempt >= turn.attemptsMax || signal.aborted) throw error
+    }
+    await sleep(turn.pauseMs)
+  }
 }
 
 async function runningDoor(home: string): Promise<ByteStream | undefined> {
@@ -57,6 +95,7 @@ async function runningDoor(home: string): Promise<ByteStream | undefined> {
 function untilAborted(served: Promise<void>, signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     served.then(resolve, reject)
+    if (signal.aborted) resolve()
     signal.addEventListener('abort', () => resolve(), { once: true })
   })
 }

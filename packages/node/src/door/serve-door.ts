@@ -21,6 +21,8 @@ export interface Door extends AsyncDisposable {
   listen(path: string): Promise<void>
   /** Serves one program, which owns the agent unless `only` says less. Resolves when it has gone. */
   serve(stream: ByteStream, only?: DoorLimits): Promise<void>
+  /** Undefined if no program is there. Otherwise it resolves when the last one has gone. */
+  vacated(): Promise<void> | undefined
 }
 
 /** The socket of the door in a home. */
@@ -37,12 +39,15 @@ export function openDoor(agent: NodeAgent, { logger = silentLogger }: DoorOption
   const shared = new SharedTypes(agent)
   const programs = new Set<DoorProgram>()
   const resources = new AsyncDisposableStack()
+  let vacated = Promise.withResolvers<void>()
   const narrowed = (rights: DoorRights) => new NarrowedAgent({ agent, shared, rights })
   const admit = (stream: ByteStream, own: NarrowedAgent, left: () => void) => {
     const onClosed = () => {
       programs.delete(program)
+      if (programs.size === 0) vacated.resolve()
       left()
     }
+    if (programs.size === 0) vacated = Promise.withResolvers()
     const program = new DoorProgram(stream, { agent: own, logger, onClosed })
     programs.add(program)
   }
@@ -59,6 +64,7 @@ export function openDoor(agent: NodeAgent, { logger = silentLogger }: DoorOption
         own.narrow(only)
         admit(stream, own, left)
       }),
+    vacated: () => (programs.size === 0 ? undefined : vacated.promise),
     [Symbol.asyncDispose]: async () => {
       await resources.disposeAsync()
       for (const program of programs) program.close()
