@@ -9,6 +9,8 @@
  * console.log(fitsName('acme/east/*', 'acme/west/worker-1')) // prints: false
  * ```
  */
+
+export { type Balance, balances } from './balances.ts'
 export {
   Directory,
   type DiscoveryEvent,
@@ -53,6 +55,7 @@ export { Publisher, type PublisherParts } from './gossip/publisher.ts'
 export { everybody, everybodyTag, type TopicTag, tagOf, topicId } from './gossip/topic.ts'
 export type { Accusation } from './membership/accusation.ts'
 export { ClaimBook, type ClaimFault } from './membership/claims.ts'
+export { presenceTopicsMax } from './membership/limits.ts'
 export { Membership, type MembershipFault } from './membership/membership.ts'
 export {
   type Member,
@@ -79,4 +82,4 @@ export { fitsName } from './topology/names.ts'
 export { type Graph, type Site, type TopologyShape, topologyShapes } from './topology/ports.ts'
 export { type PrefixRoute, prefixTable, routeByName } from './topology/prefix-table.ts'
 export { type Route, type RouteOptions, routesOf } from './topology/routes.ts'
-export { type Balance, balances, Turns } from './turns.ts'
+export { type TurnSubject, Turns } from './turns.ts'

@@ -1,19 +1,26 @@
-// Chooses among members when any of them will do: the nearest one, each in turn, or the one with
-// the fewest open requests, which gives slow members less work. Pure.
+// Chooses among members when any of them will do. A choice counts from the call of `ask` on, so call
+// that in the same turn as `order`: otherwise calls that are made at once all see the same counts. Pure.
 
-import type { Random } from '@myelin/base'
+import { hexEncode, type Random, RecentMap, utf8Encode } from '@myelin/base'
+import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
+import type { Balance } from './balances.ts'
+import { someOf } from './choice.ts'
+import { presenceTopicsMax } from './membership/limits.ts'
 import type { Member } from './membership/ports.ts'
 import { nearestFirst } from './nearest.ts'
 
-/** How requests are distributed. */
-export const balances = ['nearest', 'in-turn', 'least-busy'] as const
-/** One of `balances`. */
-export type Balance = (typeof balances)[number]
+/** What a request is about. */
+export interface TurnSubject {
+  /** Each topic has its own turns, so that requests on one do not disturb those of another. */
+  readonly topic?: string | undefined
+  /** For `consistent-hash`. */
+  readonly key?: string | undefined
+}
 
 interface Asked {
-  /** The number of requests at the time of its last one. */
-  last: number
+  /** The number of requests at the time of its last one, by topic. */
+  readonly turns: RecentMap<string, { last: number }>
   open: number
 }
 
@@ -29,23 +36,28 @@ export class Turns {
 
   /**
    * Returns the members in the order in which they should be tried. A new member comes first and
-   * gets one additional request.
+   * gets one additional request. Ties are broken at random, so that callers which know nothing of
+   * each other do not all begin with the same member.
    */
-  order(members: readonly Member[], balance: Balance): Member[] {
-    const nearest = nearestFirst(members, this.#random)
-    if (balance === 'nearest') return nearest
-    const stateOf = ({ agent }: Member) => this.#asked.get(agent) ?? { last: 0, open: 0 }
-    return nearest.sort((a, b) => {
-      const [one, other] = [stateOf(a), stateOf(b)]
-      return (balance === 'least-busy' ? one.open - other.open : 0) || one.last - other.last
-    })
+  order(members: readonly Member[], balance: Balance, subject: TurnSubject = {}): Member[] {
+    const { topic = '', key = '' } = subject
+    if (balance === 'consistent-hash') return byKey(members, key)
+    const open = ({ agent }: Member) => this.#asked.get(agent)?.open ?? 0
+    const last = ({ agent }: Member) => this.#asked.get(agent)?.turns.peek(topic)?.last ?? 0
+    const byLoad = (a: Member, b: Member) => open(a) - open(b)
+    const byTurn = (a: Member, b: Member) => last(a) - last(b)
+    if (balance === 'nearest') return nearestFirst(members, this.#random).sort(byLoad)
+    const shuffled = someOf(members, members.length, this.#random)
+    if (balance === 'two-choices')
+      return [...shuffled.slice(0, 2).sort(byLoad), ...shuffled.slice(2)]
+    return shuffled.sort(balance === 'in-turn' ? byTurn : (a, b) => byLoad(a, b) || byTurn(a, b))
   }
 
-  /** Call this when a request is sent, and dispose the result after the answer. */
-  ask(agent: AgentId): Disposable {
+  /** Call this when a member is chosen, and dispose the result after its answer. */
+  ask(agent: AgentId, { topic = '' }: TurnSubject = {}): Disposable {
     this.#count += 1
-    const asked = this.#asked.get(agent) ?? { last: 0, open: 0 }
-    asked.last = this.#count
+    const asked = this.#asked.get(agent) ?? { turns: new RecentMap(presenceTopicsMax), open: 0 }
+    asked.turns.take(topic, () => ({ last: 0 })).last = this.#count
     asked.open += 1
     this.#asked.set(agent, asked)
     return {
@@ -59,4 +71,18 @@ export class Turns {
   forget(agent: AgentId): void {
     this.#asked.delete(agent)
   }
+}
+
+/**
+ * Rendezvous hashing: the rank of a member depends only on the key and on its id. So all callers
+ * agree, and a member that joins or leaves changes only the keys that it wins.
+ */
+function byKey(members: readonly Member[], key: string): Member[] {
+  const digest = hexEncode(sha256(utf8Encode(key)))
+  const rankOf = ({ agent }: Member) =>
+    hexEncode(sha256(utf8Encode(`myelin anycast\0${digest}${agent}`)))
+  return members
+    .map((member) => ({ member, rank: rankOf(member) }))
+    .sort((a, b) => (a.rank < b.rank ? 1 : -1))
+    .map(({ member }) => member)
 }
