@@ -115,6 +115,11 @@ export class Fabric implements Agent {
     return this.#parts.connections.circuit(agent)
   }
 
+  /** The types that have a handler, a reader or a handler of streams. */
+  get handledTypes(): string[] {
+    return this.#parts.dispatcher.types
+  }
+
   /** Messages by their outcome. */
   get counts(): Readonly<DispatchCounts> {
     return this.#parts.dispatcher.counts

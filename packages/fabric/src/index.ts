@@ -65,6 +65,7 @@ export { FabricError, type FabricErrorCode, Refusal } from './errors.ts'
 export type { Expulsion } from './fabric.ts'
 export { type AboutHandler, type DeliveryStats, Fabric } from './fabric.ts'
 export type { FabricParts } from './fabric-parts.ts'
+export { Failover, type FailoverOptions, type PeerChoice } from './failover.ts'
 export { HolePorts } from './holes/hole-ports.ts'
 export {
   type AgentNat,
@@ -195,6 +196,7 @@ export {
 } from './relay/sealed-intake.ts'
 export { type SealedPathParts, sealedPath } from './relay/sealed-path.ts'
 export { anonymousSender, unwrapMail, wrapMail } from './relay/wrapped-mail.ts'
+export { type Served, type ServedTopic, servedOf, servicesType } from './services.ts'
 export {
   Coordinator,
   type CoordinatorEvent,

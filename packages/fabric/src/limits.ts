@@ -36,6 +36,16 @@ export const circuitFailuresMax = 5
 export const circuitOpenMs = 10_000
 /** Message types with a handler or a reader. */
 export const handledTypesMax = 1024
+
+/** How long a request waits for the session with one peer while another could take it, in ms. */
+export const failoverConnectMs = 2000
+/** How long a peer that could not be reached is asked last, in ms, and how many are remembered. */
+export const failoverAvoidMs = 5000
+export const failoverAvoidedMax = 1024
+
+/** Names in an agent's list of what it serves. Streams have handlers of their own. */
+export const servedTypesMax = 2 * handledTypesMax
+export const servedTopicsMax = 64
 /** Messages that wait for a reader of `messages()`. */
 export const readerQueueMax = 65_536
 

@@ -33,6 +33,9 @@ const failureTexts: Readonly<Record<FailureCode, string>> = {
   FABRIC_OVERLOADED: 'the agent is short of memory; try again later',
 }
 
+/** Promises the sender that no handler has begun, so that it may ask another agent. */
+export const notStartedText = `not started: ${failureTexts.FABRIC_NO_HANDLER}`
+
 export function answerFailure(
   message: Deliverable,
   code: FailureCode,

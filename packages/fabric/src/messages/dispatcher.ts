@@ -15,7 +15,7 @@ import {
   Refusal,
 } from '../errors.ts'
 import { handledTypesMax, readerQueueMax } from '../limits.ts'
-import { answerFailure, type Deliverable, reply } from './deliverable.ts'
+import { answerFailure, type Deliverable, notStartedText, reply } from './deliverable.ts'
 import { type Handler, type Received, TypedReply } from './message.ts'
 import { type HeldMax, RunningHandlers } from './running-handlers.ts'
 import type { Shedding } from './shedding.ts'
@@ -135,6 +135,10 @@ export class Dispatcher {
         return this
       },
     }
+  }
+
+  get types(): string[] {
+    return [...this.#handlers.keys(), ...this.#readers.keys(), ...this.#streamHandlers.keys()]
   }
 
   /** Whether messages of a type have a handler or a reader. */
@@ -260,13 +264,13 @@ export class Dispatcher {
       this.#run(this.#lastHandler, message, received)
       return
     }
-    this.#unhandled(message)
+    this.#unhandled(message, notStartedText)
     message.release()
   }
 
-  #unhandled(message: Deliverable): void {
+  #unhandled(message: Deliverable, text?: string): void {
     this.counts.unhandled += 1
-    answerFailure(message, 'FABRIC_NO_HANDLER')
+    answerFailure(message, 'FABRIC_NO_HANDLER', text)
   }
 
   #run(handler: Handler<unknown>, message: Deliverable, received: Received): void {
@@ -275,7 +279,8 @@ export class Dispatcher {
     try {
       result = handler(received)
     } catch (error) {
-      this.#settle(message, received, error)
+      // Only a handler that declines at once has certainly done nothing.
+      this.#settle(message, received, error, notStartedText)
       return
     }
     if (result instanceof Promise) {
@@ -307,11 +312,11 @@ export class Dispatcher {
     this.#running.end()
   }
 
-  #settle(message: Deliverable, received: Received, error: unknown): void {
+  #settle(message: Deliverable, received: Received, error: unknown, text?: string): void {
     if (error instanceof Refusal) answerFailure(message, 'FABRIC_HANDLER_REFUSED', error.message)
     // The handler of `*` has left the message unhandled.
     else if (error instanceof FabricError && error.code === 'FABRIC_NO_HANDLER')
-      this.#unhandled(message)
+      this.#unhandled(message, text)
     else {
       this.#failed(message.type, received.from, error)
       answerFailure(message, 'FABRIC_HANDLER_FAILED')

@@ -1,0 +1,155 @@
+// Sends a request to one of several peers, and to the next if that one cannot take it. A request that
+// a handler may have begun goes to no other peer, unless the caller has said that it is repeatable.
+
+import { type Clock, MyelinError, RecentMap, withDeadline } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import { RequestFailure, type RequestOptions } from '@myelin/session'
+import { FabricError } from './errors.ts'
+import type { Fabric } from './fabric.ts'
+import { failoverAvoidedMax, failoverAvoidMs, failoverConnectMs } from './limits.ts'
+import type { Subject } from './messages/audience.ts'
+import { notStartedText } from './messages/deliverable.ts'
+import type { MessageOptions, Received } from './messages/message.ts'
+
+/** The peers among which one request may choose. */
+export interface PeerChoice {
+  /** What each peer must be allowed to receive. */
+  readonly subject: Subject
+  /** Whether a peer that is merely busy keeps the request, which then fails. */
+  readonly isSticky: boolean
+  /** The peers of this moment, the best first. */
+  order(): readonly AgentId[]
+  /** Counts the request for a peer, until disposed. It is called in the same turn as `order`. */
+  count(peer: AgentId): Disposable
+  /** The error if no peer was reached. */
+  none(cause: unknown): Error
+}
+
+/** Options of a request with failover. `timeoutMs` covers all attempts together. */
+export type FailoverOptions = MessageOptions & RequestOptions & { readonly timeoutMs: number }
+
+/** The peer has refused the request before any handler saw it, or it has never left this agent. */
+const refusals = /^FABRIC_(?:FORBIDDEN|INCAPABLE|CERTIFICATE_EXPIRED|TYPE_UNKNOWN)$/
+const overloads = /^(?:FABRIC_(?:RATE_LIMITED|OVERLOADED)|SESSION_(?:REQUESTS|QUEUE)_FULL)$/
+const notConnected = /^FABRIC_(?:UNREACHABLE|CIRCUIT_OPEN|POOL_FULL|POOL_TIMEOUT)$/
+/** The peer, or the program that handled the request there, has gone in the middle of it. */
+const losses = /^(?:SESSION_(?:CLOSED|GOING_AWAY|LOST|PEER_DEAD)|FABRIC_NO_HANDLER)$/
+
+/** Sends requests that any of several peers may answer. */
+export class Failover {
+  readonly #fabric: Fabric
+  readonly #clock: Clock
+  /** Peers that could not be reached. They have no load, and would otherwise attract every request. */
+  readonly #avoided = new RecentMap<AgentId, { untilMs: number }>(failoverAvoidedMax)
+  /** The repeatable requests that are under way. */
+  readonly #repeatable = new Set<{ readonly peer: AgentId; readonly stop: AbortController }>()
+
+  constructor(fabric: Fabric, clock: Clock) {
+    this.#fabric = fabric
+    this.#clock = clock
+  }
+
+  /** Each peer gets the request at most once. If all refuse it, the last refusal is thrown. */
+  async request(choice: PeerChoice, payload: unknown, options: FailoverOptions): Promise<Received> {
+    const { signal } = options
+    const dueMs = this.#clock.monotonicMs() + options.timeoutMs
+    const leftMs = () => Math.ceil(dueMs - this.#clock.monotonicMs())
+    const tried = new Set<AgentId>()
+    /** Peers that were left for another while their session was still being opened. */
+    const slow = new Set<AgentId>()
+    let [refusal, cause]: unknown[] = []
+    for (;;) {
+      signal?.throwIfAborted()
+      const open = choice.order().filter((peer) => !tried.has(peer))
+      const peer = open.find((one) => !slow.has(one) && !this.#isAvoided(one)) ?? open[0]
+      if (peer === undefined || leftMs() <= 0) throw refusal ?? choice.none(cause)
+      using _counted = choice.count(peer)
+      tried.add(peer)
+      if (!this.#fabric.isConnected(peer)) {
+        const isHurried = open.length > 1 && !slow.has(peer)
+        cause = await this.#connect(
+          peer,
+          Math.min(leftMs(), isHurried ? failoverConnectMs : Infinity),
+          signal,
+        )
+        if (isHurried && codeOf(cause) === 'BASE_DEADLINE') {
+          slow.add(peer)
+          tried.delete(peer)
+        }
+        if (cause !== undefined) continue
+      }
+      // Any peer can offer itself.
+      if (this.#fabric.audience.includes(peer, choice.subject) !== true) continue
+      try {
+        const timeoutMs = Math.max(1, leftMs())
+        return await this.#ask(peer, choice.subject.type, payload, { ...options, timeoutMs })
+      } catch (error) {
+        if (!mayGoElsewhere(error, choice, options)) throw error
+        refusal = error
+      }
+    }
+  }
+
+  /** Call this when a peer counts as dead. Its repeatable requests do not wait for its session to end. */
+  failed(peer: AgentId): void {
+    const reason = new FabricError('FABRIC_UNREACHABLE', `${peer} has stopped answering`, {
+      kind: 'recoverable',
+    })
+    for (const one of this.#repeatable) if (one.peer === peer) one.stop.abort(reason)
+  }
+
+  #isAvoided(peer: AgentId): boolean {
+    const untilMs = this.#avoided.peek(peer)?.untilMs ?? 0
+    return untilMs > this.#clock.monotonicMs() && !this.#fabric.isConnected(peer)
+  }
+
+  /** Returns the error if there is no session in time. The attempt goes on, for later requests. */
+  async #connect(peer: AgentId, timeoutMs: number, signal?: AbortSignal): Promise<unknown> {
+    const limit = { clock: this.#clock, timeoutMs, signal, what: `the session with ${peer}` }
+    try {
+      await withDeadline(this.#fabric.connect(peer, { signal }), limit)
+      return undefined
+    } catch (error) {
+      signal?.throwIfAborted()
+      const avoided = this.#avoided.take(peer, () => ({ untilMs: 0 }))
+      avoided.untilMs = this.#clock.monotonicMs() + failoverAvoidMs
+      return error
+    }
+  }
+
+  async #ask(
+    peer: AgentId,
+    type: string,
+    payload: unknown,
+    options: FailoverOptions,
+  ): Promise<Received> {
+    if (options.isRepeatable !== true)
+      return await this.#fabric.request(peer, type, payload, options)
+    const asked = { peer, stop: new AbortController() }
+    const signal = AbortSignal.any([asked.stop.signal, ...(options.signal ? [options.signal] : [])])
+    this.#repeatable.add(asked)
+    try {
+      return await this.#fabric.request(peer, type, payload, { ...options, signal })
+    } finally {
+      this.#repeatable.delete(asked)
+    }
+  }
+}
+
+function mayGoElsewhere(
+  error: unknown,
+  { isSticky }: PeerChoice,
+  options: FailoverOptions,
+): boolean {
+  const code = codeOf(error)
+  if (refusals.test(code) || notConnected.test(code)) return true
+  if (overloads.test(code)) return !isSticky
+  // A handler that has begun can end with this code too, so only the text says that none has.
+  const cause = code === 'FABRIC_NO_HANDLER' ? (error as Error).cause : undefined
+  if (cause instanceof RequestFailure && cause.remoteMessage === notStartedText) return true
+  return options.isRepeatable === true && losses.test(code)
+}
+
+function codeOf(error: unknown): string {
+  return error instanceof MyelinError ? error.code : ''
+}
