@@ -81,6 +81,7 @@ export {
 export { inMesh } from './agent/in-mesh.ts'
 export type { JoinOptions, JoinTokenOptions } from './agent/joining.ts'
 export type { NodeAgent } from './agent/node-agent.ts'
+export type { Services, ServicesOptions } from './agent/services.ts'
 export type { KnownAgent, Topology } from './agent/topology.ts'
 export {
   type BackupKind,
@@ -179,6 +180,7 @@ export {
 } from './home/mesh-key-file.ts'
 export { PeerMemory, type RememberedPeer } from './home/peer-memory.ts'
 export type { AgentMesh } from './mesh/agent-mesh.ts'
+export type { AnycastOptions } from './mesh/anycast.ts'
 export type { AgentResources, PressureEvent } from './resources/agent-resources.ts'
 export type { ProcessUsage } from './resources/process-meter.ts'
 export {

@@ -12,11 +12,17 @@ import { type DoorClient, dialDoor } from './door-client.ts'
 let agents = 0
 
 /** An agent that others can reach. */
-export function listening(name: string, home?: string, features: readonly AnyFeature[] = []) {
+export function listening(
+  name: string,
+  home?: string,
+  features: readonly AnyFeature[] = [],
+  isOn = false,
+) {
   agents += 1
   return createAgent({
     name,
     features,
+    mesh: { isOn },
     listen: [`/memory/door-world-${agents}`],
     ...(home && { home }),
   })
@@ -24,16 +30,17 @@ export function listening(name: string, home?: string, features: readonly AnyFea
 
 export async function openDoorWorld({
   hasHome = false,
+  hasMesh = false,
   features = [] as readonly AnyFeature[],
 } = {}) {
   const opened = new AsyncDisposableStack()
   const folder = mkdtempSync(join(tmpdir(), 'myelin-'))
   opened.defer(() => rmSync(folder, { recursive: true }))
   const host = opened.use(
-    await listening('host', hasHome ? join(folder, 'home') : undefined, features),
+    await listening('host', hasHome ? join(folder, 'home') : undefined, features, hasMesh),
   )
-  const alice = opened.use(await listening('alice'))
-  const bob = opened.use(await listening('bob'))
+  const alice = opened.use(await listening('alice', undefined, [], hasMesh))
+  const bob = opened.use(await listening('bob', undefined, [], hasMesh))
   for (const peer of [alice, bob]) await peer.join(await host.invite())
   const path = join(folder, 'door.sock')
   await opened.use(openDoor(host)).listen(path)

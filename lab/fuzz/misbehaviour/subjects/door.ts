@@ -41,6 +41,8 @@ export const openDoor: OpenSubject = async (scene) => {
     ...{
       ping: { to: 'ann', timeoutMs: 100 },
       explain: { to: 'ann' },
+      anycast: { topic: 'team/news', type: 'data', payload: '', key: 'a', timeoutMs: 100 },
+      services: { type: 'data', timeoutMs: 100 },
       join: { token, timeoutMs: 500 },
     },
     ...{ 'trust-add': { agent: removed.id }, 'trust-remove': { agent: ben.id } },

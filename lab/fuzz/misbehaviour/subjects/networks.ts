@@ -46,6 +46,7 @@ function addSamples({ cast, wiretap }: Scene): void {
   wiretap.add('mix-delays', Uint8Array.of(0, 0, 0, 1))
   for (const wish of [0, 1]) wiretap.add('onion-peer', Uint8Array.of(wish))
   wiretap.add('mesh-links', encodeMsgpack({ agents: [key] }))
+  wiretap.add('mesh-services', encodeMsgpack({ types: ['echo'], topics: ['team/news'] }))
   wiretap.add('mesh-observe', encodeMsgpack({ secret: key, knock_port: 9, ports: [9] }))
   const seen = '/memory/nowhere'
   const offer = { secret: key, seen, mapping: 'stable', next_port: 9, local: [seen], guesses: true }

@@ -15,7 +15,7 @@ export interface ClaimMesh {
   subscribe(
     topic: string,
     handler: () => void,
-    options: { validate(message: { from: AgentId; payload: unknown }): Verdict },
+    options: { validate(message: { from: AgentId; payload: unknown }): Verdict; serves: false },
   ): Disposable
 }
 
@@ -131,7 +131,7 @@ export class ClaimNetwork implements Disposable {
       return isForged.has(fault) ? 'reject' : 'ignore'
     }
     // The message has been taken when it was validated.
-    this.#open.use(mesh.subscribe(this.#topic, () => {}, { validate }))
+    this.#open.use(mesh.subscribe(this.#topic, () => {}, { validate, serves: false }))
   }
 
   #take(from: AgentId, payload: unknown): string | undefined {

@@ -28,6 +28,7 @@ import type { AgentResources } from '../resources/agent-resources.ts'
 import type { HealthReport } from './agent-health.ts'
 import type { SignedEvidence } from './evidence.ts'
 import type { JoinOptions, JoinTokenOptions } from './joining.ts'
+import type { Services, ServicesOptions } from './services.ts'
 
 /**
  * Who may do what here, and what the agent proves of itself.
@@ -72,6 +73,8 @@ interface OwnTypes {
 export interface OwnNetwork {
   /** The agents that this one has found, by all ways of finding agents. */
   readonly discovery: AgentDiscovery
+  /** Asks which agents serve which topics and message types (docs/reference/anycast.md). */
+  services(options?: ServicesOptions): Promise<Services>
   /** Mail for agents that are away (docs/guides/relays-and-brokers.md). */
   readonly relay: AgentRelay | undefined
   /** The libp2p node (docs/guides/libp2p.md). */

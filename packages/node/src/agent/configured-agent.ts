@@ -47,6 +47,7 @@ import { signEvidence } from './evidence.ts'
 import { type AgentState, featureHost } from './feature-host.ts'
 import { issueJoinToken, type JoinOptions, type JoinTokenOptions, join } from './joining.ts'
 import { ownHealth } from './own-health.ts'
+import { listServices } from './services.ts'
 import { warnOfUnknownType } from './type-warning.ts'
 
 /** As for the fabric. */
@@ -263,6 +264,7 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
     const agent = this
     return {
       discovery: this.discovery,
+      services: (options = {}) => listServices(this, this.#state.clock, options),
       get relay() {
         return agent.relay
       },

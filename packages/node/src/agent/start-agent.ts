@@ -11,6 +11,7 @@ import { learnAddress, rememberPeers } from './agent-peers.ts'
 import type { Belongings, Creation } from './belongings.ts'
 import type { NodeAgent } from './node-agent.ts'
 import { listenOnAll } from './own-listeners.ts'
+import { tellServices } from './services.ts'
 import { TcpFallback, usesBbr } from './tcp-fallback.ts'
 import { tellLinks } from './topology.ts'
 
@@ -37,6 +38,7 @@ export async function startAgent(parts: StartParts): Promise<void> {
   rememberPeers(agent, logger)
   const isStoreLasting = (options.mailStore ?? mailFileOf(configuration)) !== undefined
   agent.relay = agent.use(await openAgentRelay({ agent, isStoreLasting, ...state }))
+  tellServices(agent)
   options.prepare?.(named)
   if (holes !== undefined) agent.nat = agent.use(await openAgentNat(creation, holes))
   if (configuration.quic.fallBackToTcp)

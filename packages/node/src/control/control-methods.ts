@@ -10,6 +10,7 @@ import { splitPeer } from '@myelin/transport'
 import { knownAgents, topologyOf } from '../agent/topology.ts'
 import { runnerOf } from '../features/agent-features.ts'
 import { forgetMailFor } from '../mailbox/removed-mail.ts'
+import { anycastCalls } from './control-anycast.ts'
 import { within } from './control-deadline.ts'
 import type { ControlListeners } from './control-listeners.ts'
 import { mailCalls } from './control-mail.ts'
@@ -100,6 +101,7 @@ export const ownCalls: MethodCalls<OwnMethods, CallParts> = {
     return { restraint }
   },
   ...mailCalls,
+  ...anycastCalls,
   send,
   listen: (params, parts) => listenersOf(parts).next(params, parts),
   hear: (params, parts) => listenersOf(parts).hear(params, parts),

@@ -18,8 +18,10 @@ import type { AgentId, TrustEntry } from '@myelin/identity'
 import type { PeerExplanation } from '../admission/peer-explanation.ts'
 import type { HealthReport } from '../agent/agent-health.ts'
 import type { SignedEvidence } from '../agent/evidence.ts'
+import type { Services, ServicesOptions } from '../agent/services.ts'
 import type { KnownAgent, Topology } from '../agent/topology.ts'
 import type { BuiltInFeature, PartsOf } from '../features/feature-types.ts'
+import type { AnycastOptions } from '../mesh/anycast.ts'
 import type { ListenMethods } from './control-listeners.ts'
 import type { ControlMailOptions, ControlReceipt, MailMethods } from './control-mail.ts'
 import type { NetworkEvent } from './network-events.ts'
@@ -116,8 +118,20 @@ export interface ControlCertificate {
 /** The parameters and the result of each method. */
 export interface ControlMethods extends OwnMethods, PartsOf<BuiltInFeature, 'methods'> {}
 
+export interface AnycastMethods {
+  anycast: {
+    params: Omit<ControlMessage, 'to'> &
+      Pick<AnycastOptions, 'balance' | 'key' | 'isRepeatable'> & { readonly topic: string }
+    result: { readonly from: AgentId; readonly type: string; readonly payload: string }
+  }
+  services: {
+    params: Pick<ServicesOptions, 'type' | 'topic' | 'timeoutMs'> & { readonly agents?: string[] }
+    result: Services
+  }
+}
+
 /** Those that belong to no feature. */
-export interface OwnMethods extends MailMethods, ListenMethods {
+export interface OwnMethods extends MailMethods, ListenMethods, AnycastMethods {
   status: { params: Record<never, never>; result: ControlStatus }
   /** Begins the orderly end of a daemon. An agent that belongs to a program refuses. */
   down: { params: Record<never, never>; result: { readonly drainMs: number } }

@@ -9,6 +9,7 @@ import {
   payloadCheck,
   wholeCheck,
 } from '@myelin/feature'
+import { balances } from '@myelin/mesh/basics'
 import { checks, type Schema } from '@myelin/wire'
 import type { ControlMessage, OwnMethods } from './control-protocol.ts'
 import {
@@ -31,6 +32,13 @@ const message: Schema<ControlMessage> = {
 }
 
 const { to: _to, ...content } = message
+
+/** The options of an anycast, which the door has too. */
+export const anycastChecks = {
+  balance: optional(checks.oneOf(...balances)),
+  key: optional(text),
+  isRepeatable: optional(flag),
+}
 
 export const ownSchemas: MethodSchemas<OwnMethods> = {
   status: {},
@@ -74,6 +82,13 @@ export const ownSchemas: MethodSchemas<OwnMethods> = {
   },
   hear: { topic: text, waitMs: optional(millisecondsCheck(controlTimeoutMsMax)) },
   request: { ...message, path: optional(checks.oneOf('auto', 'circuit')) },
+  anycast: { ...content, ...anycastChecks, topic: text },
+  services: {
+    type: optional(text),
+    topic: optional(text),
+    agents: optional(listOf(text, 1024)),
+    timeoutMs,
+  },
   ping: { to: text, timeoutMs },
   inbox: {
     after: optional(count),

@@ -6,6 +6,7 @@ import type { AnyFeature, DoorCaller } from '@myelin/feature'
 import { type CallForm, jsonCall, packedCall } from '@myelin/feature/calls'
 import { decodeJoinToken } from '@myelin/identity'
 import type { NodeAgent } from '../agent/node-agent.ts'
+import type { Services } from '../agent/services.ts'
 import type { ControlMethod, ControlStatus } from '../control/control-protocol.ts'
 import { callControlMethod } from '../control/method-table.ts'
 import { PeerNames } from '../control/peer-names.ts'
@@ -14,6 +15,7 @@ import { builtInFeatures } from '../features/feature-list.ts'
 import { forbidden, misuse } from './door-faults.ts'
 import { type DoorFrame, headBytes, packedFlag } from './door-frame.ts'
 import type { DoorRights } from './door-rights.ts'
+import { servicesParams, shownServices } from './door-services.ts'
 import { doorCallBytesMax, doorFrameBytesMax } from './limits.ts'
 
 export type AskedCall = Pick<DoorFrame, 'type' | 'flags' | 'payload'>
@@ -30,6 +32,8 @@ type Params = Readonly<Record<string, unknown>>
 
 const ownCalls: Readonly<Partial<Record<ControlMethod, DoorCaller>>> = {
   status: 'any',
+  services: 'any',
+  anycast: 'whole',
   peers: 'whole',
   ping: 'whole',
   explain: 'whole',
@@ -82,10 +86,12 @@ export function methodFor(
   if (isOwn && asked.payload.length > doorCallBytesMax)
     throw misuse(`the parameters of "${method}" can have at most ${doorCallBytesMax} bytes`)
   const { params: given, values, encode } = read(isPacked ? packedCall : jsonCall, asked.payload)
-  const params = method === 'join' && !rights.isOwner ? sharedJoin(agent, given) : given
+  const allowed = method === 'services' ? servicesParams(given, rights) : given
+  const params = method === 'join' && !rights.isOwner ? sharedJoin(agent, given) : allowed
   const hasNames = isOwn || features.some(({ doorNames }) => doorNames?.includes(method))
   const payloadOf = (result: unknown) => {
     if (!hasNames) return encode(result)
+    if (method === 'services') return encode(shownServices(result as Services, rights))
     const isStatus = method === 'status'
     const shown = isStatus
       ? counters(result as ControlStatus, rights)

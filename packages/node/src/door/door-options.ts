@@ -12,11 +12,24 @@ import {
 import { controlTextBytesMax, controlTimeoutMsMax } from '@myelin/feature'
 import { type Check, checks, type Schema } from '@myelin/wire'
 import { listenedTypesMax } from '../control/limits.ts'
+import { anycastChecks } from '../control/own-schemas.ts'
+import type { AnycastOptions } from '../mesh/anycast.ts'
 import { misuse } from './door-faults.ts'
 import { doorCreditBytes, doorCreditBytesMax, doorPatternsMax } from './limits.ts'
 
 interface Credit {
   readonly credit?: number | undefined
+}
+
+/** With a `topic`, a request is an anycast. */
+export interface PoolOptions extends Pick<AnycastOptions, 'balance' | 'key' | 'isRepeatable'> {
+  readonly topic?: string | undefined
+}
+
+/** `serves` joins the pool of a topic in the mesh, without its publications. */
+export interface MeshOptions {
+  readonly isMesh?: boolean | undefined
+  readonly serves?: string | undefined
 }
 
 /** The options of each operation that has some. */
@@ -28,10 +41,10 @@ export interface DoorOptions {
   }
   message: Pick<SendOptions, 'priority' | 'delivery' | 'ttlMs'> &
     Partial<Pick<MailSendOptions, 'receipt' | 'path' | 'idempotencyKey'>>
-  request: Pick<SendOptions, 'priority'> & { readonly timeoutMs?: number | undefined }
-  publish: Pick<PublishOptions, 'priority' | 'type' | 'ifUnheard'>
+  request: Pick<SendOptions, 'priority'> & PoolOptions & { readonly timeoutMs?: number | undefined }
+  publish: Pick<PublishOptions, 'priority' | 'type' | 'ifUnheard'> & Pick<MeshOptions, 'isMesh'>
   listen: Credit & { readonly isShared?: boolean | undefined }
-  subscribe: Credit
+  subscribe: Credit & MeshOptions
   accept: Credit
   /** A channel that a feature declares. */
   channel: Credit
@@ -57,10 +70,20 @@ const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]>
     path: optional(oneOf('auto', ...mailPathNames)),
     idempotencyKey: optional(text),
   },
-  request: { priority, timeoutMs: optional(whole(1, controlTimeoutMsMax)) },
-  publish: { priority, type: optional(text), ifUnheard: optional(oneOf('fail', 'ignore')) },
+  request: {
+    priority,
+    topic: optional(text),
+    ...anycastChecks,
+    timeoutMs: optional(whole(1, controlTimeoutMsMax)),
+  },
+  publish: {
+    priority,
+    isMesh: optional(flag),
+    type: optional(text),
+    ifUnheard: optional(oneOf('fail', 'ignore')),
+  },
   listen: { ...credit, isShared: optional(flag) },
-  subscribe: credit,
+  subscribe: { ...credit, isMesh: optional(flag), serves: optional(text) },
   accept: credit,
   channel: credit,
   inbox: { ...credit, types: optional(listOf(text, listenedTypesMax)) },

@@ -38,6 +38,11 @@ export class DoorRights {
     return this.#peers !== undefined
   }
 
+  /** The peers to which the program is limited, if it is. */
+  get peers(): AgentId[] | undefined {
+    return this.#peers && [...this.#peers]
+  }
+
   allowsType(type: string): boolean {
     for (const patterns of this.#types)
       if (!patterns.some((pattern) => fits(type, pattern))) return false

@@ -4,7 +4,7 @@ import { failureOf, readFault } from './door-faults.ts'
 import { type DoorFrame, op } from './door-frame.ts'
 import { readOptions } from './door-options.ts'
 import { Inflow } from './inflow.ts'
-import type { ArrivedMail, ArrivedMessage, Channel } from './narrowed-agent.ts'
+import type { Arrival, ArrivedMail, ArrivedMessage, Channel } from './narrowed-agent.ts'
 import type { ProgramParts } from './program-parts.ts'
 
 /** Gives the program the messages and requests of a type. */
@@ -33,13 +33,14 @@ function give(id: number, message: ArrivedMessage, inflow: Inflow, parts: Progra
 
 export async function subscribe(frame: DoorFrame, parts: ProgramParts): Promise<void> {
   const { id } = frame
-  const { credit } = readOptions('subscribe', frame.options)
+  const { credit, ...mesh } = readOptions('subscribe', frame.options)
   const inflow = new Inflow(credit, parts.write)
-  const subscription = parts.agent.subscribe(frame.type, (publication, topic) => {
+  const take = (publication: Arrival, topic: string) => {
     const { from: peer, type, payload } = publication
     const options = type === 'data' ? '' : JSON.stringify({ type })
     return inflow.deliver({ op: op.message, id, peer, type: topic, options, payload }, publication)
-  })
+  }
+  const subscription = parts.agent.subscribe(frame.type, take, mesh)
   openChannel(id, inflow, parts, subscription)
   await subscription.ready
 }

@@ -7,21 +7,25 @@
 
 import type {
   MailSendOptions,
+  Publication,
   PublishOptions,
   PublishOutcome,
   Receipt,
+  Received,
   SendOptions,
   TakenMail,
 } from '@myelin/fabric'
-import { reply } from '@myelin/fabric'
+import { FabricError, reply } from '@myelin/fabric'
 import { type DoorOperation, registerBytes } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { SessionStream } from '@myelin/session'
 import { featureTypeProblem, isFeatureType } from '@myelin/wire'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { runnerOf } from '../features/agent-features.ts'
+import { requireMesh } from '../mesh/require-mesh.ts'
 import { type AskedCall, methodFor, type PermittedMethod } from './door-calls.ts'
-import { forbidden } from './door-faults.ts'
+import { forbidden, misuse } from './door-faults.ts'
+import type { MeshOptions, PoolOptions } from './door-options.ts'
 import type { DoorLimits, DoorRights } from './door-rights.ts'
 import { payloadBytes, payloadValue } from './payloads.ts'
 import type { SharedTypes } from './shared-types.ts'
@@ -76,7 +80,7 @@ export interface PermittedOperation {
   ): Promise<Value>
 }
 
-type RequestOptions = Parameters<NodeAgent['request']>[3]
+type RequestOptions = Parameters<NodeAgent['request']>[3] & PoolOptions
 
 /** The type of plain bytes. A topic that is allowed can always carry it. */
 const plainType = 'data'
@@ -136,8 +140,7 @@ export class NarrowedAgent {
   }
 
   async request(to: string, parcel: Parcel, options: RequestOptions): Promise<Arrival> {
-    const target = this.#target(to)
-    const answer = await this.#agent.request(target, parcel.type, this.#decode(parcel), options)
+    const answer = await this.#ask(to, parcel, options)
     const { from, type } = answer
     const payload = payloadBytes(this.#agent, type, answer.payload)
     const isConfirmation = type === plainType && payload.length === 0
@@ -152,6 +155,34 @@ export class NarrowedAgent {
     const value = payloadValue(this.#agent, type, payload) as Uint8Array
     const isFor = this.#rights.limitsPeers ? this.#rights.allowsPeer : undefined
     return await this.#agent.topics.publish(topic, value, { ...options, type, isFor })
+  }
+
+  /** Returns the number of direct recipients. Members forward it, so it cannot be kept to some peers. */
+  async publishToMesh(
+    topic: string,
+    { type, payload }: Parcel,
+    isNeeded: boolean,
+  ): Promise<number> {
+    this.#requirePublication(topic, type)
+    if (this.#rights.limitsPeers) throw forbidden('publish to the whole mesh')
+    const value = payloadValue(this.#agent, type, payload)
+    const recipients = await requireMesh(this.#agent).publish(topic, value, type)
+    if (recipients > 0 || !isNeeded) return recipients
+    const message = `no member of the mesh subscribes to "${topic}"; wait for one, or set ifUnheard`
+    throw new FabricError('FABRIC_NO_SUBSCRIBER', message, { kind: 'recoverable' })
+  }
+
+  #ask(to: string, parcel: Parcel, { topic, ...options }: RequestOptions): Promise<Received> {
+    const { type } = parcel
+    if (topic === undefined) {
+      if ((options.balance ?? options.key) !== undefined)
+        throw misuse('the options balance and key need a topic')
+      return this.#agent.request(this.#target(to), type, this.#decode(parcel), options)
+    }
+    if (to !== '') throw misuse('a request goes to a peer or to a topic; leave out one of them')
+    this.#requirePublication(topic, type)
+    const pool = { ...options, isFor: this.#rights.allowsPeer }
+    return requireMesh(this.#agent).anycast(topic, type, this.#decode(parcel), pool)
   }
 
   async stream(to: string, type: string): Promise<PermittedStream> {
@@ -203,17 +234,27 @@ export class NarrowedAgent {
   subscribe(
     pattern: string,
     take: (publication: Arrival, topic: string) => unknown,
-  ): Channel & { readonly ready: Promise<void> } {
-    this.#requirePublication(pattern, plainType)
-    const subscription = this.#agent.topics.subscribe(pattern, ({ from, topic, type, payload }) => {
+    { isMesh, serves }: MeshOptions = {},
+  ): Channel & { readonly ready?: Promise<void> } {
+    const check = () => this.#requirePublication(pattern, serves ?? plainType)
+    check()
+    if (serves !== undefined) {
+      this.#register(serves)
+      return channel(
+        requireMesh(this.#agent).subscribe(pattern, () => {}, { serves }),
+        check,
+      )
+    }
+    const handle = ({ from, topic, type, payload }: Publication) => {
       if (!this.#rights.allowsPeer(from) || !this.#allowsPublication(topic, type)) return undefined
       const check = () => {
         this.#requirePeer(from)
         this.#requirePublication(topic, type)
       }
       return take({ from, type, payload: payloadBytes(this.#agent, type, payload), check }, topic)
-    })
-    const check = () => this.#requirePublication(pattern, plainType)
+    }
+    if (isMesh) return channel(requireMesh(this.#agent).subscribe(pattern, handle), check)
+    const subscription = this.#agent.topics.subscribe(pattern, handle)
     return { ...channel(subscription, check), ready: subscription.ready }
   }
 

@@ -43,7 +43,12 @@ export async function request(frame: DoorFrame, { agent }: ProgramParts): Promis
 }
 
 export async function publish(frame: DoorFrame, { agent }: ProgramParts): Promise<Answer> {
-  const { credit: _, type = 'data', ...options } = readOptions('publish', frame.options)
+  const { credit: _, type = 'data', isMesh, ...options } = readOptions('publish', frame.options)
+  if (isMesh) {
+    const isNeeded = options.ifUnheard !== 'ignore'
+    const parcel = { type, payload: frame.payload }
+    return json({ delivered: await agent.publishToMesh(frame.type, parcel, isNeeded), failed: [] })
+  }
   return json(await agent.publish(frame.type, { type, payload: frame.payload }, options))
 }
 

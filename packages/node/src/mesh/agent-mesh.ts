@@ -5,9 +5,11 @@
 import { type Clock, choreClock, ok, type Random, RecentMap } from '@myelin/base'
 import {
   type BroadcastOutcome,
+  type Handler,
   type PeerTarget,
   parseRelayAddress,
   type Received,
+  type ServedTopic,
 } from '@myelin/fabric'
 import { allows } from '@myelin/guard'
 import type { AgentId, PeerRecord, TrustChange } from '@myelin/identity'
@@ -19,12 +21,15 @@ import {
   offerOf,
   type RelayOffer,
   signView,
+  tagOf,
+  topicId,
 } from '@myelin/mesh'
 import { darkTransportName } from '@myelin/transport/hidden-address'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { AgentCore } from '../core.ts'
 import type { Home } from '../home/home.ts'
 import { type AgentTopology, keepTopology, ownPosition } from './agent-topology.ts'
+import { Anycast, type AnycastOptions } from './anycast.ts'
 import { LossySender } from './lossy-sender.ts'
 import { MeshGossip } from './mesh-gossip.ts'
 import { readMesh } from './mesh-metrics.ts'
@@ -63,6 +68,7 @@ export class AgentMesh implements AsyncDisposable {
   readonly #silence: Silence
   readonly #membership: Membership
   readonly #gossip: MeshGossip
+  readonly #anycast: Anycast
   readonly #records: MeshRecords
   readonly #papers: MeshPapers
   readonly #open = new AsyncDisposableStack()
@@ -103,6 +109,9 @@ export class AgentMesh implements AsyncDisposable {
     const papers = new MeshPapers({ ...common, records: this.#records })
     this.#papers = papers
     this.#gossip = new MeshGossip({ ...common, papers, isSilent, options: gossipOptions })
+    const subscribers = (topic: string) => this.callable(topic)
+    const { timeoutMs } = configuration.request
+    this.#anycast = new Anycast({ fabric: agent.fabric, clock, random, timeoutMs, subscribers })
     this.#open.defer(() => membership.close())
     for (const part of [this.#records, papers, this.#gossip]) this.#open.use(part)
     this.#open.use(agent.fabric.handle(typeName, (message) => this.#take(message)))
@@ -127,6 +136,16 @@ export class AgentMesh implements AsyncDisposable {
 
   member(agent: AgentId): Member | undefined {
     return this.#membership.member(agent)
+  }
+
+  /** The living members that this agent may call, or those of them that subscribe to a topic. */
+  callable(topic?: string): Member[] {
+    return this.#gossip.callable(topic)
+  }
+
+  /** Whether a member has announced the topic. */
+  subscribes(agent: AgentId, topic: string): boolean {
+    return this.member(agent)?.topics.includes(tagOf(topicId(topic))) === true
   }
 
   /**
@@ -202,11 +221,31 @@ export class AgentMesh implements AsyncDisposable {
   }
 
   /**
-   * Sends a request to one subscriber of a topic: the nearest that can be reached. Throws
-   * `FABRIC_NO_SUBSCRIBER` if there is none.
+   * Sends a request to one subscriber of a topic, and to another if that one cannot take it. Throws
+   * `FABRIC_NO_SUBSCRIBER` if none can be reached.
+   *
+   * @see docs/reference/anycast.md
    */
-  anycast(...question: Parameters<MeshGossip['anycast']>): Promise<Received> {
-    return this.#gossip.anycast(...question)
+  anycast(
+    topic: string,
+    type: string,
+    payload: unknown,
+    options: AnycastOptions = {},
+  ): Promise<Received> {
+    return this.#anycast.call(topic, type, payload, options)
+  }
+
+  /** Handles a type, and joins the pool that `anycast` calls under the topic, until disposed. */
+  serve<Payload = unknown>(topic: string, type: string, handler: Handler<Payload>): Disposable {
+    using serving = new DisposableStack()
+    serving.use(this.#parts.agent.fabric.handle(type, handler))
+    serving.use(this.#gossip.subscribe(topic, () => {}, { serves: type }))
+    return serving.move()
+  }
+
+  /** The topics of this agent for the list of services, each with the type that it serves if that is known. */
+  get served(): readonly ServedTopic[] {
+    return this.#gossip.served
   }
 
   /** Announces that this agent leaves. */
@@ -229,7 +268,10 @@ export class AgentMesh implements AsyncDisposable {
     if (kind === 'joined' || kind === 'updated') {
       this.#parts.agent.fabric.learn({ agent: id, addresses, heardFrom: id })
       this.#gossip.met(member)
-    } else if (kind !== 'suspected') this.#gossip.gone(id)
+    } else if (kind !== 'suspected') {
+      this.#gossip.gone(id)
+      this.#anycast.gone(id, kind === 'failed')
+    }
     for (const listener of this.#listeners) listener(event)
   }
 

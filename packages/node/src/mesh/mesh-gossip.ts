@@ -1,5 +1,5 @@
-// Messages between members: to all, to the subscribers of a topic, to some, or to one. Messages to
-// many are signed by their author and forwarded by members. Each recipient judges them as if the
+// Messages between members: to all, or to the subscribers of a topic. These
+// messages are signed by their author and forwarded by members. Each recipient judges them as if the
 // author had sent them in a session, and each member sends them only to those that may receive them.
 
 import { type Clock, choreClock, ok, type Random, type Rate, RecentMap } from '@myelin/base'
@@ -10,12 +10,12 @@ import {
   type Received,
   requireTopic,
   resourceOfTopic,
+  type ServedTopic,
   type Subject,
 } from '@myelin/fabric'
 import { allows } from '@myelin/guard'
 import { type AgentId, AgentKeys, signEnvelope, verifyEnvelopeApart } from '@myelin/identity'
 import {
-  type Balance,
   type Content,
   type Delivery,
   everybody,
@@ -27,13 +27,12 @@ import {
   type Membership,
   nearestFirst,
   Publisher,
+  presenceTopicsMax,
   type TopicTag,
-  Turns,
   tagOf,
   topicId,
   type Verdict,
 } from '@myelin/mesh'
-import type { RequestOptions } from '@myelin/session'
 import type { AgentCore } from '../core.ts'
 import type { Home } from '../home/home.ts'
 import { AuthorGates } from './author-gates.ts'
@@ -59,11 +58,8 @@ export interface MeshSubscribeOptions {
   readonly validate?: (publication: Publication) => Verdict | Promise<Verdict>
   /** Everything on the topic that this agent accepts. */
   readonly rate?: Rate
-}
-
-export interface AnycastOptions extends RequestOptions {
-  /** The default is `nearest`. */
-  readonly balance?: Balance
+  /** The message type that this agent serves under the topic. `false` keeps the topic out of the list of services. */
+  readonly serves?: string | false
 }
 
 const typeName = 'mesh-gossip'
@@ -74,6 +70,8 @@ const waiting = { messagesMax: 1024, bytesMax: 64 * 1024 * 1024 } as const
 const candidatesMax = 32
 /** Topics without a subscription whose latest messages can be offered again. */
 const publishedMax = 1024
+/** Topics that the others learn of. Two tags of a presence say what the agent can do. */
+const announcedMax = presenceTopicsMax - 2
 
 export class MeshGossip implements Disposable {
   readonly #parts: MeshGossipParts
@@ -85,9 +83,9 @@ export class MeshGossip implements Disposable {
   readonly #handling: Disposable
   readonly #everybody: Disposable | undefined
   readonly #gates: AuthorGates
-  readonly #turns: Turns
   /** The topics of this agent, with their names in rules and the number of its own subscriptions. */
   readonly #topics = new Map<TopicTag, { readonly about: string; readonly count: number }>()
+  readonly #served = new Set<ServedTopic>()
   readonly #published = new RecentMap<TopicTag, string>(publishedMax)
 
   constructor(parts: MeshGossipParts) {
@@ -95,7 +93,6 @@ export class MeshGossip implements Disposable {
     this.#parts = parts
     const gates = new AuthorGates(agent, parts.papers)
     this.#gates = gates
-    this.#turns = new Turns(random)
     agent.fabric.types.register<Uint8Array>({
       name: typeName,
       encode: (bytes) => bytes,
@@ -139,6 +136,10 @@ export class MeshGossip implements Disposable {
     return [...this.#topics.keys()]
   }
 
+  get served(): ServedTopic[] {
+    return [...this.#served]
+  }
+
   /** Called when a member is available, or has announced something new. */
   met({ agent, readsBatches }: Pick<Member, 'agent' | 'readsBatches'>): void {
     if (readsBatches) this.#plainReaders.delete(agent)
@@ -149,7 +150,6 @@ export class MeshGossip implements Disposable {
   gone(agent: AgentId): void {
     this.#plainReaders.delete(agent)
     this.#gossip.gone(agent)
-    this.#turns.forget(agent)
   }
 
   /**
@@ -170,12 +170,17 @@ export class MeshGossip implements Disposable {
   subscribe(
     topic: string,
     handler: PublicationHandler<never>,
-    { validate, rate }: MeshSubscribeOptions = {},
+    { validate, rate, serves }: MeshSubscribeOptions = {},
   ): Disposable {
     requireTopic(topic)
     const tag = tagOf(topicId(topic))
     const about = resourceOfTopic(topic)
     const handle = (received: Received) => handler({ ...received, topic } as Publication<never>)
+    const place = this.#topics.has(tag) ? this.topics.indexOf(tag) : this.#topics.size
+    if (typeof serves === 'string' && place >= announcedMax) {
+      const message = `an agent can serve at most ${announcedMax} topics, its subscriptions included; end one first`
+      throw new FabricError('FABRIC_SUBSCRIPTIONS_FULL', message, { kind: 'usage' })
+    }
     const listening = this.#gossip.listen(tag, {
       rate,
       validate: validate && ((delivery) => this.#validate(topic, delivery, validate)),
@@ -187,40 +192,21 @@ export class MeshGossip implements Disposable {
         'there are too many topics; unsubscribe from others first',
       )
     this.#count(tag, about, 1)
-    return {
-      [Symbol.dispose]: () => {
-        listening[Symbol.dispose]()
-        this.#count(tag, about, -1)
-      },
-    }
+    const served = serves === false ? undefined : { topic, type: serves }
+    if (served !== undefined) this.#served.add(served)
+    // A stack is disposed once, so that a second call cannot end another subscription.
+    const subscription = new DisposableStack()
+    subscription.use(listening)
+    subscription.defer(() => {
+      if (served !== undefined) this.#served.delete(served)
+      this.#count(tag, about, -1)
+    })
+    return subscription
   }
 
-  /** Sends a request to one subscriber of the topic that can be reached. */
-  async anycast(
-    topic: string,
-    type: string,
-    payload: unknown,
-    { balance = 'nearest', ...options }: AnycastOptions = {},
-  ): Promise<Received> {
-    const { agent } = this.#parts
-    requireTopic(topic)
-    const subject = { type, about: resourceOfTopic(topic) }
-    let cause: unknown
-    for (const member of this.#turns.order(this.#reachable(tagOf(topicId(topic))), balance)) {
-      try {
-        await agent.fabric.connect(member.agent, options)
-      } catch (error) {
-        cause = error
-        continue
-      }
-      // Any member can announce any topic.
-      if (agent.fabric.audience.includes(member.agent, subject) !== true) continue
-      // From here on, the request may have been handled, so no other subscriber is asked.
-      using _asked = this.#turns.ask(member.agent)
-      return await agent.fabric.request(member.agent, type, payload, options)
-    }
-    const message = `no subscriber of "${topic}" can be reached`
-    throw new FabricError('FABRIC_NO_SUBSCRIBER', message, { cause, kind: 'recoverable' })
+  /** The living members that this agent may call, or those of them that subscribe to a topic. */
+  callable(topic?: string): Member[] {
+    return this.#reachable(topic === undefined ? everybodyTag : tagOf(topicId(topic)))
   }
 
   [Symbol.dispose](): void {

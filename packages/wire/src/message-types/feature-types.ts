@@ -12,6 +12,7 @@ const ownTypes: ReadonlySet<string> = new Set([
   'mesh-observe',
   'mesh-punch',
   'mesh-record',
+  'mesh-services',
   'mixed-mail',
   'relay-certificate',
   'relay-keep',

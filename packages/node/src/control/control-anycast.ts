@@ -1,0 +1,28 @@
+// The control methods for pools of workers: a call to any of them, and the list of who serves what.
+
+import { base64urlEncode, emptyBytes } from '@myelin/base'
+import type { MethodCalls } from '@myelin/feature'
+import { requireMesh } from '../mesh/require-mesh.ts'
+import type { CallParts } from './control-parts.ts'
+import type { AnycastMethods } from './control-protocol.ts'
+import { payloadOf } from './control-send.ts'
+import { PeerNames } from './peer-names.ts'
+
+export const anycastCalls: MethodCalls<AnycastMethods, CallParts> = {
+  anycast: async (call, { agent, signal }) => {
+    const { topic, type, balance, key, isRepeatable, timeoutMs } = call
+    const options = { balance, key, isRepeatable, timeoutMs, signal }
+    const answer = await requireMesh(agent).anycast(
+      topic,
+      type,
+      payloadOf(agent, call).value,
+      options,
+    )
+    const bytes = agent.types.get(answer.type)?.encode(answer.payload) ?? emptyBytes
+    return { from: answer.from, type: answer.type, payload: base64urlEncode(bytes) }
+  },
+  services: async (options, { agent, signal }) => {
+    const services = await agent.network.services({ ...options, signal })
+    return new PeerNames(agent).within(services)
+  },
+}

@@ -1,0 +1,115 @@
+// A request to one subscriber of a topic (docs/reference/anycast.md). `Turns` chooses among the
+// subscribers, and `Failover` decides when another one may be asked.
+
+import type { Clock, Random } from '@myelin/base'
+import {
+  type Fabric,
+  FabricError,
+  Failover,
+  type MessageOptions,
+  type Received,
+  requireTopic,
+  resourceOfTopic,
+} from '@myelin/fabric'
+import type { AgentId } from '@myelin/identity'
+import { type Balance, balances, type Member, Turns } from '@myelin/mesh'
+import type { RequestOptions } from '@myelin/session'
+
+/** Options of `anycast`. `timeoutMs` covers all attempts together. */
+export interface AnycastOptions extends RequestOptions, MessageOptions {
+  /** The default is `nearest`, or `consistent-hash` if there is a key. */
+  readonly balance?: Balance | undefined
+  /** Calls with the same key go to the same subscriber, from every caller. */
+  readonly key?: string | undefined
+  /** Lets another subscriber run the call again if the first is lost in the middle of it. */
+  readonly isRepeatable?: boolean | undefined
+  /** Limits the choice to some subscribers. */
+  readonly isFor?: ((agent: AgentId) => boolean) | undefined
+}
+
+export interface AnycastParts {
+  readonly fabric: Fabric
+  readonly clock: Clock
+  readonly random: Random
+  /** For calls that name no time limit. */
+  readonly timeoutMs: number
+  /** The living subscribers that this agent may call. */
+  subscribers(topic: string): readonly Member[]
+}
+
+export class Anycast {
+  readonly #parts: AnycastParts
+  readonly #turns: Turns
+  readonly #failover: Failover
+
+  constructor(parts: AnycastParts) {
+    this.#parts = parts
+    this.#turns = new Turns(parts.random)
+    this.#failover = new Failover(parts.fabric, parts.clock)
+  }
+
+  async call(
+    topic: string,
+    type: string,
+    payload: unknown,
+    options: AnycastOptions,
+  ): Promise<Received> {
+    requireTopic(topic)
+    const {
+      balance: _,
+      key,
+      isFor = () => true,
+      timeoutMs = this.#parts.timeoutMs,
+      ...rest
+    } = options
+    const balance = balanceOf(options)
+    if (!(timeoutMs > 0)) throw misuse('timeoutMs must be a positive number')
+    if (this.#parts.fabric.types.get(type) === undefined) {
+      const message = `message type "${type}" is not registered; add it with agent.types.register`
+      throw new FabricError('FABRIC_TYPE_UNKNOWN', message, { kind: 'usage' })
+    }
+    const members = () => this.#parts.subscribers(topic).filter(({ agent }) => isFor(agent))
+    const choice = {
+      subject: { type, about: resourceOfTopic(topic) },
+      isSticky: key !== undefined,
+      order: () => {
+        const ordered = this.#turns.order(members(), balance, { topic, key })
+        // A suspicion is often refuted, so it moves no key.
+        if (key === undefined) ordered.sort((a, b) => doubtOf(a) - doubtOf(b))
+        return ordered.map(({ agent }) => agent)
+      },
+      count: (agent: AgentId) => this.#turns.ask(agent, { topic }),
+      none: (cause: unknown) => {
+        const message = `no subscriber of "${topic}" can be reached; list them with: myelin services`
+        return new FabricError('FABRIC_NO_SUBSCRIBER', message, { cause, kind: 'recoverable' })
+      },
+    }
+    return await this.#failover.request(choice, payload, { ...rest, timeoutMs })
+  }
+
+  /** A member that has left may still finish its calls. */
+  gone(agent: AgentId, hasFailed: boolean): void {
+    this.#turns.forget(agent)
+    if (hasFailed) this.#failover.failed(agent)
+  }
+}
+
+function doubtOf({ state }: Member): number {
+  return state === 'suspect' ? 1 : 0
+}
+
+function balanceOf({ key, balance }: AnycastOptions): Balance {
+  if (balance !== undefined && !balances.includes(balance))
+    throw misuse(`balance must be one of ${balances.join(', ')}`)
+  if (key === undefined) {
+    if (balance === 'consistent-hash') throw misuse('the balance consistent-hash needs a key')
+    return balance ?? 'nearest'
+  }
+  if (typeof key !== 'string') throw misuse('key must be a string')
+  if (balance === undefined || balance === 'consistent-hash') return 'consistent-hash'
+  throw misuse(`a key chooses the subscriber by itself; leave out the balance ${balance}`)
+}
+
+function misuse(message: string): FabricError {
+  return new FabricError('FABRIC_OPTION', message, { kind: 'usage' })
+}
