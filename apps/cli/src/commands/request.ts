@@ -1,20 +1,18 @@
 // myelin request: sends one request and prints its answer.
 
-import { base64urlDecode, emptyBytes } from '@myelin/base'
 import {
   agentOptions,
   customOption,
   defineCommand,
   payloadDetails,
-  payloadLine,
   printable,
   readableNames,
   readPayload,
-  showPayload,
   timeoutOf,
   timeoutOption,
 } from '@myelin/command'
 import type { PathOptions } from '@myelin/fabric'
+import { answerDetails, printAnswer } from '../messages/print-answer.ts'
 import { loadSenderSettings, openSenderControl } from '../messages/sender-control.ts'
 
 export const request = defineCommand({
@@ -23,7 +21,7 @@ export const request = defineCommand({
   details: [
     'TO is an agent id, a name or an address that ends in /p2p/<agent id>; the peer must be trusted.',
     ...payloadDetails,
-    'In a pipe, an answer of bytes is written as it is. With --json, the answer is an object with from, type, payload and encoding (text, base64 or json).',
+    answerDetails,
   ],
   options: {
     path: {
@@ -59,12 +57,7 @@ export const request = defineCommand({
       control.call('request', params, signal),
       `waiting for the answer of ${printable(to)}; press Ctrl-C to stop`,
     )
-    const bytes = base64urlDecode(answer.payload) ?? emptyBytes
-    const shown = showPayload(answer.type, bytes)
-    const line = () => printable(payloadLine(shown), bytes.length * 4)
-    if (output.isJson || shown.encoding === 'json')
-      output.result({ from: answer.from, type: answer.type, ...shown }, () => [line()])
-    else output.bytes(bytes, line)
+    printAnswer(output, answer)
     return 0
   },
 })
