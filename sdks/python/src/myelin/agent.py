@@ -15,6 +15,7 @@ from ._link import Link
 from .channels import Handler, Handling, Inbox, Reader, Stream, Topic
 from .errors import AgentGone, MyelinError
 from .groups import Groups
+from .mesh import Mesh
 from .messages import Message
 
 log = logging.getLogger("myelin")
@@ -75,6 +76,7 @@ class Agent:
         self.addresses: tuple[str, ...] = ()
         """The addresses at which others reach it."""
         self.groups = Groups(self)
+        self.mesh = Mesh(self)
 
     # Its life
 

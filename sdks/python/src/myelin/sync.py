@@ -24,6 +24,7 @@ from typing import Any, Generic, TypeVar
 from . import _fork, channels, messages
 from . import agent as asynchronous
 from ._loop import NotRunning
+from ._sync_mesh import Mesh
 from ._twin import Bridge, Twin, blocking, declare
 from .channels import Handler, Item
 from .messages import Message, Publication
@@ -100,6 +101,7 @@ class Agent(Twin[asynchronous.Agent]):
 
     def __init__(self, *args: Any, **options: Any) -> None:
         super().__init__(Bridge(), asynchronous.Agent(*args, **options))
+        self.mesh = Mesh(self)
         self._life = threading.RLock()
         # Messages whose handlers have not returned.
         self._unhandled: set[asyncio.Future[Any]] = set()

@@ -1,0 +1,50 @@
+"""``agent.mesh`` for programs without asyncio."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from . import mesh
+from ._twin import Twin, blocking
+from .channels import Handler
+
+if TYPE_CHECKING:
+    from .messages import Publication
+    from .sync import Agent, Reader
+
+
+class Serving(Twin[mesh.Serving], of=mesh.Serving):
+    """The place of this agent in a pool."""
+
+    close = blocking(mesh.Serving.aclose)
+
+
+class Mesh(Twin[mesh.Mesh]):
+    """Has the methods of ``myelin.mesh.Mesh``."""
+
+    def __init__(self, agent: Agent) -> None:
+        super().__init__(agent._bridge, agent._inner.mesh)
+        self._agent = agent
+
+    def serve(
+        self,
+        topic: str,
+        type: str,
+        handler: Handler | None = None,
+        *,
+        shared: bool = False,
+        concurrency: int = 1,
+    ) -> Serving:
+        """Joins the pool that ``anycast`` calls under the topic. The options are those of ``handle``."""
+        handling = handler and self._agent.handle(type, handler, shared=shared, concurrency=concurrency)
+        serving: Serving = self._bridge.call(self._inner._enter, topic, type, handling)
+        return serving
+
+    def subscribe(self, topic: str) -> Reader[Publication]:
+        """Reads what members publish under exactly this topic."""
+        reader: Reader[Publication] = self._bridge.call(self._inner.subscribe, topic)
+        return reader
+
+    anycast = blocking(mesh.Mesh.anycast)
+    publish = blocking(mesh.Mesh.publish)
+    services = blocking(mesh.Mesh.services)
