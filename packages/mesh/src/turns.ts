@@ -8,7 +8,6 @@ import type { Balance } from './balances.ts'
 import { someOf } from './choice.ts'
 import { presenceTopicsMax } from './membership/limits.ts'
 import type { Member } from './membership/ports.ts'
-import { nearestFirst } from './nearest.ts'
 
 /** What a request is about. */
 export interface TurnSubject {
@@ -46,8 +45,8 @@ export class Turns {
     const last = ({ agent }: Member) => this.#asked.get(agent)?.turns.peek(topic)?.last ?? 0
     const byLoad = (a: Member, b: Member) => open(a) - open(b)
     const byTurn = (a: Member, b: Member) => last(a) - last(b)
-    if (balance === 'nearest') return nearestFirst(members, this.#random).sort(byLoad)
     const shuffled = someOf(members, members.length, this.#random)
+    if (balance === 'nearest') return shuffled.sort((a, b) => byLoad(a, b) || wayOf(a) - wayOf(b))
     if (balance === 'two-choices')
       return [...shuffled.slice(0, 2).sort(byLoad), ...shuffled.slice(2)]
     return shuffled.sort(balance === 'in-turn' ? byTurn : (a, b) => byLoad(a, b) || byTurn(a, b))
@@ -71,6 +70,11 @@ export class Turns {
   forget(agent: AgentId): void {
     this.#asked.delete(agent)
   }
+}
+
+/** In whole ms. Smaller differences are noise, which would send all callers of a machine to one member. */
+function wayOf({ roundTripMs = Number.MAX_SAFE_INTEGER }: Member): number {
+  return Math.floor(roundTripMs)
 }
 
 /**

@@ -72,9 +72,10 @@ test('a burst is spread to one request, and with two choices to a few', () => {
 
 test('callers that know nothing of each other do not begin with the same member', () => {
   const random = seeded(2)
-  for (const balance of ['in-turn', 'least-busy', 'two-choices'] as const) {
-    const firsts = Array.from({ length: 400 }, () => burst(new Turns(random), members, balance, 1))
-    const shares = sharesOf(firsts.flat(), members)
+  const near = members.map((one, i) => ({ ...one, roundTripMs: 0.2 + i / 10 }))
+  for (const balance of balances.filter((one) => one !== 'consistent-hash')) {
+    const firsts = Array.from({ length: 400 }, () => burst(new Turns(random), near, balance, 1))
+    const shares = sharesOf(firsts.flat(), near)
     assert.ok(Math.min(...shares) > 70, `${balance}: ${shares}`)
   }
 })
