@@ -108,6 +108,24 @@ test('a worker that stops serving in the middle of a burst loses no call', slow,
   assert.equal(runs.length, 12)
 })
 
+test(
+  'a worker that closes in the middle of a burst answers its calls, or leaves them to others',
+  slow,
+  async () => {
+    const { simulation, workers, runs, done, call } = await pool(9)
+    const calls: Promise<string>[] = []
+    let closed: Promise<void> | undefined
+    for (const number of numbers(60)) {
+      calls.push(call(number, { balance: 'in-turn' }))
+      if (number === 10) closed = workers[0].close()
+      await simulation.advance(50)
+    }
+    const [outcomes] = await done(Promise.all([Promise.all(calls), closed]))
+    assert.deepEqual(Object.keys(tally(outcomes)).sort(), names)
+    assert.equal(runs.length, 60)
+  },
+)
+
 test('the calls of a worker that dies run again only if they are repeatable', slow, async () => {
   for (const isRepeatable of [false, true]) {
     const { simulation, runs, done, burst } = await pool(5)

@@ -15,7 +15,7 @@ const { host, alice, bob, program } = world
 const forbidden = 'NODE_DOOR_FORBIDDEN'
 
 for (const worker of [alice, bob]) {
-  for (const type of ['work', 'secret', 'draw']) registerBytes(worker, type)
+  for (const type of ['work', 'secret', 'draw', 'paint']) registerBytes(worker, type)
   worker.mesh?.serve('pool', 'work', () => utf8Encode(worker.name))
   worker.mesh?.serve('vault', 'secret', () => {})
 }
@@ -88,6 +88,40 @@ test('a program serves a topic until it closes the channel', async () => {
   assert.equal(utf8Decode((await asked)?.payload as Uint8Array), '=^.^=')
   client.send({ op: op.close, id: 7 })
   await eventually(() => alice.mesh?.subscribes(host.id, 'artists') === false)
+})
+
+test('a call that a program has seen goes to no other worker, and one that none has seen does', async () => {
+  const client = await program()
+  const runs: unknown[] = []
+  await alice.join(await bob.invite())
+  using _ofBob = bob.mesh?.serve('painters', 'paint', () => void runs.push('bob'))
+  assert.equal(await attempt(client, { op: op.listen, type: 'paint' }), 'ok')
+  assert.equal(
+    await attempt(client, { op: op.subscribe, type: 'painters' }, { serves: 'paint' }),
+    'ok',
+  )
+  await eventually(() => alice.mesh?.callable('painters').length === 2)
+  let isHostFirst = true
+  const isFor = (agent: string) => agent === host.id || !isHostFirst
+  const asked = alice.mesh?.anycast('painters', 'paint', utf8Encode('a'), { isFor })
+  assert.equal((await client.next())?.op, op.request)
+  isHostFirst = false
+  // A frame of an unknown operation ends the connection.
+  client.send({ op: 200 })
+  await assert.rejects(asked as Promise<unknown>, { code: 'FABRIC_NO_HANDLER' })
+  assert.deepEqual(runs, [])
+
+  const ofBob = await program({ peers: [bob.id] })
+  assert.equal(await attempt(ofBob, { op: op.listen, type: 'paint' }), 'ok')
+  assert.equal(
+    await attempt(ofBob, { op: op.subscribe, type: 'murals' }, { serves: 'paint' }),
+    'ok',
+  )
+  using _murals = bob.mesh?.subscribe('murals', () => {})
+  await eventually(() => alice.mesh?.callable('murals').length === 2)
+  const calls = [1, 2].map(() => alice.mesh?.anycast('murals', 'paint', utf8Encode('b')))
+  await Promise.all(calls)
+  assert.deepEqual(runs, ['bob', 'bob'])
 })
 
 test('a program publishes to the mesh, and hears there only its own peers', async () => {

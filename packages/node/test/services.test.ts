@@ -7,6 +7,7 @@ import { defaultPolicy, type RoleRules } from '@myelin/guard'
 import { createAgent, jsonType, type NodeAgent, type Services } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { encodeMsgpack } from '@myelin/wire'
+import { hiddenSwarm } from './hidden-swarm.ts'
 
 const slow = { tags: ['slow'] }
 const everything = { sends: ['*'], receives: ['*'] }
@@ -62,6 +63,17 @@ test('a peer learns only the types that it may send, and their topics', slow, as
     const found = await ben.network.services()
     assert.deepEqual([linesOf(found), found.unanswered], [lines, []])
   }
+})
+
+test('a peer that is reached by an onion route is not listed', slow, async () => {
+  const { agent, complete } = await hiddenSwarm(1)
+  const [ann, fay] = [agent('ann'), agent('fay')]
+  fay.handle('echo', ({ payload }) => payload)
+  const isListed = async () =>
+    JSON.stringify(await complete(ann.network.services(), 'the list')).includes(fay.id)
+  assert.equal(await isListed(), true)
+  await complete(ann.request(fay.id, 'echo', Uint8Array.of(1), { path: 'circuit' }), 'an answer')
+  assert.equal(await isListed(), false)
 })
 
 test('an agent that refuses, or does not answer, is named with the reason', slow, async (t) => {

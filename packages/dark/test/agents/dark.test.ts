@@ -45,6 +45,17 @@ test('each agent on the way sees its neighbours alone', async () => {
   }
 })
 
+test('the list of services names no domain, and a domain tells its callers nothing', async () => {
+  const { ann, shop, complete } = await calm
+  await complete(ann.request(shop.address, 'echo', Uint8Array.of(7)), 'an answer')
+  const atCaller = await complete(ann.network.services(), 'the list')
+  assert.ok(!JSON.stringify(atCaller).includes(shop.agent.id))
+  const atDomain = await complete(shop.agent.network.services(), 'the list')
+  assert.ok(!JSON.stringify(atDomain).includes(ann.id))
+  const asked = ann.request(shop.address, 'mesh-services', { types: [], topics: [] })
+  await assert.rejects(complete(asked, 'a refusal'), { code: 'FABRIC_FORBIDDEN' })
+})
+
 test('a domain can be called while agents hold data back for random times', {
   tags: ['slow'],
 }, async () => {
