@@ -54,6 +54,7 @@ export const closeCodes = {
   /** The connection below the session was lost. */
   SESSION_LOST: 0,
   SESSION_REQUEST_TIMEOUT: 0,
+  SESSION_REQUEST_CANCELLED: 0,
   SESSION_REQUEST_FAILED: 0,
   SESSION_REQUESTS_FULL: 0,
   SESSION_QUEUE_FULL: 0,

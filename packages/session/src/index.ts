@@ -92,11 +92,13 @@ export type { AwaitingConfirmation, AwaitingResumption } from './handshake/resum
 export type { Resumption } from './handshake/resumption-secret.ts'
 export { Resumptions, type ResumptionsOptions, type Ticket } from './handshake/resumptions.ts'
 export { Lingering, type LingeringOptions } from './lingering.ts'
+export { AnswerReader } from './messages/answer-reader.ts'
 export { Bandwidth, type BandwidthOptions, type Waiter } from './messages/bandwidth.ts'
 export { IncomingMessage, type MessageKind } from './messages/incoming.ts'
 export { type Priority, priorities } from './messages/outbox.ts'
 export { RequestFailure } from './messages/request-failure.ts'
-export type { RequestOptions } from './messages/requests.ts'
+export type { PartSink, RequestOptions } from './messages/requests.ts'
+export type { ServedRequest } from './messages/served.ts'
 export {
   type Abilities,
   type Agreement,

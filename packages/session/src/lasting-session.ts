@@ -24,7 +24,7 @@ import type { Established } from './handshake/handshake-steps.ts'
 import type { Beating } from './heartbeat.ts'
 import type { IncomingMessage } from './messages/incoming.ts'
 import type { Priority } from './messages/outbox.ts'
-import type { RequestOptions } from './messages/requests.ts'
+import type { PartSink, RequestOptions } from './messages/requests.ts'
 import type { Lease } from './messages/retention.ts'
 import type { TypeNames } from './messages/type-names.ts'
 import type { Agreement, HandshakePattern } from './negotiation.ts'
@@ -205,8 +205,9 @@ export class LastingSession implements SessionOwner, Phase, Beating {
     type: string,
     payload: Uint8Array,
     options?: RequestOptions & SendOptions,
+    parts?: PartSink,
   ): Promise<IncomingMessage> {
-    return this.#awake.outgoing.request(type, payload, options)
+    return this.#awake.outgoing.request(type, payload, options, parts)
   }
 
   openStream(type: string): SessionStream {
@@ -268,16 +269,22 @@ export class LastingSession implements SessionOwner, Phase, Beating {
     this.#awake.releaseMessage(costBytes, lease)
   }
 
-  reply(id: number, type: string, payload: Uint8Array, priority: Priority): boolean {
-    return this.#awake.outgoing.reply(id, type, payload, priority)
+  reply(
+    id: number,
+    type: string,
+    payload: Uint8Array,
+    priority: Priority,
+    isPart?: boolean,
+  ): boolean {
+    return this.#awake.outgoing.reply(id, type, payload, priority, isPart)
   }
 
   canReply(bytes: number): boolean {
     return this.#awake.outgoing.canReply(bytes)
   }
 
-  replyFailure(id: number, code: number, message: string): boolean {
-    return this.#awake.outgoing.replyFailure(id, code, message)
+  replyFailure(id: number, code: number, message: string, priority: Priority): boolean {
+    return this.#awake.outgoing.replyFailure(id, code, message, priority)
   }
 
   // ── Rest ───────────────────────────────────────────────────────────────────────────────────────────────

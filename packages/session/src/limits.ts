@@ -155,7 +155,15 @@ export const bandwidthBurstMs = 50
 export const bandwidthWaitMsMin = 5
 
 export const requestsPendingMax = 65_536
+/** A request without a note about its deadline has this one, so the number is part of the protocol. */
 export const requestTimeoutMs = 60_000
+/** Stands in such a note for a time that does not fit it. */
+export const noDeadline = 2 ** 32 - 1
+/** What a part of a streamed answer costs beside its payload, so that small parts are few, too. */
+export const partCreditBytes = kib
+/** The credit with which a streamed answer begins, and to which a fast reader lets it grow. */
+export const partsCreditFirst = 16 * kib
+export const partsCreditMax = mib
 /** How long a session counts as held back after a side has said so. */
 export const heldBackMs = 10_000
 /** Custom message types that one side may define. */

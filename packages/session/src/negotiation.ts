@@ -45,7 +45,12 @@ export const forwardSuites = 0x10
  * where a peer that does not know them passes over them. The responder adds those that it accepts
  * to the number of the suite.
  */
-export const extensionNumbers = { 'early-data': 0x20, roaming: 0x40, release: 0x80 } as const
+export const extensionNumbers = {
+  'early-data': 0x20,
+  roaming: 0x40,
+  release: 0x80,
+  requests: 0x08,
+} as const
 /** One of `extensionNumbers`. */
 export type Extension = keyof typeof extensionNumbers
 const allExtensions = Object.keys(extensionNumbers) as Extension[]

@@ -6,7 +6,7 @@ import type { SessionErrorCode } from './errors.ts'
 import type { Credentials } from './handshake/credentials.ts'
 import type { IncomingMessage } from './messages/incoming.ts'
 import type { Priority } from './messages/outbox.ts'
-import type { RequestOptions } from './messages/requests.ts'
+import type { PartSink, RequestOptions } from './messages/requests.ts'
 import type { Agreement, HandshakePattern } from './negotiation.ts'
 import type { SessionStream } from './streams/session-stream.ts'
 
@@ -101,12 +101,15 @@ export interface Session extends AsyncDisposable {
   /**
    * Sends a request and waits for its response, 60 s by default. Rejects with
    * `SESSION_REQUEST_TIMEOUT`, with a `RequestFailure` if the peer reports a failure, or with the
-   * error that has ended the session.
+   * error that has ended the session. With the extension `requests`, the peer learns the deadline and
+   * when the request is given up. Only then can `parts` ask for a streamed answer, which an empty
+   * response ends.
    */
   request(
     type: string,
     payload: Uint8Array,
     options?: RequestOptions & SendOptions,
+    parts?: PartSink,
   ): Promise<IncomingMessage>
 
   /** Opens a stream, which goes to the peer's handler for `type`. Throws `SESSION_STREAMS_FULL`. */

@@ -152,10 +152,12 @@ export {
   messageFlags,
   messageHeaderBytes,
   messagePartHeaderBytes,
+  requestNotes,
   type SettingsFrame,
   streamCreditBytes,
   streamFlags,
   streamHeaderBytes,
+  withoutRequestNote,
 } from './packets/frame.ts'
 export { type FrameFault, type FrameSink, readFrames } from './packets/frame-reader.ts'
 export {

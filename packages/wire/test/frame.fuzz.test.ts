@@ -132,7 +132,7 @@ test('arbitrary bytes give frames or a fault, never a throw', () => {
 test('unknown kinds and flags are refused', () => {
   assert.equal(readFrames(Uint8Array.of(0x7f), recorder().sink), 'frame_kind')
   assert.equal(
-    readFrames(message(0x40, 1, 1, 1, new Uint8Array(0)), recorder().sink),
+    readFrames(message(0x80, 1, 1, 1, new Uint8Array(0)), recorder().sink),
     'frame_flags',
   )
 })

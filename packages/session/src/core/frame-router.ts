@@ -20,6 +20,7 @@ import { decodeFailure } from '../messages/request-failure.ts'
 import type { Requests } from '../messages/requests.ts'
 import type { Retention } from '../messages/retention.ts'
 import type { Sender } from '../messages/sender.ts'
+import { ServedRequest, type ServedRequests } from '../messages/served.ts'
 import type { TypeNames } from '../messages/type-names.ts'
 import type { RecordWriter } from '../records/record-writer.ts'
 import type { Session } from '../session.ts'
@@ -40,7 +41,9 @@ export interface FrameRouterParts {
   readonly sender: Pick<Sender, 'raise'>
   readonly receiver: Receiver
   readonly retention: Pick<Retention, 'mustCopy' | 'take'>
-  readonly requests: Pick<Requests, 'resolve' | 'reject'>
+  readonly requests: Pick<Requests, 'resolve' | 'reject' | 'takePart'>
+  readonly served: ServedRequests
+  readonly takesNotes: boolean
   readonly types: Pick<TypeNames, 'nameOf' | 'learn'>
   readonly streams: StreamTable
   readonly session: {
@@ -72,7 +75,13 @@ export class FrameRouter implements FrameSink {
   ): void {
     const { lifecycle, receiver } = this.#parts
     if (lifecycle.isClosed) return
+    if ((flags & messageFlags.streamed) !== 0 && !this.#isPart(flags)) {
+      lifecycle.fail('SESSION_PROTOCOL', 'a part of an answer where none can be')
+      return
+    }
     if ((flags & messageFlags.more) !== 0) {
+      if (kindOf(flags) === 'request')
+        this.#parts.served.beginPartial(id, this.#liveness.lastHeardMs)
       lifecycle.check(receiver.firstPart(flags, typeId, id, timestamp, payload))
       return
     }
@@ -173,6 +182,13 @@ export class FrameRouter implements FrameSink {
     else lifecycle.fail('SESSION_PROTOCOL', 'a release although none was agreed')
   }
 
+  requestNoteReceived(note: number, id: number, value: number): void {
+    const { served, lifecycle, takesNotes } = this.#parts
+    if (lifecycle.isClosed) return
+    if (takesNotes) served.note(note, id, value, this.#liveness.lastHeardMs)
+    else lifecycle.fail('SESSION_PROTOCOL', 'a request note although none was agreed')
+  }
+
   keyUpdateReceived(): void {
     this.#reader.keyUpdateReceived()
   }
@@ -196,13 +212,30 @@ export class FrameRouter implements FrameSink {
 
   /** Delivers the message of the first packet, which costs no credit. */
   earlyReceived({ type, payload, isRequest, priority = 'normal' }: EarlyMessage): void {
-    const { owner, epochMs, receiver, handlers } = this.#parts
+    const { owner, epochMs, receiver, served } = this.#parts
     receiver.messagesReceived += 1
     const kind = isRequest ? 'request' : 'message'
-    handlers.message(
-      new IncomingMessage(owner, kind, type, 0, priority, epochMs, payload, 0, undefined),
-      owner,
+    // Its deadline follows the initiator's settings.
+    const request = isRequest ? new ServedRequest(served, 0, Infinity) : undefined
+    this.#hand(
+      new IncomingMessage(owner, kind, type, 0, priority, epochMs, payload, 0, undefined, request),
     )
+  }
+
+  #hand(message: IncomingMessage): void {
+    const { owner, handlers, served } = this.#parts
+    handlers.message(message, owner)
+    if (message.served !== undefined) served.keep(message.served)
+  }
+
+  #isPart(flags: number): boolean {
+    const { response, failure } = messageFlags
+    return this.#parts.takesNotes && (flags & (response | failure)) === response
+  }
+
+  #servedOf(id: number, isWhole: boolean): ServedRequest | undefined {
+    const { served } = this.#parts
+    return isWhole ? served.begin(id, this.#liveness.lastHeardMs) : served.complete(id)
   }
 
   /** Separate parameters are used all the way, so the message is the only object that is created. */
@@ -215,7 +248,7 @@ export class FrameRouter implements FrameSink {
     costBytes: number,
     isView: boolean,
   ): void {
-    const { owner, handlers, epochMs, lifecycle, retention, requests, types } = this.#parts
+    const { owner, epochMs, lifecycle, retention, requests, types } = this.#parts
     const type = types.nameOf(typeId)
     if (type === undefined) {
       lifecycle.fail('SESSION_PROTOCOL', 'a message has an undefined type')
@@ -236,13 +269,16 @@ export class FrameRouter implements FrameSink {
       isCopied ? payload.slice() : payload,
       costBytes,
       isView && !isCopied ? retention.take() : undefined,
+      kind === 'request' ? this.#servedOf(id, isView) : undefined,
     )
     if (kind !== 'response') {
-      handlers.message(message, owner)
+      this.#hand(message)
       return
     }
     message.release()
-    if ((flags & messageFlags.failure) === 0) requests.resolve(id, message)
+    if ((flags & messageFlags.streamed) !== 0) {
+      if (!requests.takePart(id, message)) lifecycle.fail('SESSION_FLOW_CONTROL')
+    } else if ((flags & messageFlags.failure) === 0) requests.resolve(id, message)
     else requests.reject(id, decodeFailure(payload))
   }
 }

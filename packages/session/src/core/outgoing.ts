@@ -2,13 +2,13 @@
 // timestamp and type number before the sender takes it. This allocates nothing for a message.
 
 import { type Clock, utf8Length } from '@myelin/base'
-import { encodeFrame, messageFlags } from '@myelin/wire'
+import { encodeFrame, messageFlags, requestNotes } from '@myelin/wire'
 import { SessionError } from '../errors.ts'
-import { typeNameBytesMax } from '../limits.ts'
+import { requestTimeoutMs, typeNameBytesMax } from '../limits.ts'
 import type { IncomingMessage } from '../messages/incoming.ts'
 import { type Priority, priorityNumbers } from '../messages/outbox.ts'
 import { encodeFailure } from '../messages/request-failure.ts'
-import type { RequestOptions, Requests } from '../messages/requests.ts'
+import type { PartSink, RequestOptions, Requests } from '../messages/requests.ts'
 import { joinedTexts, type Sender } from '../messages/sender.ts'
 import type { TypeNames } from '../messages/type-names.ts'
 import type { RecordWriter } from '../records/record-writer.ts'
@@ -20,11 +20,16 @@ const noRecord = -1
 export interface OutgoingParts {
   readonly environment: { readonly clock: Clock }
   readonly epochMs: number
-  readonly lifecycle: Pick<Lifecycle, 'isOpen' | 'requireOpen' | 'control'>
+  readonly lifecycle: Pick<
+    Lifecycle,
+    'isOpen' | 'isConfirmed' | 'confirmed' | 'requireOpen' | 'control'
+  >
   readonly writer: Pick<RecordWriter, 'records' | 'isBlocked'>
   readonly sender: Sender
   readonly types: TypeNames
   readonly requests: Requests
+  /** Whether the peer knows request notes. */
+  readonly takesNotes: boolean
 }
 
 export class Outgoing {
@@ -43,6 +48,7 @@ export class Outgoing {
   constructor(parts: OutgoingParts, liveness: { expectUrgent(): void }) {
     this.#parts = parts
     this.#liveness = liveness
+    if (parts.takesNotes) parts.sender.noteOf = (id) => parts.requests.noteOf(id)
   }
 
   post(type: string, payload: Uint8Array, options?: SendOptions): boolean {
@@ -72,16 +78,36 @@ export class Outgoing {
     type: string,
     payload: Uint8Array,
     options: RequestOptions & SendOptions = {},
+    sink?: PartSink,
   ): Promise<IncomingMessage> {
-    if (this.#parts.requests.isFull) {
+    const { requests } = this.#parts
+    if (requests.isFull) {
       const message = 'too many requests are waiting for their response; await some of them first'
       throw new SessionError('SESSION_REQUESTS_FULL', message, { kind: 'recoverable' })
     }
     options.signal?.throwIfAborted()
     const id = this.#takeId()
-    if (options.isJoined === true) this.#sendJoined(type, payload, id, options.priority)
-    else this.#send(type, payload, messageFlags.request, id, options.priority)
-    return await this.#parts.requests.wait(id, options)
+    const { isJoined, priority, timeoutMs = requestTimeoutMs } = options
+    const response = requests.wait(id, options, sink)
+    // Only the queue writes a note, and the usual request needs none.
+    const isUsual = isJoined !== true && sink === undefined && timeoutMs === requestTimeoutMs
+    try {
+      if (isUsual) this.#send(type, payload, messageFlags.request, id, priority)
+      else this.#sendQueued(type, payload, id, options)
+    } catch (error) {
+      requests.reject(id, error)
+    }
+    return await response
+  }
+
+  /** Sends a note about a request. One that has not left is taken back instead of cancelled. */
+  tell(note: number, id: number, value: number): void {
+    const { sender, lifecycle, takesNotes } = this.#parts
+    if ((note === requestNotes.cancel && sender.withdraw(id)) || !takesNotes) return
+    const send = () => lifecycle.control(encodeFrame.requestNote(note, id, value))
+    // A request of the first packet is under way before this side has sent its settings.
+    if (lifecycle.isConfirmed) send()
+    else lifecycle.confirmed.then(send, () => {})
   }
 
   /** Counts the message of the first packet. Returns its response if it is a request. */
@@ -89,12 +115,22 @@ export class Outgoing {
     const id = this.#takeId()
     this.#parts.sender.messagesSent += 1
     if (!isRequest) return undefined
-    const { signal } = options
-    return signal?.aborted ? Promise.reject(signal.reason) : this.#parts.requests.wait(id, options)
+    const { requests } = this.#parts
+    const response = requests.wait(id, options)
+    if (options.signal?.aborted) requests.giveUp(id, options.signal.reason)
+    else this.tell(requestNotes.deadline, id, requests.remainingMs(id))
+    return response
   }
 
-  reply(id: number, type: string, payload: Uint8Array, priority: Priority): boolean {
-    return this.#respond(id, type, payload, messageFlags.response, priority)
+  reply(
+    id: number,
+    type: string,
+    payload: Uint8Array,
+    priority: Priority,
+    isPart = false,
+  ): boolean {
+    const flags = messageFlags.response | (isPart ? messageFlags.streamed : 0)
+    return this.#respond(id, type, payload, flags, priority)
   }
 
   canReply(bytes: number): boolean {
@@ -105,14 +141,14 @@ export class Outgoing {
    * Never throws, because this is the answer after other failures, and the peer decides how much it
    * reads.
    */
-  replyFailure(id: number, code: number, message: string): boolean {
+  replyFailure(id: number, code: number, message: string, priority: Priority): boolean {
     const flags = messageFlags.response | messageFlags.failure
     const failure = encodeFailure(code, message)
     // This is checked first, because an error with its stack trace is expensive, and a peer that
     // reads no answers decides how often it happens.
     if (!this.#parts.sender.hasRoom(failure.length)) return false
     try {
-      return this.#respond(id, 'data', failure, flags, 'normal')
+      return this.#respond(id, 'data', failure, flags, priority)
     } catch (error) {
       if (error instanceof SessionError) return false
       throw error
@@ -162,11 +198,17 @@ export class Outgoing {
     return this.#parts.sender.send(allFlags, this.typeId(type), id, this.#timestamp(), payload)
   }
 
-  /** Sends a request whose payload combines several texts. */
-  #sendJoined(type: string, payload: Uint8Array, id: number, priority: Priority = 'normal'): void {
+  /** Sends a request that needs a note, or whose payload combines several texts. */
+  #sendQueued(
+    type: string,
+    payload: Uint8Array,
+    id: number,
+    { isJoined, priority = 'normal' }: RequestOptions & SendOptions,
+  ): void {
     this.#parts.lifecycle.requireOpen()
     this.#requireTakes(payload)
-    const flags = messageFlags.request | joinedTexts
+    if (priority === 'critical') this.#liveness.expectUrgent()
+    const flags = messageFlags.request | (isJoined === true ? joinedTexts : 0)
     const allFlags = flags | (priorityNumbers[priority] << messageFlags.priorityShift)
     this.#parts.sender.sendQueued(allFlags, this.typeId(type), id, this.#timestamp(), payload)
   }

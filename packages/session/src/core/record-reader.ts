@@ -11,6 +11,7 @@ import {
   messagePartHeaderBytes,
   packetFlags,
   readFrames,
+  withoutRequestNote,
 } from '@myelin/wire'
 import { noteReceived } from '#platform'
 import { pingsMax, recordBytesMax } from '../limits.ts'
@@ -108,7 +109,7 @@ export class RecordReader {
     }
     const result = decompress(compression, opened, { outputBytesMax: recordBytesMax })
     if (!result.ok) this.#parts.lifecycle.fail('SESSION_PROTOCOL', result.fault)
-    else if (isOneMessage(result.value)) return result.value
+    else if (isOneMessage(withoutRequestNote(result.value))) return result.value
     else
       this.#parts.lifecycle.fail(
         'SESSION_PROTOCOL',

@@ -24,6 +24,7 @@ import { Requests } from '../messages/requests.ts'
 import { type Lease, Retention } from '../messages/retention.ts'
 import { RoundTrips } from '../messages/round-trips.ts'
 import { Sender } from '../messages/sender.ts'
+import { ServedRequests } from '../messages/served.ts'
 import { TypeNames } from '../messages/type-names.ts'
 import { AdaptiveWindow } from '../messages/window.ts'
 import { RecordOpener, RecordSealer } from '../records/record-cipher.ts'
@@ -169,6 +170,7 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
       !this.lifecycle.awaitsSettings &&
       this.liveness.isIdle &&
       requests.pendingCount === 0 &&
+      this.#parts.served.isEmpty &&
       this.streams.openCount === 0 &&
       sender.isIdle &&
       receiver.isIdle &&
@@ -275,6 +277,7 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
     sender.clear()
     receiver.clear()
     requests.rejectAll(reason)
+    this.#parts.served.cancelAll(reason.code)
     this.streams.failAll(reason)
     this.liveness.end(reason)
   }
@@ -377,7 +380,16 @@ function assemble(
   const window = new AdaptiveWindow(roundTrips, windowBytesMin, dataWindowBytes)
   if (counts !== undefined) window.bytes = counts.windowBytes
   const announce = (limit: number) => session.control(encodeFrame.maxData(limit))
+  const takesNotes = owner.agreement.extensions?.includes('requests') === true
+  const drained = () => {
+    served.drained()
+    handlers.drain?.(owner)
+  }
+  const sender = new Sender(writer, streams, drained, counts, limited)
+  const served: ServedRequests = new ServedRequests({ clock, isAgreed: takesNotes, sender })
   return {
+    takesNotes,
+    served,
     session,
     environment,
     connection,
@@ -391,7 +403,7 @@ function assemble(
     roundTrips,
     window,
     lifecycle: new Lifecycle({ environment, connection, writer, session }),
-    sender: new Sender(writer, streams, () => handlers.drain?.(owner), counts, limited),
+    sender,
     receiver: new Receiver({
       window,
       heldBytesMax: dataWindowBytes,
@@ -400,6 +412,8 @@ function assemble(
       announce,
     }),
     retention: new Retention(retainedWindowsMax * dataWindowBytes),
-    requests: new Requests(clock),
+    requests: new Requests(clock, (note, id, value): void =>
+      session.outgoing.tell(note, id, value),
+    ),
   }
 }

@@ -1,15 +1,24 @@
 // A message that has arrived. Its handler calls `release` when it has finished. That gives the
 // sender new credit, so a slow handler slows down its own sender and no other.
 
+import { emptyBytes } from '@myelin/base'
+import { partCreditBytes } from '../limits.ts'
 import type { Priority } from './outbox.ts'
 import type { Lease } from './retention.ts'
+import type { ServedRequest } from './served.ts'
 
 /** What a message needs from its session. */
 export interface MessageOwner {
   releaseMessage(costBytes: number, lease: Lease | undefined): void
-  reply(id: number, type: string, payload: Uint8Array, priority: Priority): boolean
+  reply(
+    id: number,
+    type: string,
+    payload: Uint8Array,
+    priority: Priority,
+    isPart?: boolean,
+  ): boolean
   canReply(bytes: number): boolean
-  replyFailure(id: number, code: number, message: string): boolean
+  replyFailure(id: number, code: number, message: string, priority: Priority): boolean
 }
 
 /** A request expects a response; a plain message does not. */
@@ -30,6 +39,8 @@ export class IncomingMessage {
   readonly timestampMs: number
   /** A view of the received record, or memory of its own. You may keep it. */
   payload: Uint8Array
+  /** For a request: its deadline, and whether it was cancelled. No answer is sent after that. */
+  readonly served: ServedRequest | undefined
   readonly #owner: MessageOwner
   #costBytes: number
   readonly #lease: Lease | undefined
@@ -47,6 +58,7 @@ export class IncomingMessage {
     payload: Uint8Array,
     costBytes: number,
     lease: Lease | undefined,
+    served?: ServedRequest,
   ) {
     this.#owner = owner
     this.kind = kind
@@ -57,10 +69,12 @@ export class IncomingMessage {
     this.payload = payload
     this.#costBytes = costBytes
     this.#lease = lease
+    this.served = served
   }
 
   /** Call this when the message has been dealt with. Further calls do nothing. */
   release(): void {
+    this.served?.finish()
     const cost = this.#costBytes
     if (cost === 0) return
     this.#costBytes = 0
@@ -73,7 +87,28 @@ export class IncomingMessage {
    * is full.
    */
   reply(payload: Uint8Array, type: string = this.type): boolean {
-    return this.#owner.reply(this.id, type, payload, this.priority)
+    if (this.served?.isStreamed === true) {
+      this.replyPart(payload, type)
+      return this.endParts()
+    }
+    return !this.served?.isCancelled && this.#owner.reply(this.id, type, payload, this.priority)
+  }
+
+  /**
+   * Sends one value of a streamed answer, if `served.isStreamed` and not `served.isHeldUp`. The
+   * payload is copied. Throws like `reply`.
+   */
+  replyPart(payload: Uint8Array, type: string): void {
+    if (this.served === undefined || this.served.isCancelled) return
+    this.#owner.reply(this.id, type, payload, this.priority, true)
+    this.served.credit -= partCreditBytes + payload.length
+  }
+
+  /** Tells the caller that the streamed answer is complete. */
+  endParts(): boolean {
+    return (
+      !this.served?.isCancelled && this.#owner.reply(this.id, 'data', emptyBytes, this.priority)
+    )
   }
 
   /**
@@ -89,6 +124,9 @@ export class IncomingMessage {
    * Never throws. Returns false if the peer does not even accept that.
    */
   fail(code: number, message: string): boolean {
-    return this.#owner.replyFailure(this.id, code, message)
+    if (this.served?.isCancelled) return false
+    // It must not overtake the parts that were sent before.
+    const priority = this.served?.isStreamed ? this.priority : 'normal'
+    return this.#owner.replyFailure(this.id, code, message, priority)
   }
 }

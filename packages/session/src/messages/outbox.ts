@@ -89,6 +89,8 @@ export class Outbox {
     this.#bytes += message.payload.length + messageCostBytes
     this.#count += 1
     if (priority >= priorityNumbers.high) this.#urgentCount += 1
+    // A generator may use its memory again for the next value.
+    if ((message.flags & messageFlags.streamed) !== 0) copyRest(message)
     // The caller of a request waits for its answer, and a response has no caller that waits.
     if ((message.flags & (messageFlags.request | messageFlags.response)) !== 0) return true
     if (message.payload.length <= copiedAtOnceBytesMax) copyRest(message)

@@ -3,6 +3,7 @@
 // directly into the open record. If the agent limits its bandwidth, every message goes through the
 // outbox.
 
+import { emptyBytes } from '@myelin/base'
 import {
   messageCreditBytes,
   messageFlags,
@@ -53,11 +54,15 @@ export interface SenderCounts {
 export class Sender {
   readonly credit: SendCredit
   messagesSent: number
+  /** Returns the frame that goes in front of a request that was queued. */
+  noteOf: ((id: number) => Uint8Array) | undefined
   readonly #writer: RecordWriter
   readonly #streams: StreamSource
   readonly #outbox = new Outbox()
   readonly #onDrain: () => void
   readonly #bandwidth: SenderBandwidth | undefined
+  /** The ids of queued requests of which nothing has left, and which are still wanted. */
+  #unsent: Set<number> | undefined
   #wantsDrain = false
   #isPumping = false
   #isStreamTurn = false
@@ -171,9 +176,18 @@ export class Sender {
     payload: Uint8Array,
   ): boolean {
     this.#queue({ flags, typeId, id, timestamp, payload, offset: 0 })
+    if ((flags & messageFlags.request) !== 0) {
+      this.#unsent ??= new Set()
+      this.#unsent.add(id)
+    }
     this.messagesSent += 1
     this.pump()
     return this.#hasRoom()
+  }
+
+  /** Takes a request back, so that it never leaves. Returns false if it is too late for that. */
+  withdraw(id: number): boolean {
+    return this.#unsent?.delete(id) === true
   }
 
   /**
@@ -354,7 +368,13 @@ export class Sender {
   #sendPart(message: QueuedMessage): boolean {
     const writer = this.#writer
     const isFirst = message.offset === 0
-    const head = isFirst ? messageHeaderBytes : messagePartHeaderBytes
+    const isRequest = isFirst && (message.flags & messageFlags.request) !== 0
+    if (isRequest && !this.#unsent?.has(message.id)) {
+      this.#outbox.advance(message, message.payload.length)
+      return true
+    }
+    const note = (isRequest && this.noteOf?.(message.id)) || emptyBytes
+    const head = isFirst ? note.length + messageHeaderBytes : messagePartHeaderBytes
     const creditHead = isFirst ? messageCreditBytes : messagePartHeaderBytes
     const rest = message.payload.length - message.offset
     // A small rest of a record is not worth a part of a large message.
@@ -368,10 +388,14 @@ export class Sender {
     if (bytes < 0 || (bytes === 0 && rest > 0)) return false
     const more = bytes < rest ? messageFlags.more : 0
     const target = writer.begin(head + bytes)
+    if (isRequest) {
+      this.withdraw(message.id)
+      target.set(note, writer.offset)
+    }
     const body = isFirst
       ? writeMessageHeader(
           target,
-          writer.offset,
+          writer.offset + note.length,
           message.flags | more,
           message.typeId,
           message.id,

@@ -7,7 +7,7 @@
 import type { Clock } from '@myelin/base'
 import { aeadEngine } from '@myelin/crypto'
 import type { ByteStream } from '@myelin/transport'
-import { type CompressionName, compress, frameKinds } from '@myelin/wire'
+import { type CompressionName, compress, frameKinds, withoutRequestNote } from '@myelin/wire'
 import { recordBytesMax } from '../limits.ts'
 import type { RecordBuffers } from './record-buffers.ts'
 import { type RecordSealer, sealedOverheadBytes } from './record-cipher.ts'
@@ -269,7 +269,7 @@ export class RecordWriter {
       this.#messagesInRecord !== 1 ||
       hasKeyUpdate ||
       plaintext.length < compressionThresholdBytes ||
-      isJoined?.(typeIdOf(plaintext)) === true
+      isJoined?.(typeIdOf(withoutRequestNote(plaintext))) === true
     )
       return undefined
     return compress(compression, plaintext, { thresholdBytes: compressionThresholdBytes })

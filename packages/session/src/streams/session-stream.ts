@@ -50,6 +50,8 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   #isReceiveDone = false
   #failure: SessionError | undefined
   #isStopped = false
+  /** The code with which the peer has stopped reading. */
+  #peerStopCode: number | undefined
   /** Whether the opening frame has still to be sent. */
   isOpening: boolean
   /** The code of a `stop` that was called before the opening frame was sent, and follows it. */
@@ -81,11 +83,15 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
 
   /**
    * Queues bytes, which belong to the stream from then on. Returns false if the buffer is above its
-   * high-water mark; then wait for `drained()`. Throws `SESSION_STREAM_STATE` after `finish`, or
-   * the error that has ended the stream.
+   * high-water mark; then wait for `drained()`. Throws `SESSION_STREAM_STATE` after `finish` and
+   * when the peer has stopped reading, or the error that has ended the stream.
    */
   write(bytes: Uint8Array): boolean {
     if (this.#failure !== undefined) throw this.#failure
+    if (this.#peerStopCode !== undefined) {
+      const message = `the peer has cancelled the stream with code ${this.#peerStopCode}, and reads no more`
+      throw new SessionError('SESSION_STREAM_STATE', message, { kind: 'recoverable' })
+    }
     if (this.#sendState !== 'open') {
       throw new SessionError(
         'SESSION_STREAM_STATE',
@@ -243,6 +249,12 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
       this.#finishReceiving()
     }
     return undefined
+  }
+
+  /** Called when the peer reads no more. */
+  stoppedByPeer(code: number): void {
+    if (this.#sendState === 'open') this.#peerStopCode = code
+    this.reset(code)
   }
 
   /** Called when the peer has cancelled its direction. */

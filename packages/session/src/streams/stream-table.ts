@@ -184,7 +184,7 @@ export class StreamTable implements StreamHost {
   }
 
   stop(id: number, code: number): SessionErrorCode | undefined {
-    this.#streams.get(id)?.reset(code)
+    this.#streams.get(id)?.stoppedByPeer(code)
     return this.#knownOrOver(id)
   }
 

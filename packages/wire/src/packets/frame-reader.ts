@@ -6,6 +6,8 @@ import {
   messageFlags,
   messageHeaderBytes,
   messagePartHeaderBytes,
+  requestNoteBytes,
+  requestNotes,
   type SettingsFrame,
   streamFlags,
   streamHeaderBytes,
@@ -39,6 +41,8 @@ export interface FrameSink {
   acknowledgeReceived(bytes: number): void
   /** Without it, the frame is of an unknown kind. */
   releaseReceived?(text: string): void
+  /** The same holds for this one. `note` is one of `requestNotes`. */
+  requestNoteReceived?(note: number, id: number, value: number): void
 }
 
 // The sizes of frames without a variable part. Zero marks kinds that have their own function.
@@ -60,6 +64,7 @@ const fixedBytes: Readonly<Record<number, number>> = {
   [frameKinds.maxStreams]: 5,
   [frameKinds.acknowledge]: 9,
   [frameKinds.release]: 4,
+  [frameKinds.requestNote]: requestNoteBytes,
 }
 
 const headBytes = new Uint8Array(256)
@@ -70,7 +75,8 @@ const messageFlagsKnown =
   messageFlags.response |
   messageFlags.failure |
   messageFlags.more |
-  messageFlags.priorityMask
+  messageFlags.priorityMask |
+  messageFlags.streamed
 const messagePartFlagsKnown = messageFlags.more | messageFlags.response
 const streamFlagsKnown = streamFlags.open | streamFlags.fin
 
@@ -112,6 +118,8 @@ function readFrame(
     case frameKinds.release:
       if (sink.releaseReceived === undefined) return 'frame_kind'
       return readU16(record, at + 1) === 0 ? readText(record, at, kind, body, sink) : 'frame_flags'
+    case frameKinds.requestNote:
+      return readRequestNote(record, at, sink) ?? body
     case frameKinds.ping:
       sink.pingReceived(record.subarray(at + 1, body))
       return body
@@ -203,6 +211,14 @@ function readStream(
     record.subarray(body, end),
   )
   return end
+}
+
+function readRequestNote(record: Uint8Array, at: number, sink: FrameSink): FrameFault | undefined {
+  const note = record[at + 1] as number
+  if (sink.requestNoteReceived === undefined) return 'frame_kind'
+  if (note > requestNotes.cancel) return 'frame_flags'
+  sink.requestNoteReceived(note, readU32(record, at + 2), readU32(record, at + 6))
+  return undefined
 }
 
 function readText(

@@ -5,6 +5,7 @@ import {
   frameTextBytesMax,
   messageHeaderBytes,
   messagePartHeaderBytes,
+  requestNoteBytes,
   type SettingsFrame,
   streamHeaderBytes,
 } from './frame.ts'
@@ -80,6 +81,14 @@ export const encodeFrame = {
   keyUpdate: () => Uint8Array.of(frameKinds.keyUpdate),
   defineType: (typeId: number, name: string) => textFrame(frameKinds.defineType, typeId, name),
   release: (text: string) => textFrame(frameKinds.release, 0, text),
+  requestNote: (note: number, id: number, value: number) => {
+    const frame = new Uint8Array(requestNoteBytes)
+    frame[0] = frameKinds.requestNote
+    frame[1] = note
+    writeU32(frame, 2, id)
+    writeU32(frame, 6, value)
+    return frame
+  },
   streamReset: (streamId: number, code: number) =>
     streamCodeFrame(frameKinds.streamReset, streamId, code),
   streamStop: (streamId: number, code: number) =>

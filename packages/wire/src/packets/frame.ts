@@ -16,6 +16,7 @@
 //   stream max    0e · streamId(u32) · limit(u64)
 //   max streams   0f · limit(u32)
 //   release       10 · 0(u16) · textLength(u8) · text
+//   request note  11 · note(u8) · id(u32) · value(u32)
 
 /** The number of each kind of frame. */
 export const frameKinds = {
@@ -36,6 +37,19 @@ export const frameKinds = {
   maxStreamData: 0x0e,
   maxStreams: 0x0f,
   release: 0x10,
+  requestNote: 0x11,
+} as const
+
+/** What a caller says about its request in a request note. */
+export const requestNotes = {
+  /** The value is the time in ms that the caller still waits. */
+  deadline: 0,
+  /** The same, and the caller reads a streamed answer. */
+  streamed: 1,
+  /** The value is more credit for that answer. */
+  credit: 2,
+  /** The value is 1 if the deadline has passed. */
+  cancel: 3,
 } as const
 
 /**
@@ -50,10 +64,20 @@ export const messageFlags = {
   more: 0x08,
   priorityShift: 4,
   priorityMask: 0x30,
+  /** With `response`: one value of a streamed answer, which does not end the request. */
+  streamed: 0x40,
 } as const
 
 /** The flags of a stream frame. */
 export const streamFlags = { open: 0x01, fin: 0x02 } as const
+
+/** Size of a request note, in bytes. */
+export const requestNoteBytes = 10
+
+/** Returns a record without the request note in front of its first message, if it has one. */
+export function withoutRequestNote(record: Uint8Array): Uint8Array {
+  return record[0] === frameKinds.requestNote ? record.subarray(requestNoteBytes) : record
+}
 
 /** Size of a message frame without its payload, in bytes. */
 export const messageHeaderBytes = 16
