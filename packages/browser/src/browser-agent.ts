@@ -34,6 +34,8 @@ export class BrowserAgent implements AsyncDisposable {
   readonly sendMany: Agent['sendMany']
   /** Sends a request and resolves to its answer. Waits 60 seconds by default. */
   readonly request: Agent['request']
+  /** Sends a request and gives you the values that its handler yields, for `for await`. */
+  readonly requestStream: Agent['requestStream']
   /** Opens a stream to a peer. */
   readonly stream: Agent['stream']
   /** Sends a message to all connected peers that may receive its type. */
@@ -68,6 +70,7 @@ export class BrowserAgent implements AsyncDisposable {
     this.send = fabric.send.bind(fabric) as Agent['send']
     this.sendMany = fabric.sendMany.bind(fabric)
     this.request = fabric.request.bind(fabric) as Agent['request']
+    this.requestStream = fabric.requestStream.bind(fabric)
     this.stream = fabric.stream.bind(fabric)
     this.broadcast = fabric.broadcast.bind(fabric)
     this.handle = fabric.handle.bind(fabric)

@@ -120,6 +120,7 @@ function environmentOf({ keys, logger, record, judge }: EnvironmentParts): Sessi
       versionMax: 1,
       suites: ['chacha20-poly1305'],
       compressions: ['lz4', 'none'],
+      extensions: ['requests'],
     },
     resumptions: new Resumptions({ clock }),
   })

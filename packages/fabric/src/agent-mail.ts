@@ -107,6 +107,7 @@ export async function takeMail(
 
 const reasons: Readonly<Record<FailureCode, ReceiptReason>> = {
   FABRIC_HANDLER_FAILED: 'handler-failed',
+  FABRIC_ANSWER_STREAMED: 'handler-failed',
   FABRIC_NO_HANDLER: 'type-unknown',
   FABRIC_FORBIDDEN: 'forbidden',
   FABRIC_RATE_LIMITED: 'full',
@@ -181,6 +182,10 @@ class StoredMessage implements Deliverable {
 
   reply(): boolean {
     return false
+  }
+
+  postpone(): void {
+    this.#reason ??= 'full'
   }
 
   fail(code: number): boolean {

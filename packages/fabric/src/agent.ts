@@ -22,6 +22,7 @@ import type {
   AnswerOf,
   DeliveryOptions,
   Handler,
+  HandlerInput,
   MailSendOptions,
   MessageOptions,
   PathOptions,
@@ -67,8 +68,8 @@ export interface Agent extends AsyncDisposable {
    */
   messages<Name extends BuiltInName>(
     type: Name,
-  ): AsyncIterableIterator<Received<BuiltInPayloads[Name]>>
-  messages<Payload = unknown>(type: string): AsyncIterableIterator<Received<Payload>>
+  ): AsyncIterableIterator<HandlerInput<BuiltInPayloads[Name]>>
+  messages<Payload = unknown>(type: string): AsyncIterableIterator<HandlerInput<Payload>>
 
   /**
    * Sends a message, and connects first if necessary. Resolves when the session has accepted it,
@@ -129,6 +130,18 @@ export interface Agent extends AsyncDisposable {
     payload: PayloadOf<Type>,
     options?: MessageOptions & PathOptions & RequestOptions,
   ): Promise<Received<AnswerOf<Type>>>
+
+  /**
+   * Sends a request when you begin to read, and gives you each value that its handler yields. The
+   * handler waits while you are behind, and leaving the loop cancels it. `timeoutMs` limits the whole
+   * answer; without it, you wait at most 60 s for each value.
+   */
+  requestStream<Type extends string>(
+    to: PeerTarget,
+    type: Type,
+    payload: PayloadOf<Type>,
+    options?: DeliveryOptions & PathOptions & RequestOptions,
+  ): AsyncIterableIterator<Received<AnswerOf<Type>>>
 
   /** Opens a stream to the peer's stream handler for the type. */
   stream(to: PeerTarget, type: string, options?: PathOptions): Promise<SessionStream>
@@ -242,8 +255,8 @@ export interface Agent extends AsyncDisposable {
   ): Promise<void>
 
   /**
-   * Closes the agent: it stops listening, gives running handlers `drainMs` to finish, and then ends
-   * all sessions.
+   * Closes the agent: it stops listening, aborts the `signal` of running handlers, gives them
+   * `drainMs` to finish, and then ends all sessions.
    */
   close(options?: { readonly drainMs?: number }): Promise<void>
 }

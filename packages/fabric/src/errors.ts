@@ -26,6 +26,10 @@ export type FabricErrorCode =
   | 'FABRIC_HANDLER_FAILED'
   | 'FABRIC_HANDLER_REFUSED'
   | 'FABRIC_NO_HANDLER'
+  /** The handler streams its answer, and the caller has asked for one value. */
+  | 'FABRIC_ANSWER_STREAMED'
+  /** The peer runs a release that cannot do this. */
+  | 'FABRIC_PEER_OUTDATED'
   | 'FABRIC_TASK'
   /** All sessions of the pool are in use, and too many attempts wait already. */
   | 'FABRIC_POOL_FULL'
@@ -65,6 +69,7 @@ export const failureNumbers = {
   FABRIC_INCAPABLE: 8,
   FABRIC_CERTIFICATE_EXPIRED: 9,
   FABRIC_OVERLOADED: 10,
+  FABRIC_ANSWER_STREAMED: 11,
 } as const satisfies Partial<Record<FabricErrorCode, number>>
 
 export type FailureCode = keyof typeof failureNumbers
@@ -98,4 +103,10 @@ export class Refusal extends FabricError {
 /** Whether the peer accepts no message of this length. */
 export function isTooLarge(error: unknown): boolean {
   return error instanceof SessionError && error.code === 'SESSION_MESSAGE_TOO_LARGE'
+}
+
+/** Whether the peer has cancelled a stream, as its reader or its writer learns it. */
+export function isStreamReset(error: unknown): boolean {
+  if (!(error instanceof SessionError) || error.kind !== 'recoverable') return false
+  return error.code === 'SESSION_STREAM_RESET' || error.code === 'SESSION_STREAM_STATE'
 }

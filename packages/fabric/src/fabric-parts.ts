@@ -90,7 +90,7 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
     messages: Math.ceil(dataWindowBytes / messageCreditBytes),
     bytes: dataWindowBytes + priorities.length * messageBytesMax,
   }
-  const dispatcher = new Dispatcher({ types, log, logger, shedding, held })
+  const dispatcher = new Dispatcher({ clock, types, log, logger, shedding, held })
   const deliverySender = new DeliverySender({
     clock,
     random,

@@ -32,10 +32,11 @@ import type { BroadcastOutcome } from './messages/audience.ts'
 import { Audience, type TellOptions } from './messages/audience.ts'
 import type { HiddenRoutes } from './messages/circuit-path.ts'
 import type { Deliverable } from './messages/deliverable.ts'
-import type { DispatchCounts } from './messages/dispatcher.ts'
+import type { DispatchCounts } from './messages/handler-runs.ts'
 import type {
   DeliveryOptions,
   Handler,
+  HandlerInput,
   MailSendOptions,
   MessageOptions,
   PathOptions,
@@ -246,8 +247,8 @@ export class Fabric implements Agent {
     return this.#parts.dispatcher.handleStream(type, handler)
   }
 
-  messages(type: string): AsyncIterableIterator<Received<never>> {
-    const reader = this.#parts.dispatcher.read(type) as AsyncIterableIterator<Received<never>>
+  messages(type: string): AsyncIterableIterator<HandlerInput<never>> {
+    const reader = this.#parts.dispatcher.read(type) as AsyncIterableIterator<HandlerInput<never>>
     this.mailbox.handlersChanged()
     return reader
   }
@@ -306,6 +307,15 @@ export class Fabric implements Agent {
     options: MessageOptions & PathOptions & RequestOptions = {},
   ): Promise<Received<never>> {
     return this.#messenger.request(to, type, payload, options)
+  }
+
+  requestStream(
+    to: PeerTarget,
+    type: string,
+    payload: unknown,
+    options?: DeliveryOptions & PathOptions & RequestOptions,
+  ): AsyncIterableIterator<Received<never>> {
+    return this.#messenger.requestStream(to, type, payload, options) as AsyncIterableIterator<never>
   }
 
   stream(to: PeerTarget, type: string, options: PathOptions = {}): Promise<SessionStream> {
@@ -462,10 +472,16 @@ export class Fabric implements Agent {
     return this.close()
   }
 
+  /** Aborts the `signal` of every handler. `close` does so too, but other parts may close before. */
+  abortHandlers(): void {
+    this.#parts.dispatcher.abort(new FabricError('FABRIC_CLOSED', 'the agent is closing'))
+  }
+
   async #shutDown(drainMs: number): Promise<void> {
     const reason = new FabricError('FABRIC_CLOSED', 'the agent is closed; create another', {
       kind: 'usage',
     })
+    this.abortHandlers()
     this.#closing.abort(reason)
     await shutDown(this.#parts, reason, drainMs)
   }

@@ -152,11 +152,12 @@ export {
 export type { Audience, BroadcastOutcome, Subject, TellOptions } from './messages/audience.ts'
 export type { HiddenRoutes } from './messages/circuit-path.ts'
 export type { Deliverable } from './messages/deliverable.ts'
-export type { DispatchCounts } from './messages/dispatcher.ts'
+export type { DispatchCounts } from './messages/handler-runs.ts'
 export type {
   AnswerOf,
   DeliveryOptions,
   Handler,
+  HandlerInput,
   MailSendOptions,
   MessageOptions,
   PathOptions,

@@ -67,7 +67,8 @@ export function intake(parts: IntakeParts): SessionHandlers {
     deliver: (message, link) => {
       const { type } = message
       const { session, gate } = link
-      if (!session.isOpen && !outlastsSession(message, link, parts)) message.release()
+      if (message.served?.isCancelled) message.release()
+      else if (!session.isOpen && !outlastsSession(message, link, parts)) message.release()
       else if (internalTypes.has(type)) takeInternal(message, link, parts)
       else dispatcher.dispatch(message, session.peer.agent, gate)
     },
@@ -96,7 +97,8 @@ export function intake(parts: IntakeParts): SessionHandlers {
 }
 
 /** A publication counts as the message in it, and other internal types only for the general limits. */
-function delayMs({ type, payload }: IncomingMessage, { gate }: Link): number {
+function delayMs({ type, payload, served }: IncomingMessage, { gate }: Link): number {
+  if (served?.isCancelled) return 0
   if (type !== publicationTypeName)
     return gate.delayMs(internalTypes.has(type) ? undefined : type, payload.length)
   const head = decodePublicationHead(payload)

@@ -60,6 +60,9 @@ export const taskWaitMs = 20_000
 /** Bytes of the metadata that a worker sends about itself. */
 export const workerMetadataBytesMax = 4096
 
+/** How long a handler may yield values before the event loop gets a turn, in ms. */
+export const generatorTurnMsMax = 10
+
 assert(
   greetingsReservedPerSecond < greetingsPerSecondMax,
   'the reserved rate is a part of the whole',

@@ -8,7 +8,7 @@ import type { PoolStats } from './connections/pool.ts'
 import type { DeliveryStats, Fabric } from './fabric.ts'
 import type { Mailbox } from './mailbox/mailbox.ts'
 import type { Receipt } from './mailbox/receipt.ts'
-import type { DispatchCounts } from './messages/dispatcher.ts'
+import type { DispatchCounts } from './messages/handler-runs.ts'
 import type { MailSendOptions, PayloadOf } from './messages/message.ts'
 
 /**

@@ -3,7 +3,7 @@
 
 import { type Clock, withDeadline } from '@myelin/base'
 import type { Guard } from '@myelin/guard'
-import type { RequestOptions, SessionStream } from '@myelin/session'
+import { AnswerReader, type RequestOptions, type SessionStream } from '@myelin/session'
 import type { MessageTypes } from '@myelin/wire'
 import type { Connections } from './connections/connections.ts'
 import type { Link } from './connections/links.ts'
@@ -24,8 +24,10 @@ import {
   ask,
   batchesOf,
   encodePayload,
+  failureOf,
   post,
   postMany,
+  readAnswer,
   requireAllowed,
 } from './messages/posting.ts'
 import type { Shedding } from './messages/shedding.ts'
@@ -130,6 +132,32 @@ export class Messenger {
     }
   }
 
+  requestStream(
+    to: string,
+    type: string,
+    payload: unknown,
+    options: DeliveryOptions & PathOptions & RequestOptions = {},
+  ): AsyncIterableIterator<Received> {
+    const { clock, types, targets } = this.#parts
+    let used: Link
+    return new AnswerReader(options, {
+      clock,
+      decode: (part) => readAnswer(used, part, types),
+      ask: async (limits, sink) => {
+        this.requireMemory(to, options)
+        const bytes = encodePayload(types, type, payload)
+        if (isHidden(options)) await this.#hide(to, { ...options, ...limits })
+        await targets.through(to, limits, (link) => {
+          used = link
+          requireAllowed(link, type)
+          requireStreamedAnswers(link)
+          const ended = link.session.request(type, bytes, { ...options, ...limits }, sink)
+          return ended.catch((error: unknown) => Promise.reject(failureOf(type, error)))
+        })
+      },
+    })
+  }
+
   async stream(to: string, type: string, options: PathOptions = {}): Promise<SessionStream> {
     if (isHidden(options)) await this.#hide(to, options)
     return await this.#parts.targets.through(to, {}, (link) => {
@@ -215,6 +243,12 @@ export class Messenger {
     const clock = this.#parts.clock
     await withDeadline(link.drained(), { clock, signal, what: 'the peer to read' })
   }
+}
+
+function requireStreamedAnswers({ session }: Link): void {
+  if (session.agreement.extensions?.includes('requests')) return
+  const message = `${session.peer.agent} cannot stream answers; update it to Myelin 0.2, or use request`
+  throw new FabricError('FABRIC_PEER_OUTDATED', message)
 }
 
 /** What asks for one of these paths must never leave on another. */

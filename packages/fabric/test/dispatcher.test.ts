@@ -22,6 +22,7 @@ function scene() {
   const clock = new VirtualClock()
   const shedding = new Shedding(() => {})
   const dispatcher = new Dispatcher({
+    clock,
     types: builtInMessageTypes(),
     log: new SecurityLog(clock, logger),
     logger,

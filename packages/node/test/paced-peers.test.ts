@@ -76,6 +76,23 @@ test('publications wait like messages, and urgent messages go first', async (t) 
   assert.deepEqual(got, [0, 1, 'now', 2, 3, 4, 5])
 })
 
+test('a request that is cancelled while it waits never runs, and uses up no rate', async (t) => {
+  const { host, peer, got, pass } = await pair(t, { rates: { messagesPerSecond: 10, burst: 1 } })
+  await pass(1000)
+  const stop = new AbortController()
+  const asked = Promise.allSettled([
+    peer.request(host.id, 'json', 'first'),
+    peer.request(host.id, 'json', 'aborted', { signal: stop.signal }),
+    peer.request(host.id, 'json', 'late', { timeoutMs: 50 }),
+    peer.request(host.id, 'json', 'last'),
+  ])
+  await pass(0)
+  stop.abort()
+  await pass(150)
+  await asked
+  assert.deepEqual(got, ['first', 'last'])
+})
+
 test('a message that is larger than the bytes of a second arrives, and delays the next', async (t) => {
   const member = { sends: ['*'], receives: ['*'], rates: { bytesPerSecond: 10_000 } }
   const { host, peer, got, pass } = await pair(t, { policy: { member } })

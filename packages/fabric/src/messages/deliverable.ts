@@ -1,7 +1,16 @@
 // A message as the dispatcher takes it, and how its sender gets an answer or a failure.
 
-import type { IncomingMessage } from '@myelin/session'
-import { type FailureCode, failureNumbers, isTooLarge, Refusal } from '../errors.ts'
+import { emptyBytes } from '@myelin/base'
+import type { IncomingMessage, ServedRequest } from '@myelin/session'
+import type { MessageTypes } from '@myelin/wire'
+import { FabricError, type FailureCode, failureNumbers, isTooLarge, Refusal } from '../errors.ts'
+import { TypedReply } from './message.ts'
+
+/** What is known about the caller of a request. */
+export type Caller = Pick<
+  ServedRequest,
+  'isCancelled' | 'isStreamed' | 'remainingMs' | 'reason' | 'watch'
+>
 
 /**
  * What the dispatcher needs of a message, which belongs to one session or is an acknowledged one
@@ -13,6 +22,10 @@ export interface Deliverable
     'kind' | 'type' | 'payload' | 'timestampMs' | 'priority' | 'release' | 'reply' | 'fail'
   > {
   readonly canReply?: IncomingMessage['canReply']
+  /** Only a request whose caller can cancel it, or go away, has this. */
+  readonly served?: Caller | undefined
+  /** Has the message delivered again, without counting this attempt. */
+  postpone?(): void
   /** The sender learns the outcome although the message is no request. */
   readonly isAcknowledged?: boolean
   /** The source of the message limits how many there are at once, and keeps their order. */
@@ -31,6 +44,7 @@ const failureTexts: Readonly<Record<FailureCode, string>> = {
   FABRIC_INCAPABLE: 'insufficient capabilities',
   FABRIC_CERTIFICATE_EXPIRED: 'your certificate has expired',
   FABRIC_OVERLOADED: 'the agent is short of memory; try again later',
+  FABRIC_ANSWER_STREAMED: 'the handler streams its answer; read it with requestStream',
 }
 
 /** Promises the sender that no handler has begun, so that it may ask another agent. */
@@ -53,8 +67,30 @@ export function reply(message: Deliverable, bytes: Uint8Array, type: string): vo
   try {
     message.reply(bytes, type)
   } catch (error) {
-    if (!isTooLarge(error)) throw error
-    const reason = `the answer has ${bytes.length} bytes, which is more than your limits.messageBytesMax`
-    throw new Refusal(reason)
+    throw replyError(error, bytes)
   }
 }
+
+export function replyError(error: unknown, { length }: Uint8Array): unknown {
+  const reason = `the answer has ${length} bytes, which is more than your limits.messageBytesMax`
+  return isTooLarge(error) ? new Refusal(reason) : error
+}
+
+/** Encodes what a handler returns or yields for a request of this type. */
+export function encodeAnswer(
+  types: MessageTypes,
+  requestType: string,
+  result: unknown,
+): { readonly type: string; readonly bytes: Uint8Array } {
+  const isTyped = result instanceof TypedReply
+  const type = isTyped ? result.type : requestType
+  const payload = isTyped ? result.payload : result
+  const codec = types.get(type)
+  if (codec === undefined)
+    throw new FabricError('FABRIC_TYPE_UNKNOWN', `the answer's type "${type}" is not registered`)
+  // A handler that returns nothing confirms the request: the answer is an empty payload of the
+  // neutral type.
+  return payload === undefined ? confirmation : { type, bytes: codec.encode(payload) }
+}
+
+const confirmation = { type: 'data', bytes: emptyBytes }

@@ -1,8 +1,8 @@
 // Brings a message from its session to the program's handler: it asks the guard, decodes the
-// payload, calls the handler or reader and sends the answer. A failure concerns one message only,
+// payload, and finds the handler or reader. A failure concerns one message only,
 // and its flow-control credit is always returned.
 
-import { AsyncQueue, describeError, emptyBytes, err, type Logger, type Result } from '@myelin/base'
+import { AsyncQueue, type Clock, err, type Logger, type Result } from '@myelin/base'
 import { containedFault, type Gate, type SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { Priority, SessionStream } from '@myelin/session'
@@ -12,11 +12,13 @@ import {
   type FailureCode,
   failureNumbers,
   failureOfVerdict,
-  Refusal,
+  isStreamReset,
 } from '../errors.ts'
 import { handledTypesMax, readerQueueMax } from '../limits.ts'
-import { answerFailure, type Deliverable, notStartedText, reply } from './deliverable.ts'
-import { type Handler, type Received, TypedReply } from './message.ts'
+import { answerFailure, type Deliverable, notStartedText } from './deliverable.ts'
+import { HandlerSignals, Input } from './handler-input.ts'
+import { type DispatchCounts, HandlerRuns } from './handler-runs.ts'
+import type { Handler, HandlerInput } from './message.ts'
 import { type HeldMax, RunningHandlers } from './running-handlers.ts'
 import type { Shedding } from './shedding.ts'
 
@@ -30,6 +32,7 @@ const shortShare = 1 / 16
 const messagesOfStream = 64
 
 export interface DispatcherParts {
+  readonly clock: Clock
   readonly types: MessageTypes
   readonly log: SecurityLog
   readonly logger: Logger
@@ -41,24 +44,10 @@ export interface DispatcherParts {
   readonly shedding: Pick<Shedding, 'refusesIncoming'>
 }
 
-/** Counts messages by outcome. */
-export interface DispatchCounts {
-  /** Messages that a handler has finished or a reader has taken. */
-  handled: number
-  /** Messages of a type without a handler. */
-  unhandled: number
-  /** Messages that the rules, the rate limits or the codec refused. */
-  refused: number
-  /** Messages whose handler has thrown an error. */
-  failed: number
-  /** Requests that were handled, but whose peer reads too slowly to take the answer. */
-  unanswered: number
-}
-
 type StreamHandler = (stream: SessionStream, from: AgentId) => unknown
 
 interface Delivery {
-  readonly received: Received
+  readonly received: Input
   readonly message: Deliverable
 }
 
@@ -79,10 +68,14 @@ export class Dispatcher {
   readonly #streamHandlers = new Map<string, StreamHandler>()
   readonly #readers = new Map<string, AsyncQueue<Delivery>>()
   readonly #running: RunningHandlers
+  readonly #signals: HandlerSignals
+  readonly #runs: HandlerRuns
 
   constructor(parts: DispatcherParts) {
     this.#parts = parts
     this.#running = new RunningHandlers(parts.held)
+    this.#signals = new HandlerSignals(parts.clock)
+    this.#runs = new HandlerRuns(parts, this.counts, this.#running, this.#signals)
   }
 
   handle(type: string, handler: Handler<unknown>): Disposable {
@@ -109,7 +102,7 @@ export class Dispatcher {
     return { [Symbol.dispose]: () => void this.#streamHandlers.delete(type) }
   }
 
-  read(type: string): AsyncIterableIterator<Received> {
+  read(type: string): AsyncIterableIterator<HandlerInput> {
     this.#requireFree(type)
     let isLeft = false
     const queue = new AsyncQueue<Delivery>(readerQueueMax, ({ message }) => {
@@ -117,7 +110,7 @@ export class Dispatcher {
       message.release()
     })
     this.#readers.set(type, queue)
-    const leave = async (): Promise<IteratorResult<Received>> => {
+    const leave = async (): Promise<IteratorResult<HandlerInput>> => {
       this.#readers.delete(type)
       isLeft = true
       await queue.return()
@@ -159,7 +152,7 @@ export class Dispatcher {
     { from, gate, about }: { from: AgentId; gate: Gate; about: string },
   ): void {
     const received = this.#read(message, from, gate, about)
-    if (received !== undefined) this.#run(handler, message, received)
+    if (received !== undefined) this.#runs.run(handler, message, received)
   }
 
   /** Returns the decoded message, or undefined if it was refused; the sender is then told so. */
@@ -168,7 +161,7 @@ export class Dispatcher {
     from: AgentId,
     gate: Pick<Gate, 'incoming' | 'touches'>,
     about?: string,
-  ): Received | undefined {
+  ): Input | undefined {
     const verdict = gate.incoming(message.type, message.payload.length)
     if (message.isBounded !== true && this.#running.isBusyWith(from)) {
       this.#parts.log.record({ kind: 'handlers-busy', severity: 'warning', agent: from })
@@ -197,9 +190,7 @@ export class Dispatcher {
       const touched = gate.touches(message.type, type.resource(decoded.value))
       if (touched !== 'allowed') return this.#refuse(message, failureOfVerdict[touched])
     }
-    const { type: name, kind, timestampMs, priority } = message
-    const isAwaited = kind === 'request' || message.isAcknowledged === true
-    return { type: name, payload: decoded.value, from, kind, timestampMs, priority, isAwaited }
+    return new Input(message, decoded.value, from, this.#signals)
   }
 
   /** A codec must not throw, but that of a program may, and the peer chooses what it gets. */
@@ -227,13 +218,19 @@ export class Dispatcher {
     Promise.resolve()
       .then(() => handler(stream, from))
       .catch((error: unknown) => {
-        this.#failed(stream.type, from, error)
+        // A peer that cancels its stream has not found a fault.
+        if (!isStreamReset(error)) this.#runs.failed(stream.type, from, error)
         stream.reset(failureNumbers.FABRIC_HANDLER_FAILED)
       })
       .finally(() => {
         this.#running.hold(from, -messagesOfStream, 0)
         this.#running.end()
       })
+  }
+
+  /** Aborts the signals of all handlers, also of those that begin later. */
+  abort(reason: FabricError): void {
+    this.#signals.close(reason)
   }
 
   /** Resolves when no handler is running. */
@@ -247,10 +244,10 @@ export class Dispatcher {
     this.#readers.clear()
   }
 
-  #deliver(message: Deliverable, received: Received): void {
+  #deliver(message: Deliverable, received: Input): void {
     const handler = this.#handlers.get(message.type)
     if (handler !== undefined) {
-      this.#run(handler, message, received)
+      this.#runs.run(handler, message, received)
       return
     }
     if (
@@ -261,95 +258,17 @@ export class Dispatcher {
       return
     }
     if (this.#lastHandler !== undefined && !this.#readers.has(message.type)) {
-      this.#run(this.#lastHandler, message, received)
+      this.#runs.run(this.#lastHandler, message, received)
       return
     }
-    this.#unhandled(message, notStartedText)
+    this.#runs.unhandled(message, notStartedText)
     message.release()
-  }
-
-  #unhandled(message: Deliverable, text?: string): void {
-    this.counts.unhandled += 1
-    answerFailure(message, 'FABRIC_NO_HANDLER', text)
-  }
-
-  #run(handler: Handler<unknown>, message: Deliverable, received: Received): void {
-    this.#running.begin()
-    let result: unknown
-    try {
-      result = handler(received)
-    } catch (error) {
-      // Only a handler that declines at once has certainly done nothing.
-      this.#settle(message, received, error, notStartedText)
-      return
-    }
-    if (result instanceof Promise) {
-      const { from } = received
-      const { length } = message.payload
-      this.#running.hold(from, 1, length)
-      result.then(
-        (value) => {
-          this.#running.hold(from, -1, -length)
-          this.#finish(message, received, value)
-        },
-        (error) => {
-          this.#running.hold(from, -1, -length)
-          this.#settle(message, received, error)
-        },
-      )
-    } else this.#finish(message, received, result)
-  }
-
-  #finish(message: Deliverable, received: Received, result: unknown): void {
-    try {
-      if (message.kind === 'request') this.#answer(message, result)
-    } catch (error) {
-      this.#settle(message, received, error)
-      return
-    }
-    this.counts.handled += 1
-    message.release()
-    this.#running.end()
-  }
-
-  #settle(message: Deliverable, received: Received, error: unknown, text?: string): void {
-    if (error instanceof Refusal) answerFailure(message, 'FABRIC_HANDLER_REFUSED', error.message)
-    // The handler of `*` has left the message unhandled.
-    else if (error instanceof FabricError && error.code === 'FABRIC_NO_HANDLER')
-      this.#unhandled(message, text)
-    else {
-      this.#failed(message.type, received.from, error)
-      answerFailure(message, 'FABRIC_HANDLER_FAILED')
-    }
-    message.release()
-    this.#running.end()
-  }
-
-  #answer(message: Deliverable, result: unknown): void {
-    const isTyped = result instanceof TypedReply
-    const name = isTyped ? result.type : message.type
-    const payload = isTyped ? result.payload : result
-    const type = this.#parts.types.get(name)
-    if (type === undefined)
-      throw new FabricError('FABRIC_TYPE_UNKNOWN', `the answer's type "${name}" is not registered`)
-    // A handler that returns nothing confirms the request: the answer is an empty payload of the
-    // neutral type.
-    const bytes = payload === undefined ? emptyBytes : type.encode(payload)
-    // This is checked first, because an error with its stack trace and log line is expensive, and a
-    // peer that reads no answers decides how often it happens.
-    if (message.canReply?.(bytes.length) === false) this.counts.unanswered += 1
-    else reply(message, bytes, payload === undefined ? 'data' : name)
   }
 
   #refuse(message: Deliverable, code: FailureCode): undefined {
     this.counts.refused += 1
     answerFailure(message, code)
     message.release()
-  }
-
-  #failed(type: string, from: AgentId, error: unknown): void {
-    this.counts.failed += 1
-    this.#parts.logger.log('error', 'handler-failed', { type, from, reason: describeError(error) })
   }
 
   #requireFree(type: string): void {

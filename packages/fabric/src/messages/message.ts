@@ -54,11 +54,30 @@ export interface Received<Payload = unknown> {
   readonly isAwaited?: boolean
 }
 
+/** A received message as its handler gets it. A copy made with `...` lacks these three members. */
+export interface HandlerInput<Payload = unknown> extends Received<Payload> {
+  /**
+   * Aborts when the work is not wanted any more, and the code of its `reason` says why:
+   * `SESSION_REQUEST_CANCELLED`, `SESSION_REQUEST_TIMEOUT`, the code that has ended the caller's
+   * session, or `FABRIC_CLOSED` when this agent closes. Messages and mail know only the last.
+   */
+  readonly signal: AbortSignal
+  /**
+   * When the caller stops waiting, as Unix time in ms by this agent's clock, or `Infinity`. The time
+   * until then is the `timeoutMs` for requests that the handler makes.
+   */
+  readonly deadlineMs: number
+  /** Whether the caller has used `requestStream`. */
+  readonly isStreamed: boolean
+}
+
 /**
  * Handles messages of a type. For a request, return a payload of the request's own type, or
- * `reply(type, payload)` for another type.
+ * `reply(type, payload)` for another type. An async generator yields such values for
+ * `requestStream`.
  */
-export type Handler<Payload> = (message: Received<Payload>) => unknown
+export type Handler<Payload> = (message: HandlerInput<Payload>) => unknown
+
 /** Options that all ways of sending share. */
 export interface DeliveryOptions {
   /** The priority of the message. Urgent messages overtake others that wait to be sent. */

@@ -121,6 +121,9 @@ export class Pacer {
     const { delayMs, deliver } = this.#parts
     for (const queue of line.queues)
       for (let next = queue.peek(); next !== undefined; next = queue.peek()) {
+        const { served } = next[0]
+        if (served !== undefined && served.remainingMs <= 0)
+          served.cancel('SESSION_REQUEST_TIMEOUT')
         const waitMs = delayMs(...next)
         if (waitMs > 0) return waitMs
         queue.shift()

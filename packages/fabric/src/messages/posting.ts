@@ -123,7 +123,7 @@ export function answerOf(
   )
 }
 
-function readAnswer(link: Link, response: IncomingMessage, types: MessageTypes): Received {
+export function readAnswer(link: Link, response: IncomingMessage, types: MessageTypes): Received {
   const { type, kind, timestampMs, priority } = response
   const decoded = types.get(type)?.decode(response.payload)
   if (decoded?.ok !== true) {
@@ -144,7 +144,7 @@ function readAnswer(link: Link, response: IncomingMessage, types: MessageTypes):
  * Translates a failure that the peer has reported into a local error. Other errors are returned as
  * they are.
  */
-function failureOf(type: string, error: unknown): unknown {
+export function failureOf(type: string, error: unknown): unknown {
   if (!(error instanceof RequestFailure)) return error
   const code = failureOfNumber(error.remoteCode)
   const message = `the request "${type}" failed at the peer: ${error.remoteMessage}`

@@ -55,6 +55,7 @@ export function environmentOf(parts: EnvironmentParts): SessionEnvironment {
       suites: suitesOf(session, clock),
       compressions: compression.algorithms,
       extensions: [
+        'requests',
         ...(session.earlyData ? (['early-data'] as const) : []),
         ...(session.roaming ? (['roaming'] as const) : []),
         ...(version === undefined ? [] : (['release'] as const)),

@@ -110,6 +110,8 @@ export interface OwnMembers extends AsyncDisposable {
   readonly sendMany: Agent['sendMany']
   /** Sends a request and resolves to its answer. Waits 60 seconds by default. */
   readonly request: Agent['request']
+  /** Sends a request and gives you the values that its handler yields, for `for await`. */
+  readonly requestStream: Agent['requestStream']
   /** Opens a stream to a peer. */
   readonly stream: Agent['stream']
   /** Sends a message to all connected peers that may receive its type. */

@@ -58,6 +58,7 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
   readonly send: Agent['send']
   readonly sendMany: Agent['sendMany']
   readonly request: Agent['request']
+  readonly requestStream: Agent['requestStream']
   readonly stream: Agent['stream']
   readonly broadcast: Agent['broadcast']
   readonly handleStream: Agent['handleStream']
@@ -142,6 +143,7 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
     this.send = fabric.send.bind(fabric) as Agent['send']
     this.sendMany = fabric.sendMany.bind(fabric)
     this.request = fabric.request.bind(fabric) as Agent['request']
+    this.requestStream = fabric.requestStream.bind(fabric)
     this.stream = fabric.stream.bind(fabric)
     this.broadcast = fabric.broadcast.bind(fabric)
     this.handleStream = fabric.handleStream.bind(fabric)
@@ -257,6 +259,7 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
   /** Features use everything else, so they close first. */
   async #close(): Promise<void> {
     await using _rest = this.#opened
+    this.fabric.abortHandlers()
     await this.features.close(this.#drainMs ?? drainMsByDefault)
   }
 

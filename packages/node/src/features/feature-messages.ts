@@ -1,6 +1,6 @@
 // The messages of one feature. They wait while it opens, keep their order, and are finished before it closes.
 
-import type { Handler, Received } from '@myelin/fabric'
+import type { Handler, HandlerInput } from '@myelin/fabric'
 import { featureFault } from './declaration-check.ts'
 
 export interface MessageReceiver {
@@ -47,11 +47,11 @@ export class FeatureMessages {
   }
 
   /** Messages that wait for the feature keep their order, because all of them wait for one promise. */
-  receive(message: Received): unknown {
+  receive(message: HandlerInput): unknown {
     if (this.#receiver.isOpen() && this.#waiting === undefined) return this.#give(message)
     // The memory of a payload belongs to the session.
     const { payload } = message
-    const kept = payload instanceof Uint8Array ? { ...message, payload: payload.slice() } : message
+    if (payload instanceof Uint8Array) Object.assign(message, { payload: payload.slice() })
     this.#waiting ??= { opening: this.#receiver.open(), messages: 0 }
     const waiting = this.#waiting
     waiting.messages += 1
@@ -59,12 +59,15 @@ export class FeatureMessages {
       waiting.messages -= 1
       if (waiting.messages === 0) this.#waiting = undefined
     }
-    const given = waiting.opening.then(() => this.#give(kept))
+    const given = waiting.opening.then(() => {
+      if (message.kind === 'request') message.signal.throwIfAborted()
+      return this.#give(message)
+    })
     waiting.opening.then(leave, leave)
     return given
   }
 
-  #give(message: Received): unknown {
+  #give(message: HandlerInput): unknown {
     const handler = this.#handlers.get(message.type)
     if (handler === undefined)
       throw featureFault(

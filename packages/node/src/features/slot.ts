@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs'
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describeError, withDeadline } from '@myelin/base'
-import type { Handler, Received } from '@myelin/fabric'
+import type { Handler } from '@myelin/fabric'
 import {
   type AnyFeature,
   type Attachment,
@@ -75,7 +75,7 @@ export class Slot implements FeatureSlot<FeatureDuties, Attachment> {
       if (typeof type === 'string') registerBytes(fabric, name)
       else fabric.types.register(('load' in type ? await type.load() : type) as MessageType)
       this.#messages.declare(name)
-      fabric.handle(name, (message: Received) => this.#messages.receive(message))
+      fabric.handle(name, (message) => this.#messages.receive(message))
     }
     this.attached = (await this.feature.attach?.(this.host as never, this)) ?? {}
   }

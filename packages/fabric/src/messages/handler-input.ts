@@ -1,0 +1,91 @@
+// What a handler receives. An `AbortController` costs more than the rest of a request, so the signal
+// is made when a handler first looks at it.
+
+import type { Clock } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import type { Priority } from '@myelin/session'
+import type { Caller, Deliverable } from './deliverable.ts'
+import type { HandlerInput } from './message.ts'
+
+/** The signals of one agent's handlers. */
+export class HandlerSignals {
+  readonly clock: Clock
+  /** Messages and mail share this one. */
+  readonly closing = new AbortController()
+  /** Those of the requests that are being handled. */
+  readonly running = new Set<AbortController>()
+
+  constructor(clock: Clock) {
+    this.clock = clock
+  }
+
+  close(reason: Error): void {
+    this.closing.abort(reason)
+    for (const controller of this.running) controller.abort(reason)
+  }
+
+  /** Whether a handler has thrown this because the agent is closing. Node.js wraps the reason. */
+  isClosingError(error: unknown): boolean {
+    const { aborted, reason } = this.closing.signal
+    return aborted && (error === reason || (error as Error | undefined)?.cause === reason)
+  }
+}
+
+export class Input implements HandlerInput {
+  readonly type: string
+  readonly payload: unknown
+  readonly from: AgentId
+  readonly kind: Deliverable['kind']
+  readonly timestampMs: number
+  readonly priority: Priority
+  readonly isAwaited: boolean
+  readonly #caller: Caller | undefined
+  readonly #signals: HandlerSignals
+  #controller: AbortController | undefined
+  #isFinished = false
+
+  constructor(message: Deliverable, payload: unknown, from: AgentId, signals: HandlerSignals) {
+    this.type = message.type
+    this.payload = payload
+    this.from = from
+    this.kind = message.kind
+    this.timestampMs = message.timestampMs
+    this.priority = message.priority
+    this.isAwaited = message.kind === 'request' || message.isAcknowledged === true
+    this.#caller = message.served
+    this.#signals = signals
+  }
+
+  /** Called when the handler has ended. It is static, so that handlers do not see it. */
+  static finish(input: Input): void {
+    input.#isFinished = true
+    if (input.#controller !== undefined) input.#signals.running.delete(input.#controller)
+  }
+
+  get signal(): AbortSignal {
+    if (this.#caller === undefined) return this.#signals.closing.signal
+    this.#controller ??= this.#watch(this.#caller)
+    return this.#controller.signal
+  }
+
+  get deadlineMs(): number {
+    return Math.floor(this.#signals.clock.wallMs() + (this.#caller?.remainingMs ?? Infinity))
+  }
+
+  get isStreamed(): boolean {
+    return this.#caller?.isStreamed === true
+  }
+
+  #watch(caller: Caller): AbortController {
+    const { closing, running } = this.#signals
+    const controller = new AbortController()
+    const abort = () => controller.abort(caller.reason())
+    if (caller.isCancelled) abort()
+    else if (closing.signal.aborted) controller.abort(closing.signal.reason)
+    else if (!this.#isFinished) {
+      running.add(controller)
+      caller.watch(abort)
+    }
+    return controller
+  }
+}

@@ -1,0 +1,154 @@
+// Calls a handler, and tells the sender how it has ended. However that is, the message is released.
+
+import { type Clock, describeError, type Logger } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import type { MessageTypes } from '@myelin/wire'
+import { FabricError, Refusal } from '../errors.ts'
+import {
+  answerFailure,
+  type Deliverable,
+  encodeAnswer,
+  notStartedText,
+  reply,
+} from './deliverable.ts'
+import { type HandlerSignals, Input } from './handler-input.ts'
+import type { Handler } from './message.ts'
+import type { RunningHandlers } from './running-handlers.ts'
+import { isStreamOfValues, sendValues } from './streamed-answer.ts'
+
+/** The result of a handler whose answer has been streamed. */
+const answered = Symbol()
+
+/** Counts messages by outcome. */
+export interface DispatchCounts {
+  /** Messages that a handler has finished or a reader has taken. */
+  handled: number
+  /** Messages of a type without a handler. */
+  unhandled: number
+  /** Messages that the rules, the rate limits or the codec refused. */
+  refused: number
+  /** Messages whose handler has thrown an error. */
+  failed: number
+  /** Requests that their caller has cancelled, or whose answer it reads too slowly to take. */
+  unanswered: number
+}
+
+interface RunParts {
+  readonly clock: Clock
+  readonly types: MessageTypes
+  readonly logger: Logger
+}
+
+export class HandlerRuns {
+  readonly #parts: RunParts
+  readonly #counts: DispatchCounts
+  readonly #running: RunningHandlers
+  readonly #signals: HandlerSignals
+
+  constructor(
+    parts: RunParts,
+    counts: DispatchCounts,
+    running: RunningHandlers,
+    signals: HandlerSignals,
+  ) {
+    this.#parts = parts
+    this.#counts = counts
+    this.#running = running
+    this.#signals = signals
+  }
+
+  unhandled(message: Deliverable, text?: string): void {
+    this.#counts.unhandled += 1
+    answerFailure(message, 'FABRIC_NO_HANDLER', text)
+  }
+
+  run(handler: Handler<unknown>, message: Deliverable, input: Input): void {
+    this.#running.begin()
+    let result: unknown
+    try {
+      result = handler(input)
+    } catch (error) {
+      // Only a handler that declines at once has certainly done nothing.
+      this.#settle(message, input, error, notStartedText)
+      return
+    }
+    if (result instanceof Promise) this.#await(result, message, input)
+    else this.#finish(message, input, result)
+  }
+
+  #await(work: Promise<unknown>, message: Deliverable, input: Input): void {
+    const { from } = input
+    const { length } = message.payload
+    this.#running.hold(from, 1, length)
+    work.then(
+      (value) => {
+        this.#running.hold(from, -1, -length)
+        this.#finish(message, input, value)
+      },
+      (error) => {
+        this.#running.hold(from, -1, -length)
+        this.#settle(message, input, error)
+      },
+    )
+  }
+
+  #finish(message: Deliverable, input: Input, result: unknown): void {
+    if (isStreamOfValues(result, message)) {
+      const sending = sendValues(result, message, input.signal, this.#parts)
+      this.#await(
+        sending.then(() => answered),
+        message,
+        input,
+      )
+      return
+    }
+    try {
+      if (message.kind === 'request' && result !== answered) this.#answer(message, result)
+    } catch (error) {
+      this.#settle(message, input, error)
+      return
+    }
+    this.#counts.handled += 1
+    this.#end(message, input)
+  }
+
+  #settle(message: Deliverable, input: Input, error: unknown, text?: string): void {
+    const code = error instanceof FabricError ? error.code : undefined
+    // However a cancelled handler ends, that is no fault, and its caller must not fill the log.
+    if (message.served?.isCancelled) this.#counts.unanswered += 1
+    else if (error instanceof Refusal)
+      answerFailure(message, 'FABRIC_HANDLER_REFUSED', error.message)
+    // The handler of `*` has left the message unhandled.
+    else if (code === 'FABRIC_NO_HANDLER') this.unhandled(message, text)
+    // With a cause, it is about a request that the handler has made.
+    else if (code === 'FABRIC_ANSWER_STREAMED' && (error as Error).cause === undefined)
+      answerFailure(message, code)
+    else if (this.#signals.isClosingError(error)) {
+      message.postpone?.()
+      answerFailure(message, 'FABRIC_HANDLER_FAILED', 'the agent is closing')
+    } else {
+      this.failed(message.type, input.from, error)
+      answerFailure(message, 'FABRIC_HANDLER_FAILED')
+    }
+    this.#end(message, input)
+  }
+
+  #end(message: Deliverable, input: Input): void {
+    Input.finish(input)
+    message.release()
+    this.#running.end()
+  }
+
+  #answer(message: Deliverable, result: unknown): void {
+    const { type, bytes } = encodeAnswer(this.#parts.types, message.type, result)
+    // This is checked first, because an error with its stack trace and log line is expensive, and a
+    // peer that reads no answers decides how often it happens.
+    if (message.canReply?.(bytes.length) === false) this.#counts.unanswered += 1
+    else reply(message, bytes, type)
+  }
+
+  failed(type: string, from: AgentId, error: unknown): void {
+    this.#counts.failed += 1
+    this.#parts.logger.log('error', 'handler-failed', { type, from, reason: describeError(error) })
+  }
+}
