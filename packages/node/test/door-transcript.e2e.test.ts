@@ -38,7 +38,7 @@ test('an agent answers the program of the transcript byte by byte', async () => 
         continue
       }
       const frame = arrived.subarray(0, length)
-      const at = expected.findIndex(({ bytes }) => fits(frame, bytes))
+      const at = expected.findIndex(({ bytes }) => fits(withoutExtensions(frame), bytes))
       assert.notEqual(at, -1, `not in the transcript: ${describe(frame)}`)
       expected = expected.toSpliced(at, 1)
       arrived = arrived.subarray(length)
@@ -53,6 +53,14 @@ test('an agent answers the program of the transcript byte by byte', async () => 
   await once(program, 'close', { signal: AbortSignal.timeout(patientMs(20_000)) })
   assert.equal(arrived.length, 0, `after the transcript: ${describe(arrived)}`)
 })
+
+/** The transcript has the answer to `hello` that release 0.1 gives. */
+function withoutExtensions(frame: Buffer): Buffer {
+  const text = frame.toString('latin1').replace(/,"extensions":\[[^\]]*\]/, '')
+  const shorter = Buffer.from(text, 'latin1')
+  shorter.writeUInt32BE(shorter.length - 4)
+  return shorter
+}
 
 function fits(frame: Buffer, expected: Buffer): boolean {
   return (

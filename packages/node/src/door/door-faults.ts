@@ -43,6 +43,7 @@ export function programGone(): FabricError {
 /** What the sender of a message learns if the program fails to handle it. */
 export function failureOf(payload: Uint8Array): Error {
   const { code, message } = readFault(payload)
+  if (code === 'FABRIC_ANSWER_STREAMED') return new FabricError(code, message)
   return code === 'FABRIC_HANDLER_REFUSED' ? new Refusal(message) : new Error(`${code}: ${message}`)
 }
 

@@ -28,10 +28,15 @@ export const op = {
   end: 16,
   call: 17,
   follow: 18,
+  cancel: 19,
+  part: 20,
 } as const
 
 /** On `call` and `follow`: parameters and results are MessagePack. */
 export const packedFlag = 2
+
+/** On `request`: the caller reads a streamed answer. */
+export const streamedFlag = 4
 
 /** Numbers that the agent chooses begin here, so that they never meet those of the program. */
 export const agentNumberMin = 2 ** 31

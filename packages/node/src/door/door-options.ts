@@ -42,8 +42,12 @@ export interface DoorOptions {
   message: Pick<SendOptions, 'priority' | 'delivery' | 'ttlMs'> &
     Partial<Pick<MailSendOptions, 'receipt' | 'path' | 'idempotencyKey'>>
   request: Pick<SendOptions, 'priority'> & PoolOptions & { readonly timeoutMs?: number | undefined }
+  requestStream: Pick<DoorOptions['request'], 'priority' | 'timeoutMs'> & Credit
   publish: Pick<PublishOptions, 'priority' | 'type' | 'ifUnheard'> & Pick<MeshOptions, 'isMesh'>
-  listen: Credit & { readonly isShared?: boolean | undefined }
+  listen: Credit & {
+    readonly isShared?: boolean | undefined
+    readonly isCancellable?: boolean | undefined
+  }
   subscribe: Credit & MeshOptions
   accept: Credit
   /** A channel that a feature declares. */
@@ -55,6 +59,7 @@ const { flag, listOf, oneOf, optional } = checks
 const text = checks.text(controlTextBytesMax)
 const priority = optional(oneOf(...mailPriorities))
 const credit = { credit: optional(whole(0, doorCreditBytesMax)) }
+const timeoutMs = optional(whole(1, controlTimeoutMsMax))
 
 const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]> } = {
   hello: {
@@ -74,15 +79,16 @@ const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]>
     priority,
     topic: optional(text),
     ...anycastChecks,
-    timeoutMs: optional(whole(1, controlTimeoutMsMax)),
+    timeoutMs,
   },
+  requestStream: { priority, timeoutMs, ...credit },
   publish: {
     priority,
     isMesh: optional(flag),
     type: optional(text),
     ifUnheard: optional(oneOf('fail', 'ignore')),
   },
-  listen: { ...credit, isShared: optional(flag) },
+  listen: { ...credit, isShared: optional(flag), isCancellable: optional(flag) },
   subscribe: { ...credit, isMesh: optional(flag), serves: optional(text) },
   accept: credit,
   channel: credit,

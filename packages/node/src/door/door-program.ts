@@ -8,11 +8,13 @@ import { call, follow } from './door-follow.ts'
 import { agentNumberMin, type DoorFrame, FrameReader, op } from './door-frame.ts'
 import { readOptions } from './door-options.ts'
 import { DoorOutput } from './door-output.ts'
+import { request } from './door-requests.ts'
 import { accept, openStream } from './door-streams.ts'
 import { runDeclared } from './feature-operations.ts'
 import { inbox, listen, subscribe } from './incoming.ts'
 import {
   doorEntriesMax,
+  doorExtensions,
   doorFrameBytesMax,
   doorNameCharactersMax,
   doorUnreadBytesMax,
@@ -20,7 +22,7 @@ import {
   doorWindowBytes,
 } from './limits.ts'
 import type { NarrowedAgent } from './narrowed-agent.ts'
-import { type Answer, json, publish, request, send } from './outgoing.ts'
+import { type Answer, json, publish, send } from './outgoing.ts'
 import { Posts } from './posts.ts'
 import type { Entry, ProgramParts } from './program-parts.ts'
 import { Questions } from './questions.ts'
@@ -48,7 +50,13 @@ const operations: Readonly<Record<number, Operation>> = {
   [op.follow]: follow,
 }
 
-const continuations: ReadonlySet<number> = new Set([op.credit, op.data, op.end, op.close])
+const continuations: ReadonlySet<number> = new Set([
+  op.credit,
+  op.data,
+  op.end,
+  op.close,
+  op.cancel,
+])
 
 /** A feature takes an operation of the door itself only by a flag. */
 function operationOf({ op: code, flags }: DoorFrame, { agent }: Parts): Operation {
@@ -129,8 +137,8 @@ export class DoorProgram {
       return
     }
     if (this.#parts === undefined) throw misuse('the first frame must be hello')
-    if (frame.op === op.answer || frame.op === op.fail) this.#questions.answered(frame)
-    else if (continuations.has(frame.op)) this.#continue(frame)
+    if (this.#questions.take(frame)) return
+    if (continuations.has(frame.op)) this.#continue(frame)
     else this.#operate(frame, this.#parts)
   }
 
@@ -140,6 +148,7 @@ export class DoorProgram {
     if (code === op.credit) entry?.grant?.(number)
     else if (code === op.data) entry?.data?.(payload)
     else if (code === op.end) entry?.end?.()
+    else if (code === op.cancel) entry?.cancel?.()
     else {
       this.#entries.delete(id)
       entry?.close()
@@ -195,7 +204,14 @@ export class DoorProgram {
     }
     const { id: agentId, name, addresses } = agent.self
     const limits = { windowBytes: doorWindowBytes, frameBytesMax: doorFrameBytesMax }
-    const greeting = { version: doorVersion, agent: agentId, name, addresses, ...limits }
+    const greeting = {
+      version: doorVersion,
+      agent: agentId,
+      name,
+      addresses,
+      ...limits,
+      extensions: doorExtensions,
+    }
     this.#output.write({ op: op.answer, id, peer: agentId, ...json(greeting) })
   }
 

@@ -1,34 +1,26 @@
 // What arrives for a program: messages and requests of a type, publications and mail.
 
-import { failureOf, readFault } from './door-faults.ts'
+import { readFault } from './door-faults.ts'
 import { type DoorFrame, op } from './door-frame.ts'
 import { readOptions } from './door-options.ts'
 import { Inflow } from './inflow.ts'
-import type { Arrival, ArrivedMail, ArrivedMessage, Channel } from './narrowed-agent.ts'
+import type { Arrival, ArrivedMail, Channel } from './narrowed-agent.ts'
+import { askCancellably } from './program-answer.ts'
 import type { ProgramParts } from './program-parts.ts'
+import { resultOf } from './questions.ts'
 
 /** Gives the program the messages and requests of a type. */
 export function listen({ id, type, options }: DoorFrame, parts: ProgramParts): void {
-  const { credit, isShared = false } = readOptions('listen', options)
+  const { credit, isShared = false, isCancellable = false } = readOptions('listen', options)
   const inflow = new Inflow(credit, parts.write)
-  const channel = parts.agent.handle(type, isShared, (message) => give(id, message, inflow, parts))
-  openChannel(id, inflow, parts, channel)
-}
-
-function give(id: number, message: ArrivedMessage, inflow: Inflow, parts: ProgramParts): unknown {
-  const { from: peer, type, payload, isRequest } = message
-  const frame = { op: isRequest ? op.request : op.message, id, peer, type, payload }
-  if (!message.isAwaited) return inflow.deliver(frame, message)
-  return parts.questions.ask(frame, inflow, message).then((answer) => {
-    if (answer.op === op.fail) {
-      // The text of a refusal reaches the peer.
-      message.check()
-      throw failureOf(answer.payload)
-    }
-    // An empty answer confirms a request of any type, as that of a handler without a result does.
-    if (!isRequest || (answer.type === '' && answer.payload.length === 0)) return undefined
-    return message.reply({ type: answer.type || type, payload: answer.payload })
+  const channel = parts.agent.handle(type, isShared, (message) => {
+    const { from: peer, payload, isRequest } = message
+    const frame = { op: isRequest ? op.request : op.message, id, peer, type, payload }
+    if (!message.isAwaited) return inflow.deliver(frame, message)
+    if (isRequest && isCancellable) return askCancellably(frame, message, inflow, parts)
+    return parts.questions.ask(frame, inflow, message).then((answer) => resultOf(answer, message))
   })
+  openChannel(id, inflow, parts, channel)
 }
 
 export async function subscribe(frame: DoorFrame, parts: ProgramParts): Promise<void> {

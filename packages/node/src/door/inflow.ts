@@ -4,13 +4,18 @@
 import { programGone } from './door-faults.ts'
 import type { FrameParts } from './door-frame.ts'
 import { doorCreditBytesMax } from './limits.ts'
-import type { Permitted } from './narrowed-agent.ts'
+import type { ArrivedMessage, Permitted } from './narrowed-agent.ts'
 
 /** Writes a frame and returns its length. */
 export type WriteFrame = (parts: FrameParts) => number
 
+/** A frame, or what makes it when it is written. */
+type Pending = FrameParts | (() => FrameParts)
+
+type Source = Permitted & Partial<Pick<ArrivedMessage, 'isRequest' | 'input'>>
+
 interface Waiting {
-  readonly parts: FrameParts
+  readonly parts: Pending
   readonly source: Permitted | undefined
   written(): void
   failed(reason: Error): void
@@ -19,7 +24,7 @@ interface Waiting {
 export class Inflow {
   readonly #write: WriteFrame
   #credit: number
-  #waiting: Waiting[] = []
+  readonly #waiting = new Set<Waiting>()
   #room: PromiseWithResolvers<void> | undefined
   #isClosed = false
 
@@ -35,15 +40,22 @@ export class Inflow {
 
   /**
    * Writes the frame if there is credit, and returns undefined then. Otherwise the promise resolves
-   * when it is written, or rejects if the program leaves or loses the right to `source` before.
+   * when it is written, or rejects if the program leaves or loses the right to `source` before, or if
+   * that is a request and is cancelled.
    */
-  deliver(parts: FrameParts, source?: Permitted): Promise<void> | undefined {
+  deliver(parts: Pending, source?: Source): Promise<void> | undefined {
     if (this.#isClosed) throw programGone()
     if (this.#credit > 0) {
-      this.#credit -= this.#write(parts)
+      this.#send(parts)
       return undefined
     }
-    return new Promise((written, failed) => this.#waiting.push({ parts, source, written, failed }))
+    const signal = source?.isRequest ? source.input?.signal : undefined
+    return new Promise((written, failed) => {
+      signal?.throwIfAborted()
+      const waiting = { parts, source, written, failed }
+      this.#waiting.add(waiting)
+      signal?.addEventListener('abort', () => this.#drop(waiting, signal.reason))
+    })
   }
 
   /** Resolves when there is credit, or the channel is closed. */
@@ -55,35 +67,40 @@ export class Inflow {
 
   /** Gives up the waiting frames to which the program has lost the right. */
   review(): void {
-    this.#waiting = this.#waiting.filter(({ source, failed }) => {
+    for (const waiting of this.#waiting) {
       try {
-        source?.check()
-        return true
+        waiting.source?.check()
       } catch {
-        failed(programGone())
-        return false
+        this.#drop(waiting, programGone())
       }
-    })
+    }
   }
 
   /** Adds credit, in bytes. */
   grant(bytes: number): void {
     this.#credit = Math.min(this.#credit + bytes, doorCreditBytesMax)
-    let taken = 0
-    while (this.#credit > 0 && taken < this.#waiting.length) {
-      const next = this.#waiting[taken++] as Waiting
-      this.#credit -= this.#write(next.parts)
+    for (const next of this.#waiting) {
+      if (this.#credit <= 0) break
+      this.#waiting.delete(next)
+      this.#send(next.parts)
       next.written()
     }
-    this.#waiting = this.#waiting.slice(taken)
     if (this.#credit > 0) this.#makeRoom()
   }
 
   close(): void {
     this.#isClosed = true
     const gone = programGone()
-    for (const { failed } of this.#waiting.splice(0)) failed(gone)
+    for (const waiting of this.#waiting) this.#drop(waiting, gone)
     this.#makeRoom()
+  }
+
+  #send(parts: Pending): void {
+    this.#credit -= this.#write(typeof parts === 'function' ? parts() : parts)
+  }
+
+  #drop(waiting: Waiting, reason: Error): void {
+    if (this.#waiting.delete(waiting)) waiting.failed(reason)
   }
 
   #makeRoom(): void {

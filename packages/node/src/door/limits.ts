@@ -5,6 +5,9 @@ import { assert, kib, mib, packetPayloadBytesMax } from '@myelin/base'
 /** The version of the protocol. */
 export const doorVersion = 1
 
+/** What the answer to `hello` announces beyond that version. */
+export const doorExtensions: readonly string[] = ['requests']
+
 /** Bytes of a frame: the largest payload, and room for the names and options. */
 export const doorFrameBytesMax = packetPayloadBytesMax + 64 * kib
 
@@ -16,6 +19,9 @@ export const doorWindowBytes = 8 * mib
 
 /** Bytes that a channel or stream may deliver before it needs credit, unless the program asks for other. */
 export const doorCreditBytes = mib
+
+/** Bytes of a streamed answer that a program may be ahead of its caller. */
+export const doorPartsCreditBytes = 64 * kib
 
 /** The most credit that a channel can have. */
 export const doorCreditBytesMax = 2 ** 31

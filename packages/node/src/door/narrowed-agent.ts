@@ -6,6 +6,7 @@
 // something crosses the door, and what stays open can be asked whether it is still allowed.
 
 import type {
+  HandlerInput,
   MailSendOptions,
   Publication,
   PublishOptions,
@@ -56,6 +57,7 @@ export interface Arrival extends Parcel, Permitted {
 export interface ArrivedMessage extends Arrival {
   readonly isRequest: boolean
   readonly isAwaited: boolean
+  readonly input: Pick<HandlerInput, 'signal' | 'deadlineMs' | 'isStreamed'>
   /** Makes the result of a handler from the answer of the program. */
   reply(answer: Parcel): unknown
 }
@@ -67,6 +69,12 @@ export interface ArrivedMail extends Arrival {
 export interface PermittedStream extends Permitted {
   readonly stream: SessionStream
   readonly peer: AgentId
+}
+
+export interface PermittedAnswer extends Permitted {
+  readonly values: AsyncIterable<Received>
+  /** Checks one of the values, and encodes it. */
+  read(value: Received): Arrival
 }
 
 export type Channel = Permitted & Disposable
@@ -140,11 +148,23 @@ export class NarrowedAgent {
   }
 
   async request(to: string, parcel: Parcel, options: RequestOptions): Promise<Arrival> {
-    const answer = await this.#ask(to, parcel, options)
+    return this.#readAnswer(parcel.type, await this.#ask(to, parcel, options))
+  }
+
+  requestStream(to: string, parcel: Parcel, options: RequestOptions): PermittedAnswer {
+    const target = this.#target(to)
+    return {
+      values: this.#agent.requestStream(target, parcel.type, this.#decode(parcel), options),
+      read: (value) => this.#readAnswer(parcel.type, value),
+      check: () => this.#require(target, parcel.type),
+    }
+  }
+
+  #readAnswer(askedType: string, answer: Received): Arrival {
     const { from, type } = answer
     const payload = payloadBytes(this.#agent, type, answer.payload)
     const isConfirmation = type === plainType && payload.length === 0
-    const check = () => this.#require(from, isConfirmation ? parcel.type : type)
+    const check = () => this.#require(from, isConfirmation ? askedType : type)
     check()
     return { from, type, payload, check }
   }
@@ -200,7 +220,8 @@ export class NarrowedAgent {
     const registration = shared.add(type, {
       isShared,
       takes: this.#rights.allowsPeer,
-      handle: ({ from, payload, kind, isAwaited = false }) => {
+      handle: (input) => {
+        const { from, payload, kind, isAwaited = false } = input
         const check = () => this.#require(from, type)
         return take({
           from,
@@ -208,6 +229,7 @@ export class NarrowedAgent {
           payload: payloadBytes(this.#agent, type, payload),
           isRequest: kind === 'request',
           isAwaited,
+          input,
           check,
           reply: (answer) => {
             check()

@@ -1,4 +1,4 @@
-// What a program sends: messages, mail, requests and publications.
+// What a program sends: messages, mail and publications.
 
 import { utf8Encode } from '@myelin/base'
 import { describeReceipt } from '../control/control-mail.ts'
@@ -34,12 +34,6 @@ export async function send(frame: DoorFrame, parts: ProgramParts): Promise<Answe
   const mail = { receipt, path, idempotencyKey, priority, ttlMs }
   const signed = await agent.mail(frame.peer, frame, mail)
   return signed === undefined ? {} : json(describeReceipt(signed))
-}
-
-export async function request(frame: DoorFrame, { agent }: ProgramParts): Promise<Answer> {
-  const { credit: _, ...options } = readOptions('request', frame.options)
-  const { from: peer, type, payload } = await agent.request(frame.peer, frame, options)
-  return { peer, type, payload }
 }
 
 export async function publish(frame: DoorFrame, { agent }: ProgramParts): Promise<Answer> {

@@ -12,6 +12,8 @@ export interface Entry {
   data?(payload: Buffer): void
   /** The end of the program's direction of a stream. */
   end?(): void
+  /** The program gives up its request. */
+  cancel?(): void
   /** The program has lost rights. Throws `NODE_DOOR_FORBIDDEN` if this has to end. */
   review(): void
   /** The program wants no more of it, or has gone. */

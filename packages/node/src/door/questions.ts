@@ -1,13 +1,27 @@
 // Messages that the program has to answer: requests, mail, and deliveries whose sender waits.
 
-import { programGone } from './door-faults.ts'
-import { agentNumberMin, type DoorFrame, type FrameParts } from './door-frame.ts'
+import { failureOf, programGone } from './door-faults.ts'
+import { agentNumberMin, type DoorFrame, type FrameParts, op } from './door-frame.ts'
 import type { Inflow } from './inflow.ts'
-import type { Permitted } from './narrowed-agent.ts'
+import type { ArrivedMessage, Permitted } from './narrowed-agent.ts'
 
 interface Question {
   resolve(answer: DoorFrame): void
   reject(reason: Error): void
+  /** Whether it gets `part` and `end` too. */
+  readonly takesParts?: boolean
+}
+
+/** Makes the result of a handler from the program's `answer`, or throws for its `fail`. */
+export function resultOf(answer: DoorFrame, message: ArrivedMessage): unknown {
+  if (answer.op === op.fail) {
+    // The text of a refusal reaches the peer.
+    message.check()
+    throw failureOf(answer.payload)
+  }
+  // An empty answer confirms a request of any type, as that of a handler without a result does.
+  if (!message.isRequest || (answer.type === '' && answer.payload.length === 0)) return undefined
+  return message.reply({ type: answer.type || message.type, payload: answer.payload })
 }
 
 export class Questions {
@@ -38,9 +52,22 @@ export class Questions {
     }
   }
 
-  /** Takes the frame that answers a question. Others are ignored, because questions can end first. */
-  answered(frame: DoorFrame): void {
-    this.#open.get(frame.id)?.resolve(frame)
+  expect(number: number, question: Question): void {
+    this.#open.set(number, question)
+  }
+
+  forget(number: number): void {
+    this.#open.delete(number)
+  }
+
+  /** Returns false unless the frame is an answer. One without a question is ignored, because questions can end first. */
+  take(frame: DoorFrame): boolean {
+    const isLast = frame.op === op.answer || frame.op === op.fail
+    if (!isLast && frame.op !== op.part && frame.op !== op.end) return false
+    const question = this.#open.get(frame.id)
+    if (isLast || question?.takesParts) question?.resolve(frame)
+    // A stream has an `end` too.
+    return frame.op !== op.end || question !== undefined
   }
 
   close(): void {

@@ -1,7 +1,7 @@
 // Message types that the programs of a door handle. A type has one handler, as everywhere; programs
 // that agree to share a type take turns.
 
-import { FabricError, type Received } from '@myelin/fabric'
+import { FabricError, type HandlerInput } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { programGone } from './door-faults.ts'
@@ -10,7 +10,7 @@ export interface TypeHandler {
   readonly isShared: boolean
   /** Whether the program may have messages of the sender. */
   takes(from: AgentId): boolean
-  handle(message: Received): unknown
+  handle(message: HandlerInput): unknown
 }
 
 interface SharedType {
@@ -66,7 +66,7 @@ export class SharedTypes {
   }
 }
 
-function give(handlers: TypeHandler[], message: Received): unknown {
+function give(handlers: TypeHandler[], message: HandlerInput): unknown {
   const only = handlers[0]
   if (handlers.length === 1 && only?.takes(message.from)) return only.handle(message)
   const next = handlers.findIndex((handler) => handler.takes(message.from))
