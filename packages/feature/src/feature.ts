@@ -193,7 +193,10 @@ export interface Feature<
   }): Promise<ShapePart<Shape, 'service', AsyncDisposable>>
   /** Loads its methods for the control socket. */
   control?(): Promise<FeatureControl<MethodsOf<Shape>, FeatureCall<Running, Settings, Shape>>>
-  /** Those of the methods that programs at the door may call. */
+  /**
+   * Those of the methods that programs at the door may call. They know `door/NAME` as `NAME`, which lets
+   * them have another form of a method than commands.
+   */
   readonly doorCalls?: { readonly [Method in keyof ShapePart<Shape, 'methods'>]?: DoorCaller }
   /** Those whose results name peers, as `agent` and `name`. The door corrects names that could mislead. */
   readonly doorNames?: readonly (keyof ShapePart<Shape, 'methods'>)[]

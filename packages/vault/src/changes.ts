@@ -3,6 +3,7 @@
 import { type AgentId, agentIdOf } from '@myelin/identity'
 import { decodeHead } from './batches/batch.ts'
 import type { ChangeKind } from './batches/content.ts'
+import { withSource } from './batches/foreign-values.ts'
 import { decodeValue } from './entry-value.ts'
 import { VaultError } from './errors.ts'
 import type { StoredBatch, VaultStore } from './ports.ts'
@@ -29,7 +30,7 @@ export function describeChange(
   const { head } = store.batch(cell.place) as StoredBatch
   const decoded = decodeHead(head)
   if (!decoded.ok) throw new VaultError('VAULT_STORE', 'a batch of the vault is damaged')
-  return {
+  const described = {
     key,
     kind,
     value: decodeValue(change),
@@ -37,4 +38,5 @@ export function describeChange(
     atMs: wallMsOf(cell.stamp),
     place: cell.place,
   }
+  return withSource(described, [change])
 }

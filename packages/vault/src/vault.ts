@@ -8,7 +8,13 @@ import type { Batch, SeenBatch } from './batches/batch.ts'
 import { splitContent } from './batches/content.ts'
 import { type DataKeys, dataKeyBytes, keyMark } from './batches/data-keys.ts'
 import { describeChange, type VaultChange } from './changes.ts'
-import { type ListedUpdates, listedUpdates, readableValue, updatesOf } from './entry-value.ts'
+import {
+  type EntryChange,
+  type ListedUpdates,
+  listedUpdates,
+  readableValue,
+  updatesOf,
+} from './entry-value.ts'
 import { unreadable, VaultError } from './errors.ts'
 import { KeyIndex } from './keys/key-index.ts'
 import { cutsMax } from './limits.ts'
@@ -115,6 +121,11 @@ export class Vault implements AsyncDisposable {
   /** Returns a value as this agent knows it. Undefined if there is none. */
   get<Value = unknown>(key: string): Value | undefined {
     return readableValue(key, this.#transactions.read(key)) as Value | undefined
+  }
+
+  /** The changes of which an entry consists, for programs in other processes. */
+  entry(key: string): readonly EntryChange[] {
+    return this.#transactions.read(key)
   }
 
   /** The updates of a document, for the library that merges them. */

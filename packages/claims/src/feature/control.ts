@@ -27,6 +27,7 @@ const calls: MethodCalls<ClaimMethods, OpenCall> = {
     const file = handoverPath(host.home.path, handover)
     return { file, needed: quorumOf(handover.members.length) }
   },
+  'claim-member': (_params, { running }) => ({ isMember: running.isMember }),
   'claim-list': async (_params, call) => {
     const { members, liars, open } = await call.running.status()
     const holdings = await call.running.list()
@@ -52,11 +53,11 @@ const calls: MethodCalls<ClaimMethods, OpenCall> = {
     await call.running.fund(name, total, { timeoutMs: forMs }),
   'claim-spend': async ({ name, amount, note, forMs }, call) =>
     await call.running.spend(name, amount, { note, timeoutMs: forMs }),
-  'claim-prove': async ({ name }, call) => {
+  'claim-prove': async ({ name, kind }, call) => {
     const isBudget = (await call.running.list()).some(
       (holding) => holding.kind === 'budget' && holding.name === name,
     )
-    return await call.running.prove(isBudget ? 'budget' : 'name', name)
+    return await call.running.prove(kind ?? (isBudget ? 'budget' : 'name'), name)
   },
 }
 

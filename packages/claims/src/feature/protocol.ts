@@ -40,6 +40,7 @@ export interface ClaimMethods {
     /** `needed` is the number of handovers that the successor needs. */
     result: { readonly file: string; readonly needed: number }
   }
+  'claim-member': { params: Record<never, never>; result: { readonly isMember: boolean } }
   'claim-list': { params: Record<never, never>; result: ControlClaims }
   'claim-take': {
     params: { readonly name: string; readonly forMs?: number }
@@ -62,7 +63,11 @@ export interface ClaimMethods {
     }
     result: BudgetHolding & { readonly isSpent: boolean }
   }
-  'claim-prove': { params: { readonly name: string }; result: ClaimProof }
+  /** Without `kind`, a budget of that name comes first. */
+  'claim-prove': {
+    params: { readonly name: string; readonly kind?: Holding['kind'] }
+    result: ClaimProof
+  }
 }
 
 const text = checks.text(controlTextBytesMax)
@@ -78,10 +83,11 @@ export const claimSchemas: MethodSchemas<ClaimMethods> = {
     after: optional(listOf(text, 1024)),
   },
   'claim-end': { successors: listOf(text, 1024) },
+  'claim-member': {},
   'claim-list': {},
   'claim-take': { name: text, forMs },
   'claim-release': { name: text, forMs },
   'claim-budget': { name: text, total: count, forMs },
   'claim-spend': { name: text, amount: count, note: optional(text), forMs },
-  'claim-prove': { name: text },
+  'claim-prove': { name: text, kind: optional(checks.oneOf('name', 'budget')) },
 }

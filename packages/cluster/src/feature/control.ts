@@ -7,6 +7,9 @@ import type { AgentId } from '@myelin/identity'
 import { allMembers, clusterFault } from '../cluster-members.ts'
 import type { Cluster } from './agent-cluster.ts'
 import { nextChanges } from './control-changes.ts'
+import { doorCalls } from './door-calls.ts'
+import { type ClusterDoorMethods, clusterDoorSchemas } from './door-protocol.ts'
+import type { ClusterListeners } from './listeners.ts'
 import {
   type ClusterMethods,
   type ControlCluster,
@@ -15,10 +18,16 @@ import {
 } from './protocol.ts'
 import { valueBytes } from './value-bytes.ts'
 
-type Call = FeatureCall<Cluster>
+type Methods = ClusterMethods & ClusterDoorMethods
+type Call = FeatureCall<
+  Cluster,
+  Record<never, never>,
+  { readonly attached: { readonly listeners: ClusterListeners } }
+>
 type OpenCall = Call & { readonly running: Cluster }
 
-const calls: MethodCalls<ClusterMethods, OpenCall> = {
+const calls: MethodCalls<Methods, OpenCall> = {
+  ...doorCalls,
   'cluster-start': async ({ members = [], isNew, from, ...options }, call) => {
     const others = members.map((name) => call.peers.member(name))
     const founders = isNew ? [...new Set([call.host.fabric.id, ...others])] : others
@@ -93,9 +102,9 @@ const calls: MethodCalls<ClusterMethods, OpenCall> = {
   }),
 }
 
-export const clusterControl: FeatureControl<ClusterMethods, Call> = {
-  schemas: clusterSchemas,
-  calls: withOpen<ClusterMethods, Cluster, Call>(calls),
+export const clusterControl: FeatureControl<Methods, Call> = {
+  schemas: { ...clusterSchemas, ...clusterDoorSchemas },
+  calls: withOpen<Methods, Cluster, Call>(calls),
 }
 
 /** An agent that is to be removed need not be trusted, nor be a member still. */

@@ -1,7 +1,7 @@
 // The parts of the agent that the methods of the control endpoint use.
 
 import type { Clock } from '@myelin/base'
-import type { CallValues, RawLines } from '@myelin/feature'
+import type { CallValues, PeerLookup, RawLines } from '@myelin/feature'
 import type { FlowPages } from '@myelin/feature/calls'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import type { ControlListeners } from './control-listeners.ts'
@@ -32,6 +32,7 @@ export interface CallParts extends ControlParts {
   /** Aborts when the connection ends. The default is `signal`. */
   readonly connection?: AbortSignal
   readonly values?: CallValues | undefined
+  readonly nameOf?: PeerLookup['nameOf']
   readonly flows?: FlowPages
   /**
    * Hands the connection over to another protocol of lines, after the answer to this call. Undefined

@@ -67,7 +67,9 @@ export async function callControlMethod<Name extends ControlMethod>(
   const { features } = runnerOf(parts.agent)
   const table = await tableOf(Object.hasOwn(ownCalls, name) ? noFeatures : features)
   const method = table.get(name)
-  const problem = method ? checkParams(name, method.schema, { ...params }) : unknownMethod(table)
+  const problem = method
+    ? checkParams(name.replace(/^door\//, ''), method.schema, { ...params })
+    : unknownMethod(table)
   if (problem !== undefined) throw parameterFault(problem)
   parts.agent.refreshHome()
   return (await method?.call(params, parts)) as ControlMethods[Name]['result']
@@ -111,7 +113,7 @@ function callOf(feature: AnyFeature, parts: CallParts, params: object): FeatureC
       target: (written) => targetOf(agent, written),
       member: (written) => memberOf(agent, written),
       any: (written) => anyAgent(agent, written),
-      nameOf: (id) => knownName(agent, id),
+      nameOf: parts.nameOf ?? ((id) => knownName(agent, id)),
     },
   }
 }

@@ -4,10 +4,11 @@ import { redactAddresses, utf8Encode } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
 import type { AnyFeature, DoorCaller } from '@myelin/feature'
 import { type CallForm, jsonCall, packedCall } from '@myelin/feature/calls'
-import { decodeJoinToken } from '@myelin/identity'
+import { type AgentId, decodeJoinToken } from '@myelin/identity'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import type { Services } from '../agent/services.ts'
 import type { ControlMethod, ControlStatus } from '../control/control-protocol.ts'
+import { knownName } from '../control/known-name.ts'
 import { callControlMethod } from '../control/method-table.ts'
 import { PeerNames } from '../control/peer-names.ts'
 import { runnerOf } from '../features/agent-features.ts'
@@ -51,14 +52,17 @@ const ownCalls: Readonly<Partial<Record<ControlMethod, DoorCaller>>> = {
 /** These tell how peers are reached. The keys in their addresses were given to the owner. */
 const hasAddresses: ReadonlySet<ControlMethod> = new Set(['peers', 'ping', 'explain', 'outbox'])
 
-/** Who may make each call, also those that the features offer. */
-export function doorCalls(
-  features: readonly AnyFeature[] = builtInFeatures,
-): ReadonlyMap<string, DoorCaller | undefined> {
-  const offered = features.flatMap(({ doorCalls: its = {} }) =>
-    Object.entries<DoorCaller | undefined>(its),
+/** The method behind each call and who may make it, also for those that the features offer. */
+export function doorCalls(features: readonly AnyFeature[] = builtInFeatures) {
+  const offered = [...features.map(({ doorCalls: its = {} }) => its), ownCalls]
+  return new Map(
+    offered
+      .flatMap((its) => Object.entries<DoorCaller | undefined>(its))
+      .map(([method, caller]) => [
+        method.replace(/^door\//, ''),
+        { method: method as ControlMethod, caller },
+      ]),
   )
-  return new Map([...offered, ...Object.entries(ownCalls)])
 }
 
 /** The roles that a program at a shared agent may give an issuer: the usual one, or less. */
@@ -75,11 +79,10 @@ export function methodFor(
   const { features } = runnerOf(agent)
   const calls = callers.get(features) ?? doorCalls(features)
   callers.set(features, calls)
-  const method = asked.type as ControlMethod
-  const caller = calls.get(method)
-  if (caller === undefined)
-    throw misuse(`there is no call "${method}"; use one of ${[...calls.keys()].join(', ')}`)
-  const check = () => requireCaller(method, caller, rights)
+  const { method, caller } = calls.get(asked.type) ?? {}
+  if (method === undefined || caller === undefined)
+    throw misuse(`there is no call "${asked.type}"; use one of ${[...calls.keys()].join(', ')}`)
+  const check = () => requireCaller(asked.type, caller, rights)
   check()
   const isOwn = Object.hasOwn(ownCalls, method)
   const isPacked = (asked.flags & packedFlag) !== 0
@@ -89,6 +92,8 @@ export function methodFor(
   const allowed = method === 'services' ? servicesParams(given, rights) : given
   const params = method === 'join' && !rights.isOwner ? sharedJoin(agent, given) : allowed
   const hasNames = isOwn || features.some(({ doorNames }) => doorNames?.includes(method))
+  const names = new PeerNames(agent)
+  const nameOf = (id: AgentId) => names.of(id, knownName(agent, id))
   const payloadOf = (result: unknown) => {
     if (!hasNames) return encode(result)
     if (method === 'services') return encode(shownServices(result as Services, rights))
@@ -104,11 +109,13 @@ export function methodFor(
   return {
     check,
     run: (signal) =>
-      callControlMethod(method, params, { agent, clock, signal, connection, values }),
+      callControlMethod(method, params, { agent, clock, signal, connection, values, nameOf }),
     encode: (result) => {
       const payload = payloadOf(result)
       if (payload.length + headBytes <= doorFrameBytesMax) return payload
-      throw misuse(`the result of "${method}" has ${payload.length} bytes, which no frame holds`)
+      throw misuse(
+        `the result of "${asked.type}" has ${payload.length} bytes, which no frame holds`,
+      )
     },
   }
 }
@@ -121,7 +128,7 @@ function counters(status: ControlStatus, rights: DoorRights): ControlStatus {
 }
 
 function requireCaller(
-  method: ControlMethod,
+  method: string,
   caller: DoorCaller,
   { isNarrowed, isOwner }: DoorRights,
 ): void {

@@ -75,7 +75,7 @@ function restored(value: unknown, marked: unknown): unknown {
 }
 
 /** Items follow the heads of their lists and maps, so one pass meets all heads. */
-function placesOfBigints(bytes: Uint8Array): readonly number[] {
+export function placesOfBigints(bytes: Uint8Array): readonly number[] {
   const view = viewOf(bytes)
   const places: number[] = []
   for (let at = 0; at < bytes.length; at += 1 + bytesAfterHead(view, at)) {

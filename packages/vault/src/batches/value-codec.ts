@@ -25,8 +25,18 @@ export class UnreadableValue {
   }
 }
 
+/** A value that is checked and encoded already. */
+export class EncodedValue {
+  readonly bytes: Uint8Array
+
+  constructor(bytes: Uint8Array) {
+    this.bytes = bytes
+  }
+}
+
 /** Throws `WIRE_MSGPACK_VALUE` or `VAULT_INPUT` for a value that would not come back the same. */
 export function encodeStored(value: unknown): Uint8Array {
+  if (value instanceof EncodedValue) return value.bytes
   // This comes first, because it refuses a value that contains itself.
   const bytes = encodeMsgpack(value)
   return hasExactForms(value) ? encodeExactly(value) : bytes

@@ -18,6 +18,8 @@ import { unreadable } from '../errors.ts'
 import type { VaultRight } from '../rights/permits.ts'
 import type { ListedVault, VaultOffer, Vaults } from './agent-vaults.ts'
 import { decodeControlValue, encodeControlValue } from './control-value.ts'
+import { doorCalls } from './door-calls.ts'
+import { type VaultDoorMethods, vaultDoorSchemas } from './door-protocol.ts'
 import type {
   ControlVault,
   ControlVaultChange,
@@ -28,8 +30,12 @@ import { vaultSchemas } from './protocol.ts'
 import { storeChanges, tryChanges } from './vault-import.ts'
 
 type Call = FeatureCall<Vaults>
+type Methods = VaultMethods & VaultDoorMethods
 
-const calls: MethodCalls<VaultMethods, Call & { readonly running: Vaults }> = {
+const calls: MethodCalls<Methods, Call & { readonly running: Vaults }> = {
+  ...doorCalls,
+  'door/vault-open': async ({ vault: name }, call) =>
+    await describeOpen(name, await call.running.open(name), call),
   'vault-list': async (_params, call) => ({
     vaults: (await call.running.list()).map((listed) => describe(listed, call)),
     offers: (await call.running.offers()).map((offer) => describeOffer(offer, call)),
@@ -40,9 +46,12 @@ const calls: MethodCalls<VaultMethods, Call & { readonly running: Vaults }> = {
   'vault-join': async ({ vault: name, from, timeoutMs }, call) => {
     const limit = timeoutSignal(timeoutMs ?? call.timeoutMs)
     const options = { from: founderOf(call, from), signal: AbortSignal.any([call.signal, limit]) }
-    const vault = await call.running.join(name, options)
-    const listed = (await call.running.list()).find((one) => one.vault === vault)
-    return describe(listed ?? { name, vault, holdsName: false }, call)
+    const vault = await call.running.join(name, options).catch((error: unknown) => {
+      if (error !== limit.reason) throw error
+      const message = `no agent has offered the vault ${quoted(name)} in time; its founder has to share it`
+      throw new NodeError('NODE_VAULT', message, { kind: 'recoverable', cause: error })
+    })
+    return await describeOpen(name, vault, call)
   },
   'vault-decline': async ({ vault, from }, call) =>
     describeOffer(await call.running.decline(vault, { from: founderOf(call, from) }), call),
@@ -146,9 +155,9 @@ const calls: MethodCalls<VaultMethods, Call & { readonly running: Vaults }> = {
     await (await call.running.get(name)).prove(key),
 }
 
-export const vaultControl: FeatureControl<VaultMethods, Call> = {
-  schemas: vaultSchemas,
-  calls: withOpen<VaultMethods, Vaults, Call>(calls),
+export const vaultControl: FeatureControl<Methods, Call> = {
+  schemas: { ...vaultSchemas, ...vaultDoorSchemas },
+  calls: withOpen<Methods, Vaults, Call>(calls),
 }
 
 function founderOf(call: Call, written: string | undefined): AgentId | undefined {
@@ -160,6 +169,15 @@ function founderOf(call: Call, written: string | undefined): AgentId | undefined
 
 function describeOffer(offer: VaultOffer, call: Call): ControlVaultOffer {
   return { ...offer, fromName: call.peers.nameOf(offer.from) }
+}
+
+async function describeOpen(
+  name: string,
+  vault: ListedVault['vault'],
+  call: Call & { readonly running: Vaults },
+): Promise<ControlVault> {
+  const listed = (await call.running.list()).find((one) => one.vault === vault)
+  return describe(listed ?? { name, vault, holdsName: false }, call)
 }
 
 function describe({ name, vault, holdsName }: ListedVault, call: Call): ControlVault {

@@ -186,11 +186,12 @@ export interface VaultMethods {
 const text = checks.text(controlTextBytesMax)
 const { count, listOf, optional } = checks
 /** The empty text is a key, too. */
-const key: Check<string> = {
+export const keyCheck: Check<string> = {
   ...text,
   expects: `text of up to ${controlTextBytesMax} bytes`,
   accepts: (value): value is string => value === '' || text.accepts(value),
 }
+const key = keyCheck
 const importedChange: Check<ControlImportedChange> = {
   expects: 'a change with kind, key and value',
   isOptional: false,
@@ -215,8 +216,8 @@ export const vaultSchemas: MethodSchemas<VaultMethods> = {
   'vault-get': { vault: text, key },
   'vault-keys': {
     vault: text,
-    prefix: optional(text),
-    after: optional(text),
+    prefix: optional(key),
+    after: optional(key),
     limit: optional(count),
   },
   'vault-set': { vault: text, key, value: { ...payloadCheck, isOptional: true } },

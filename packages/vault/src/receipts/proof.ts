@@ -6,6 +6,7 @@ import { sha256, verifyEd25519 } from '@myelin/crypto'
 import { type AgentId, agentIdOf } from '@myelin/identity'
 import { decodeHead, signedBytes } from '../batches/batch.ts'
 import { type ChangeKind, hashIndex, openChange, readIndex } from '../batches/content.ts'
+import { withSource } from '../batches/foreign-values.ts'
 import { decodeValue } from '../entry-value.ts'
 import { wallMsOf } from '../stamp.ts'
 import { verifyReceipt } from './receipt.ts'
@@ -65,7 +66,7 @@ export function verifyProof(proof: unknown): Result<ProvenEntry, ProofFault> {
   const mark = equalBytes(hashIndex(index, sealedHash), contentHash) && readIndex(index)?.[at]
   const opened = mark ? openChange(mark, change, salt) : undefined
   if (opened === undefined) return err('proof_change')
-  return ok({
+  const entry = {
     vault,
     key: opened.key,
     kind: opened.kind,
@@ -74,7 +75,8 @@ export function verifyProof(proof: unknown): Result<ProvenEntry, ProofFault> {
     atMs: wallMsOf(stamp),
     keptBy: agentIdOf(claims.value.keeper),
     keptAtMs: claims.value.atMs,
-  })
+  }
+  return ok(withSource(entry, [opened]))
 }
 
 function readProof(proof: unknown): ProofParts | undefined {

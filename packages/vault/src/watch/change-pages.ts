@@ -10,6 +10,7 @@ import {
   utf8Encode,
 } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import { withSource } from '../batches/foreign-values.ts'
 import type { VaultChange } from '../changes.ts'
 import { decodeValue, entryValue } from '../entry-value.ts'
 import { pageBytesMax, pageChangesMax, pageStepsMax } from '../limits.ts'
@@ -177,7 +178,7 @@ export class ChangePages {
     if (count < keys.length)
       return { changes, next: { position, afterKey: keys[count - 1] }, isLast: false }
     const last = changes.pop()
-    if (last !== undefined) changes.push({ ...last, cursor: this.#cursorAt(position) })
+    if (last !== undefined) changes.push(Object.assign(last, { cursor: this.#cursorAt(position) }))
     return { changes, next: { position }, isLast: false }
   }
 
@@ -188,8 +189,8 @@ export class ChangePages {
   #describe({ kind, change, parts }: OpenEffect, cursor: string): WatchedVaultChange {
     const { entries, logs } = this.#parts.replica
     const { key, cell } = change
-    const value =
-      kind === 'append' ? decodeValue(change) : entryValue(entries.counters.afterReset(parts))
+    const entry = kind === 'append' ? [] : entries.counters.afterReset(parts)
+    const value = kind === 'append' ? decodeValue(change) : entryValue(entry)
     const by = logs.agentOf(logs.byNumber(entries.logOf(cell.place)).writer)
     const described = {
       key,
@@ -200,7 +201,8 @@ export class ChangePages {
       place: cell.place,
       cursor,
     }
-    return kind === 'add' ? { ...described, amount: decodeValue(change) as number } : described
+    if (kind === 'add') return { ...described, amount: decodeValue(change) as number }
+    return withSource(described, entry)
   }
 }
 

@@ -1,0 +1,131 @@
+// The implementation of the methods in door-protocol.ts. Locks and proposals have numbers that count
+// only on the connection that has got them.
+
+import { EventEmitter, on } from 'node:events'
+import {
+  type CallBasics,
+  type MethodCalls,
+  parameterFault,
+  perConnection,
+  quoted,
+} from '@myelin/feature'
+import { clusterFault } from '../cluster-members.ts'
+import type { Judge } from '../cluster-options.ts'
+import type { Cluster } from './agent-cluster.ts'
+import type { ClusterDoorMethods, DoorProposal } from './door-protocol.ts'
+import type { ClusterListeners } from './listeners.ts'
+
+type Call = CallBasics & {
+  readonly running: Cluster
+  readonly slot: { readonly attached: { readonly listeners: ClusterListeners } }
+}
+
+/** Proposals that wait for the verdict of one program. It does not vote on further ones. */
+const verdictsMax = 1000
+
+const heldBy = perConnection(() => ({
+  count: 0,
+  /** Each releases its lock, and says whether it was still held. */
+  locks: new Map<number, () => Promise<boolean>>(),
+  verdicts: new Map<number, PromiseWithResolvers<boolean>>(),
+}))
+
+export const doorCalls: MethodCalls<ClusterDoorMethods, Call> = {
+  'door/cluster-member': (_params, { running }) => ({ isMember: running.isMember }),
+  'door/cluster-get': async ({ key, ...options }, { running }) =>
+    (await running.get(key, options)) ?? { revision: 0 },
+  'door/cluster-put': async ({ key, value, ...condition }, { running }) => {
+    const { isDone, revision } = await running.put(key, value, condition)
+    return { isDone, revision }
+  },
+  'door/cluster-delete': async ({ key, ...condition }, { running }) => {
+    const { isDone, revision } = await running.delete(key, condition)
+    return { isDone, revision }
+  },
+  'door/cluster-list': async ({ prefix }, { running }) => ({ keys: await running.list(prefix) }),
+  'door/cluster-changes': async (options, { running, signal }) => {
+    const changes = await running.follow({ ...options, signal })
+    return (async function* () {
+      yield* changes
+      throw clusterFault('the agent is closed')
+    })()
+  },
+  'door/cluster-lock': holdLock,
+  'door/cluster-unlock': async ({ lock }, call) => ({
+    wasHeld: (await heldBy(call).locks.get(lock)?.()) ?? false,
+  }),
+  'door/cluster-propose': async ({ topic, value, forMs, ...level }, { running }) =>
+    await running.propose(topic, value, { ...level, ...(forMs && { timeoutMs: forMs }) }),
+  'door/cluster-decisions': async (_params, { running }) => {
+    const decisions = await running.decisions()
+    return (async function* () {
+      for (const [id, decision] of decisions) yield { id, ...decision }
+    })()
+  },
+  'door/cluster-judge': judge,
+  'door/cluster-verdict': ({ proposal, isFor }, call) => {
+    const verdict = heldBy(call).verdicts.get(proposal)
+    if (verdict === undefined) throw parameterFault(`the proposal ${proposal} awaits no verdict`)
+    if (isFor === undefined) verdict.reject(clusterFault('the judge has failed'))
+    else verdict.resolve(isFor)
+    return {}
+  },
+}
+
+async function holdLock(
+  { key, timeoutMs, ...options }: ClusterDoorMethods['door/cluster-lock']['params'],
+  call: Call,
+): Promise<ClusterDoorMethods['door/cluster-lock']['result']> {
+  const own = heldBy(call)
+  const number = ++own.count
+  const end = Promise.withResolvers<void>()
+  const take = async (signal: AbortSignal) => {
+    const lock = await call.running.lock(key, { ...options, signal })
+    const release = async () => {
+      if (!own.locks.delete(number)) return false
+      const wasHeld = !lock.signal.aborted
+      end.resolve()
+      await lock[Symbol.asyncDispose]()
+      return wasHeld
+    }
+    own.locks.set(number, release)
+    whenAborted(call.signal, release)
+    whenAborted(lock.signal, end.resolve)
+    return lock
+  }
+  const limit = { timeoutMs, what: `the lock ${quoted(key)}` }
+  const lock = await (timeoutMs === undefined ? take(call.signal) : call.within(limit, take))
+  return (async function* () {
+    yield { lock: number, fence: lock.fence }
+    await end.promise
+    lock.signal.throwIfAborted()
+  })()
+}
+
+async function* judge({ topic }: { readonly topic: string }, call: Call) {
+  const { judges } = call.slot.attached.listeners
+  if (judges.has(topic)) throw parameterFault(`the topic ${quoted(topic)} has a judge already`)
+  const own = heldBy(call)
+  const arrivals = new EventEmitter()
+  const proposals = on(arrivals, 'proposal', { signal: call.signal })
+  const waiting = new Set<PromiseWithResolvers<boolean>>()
+  const ask: Judge = (value, by) => {
+    if (own.verdicts.size >= verdictsMax) throw clusterFault('the judge does not answer')
+    const [proposal, verdict] = [++own.count, Promise.withResolvers<boolean>()]
+    own.verdicts.set(proposal, verdict)
+    waiting.add(verdict)
+    arrivals.emit('proposal', { proposal, value, by })
+    return verdict.promise.finally(() => own.verdicts.delete(proposal) && waiting.delete(verdict))
+  }
+  judges.set(topic, ask)
+  whenAborted(call.signal, () => {
+    if (judges.get(topic) === ask) judges.delete(topic)
+    for (const verdict of waiting) verdict.reject(clusterFault('the judge has gone'))
+  })
+  for await (const [proposal] of proposals) yield proposal as DoorProposal
+}
+
+function whenAborted(signal: AbortSignal, run: () => unknown): void {
+  if (signal.aborted) run()
+  else signal.addEventListener('abort', () => void run())
+}

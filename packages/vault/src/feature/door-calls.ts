@@ -1,0 +1,86 @@
+// The implementation of the methods in door-protocol.ts.
+
+import {
+  type CallBasics,
+  type MethodCalls,
+  NodeError,
+  parameterFault,
+  quoted,
+} from '@myelin/feature'
+import { bytesWithFloats, fromForeign, sourceOf, toForeign } from '../batches/foreign-values.ts'
+import { UnreadableValue } from '../batches/value-codec.ts'
+import { readableValue } from '../entry-value.ts'
+import { unreadable } from '../errors.ts'
+import type { Vault } from '../vault.ts'
+import type { Vaults } from './agent-vaults.ts'
+import type { DoorEntry, DoorEvent, Placed, VaultDoorMethods } from './door-protocol.ts'
+import { beginTransaction, commit, readInTransaction, within } from './door-transactions.ts'
+
+type Call = CallBasics & { readonly running: Vaults }
+
+export const doorCalls: MethodCalls<Omit<VaultDoorMethods, 'door/vault-open'>, Call> = {
+  'door/vault-get': async (asked, call) => {
+    const vault = await call.running.get(asked.vault)
+    if (asked.transaction !== undefined) {
+      const { value, bytes } = readInTransaction(vault, asked, call)
+      return entryOf(value, bytes, call)
+    }
+    if (asked.changes !== undefined) throw parameterFault('"changes" need a "transaction"')
+    const entry = within(asked, call, () => vault.entry(asked.key))
+    return entryOf(readableValue(asked.key, entry), bytesWithFloats(entry), call)
+  },
+  'door/vault-updates': async (asked, call) => {
+    const vault = await call.running.get(asked.vault)
+    return { updates: within(asked, call, () => vault.updates(asked.key)) }
+  },
+  'door/vault-set': (asked, call) => {
+    const value = fromForeign(call.values.packed('value') as Uint8Array)
+    return write(asked, call, (vault) => vault.set(asked.key, value))
+  },
+  'door/vault-delete': (asked, call) => write(asked, call, (vault) => vault.delete(asked.key)),
+  'door/vault-add': (asked, call) =>
+    write(asked, call, (vault) => vault.add(asked.key, asked.amount)),
+  'door/vault-append': (asked, call) =>
+    write(asked, call, (vault) => vault.append(asked.key, asked.update)),
+  'door/vault-transaction': async (asked, call) =>
+    await beginTransaction(await call.running.get(asked.vault), asked, call),
+  'door/vault-commit': async (asked, call) => {
+    await commit(await call.running.get(asked.vault), asked, call)
+    return {}
+  },
+  'door/vault-history': async ({ vault, key }, call) =>
+    eventsOf((await call.running.get(vault)).history(key), call),
+  'door/vault-changes': async ({ vault: name, prefix, after }, call) => {
+    const vault = await call.running.get(name)
+    if (!vault.isReadable) throw unreadable()
+    const changes = vault.changes({ prefix, after, signal: call.signal })
+    return (async function* () {
+      yield* eventsOf(changes, call)
+      throw new NodeError('NODE_VAULT', `the vault ${quoted(name)} was closed`)
+    })()
+  },
+  'door/vault-ask': async ({ agent, ...question }, call) => {
+    const entry = await call.running.ask(call.peers.target(agent), question)
+    return entry === undefined ? {} : eventOf(entry, call)
+  },
+}
+
+async function write(asked: Placed, call: Call, change: (vault: Vault) => Promise<void>) {
+  const vault = await call.running.get(asked.vault)
+  await within(asked, call, () => change(vault))
+  return {}
+}
+
+async function* eventsOf(changes: Iterable<DoorEvent> | AsyncIterable<DoorEvent>, call: Call) {
+  for await (const change of changes) yield eventOf(change, call)
+}
+
+function eventOf(change: DoorEvent, call: Call): DoorEvent {
+  const { key, kind, value, by, atMs, amount, cursor } = change
+  return { key, kind, by, atMs, amount, cursor, ...entryOf(value, sourceOf(change), call) }
+}
+
+function entryOf(value: unknown, bytes: Uint8Array | undefined, { values }: Call): DoorEntry {
+  if (value instanceof UnreadableValue) return { isUnreadable: true }
+  return { value: bytes === undefined ? value : values.unpacked(toForeign(bytes)) }
+}

@@ -1,0 +1,109 @@
+// Transactions of programs at the door. One that reads keeps its turn from call to call, as one of this
+// process does while it awaits something, and stores nothing unless it is committed.
+
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { emptyBytes } from '@myelin/base'
+import { type CallBasics, parameterFault, perConnection } from '@myelin/feature'
+import type { Change } from '../batches/content.ts'
+import { bytesWithFloats, fromForeign } from '../batches/foreign-values.ts'
+import type { VaultTransaction } from '../transaction.ts'
+import type { Vault } from '../vault.ts'
+import type { DoorChange, Placed, Staged } from './door-protocol.ts'
+
+interface OpenTransaction {
+  readonly vault: Vault
+  readonly draft: VaultTransaction
+  /** Runs code as if the function of the transaction had called it. */
+  readonly inside: ReturnType<typeof AsyncLocalStorage.snapshot>
+  /** The last change of each entry, if it has set or deleted it or added to it. */
+  readonly changed: Map<string, Change>
+  readonly end: PromiseWithResolvers<void>
+  stored(): Promise<unknown>
+}
+
+const transactionsOf = perConnection(() => ({ open: new Map<number, OpenTransaction>(), count: 0 }))
+
+export async function beginTransaction(
+  vault: Vault,
+  placed: Placed,
+  call: CallBasics,
+): Promise<AsyncIterable<{ readonly transaction: number }>> {
+  const own = transactionsOf(call)
+  const number = ++own.count
+  const [turn, end] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  const ended = end.promise.catch(() => {}).then(() => void own.open.delete(number))
+  call.signal.throwIfAborted()
+  call.signal.addEventListener('abort', () => end.reject(call.signal.reason))
+  const stored: Promise<unknown> = within(placed, call, () =>
+    vault.transaction((draft) => {
+      call.signal.throwIfAborted()
+      const inside = AsyncLocalStorage.snapshot()
+      own.open.set(number, { vault, draft, inside, changed: new Map(), end, stored: () => stored })
+      turn.resolve()
+      return end.promise
+    }),
+  )
+  await Promise.race([turn.promise, stored, end.promise])
+  return (async function* () {
+    yield { transaction: number }
+    await ended
+  })()
+}
+
+/** Returns a value of a transaction, and its bytes if they say more. */
+export function readInTransaction(vault: Vault, asked: Staged & { key: string }, call: CallBasics) {
+  const { draft, inside, changed } = staged(vault, asked, call)
+  const { key } = asked
+  const own = changed.get(key)
+  const value = draft.get(key)
+  return { value, bytes: bytesWithFloats(own ? [own] : inside(() => vault.entry(key))) }
+}
+
+export async function commit(vault: Vault, asked: Staged, call: CallBasics): Promise<void> {
+  if (asked.transaction === undefined) {
+    const write = (draft: VaultTransaction) => apply(draft, asked.changes, call)
+    await within(asked, call, () => vault.transaction(write))
+    return
+  }
+  const { end, stored } = staged(vault, asked, call)
+  transactionsOf(call).open.delete(asked.transaction)
+  end.resolve()
+  await stored()
+}
+
+/** A transaction that has ended holds nothing up, so it does not matter. */
+export function within<Value>(placed: Placed, call: CallBasics, work: () => Value): Value {
+  const open =
+    placed.within === undefined ? undefined : transactionsOf(call).open.get(placed.within)
+  return open === undefined ? work() : open.inside(work)
+}
+
+/** A refused change ends the transaction, because its caller cannot tell which others were made. */
+function staged(vault: Vault, asked: Staged, call: CallBasics): OpenTransaction {
+  const { transaction = 0, changes } = asked
+  const open = transactionsOf(call).open.get(transaction)
+  if (open?.vault !== vault)
+    throw parameterFault('this transaction has ended without storing anything, or was committed')
+  try {
+    apply(open.draft, changes, call, open.changed)
+    return open
+  } catch (error) {
+    transactionsOf(call).open.delete(transaction)
+    open.end.reject(error)
+    throw error
+  }
+}
+
+function apply(
+  draft: VaultTransaction,
+  changes: readonly DoorChange[] = [],
+  { values }: CallBasics,
+  changed?: Map<string, Change>,
+): void {
+  for (const [at, { kind, key, value }] of changes.entries()) {
+    const packed = kind === 'set' ? values.packed('changes', at, 'value') : undefined
+    const encoded = packed && fromForeign(packed)
+    draft[kind](key, (encoded ?? value) as never)
+    if (kind !== 'append') changed?.set(key, { kind, key, value: encoded?.bytes ?? emptyBytes })
+  }
+}
