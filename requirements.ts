@@ -430,8 +430,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     feature:
       'SecureChannel(local_identity, encryption_key), SwarmNetwork(topology, consensus).join(addr)',
     criterion: 'Both classes work',
-    status: 'planned',
-    lacks: 'The argument `consensus` of SwarmNetwork has no effect: Python has no clusters.',
+    status: 'done',
   },
   R054: {
     document: '000',

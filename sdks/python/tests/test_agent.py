@@ -244,12 +244,10 @@ class Document(unittest.IsolatedAsyncioTestCase):
             myelin.SecureChannel("agent", b"short")
 
     async def test_a_swarm_is_joined_by_its_address(self):
-        async with myelin.Agent(name="first", listen=LOOPBACK) as first:
-            with self.assertWarns(UserWarning):
-                swarm = myelin.SwarmNetwork(topology="mesh", consensus="pbft")
-            async with swarm:
-                await swarm.join(await first.invite())
-                self.assertEqual([peer["name"] for peer in await swarm.members()], ["first"])
+        swarm = myelin.SwarmNetwork(topology="mesh", listen=LOOPBACK)
+        async with myelin.Agent(name="first", listen=LOOPBACK) as first, swarm:
+            await swarm.join(await first.invite())
+            self.assertEqual([peer["name"] for peer in await swarm.members()], ["first"])
 
 
 if __name__ == "__main__":

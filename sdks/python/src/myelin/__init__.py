@@ -11,18 +11,23 @@
     asyncio.run(main())
 """
 
+from ._msgpack import Extension
 from .agent import Agent
 from .channels import Inbox, Reader, Reply, Stream, Topic
 from .errors import AgentGone, MyelinError, Refused
 from .groups import Group
+from .locks import LockLost
 from .messages import Mail, Message, Publication
 from .neural_comm import NeuralComm, SecureChannel, SwarmNetwork
+from .vaults import Vault
 
 __all__ = [
     "Agent",
     "AgentGone",
+    "Extension",
     "Group",
     "Inbox",
+    "LockLost",
     "Mail",
     "Message",
     "MyelinError",
@@ -35,4 +40,5 @@ __all__ = [
     "Stream",
     "SwarmNetwork",
     "Topic",
+    "Vault",
 ]

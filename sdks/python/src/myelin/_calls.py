@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import re
 from collections import deque
 from collections.abc import Callable, Mapping
 from typing import Any, Generic, TypeVar
@@ -16,6 +17,7 @@ from .errors import AgentGone
 Item = TypeVar("Item")
 
 _DEPTH_MAX = 32
+_SURROGATE = re.compile("[\ud800-\udfff]")
 
 
 async def call(link: Link, method: str, params: Mapping[str, Any]) -> Any:
@@ -51,7 +53,7 @@ def milliseconds(seconds: float | None) -> int | None:
 def exact(value: Any, depth: int = 0) -> Any:
     """Returns a value of a user, or raises TypeError or ValueError if it would not read back equal."""
     if isinstance(value, str):
-        if not value.isascii() and any("\ud800" <= character <= "\udfff" for character in value):
+        if not value.isascii() and _SURROGATE.search(value):
             raise ValueError("a text contains half of a surrogate pair; store it as bytes")
     elif isinstance(value, int):
         if not -(2**63) <= value < 2**64:
@@ -105,6 +107,20 @@ class Flow(Generic[Item]):
             self.link.credit(self.id, self._owed)
             self._owed = 0
         return self._make(_msgpack.decode(bytes(payload)))
+
+    async def next(self, timeout: float | None = None) -> Item | None:
+        """The next item, or None if there is none within ``timeout`` seconds or the flow has ended."""
+        if not self._payloads and not self._is_ended:
+            try:
+                await asyncio.wait_for(self.ready(), timeout)
+            except asyncio.TimeoutError:
+                return None
+        # Another task may have taken what has arrived.
+        return await anext(self, None) if self._payloads or self._is_ended else None
+
+    @property
+    def is_ended(self) -> bool:
+        return self._is_ended
 
     async def ready(self) -> None:
         """Waits for a value or the end. It takes nothing, so a timeout around it loses nothing."""

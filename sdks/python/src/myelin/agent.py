@@ -13,10 +13,13 @@ from . import _frames as f
 from . import _launch, payloads
 from ._link import Link
 from .channels import Handler, Handling, Inbox, Reader, Stream, Topic
+from .claims import Claims
+from .clusters import Cluster
 from .errors import AgentGone, MyelinError
 from .groups import Groups
 from .mesh import Mesh
 from .messages import Message
+from .vaults import Vaults
 
 log = logging.getLogger("myelin")
 
@@ -76,6 +79,9 @@ class Agent:
         self.addresses: tuple[str, ...] = ()
         """The addresses at which others reach it."""
         self.groups = Groups(self)
+        self.vault = Vaults(self)
+        self.cluster = Cluster(self)
+        self.claims = Claims(self)
         self.mesh = Mesh(self)
 
     # Its life

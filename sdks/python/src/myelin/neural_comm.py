@@ -8,7 +8,6 @@ import hashlib
 import logging
 import os
 import tempfile
-import warnings
 from base64 import urlsafe_b64encode
 from collections.abc import AsyncIterator, Mapping
 from functools import partial
@@ -18,6 +17,9 @@ from typing import Any
 from .agent import Agent
 from .errors import MyelinError
 from .messages import Message
+from .swarm_network import SwarmNetwork
+
+__all__ = ["NeuralComm", "SecureChannel", "SwarmNetwork"]
 
 log = logging.getLogger("myelin")
 
@@ -193,51 +195,6 @@ class SecureChannel:
         if self.agent is None:
             raise RuntimeError("the channel is closed; open it with: async with channel")
         return self.agent
-
-
-class SwarmNetwork:
-    """A swarm of agents that keep track of each other.
-
-    ::
-
-        swarm = SwarmNetwork(topology="mesh")
-        await swarm.join(token)
-
-    :param topology: ``mesh``, ``star``, ``ring`` or another shape of the setting ``mesh.topology``.
-    :param consensus: has no effect yet, except for a warning. Members can vote in a group.
-    """
-
-    def __init__(
-        self,
-        topology: str = "mesh",
-        consensus: str | None = None,
-        *,
-        home: str | os.PathLike[str] | None = None,
-        name: str | None = None,
-        settings: Mapping[str, Any] | None = None,
-    ) -> None:
-        if consensus is not None:
-            warnings.warn(f"consensus={consensus!r} has no effect; members vote in groups", stacklevel=2)
-        shape = {"mesh.isOn": True, "mesh.topology": topology, **(settings or {})}
-        self.agent = Agent(home, name=name, listen=_LISTEN["tcp"], settings=shape)
-
-    async def join(self, address: str) -> None:
-        """Joins the swarm of the agent that has issued this join token (``myelin invite``)."""
-        await self.agent.start()
-        await self.agent.join(address)
-
-    async def members(self) -> list[dict[str, Any]]:
-        return await self.agent.peers()
-
-    async def leave(self) -> None:
-        await self.agent.close()
-
-    async def __aenter__(self) -> SwarmNetwork:
-        await self.agent.start()
-        return self
-
-    async def __aexit__(self, *_: object) -> None:
-        await self.leave()
 
 
 def _chosen(option: str, value: str, choices: Mapping[str, Any]) -> Any:

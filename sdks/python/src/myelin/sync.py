@@ -25,6 +25,7 @@ from . import _fork, channels, messages
 from . import agent as asynchronous
 from ._loop import NotRunning
 from ._sync_mesh import Mesh
+from ._sync_state import Claims, Cluster, Vaults
 from ._twin import Bridge, Twin, blocking, declare
 from .channels import Handler, Item
 from .messages import Message, Publication
@@ -98,6 +99,9 @@ class Agent(Twin[asynchronous.Agent]):
     id: str
     name: str
     addresses: tuple[str, ...]
+    vault: Vaults
+    cluster: Cluster
+    claims: Claims
 
     def __init__(self, *args: Any, **options: Any) -> None:
         super().__init__(Bridge(), asynchronous.Agent(*args, **options))

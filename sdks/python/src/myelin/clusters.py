@@ -1,0 +1,200 @@
+"""Clusters: values, locks and decisions that several agents agree on
+(docs/guides/consensus-clusters.md)."""
+
+from __future__ import annotations
+
+import builtins
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, Literal
+
+from ._calls import Flow, call, follow, given, milliseconds
+from .decisions import Decision, Judge, Judging, Level, decision_from
+from .locks import Lock
+
+if TYPE_CHECKING:
+    from .agent import Agent
+
+
+@dataclass(frozen=True)
+class Entry:
+    value: bytes
+    revision: int
+
+
+@dataclass(frozen=True)
+class Written:
+    """The result of a write. It is false if its condition did not hold."""
+
+    is_done: bool
+    revision: int
+
+    def __bool__(self) -> bool:
+        return self.is_done
+
+
+@dataclass(frozen=True)
+class Change:
+    """A change of a value. After ``reset``, forget all below ``key``; the values follow as ``set``."""
+
+    kind: Literal["set", "delete", "reset"]
+    key: str
+    value: bytes | None
+    revision: int
+    cursor: str
+    """Pass it to ``changes`` as ``after`` to go on behind this change, at any member."""
+
+
+@dataclass(frozen=True)
+class Member:
+    agent: str
+    name: str
+    is_leader: bool
+    is_voter: bool
+    is_reachable: bool | None
+    """None if this agent cannot tell."""
+
+
+@dataclass(frozen=True)
+class Status:
+    id: str | None
+    tolerates: Literal["crashes", "byzantine"]
+    leader: str | None
+    members: tuple[Member, ...]
+
+
+class Cluster:
+    """``agent.cluster``. Agents are named by id or name. Only the program that has started the agent can
+    start or leave a cluster, or change its members."""
+
+    def __init__(self, agent: Agent) -> None:
+        self._agent = agent
+
+    # Values
+
+    async def get(self, key: str, *, local: bool = False) -> Entry | None:
+        """The latest value. With ``local``, this agent's copy answers, which may be out of date."""
+        found = await self._call("cluster-get", key=key, isLocal=local)
+        return Entry(found["value"], found["revision"]) if "value" in found else None
+
+    async def put(self, key: str, value: bytes, *, if_revision: int | None = None) -> Written:
+        """Stores bytes. With ``if_revision``, only if the key has that revision, or for 0 is missing."""
+        return await self._write("cluster-put", if_revision, key=key, value=_bytes(value))
+
+    async def delete(self, key: str, *, if_revision: int | None = None) -> Written:
+        return await self._write("cluster-delete", if_revision, key=key)
+
+    async def list(self, prefix: str = "") -> builtins.list[str]:
+        return list((await self._call("cluster-list", prefix=prefix))["keys"])
+
+    async def changes(self, prefix: str = "", *, after: str | None = None) -> Flow[Change]:
+        """Reads the changes with ``async for``: from now on, or behind the cursor ``after``. With
+        ``after=""``, it begins with a reset and all values."""
+        return await follow(self._agent.link, "cluster-changes", given(prefix=prefix, after=after), _change)
+
+    def lock(self, key: str, *, ttl: float | None = None, timeout: float | None = None) -> Lock:
+        """For ``async with``. Programs get a lock in turn.
+
+        :param ttl: how long it stays taken if the agent disappears; 10 seconds unless you set it.
+        :param timeout: how long to wait for it, after which ``BASE_DEADLINE`` is raised.
+        """
+        return Lock(self._agent, given(key=key, ttlMs=milliseconds(ttl), timeoutMs=milliseconds(timeout)))
+
+    # Decisions
+
+    async def propose(
+        self, topic: str, value: bytes, *, level: Level | None = None, timeout: float | None = None
+    ) -> Decision:
+        """Asks the members, who have 10 seconds to vote unless you set ``timeout``.
+
+        :param level: the protocol; by default that of the cluster. ``gossip`` and ``dag`` need no cluster.
+        """
+        params = {"topic": topic, "value": _bytes(value), "level": level, "forMs": milliseconds(timeout)}
+        return decision_from(await self._call("cluster-propose", **params))
+
+    async def judge(self, topic: str, judge: Judge) -> Judging:
+        """Lets ``judge(value, proposer)`` vote on the proposals of a topic. Without one, none is cast."""
+        return Judging(await follow(self._agent.link, "cluster-judge", {"topic": topic}, dict), judge)
+
+    async def decisions(self) -> dict[str, Decision]:
+        """The latest decisions and the open ones, by their ids."""
+        told: Flow[dict[str, Any]] = await follow(self._agent.link, "cluster-decisions", {}, dict)
+        async with told:
+            return {one["id"]: decision_from(one) async for one in told}
+
+    async def vote(self, id: str, is_for: bool) -> bool:
+        """Votes without a judge. False if the vote does not count, because it is over or was cast."""
+        return bool((await self._call("cluster-vote", id=id, isFor=is_for))["isCounted"])
+
+    # Members
+
+    async def start(
+        self,
+        founders: Sequence[str] = (),
+        *,
+        tolerates: Literal["crashes", "byzantine"] = "crashes",
+        at: str | None = None,
+        name: str | None = None,
+    ) -> None:
+        """Founds a cluster of this agent and the ``founders``, each of which does the same. An agent with
+        a home stays a member when it restarts; see ``is_member``.
+
+        :param at: the address of etcd or NATS, which then keeps everything instead of the members.
+        :param name: tells the cluster from an earlier one with the same members.
+        """
+        if tolerates not in ("crashes", "byzantine"):
+            raise ValueError(f"tolerates must be crashes or byzantine, not {tolerates!r}")
+        faults = "lies" if tolerates == "byzantine" else tolerates
+        await self._call("cluster-start", members=founders, isNew=True, tolerates=faults, at=at, name=name)
+
+    async def join(self, members: Sequence[str], *, byzantine: bool = False) -> None:
+        """Lets this agent wait until one of the ``members`` calls ``add`` for it. For a ``byzantine``
+        cluster, name its founders."""
+        params = {"members": members, "tolerates": "lies"} if byzantine else {"from": members}
+        await self._call("cluster-start", isNew=False, **params)
+
+    async def is_member(self) -> bool:
+        return bool((await self._call("cluster-member"))["isMember"])
+
+    async def status(self) -> Status:
+        told = await self._call("cluster-status")
+        members = tuple(
+            Member(one["agent"], one["name"], one["isLeader"], one["isVoter"], one.get("isReachable"))
+            for one in told["members"]
+        )
+        leader = next((member.agent for member in members if member.is_leader), None)
+        return Status(
+            told.get("id"), "byzantine" if told["tolerates"] == "lies" else "crashes", leader, members
+        )
+
+    async def add(self, agent: str, *, learner: bool = False, replace: str | None = None) -> None:
+        await self._call("cluster-add", agent=agent, isLearner=learner, replace=replace)
+
+    async def remove(self, agent: str) -> None:
+        await self._call("cluster-remove", agent=agent)
+
+    async def transfer(self, agent: str) -> None:
+        """Lets another voter lead."""
+        await self._call("cluster-transfer", agent=agent)
+
+    async def leave(self, *, force: bool = False) -> bool:
+        """Leaves the cluster and deletes this agent's copy. False if it left by ``force``, without a
+        quorum, so that the others still count it."""
+        return bool((await self._call("cluster-leave", isForced=force))["isRemoved"])
+
+    async def _write(self, method: str, revision: int | None, **params: Any) -> Written:
+        told = await self._call(method, **params, **{"if": revision})
+        return Written(told["isDone"], told["revision"])
+
+    async def _call(self, method: str, **params: Any) -> Any:
+        return await call(self._agent.link, method, given(**params))
+
+
+def _bytes(value: bytes) -> bytes:
+    if not isinstance(value, (bytes, bytearray, memoryview)):
+        raise TypeError(f"a value of a cluster is bytes, not {type(value).__name__}; encode it")
+    return value
+
+
+def _change(told: dict[str, Any]) -> Change:
+    return Change(told["kind"], told["key"], told.get("value"), told["revision"], told["cursor"])
