@@ -31,6 +31,7 @@ export {
   encodeBincode,
 } from './encoding/bincode.ts'
 export { canonicalJson, type JsonValue, parseCanonicalJson } from './encoding/canonical-json.ts'
+export { decodeExactMsgpack, encodeExactMsgpack, placesOfBigints } from './encoding/exact-msgpack.ts'
 export {
   decodeMsgpack,
   encodeMsgpack,

@@ -1,11 +1,10 @@
 // Values of programs in other languages, which tell 1 from 1.0. Their MessagePack is stored as it is,
-// except for the forms that mean a bigint here (exact-numbers.ts).
+// except for the forms that mean a bigint here (exact-msgpack.ts of wire).
 
 import { ByteWriter } from '@myelin/base'
-import { encodeMsgpack } from '@myelin/wire'
+import { encodeMsgpack, placesOfBigints } from '@myelin/wire'
 import { VaultError } from '../errors.ts'
 import type { Change } from './content.ts'
-import { placesOfBigints } from './exact-numbers.ts'
 import { decodeStored, EncodedValue, UnreadableValue } from './value-codec.ts'
 
 const [float32, float64] = [0xca, 0xcb]

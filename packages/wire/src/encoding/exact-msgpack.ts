@@ -1,11 +1,15 @@
-// -0 and bigints below 2^53, which MessagePack in its shortest form would turn into other values. They
-// get nine bytes that no number is written as, and that any other reader takes for the equal number:
+// Values that read back the same. MessagePack in its shortest form would turn -0 and bigints below 2^53
+// into other values. They get nine bytes that no number is written as, and that any other reader takes
+// for the equal number:
 //
 //   -0                    float 64
 //   bigint from -2^31     int 64
 //   bigint below -2^31    float 64
 
-import { encodeMsgpack, MsgpackExtension, MsgpackTimestamp } from '@myelin/wire'
+import { ok, type Result } from '@myelin/base'
+import { WireError } from '../errors.ts'
+import { decodeMsgpack, encodeMsgpack, MsgpackExtension, MsgpackTimestamp } from './msgpack.ts'
+import type { MsgpackFault } from './msgpack-scan.ts'
 
 const [float64, int64] = [0xcb, 0xd3]
 const int32Min = -(2 ** 31)
@@ -16,16 +20,63 @@ const following = [
   ...[2, 3, 5, 9, 17, -1, -2, -4, 2, 4, 2, 4],
 ]
 
-export function needsExactForm(value: unknown): value is number | bigint {
+/** Throws `WIRE_MSGPACK_VALUE` for a value that would not come back the same. */
+export function encodeExactMsgpack(value: unknown): Uint8Array {
+  // This comes first, because it refuses a value that contains itself.
+  const bytes = encodeMsgpack(value)
+  return hasExactForms(value) ? encodeExactly(value) : bytes
+}
+
+/** Its size and its depth are the only limits of the value. It shares no memory with `bytes`. */
+export function decodeExactMsgpack(bytes: Uint8Array): Result<unknown, MsgpackFault> {
+  const own = new Uint8Array(bytes)
+  const decoded = decodeWhole(own)
+  return decoded.ok ? ok(withBigints(decoded.value, own)) : decoded
+}
+
+/** Each item takes a byte at least, so no value exceeds these limits. */
+function decodeWhole(bytes: Uint8Array): Result<unknown, MsgpackFault> {
+  const most = bytes.length
+  return decodeMsgpack(bytes, {
+    itemsMax: most,
+    arrayLengthMax: most,
+    mapLengthMax: most,
+    stringBytesMax: most,
+    binaryBytesMax: most,
+    extensionBytesMax: most,
+  })
+}
+
+/** Throws on its way for what MessagePack would change without a word. */
+function hasExactForms(value: unknown): boolean {
+  if (!isContainer(value)) return needsExactForm(value)
+  const items = Object.values(value)
+  const isWhole =
+    !Array.isArray(value) ||
+    (items.length === value.length && Object.getPrototypeOf(value)?.constructor?.name === 'Array')
+  if (!isWhole) throw refusal('a list would lose its class or its named fields; use [...list]')
+  const isListed = (key: symbol) => Object.prototype.propertyIsEnumerable.call(value, key)
+  if (Object.getOwnPropertySymbols(value).some(isListed))
+    throw refusal('a field whose key is a symbol would be lost; use a text as its key')
+  let isFound = false
+  for (const item of items) if (hasExactForms(item)) isFound = true
+  return isFound
+}
+
+function refusal(message: string): WireError {
+  return new WireError('WIRE_MSGPACK_VALUE', message)
+}
+
+function needsExactForm(value: unknown): value is number | bigint {
   return typeof value === 'bigint' ? Number.isSafeInteger(Number(value)) : Object.is(value, -0)
 }
 
-export function isContainer(value: unknown): value is Record<string, unknown> {
+function isContainer(value: unknown): value is Record<string, unknown> {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return false
   return !(value instanceof MsgpackExtension || value instanceof MsgpackTimestamp)
 }
 
-export function encodeExactly(value: unknown): Uint8Array {
+function encodeExactly(value: unknown): Uint8Array {
   const found: (number | bigint)[] = []
   // These two floats differ only in their last byte, which shows where they are.
   const bytes = encodeMsgpack(replaced(value, Number.MIN_VALUE, found))
@@ -43,12 +94,8 @@ export function encodeExactly(value: unknown): Uint8Array {
   return bytes
 }
 
-/** `value` is what `decode` has made of the well-formed `bytes`. Returns it with its bigints. */
-export function withBigints(
-  value: unknown,
-  bytes: Uint8Array,
-  decode: (bytes: Uint8Array) => unknown,
-): unknown {
+/** `value` is what the well-formed `bytes` decode as. Returns it with its bigints. */
+function withBigints(value: unknown, bytes: Uint8Array): unknown {
   const places = bytes.includes(int64) || bytes.includes(float64) ? placesOfBigints(bytes) : []
   if (places.length === 0) return value
   const marked = new Uint8Array(bytes)
@@ -56,7 +103,8 @@ export function withBigints(
     marked[at] = float64
     viewOf(marked).setFloat64(at + 1, Number.NaN)
   }
-  return restored(value, decode(marked))
+  const decoded = decodeWhole(marked)
+  return decoded.ok ? restored(value, decoded.value) : value
 }
 
 function replaced(value: unknown, by: number, found: (number | bigint)[]): unknown {
