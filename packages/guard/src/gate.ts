@@ -104,8 +104,9 @@ export class Gate {
   }
 
   /** Whether `incoming` would allow the type, apart from rates. Nothing is counted or logged. */
-  maySend(type: string): boolean {
-    return !this.#isExpired() && this.#ruling('sends', type).verdict === 'allowed'
+  maySend(type: string, resource?: string): boolean {
+    if (this.#isExpired() || this.#ruling('sends', type).verdict !== 'allowed') return false
+    return resource === undefined || this.#verdictAbout('sends', type, resource) === 'allowed'
   }
 
   /**
@@ -171,12 +172,13 @@ export class Gate {
    */
   #about(direction: Direction, type: string, resource: string): Verdict {
     this.#refresh()
-    const known = this.#abouts?.[direction]?.get(type)?.get(resource)
-    const verdict = known ?? this.#judgeAbout(direction, type, resource)
+    const verdict = this.#verdictAbout(direction, type, resource)
     return verdict === 'allowed' ? verdict : this.#refuse(verdict, direction, type, resource)
   }
 
-  #judgeAbout(direction: Direction, type: string, resource: string): TypeVerdict {
+  #verdictAbout(direction: Direction, type: string, resource: string): TypeVerdict {
+    const known = this.#abouts?.[direction]?.get(type)?.get(resource)
+    if (known !== undefined) return known
     if (this.#aboutsCount >= verdictsCachedMax) this.#forgetAbouts()
     const verdict = this.#parts.book.judge(this.#rights, direction, type, resource)
     this.#abouts ??= {}

@@ -46,9 +46,26 @@ export type {
   AgentTopics,
   AgentUdp,
 } from '@myelin/fabric'
+export { Refusal } from '@myelin/fabric'
 export { givenName, NodeError, type NodeErrorCode, registerBytes } from '@myelin/feature'
 export type { AgentGroups } from '@myelin/groups/feature'
 export type { AgentHtx, HtxKey, HtxKeyOptions } from '@myelin/htx/feature'
+export {
+  type Job,
+  JobError,
+  type JobErrorCode,
+  type JobEvent,
+  type JobHandler,
+  type JobState,
+  type JobStatus,
+  type QueueStatus,
+  type RunningJob,
+  type SignedResult,
+  type SubmitOptions,
+  verifyJobResult,
+  type WorkOptions,
+} from '@myelin/jobs'
+export type { AgentJobs, JobWorker } from '@myelin/jobs/feature'
 export {
   createLogger,
   type LoggerOptions,

@@ -63,6 +63,7 @@ export const defaultPolicy: Policy = {
       'ping',
       'pong',
       'mesh-*',
+      'job-work',
     ],
     receives: [
       'coordination',
@@ -73,6 +74,7 @@ export const defaultPolicy: Policy = {
       'ping',
       'pong',
       'mesh-*',
+      'job-submit',
     ],
   },
   /** Distributes tasks and collects results. */
@@ -86,6 +88,7 @@ export const defaultPolicy: Policy = {
       'ping',
       'pong',
       'mesh-*',
+      'job-submit',
     ],
     receives: [
       'coordination',
@@ -96,6 +99,7 @@ export const defaultPolicy: Policy = {
       'ping',
       'pong',
       'mesh-*',
+      'job-work',
     ],
   },
   /**

@@ -1,0 +1,171 @@
+// Tells the place of a job what one attempt has done, one report after the other.
+//
+// An attempt yields its parts from the last checkpoint on. As long as they equal those that earlier
+// attempts have stored, they are left out, so readers see them once. The first that differs replaces the rest.
+
+import { type Clock, equalBytes } from '@myelin/base'
+import { jobError } from './errors.ts'
+import { isPassing } from './holds.ts'
+import { batchLength } from './job-rules.ts'
+import { unsentBytesMax, unsentPartsMax } from './limits.ts'
+import { pause } from './patience.ts'
+import type { Checkpoint, Lease, Report } from './place.ts'
+
+export type Ending = Pick<Report, 'outcome'> & Partial<Pick<Report, 'error' | 'result' | 'proof'>>
+
+export interface ReportsParts {
+  readonly lease: Lease
+  readonly clock: Clock
+  /** Called when the last report leaves. */
+  ending(): void
+  /** Called when the place has refused a report. Nothing is sent after that. */
+  refused(error: unknown): void
+}
+
+export class AttemptReports {
+  readonly #parts: ReportsParts
+  readonly #unsent: Uint8Array[] = []
+  #unsentBytes = 0
+  /** The index of the first unsent part. */
+  #index: number
+  /** Up to here, there are stored parts to compare with. */
+  #storedEnd: number
+  /** Stored parts from `#index` on, the next one last. */
+  #stored: Uint8Array[] = []
+  #checkpoint: Checkpoint | undefined
+  #ending: Ending | undefined
+  #serial = 0
+  #isSending = false
+  #failure: { readonly reason: unknown } | undefined
+  #progress: PromiseWithResolvers<void> | undefined
+
+  constructor(parts: ReportsParts) {
+    this.#parts = parts
+    this.#index = parts.lease.checkpoint?.index ?? 0
+    this.#storedEnd = parts.lease.parts
+  }
+
+  get isFull(): boolean {
+    return this.#unsentBytes >= unsentBytesMax || this.#unsent.length >= unsentPartsMax
+  }
+
+  add(part: Uint8Array): void {
+    this.#unsent.push(part)
+    this.#unsentBytes += part.length
+    this.#start()
+  }
+
+  async room(): Promise<void> {
+    await this.#until(() => !this.isFull)
+  }
+
+  /** Resolves when this checkpoint or a later one is stored, with all parts before it. */
+  async save(value: Uint8Array): Promise<void> {
+    if (this.#ending !== undefined) throw jobError('JOB_LOST', 'the attempt has ended')
+    this.#checkpoint = { value, index: this.#index + this.#unsent.length }
+    this.#start()
+    await this.#until(() => this.#checkpoint === undefined)
+  }
+
+  /** Resolves when everything is stored. */
+  async end(ending: Ending): Promise<void> {
+    this.#ending = ending
+    this.#start()
+    await this.#until(() => !this.#isSending && this.#failure === undefined)
+  }
+
+  /** Nothing more is sent, and all waits reject. */
+  stop(reason: unknown): void {
+    this.#failure ??= { reason }
+    this.#unsent.length = 0
+    this.#advance()
+  }
+
+  async #until(holds: () => boolean): Promise<void> {
+    for (;;) {
+      if (this.#failure !== undefined) throw this.#failure.reason
+      if (holds()) return
+      this.#progress ??= Promise.withResolvers()
+      await this.#progress.promise
+    }
+  }
+
+  #advance(): void {
+    this.#progress?.resolve()
+    this.#progress = undefined
+  }
+
+  #start(): void {
+    if (this.#isSending || this.#failure !== undefined) return
+    this.#isSending = true
+    this.#sendAll().catch((error) => {
+      if (this.#failure !== undefined) return
+      this.stop(error)
+      this.#parts.refused(error)
+    })
+  }
+
+  async #sendAll(): Promise<void> {
+    for (let isOver = false; !isOver && this.#failure === undefined; this.#advance()) {
+      if (this.#unsent.length > 0 && this.#index < this.#storedEnd) await this.#skipStored()
+      else if (
+        this.#unsent.length > 0 ||
+        this.#checkpoint !== undefined ||
+        this.#ending !== undefined
+      )
+        isOver = await this.#sendOne()
+      else break
+    }
+    this.#isSending = false
+    this.#advance()
+  }
+
+  async #skipStored(): Promise<void> {
+    if (this.#stored.length === 0)
+      this.#stored = (await this.#insist(() => this.#parts.lease.stored(this.#index))).toReversed()
+    let count = 0
+    for (const part of this.#unsent) {
+      const stored = this.#stored.pop()
+      if (stored === undefined || !equalBytes(stored, part)) {
+        if (stored !== undefined || count === 0) this.#storedEnd = 0
+        break
+      }
+      count += 1
+    }
+    this.#drop(count)
+  }
+
+  /** Resolves with true after the last report. */
+  async #sendOne(): Promise<boolean> {
+    const parts = this.#unsent.slice(0, batchLength(this.#unsent))
+    const index = this.#index
+    const due = this.#checkpoint
+    const checkpoint = due !== undefined && due.index <= index + parts.length ? due : undefined
+    const ending = parts.length === this.#unsent.length ? this.#ending : undefined
+    const { outcome = 'running', error, result, proof } = ending ?? {}
+    this.#serial += 1
+    const report = { serial: this.#serial, index, parts, checkpoint, outcome, error, result, proof }
+    const sending = this.#insist(() => this.#parts.lease.report(report))
+    if (ending !== undefined) this.#parts.ending()
+    await sending
+    this.#drop(parts.length)
+    if (checkpoint === this.#checkpoint) this.#checkpoint = undefined
+    return ending !== undefined
+  }
+
+  #drop(count: number): void {
+    for (const part of this.#unsent.splice(0, count)) this.#unsentBytes -= part.length
+    this.#index += count
+  }
+
+  async #insist<Value>(call: () => Promise<Value>): Promise<Value> {
+    for (let round = 1; ; round += 1)
+      try {
+        return await call()
+      } catch (error) {
+        if (!isPassing(error)) throw error
+        if (this.#failure === undefined) await pause(this.#parts.clock, round)
+        if (this.#failure !== undefined) throw this.#failure.reason
+      }
+  }
+}

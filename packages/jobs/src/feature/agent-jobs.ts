@@ -1,0 +1,212 @@
+// The running feature: `agent.jobs`, the workers of this agent and the queues that it keeps.
+
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Tracer } from '@myelin/base'
+import type { HealthLine, RemainingParts } from '@myelin/feature'
+import { blockOf } from '@myelin/guard'
+import type { AgentId } from '@myelin/identity'
+import { type JobHandler, spanFacts } from '../attempt.ts'
+import { jobError } from '../errors.ts'
+import { Job } from '../job.ts'
+import { keyedJobId, laneOf, newJobId } from '../job-rules.ts'
+import { Keeper } from '../keeper/keeper.ts'
+import { OwnPlace } from '../keeper/own-place.ts'
+import * as limits from '../limits.ts'
+import type { LineStream } from '../line/line.ts'
+import {
+  callRules,
+  checkId,
+  checkOptions,
+  checkQueue,
+  type ListOptions,
+  listRules,
+  type PlaceOptions,
+  type SubmitOptions,
+  submitRules,
+  type WaitOptions,
+  type WorkOptions,
+} from '../options.ts'
+import { Patience } from '../patience.ts'
+import type { JobOrder, JobStatus, QueueStatus } from '../place.ts'
+import { taskDigest } from '../result-proof.ts'
+import { encodeValue } from '../values.ts'
+import type { JobsHost } from './host.ts'
+import { jobsHealth } from './jobs-health.ts'
+import { KeeperLines } from './keeper-lines.ts'
+import { WorkerSearch } from './meeting.ts'
+import { callType, jobsFile } from './names.ts'
+import { Places } from './places.ts'
+import { type StartedWorker, Workers } from './workers.ts'
+
+export async function openJobs(host: JobsHost): Promise<Jobs> {
+  await using undo = new AsyncDisposableStack()
+  const tracing = undo.use(await host.core.openTracer())
+  const jobs = new Jobs(host, tracing)
+  undo.move()
+  return jobs
+}
+
+export class Jobs {
+  readonly own: OwnPlace
+  readonly workers: Workers
+  readonly #host: JobsHost
+  readonly #tracing: { readonly tracer: Tracer } & AsyncDisposable
+  readonly #patience: Patience
+  readonly #places: Places
+  readonly #lines: KeeperLines
+  readonly #search: WorkerSearch
+
+  constructor(host: JobsHost, tracing: { readonly tracer: Tracer } & AsyncDisposable) {
+    const { fabric, home, settings } = host
+    const path = home.path === undefined ? undefined : join(home.path, jobsFile)
+    const search = new WorkerSearch(host, () => this.own.keeper)
+    this.#host = host
+    this.#tracing = tracing
+    this.#patience = new Patience(host.clock)
+    this.#search = search
+    this.own = new OwnPlace({
+      self: fabric.id,
+      isStored: () => path !== undefined && existsSync(path),
+      create: () =>
+        new Keeper({
+          ...{ self: fabric.id, path, bytesMax: settings.jobs.bytesMax },
+          ...{ clock: host.clock, random: host.random, logger: host.logger },
+          isRemoved: (submitter) => blockOf(host.guard, submitter) === 'removed',
+          waits: () => search.start(),
+        }),
+      opened: () => search.opened(),
+    })
+    this.#places = new Places(host, this.own)
+    this.#lines = new KeeperLines({
+      host,
+      place: this.own,
+      declined: (one) => search.declined(one),
+    })
+    this.workers = new Workers({ host, tracer: tracing.tracer, patience: this.#patience })
+    host.handle(callType, ({ from }) => this.workers.meet(from))
+    this.own.openIfUsed()
+  }
+
+  /** Resolves when the job is on the disk of its keeper. */
+  async submit<Result = unknown, Part = unknown>(
+    queue: string,
+    input?: unknown,
+    options: SubmitOptions = {},
+  ): Promise<Job<Result, Part>> {
+    const { id, ...order } = this.#orderOf(queue, input, options)
+    const place = await this.#places.of(options.at)
+    const attributes = spanFacts(queue, id)
+    const span = this.#tracing.tracer.begin(`send ${queue}`, {
+      kind: 'producer',
+      parent: options.trace,
+      attributes,
+    })
+    const traced = { ...order, id, trace: span.trace }
+    try {
+      const doubt = `; the job ${id} may have been stored, so repeat it only with an idempotencyKey`
+      await this.#patience.call(() => place.submit(traced), options, doubt)
+    } catch (error) {
+      span.end(error)
+      throw error
+    }
+    span.end()
+    return new Job({
+      id,
+      queue,
+      task: taskDigest(queue, order.input),
+      place,
+      patience: this.#patience,
+    })
+  }
+
+  /** The handle of a job that was submitted earlier. Rejects with `JOB_UNKNOWN`. */
+  async get<Result = unknown, Part = unknown>(
+    id: string,
+    options: PlaceOptions & WaitOptions = {},
+  ): Promise<Job<Result, Part>> {
+    checkId(id)
+    checkOptions(callRules, options)
+    const place = await this.#places.of(options.at)
+    const { queue } = await this.#patience.call(() => place.status(id), options)
+    return new Job({ id, queue, task: undefined, place, patience: this.#patience })
+  }
+
+  /** The newest first. */
+  async list(options: ListOptions = {}): Promise<readonly JobStatus[]> {
+    checkOptions(listRules, options)
+    const { queue, state, before, limit = limits.listedDefault } = options
+    const place = await this.#places.of(options.at)
+    return await this.#patience.call(() => place.list({ queue, state, before, limit }), options)
+  }
+
+  /** The queues with their counts and workers. */
+  async queues(options: PlaceOptions & WaitOptions = {}): Promise<readonly QueueStatus[]> {
+    checkOptions(callRules, options)
+    const place = await this.#places.of(options.at)
+    return await this.#patience.call(() => place.queues(), options)
+  }
+
+  /** The arguments have been checked. */
+  async startWorker(
+    queue: string,
+    handler: JobHandler,
+    options: WorkOptions,
+  ): Promise<StartedWorker> {
+    const at = options.at ?? this.#host.settings.jobs.at
+    const place = await this.#places.of(at)
+    // The setting names the agent itself where all agents share one configuration.
+    if (at !== undefined && place === this.own) this.own.open()
+    return this.workers.start({ queue, handler, options, place, searches: at === undefined })
+  }
+
+  /** Serves a line that a peer has opened, until it ends. */
+  accept(stream: LineStream & { readonly type: string }, from: AgentId): Promise<void> {
+    return this.#lines.accept(stream, from)
+  }
+
+  health(): readonly HealthLine[] {
+    return jobsHealth(this.own.keeper, this.workers, this.#host.settings.jobs.bytesMax)
+  }
+
+  async forgetPeer(peer: AgentId): Promise<RemainingParts> {
+    const count = (await this.own.keeper?.cancelAllOf(peer)) ?? 0
+    const ended = count === 0 ? [] : [{ kind: 'jobs', note: `${count} of its jobs were cancelled` }]
+    return { ended, remaining: [], unchecked: [] }
+  }
+
+  end(): void {
+    const queues = this.own.keeper?.queues() ?? []
+    const count = queues.reduce((sum, one) => sum + one.waiting + one.delayed + one.running, 0)
+    if (count > 0) throw jobError('JOB_CONFLICT', `${count} jobs have not ended; cancel them first`)
+  }
+
+  async close(): Promise<void> {
+    await this.workers.close()
+    this.#search[Symbol.dispose]()
+    this.#lines.close()
+    await this.#places.close()
+    await this.#tracing[Symbol.asyncDispose]()
+  }
+
+  #orderOf(queue: string, input: unknown, options: SubmitOptions): JobOrder {
+    checkQueue(queue)
+    checkOptions(submitRules, options)
+    const { fabric, clock, random, settings } = this.#host
+    const { idempotencyKey: key, timeLimitMs, trace } = options
+    return {
+      id: key === undefined ? newJobId(clock.wallMs(), random) : keyedJobId(fabric.id, queue, key),
+      queue,
+      input: encodeValue('input', input),
+      priority: options.priority ?? 0,
+      delayMs: options.delayMs ?? 0,
+      attempts: options.attempts ?? limits.attemptsDefault,
+      backoffMs: options.backoffMs ?? limits.backoffMsDefault,
+      timeLimitMs,
+      keepMs: options.keepMs ?? settings.jobs.keepMs,
+      lane: laneOf(options.affinity),
+      idempotencyKey: key,
+      trace,
+    }
+  }
+}

@@ -1,0 +1,33 @@
+// What `agent.jobs.work` returns at once, while the feature may still be loading.
+
+import type { JobHandler } from '../attempt.ts'
+import { jobError } from '../errors.ts'
+import { drainMsDefault } from '../limits.ts'
+import { checkOptions, checkQueue, span, type WorkOptions, workRules } from '../options.ts'
+import type { Jobs } from './agent-jobs.ts'
+
+/** Disposing of it is `close()`. */
+export interface JobWorker extends AsyncDisposable {
+  /** Rejects if the worker cannot start. It does not wait for a keeper. */
+  readonly ready: Promise<void>
+  /** Takes no more jobs. Those that still run after `drainMs`, by default 10 s, are aborted and go to other workers. */
+  close(options?: { readonly drainMs?: number | undefined }): Promise<void>
+}
+
+/** Throws `JOB_INPUT`. */
+export function startWorker(
+  open: () => Promise<Jobs>,
+  given: { readonly queue: string; readonly handler: JobHandler; readonly options: WorkOptions },
+): JobWorker {
+  const { queue, handler, options } = given
+  checkQueue(queue)
+  checkOptions(workRules, options)
+  if (typeof handler !== 'function') throw jobError('JOB_INPUT', 'the handler must be a function')
+  const starting = open().then((jobs) => jobs.startWorker(queue, handler, options))
+  const close: JobWorker['close'] = async (terms = {}) => {
+    checkOptions({ drainMs: span }, terms)
+    const started = await starting.catch(() => undefined)
+    await started?.close(terms.drainMs ?? drainMsDefault)
+  }
+  return { ready: starting.then(() => {}), close, [Symbol.asyncDispose]: () => close() }
+}

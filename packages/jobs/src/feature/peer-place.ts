@@ -1,0 +1,113 @@
+// The queues of another agent. One line carries all calls, and ends when it is idle.
+
+import type { Timer } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import { closed } from '../errors.ts'
+import { lineIdleMs } from '../limits.ts'
+import { type Call, submitterCalls as calls } from '../line/calls.ts'
+import type { Line } from '../line/line.ts'
+import type {
+  JobFilter,
+  JobOrder,
+  JobPlace,
+  JobStatus,
+  Page,
+  PageQuery,
+  QueueStatus,
+  Supply,
+  Taker,
+} from '../place.ts'
+import type { JobsHost } from './host.ts'
+import { submitType } from './names.ts'
+import { explained, openLine } from './open-line.ts'
+import { PeerSupply } from './peer-supply.ts'
+
+export class PeerPlace implements JobPlace {
+  readonly #host: JobsHost
+  readonly #keeper: AgentId
+  #line: Line | undefined
+  #opening: Promise<Line> | undefined
+  #isUsed = false
+  #isClosed = false
+
+  constructor(host: JobsHost, keeper: AgentId) {
+    this.#host = host
+    this.#keeper = keeper
+  }
+
+  submit(order: JobOrder): Promise<void> {
+    return this.#call(calls.submit, order)
+  }
+
+  read(query: PageQuery, signal: AbortSignal | undefined): Promise<Page> {
+    return this.#call(calls.read, query, signal)
+  }
+
+  status(id: string): Promise<JobStatus> {
+    return this.#call(calls.status, id)
+  }
+
+  cancel(id: string): Promise<JobStatus> {
+    return this.#call(calls.cancel, id)
+  }
+
+  retry(id: string): Promise<JobStatus> {
+    return this.#call(calls.retry, id)
+  }
+
+  list(filter: JobFilter): Promise<readonly JobStatus[]> {
+    return this.#call(calls.list, filter)
+  }
+
+  queues(): Promise<readonly QueueStatus[]> {
+    return this.#call(calls.queues, undefined)
+  }
+
+  serve(taker: Taker): Supply {
+    return new PeerSupply({ host: this.#host, keeper: this.#keeper, taker, search: undefined })
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    this.#line?.close(closed('agent'))
+  }
+
+  async #call<Params, Result>(
+    call: Call<Params, Result>,
+    params: Params,
+    signal?: AbortSignal,
+  ): Promise<Result> {
+    if (this.#isClosed) throw closed('agent')
+    this.#isUsed = true
+    try {
+      if (this.#line?.isEnded !== false) this.#opening ??= this.#open()
+      const line = this.#opening === undefined ? (this.#line as Line) : await this.#opening
+      return await line.call(call, params, signal)
+    } catch (error) {
+      throw explained(error, this.#keeper, submitType)
+    }
+  }
+
+  async #open(): Promise<Line> {
+    try {
+      const line = await openLine(this.#host, this.#keeper, submitType)
+      this.#line = line.start()
+      if (this.#isClosed) line.close(closed('agent'))
+      this.#endWhenIdle(line)
+      return line
+    } finally {
+      this.#opening = undefined
+    }
+  }
+
+  #endWhenIdle(line: Line): void {
+    let timer: Timer | undefined
+    const look = () => {
+      if (!this.#isUsed && line.openCalls === 0) return line.close(closed('line'))
+      this.#isUsed = false
+      timer = this.#host.clock.setTimer(lineIdleMs, look)
+    }
+    timer = this.#host.clock.setTimer(lineIdleMs, look)
+    void line.ended.then(() => timer?.cancel())
+  }
+}

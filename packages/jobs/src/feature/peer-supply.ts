@@ -1,0 +1,219 @@
+// The jobs that one other agent has for one worker. Attempts go on while the line is down, until their lease ends.
+
+import { backoffMs, describeError, type Timer, withDeadline } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import { closed, hasCode, jobError, lostLease } from '../errors.ts'
+import { type HoldCalls, Holds } from '../holds.ts'
+import { callMsDefault } from '../limits.ts'
+import { beat, type Call, keeperNotices, workerCalls } from '../line/calls.ts'
+import { keepAlive } from '../line/keep-alive.ts'
+import type { Line } from '../line/line.ts'
+import type { Supply, Taker } from '../place.ts'
+import type { JobsHost } from './host.ts'
+import { resourceOf, workType } from './names.ts'
+import { explained, openLine } from './open-line.ts'
+
+export interface PeerSupplyParts {
+  readonly host: JobsHost
+  readonly keeper: AgentId
+  readonly taker: Taker
+  /** For a peer that the worker has found by itself, and that may have no jobs. */
+  readonly search: { mayCall(): boolean; ended(): void } | undefined
+}
+
+/** The longest pauses between calls, in ms: with jobs under way, to a keeper, to any peer, and after a refusal. */
+const pausesMs = { holding: 250, keeper: 2000, peer: 30_000, refused: 60_000 }
+
+export class PeerSupply implements Supply {
+  trouble: string | undefined
+  readonly #parts: PeerSupplyParts
+  readonly #holds: Holds
+  readonly #calls: HoldCalls
+  #line: Line | undefined
+  #isServing = false
+  #wasKeeper: boolean
+  #wanted = 0
+  /** Jobs that this line has brought, and the limit that it was told last. */
+  #received = 0
+  #limit = 0
+  #expiry: Timer | undefined
+  #wake: (() => void) | undefined
+  #isWoken = false
+  #isClosed = false
+
+  constructor(parts: PeerSupplyParts) {
+    this.#parts = parts
+    this.#wasKeeper = parts.search === undefined
+    this.#holds = new Holds(parts.taker, this)
+    this.#calls = {
+      from: parts.keeper,
+      stored: ({ id, fence }, index) => this.#call(workerCalls.stored, { id, fence, index }),
+      report: ({ id, fence }, report) => this.#call(workerCalls.report, { id, fence, report }),
+    }
+    void this.#run()
+  }
+
+  want(count: number): void {
+    this.#wanted = count
+    if (!this.#isServing || this.#limit === this.#received + count) return
+    this.#limit = this.#received + count
+    this.#line?.tell(workerCalls.limit, this.#limit)
+  }
+
+  /** Call this when the peer has connected or left, or has said that it has jobs. */
+  wake(): void {
+    this.#isWoken = true
+    this.#wake?.()
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#expiry?.cancel()
+    this.#line?.close(closed('worker'))
+    this.#holds.loseAll(() => closed('worker'))
+    this.wake()
+  }
+
+  async #run(): Promise<void> {
+    const { host, keeper, search } = this.#parts
+    const isWanted = () =>
+      search?.mayCall() !== false || this.#holds.size > 0 || host.fabric.isConnected(keeper)
+    for (let round = 1; !this.#isClosed && isWanted(); round += 1) {
+      this.#isWoken = false
+      const startMs = host.clock.monotonicMs()
+      const pauseMs = await this.#serve().then(
+        // A peer without jobs says when it has some.
+        () => Number.POSITIVE_INFINITY,
+        (error: unknown) => this.#failed(explained(error, keeper, workType), round),
+      )
+      if (host.clock.monotonicMs() - startMs > pausesMs.keeper) round = 0
+      await this.#pause(pauseMs, round)
+    }
+    search?.ended()
+  }
+
+  /** Rejects when the line ends. */
+  async #serve(): Promise<void> {
+    const { host, keeper, taker, search } = this.#parts
+    const { queue, concurrency, number } = taker
+    if (!host.fabric.isConnected(keeper) && search !== undefined) await host.fabric.connect(keeper)
+    if (!this.#mayGive())
+      throw jobError(
+        'JOB_FORBIDDEN',
+        `no role of ${keeper} here receives "${workType}" about "${resourceOf(queue)}"`,
+      )
+    const line = await openLine(host, keeper, workType)
+    try {
+      if (this.#isClosed) return
+      this.#listen(line)
+      const greeting = {
+        queue,
+        concurrency,
+        number,
+        insists: search === undefined,
+        holds: this.#holds.all,
+      }
+      const limit = {
+        clock: host.clock,
+        timeoutMs: callMsDefault,
+        what: 'the answer of the keeper',
+      }
+      const leaseMs = await withDeadline(line.call(workerCalls.serve, greeting), limit)
+      this.trouble = undefined
+      if (leaseMs === undefined) return this.#holds.loseAll(lostLease)
+      await this.#work(line, leaseMs)
+    } finally {
+      line.close(jobError('JOB_UNREACHABLE', 'the line has ended'))
+    }
+  }
+
+  #listen(line: Line): void {
+    const { taker } = this.#parts
+    this.#line = line
+    this.#received = 0
+    this.#limit = 0
+    line.serve(keeperNotices.give, (assignment) => {
+      this.#received += 1
+      // Each job that goes back is kept in memory until the keeper confirms that.
+      const isFlood = this.#holds.size >= 8 * taker.concurrency + 64
+      if (!isFlood && this.#mayGive()) this.#holds.take(assignment, this.#calls)
+      else
+        line.close(jobError('JOB_FORBIDDEN', 'the keeper may not give this job'), {
+          isAbrupt: true,
+        })
+    })
+    line.serve(keeperNotices.revoke, ({ fault, ...hold }) =>
+      this.#holds.revoke(hold, jobError(fault.code, fault.message)),
+    )
+    line.serve(keeperNotices.more, (hasMore) => taker.hasMore(this, hasMore))
+    line.serve(beat, () => {})
+    line.start()
+  }
+
+  async #work(line: Line, leaseMs: number): Promise<never> {
+    const { host, taker } = this.#parts
+    this.#expiry?.cancel()
+    this.#wasKeeper = true
+    this.#isServing = true
+    this.want(this.#wanted)
+    keepAlive(line, host.clock, leaseMs)
+    const reason = await line.ended
+    this.#isServing = false
+    taker.hasMore(this, false)
+    const leftMs = line.heardMs + leaseMs - host.clock.monotonicMs()
+    if (!this.#isClosed)
+      this.#expiry = host.clock.setTimer(leftMs, () => this.#holds.loseAll(lostLease))
+    throw reason
+  }
+
+  #call<Params, Result>(call: Call<Params, Result>, params: Params): Promise<Result> {
+    if (this.#line?.isEnded === false) return this.#line.call(call, params)
+    return Promise.reject(jobError('JOB_UNREACHABLE', 'the keeper is away'))
+  }
+
+  /** A peer that the worker has not named learns of it only if it may be told what is not addressed to it. */
+  #mayGive(): boolean {
+    const { host, keeper, taker, search } = this.#parts
+    const about = resourceOf(taker.queue)
+    if (search !== undefined)
+      return host.fabric.audience.includes(keeper, { type: workType, about }) === true
+    return host.judge.gateOf(keeper)?.hears(workType, about) === 'allowed'
+  }
+
+  /** Returns the time until the next call, in ms. */
+  #failed(error: unknown, round: number): number {
+    const { host, keeper, taker } = this.#parts
+    const isRefused = hasCode(error, 'JOB_FORBIDDEN', 'JOB_PROTOCOL')
+    const reason = describeError(error)
+    if (this.#wasKeeper && !this.#isClosed) {
+      if (this.trouble === undefined)
+        host.logger.log('warn', 'job-keeper-lost', { queue: taker.queue, keeper, reason })
+      this.trouble = reason
+    }
+    if (hasCode(error, 'JOB_FORBIDDEN')) this.#holds.loseAll(lostLease)
+    if (isRefused && !this.#wasKeeper) return Number.POSITIVE_INFINITY
+    const usual =
+      this.#holds.size > 0 ? pausesMs.holding : this.#wasKeeper ? pausesMs.keeper : pausesMs.peer
+    const bounds = isRefused
+      ? { firstMs: pausesMs.keeper, maxMs: pausesMs.refused }
+      : { firstMs: 50, maxMs: usual }
+    return backoffMs(round, host.random, { ...bounds, jitter: 0.5 })
+  }
+
+  /** A peer that keeps waking this one cannot make it call faster than its first pauses allow. */
+  async #pause(pauseMs: number, round: number): Promise<void> {
+    const { clock } = this.#parts.host
+    const wait = (delayMs: number, isOver: () => boolean) =>
+      new Promise<void>((resolve) => {
+        if (isOver()) return resolve()
+        const timer = clock.setTimer(delayMs, resolve)
+        this.#wake = () => {
+          if (!isOver()) return
+          timer.cancel()
+          resolve()
+        }
+      })
+    await wait(Math.min(pauseMs, 10 * round, 250), () => this.#isClosed)
+    await wait(pauseMs, () => this.#isWoken || this.#isClosed)
+  }
+}

@@ -1,0 +1,46 @@
+// Finds the place that the option `at` names, and keeps each open.
+
+import { describeError } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import { closed, jobError } from '../errors.ts'
+import type { OwnPlace } from '../keeper/own-place.ts'
+import type { JobPlace } from '../place.ts'
+import type { JobsHost } from './host.ts'
+import { PeerPlace } from './peer-place.ts'
+
+export class Places {
+  readonly #host: JobsHost
+  readonly #own: OwnPlace
+  readonly #others = new Map<string, JobPlace>()
+  #isClosed = false
+
+  constructor(host: JobsHost, own: OwnPlace) {
+    this.#host = host
+    this.#own = own
+  }
+
+  /** Throws `JOB_INPUT` for a place that is unknown. */
+  async of(at: string | undefined = this.#host.settings.jobs.at): Promise<JobPlace> {
+    if (this.#isClosed) throw closed('agent')
+    if (at === undefined) return this.#own
+    const keeper = this.#resolve(at)
+    if (keeper === this.#host.fabric.id) return this.#own
+    const place = this.#others.get(keeper) ?? new PeerPlace(this.#host, keeper)
+    this.#others.set(keeper, place)
+    return place
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await Promise.all([this.#own, ...this.#others.values()].map((place) => place.close()))
+  }
+
+  #resolve(at: string): AgentId {
+    const { fabric } = this.#host
+    try {
+      return at === fabric.name ? fabric.id : fabric.resolve(at)
+    } catch (cause) {
+      throw jobError('JOB_INPUT', `"at" names no place of queues: ${describeError(cause)}`, cause)
+    }
+  }
+}

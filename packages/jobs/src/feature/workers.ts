@@ -1,0 +1,117 @@
+// The workers of one agent.
+
+import type { Counter, Histogram, Tracer } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import type { JobHandler } from '../attempt.ts'
+import { closed } from '../errors.ts'
+import { graceMsDefault } from '../limits.ts'
+import type { WorkOptions } from '../options.ts'
+import type { Patience } from '../patience.ts'
+import type { JobPlace } from '../place.ts'
+import { signingInTurns } from '../result-signing.ts'
+import { Worker } from '../worker.ts'
+import type { JobsHost } from './host.ts'
+import { KeeperSearch } from './meeting.ts'
+
+export interface WorkersParts {
+  readonly host: JobsHost
+  readonly tracer: Tracer
+  readonly patience: Patience
+}
+
+export interface WorkerTerms {
+  readonly queue: string
+  readonly handler: JobHandler
+  readonly options: WorkOptions
+  readonly place: JobPlace
+  /** Whether it also takes the jobs of peers. */
+  readonly searches: boolean
+}
+
+export interface StartedWorker {
+  close(drainMs: number): Promise<void>
+}
+
+/** An agent registers a metric once, also if the feature is ended and opened again. */
+const meters = new WeakMap<object, { readonly attempts: Counter; readonly seconds: Histogram }>()
+
+export class Workers {
+  readonly #parts: WorkersParts
+  readonly #sign: (leaf: Uint8Array) => Promise<Uint8Array>
+  readonly #started = new Map<
+    Worker,
+    StartedWorker & { readonly search: KeeperSearch | undefined }
+  >()
+  #isClosed = false
+
+  constructor(parts: WorkersParts) {
+    this.#parts = parts
+    this.#sign = signingInTurns(parts.host.home.keys, parts.host.clock)
+  }
+
+  get all(): readonly Worker[] {
+    return [...this.#started.keys()]
+  }
+
+  start({ queue, handler, options, place, searches }: WorkerTerms): StartedWorker {
+    if (this.#isClosed) throw closed('agent')
+    const { host, tracer, patience } = this.#parts
+    const { concurrency = 1, graceMs = graceMsDefault } = options
+    const { attempts, seconds } = metersOf(host)
+    const taken = new Set(this.all.filter((one) => one.queue === queue).map(({ number }) => number))
+    let number = 0
+    while (taken.has(number)) number += 1
+    const worker = new Worker({
+      ...{ queue, handler, concurrency, graceMs, number, tracer },
+      ...{ clock: host.clock, logger: host.logger, sign: this.#sign },
+      ended: (outcome, durationMs) => {
+        attempts.add(1, queue, outcome)
+        seconds.observe(durationMs / 1000, queue)
+      },
+    })
+    worker.add(place.serve(worker))
+    const search = searches ? new KeeperSearch(host, worker) : undefined
+    const holding = patience.hold()
+    const close = async (drainMs: number) => {
+      search?.[Symbol.dispose]()
+      await worker.close(drainMs)
+      holding[Symbol.dispose]()
+      this.#started.delete(worker)
+    }
+    this.#started.set(worker, { close, search })
+    return { close }
+  }
+
+  /** A peer has said that it has jobs. */
+  meet(keeper: AgentId): void {
+    for (const { search } of this.#started.values()) search?.meet(keeper)
+  }
+
+  /** Running jobs go back to their queues. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await Promise.all(Array.from(this.#started.values(), ({ close }) => close(0)))
+  }
+}
+
+function metersOf({ metrics }: JobsHost): {
+  readonly attempts: Counter
+  readonly seconds: Histogram
+} {
+  const known = meters.get(metrics) ?? {
+    attempts: metrics.counter({
+      name: 'myelin_job_attempts',
+      help: 'Attempts that the workers of this agent have ended.',
+      labels: ['queue', 'outcome'],
+    }),
+    seconds: metrics.histogram({
+      name: 'myelin_job_attempt_seconds',
+      help: 'How long these attempts took.',
+      unit: 'seconds',
+      labels: ['queue'],
+      buckets: [0.01, 0.1, 1, 10, 60, 600, 3600],
+    }),
+  }
+  meters.set(metrics, known)
+  return known
+}

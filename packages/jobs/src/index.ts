@@ -1,0 +1,13 @@
+/** Durable job queues. Programs use them as `agent.jobs` (docs/guides/jobs.md). */
+export type { JobHandler, RunningJob } from './attempt.ts'
+export { JobError, type JobErrorCode } from './errors.ts'
+export type { EventOptions, Job, JobEvent, PartOptions, SignedResult } from './job.ts'
+export type {
+  ListOptions,
+  PlaceOptions,
+  SubmitOptions,
+  WaitOptions,
+  WorkOptions,
+} from './options.ts'
+export type { JobState, JobStatus, QueueStatus } from './place.ts'
+export { type ProofFault, type ProvenResult, verifyJobResult } from './result-proof.ts'

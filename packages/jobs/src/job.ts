@@ -1,0 +1,211 @@
+// The handle of a job. It holds no state of the job, so any number of handles can exist, in any process.
+
+import type { AgentId } from '@myelin/identity'
+import { cancelledJob, hasCode, JobError, jobError } from './errors.ts'
+import { checkOptions, type Rules, text, type WaitOptions, waitRules } from './options.ts'
+import type { Patience } from './patience.ts'
+import type { JobEnd, JobPlace, JobStatus, Page, Position } from './place.ts'
+import { checkResult } from './result-proof.ts'
+import { decodeValue } from './values.ts'
+
+/** `cursor` can be stored. `events({ after: cursor })` goes on right behind the event. */
+export type JobEvent<Part = unknown> =
+  | { readonly kind: 'part'; readonly index: number; readonly value: Part; readonly cursor: string }
+  /** A later attempt has yielded something else: keep the first `index` parts, and drop the others. */
+  | { readonly kind: 'rewind'; readonly index: number; readonly cursor: string }
+
+export interface EventOptions {
+  readonly after?: string | undefined
+  /** Ends the loop with its reason. The job goes on. */
+  readonly signal?: AbortSignal | undefined
+}
+
+export interface PartOptions {
+  readonly signal?: AbortSignal | undefined
+  /** Gets the number of parts that still count. Without it, the loop throws `JOB_REWOUND`. */
+  readonly onRewind?: ((index: number) => void) | undefined
+}
+
+/** A result whose signature has been checked. */
+export interface SignedResult<Result = unknown> {
+  readonly value: Result
+  readonly worker: AgentId
+  /** Anyone can check it with `verifyJobResult`. */
+  readonly proof: Uint8Array
+}
+
+export interface JobParts {
+  readonly id: string
+  readonly queue: string
+  /** The digest of the input, if this handle has submitted it. */
+  readonly task: Uint8Array | undefined
+  readonly place: JobPlace
+  readonly patience: Patience
+}
+
+const cursorPattern = /^(\d{1,15})\.(\d{1,15})$/
+const { signal } = waitRules
+const eventRules: Rules<EventOptions> = {
+  signal,
+  after: text('the cursor of an event of this job', cursorPattern),
+}
+const partRules: Rules<PartOptions> = {
+  signal,
+  onRewind: { expects: 'a function', accepts: (value) => typeof value === 'function' },
+}
+/** How long a wait that has timed out asks why, in ms. */
+const explanationMs = 500
+
+/** A submitted job. `for await` reads its parts. */
+export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part> {
+  readonly id: string
+  readonly queue: string
+  readonly #parts: JobParts
+  /** A result never changes. */
+  #done: JobEnd | undefined
+  #cancelling: Promise<boolean> | undefined
+
+  constructor(parts: JobParts) {
+    this.id = parts.id
+    this.queue = parts.queue
+    this.#parts = parts
+  }
+
+  /** Waits for the end, also while the keeper is away. Rejects with `JOB_DEAD` or `JOB_CANCELLED`. */
+  async result(options: WaitOptions = {}): Promise<Result> {
+    return (await this.signedResult(options)).value
+  }
+
+  /** The same, with the worker that has signed the result. */
+  async signedResult(options: WaitOptions = {}): Promise<SignedResult<Result>> {
+    checkOptions(waitRules, options)
+    try {
+      let end = this.#done
+      while (end === undefined) end = (await this.#read(undefined, options)).end
+      const { result, worker, proof } = this.#check(end)
+      return { value: decodeValue('result', result) as Result, worker, proof: proof.slice() }
+    } catch (error) {
+      throw hasCode(error, 'JOB_TIMEOUT') ? await this.#explain(error, options) : error
+    }
+  }
+
+  /** Yields each part once, from the first. Ends with the job, and throws what `result` would. */
+  async *parts(options: PartOptions = {}): AsyncGenerator<Part, void> {
+    checkOptions(partRules, options)
+    const { signal, onRewind } = options
+    for await (const { page, read } of this.#pages({ fence: 0, index: 0 }, signal)) {
+      const { index } = page.from
+      if (index < read && onRewind === undefined) {
+        const message = `a later attempt of the job ${this.id} has replaced its parts from number ${index} on; read them again, or pass onRewind`
+        throw jobError('JOB_REWOUND', message)
+      }
+      if (index < read) onRewind?.(index)
+      for (const part of page.parts) {
+        signal?.throwIfAborted()
+        yield decodeValue('part', part) as Part
+      }
+    }
+  }
+
+  /** The same with cursors, for a reader that comes back. */
+  async *events(options: EventOptions = {}): AsyncGenerator<JobEvent<Part>, void> {
+    checkOptions(eventRules, options)
+    const [, fence = 0, index = 0] = cursorPattern.exec(options.after ?? '') ?? []
+    const start = { fence: Number(fence), index: Number(index) }
+    for await (const { page, read } of this.#pages(start, options.signal)) {
+      const cursorAt = (at: number) => `${page.from.fence}.${at}`
+      let at = page.from.index
+      if (at < read) yield { kind: 'rewind', index: at, cursor: cursorAt(at) }
+      for (const part of page.parts) {
+        options.signal?.throwIfAborted()
+        const value = decodeValue('part', part) as Part
+        yield { kind: 'part', index: at, value, cursor: cursorAt(at + 1) }
+        at += 1
+      }
+    }
+  }
+
+  [Symbol.asyncIterator](): AsyncGenerator<Part, void> {
+    return this.parts()
+  }
+
+  async status(options: WaitOptions = {}): Promise<JobStatus> {
+    return await this.#call('status', options)
+  }
+
+  /** Aborts the handler. Resolves with false if the job is done or dead. Loops over this handle then end without an error. */
+  cancel(options: WaitOptions = {}): Promise<boolean> {
+    const cancelling = this.#call('cancel', options).then(({ state }) => state === 'cancelled')
+    this.#cancelling = cancelling
+    return cancelling.then((isCancelled) => isCancelled)
+  }
+
+  /** Gives a dead or cancelled job all its attempts again. Throws `JOB_CONFLICT` for one that is done. */
+  async retry(options: WaitOptions = {}): Promise<void> {
+    this.#cancelling = undefined
+    if ((await this.#call('retry', options)).state !== 'done') return
+    throw jobError('JOB_CONFLICT', `the job ${this.id} is done; submit a new one`)
+  }
+
+  /** `read` is the number of parts that the reader had before the page. */
+  async *#pages(
+    start: Position,
+    signal: AbortSignal | undefined,
+  ): AsyncGenerator<{ page: Page; read: number }, void> {
+    for (let from = start; ; ) {
+      const page = await this.#read(from, { signal })
+      if (page.from.index > from.index)
+        throw jobError('JOB_PROTOCOL', `the keeper has left out parts of the job ${this.id}`)
+      yield { page, read: from.index }
+      from = { fence: page.from.fence, index: page.from.index + page.parts.length }
+      if (page.end === undefined) continue
+      if (page.end.state !== 'cancelled' || this.#cancelling === undefined) this.#check(page.end)
+      return
+    }
+  }
+
+  #read(from: Position | undefined, options: WaitOptions): Promise<Page> {
+    const { id, place, patience } = this.#parts
+    return patience.wait((signal) => place.read({ id, from }, signal), options)
+  }
+
+  async #call(method: 'status' | 'cancel' | 'retry', options: WaitOptions): Promise<JobStatus> {
+    checkOptions(waitRules, options)
+    const { id, place, patience } = this.#parts
+    return await patience.call(() => place[method](id), options)
+  }
+
+  #check(end: JobEnd): { result: Uint8Array; worker: AgentId; proof: Uint8Array } {
+    const { id, task } = this.#parts
+    if (end.state === 'cancelled') throw cancelledJob(id)
+    if (end.state === 'dead') throw jobError('JOB_DEAD', `the job ${id} has failed: ${end.error}`)
+    const { result = new Uint8Array(0), proof = result } = end
+    const proven = checkResult(proof, { id, task, result })
+    if (!proven.ok) {
+      const message = `the result of the job ${id} is not what a worker has signed (${proven.fault}); its keeper is faulty`
+      throw jobError('JOB_PROTOCOL', message)
+    }
+    this.#done = end
+    return { result, proof, worker: proven.value.worker }
+  }
+
+  async #explain(late: JobError, { timeoutMs }: WaitOptions): Promise<JobError> {
+    const why =
+      late.cause instanceof JobError
+        ? late.cause.message
+        : await this.status({ timeoutMs: explanationMs }).then(
+            describeWait,
+            () => 'its keeper is silent',
+          )
+    return jobError('JOB_TIMEOUT', `the job ${this.id} has not ended in ${timeoutMs} ms: ${why}`)
+  }
+}
+
+/** What a job that has not ended waits for, in words. */
+export function describeWait({ state, queue, workers, attempt, error }: JobStatus): string {
+  if (state === 'running') return `attempt ${attempt} is running`
+  if (state === 'delayed')
+    return error === undefined ? 'it is delayed' : `it waits for its next attempt, after: ${error}`
+  if (state !== 'waiting') return `it is ${state}`
+  return workers === 0 ? `no worker serves the queue "${queue}"` : 'it waits for its turn'
+}

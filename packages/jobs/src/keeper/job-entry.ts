@@ -1,0 +1,88 @@
+// A job as its keeper has it, without its values.
+
+import type { AgentId } from '@myelin/identity'
+import type { JobOrder, JobState, JobStatus, Position } from '../place.ts'
+import { isEnd } from '../place.ts'
+
+export interface JobEntry
+  extends Pick<
+    JobOrder,
+    | 'id'
+    | 'queue'
+    | 'priority'
+    | 'attempts'
+    | 'backoffMs'
+    | 'timeLimitMs'
+    | 'keepMs'
+    | 'lane'
+    | 'trace'
+  > {
+  /** The place in the order of submission. */
+  readonly seq: number
+  readonly submitter: AgentId
+  readonly createdMs: number
+  state: JobState
+  /** When a delayed job may run, or one that has ended is deleted. */
+  dueMs: number | undefined
+  attempt: number
+  fence: number
+  /** That of the last report of the attempt with this fence. */
+  serial: number
+  worker: AgentId | undefined
+  startedMs: number | undefined
+  endedMs: number | undefined
+  error: string | undefined
+  parts: number
+  /** Of all parts that were ever written. */
+  partBytes: number
+  marks: readonly Position[]
+  /** The index of the checkpoint, if there is one. */
+  checkpointAt: number | undefined
+}
+
+export function newEntry(
+  order: JobOrder,
+  seq: number,
+  submitter: AgentId,
+  nowMs: number,
+): JobEntry {
+  const { id, queue, priority, attempts, backoffMs, timeLimitMs, keepMs, lane, trace, delayMs } =
+    order
+  return {
+    seq,
+    id,
+    queue,
+    submitter,
+    createdMs: nowMs,
+    lane,
+    priority,
+    attempts,
+    backoffMs,
+    timeLimitMs,
+    keepMs,
+    trace,
+    state: delayMs > 0 ? 'delayed' : 'waiting',
+    dueMs: delayMs > 0 ? nowMs + delayMs : undefined,
+    attempt: 0,
+    fence: 0,
+    serial: 0,
+    worker: undefined,
+    startedMs: undefined,
+    endedMs: undefined,
+    error: undefined,
+    parts: 0,
+    partBytes: 0,
+    marks: [],
+    checkpointAt: undefined,
+  }
+}
+
+export function statusOf(entry: JobEntry, workers: number): JobStatus {
+  const { id, queue, state, submitter, worker, priority, attempt, attempts, parts, error } = entry
+  const { createdMs, startedMs, dueMs, endedMs, trace } = entry
+  return {
+    ...{ id, queue, state, submitter, worker, workers, priority, attempt, attempts, parts, error },
+    ...{ createdMs, startedMs, dueMs: isEnd(state) ? undefined : dueMs, endedMs },
+    ...{ expiresMs: isEnd(state) ? dueMs : undefined, trace },
+  }
+}

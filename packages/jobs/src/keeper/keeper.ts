@@ -1,0 +1,265 @@
+// The keeper of queues: what its own programs and its peers can ask of it. It answers only what is durable.
+
+import type { Clock, Logger, Random, Timer } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import { jobError, unknownJob } from '../errors.ts'
+import { isIdOfOrder } from '../job-rules.ts'
+import { sweptMax } from '../limits.ts'
+import type { Hold } from '../line/calls.ts'
+import {
+  isEnd,
+  type JobFilter,
+  type JobOrder,
+  type JobState,
+  type JobStatus,
+  type Page,
+  type PageQuery,
+  type QueueStatus,
+  type Report,
+} from '../place.ts'
+import type { JobBook } from './job-book.ts'
+import { type JobEntry, statusOf } from './job-entry.ts'
+import { tallyOf } from './job-rows.ts'
+import { JobShelf, rowBytes } from './job-shelf.ts'
+import { Leases, type Shift } from './leases.ts'
+import type { WorkerLink } from './roster.ts'
+
+export interface KeeperParts {
+  readonly self: AgentId
+  /** Undefined for jobs in memory. */
+  readonly path: string | undefined
+  readonly bytesMax: number
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+  isRemoved(submitter: AgentId): boolean
+  /** Called when a job has begun to wait for its turn. */
+  waits(queue: string): void
+}
+
+/** Who asks, and which jobs of a queue it may see and change. */
+export interface Caller {
+  readonly agent: AgentId
+  reach(queue: string): 'all' | 'own' | 'none'
+}
+
+/** A timer that is set further ahead would not notice a step of the clock. */
+const sweepMsMax = 10_000
+
+export class Keeper {
+  readonly #parts: KeeperParts
+  readonly #shelf: JobShelf
+  readonly #leases: Leases
+  /** Readers that wait, by the ids of their jobs. Each says whether the change ends its wait. */
+  readonly #readers = new Map<string, Set<(entry: JobEntry | undefined) => void>>()
+  #sweep: { readonly dueMs: number; readonly timer: Timer } | undefined
+  #isReporting = false
+
+  /** Throws `JOB_STORE`. */
+  constructor(parts: KeeperParts) {
+    this.#parts = parts
+    this.#leases = new Leases({ ...parts, shelf: () => this.#shelf })
+    this.#shelf = new JobShelf({
+      ...parts,
+      changed: (entry, before) => this.#changed(entry, before),
+      reopened: () => this.#load(false),
+    })
+    this.#load(true)
+  }
+
+  /** Why the last change could not be stored. */
+  get failure(): Error | undefined {
+    return this.#shelf.failure
+  }
+
+  get usedBytes(): number {
+    return this.#shelf.usedBytes
+  }
+
+  async submit({ agent, reach }: Caller, order: JobOrder): Promise<void> {
+    if (reach(order.queue) === 'none')
+      throw jobError(
+        'JOB_FORBIDDEN',
+        `no role of this agent at the keeper allows "job-submit" about "job/${order.queue}"`,
+      )
+    if (!isIdOfOrder(agent, order)) throw jobError('JOB_INPUT', 'the id does not belong to the job')
+    const isNew = await this.#shelf.confirm((book) => {
+      if (book.knows(order, agent)) return false
+      this.#shelf.reserve(rowBytes + order.input.length)
+      book.add(order, agent)
+      return true
+    })
+    if (isNew) this.#shelf.failure = undefined
+  }
+
+  /** Calls `then` once, when `page` may have news. The result ends the wait. */
+  whenNews(caller: Caller, { id, from }: PageQuery, then: () => void): (() => void) | undefined {
+    const book = this.#shelf.use((open) => open)
+    if (this.#shelf.use(() => book.hasNews(this.#find(book, caller, id), from))) return void then()
+    const readers = this.#readers.get(id) ?? new Set()
+    const leave = () => {
+      if (readers.delete(reader) && readers.size === 0) this.#readers.delete(id)
+    }
+    const reader = (entry: JobEntry | undefined) => {
+      if (entry !== undefined && !book.hasNews(entry, from)) return
+      leave()
+      then()
+    }
+    this.#readers.set(id, readers.add(reader))
+    return leave
+  }
+
+  /** `sized` gets the page before it waits for the disk. */
+  page(caller: Caller, { id, from }: PageQuery, sized?: (page: Page) => void): Promise<Page> {
+    return this.#shelf.confirm((book) => {
+      const page = book.page(this.#find(book, caller, id), from)
+      sized?.(page)
+      return page
+    })
+  }
+
+  /** Takes a step with a job, and resolves with its status. */
+  async act(caller: Caller, id: string, step: 'status' | 'cancel' | 'retry'): Promise<JobStatus> {
+    return await this.#shelf.confirm((book) => {
+      const entry = this.#find(book, caller, id)
+      if (step !== 'status') book[step](entry)
+      return this.#statusOf(entry)
+    })
+  }
+
+  async list(caller: Caller, filter: JobFilter): Promise<readonly JobStatus[]> {
+    return await this.#shelf.confirm((book) => {
+      const { queue, before } = filter
+      const owners = new Map<string, AgentId | undefined>()
+      for (const name of queue === undefined ? book.rows.tallies.keys() : [queue]) {
+        const reach = caller.reach(name)
+        if (reach !== 'none') owners.set(name, reach === 'own' ? caller.agent : undefined)
+      }
+      const beforeSeq =
+        before === undefined ? Number.MAX_SAFE_INTEGER : this.#find(book, caller, before).seq
+      return book.rows.list(filter, beforeSeq, owners).map((entry) => this.#statusOf(entry))
+    })
+  }
+
+  /** Without a caller, all of them, as they are in memory. */
+  queues(caller?: Caller): readonly QueueStatus[] {
+    const { tallies } = this.#shelf.use(({ rows }) => rows)
+    const { rosters } = this.#leases
+    const names = [...new Set([...tallies.keys(), ...rosters.keys()])].sort()
+    return names
+      .filter((queue) => caller?.reach(queue) !== 'none')
+      .map((queue) => ({
+        queue,
+        ...(tallies.get(queue) ?? tallyOf([])),
+        workers: Array.from(rosters.get(queue)?.hands ?? [], ({ link, jobs }) => {
+          return { agent: link.agent, concurrency: link.concurrency, running: jobs.size }
+        }),
+      }))
+  }
+
+  serve(link: WorkerLink, holds: readonly Hold[]): Shift {
+    return this.#leases.serve(link, holds)
+  }
+
+  async report(worker: AgentId, hold: Hold, report: Report): Promise<void> {
+    const isNew = await this.#shelf.confirm((book) => {
+      if (book.isRepeated(hold, worker, report)) return false
+      const entry = book.held(hold, worker)
+      const values = [...report.parts, report.result, report.checkpoint?.value]
+      const bytes = values.reduce((sum, value) => sum + (value?.length ?? 0), 0)
+      if (bytes > 0) this.#shelf.reserve(bytes, 2)
+      this.#isReporting = true
+      try {
+        book.report(entry, report)
+      } finally {
+        this.#isReporting = false
+      }
+      return true
+    })
+    if (isNew) this.#shelf.failure = undefined
+  }
+
+  /** Parts of the job of a running attempt. */
+  stored(worker: AgentId, hold: Hold, index: number): readonly Uint8Array[] {
+    return this.#shelf.use((book) => {
+      const { seq, parts } = book.held(hold, worker)
+      return index < parts ? book.rows.values.parts(seq, index) : []
+    })
+  }
+
+  /** Cancels the jobs of a submitter that have not ended, and resolves with their number. */
+  async cancelAllOf(submitter: AgentId): Promise<number> {
+    for (let [count, afterSeq] = [0, 0]; ; ) {
+      const entries = await this.#shelf.confirm((book) => {
+        const found = book.rows.unfinishedOf(submitter, afterSeq, sweptMax)
+        for (const { id } of found) book.cancel(book.find(id) as JobEntry)
+        return found
+      })
+      count += entries.length
+      if (entries.length < sweptMax) return count
+      afterSeq = (entries.at(-1) as JobEntry).seq
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#sweep?.timer.cancel()
+    const closing = this.#shelf.close()
+    this.#leases.close()
+    this.#wakeReaders()
+    await closing
+  }
+
+  /** A job that the caller may not see is unknown to it. */
+  #find(book: JobBook, caller: Caller, id: string): JobEntry {
+    const entry = book.find(id)
+    const reach = entry && caller.reach(entry.queue)
+    if (entry === undefined || reach === 'none') throw unknownJob(id)
+    if (reach === 'own' && entry.submitter !== caller.agent) throw unknownJob(id)
+    return entry
+  }
+
+  #statusOf(entry: JobEntry): JobStatus {
+    return statusOf(entry, this.#leases.rosters.get(entry.queue)?.hands.size ?? 0)
+  }
+
+  #changed(entry: JobEntry, before: JobState | undefined): void {
+    const { id, queue, state, dueMs } = entry
+    if (before === 'running' && state !== 'running')
+      this.#leases.ended(entry, { isReported: this.#isReporting })
+    if (state === 'waiting') {
+      this.#leases.wake(queue)
+      this.#parts.waits(queue)
+    }
+    if (state === 'dead')
+      this.#parts.logger.log('warn', 'job-dead', { queue, job: id, reason: entry.error })
+    if (dueMs !== undefined) this.#sweepAt(dueMs)
+    if (state === 'running' || isEnd(state))
+      for (const reader of this.#readers.get(id) ?? []) reader(entry)
+  }
+
+  #load(isStart: boolean): void {
+    this.#shelf.tryTo((book) => this.#leases.load(book, { isStart }))
+    this.#sweepAt(0)
+    this.#wakeReaders()
+  }
+
+  #wakeReaders(): void {
+    for (const readers of [...this.#readers.values()])
+      for (const reader of [...readers]) reader(undefined)
+  }
+
+  #sweepAt(dueMs: number): void {
+    if (this.#sweep !== undefined && this.#sweep.dueMs <= dueMs) return
+    const { clock } = this.#parts
+    this.#sweep?.timer.cancel()
+    const timer = clock.setTimer(Math.min(Math.max(0, dueMs - clock.wallMs()), sweepMsMax), () => {
+      this.#sweep = undefined
+      this.#shelf.tryTo((book) => {
+        book.sweep()
+        const { nextDueMs } = book.rows
+        if (nextDueMs !== undefined) this.#sweepAt(nextDueMs)
+      })
+    })
+    this.#sweep = { dueMs, timer }
+  }
+}

@@ -1,0 +1,84 @@
+// The limits of jobs.
+
+import { assert, kib, mib } from '@myelin/base'
+
+const second = 1000
+const day = 86_400 * second
+
+/** Bytes of a queue's name, and of an idempotency or affinity key. */
+export const queueBytesMax = 128
+export const keyBytesMax = 512
+/** Bytes of an input or result, of a checkpoint and of a part, as MessagePack. */
+export const valueBytesMax = 8 * mib
+export const checkpointBytesMax = 4 * mib
+export const partBytesMax = mib
+/** Bytes of all parts of one job. */
+export const partsBytesMax = 1024 * mib
+/** Characters of the reason for which an attempt has failed. */
+export const reasonLengthMax = 2000
+
+export const attemptsDefault = 5
+export const attemptsMax = 1000
+/** Priorities reach from the negative of this to this. */
+export const priorityMax = 1_000_000
+/** The delay after the first failure, in ms, and the most to which later ones grow. */
+export const backoffMsDefault = second
+export const backoffMsMax = 600 * second
+/** The longest delay, time limit, or time for which a job is kept, in ms. */
+export const spanMsMax = 3660 * day
+export const keepMsMin = second
+export const keepMsDefault = 7 * day
+
+export const concurrencyMax = 10_000
+/** How long a handler keeps its place after its signal has aborted, in ms. */
+export const graceMsDefault = 5 * second
+/** How long a closing worker waits for its handlers, and then for its last reports, in ms. */
+export const drainMsDefault = 10 * second
+export const farewellMs = 2 * second
+/** How long a call waits for a keeper that does not answer, in ms. */
+export const callMsDefault = 30 * second
+/** How long a keeper that has said that it has jobs may hold a worker's free places, in ms. */
+export const reservationMs = second
+/** How long a handler may yield parts without a turn of the event loop, in ms. */
+export const turnMs = 10
+
+/** A report or page ends with the part that reaches one of these. */
+export const batchBytes = 256 * kib
+export const batchPartsMax = 8192
+/** A handler waits while so many bytes or parts are not stored. */
+export const unsentBytesMax = mib
+export const unsentPartsMax = 2 * batchPartsMax
+/** Results that share a signature. */
+export const signedResultsMax = 64
+/** The attempts that a job remembers as authors of its parts. */
+export const marksMax = 64
+
+/** Affinity keys are spread over this many lanes, each of which belongs to one worker. */
+export const lanesCount = 256
+/** The queues of one keeper, and the workers that one peer has there. */
+export const queuesMax = 1000
+export const workersPerPeerMax = 256
+export const listedDefault = 100
+export const listedMax = 1000
+/** How long a job waits for a worker whose connection has ended, and after a keeper's start, in ms. */
+export const lossGraceMs = second
+export const startGraceMs = 5 * second
+/** Delayed and expired jobs that are handled in one turn. */
+export const sweptMax = 1000
+
+/** Bytes of the largest frame of a line. */
+export const frameBytesMax = 16 * mib
+/** A line gets no further jobs and pages while so many bytes wait for its peer. */
+export const lineBytesMax = 8 * mib
+/** Calls of one line that are under way. */
+export const lineCallsMax = 200_000
+/** A line without calls ends after this time, in ms. */
+export const lineIdleMs = 10 * second
+/** Trusted peers that a worker or keeper calls by itself. */
+export const calledPeersMax = 64
+
+assert(
+  valueBytesMax + checkpointBytesMax + partBytesMax + 2 * batchBytes < frameBytesMax,
+  'a frame holds a last report, with its result, a checkpoint and parts',
+)
+assert(signedResultsMax <= 255 && lanesCount <= 256, 'each fits in a byte')

@@ -1,0 +1,28 @@
+// The heartbeat of a worker's line, which renews all its leases at once.
+
+import type { Clock, Timer } from '@myelin/base'
+import { jobError } from '../errors.ts'
+import { beat } from './calls.ts'
+import type { Line } from './line.ts'
+
+const beatsPerLease = 4
+
+/** Ends the line if its peer is silent for a whole lease, and calls `silent` before that. */
+export function keepAlive(line: Line, clock: Clock, leaseMs: number, silent?: () => void): void {
+  let timer: Timer
+  const isSilent = () => clock.monotonicMs() - line.heardMs >= leaseMs
+  // After a pause of this process, what has arrived meanwhile is read before the verdict.
+  const tick = (isSecondLook: boolean) => {
+    if (isSilent() && isSecondLook) {
+      silent?.()
+      return line.close(jobError('JOB_UNREACHABLE', `the peer was silent for ${leaseMs} ms`), {
+        isAbrupt: true,
+      })
+    }
+    line.tell(beat, undefined)
+    const isDoubtful = isSilent()
+    timer = clock.setTimer(isDoubtful ? 20 : leaseMs / beatsPerLease, () => tick(isDoubtful))
+  }
+  timer = clock.setTimer(leaseMs / beatsPerLease, () => tick(false))
+  void line.ended.then(() => timer.cancel())
+}

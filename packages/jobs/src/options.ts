@@ -1,0 +1,147 @@
+// The options of `agent.jobs`, and their checks. A misspelt option is refused, since it would be
+// ignored in silence.
+
+import { utf8Length } from '@myelin/base'
+import { jobError } from './errors.ts'
+import * as limits from './limits.ts'
+import { type JobState, jobStates } from './place.ts'
+
+export interface PlaceOptions {
+  /** Where the queue lives: an agent, or the address of a broker. The default is the setting `jobs.at`, or this agent. */
+  readonly at?: string | undefined
+}
+
+export interface WaitOptions {
+  /** Ends the wait, and not the job. */
+  readonly signal?: AbortSignal | undefined
+  readonly timeoutMs?: number | undefined
+}
+
+export interface SubmitOptions extends PlaceOptions, WaitOptions {
+  /** Higher ones run first. The default is 0. */
+  readonly priority?: number | undefined
+  readonly delayMs?: number | undefined
+  /** How often the job may begin, also after the loss of a worker. The default is 5. */
+  readonly attempts?: number | undefined
+  /** The delay after the first failure, which doubles with each. The default is a second. */
+  readonly backoffMs?: number | undefined
+  /** How long one attempt may run. There is no limit by default. */
+  readonly timeLimitMs?: number | undefined
+  /** How long the job is kept after its end. The default is the setting `jobs.keepMs`. */
+  readonly keepMs?: number | undefined
+  /** While a job of this agent with this key is kept in the queue, it is returned in place of a new one. */
+  readonly idempotencyKey?: string | undefined
+  /** Jobs with the same key go to the same worker, as long as the workers stay the same. */
+  readonly affinity?: string | undefined
+  /** The span that leads to the job, as the header `traceparent` has it. */
+  readonly trace?: string | undefined
+}
+
+export interface WorkOptions extends PlaceOptions {
+  /** How many jobs run at once. The default is 1. */
+  readonly concurrency?: number | undefined
+  /** How long a handler keeps its place after its signal has aborted. The default is 5 s. */
+  readonly graceMs?: number | undefined
+}
+
+export interface ListOptions extends PlaceOptions, WaitOptions {
+  readonly queue?: string | undefined
+  readonly state?: JobState | undefined
+  /** The id of the last job of the page before. */
+  readonly before?: string | undefined
+  /** 100 by default, and at most 1,000. */
+  readonly limit?: number | undefined
+}
+
+interface Rule {
+  readonly expects: string
+  accepts(value: unknown): boolean
+}
+
+export type Rules<Options> = { readonly [Name in keyof Options]-?: Rule }
+
+export const queuePattern = /^[\p{L}\p{N}_][\p{L}\p{M}\p{N}_.:/-]*$/u
+export const tracePattern = /^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$/
+
+export const whole = (min: number, max: number): Rule => ({
+  expects: `a whole number from ${min} to ${max}`,
+  accepts: (value) => Number.isInteger(value) && Number(value) >= min && Number(value) <= max,
+})
+
+export const text = (expects: string, pattern: RegExp, bytesMax = 2048): Rule => ({
+  expects,
+  accepts: (value) =>
+    typeof value === 'string' && utf8Length(value) <= bytesMax && pattern.test(value),
+})
+
+const key = text(`text of 1 to ${limits.keyBytesMax} bytes`, /^\P{Cs}+$/u, limits.keyBytesMax)
+const id = text('the id of a job, which has 32 hexadecimal digits', /^[0-9a-f]{32}$/)
+const queue = text(
+  `a name of up to ${limits.queueBytesMax} bytes: letters and digits, and inside it _ . : / -`,
+  queuePattern,
+  limits.queueBytesMax,
+)
+export const span = whole(0, limits.spanMsMax)
+
+export const waitRules: Rules<WaitOptions> = {
+  signal: { expects: 'an AbortSignal', accepts: (value) => value instanceof AbortSignal },
+  timeoutMs: span,
+}
+
+const at = text('an agent, or the address of a broker', /^.+$/)
+export const callRules: Rules<PlaceOptions & WaitOptions> = { ...waitRules, at }
+
+export const submitRules: Rules<SubmitOptions> = {
+  ...callRules,
+  priority: whole(-limits.priorityMax, limits.priorityMax),
+  delayMs: span,
+  attempts: whole(1, limits.attemptsMax),
+  backoffMs: span,
+  timeLimitMs: whole(1, limits.spanMsMax),
+  keepMs: whole(limits.keepMsMin, limits.spanMsMax),
+  idempotencyKey: key,
+  affinity: key,
+  trace: text('the value of a header traceparent', tracePattern),
+}
+
+export const workRules: Rules<WorkOptions> = {
+  at,
+  concurrency: whole(1, limits.concurrencyMax),
+  graceMs: span,
+}
+
+export const listRules: Rules<ListOptions> = {
+  ...callRules,
+  queue,
+  state: text(`one of ${jobStates.join(', ')}`, new RegExp(`^(?:${jobStates.join('|')})$`)),
+  before: id,
+  limit: whole(1, limits.listedMax),
+}
+
+/** Throws `JOB_INPUT`, as do the next two. */
+export function checkOptions<Options extends object>(
+  rules: Rules<Options>,
+  options: Options,
+): void {
+  if (typeof options !== 'object' || options === null)
+    throw jobError('JOB_INPUT', 'the options must be an object')
+  for (const [name, value] of Object.entries(options)) {
+    if (!Object.hasOwn(rules, name)) {
+      const known = Object.keys(rules).sort().join(', ')
+      throw jobError('JOB_INPUT', `"${name}" is not an option here; use ${known}`)
+    }
+    if (value !== undefined) check(name, rules[name as keyof Options], value)
+  }
+}
+
+export function checkQueue(name: unknown): void {
+  check('the queue', queue, name)
+}
+
+export function checkId(given: unknown): void {
+  check('the id', id, given)
+}
+
+function check(name: string, { accepts, expects }: Rule, value: unknown): void {
+  if (!accepts(value)) throw jobError('JOB_INPUT', `${name} must be ${expects}`)
+}

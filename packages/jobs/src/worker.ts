@@ -1,0 +1,187 @@
+// A worker: it asks its supplies for as many jobs as it has free places, and runs them.
+//
+// While no supply has jobs waiting, each may fill all free places, so that a new job needs no round
+// trip. What then arrives in excess goes back. Otherwise the supplies with waiting jobs take turns.
+
+import { type Timer, withDeadline } from '@myelin/base'
+import { Attempt, type AttemptOutcome, type AttemptParts } from './attempt.ts'
+import { AttemptReports } from './attempt-reports.ts'
+import { closed, type JobError, jobError } from './errors.ts'
+import { farewellMs, reservationMs } from './limits.ts'
+import type { Lease, Supply, Taker } from './place.ts'
+
+export interface WorkerParts extends Omit<AttemptParts, 'vacated' | 'ended'> {
+  readonly concurrency: number
+  readonly number: number
+  ended(outcome: AttemptOutcome, durationMs: number): void
+}
+
+interface Share {
+  wanted: number
+  hasMore: boolean
+  /** Whether it has held places for a whole period without giving a job, and for how many it then sits out. */
+  isIdle: boolean
+  restPeriods: number
+}
+
+/** A supply that holds places in vain loses its turn for this many periods. */
+const restPeriods = 10
+
+export class Worker implements Taker {
+  readonly queue: string
+  readonly concurrency: number
+  readonly number: number
+  readonly #parts: AttemptParts
+  /** In the order of their turns. */
+  readonly #shares = new Map<Supply, Share>()
+  readonly #attempts = new Set<Attempt>()
+  readonly #returns = new Set<Promise<unknown>>()
+  #running = 0
+  #isAllotting = false
+  #watch: Timer | undefined
+  #closing: Promise<void> | undefined
+  #drained: (() => void) | undefined
+
+  constructor(parts: WorkerParts) {
+    this.queue = parts.queue
+    this.concurrency = parts.concurrency
+    this.number = parts.number
+    this.#parts = {
+      ...parts,
+      vacated: () => {
+        this.#running -= 1
+        this.#allot()
+      },
+      ended: (attempt, outcome, durationMs) => {
+        this.#attempts.delete(attempt)
+        parts.ended(outcome, durationMs)
+        if (this.#attempts.size === 0) this.#drained?.()
+      },
+    }
+  }
+
+  get running(): number {
+    return this.#running
+  }
+
+  get supplies(): Iterable<Supply> {
+    return this.#shares.keys()
+  }
+
+  add(supply: Supply): void {
+    this.#shares.set(supply, { wanted: 0, hasMore: false, isIdle: false, restPeriods: 0 })
+    this.#allot()
+  }
+
+  remove(supply: Supply): void {
+    this.#shares.delete(supply)
+    this.#allot()
+  }
+
+  take(supply: Supply, lease: Lease): { lose(reason: JobError): void } {
+    const share = this.#shares.get(supply)
+    if (share !== undefined) {
+      share.wanted = Math.max(0, share.wanted - 1)
+      share.isIdle = false
+    }
+    this.#allot()
+    if (this.#running >= this.concurrency || this.#closing !== undefined)
+      return this.#giveBack(lease)
+    const attempt = new Attempt(lease, this.#parts)
+    this.#running += 1
+    this.#attempts.add(attempt)
+    // The supply first learns how to abort it.
+    this.#parts.clock.defer(() => void attempt.run())
+    return attempt
+  }
+
+  hasMore(supply: Supply, hasMore: boolean): void {
+    const share = this.#shares.get(supply)
+    if (share !== undefined) share.hasMore = hasMore
+    this.#allot()
+  }
+
+  /** Takes no more jobs, and gives back those that still run after `drainMs`. A later call may shorten the wait. */
+  close(drainMs: number): Promise<void> {
+    const timer = this.#parts.clock.setTimer(drainMs, () => this.#drained?.())
+    this.#closing ??= this.#close()
+    return this.#closing.finally(() => timer.cancel())
+  }
+
+  async #close(): Promise<void> {
+    const { clock } = this.#parts
+    const drain = () =>
+      new Promise<void>((resolve) => {
+        this.#drained = resolve
+        if (this.#attempts.size === 0) resolve()
+      })
+    this.#watch?.cancel()
+    for (const supply of this.#shares.keys()) supply.want(0)
+    await drain()
+    const reason = jobError('JOB_CLOSED', 'its worker has stopped')
+    for (const attempt of this.#attempts) attempt.interrupt('stopped', reason)
+    const reported = Promise.all([drain(), ...this.#returns])
+    await withDeadline(reported, { clock, timeoutMs: farewellMs, what: 'the keeper' }).catch(
+      () => {},
+    )
+    for (const supply of [...this.#shares.keys()]) supply.close()
+    for (const attempt of this.#attempts) attempt.lose(closed('worker'))
+  }
+
+  #giveBack(lease: Lease): { lose(reason: JobError): void } {
+    const { clock } = this.#parts
+    const reports = new AttemptReports({ lease, clock, ending: () => {}, refused: () => {} })
+    const returning: Promise<unknown> = reports
+      .end({ outcome: 'returned' })
+      .catch(() => {})
+      .then(() => this.#returns.delete(returning))
+    this.#returns.add(returning)
+    return { lose: (reason) => reports.stop(reason) }
+  }
+
+  /** Once for all that has happened in this turn. */
+  #allot(): void {
+    if (this.#isAllotting) return
+    this.#isAllotting = true
+    this.#parts.clock.defer(() => {
+      this.#isAllotting = false
+      if (this.#closing !== undefined) return
+      this.#share(this.concurrency - this.#running)
+      for (const [supply, { wanted }] of this.#shares) supply.want(wanted)
+    })
+  }
+
+  #share(free: number): void {
+    const loaded = [...this.#shares].filter(([, one]) => one.hasMore && one.restPeriods === 0)
+    let left = free
+    for (const share of this.#shares.values()) {
+      const isLoaded = share.hasMore && share.restPeriods === 0
+      share.wanted = loaded.length === 0 ? free : isLoaded ? Math.min(share.wanted, left) : 0
+      left -= share.wanted
+    }
+    for (const [at, [supply, share]] of loaded.entries()) {
+      if (left <= 0) break
+      const more = Math.ceil(left / (loaded.length - at))
+      share.wanted += more
+      left -= more
+      this.#shares.delete(supply)
+      this.#shares.set(supply, share)
+    }
+    if (loaded.length > 0) this.#watchShares()
+  }
+
+  /** A keeper that hangs or lies must not keep the others from their turns. */
+  #watchShares(): void {
+    this.#watch ??= this.#parts.clock.setTimer(reservationMs, () => {
+      this.#watch = undefined
+      for (const share of this.#shares.values()) {
+        const holdsPlaces = share.hasMore && share.wanted > 0
+        if (share.restPeriods > 0) share.restPeriods -= 1
+        else if (holdsPlaces && share.isIdle) share.restPeriods = restPeriods
+        share.isIdle = holdsPlaces
+        if (share.restPeriods > 0) this.#watchShares()
+      }
+      this.#allot()
+    })
+  }
+}
