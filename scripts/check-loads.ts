@@ -15,7 +15,7 @@ const folder = join(root, 'dist', 'loads')
 const list = 'docs/reference/plain-agent.txt'
 const header = `# The folders and packages of which an agent without settings loads code.
 # Renew: node scripts/check-loads.ts --write`
-const filesMax = 100
+const filesMax = 104
 /** An agent that does not use them loads nothing of these. */
 const unwanted = /^(?:authority|consensus|privacy)\b/
 

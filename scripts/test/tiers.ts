@@ -27,6 +27,7 @@ export const featurePaths: Readonly<Record<string, string>> = {
   dashboard: 'packages/dashboard/test/page-routes.e2e.test.ts',
   datagrams: 'packages/node/test/datagrams.e2e.test.ts',
   door: 'apps/cli/test/door.e2e.test.ts',
+  jobs: 'packages/jobs/test/places.test.ts',
   groups: 'packages/node/test/restored-member.e2e.test.ts',
   histories: 'lab/histories/test/histories.sim.test.ts',
   htx: 'packages/htx/test/agents/htx.e2e.test.ts',

@@ -2,40 +2,37 @@
 
 import { MyelinError } from '@myelin/base'
 
-export const jobErrorCodes = [
+export type JobErrorCode =
   /** The job was cancelled. */
-  'JOB_CANCELLED',
+  | 'JOB_CANCELLED'
   /** The agent or the worker was closed. */
-  'JOB_CLOSED',
+  | 'JOB_CLOSED'
   /** The idempotency key names a job with another input, or the job is in the wrong state. */
-  'JOB_CONFLICT',
+  | 'JOB_CONFLICT'
   /** The job has failed for good. The message has its reason. */
-  'JOB_DEAD',
+  | 'JOB_DEAD'
   /** No role allows this. */
-  'JOB_FORBIDDEN',
+  | 'JOB_FORBIDDEN'
   /** The queue has reached a limit. */
-  'JOB_FULL',
+  | 'JOB_FULL'
   /** A name, option or value is malformed or too large. */
-  'JOB_INPUT',
+  | 'JOB_INPUT'
   /** The attempt has lost its lease, so nothing that it reports counts. */
-  'JOB_LOST',
+  | 'JOB_LOST'
   /** The keeper of the queue has broken the protocol, or has a result that no worker has signed. */
-  'JOB_PROTOCOL',
+  | 'JOB_PROTOCOL'
   /** A later attempt has replaced parts that this reader has read. */
-  'JOB_REWOUND',
+  | 'JOB_REWOUND'
   /** The store of the queue is damaged, or cannot be written. */
-  'JOB_STORE',
+  | 'JOB_STORE'
   /** The attempt has used up its time. */
-  'JOB_TIME_LIMIT',
+  | 'JOB_TIME_LIMIT'
   /** The job has not ended while the caller waited. It goes on. */
-  'JOB_TIMEOUT',
+  | 'JOB_TIMEOUT'
   /** There is no such job, or its time is over. */
-  'JOB_UNKNOWN',
+  | 'JOB_UNKNOWN'
   /** The keeper of the queue does not answer. */
-  'JOB_UNREACHABLE',
-] as const
-
-export type JobErrorCode = (typeof jobErrorCodes)[number]
+  | 'JOB_UNREACHABLE'
 
 /** An error of `agent.jobs`, or the reason of a handler's `signal`. */
 export class JobError extends MyelinError<JobErrorCode> {}

@@ -54,10 +54,10 @@ export async function reaches(job: Job, state: string, attempt?: number): Promis
     const status = await job.status()
     return status.state === state && status.attempt === (attempt ?? status.attempt)
   }
-  await eventually(holds, `the state ${state}`)
+  await eventually(holds, { what: `the state ${state}` })
 }
 
 export async function served(agent: NodeAgent, count: number, at?: string): Promise<void> {
   const holds = async () => (await agent.jobs.queues({ at }))[0]?.workers.length === count
-  await eventually(holds, `${count} workers`)
+  await eventually(holds, { what: `${count} workers` })
 }

@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { type TestContext, type TestOptions, test } from 'node:test'
-import { type NodeAgent, Refusal, verifyJobResult } from '@myelin/node'
+import { type NodeAgent, Refusal } from '@myelin/node'
+import { verifyJobResult } from '@myelin/node/jobs'
 import { eventually, verifies } from '@myelin/testkit'
 import { aborted, reaches, served } from './job-scene.ts'
 
@@ -261,9 +262,9 @@ export function placeSuite(
     const { promise: gate, resolve } = Promise.withResolvers<string>()
     hand.jobs.work('spread', () => gate, { concurrency: 2 })
     const submitted = await Promise.all(range(20).map((i) => jobs.submit('spread', i)))
-    await eventually(async () => (await jobs.queues())[0]?.running === 2, 'two running jobs')
+    await eventually(async () => (await jobs.queues())[0]?.running === 2)
     ;(await worker()).jobs.work('spread', () => 'fast')
-    await eventually(async () => (await jobs.queues())[0]?.done === 18, 'the fast worker')
+    await eventually(async () => (await jobs.queues())[0]?.done === 18)
     await served(submitter, 2)
     resolve('slow')
     const results = await Promise.all(submitted.map((job) => job.result()))

@@ -62,7 +62,6 @@ export {
   type RunningJob,
   type SignedResult,
   type SubmitOptions,
-  verifyJobResult,
   type WorkOptions,
 } from '@myelin/jobs'
 export type { AgentJobs, JobWorker } from '@myelin/jobs/feature'

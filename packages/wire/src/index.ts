@@ -31,7 +31,11 @@ export {
   encodeBincode,
 } from './encoding/bincode.ts'
 export { canonicalJson, type JsonValue, parseCanonicalJson } from './encoding/canonical-json.ts'
-export { decodeExactMsgpack, encodeExactMsgpack, placesOfBigints } from './encoding/exact-msgpack.ts'
+export {
+  decodeExactMsgpack,
+  encodeExactMsgpack,
+  placesOfBigints,
+} from './encoding/exact-msgpack.ts'
 export {
   decodeMsgpack,
   encodeMsgpack,

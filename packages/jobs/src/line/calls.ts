@@ -1,7 +1,7 @@
 // What submitters, workers and keepers say to each other (docs/reference/jobs.md).
 
 import type { AgentId } from '@myelin/identity'
-import { type JobErrorCode, jobErrorCodes } from '../errors.ts'
+import type { JobErrorCode } from '../errors.ts'
 import { jobIdPattern } from '../job-rules.ts'
 import * as limits from '../limits.ts'
 import { queuePattern, tracePattern } from '../options.ts'
@@ -81,7 +81,10 @@ const checkpoint = optional(
 const hold = { id, fence: count }
 
 export const partsField = listOf(bytes(limits.partBytesMax), limits.batchPartsMax)
-export const faultField = record<Fault>({ code: oneOf(jobErrorCodes), message: reason })
+export const faultField = record<Fault>({
+  code: text<JobErrorCode>(32, /^JOB_[A-Z_]+$/),
+  message: reason,
+})
 
 export const orderField = record<JobOrder>({
   ...{ id, queue, input: value, priority, delayMs: span },
