@@ -15,17 +15,20 @@ export function forwardRequests(
   signal: AbortSignal,
 ): Disposable {
   const conversations = new RecentMap<AgentId, { last: RemoteAnswer | undefined }>(conversationsMax)
-  return agent.handle('data', async ({ from, payload }) => {
+  return agent.handle('data', async ({ from, payload, signal: cancelled }) => {
     const text = utf8Decode(payload)
     if (text === undefined) throw new Refusal('this agent takes text in UTF-8')
     const conversation = conversations.take(from, () => ({ last: undefined }))
     try {
-      const answer = await remote.ask(text, { ...conversation.last, signal })
+      const answer = await remote.ask(text, {
+        ...conversation.last,
+        signal: AbortSignal.any([signal, cancelled]),
+      })
       conversation.last = answer
       return utf8Encode(answer.text)
     } catch (error) {
       // What cannot be continued begins anew.
-      conversation.last = undefined
+      if (!cancelled.aborted) conversation.last = undefined
       if (error instanceof GatewayError) throw new Refusal(error.message)
       throw error
     }

@@ -105,7 +105,13 @@ export class RemoteAgent {
       const answer = await this.#client.sendMessage(request, options)
       if ('messageId' in answer)
         return { text: textOf(answer.parts), contextId: answer.contextId, taskId: '' }
-      return resultOf(await this.#finished(answer, signal))
+      const finished = await this.#finished(answer, signal).catch((cause: unknown) => {
+        // The task would go on, although its result is not wanted any more.
+        const cancel = { tenant: '', id: answer.id, metadata: undefined }
+        if (signal?.aborted) this.#client.cancelTask(cancel).catch(() => {})
+        throw cause
+      })
+      return resultOf(finished)
     } catch (cause) {
       if (cause instanceof GatewayError || signal?.aborted) throw cause
       throw remoteError(describeError(cause), cause)

@@ -27,6 +27,8 @@ export interface Arrival extends Author {
   readonly type: string
   readonly payload: Uint8Array
   readonly isRequest: boolean
+  /** Aborts when the answer to a request is not wanted any more. */
+  readonly signal?: AbortSignal | undefined
 }
 
 /** Hands a message over to the other side. A request needs an answer. */
@@ -67,11 +69,17 @@ export class Crossing {
     await this.#counted(() => agent.send(this.#target(to), type, value, limits))
   }
 
-  async request(to: string, type: string, payload: Uint8Array): Promise<Uint8Array> {
+  /** `signal` cancels the request at its handler. */
+  async request(
+    to: string,
+    type: string,
+    payload: Uint8Array,
+    signal?: AbortSignal,
+  ): Promise<Uint8Array> {
     const value = this.#decode(type, payload)
     const { agent } = this.#options
     const answer = await this.#counted(() =>
-      agent.request(this.#target(to), type, value, { timeoutMs: answerMs }),
+      agent.request(this.#target(to), type, value, { timeoutMs: answerMs, signal }),
     )
     return this.#encode(answer.type, answer.payload)
   }
@@ -103,7 +111,7 @@ export class Crossing {
     const open = new DisposableStack()
     for (const type of types)
       open.use(
-        agent.handle(type, async ({ from, payload, kind }) => {
+        agent.handle(type, async ({ from, payload, kind, signal }) => {
           const isRequest = kind === 'request'
           const bytes = this.#encode(type, payload)
           const answer = await handOver({
@@ -111,6 +119,7 @@ export class Crossing {
             type,
             payload: bytes,
             isRequest,
+            signal,
           }).catch((error: unknown) => {
             throw new Refusal(error instanceof MyelinError ? error.message : 'nobody took it there')
           })

@@ -99,7 +99,7 @@ export async function httpBridge(options: HttpBridgeOptions): Promise<HttpBridge
 
 /** Passes a message of a peer on to all readers. A request waits for the first answer. */
 async function tellReaders(
-  { payload, isRequest, from, agent, type }: Arrival,
+  { payload, isRequest, from, agent, type, signal }: Arrival,
   { readers, answers, clock }: { readers: EventReaders; answers: Answers; clock: Clock },
 ): Promise<Uint8Array | undefined> {
   const event = { from, agent, type, ...written(payload) }
@@ -112,7 +112,7 @@ async function tellReaders(
   answers.set(id, resolve)
   try {
     await readers.tell('from', { ...event, answerTo: `/answers/${id}` })
-    return await withDeadline(promise, { clock, timeoutMs: answerMs, what: 'the answer' })
+    return await withDeadline(promise, { clock, signal, timeoutMs: answerMs, what: 'the answer' })
   } finally {
     answers.delete(id)
   }
@@ -148,7 +148,9 @@ function routesOf(
       response.writeHead(204).end()
     },
     'POST ask': async ({ request, response, rest: [to = '', type = ''] }) => {
-      const answer = await crossing.request(to, type, await readBytes(request))
+      const gone = new AbortController()
+      response.once('close', () => gone.abort())
+      const answer = await crossing.request(to, type, await readBytes(request), gone.signal)
       response.writeHead(200, { 'content-type': 'application/octet-stream' }).end(answer)
     },
     'POST publish': async ({ request, response, rest }) => {

@@ -88,6 +88,20 @@ test('events of a bridge carry the proved id, and only names that the operator g
   assert.equal(await answer.text(), bob.id, 'the name leads to the same peer')
 })
 
+test('a program that hangs up cancels its request at the handler', async () => {
+  await using world = await openWorld()
+  const stop = new AbortController()
+  const aborted = Promise.withResolvers<unknown>()
+  world.bob.handle('json', ({ signal }) => {
+    stop.abort()
+    aborted.resolve(once(signal, 'abort').then(() => signal.reason.code))
+    return aborted.promise
+  })
+  const asking = { method: 'POST', body: '1', signal: stop.signal }
+  await assert.rejects(fetch(`${await world.http()}/ask/bob/json`, asking))
+  assert.equal(await aborted.promise, 'SESSION_REQUEST_CANCELLED')
+})
+
 test('programs cannot fill the types of a bridge', async () => {
   await using world = await openWorld()
   for (let count = 0; count < 1100; count += 1)
