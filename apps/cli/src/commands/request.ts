@@ -1,5 +1,6 @@
 // myelin request: sends one request and prints its answer.
 
+import { MyelinError } from '@myelin/base'
 import {
   agentOptions,
   customOption,
@@ -12,6 +13,9 @@ import {
   timeoutOption,
 } from '@myelin/command'
 import type { PathOptions } from '@myelin/fabric'
+import type { ControlMethods } from '@myelin/node'
+import type { AgentControl } from '../agent/agent-control.ts'
+import { roomOnStdout } from '../messages/heard-message.ts'
 import { answerDetails, printAnswer } from '../messages/print-answer.ts'
 import { loadSenderSettings, openSenderControl } from '../messages/sender-control.ts'
 
@@ -22,6 +26,7 @@ export const request = defineCommand({
     'TO is an agent id, a name or an address that ends in /p2p/<agent id>; the peer must be trusted.',
     ...payloadDetails,
     answerDetails,
+    'A streamed answer is printed value by value, and the timeout limits all of it. Ctrl-C cancels the handler.',
   ],
   options: {
     path: {
@@ -53,11 +58,26 @@ export const request = defineCommand({
     // The daemon checks the path.
     const path = options.path as PathOptions['path']
     const params = { ...message, ...(timeoutMs && { timeoutMs }), ...(path && { path }) }
-    const answer = await output.waiting(
-      control.call('request', params, signal),
-      `waiting for the answer of ${printable(to)}; press Ctrl-C to stop`,
-    )
-    printAnswer(output, answer)
+    const values = answersOf(control, params, signal)
+    const waitText = `waiting for the answer of ${printable(to)}; press Ctrl-C to stop`
+    let next = await output.waiting(values.next(), waitText)
+    for (; next.done !== true; next = await values.next()) {
+      printAnswer(output, next.value)
+      await roomOnStdout()
+    }
     return 0
   },
 })
+
+async function* answersOf(
+  control: AgentControl,
+  params: ControlMethods['request']['params'],
+  signal: AbortSignal,
+): AsyncGenerator<ControlMethods['request']['result']> {
+  const values = await control.follow('request-stream', params, signal).catch((error: unknown) => {
+    // A daemon of release 0.1 does not know the method. Nothing has been sent at this point.
+    if (control.isDaemon && error instanceof MyelinError && error.kind === 'usage') return undefined
+    throw error
+  })
+  yield* values ?? [await control.call('request', params, signal)]
+}

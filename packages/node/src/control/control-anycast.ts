@@ -1,10 +1,10 @@
 // The control methods for pools of workers: a call to any of them, and the list of who serves what.
 
-import { base64urlEncode, emptyBytes } from '@myelin/base'
 import type { MethodCalls } from '@myelin/feature'
 import { requireMesh } from '../mesh/require-mesh.ts'
 import type { CallParts } from './control-parts.ts'
 import type { AnycastMethods } from './control-protocol.ts'
+import { describeAnswer } from './control-request.ts'
 import { payloadOf } from './control-send.ts'
 import { PeerNames } from './peer-names.ts'
 
@@ -18,8 +18,7 @@ export const anycastCalls: MethodCalls<AnycastMethods, CallParts> = {
       payloadOf(agent, call).value,
       options,
     )
-    const bytes = agent.types.get(answer.type)?.encode(answer.payload) ?? emptyBytes
-    return { from: answer.from, type: answer.type, payload: base64urlEncode(bytes) }
+    return describeAnswer(answer, { agent })
   },
   services: async (options, { agent, signal }) => {
     const services = await agent.network.services({ ...options, signal })

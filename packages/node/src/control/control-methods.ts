@@ -1,7 +1,7 @@
 // The control methods that belong to no feature. They run beside the agent: in the daemon behind its socket,
 // or in a command that has opened the home itself for one call.
 
-import { base64urlEncode, emptyBytes, MyelinError, withDeadline } from '@myelin/base'
+import { MyelinError, withDeadline } from '@myelin/base'
 import type { PeerInfo } from '@myelin/fabric'
 import { type MethodCalls, NodeError, parameterFault, peerFault, quoted } from '@myelin/feature'
 import { type AgentId, capabilityNames, decodeJoinToken, type TrustEntry } from '@myelin/identity'
@@ -21,7 +21,8 @@ import type {
   ControlPeer,
   OwnMethods,
 } from './control-protocol.ts'
-import { connectBy, payloadOf, send } from './control-send.ts'
+import { request, requestStream } from './control-request.ts'
+import { payloadOf, send } from './control-send.ts'
 import { statusOf } from './control-status.ts'
 import {
   anyAgent,
@@ -107,6 +108,7 @@ export const ownCalls: MethodCalls<OwnMethods, CallParts> = {
   hear: (params, parts) => listenersOf(parts).hear(params, parts),
   publish,
   request,
+  'request-stream': requestStream,
   ping: async ({ to, timeoutMs }, parts) => {
     const { agent } = parts
     const target = targetOf(agent, to)
@@ -295,25 +297,6 @@ async function publish(
     await Promise.allSettled(reached)
     return await agent.topics.publish(topic, value, { type, signal })
   })
-}
-
-async function request(
-  message: ControlMethods['request']['params'],
-  parts: CallParts,
-): Promise<ControlMethods['request']['result']> {
-  const { agent, clock } = parts
-  const { type, path, timeoutMs = agent.configuration.request.timeoutMs } = message
-  const target = targetOf(agent, message.to)
-  const { value } = payloadOf(agent, message)
-  const startMs = clock.monotonicMs()
-  await within(parts, { timeoutMs, what: `the connection to ${target}` }, (signal) =>
-    connectBy(agent, target, { path, signal }),
-  )
-  const leftMs = Math.max(1, Math.ceil(timeoutMs - (clock.monotonicMs() - startMs)))
-  const { signal } = parts
-  const answer = await agent.request(target, type, value, { timeoutMs: leftMs, path, signal })
-  const bytes = agent.types.get(answer.type)?.encode(answer.payload) ?? emptyBytes
-  return { from: answer.from, type: answer.type, payload: base64urlEncode(bytes) }
 }
 
 function describePeer(info: PeerInfo): ControlPeer {

@@ -238,6 +238,11 @@ export interface OwnMethods extends MailMethods, ListenMethods, AnycastMethods {
     params: ControlMessage & PathOptions
     result: { readonly from: AgentId; readonly type: string; readonly payload: string }
   }
+  /** The same for a handler that may stream its answer. `timeoutMs` limits all of it. */
+  'request-stream': {
+    params: ControlMessage & PathOptions
+    result: AsyncIterable<OwnMethods['request']['result']>
+  }
   ping: {
     params: { readonly to: string; readonly timeoutMs?: number }
     result: { readonly agent: AgentId; readonly roundTripMs: number }

@@ -40,6 +40,8 @@ export const anycastChecks = {
   isRepeatable: optional(flag),
 }
 
+const request = { ...message, path: optional(checks.oneOf('auto', 'circuit')) }
+
 export const ownSchemas: MethodSchemas<OwnMethods> = {
   status: {},
   peers: {},
@@ -81,7 +83,8 @@ export const ownSchemas: MethodSchemas<OwnMethods> = {
     waitMs: optional(millisecondsCheck(controlTimeoutMsMax)),
   },
   hear: { topic: text, waitMs: optional(millisecondsCheck(controlTimeoutMsMax)) },
-  request: { ...message, path: optional(checks.oneOf('auto', 'circuit')) },
+  request,
+  'request-stream': request,
   anycast: { ...content, ...anycastChecks, topic: text },
   services: {
     type: optional(text),

@@ -1,0 +1,50 @@
+// The control methods that ask one peer: for one value, or for all that its handler yields.
+
+import { base64urlEncode, emptyBytes } from '@myelin/base'
+import { FabricError, type Received } from '@myelin/fabric'
+import { within } from './control-deadline.ts'
+import type { CallParts } from './control-parts.ts'
+import type { ControlMethods } from './control-protocol.ts'
+import { connectBy, payloadOf } from './control-send.ts'
+import { targetOf } from './control-targets.ts'
+
+type Params = ControlMethods['request']['params']
+type Answer = ControlMethods['request']['result']
+
+export async function request(message: Params, parts: CallParts): Promise<Answer> {
+  return describeAnswer(await parts.agent.request(...(await prepare(message, parts))), parts)
+}
+
+/** A peer of release 0.1 is asked for one value, because it has no more. */
+export async function* requestStream(message: Params, parts: CallParts): AsyncGenerator<Answer> {
+  const asked = await prepare(message, parts)
+  try {
+    for await (const value of parts.agent.requestStream(...asked))
+      yield describeAnswer(value, parts)
+  } catch (error) {
+    if (!(error instanceof FabricError) || error.code !== 'FABRIC_PEER_OUTDATED') throw error
+    yield describeAnswer(await parts.agent.request(...asked), parts)
+  }
+}
+
+export function describeAnswer(
+  { from, type, payload }: Received,
+  { agent }: Pick<CallParts, 'agent'>,
+): Answer {
+  const bytes = agent.types.get(type)?.encode(payload) ?? emptyBytes
+  return { from, type, payload: base64urlEncode(bytes) }
+}
+
+/** Connects, and returns the arguments of the request with the time that is left. */
+async function prepare(message: Params, parts: CallParts) {
+  const { agent, clock, signal } = parts
+  const { type, path, timeoutMs = agent.configuration.request.timeoutMs } = message
+  const target = targetOf(agent, message.to)
+  const { value } = payloadOf(agent, message)
+  const startMs = clock.monotonicMs()
+  await within(parts, { timeoutMs, what: `the connection to ${target}` }, (signal) =>
+    connectBy(agent, target, { path, signal }),
+  )
+  const leftMs = Math.max(1, Math.ceil(timeoutMs - (clock.monotonicMs() - startMs)))
+  return [target, type, value, { timeoutMs: leftMs, path, signal }] as const
+}
