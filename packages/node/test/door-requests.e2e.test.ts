@@ -79,7 +79,7 @@ test('a program of release 0.1 gets nothing new, and no request that was cancell
   const values = Array.fromAsync(alice.requestStream(host.id, 'json', 3))
   stop.abort()
   await Promise.allSettled(gone)
-  await eventually(() => host.counts.unanswered === 1)
+  await eventually(() => host.stats().messages.unanswered === 1)
   client.send({ op: op.answer, id: first.number })
   client.send({ op: op.credit, id: 3, number: 10_000 })
   const { flags, options, payload, number } = await next(client, op.request)

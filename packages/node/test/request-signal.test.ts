@@ -19,8 +19,8 @@ test('a handler learns that its caller has cancelled, and that counts as no fail
   stop.abort(new Error('enough'))
   await assert.rejects(asked, /enough/)
   assert.equal(await handler.code, 'SESSION_REQUEST_CANCELLED')
-  await eventually(() => worker.counts.unanswered === 1)
-  assert.equal(worker.counts.failed, 0)
+  await eventually(() => worker.stats().messages.unanswered === 1)
+  assert.equal(worker.stats().messages.failed, 0)
 })
 
 test('the deadline reaches the handler, which can pass it on', async () => {
@@ -133,5 +133,5 @@ test('a stream handler learns that the peer has cancelled, and that counts as no
   for await (const _ of await caller.stream(worker.id, 'data')) break
   assert.match(String(await thrown.promise), /the peer has cancelled the stream/)
   await caller.sessions.ping(worker.id)
-  assert.equal(worker.counts.failed, 0)
+  assert.equal(worker.stats().messages.failed, 0)
 })

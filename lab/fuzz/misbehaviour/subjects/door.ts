@@ -19,7 +19,7 @@ const optionsOf: Readonly<Partial<Record<keyof typeof op, object>>> = {
   message: { priority: 'normal', ttlMs: 1000, receipt: 'stored', idempotencyKey: 'a' },
   request: { priority: 'high', timeoutMs: 1000 },
   publish: { type: 'data', ifUnheard: 'ignore' },
-  listen: { credit: 1000, isShared: true },
+  listen: { credit: 1000, isShared: true, isCancellable: true },
   inbox: { credit: 100_000, types: ['data', 'parcel'] },
   subscribe: { credit: 100_000 },
 }
@@ -64,7 +64,7 @@ export const openDoor: OpenSubject = async (scene) => {
       const numbers = {
         id,
         number: random.pick([0, 1, 2 ** 32 - 1]),
-        flags: random.pick([0, 0, 0, 1, 2]),
+        flags: random.pick([0, 0, 0, 1, 2, 4]),
       }
       const payload = program.isLimited ? secret : some
       program.write({ op: code, peer, type, options, payload, ...numbers })
