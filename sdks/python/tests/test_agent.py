@@ -151,7 +151,7 @@ class Pair(unittest.IsolatedAsyncioTestCase):
         waiting = asyncio.ensure_future(carol.request("bob", "wait"))
         reader = await carol.messages("never")
         await asyncio.sleep(0.1)
-        carol._child.process.kill()
+        carol._life.child.process.kill()
         for pending in (waiting, reader.__anext__(), carol.send("bob", "x")):
             with self.assertRaises(myelin.AgentGone):
                 await pending

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import re
 from collections import deque
 from collections.abc import Callable, Mapping
@@ -12,7 +11,6 @@ from typing import Any, Generic, TypeVar
 from . import _frames as f
 from . import _msgpack
 from ._link import CREDIT_PART, Link
-from .errors import AgentGone
 
 Item = TypeVar("Item")
 
@@ -147,13 +145,7 @@ class Flow(Generic[Item]):
 
 async def _begin(op: int, method: str, params: Mapping[str, Any], flow: Flow[Any]) -> f.Buffer:
     payload = _msgpack.encode(dict(params))
-    try:
-        _, answer = await flow.link.call(op, type=method, payload=payload, flags=f.PACKED_FLAG, channel=flow)
-    except asyncio.CancelledError:
-        if flow.id != 0:
-            with contextlib.suppress(AgentGone):
-                flow.link.write(f.head(f.CLOSE, flow.id))
-        raise
+    _, answer = await flow.link.call(op, type=method, payload=payload, flags=f.PACKED_FLAG, channel=flow)
     return answer[2]
 
 

@@ -3,9 +3,10 @@ threads, and all that it reads or writes there would be missing in its parent.""
 
 from __future__ import annotations
 
+import contextlib
 import os
 import weakref
-from typing import Protocol
+from typing import Protocol, TypeVar
 
 from .errors import AgentGone
 
@@ -15,6 +16,13 @@ class Inherited(Protocol):
         """Called in the child. It must not take a lock, and must not touch an event loop."""
 
 
+class _File(Protocol):
+    def fileno(self) -> int: ...
+
+
+File = TypeVar("File", bound=_File)
+
+_files: weakref.WeakSet[_File] = weakref.WeakSet()
 _watched: weakref.WeakSet[Inherited] = weakref.WeakSet()
 # Finalizers would act on the parent's event loop, whose selector the child shares.
 _kept: list[object] = []
@@ -29,12 +37,10 @@ def keep(*inherited: object) -> None:
     _kept.extend(inherited)
 
 
-def release(descriptor: int) -> None:
-    """Lets go of what a descriptor refers to. Its number stays taken, since an object still owns it."""
-    if descriptor >= 0:
-        nothing = os.open(os.devnull, os.O_RDWR)
-        os.dup2(nothing, descriptor, inheritable=False)
-        os.close(nothing)
+def own(file: File) -> File:
+    """Keeps a socket or pipe from children, whose copies would hide the end of this process."""
+    _files.add(file)
+    return file
 
 
 def error() -> AgentGone:
@@ -45,6 +51,10 @@ def error() -> AgentGone:
 
 
 def _in_child() -> None:
+    for file in list(_files):
+        # The number stays taken, since the object still owns it. One that is closed has none.
+        with contextlib.suppress(OSError, ValueError), open(os.devnull, "r+b", buffering=0) as nothing:
+            os.dup2(nothing.fileno(), file.fileno(), inheritable=False)
     for inherited in list(_watched):
         inherited.forked()
 

@@ -3,17 +3,25 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
+import copy
 import json
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
+from functools import partial
 from typing import Any, Protocol
 
+from . import _fork
 from . import _frames as f
+from ._watchdog import Watchdog
 from .errors import AgentGone, MyelinError, error_from
 
 # Credit returns to the agent in parts of this size, so that it costs few frames.
 CREDIT_PART = 256 * 1024
 # Payloads from this size on are not copied to join them with their head.
 _LARGE = 65536
+# How long after its time limit a request fails here. The agent usually says better why.
+_LATE_SECONDS = 1
+_FAULT_CHARACTERS_MAX = 10_000
 
 Answer = tuple[str, str, f.Buffer]
 """The peer, type and payload of an answer."""
@@ -32,9 +40,9 @@ class Channel(Protocol):
 
 
 class Link(f.FrameProtocol):
-    def __init__(self, on_lost: Callable[[], None] = lambda: None) -> None:
+    def __init__(self) -> None:
         super().__init__()
-        self._loop = asyncio.get_running_loop()
+        self.loop = asyncio.get_running_loop()
         self._transport: asyncio.WriteTransport | None = None
         self._next = 1
         self._calls: dict[int, asyncio.Future[Answer]] = {}
@@ -44,10 +52,17 @@ class Link(f.FrameProtocol):
         self._queue: list[f.Buffer] = []
         self._is_gathering = False
         self._is_full = False
-        self._on_lost = on_lost
+        self._is_greeted = False
+        self._has_posted = False
         self._fault: MyelinError | None = None
-        self.closed = self._loop.create_future()
+        self.closed = self.loop.create_future()
         self.failed: Callable[[MyelinError, str, str], None] = lambda error, peer, type: None
+        self.extensions: Collection[str] = ()
+        """What the agent can do beyond release 0.1."""
+        self.is_closed_here = False
+        self.is_frozen = False
+        self.watchdog = Watchdog(self._probe, self._frozen)
+        _fork.watch(self)
 
     # Sending
 
@@ -63,24 +78,45 @@ class Link(f.FrameProtocol):
         channel: Channel | None = None,
     ) -> tuple[int, Answer]:
         """Sends an operation and waits for its answer. Returns its number with it."""
-        # Credit wakes all that wait, and those before may have used it up.
-        while self._window <= 0 and op != f.HELLO:
-            await self._room()
-        id = self._next
-        frame = f.head(op, id, 0, peer, type, options, len(payload), flags)
-        self._next = id + 1 if id < 0x7FFF_FFFF else 1
-        answer = self._loop.create_future()
-        self._calls[id] = answer
-        if channel is not None:
-            channel.id = id
-            self._channels[id] = channel
+        answer: asyncio.Future[Answer] = self.loop.create_future()
+        timer = None
+        if op == f.REQUEST and options and "timeoutMs" in options:
+            timer = self.loop.call_later(options["timeoutMs"] / 1000 + _LATE_SECONDS, _expire, answer)
+        id = 0
         try:
+            # Credit wakes all that wait, and those before may have used it up.
+            while self._window <= 0 and op != f.HELLO:
+                await self._room(answer)
+            frame = f.head(op, self._next, 0, peer, type, options, len(payload), flags)
+            id = self._next
+            self._next = id + 1 if id < 0x7FFF_FFFF else 1
+            self._calls[id] = answer
+            if channel is not None:
+                self.add_channel(id, channel)
             self._window -= self.write(frame, payload, is_alone=len(self._calls) == 1)
             return id, await answer
-        except BaseException:
-            self._calls.pop(id, None)
-            self._channels.pop(id, None)
+        except BaseException as error:
+            if isinstance(error, MyelinError) and id not in self._calls:
+                self.forget_channel(id)
+            self._give_up(op, id)
             raise
+        finally:
+            if timer is not None:
+                timer.cancel()
+
+    def _give_up(self, op: int, id: int) -> None:
+        """Undoes an operation whose caller has gone, so that nothing stays open without a reader."""
+        is_waiting = self._calls.pop(id, None) is not None
+        if id in self._channels:
+            self.close_channel(id)
+            if is_waiting:
+                # The agent may still be opening it.
+                late = self._calls[id] = self.loop.create_future()
+                late.add_done_callback(partial(self._close_late, id))
+
+    def _close_late(self, id: int, opened: asyncio.Future[Answer]) -> None:
+        if opened.exception() is None:
+            self.tell(f.head(f.CLOSE, id))
 
     async def json(self, method: str, params: Mapping[str, Any]) -> Any:
         payload = json.dumps({k: v for k, v in params.items() if v is not None}).encode()
@@ -89,8 +125,14 @@ class Link(f.FrameProtocol):
 
     def post(self, peer: str, type: str, options: Mapping[str, Any] | None, payload: f.Buffer) -> bool:
         """Sends a message without waiting for an answer. False if the caller should call ``drain`` first."""
+        self._has_posted = True
         self._window -= self.write(f.head(f.MESSAGE, 0, 0, peer, type, options, len(payload)), payload)
         return self._window > 0 and not self._is_full
+
+    async def settle(self) -> None:
+        """Returns when the agent has read all that was posted."""
+        if self._has_posted:
+            await self.call(f.HELLO, options={"version": 1})
 
     @property
     def is_full(self) -> bool:
@@ -105,8 +147,8 @@ class Link(f.FrameProtocol):
         """The first frame of a turn and large frames leave at once, and the others of that turn
         together. ``is_alone`` says that no other is likely to follow, which saves a turn of the event
         loop. Returns the length of the frame."""
-        if self._transport is None:
-            raise AgentGone()
+        if self._transport is None or self.is_closed_here:
+            raise self._gone()
         size = len(payload)
         if size > _LARGE:
             # The agent can work on it while the program makes the next one.
@@ -116,34 +158,42 @@ class Link(f.FrameProtocol):
         elif self._is_gathering:
             self._queue.append(head)
             if size:
-                self._queue.append(payload)
+                # Its owner may change it before it has left, if the call is cancelled.
+                self._queue.append(bytes(payload))
         else:
             self._transport.write(head + payload if size else head)
             if not is_alone:
                 self._is_gathering = True
-                self._loop.call_soon(self._flush)
+                self.loop.call_soon(self._flush)
         return len(head) + size
+
+    def tell(self, head: bytes) -> None:
+        """Sends a frame that means nothing once the connection has ended."""
+        if self._transport is not None and not self.is_closed_here and not self.loop.is_closed():
+            self.write(head)
 
     def answer(self, number: int, payload: f.Buffer = b"", type: str = "") -> None:
         self.write(f.head(f.ANSWER, number, type=type, payload_bytes=len(payload)), payload)
 
     async def confirmed(self, number: int) -> None:
         """Answers mail, and waits until the agent has that on disk."""
-        done = self._calls[number] = self._loop.create_future()
+        self.check()
         self.answer(number)
+        done = self._calls[number] = self.loop.create_future()
         await done
 
     def fail(self, number: int, code: str, message: str, kind: str = "fatal") -> None:
-        fault = {"code": code, "message": message, "kind": kind}
-        payload = json.dumps(fault, separators=(",", ":"), ensure_ascii=False).encode()
+        # The text of an exception can have any length, and characters that UTF-8 lacks.
+        fault = {"code": code, "message": message[:_FAULT_CHARACTERS_MAX], "kind": kind}
+        payload = json.dumps(fault, separators=(",", ":"), ensure_ascii=False).encode(errors="replace")
         self.write(f.head(f.FAIL, number, payload_bytes=len(payload)), payload)
 
     def credit(self, id: int, size: int) -> None:
-        self.write(f.head(f.CREDIT, id, size))
+        self.tell(f.head(f.CREDIT, id, size))
 
     def close_channel(self, id: int) -> None:
-        if self._channels.pop(id, None) is not None and self._transport is not None:
-            self.write(f.head(f.CLOSE, id))
+        if self._channels.pop(id, None) is not None:
+            self.tell(f.head(f.CLOSE, id))
 
     def add_channel(self, id: int, channel: Channel) -> None:
         channel.id = id
@@ -158,12 +208,17 @@ class Link(f.FrameProtocol):
         if self._transport is not None and queue:
             self._transport.write(b"".join(queue))
 
-    async def _room(self) -> None:
-        if self._transport is None:
-            raise AgentGone()
-        waiter = self._loop.create_future()
+    async def _room(self, answer: asyncio.Future[Answer] | None = None) -> None:
+        self.check()
+        waiter = self.loop.create_future()
         self._waiting.append(waiter)
-        await waiter
+        if answer is None:
+            await waiter
+            return
+        either: set[asyncio.Future[Any]] = {waiter, answer}
+        await asyncio.wait(either, return_when=asyncio.FIRST_COMPLETED)
+        if answer.done():
+            answer.result()
 
     def _wake(self) -> None:
         waiting, self._waiting = self._waiting, []
@@ -184,6 +239,7 @@ class Link(f.FrameProtocol):
         payload: f.Buffer,
         size: int,
     ) -> None:
+        self.watchdog.silent_ticks = 0
         if op == f.ANSWER:
             call = self._calls.pop(id, None)
             if call is not None and not call.done():
@@ -211,16 +267,17 @@ class Link(f.FrameProtocol):
         channel = self._channels.pop(id, None)
         if channel is not None:
             channel.ended(error)
-        elif type:
+        elif id == 0 and type:
             self.failed(error, peer, type)
-        else:
+        elif id == 0:
             # The agent says why it ends the connection.
             self._fault = error
 
     # The transport
 
-    def greeted(self, window: int) -> None:
-        self._window = window
+    def greeted(self, window: int, extensions: Collection[str] = ()) -> None:
+        self._window, self.extensions, self._is_greeted = window, extensions, True
+        self.watchdog.running()
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         assert isinstance(transport, asyncio.WriteTransport)
@@ -231,6 +288,7 @@ class Link(f.FrameProtocol):
 
     def resume_writing(self) -> None:
         self._is_full = False
+        self.watchdog.silent_ticks = 0
         self._wake()
 
     def malformed(self) -> None:
@@ -240,21 +298,75 @@ class Link(f.FrameProtocol):
 
     def connection_lost(self, exc: Exception | None) -> None:
         self._transport = None
-        fault = self._fault or AgentGone()
-        for call in self._calls.values():
+        self.watchdog.stop()
+        calls, self._calls = self._calls, {}
+        channels, self._channels = self._channels, {}
+        for call in calls.values():
             if not call.done():
-                call.set_exception(fault)
-        for channel in self._channels.values():
-            channel.ended(fault)
-        self._calls.clear()
-        self._channels.clear()
+                call.set_exception(self._gone())
+        for channel in channels.values():
+            channel.ended(self._gone())
         self._wake()
         if not self.closed.done():
             self.closed.set_result(None)
-        self._on_lost()
+
+    def _gone(self) -> MyelinError:
+        if self._fault is not None:
+            return copy.copy(self._fault)
+        if self.is_closed_here:
+            return AgentGone("the agent has been closed")
+        return AgentGone("the agent has ended; start() connects again")
+
+    @property
+    def is_open(self) -> bool:
+        return self._transport is not None
+
+    def check(self) -> None:
+        """Raises unless the caller can use the link."""
+        if self._transport is None:
+            raise self._gone()
+        self.check_loop()
+
+    def check_loop(self) -> None:
+        # Unlike get_running_loop, this returns None where there is no loop.
+        if asyncio._get_running_loop() is not self.loop:
+            raise RuntimeError(
+                "the agent belongs to another event loop; if that has ended, start() the agent in this one, "
+                "and to call it from several threads use myelin.sync.Agent"
+            )
 
     def close(self) -> None:
+        """Ends the connection when everything has been sent."""
+        self.is_closed_here = True
+        self.watchdog.closing()
         if self._transport is not None:
             self._flush()
         if self._transport is not None:
             self._transport.close()
+
+    def abort(self) -> None:
+        self.watchdog.stop()
+        transport, self._transport = self._transport, None
+        # Only the package's own transport can do without its loop.
+        if transport is not None:
+            with contextlib.suppress(RuntimeError):
+                transport.abort()
+
+    def _probe(self) -> None:
+        if self._is_greeted and not self.is_closed_here:
+            self.tell(f.head(f.HELLO, options={"version": 1}))
+
+    def _frozen(self) -> None:
+        self.is_frozen = True
+        self._fault = AgentGone("the agent does not respond; it may have been stopped by a signal")
+        self.abort()
+
+    def forked(self) -> None:
+        _fork.keep(self._transport)
+        self._transport, self._fault = None, _fork.error()
+
+
+def _expire(answer: asyncio.Future[Answer]) -> None:
+    if not answer.done():
+        message = "no answer came in time, not even from the own agent"
+        answer.set_exception(MyelinError("SESSION_REQUEST_TIMEOUT", message, "recoverable"))

@@ -162,6 +162,9 @@ class SocketTransport(asyncio.WriteTransport):
         self._is_lost = self._is_closing = True
         self._unsent.clear()
         self._unsent_bytes = 0
+        if self._loop.is_closed():
+            self._socket.close()
+            return
         self._loop.remove_reader(self._socket.fileno())
         self._loop.remove_writer(self._socket.fileno())
         self._socket.close()

@@ -20,15 +20,21 @@ class Accepting:
 
     def __init__(self, link: Link, handler: Callable[[Stream], Any]) -> None:
         self.id = 0
-        self._link = link
+        self.link = link
         self._handler = handler
         self._tasks: set[asyncio.Task[None]] = set()
+
+    @classmethod
+    async def open(cls, type: str, handler: Callable[[Stream], Any], link: Link) -> Accepting:
+        channel = cls(link, handler)
+        await link.call(f.ACCEPT, type=type, channel=channel)
+        return channel
 
     def arrived(
         self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer, size: int
     ) -> None:
-        stream = Stream(self._link, type, peer)
-        self._link.add_channel(number, stream)
+        stream = Stream(self.link, type, peer)
+        self.link.add_channel(number, stream)
         task = asyncio.ensure_future(self._run(stream))
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)

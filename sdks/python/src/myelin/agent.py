@@ -3,25 +3,25 @@
 from __future__ import annotations
 
 import json
-import logging
 import os
 from collections.abc import Callable, Generator, Mapping, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Any, Literal, TypeVar
 
 from . import _frames as f
-from . import _launch, payloads
+from . import payloads
+from ._life import Life
 from ._link import Link
-from .channels import Handler, Handling, Inbox, Reader, Stream, Topic
+from .accepting import Accepting
+from .channels import Handler, Inbox, Reader, Stream, Topic
 from .claims import Claims
 from .clusters import Cluster
-from .errors import AgentGone, MyelinError
 from .groups import Groups
+from .handling import Handling
 from .mesh import Mesh
 from .messages import Message
 from .vaults import Vaults
-
-log = logging.getLogger("myelin")
 
 Priority = Literal["low", "normal", "high", "critical"]
 Receipt = Literal["none", "sent", "stored", "delivered", "read"]
@@ -38,8 +38,8 @@ class Agent:
             print(answer.value)
 
     ``home`` is the folder with its keys and mail. If an agent runs there, this program shares it;
-    otherwise the agent runs as long as this program. Without a home, the agent lives in memory and
-    has a new identity each time.
+    otherwise it runs as long as this program, or others that share it. Without a home, the agent lives in
+    memory and has a new identity each time.
     """
 
     def __init__(
@@ -66,14 +66,11 @@ class Agent:
             stands for all that begin like it.
         :param only_peers: the agents, by id or name, to which it limits itself.
         """
-        self._home = None if home is None else Path(home).expanduser()
-        self._socket = None if socket is None else Path(socket).expanduser()
-        self._words = _words(self._home, name, listen, peers, mesh, settings or {})
+        folder = None if home is None else Path(home).expanduser().absolute()
+        door = None if socket is None else Path(socket).expanduser().absolute()
+        words = _words(folder, name, listen, peers, mesh, settings or {})
         limits = _given(types=only_types and list(only_types), peers=only_peers and list(only_peers))
-        self._hello = {"version": 1, **limits}
-        self._link: Link | None = None
-        self._child: _launch.Child | None = None
-        self._handlers: list[tuple[str, Handler, bool]] = []
+        self._life = Life(folder, door, words, {"version": 1, **limits}, self._greeted)
         self.id = ""
         self.name = name or ""
         self.addresses: tuple[str, ...] = ()
@@ -87,41 +84,22 @@ class Agent:
     # Its life
 
     async def start(self) -> Agent:
-        """Starts the agent, or connects to the running one. ``async with`` and ``await`` do this."""
-        if self._link is not None:
-            return self
-        path = self._socket or (self._home / "door.sock" if self._home else None)
-        link = await _launch.connect(path, self._lost) if path else None
-        if link is None and self._socket is not None:
-            raise MyelinError("DOOR_CLOSED", f"no agent listens at {self._socket}", "recoverable")
-        if link is None:
-            link, self._child = await _launch.start(self._words, self._lost)
-        try:
-            _, (_, _, payload) = await link.call(f.HELLO, options=self._hello)
-        except AgentGone:
-            child, self._child = self._child, None
-            if child is None:
-                raise
-            raise await child.error() from None
-        greeting = json.loads(bytes(payload))
-        link.greeted(greeting["windowBytes"])
-        link.failed = _log_failure
-        self._link = link
-        self.id, self.name = greeting["agent"], greeting["name"]
-        self.addresses = tuple(greeting["addresses"])
-        for type, handler, is_shared in self._handlers:
-            await self._listen(type, handler, is_shared)
+        """Starts the agent, or connects to the running one. ``async with`` and ``await`` do this.
+
+        After ``AgentGone`` it connects again, and the handlers come back. Readers and streams do not,
+        since they have missed something; open them again.
+        """
+        await self._life.start()
         return self
 
+    async def serve_forever(self) -> None:
+        """Lets the handlers work until ``close``, and connects again whenever the agent ends. Raises if
+        that fails, or if the agent has neither a home nor a socket, since it would be another one."""
+        await self._life.serve()
+
     async def close(self) -> None:
-        """Sends what is left. A private agent then ends; a shared one goes on."""
-        link, self._link = self._link, None
-        child, self._child = self._child, None
-        if link is not None:
-            link.close()
-            await link.closed
-        if child is not None:
-            await child.end()
+        """Sends what is left. A private agent then ends, as soon as no other program shares it."""
+        await self._life.close()
 
     async def __aenter__(self) -> Agent:
         return await self.start()
@@ -134,13 +112,11 @@ class Agent:
 
     @property
     def link(self) -> Link:
-        if self._link is None:
-            raise AgentGone("the agent is not running; start it with: async with agent")
-        return self._link
+        return self._life.link
 
-    def _lost(self) -> None:
-        if self._link is not None:
-            log.warning("the agent %s has ended", self.name)
+    def _greeted(self, greeting: dict[str, Any]) -> None:
+        self.id, self.name = greeting["agent"], greeting["name"]
+        self.addresses = tuple(greeting["addresses"])
 
     # Messages
 
@@ -189,7 +165,8 @@ class Agent:
         type = payloads.type_name(type)
         is_plain = priority is None and timeout is None
         options = None if is_plain else _given(priority=priority, timeoutMs=_ms(timeout))
-        _, answer = await self.link.call(f.REQUEST, to, type, options, payloads.encode(type, value))
+        payload = payloads.encode(type, value)
+        _, answer = await self.link.call(f.REQUEST, to, type, options, payload)
         return Message(*answer)
 
     async def mail(
@@ -221,25 +198,19 @@ class Agent:
         """
 
         def decorate(function: Function) -> Function:
-            self._handlers.append((type, function, shared))
-            if self._link is not None:
+            if self._life.is_started:
                 raise RuntimeError("the agent is running; use: await agent.handle(type, function)")
+            self._life.declared.append(partial(Handling.open, type, function, shared))
             return function
 
         return decorate
 
     async def handle(self, type: str, handler: Handler, *, shared: bool = False) -> Handling:
-        """Like ``on``, while the agent is running. ``remove`` ends it."""
-        return await self._listen(type, handler, shared)
+        """Like ``on``, while the agent is running. ``remove`` and ``close`` end it."""
+        return await self._life.lasting(partial(Handling.open, type, handler, shared))
 
     async def remove(self, channel: Handling) -> None:
-        self.link.close_channel(channel.id)
-
-    async def _listen(self, type: str, handler: Handler, is_shared: bool) -> Handling:
-        channel = Handling(self.link, handler)
-        options = {"isShared": True} if is_shared else None
-        await self.link.call(f.LISTEN, type=payloads.type_name(type), options=options, channel=channel)
-        return channel
+        self._life.remove(channel)
 
     async def messages(self, type: str, *, shared: bool = False) -> Reader[Message]:
         """Reads messages of a type: ``async for message in await agent.messages("news")``."""
@@ -289,9 +260,7 @@ class Agent:
 
     async def accept(self, type: str, handler: Callable[[Stream], Any]) -> None:
         """Calls ``handler`` for each stream that a peer opens with the type."""
-        from .accepting import Accepting
-
-        await self.link.call(f.ACCEPT, type=payloads.type_name(type), channel=Accepting(self.link, handler))
+        await self._life.lasting(partial(Accepting.open, payloads.type_name(type), handler))
 
     # Other agents
 
@@ -330,7 +299,7 @@ def _words(
     mesh: bool | str | os.PathLike[str],
     settings: Mapping[str, Any],
 ) -> list[str]:
-    words = [] if home is None else ["--home", str(home)]
+    words = [] if home is None else ["--home", str(home), "--stay"]
     words += [] if name is None else ["--name", name]
     for option, given in (("--listen", listen), ("--peer", peers)):
         for address in [given] if isinstance(given, str) else given:
@@ -351,7 +320,3 @@ def _given(**options: Any) -> dict[str, Any]:
 
 def _ms(seconds: float | None) -> int | None:
     return None if seconds is None else max(1, round(seconds * 1000))
-
-
-def _log_failure(error: MyelinError, peer: str, type: str) -> None:
-    log.warning("a message of type %r to %s was lost: %s", type, peer, error)

@@ -3,22 +3,69 @@
 from __future__ import annotations
 
 import asyncio
-import inspect
-import logging
+import contextlib
+import time
 from collections import deque
 from collections.abc import Awaitable, Callable
 from typing import Any, Generic, TypeVar
 
 from . import _frames as f
-from . import payloads
 from ._link import CREDIT_PART, Link
-from .errors import AgentGone, Refused
+from .errors import AgentGone, MyelinError
 from .messages import Mail, Message, Publication
-
-log = logging.getLogger("myelin")
 
 Handler = Callable[[Message], Any | Awaitable[Any]]
 Item = TypeVar("Item", bound=Message)
+
+
+class Change:
+    """Wakes the tasks that wait for something to happen on a link."""
+
+    def __init__(self, link: Link) -> None:
+        self._link = link
+        self._waiters: list[asyncio.Future[bool]] = []
+
+    async def wait(self, timeout: float | None = None) -> bool:
+        """False if nothing happens in time. Unlike ``wait_for``, it takes nothing that could be lost."""
+        link = self._link
+        link.check()
+        waiter: asyncio.Future[bool] = link.loop.create_future()
+        timer = None if timeout is None else link.loop.call_later(timeout, _settle, waiter, False)
+        self._waiters.append(waiter)
+        try:
+            return await waiter
+        finally:
+            self._waiters.remove(waiter)
+            if timer is not None:
+                timer.cancel()
+
+    def wake(self) -> None:
+        for waiter in self._waiters:
+            _settle(waiter, True)
+
+
+def _settle(waiter: asyncio.Future[bool], has_changed: bool) -> None:
+    if not waiter.done():
+        waiter.set_result(has_changed)
+
+
+async def next_in(arrived: asyncio.Queue[Any], link: Link) -> Message:
+    """The next message that a handler has put into a queue. Raises once none can come any more."""
+
+    def wake(_: object) -> None:
+        with contextlib.suppress(asyncio.QueueFull):
+            arrived.put_nowait(None)
+
+    link.closed.add_done_callback(wake)
+    try:
+        while True:
+            if arrived.empty():
+                link.check()
+            message: Message | None = await arrived.get()
+            if message is not None:
+                return message
+    finally:
+        link.closed.remove_done_callback(wake)
 
 
 class Credit:
@@ -36,66 +83,6 @@ class Credit:
             self._owed = 0
 
 
-class Handling(Credit):
-    """Calls a function for each message of a type."""
-
-    def __init__(self, link: Link, handler: Handler) -> None:
-        super().__init__(link)
-        self._handler = handler
-        self._tasks: set[asyncio.Task[None]] = set()
-
-    def arrived(
-        self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer, size: int
-    ) -> None:
-        message = Message(peer, type, payload, op == f.REQUEST)
-        try:
-            result = self._handler(message)
-            # Most handlers return nothing, and the test for an awaitable is slow.
-            if result is not None and inspect.isawaitable(result):
-                task = asyncio.ensure_future(self._wait(result, number, type, size))
-                self._tasks.add(task)
-                task.add_done_callback(self._tasks.discard)
-                return
-            if number != 0:
-                self._answer(result, number, type)
-        except Exception as error:
-            self._failed(error, number, type)
-        self.done(size)
-
-    async def _wait(self, result: Awaitable[Any], number: int, type: str, size: int) -> None:
-        try:
-            self._answer(await result, number, type)
-        except Exception as error:
-            self._failed(error, number, type)
-        finally:
-            if not self.link.closed.done():
-                self.done(size)
-
-    def _answer(self, result: Any, number: int, type: str) -> None:
-        if number == 0:
-            return
-        answer_type = ""
-        if isinstance(result, Reply):
-            answer_type = type = payloads.type_name(result.type)
-            result = result.value
-        self.link.answer(number, payloads.encode(type, result), answer_type)
-
-    def _failed(self, error: Exception, number: int, type: str) -> None:
-        if isinstance(error, AgentGone):
-            return
-        if isinstance(error, Refused):
-            code, message = "FABRIC_HANDLER_REFUSED", str(error)
-        else:
-            log.error("the handler of %r failed", type, exc_info=error)
-            code, message = error.__class__.__name__, str(error)
-        if number != 0:
-            self.link.fail(number, code, message)
-
-    def ended(self, error: Exception | None) -> None:
-        if error is not None and not isinstance(error, AgentGone):
-            log.error("a handler was removed", exc_info=error)
-
-
 class Reply:
     """An answer whose message type differs from that of the request."""
 
@@ -110,8 +97,8 @@ class Reader(Credit, Generic[Item]):
     def __init__(self, link: Link) -> None:
         super().__init__(link)
         self._items: deque[tuple[Item, int, int]] = deque()
-        self._waiter: asyncio.Future[None] | None = None
-        self._current: tuple[Item, int, int] | None = None
+        self._changed = Change(link)
+        self._taken: deque[tuple[Item, int, int]] = deque()
         self._end: Exception | None = None
 
     def _item(self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer) -> Item:
@@ -121,44 +108,52 @@ class Reader(Credit, Generic[Item]):
         self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer, size: int
     ) -> None:
         self._items.append((self._item(op, number, peer, type, options, payload), number, size))
-        self._wake()
+        self._changed.wake()
 
     def ended(self, error: Exception | None) -> None:
         self._end = error or StopAsyncIteration()
-        self._wake()
-
-    def _wake(self) -> None:
-        if self._waiter is not None and not self._waiter.done():
-            self._waiter.set_result(None)
+        self._changed.wake()
 
     def __aiter__(self) -> Reader[Item]:
         return self
 
     async def __anext__(self) -> Item:
-        await self._finish_current()
+        await self._finish_taken()
         while not self._items:
             if self._end is not None:
                 raise self._end
-            self._waiter = asyncio.get_running_loop().create_future()
-            await self._waiter
-        self._current = self._items.popleft()
-        return self._current[0]
+            await self._changed.wait()
+        return self._take()
 
     async def next(self, timeout: float | None = None) -> Item | None:
-        """The next item, or None if there is none in time or the reader has ended."""
-        await self._finish_current()
-        if not self._items and self._end is None:
-            self._waiter = asyncio.get_running_loop().create_future()
-            # Unlike wait_for, this cannot lose an item that arrives at the last moment.
-            await asyncio.wait({self._waiter}, timeout=timeout)
-        if not self._items:
+        """The next item, or None if there is none in time or you have closed the reader or the agent.
+        Raises if the reader has ended in another way, such as ``AgentGone``."""
+        deadline = None if timeout is None else time.monotonic() + timeout
+        try:
+            await self._finish_taken()
+            while not self._items:
+                if self._end is not None:
+                    raise self._end
+                if not await self._changed.wait(None if deadline is None else deadline - time.monotonic()):
+                    return None
+        except StopAsyncIteration:
             return None
-        return await self.__anext__()
+        except AgentGone:
+            if self.link.is_closed_here:
+                return None
+            raise
+        return self._take()
 
-    async def _finish_current(self) -> None:
-        current, self._current = self._current, None
-        if current is not None:
-            await self._finish(*current)
+    def _take(self) -> Item:
+        taken = self._items.popleft()
+        self._taken.append(taken)
+        return taken[0]
+
+    async def _finish_taken(self) -> None:
+        if self.link.is_open:
+            self.link.check_loop()
+        while self._taken:
+            await self._finish(*self._taken.popleft())
 
     async def _finish(self, item: Item, number: int, size: int) -> None:
         """Called when the program asks for the next item, so it has handled this one."""
@@ -208,31 +203,43 @@ class Stream:
         self._chunks: deque[f.Buffer] = deque()
         self._credit = 1 << 20
         self._owed = 0
-        self._reading: asyncio.Future[None] | None = None
-        self._writing: asyncio.Future[None] | None = None
+        self._changed = Change(link)
+        self._turn = asyncio.Lock()
         self._end: Exception | None = None
         self._is_sent = False
 
     async def write(self, data: f.Buffer) -> None:
-        """Sends bytes, and waits while the peer does not read."""
-        view = memoryview(data).cast("B")
-        for at in range(0, len(view), 1 << 18):
-            while self._credit <= 0:
-                self._require_open()
-                self._writing = asyncio.get_running_loop().create_future()
-                await self._writing
-            self._require_open()
-            # The frame leaves later, and the caller may reuse its memory by then.
-            part = bytes(view[at : at + (1 << 18)])
-            self._credit -= self._link.write(f.head(f.DATA, self.id, payload_bytes=len(part)), part)
-            if self._link.is_full:
-                await self._link.drain()
+        """Sends bytes, and waits while the peer does not read. Cancelling it halfway cancels the stream,
+        so that the peer cannot take a part for the whole."""
+        view, sent = memoryview(data).cast("B"), 0
+        self._link.check()
+        async with self._turn:
+            try:
+                while sent < len(view):
+                    self._require_open()
+                    if self._credit <= 0:
+                        await self._changed.wait()
+                    elif self._link.is_full:
+                        await self._link.drain()
+                    else:
+                        # The frame leaves later, and the caller may reuse its memory by then.
+                        part = bytes(view[sent : sent + (1 << 18)])
+                        self._credit -= self._link.write(
+                            f.head(f.DATA, self.id, payload_bytes=len(part)), part
+                        )
+                        sent += len(part)
+            except asyncio.CancelledError:
+                if sent > 0:
+                    self._link.close_channel(self.id)
+                    self.ended(MyelinError("SESSION_STREAM_RESET", "a write was cancelled halfway", "usage"))
+                raise
 
     def finish(self) -> None:
         """Says that nothing more will be written. Reading goes on."""
         if not self._is_sent:
             self._is_sent = True
             self._link.write(f.head(f.END, self.id))
+            self._changed.wake()
 
     def __aiter__(self) -> Stream:
         return self
@@ -241,8 +248,7 @@ class Stream:
         while not self._chunks:
             if self._end is not None:
                 raise self._end
-            self._reading = asyncio.get_running_loop().create_future()
-            await self._reading
+            await self._changed.wait()
         chunk = self._chunks.popleft()
         self._owed += len(chunk) + 20
         if self._owed >= CREDIT_PART and self._end is None:
@@ -276,17 +282,15 @@ class Stream:
             self._chunks.append(payload)
         elif op == f.CREDIT:
             self._credit += number
-            self._wake(self._writing)
         elif op == f.END:
             self._end = StopAsyncIteration()
-        self._wake(self._reading)
+        self._changed.wake()
 
     def ended(self, error: Exception | None) -> None:
         self._is_sent = True
         if not isinstance(self._end, StopAsyncIteration):
             self._end = error or StopAsyncIteration()
-        self._wake(self._reading)
-        self._wake(self._writing)
+        self._changed.wake()
 
     def _require_open(self) -> None:
         if not self._is_sent:
@@ -294,8 +298,3 @@ class Stream:
         if self._end is not None and not isinstance(self._end, StopAsyncIteration):
             raise self._end
         raise ValueError("the stream is finished; open another to send more")
-
-    @staticmethod
-    def _wake(waiter: asyncio.Future[None] | None) -> None:
-        if waiter is not None and not waiter.done():
-            waiter.set_result(None)

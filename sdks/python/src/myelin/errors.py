@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from typing import Any
 
 
 class MyelinError(Exception):
@@ -17,6 +18,10 @@ class MyelinError(Exception):
         self.code = code
         self.message = message
         self.kind = kind
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        # A pool of processes waits for ever for an exception that it cannot unpickle.
+        return _restore, (type(self), self.args), vars(self)
 
 
 class AgentGone(MyelinError):
@@ -33,3 +38,7 @@ class Refused(Exception):
 def error_from(payload: bytes) -> MyelinError:
     fault = json.loads(payload)
     return MyelinError(fault["code"], fault["message"], fault["kind"])
+
+
+def _restore(kind: type[MyelinError], args: tuple[Any, ...]) -> MyelinError:
+    return kind.__new__(kind, *args)

@@ -9,8 +9,9 @@ from typing import TYPE_CHECKING, Any, Literal
 
 from . import _frames as f
 from . import payloads
-from .channels import Handler, Handling, Topic
+from .channels import Handler, Topic
 from .errors import AgentGone
+from .handling import Handling
 from .messages import Message
 
 if TYPE_CHECKING:
@@ -51,12 +52,14 @@ class Serving:
         """Leaves the pool. Calls that have arrived are still answered; later ones go to other workers."""
         handling, self._handling = self._handling, None
         with contextlib.suppress(AgentGone):
-            await self._place.aclose()
+            self._agent._life.remove(self._place)
             if handling is not None:
                 # The channel stays known until the calls that the agent has sent on it are here.
-                self._agent.link.write(f.head(f.CLOSE, handling.id))
+                latest = self._agent._life.latest(handling)
+                latest.link.tell(f.head(f.CLOSE, latest.id))
                 await self._agent.status()
-                await self._agent.remove(handling)
+        if handling is not None:
+            await self._agent.remove(handling)
 
     async def __aenter__(self) -> Serving:
         return self
@@ -83,8 +86,9 @@ class Mesh:
         return await self._enter(topic, type, handling)
 
     async def _enter(self, topic: str, type: str, handling: Handling | None) -> Serving:
+        type = payloads.type_name(type)
         try:
-            place = await self._subscribe(topic, serves=payloads.type_name(type))
+            place = await self._agent._life.lasting(lambda _: self._subscribe(topic, serves=type))
         except BaseException:
             if handling is not None:
                 with contextlib.suppress(AgentGone):

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from .agent import Agent
+from .channels import next_in
 from .errors import MyelinError
 from .messages import Message
 from .swarm_network import SwarmNetwork
@@ -104,7 +105,7 @@ class NeuralComm:
         channels = [await self.agent.handle(type, arrived.put) for type in types or _TYPES]
         try:
             while True:
-                yield await arrived.get()
+                yield await next_in(arrived, channels[0].link)
         finally:
             for channel in channels:
                 await self.agent.remove(channel)
@@ -151,7 +152,7 @@ class SecureChannel:
         self.agent = Agent(mesh=file, **options)  # type: ignore[arg-type]
         try:
             await self.agent.start()
-            await self.agent.handle("secure-channel", self._arrived.put)
+            self._handling = await self.agent.handle("secure-channel", self._arrived.put)
         except BaseException:
             await self.__aexit__()
             raise
@@ -187,7 +188,7 @@ class SecureChannel:
         """The next message, or None if there is none in time."""
         self._open()
         try:
-            return await asyncio.wait_for(self._arrived.get(), timeout)
+            return await asyncio.wait_for(next_in(self._arrived, self._handling.link), timeout)
         except asyncio.TimeoutError:
             return None
 

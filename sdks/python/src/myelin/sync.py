@@ -13,11 +13,14 @@
 from __future__ import annotations
 
 import asyncio
+import atexit
 import contextlib
 import inspect
 import logging
 import threading
+import weakref
 from collections.abc import Awaitable, Callable, Iterator
+from concurrent.futures import TimeoutError as FutureTimeout
 from functools import partial
 from typing import Any, Generic, TypeVar
 
@@ -28,6 +31,7 @@ from ._sync_mesh import Mesh
 from ._sync_state import Claims, Cluster, Vaults
 from ._twin import Bridge, Twin, blocking, declare
 from .channels import Handler, Item
+from .errors import AgentGone
 from .messages import Message, Publication
 
 log = logging.getLogger("myelin")
@@ -106,18 +110,19 @@ class Agent(Twin[asynchronous.Agent]):
     def __init__(self, *args: Any, **options: Any) -> None:
         super().__init__(Bridge(), asynchronous.Agent(*args, **options))
         self.mesh = Mesh(self)
-        self._life = threading.RLock()
+        self._turn = threading.RLock()
         # Messages whose handlers have not returned.
         self._unhandled: set[asyncio.Future[Any]] = set()
         _fork.watch(self)
+        _agents.add(self)
 
     def forked(self) -> None:
-        self._life = threading.RLock()
+        self._turn = threading.RLock()
         self._unhandled = set()
 
     def start(self) -> Agent:
         """Starts the agent, or connects to the running one, also again after ``AgentGone``."""
-        with self._life:
+        with self._turn:
             was_running = self._bridge.is_running
             self._bridge.start()
             try:
@@ -128,6 +133,12 @@ class Agent(Twin[asynchronous.Agent]):
                 raise
         return self
 
+    def serve_forever(self) -> None:
+        """Lets the handlers work until ``close``, and connects again whenever the agent ends."""
+        self.start()
+        with contextlib.suppress(NotRunning):
+            self._bridge.run(self._inner.serve_forever())
+
     def close(self) -> None:
         """Lets the handlers of messages that have arrived finish, for a few seconds, and closes the agent."""
         if not self._bridge.is_running:
@@ -136,7 +147,7 @@ class Agent(Twin[asynchronous.Agent]):
             with contextlib.suppress(NotRunning):
                 self._bridge.run(self._close(_is_in_handler()))
         finally:
-            with self._life:
+            with self._turn:
                 self._bridge.stop()
 
     async def _close(self, is_in_handler: bool) -> None:
@@ -213,6 +224,21 @@ class Agent(Twin[asynchronous.Agent]):
     invite = blocking(asynchronous.Agent.invite)
     join = blocking(asynchronous.Agent.join)
     call = blocking(asynchronous.Agent.call)
+
+
+_agents: weakref.WeakSet[Agent] = weakref.WeakSet()
+
+
+@atexit.register
+def _hand_over_posts() -> None:
+    """An agent that was not closed ends with the program, and has to get what is still queued here."""
+
+    async def settle(agent: Agent) -> None:
+        await agent._inner.link.settle()
+
+    for agent in list(_agents):
+        with contextlib.suppress(AgentGone, FutureTimeout):
+            agent._bridge.submit(settle(agent)).result(_HANDLERS_SECONDS)
 
 
 def _is_in_handler() -> bool:
