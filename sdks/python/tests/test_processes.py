@@ -130,6 +130,16 @@ class Ends(unittest.TestCase):
         guest.close()
         self.assertTrue(has_ended(pid))
 
+    def test_readers_raise_when_the_agent_stops_in_order(self):
+        agent = self.enterContext(Agent(self.enterContext(tempfile.TemporaryDirectory())))
+        readers = agent.inbox(), agent.subscribe("news"), agent.groups.create("team").messages()
+        with self.assertLogs("myelin", "WARNING"):
+            os.kill(agent.status()["pid"], signal.SIGTERM)
+            for reader in readers:
+                self.assertRaises(AgentGone, list, reader)
+            agent.start()
+        self.assertEqual(agent.peers(), [])
+
     def test_a_stopped_agent_does_not_hold_up_close(self):
         agent = self.enterContext(Agent())
         pid = agent.status()["pid"]

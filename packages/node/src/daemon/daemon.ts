@@ -199,6 +199,7 @@ async function shutDown(parts: RunningParts): Promise<void> {
   const { drainMs } = agent.configuration.shutdown
   logger.log('info', 'agent-stopping', { agent: agent.id, sessions: agent.peers().length, drainMs })
   keeper.close()
+  door.closing()
   await parts.services?.[Symbol.asyncDispose]()
   await agent.close({ drainMs })
   await door[Symbol.asyncDispose]()

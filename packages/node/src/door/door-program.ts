@@ -31,6 +31,7 @@ export interface DoorProgramParts {
   readonly agent: NarrowedAgent
   readonly logger: Logger
   onClosed(): void
+  isClosing?(): boolean
 }
 
 type Parts = ProgramParts & { readonly posts: Posts }
@@ -261,8 +262,8 @@ export class DoorProgram {
     if (entry === undefined) return
     this.#entries.delete(id)
     entry.close()
-    if (error === undefined) this.#output.write({ op: op.close, id })
-    else this.#fail(id, error)
+    if (error !== undefined) this.#fail(id, error)
+    else if (!this.#given.isClosing?.()) this.#output.write({ op: op.close, id })
   }
 
   /** Without a number, the names tell the program which of its messages failed. */

@@ -23,6 +23,8 @@ export interface Door extends AsyncDisposable {
   serve(stream: ByteStream, only?: DoorLimits): Promise<void>
   /** Undefined if no program is there. Otherwise it resolves when the last one has gone. */
   vacated(): Promise<void> | undefined
+  /** Says that the agent is closing. Channels then end with the connection, and not as if they were complete. */
+  closing(): void
 }
 
 /** The socket of the door in a home. */
@@ -40,6 +42,7 @@ export function openDoor(agent: NodeAgent, { logger = silentLogger }: DoorOption
   const programs = new Set<DoorProgram>()
   const resources = new AsyncDisposableStack()
   let vacated = Promise.withResolvers<void>()
+  let isClosing = false
   const narrowed = (rights: DoorRights) => new NarrowedAgent({ agent, shared, rights })
   const admit = (stream: ByteStream, own: NarrowedAgent, left: () => void) => {
     const onClosed = () => {
@@ -48,7 +51,12 @@ export function openDoor(agent: NodeAgent, { logger = silentLogger }: DoorOption
       left()
     }
     if (programs.size === 0) vacated = Promise.withResolvers()
-    const program = new DoorProgram(stream, { agent: own, logger, onClosed })
+    const program = new DoorProgram(stream, {
+      agent: own,
+      logger,
+      onClosed,
+      isClosing: () => isClosing,
+    })
     programs.add(program)
   }
   return {
@@ -65,6 +73,9 @@ export function openDoor(agent: NodeAgent, { logger = silentLogger }: DoorOption
         admit(stream, own, left)
       }),
     vacated: () => (programs.size === 0 ? undefined : vacated.promise),
+    closing: () => {
+      isClosing = true
+    },
     [Symbol.asyncDispose]: async () => {
       await resources.disposeAsync()
       for (const program of programs) program.close()

@@ -15,6 +15,7 @@ from . import _fork, _launch
 from . import _frames as f
 from ._child import Child
 from ._link import Channel, Link
+from .channels import Reader
 from .errors import AgentGone, MyelinError
 
 log = logging.getLogger("myelin")
@@ -235,7 +236,7 @@ class Life:
     def remove(self, first: Linked) -> None:
         _, channel = self._lasting.pop(first, (None, first))
         channel.link.close_channel(channel.id)
-        channel.ended(None)
+        channel.ended(StopAsyncIteration() if isinstance(channel, Reader) else None)
 
     def forked(self) -> None:
         _fork.keep(self._link, self.child, self._lasting, self._opening, self._closing)

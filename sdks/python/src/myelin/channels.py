@@ -165,7 +165,7 @@ class Reader(Credit, Generic[Item]):
         """Ends the reader. What has not been read yet goes back to the agent."""
         self.link.close_channel(self.id)
         self._items.clear()
-        self.ended(None)
+        self.ended(StopAsyncIteration())
 
     async def __aenter__(self) -> Reader[Item]:
         return self
@@ -190,6 +190,10 @@ class Inbox(Reader[Mail]):
     async def _finish(self, item: Mail, number: int, size: int) -> None:
         await item.ack()
         self.done(size)
+
+    def ended(self, error: Exception | None) -> None:
+        # An inbox has no end, but an agent of release 0.1 reports one when it stops.
+        super().ended(error or AgentGone("the agent is stopping; start() connects again"))
 
 
 class Stream:
