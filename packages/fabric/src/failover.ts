@@ -1,14 +1,14 @@
 // Sends a request to one of several peers, and to the next if that one cannot take it. A request that
 // a handler may have begun goes to no other peer, unless the caller has said that it is repeatable.
 
-import { type Clock, MyelinError, RecentMap, withDeadline } from '@myelin/base'
+import { type Clock, MyelinError, RecentMap, stoppable, withDeadline } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { RequestFailure, type RequestOptions } from '@myelin/session'
 import { FabricError } from './errors.ts'
 import type { Fabric } from './fabric.ts'
 import { failoverAvoidedMax, failoverAvoidMs, failoverConnectMs } from './limits.ts'
 import type { Subject } from './messages/audience.ts'
-import { notStartedText } from './messages/deliverable.ts'
+import { closingText, notStartedText } from './messages/deliverable.ts'
 import type { MessageOptions, Received } from './messages/message.ts'
 
 /** The peers among which one request may choose. */
@@ -26,10 +26,12 @@ export interface PeerChoice {
 }
 
 /** Options of a request with failover. `timeoutMs` covers all attempts together. */
-export type FailoverOptions = MessageOptions & RequestOptions & { readonly timeoutMs: number }
+export type FailoverOptions = MessageOptions & RequestOptions
+
+type Ask<Value> = (peer: AgentId, options: FailoverOptions) => Promise<Value>
 
 /** The peer has refused the request before any handler saw it, or it has never left this agent. */
-const refusals = /^FABRIC_(?:FORBIDDEN|INCAPABLE|CERTIFICATE_EXPIRED|TYPE_UNKNOWN)$/
+const refusals = /^FABRIC_(?:FORBIDDEN|INCAPABLE|CERTIFICATE_EXPIRED|TYPE_UNKNOWN|PEER_OUTDATED)$/
 const overloads = /^(?:FABRIC_(?:RATE_LIMITED|OVERLOADED)|SESSION_(?:REQUESTS|QUEUE)_FULL)$/
 const notConnected = /^FABRIC_(?:UNREACHABLE|CIRCUIT_OPEN|POOL_FULL|POOL_TIMEOUT)$/
 /** The peer, or the program that handled the request there, has gone in the middle of it. */
@@ -51,8 +53,48 @@ export class Failover {
 
   /** Each peer gets the request at most once. If all refuse it, the last refusal is thrown. */
   async request(choice: PeerChoice, payload: unknown, options: FailoverOptions): Promise<Received> {
+    using counted = new DisposableStack()
+    return await this.#tryEach(choice, options, counted, (peer, limits) =>
+      this.#fabric.request(peer, choice.subject.type, payload, limits),
+    )
+  }
+
+  /** The same for a streamed answer. After its first value, the request stays with its peer. */
+  stream(choice: PeerChoice, payload: unknown, options: FailoverOptions): AsyncGenerator<Received> {
+    return stoppable((signal) => this.#values(choice, payload, options, signal), options.signal)
+  }
+
+  async *#values(
+    choice: PeerChoice,
+    payload: unknown,
+    options: FailoverOptions,
+    signal: AbortSignal,
+  ) {
+    using counted = new DisposableStack()
+    try {
+      const ask = async (peer: AgentId, limits: FailoverOptions) => {
+        const values = this.#fabric.requestStream(peer, choice.subject.type, payload, limits)
+        return { values, first: await values.next() }
+      }
+      const { values, first } = await this.#tryEach(choice, { ...options, signal }, counted, ask)
+      if (first.done) return
+      yield first.value
+      yield* values
+    } catch (error) {
+      // A reader that has left wants no error.
+      if (!signal.aborted || options.signal?.aborted) throw error
+    }
+  }
+
+  /** `counted` gets the count of the peer that has answered. */
+  async #tryEach<Value>(
+    choice: PeerChoice,
+    options: FailoverOptions,
+    counted: DisposableStack,
+    ask: Ask<Value>,
+  ): Promise<Value> {
     const { signal } = options
-    const dueMs = this.#clock.monotonicMs() + options.timeoutMs
+    const dueMs = this.#clock.monotonicMs() + (options.timeoutMs ?? Infinity)
     const leftMs = () => Math.ceil(dueMs - this.#clock.monotonicMs())
     const tried = new Set<AgentId>()
     /** Peers that were left for another while their session was still being opened. */
@@ -63,7 +105,8 @@ export class Failover {
       const open = choice.order().filter((peer) => !tried.has(peer))
       const peer = open.find((one) => !slow.has(one) && !this.#isAvoided(one)) ?? open[0]
       if (peer === undefined || leftMs() <= 0) throw refusal ?? choice.none(cause)
-      using _counted = choice.count(peer)
+      using attempt = new DisposableStack()
+      attempt.use(choice.count(peer))
       tried.add(peer)
       if (!this.#fabric.isConnected(peer)) {
         const isHurried = open.length > 1 && !slow.has(peer)
@@ -81,8 +124,10 @@ export class Failover {
       // Any peer can offer itself.
       if (this.#fabric.audience.includes(peer, choice.subject) !== true) continue
       try {
-        const timeoutMs = Math.max(1, leftMs())
-        return await this.#ask(peer, choice.subject.type, payload, { ...options, timeoutMs })
+        const timeoutMs = options.timeoutMs && Math.max(1, leftMs())
+        const answer = await this.#ask(peer, { ...options, timeoutMs }, ask)
+        counted.use(attempt.move())
+        return answer
       } catch (error) {
         if (!mayGoElsewhere(error, choice, options)) throw error
         refusal = error
@@ -104,7 +149,8 @@ export class Failover {
   }
 
   /** Returns the error if there is no session in time. The attempt goes on, for later requests. */
-  async #connect(peer: AgentId, timeoutMs: number, signal?: AbortSignal): Promise<unknown> {
+  async #connect(peer: AgentId, waitMs: number, signal?: AbortSignal): Promise<unknown> {
+    const timeoutMs = Number.isFinite(waitMs) ? waitMs : undefined
     const limit = { clock: this.#clock, timeoutMs, signal, what: `the session with ${peer}` }
     try {
       await withDeadline(this.#fabric.connect(peer, { signal }), limit)
@@ -117,19 +163,13 @@ export class Failover {
     }
   }
 
-  async #ask(
-    peer: AgentId,
-    type: string,
-    payload: unknown,
-    options: FailoverOptions,
-  ): Promise<Received> {
-    if (options.isRepeatable !== true)
-      return await this.#fabric.request(peer, type, payload, options)
+  async #ask<Value>(peer: AgentId, options: FailoverOptions, ask: Ask<Value>): Promise<Value> {
+    if (options.isRepeatable !== true) return await ask(peer, options)
     const asked = { peer, stop: new AbortController() }
     const signal = AbortSignal.any([asked.stop.signal, ...(options.signal ? [options.signal] : [])])
     this.#repeatable.add(asked)
     try {
-      return await this.#fabric.request(peer, type, payload, { ...options, signal })
+      return await ask(peer, { ...options, signal })
     } finally {
       this.#repeatable.delete(asked)
     }
@@ -144,10 +184,12 @@ function mayGoElsewhere(
   const code = codeOf(error)
   if (refusals.test(code) || notConnected.test(code)) return true
   if (overloads.test(code)) return !isSticky
+  const cause = error instanceof Error ? error.cause : undefined
+  const text = cause instanceof RequestFailure ? cause.remoteMessage : undefined
   // A handler that has begun can end with this code too, so only the text says that none has.
-  const cause = code === 'FABRIC_NO_HANDLER' ? (error as Error).cause : undefined
-  if (cause instanceof RequestFailure && cause.remoteMessage === notStartedText) return true
-  return options.isRepeatable === true && losses.test(code)
+  if (code === 'FABRIC_NO_HANDLER' && text === notStartedText) return true
+  const isLost = losses.test(code) || (code === 'FABRIC_HANDLER_FAILED' && text === closingText)
+  return isLost && options.isRepeatable === true
 }
 
 function codeOf(error: unknown): string {

@@ -173,6 +173,68 @@ test('a signal and a time limit end a call, which no other worker gets', slow, a
   )
 })
 
+test(
+  'a cancelled call reaches its handler, and a repeatable one survives a worker that gives up to close',
+  slow,
+  async () => {
+    const { simulation, ann, workers, done } = await pool(10)
+    const signals: AbortSignal[] = []
+    for (const worker of workers)
+      meshAt(worker).serve('waiters', 'json', async ({ signal }) => {
+        signals.push(signal)
+        await sleep(simulation.host(worker.name).ports.clock, 5000, signal)
+        return worker.name
+      })
+    await simulation.advance(3000)
+    const stop = new AbortController()
+    const cancelled = meshAt(ann).anycast('waiters', 'json', 1, { signal: stop.signal })
+    await simulation.until(() => signals.length === 1, 1000)
+    stop.abort()
+    await assert.rejects(cancelled)
+    assert.ok(await simulation.until(() => signals[0]?.aborted === true, 1000))
+
+    const calls = names.map(() => meshAt(ann).anycast('waiters', 'json', 1, { isRepeatable: true }))
+    await simulation.until(() => signals.length === 4, 1000)
+    const [answers] = await done(Promise.all([Promise.all(calls), workers[0].close()]))
+    assert.deepEqual([signals.length, answers.some(({ payload }) => payload === 'w1')], [5, false])
+  },
+)
+
+test(
+  'streamed answers are spread while they last, and leaving one ends its handler',
+  slow,
+  async () => {
+    const { simulation, ann, workers, done } = await pool(11)
+    const ended: string[] = []
+    const serving = workers.map((worker) =>
+      meshAt(worker).serve('writers', 'json', async function* ({ signal }) {
+        try {
+          yield worker.name
+          await sleep(simulation.host(worker.name).ports.clock, 5000, signal)
+          yield 'done'
+        } finally {
+          ended.push(worker.name)
+        }
+      }),
+    )
+    await simulation.advance(3000)
+    const open = () => meshAt(ann).anycastStream('writers', 'json', 1)
+    const streams = names.map(open)
+    const firsts: string[] = []
+    for (const stream of streams) firsts.push((await done(stream.next())).value.payload)
+    assert.deepEqual(firsts.toSorted(), names)
+    await streams[0]?.return?.()
+    assert.ok(await simulation.until(() => ended.length === 1, 1000))
+    assert.deepEqual(ended, firsts.slice(0, 1))
+    // The idle worker is chosen first, and has just stopped serving.
+    serving[names.indexOf(firsts[0] ?? '')]?.[Symbol.dispose]()
+    const [worker, ...rest] = await done(
+      Array.fromAsync(open(), ({ payload }) => payload as string),
+    )
+    assert.deepEqual([firsts.slice(1).includes(worker ?? ''), rest], [true, ['done']])
+  },
+)
+
 test('wrong options and too many topics are errors', slow, async () => {
   const { ann, call } = await pool(8)
   const wrong = [

@@ -5,7 +5,7 @@ import { after, test } from 'node:test'
 import { utf8Decode, utf8Encode } from '@myelin/base'
 import { registerBytes, type Services } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { op } from '../src/door/door-frame.ts'
+import { op, streamedFlag } from '../src/door/door-frame.ts'
 import type { DoorClient } from './door-client.ts'
 import { attempt, calling, openDoorWorld } from './door-world.ts'
 
@@ -53,6 +53,19 @@ test('a request with a topic is an anycast, also as a call', async () => {
   assert.equal(await attempt(client, request, { key: 'a' }), 'NODE_DOOR')
 })
 
+test('a streamed answer comes from a worker that the program may call', async () => {
+  const ofBob = await program({ peers: [bob.id] })
+  ofBob.send({
+    op: op.request,
+    id: 5,
+    flags: streamedFlag,
+    type: 'work',
+    options: '{"topic":"pool"}',
+  })
+  const [part, end] = [await ofBob.next(), await ofBob.next()]
+  assert.deepEqual([part?.op, part?.payload.toString(), end?.op], [op.part, 'bob', op.answer])
+})
+
 test('a program with limits calls and lists only its own peers, types and topics', async () => {
   const ofBob = await program({ peers: [bob.id] })
   assert.deepEqual(await burst(ofBob, {}), ['bob', 'bob', 'bob', 'bob'])
@@ -61,6 +74,7 @@ test('a program with limits calls and lists only its own peers, types and topics
   const ofWork = await program({ types: ['work', 'pool'] })
   assert.deepEqual(await servicesOf(ofWork), ['alice: work / pool', 'bob: work / pool'])
   const refused = [
+    [{ op: op.request, type: 'work', flags: streamedFlag }, { topic: 'vault' }],
     [{ op: op.request, type: 'work' }, { topic: 'vault' }],
     [{ op: op.request, type: 'secret' }, { topic: 'pool' }],
     [{ op: op.subscribe, type: 'vault' }, { serves: 'work' }],

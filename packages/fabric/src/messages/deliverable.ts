@@ -50,6 +50,9 @@ const failureTexts: Readonly<Record<FailureCode, string>> = {
 /** Promises the sender that no handler has begun, so that it may ask another agent. */
 export const notStartedText = `not started: ${failureTexts.FABRIC_NO_HANDLER}`
 
+/** The handler has given up because its agent closes. */
+export const closingText = 'the agent is closing'
+
 export function answerFailure(
   message: Deliverable,
   code: FailureCode,

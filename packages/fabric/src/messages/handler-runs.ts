@@ -6,6 +6,7 @@ import type { MessageTypes } from '@myelin/wire'
 import { FabricError, Refusal } from '../errors.ts'
 import {
   answerFailure,
+  closingText,
   type Deliverable,
   encodeAnswer,
   notStartedText,
@@ -125,7 +126,7 @@ export class HandlerRuns {
       answerFailure(message, code)
     else if (this.#signals.isClosingError(error)) {
       message.postpone?.()
-      answerFailure(message, 'FABRIC_HANDLER_FAILED', 'the agent is closing')
+      answerFailure(message, 'FABRIC_HANDLER_FAILED', closingText)
     } else {
       this.failed(message.type, input.from, error)
       answerFailure(message, 'FABRIC_HANDLER_FAILED')

@@ -42,7 +42,7 @@ export interface DoorOptions {
   message: Pick<SendOptions, 'priority' | 'delivery' | 'ttlMs'> &
     Partial<Pick<MailSendOptions, 'receipt' | 'path' | 'idempotencyKey'>>
   request: Pick<SendOptions, 'priority'> & PoolOptions & { readonly timeoutMs?: number | undefined }
-  requestStream: Pick<DoorOptions['request'], 'priority' | 'timeoutMs'> & Credit
+  requestStream: DoorOptions['request'] & Credit
   publish: Pick<PublishOptions, 'priority' | 'type' | 'ifUnheard'> & Pick<MeshOptions, 'isMesh'>
   listen: Credit & {
     readonly isShared?: boolean | undefined
@@ -81,7 +81,7 @@ const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]>
     ...anycastChecks,
     timeoutMs,
   },
-  requestStream: { priority, timeoutMs, ...credit },
+  requestStream: { priority, timeoutMs, topic: optional(text), ...anycastChecks, ...credit },
   publish: {
     priority,
     isMesh: optional(flag),

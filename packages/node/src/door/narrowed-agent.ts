@@ -148,14 +148,31 @@ export class NarrowedAgent {
   }
 
   async request(to: string, parcel: Parcel, options: RequestOptions): Promise<Arrival> {
-    return this.#readAnswer(parcel.type, await this.#ask(to, parcel, options))
+    const { type } = parcel
+    const topic = this.#poolOf(to, type, options)
+    const answer =
+      topic === undefined
+        ? this.#agent.request(this.#target(to), type, this.#decode(parcel), options)
+        : requireMesh(this.#agent).anycast(topic, type, this.#decode(parcel), {
+            ...options,
+            isFor: this.#rights.allowsPeer,
+          })
+    return this.#readAnswer(type, await answer)
   }
 
   requestStream(to: string, parcel: Parcel, options: RequestOptions): PermittedAnswer {
+    const { type } = parcel
+    const read = (value: Received) => this.#readAnswer(type, value)
+    const topic = this.#poolOf(to, type, options)
+    if (topic !== undefined) {
+      const pool = { ...options, isFor: this.#rights.allowsPeer }
+      const values = requireMesh(this.#agent).anycastStream(topic, type, this.#decode(parcel), pool)
+      return { values, read, check: () => this.#requirePublication(topic, type) }
+    }
     const target = this.#target(to)
     return {
       values: this.#agent.requestStream(target, parcel.type, this.#decode(parcel), options),
-      read: (value) => this.#readAnswer(parcel.type, value),
+      read,
       check: () => this.#require(target, parcel.type),
     }
   }
@@ -192,17 +209,14 @@ export class NarrowedAgent {
     throw new FabricError('FABRIC_NO_SUBSCRIBER', message, { kind: 'recoverable' })
   }
 
-  #ask(to: string, parcel: Parcel, { topic, ...options }: RequestOptions): Promise<Received> {
-    const { type } = parcel
+  /** Returns the topic if the request is an anycast. */
+  #poolOf(to: string, type: string, { topic, balance, key }: PoolOptions): string | undefined {
     if (topic === undefined) {
-      if ((options.balance ?? options.key) !== undefined)
-        throw misuse('the options balance and key need a topic')
-      return this.#agent.request(this.#target(to), type, this.#decode(parcel), options)
-    }
-    if (to !== '') throw misuse('a request goes to a peer or to a topic; leave out one of them')
-    this.#requirePublication(topic, type)
-    const pool = { ...options, isFor: this.#rights.allowsPeer }
-    return requireMesh(this.#agent).anycast(topic, type, this.#decode(parcel), pool)
+      if ((balance ?? key) !== undefined) throw misuse('the options balance and key need a topic')
+    } else if (to !== '')
+      throw misuse('a request goes to a peer or to a topic; leave out one of them')
+    else this.#requirePublication(topic, type)
+    return topic
   }
 
   async stream(to: string, type: string): Promise<PermittedStream> {

@@ -235,6 +235,16 @@ export class AgentMesh implements AsyncDisposable {
     return this.#anycast.call(topic, type, payload, options)
   }
 
+  /** The same for a streamed answer, as with `requestStream`. After its first value, no other subscriber is asked. */
+  anycastStream(
+    topic: string,
+    type: string,
+    payload: unknown,
+    options: AnycastOptions = {},
+  ): AsyncIterableIterator<Received> {
+    return this.#anycast.stream(topic, type, payload, options)
+  }
+
   /** Handles a type, and joins the pool that `anycast` calls under the topic, until disposed. */
   serve<Payload = unknown>(topic: string, type: string, handler: Handler<Payload>): Disposable {
     using serving = new DisposableStack()

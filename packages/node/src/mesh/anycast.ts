@@ -7,6 +7,7 @@ import {
   FabricError,
   Failover,
   type MessageOptions,
+  type PeerChoice,
   type Received,
   requireTopic,
   resourceOfTopic,
@@ -54,14 +55,23 @@ export class Anycast {
     payload: unknown,
     options: AnycastOptions,
   ): Promise<Received> {
+    const choice = this.#choice(topic, type, options)
+    const { timeoutMs = this.#parts.timeoutMs } = options
+    return await this.#failover.request(choice, payload, { ...options, timeoutMs })
+  }
+
+  stream(
+    topic: string,
+    type: string,
+    payload: unknown,
+    options: AnycastOptions,
+  ): AsyncGenerator<Received> {
+    return this.#failover.stream(this.#choice(topic, type, options), payload, options)
+  }
+
+  #choice(topic: string, type: string, options: AnycastOptions): PeerChoice {
     requireTopic(topic)
-    const {
-      balance: _,
-      key,
-      isFor = () => true,
-      timeoutMs = this.#parts.timeoutMs,
-      ...rest
-    } = options
+    const { key, isFor = () => true, timeoutMs = Infinity } = options
     const balance = balanceOf(options)
     if (!(timeoutMs > 0)) throw misuse('timeoutMs must be a positive number')
     if (this.#parts.fabric.types.get(type) === undefined) {
@@ -69,7 +79,7 @@ export class Anycast {
       throw new FabricError('FABRIC_TYPE_UNKNOWN', message, { kind: 'usage' })
     }
     const members = () => this.#parts.subscribers(topic).filter(({ agent }) => isFor(agent))
-    const choice = {
+    return {
       subject: { type, about: resourceOfTopic(topic) },
       isSticky: key !== undefined,
       order: () => {
@@ -84,7 +94,6 @@ export class Anycast {
         return new FabricError('FABRIC_NO_SUBSCRIBER', message, { cause, kind: 'recoverable' })
       },
     }
-    return await this.#failover.request(choice, payload, { ...rest, timeoutMs })
   }
 
   /** A member that has left may still finish its calls. */
