@@ -33,8 +33,10 @@ export {
 export { canonicalJson, type JsonValue, parseCanonicalJson } from './encoding/canonical-json.ts'
 export {
   decodeExactMsgpack,
+  decodeWholeMsgpack,
   encodeExactMsgpack,
-  placesOfBigints,
+  hasBigintFloats,
+  withPlainIntegers,
 } from './encoding/exact-msgpack.ts'
 export {
   decodeMsgpack,

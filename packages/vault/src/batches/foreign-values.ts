@@ -1,8 +1,7 @@
 // Values of programs in other languages, which tell 1 from 1.0. Their MessagePack is stored as it is,
 // except for the forms that mean a bigint here (exact-msgpack.ts of wire).
 
-import { ByteWriter } from '@myelin/base'
-import { encodeMsgpack, placesOfBigints } from '@myelin/wire'
+import { hasBigintFloats, withPlainIntegers } from '@myelin/wire'
 import { VaultError } from '../errors.ts'
 import type { Change } from './content.ts'
 import { decodeStored, EncodedValue, UnreadableValue } from './value-codec.ts'
@@ -15,17 +14,16 @@ const sources = new WeakMap<object, Uint8Array>()
 export function fromForeign(bytes: Uint8Array): EncodedValue {
   if (decodeStored(bytes) instanceof UnreadableValue)
     throw new VaultError('VAULT_INPUT', 'the value is too large, or has more than 32 levels')
-  const places = placesOfBigints(bytes)
-  if (places.some((at) => bytes[at] === float64)) {
+  if (hasBigintFloats(bytes)) {
     const problem = 'a whole float from -2^53 to -2^31 would come back as an integer'
     throw new VaultError('VAULT_INPUT', `${problem}; store it as one`)
   }
-  return new EncodedValue(withIntegers(bytes, places))
+  return new EncodedValue(withPlainIntegers(bytes))
 }
 
 /** `bytes` are a stored value that can be read. */
 export function toForeign(bytes: Uint8Array): Uint8Array {
-  return withIntegers(bytes, placesOfBigints(bytes))
+  return withPlainIntegers(bytes)
 }
 
 /** The stored value of an entry, if decoding it may have turned a float into an integer. */
@@ -47,16 +45,4 @@ export function withSource<Described extends object>(
 
 export function sourceOf(described: object): Uint8Array | undefined {
   return sources.get(described)
-}
-
-function withIntegers(bytes: Uint8Array, places: readonly number[]): Uint8Array {
-  if (places.length === 0) return new Uint8Array(bytes)
-  const written = new ByteWriter(bytes.length)
-  let from = 0
-  for (const at of places) {
-    written.put(bytes.subarray(from, at))
-    from = at + 9
-    written.put(encodeMsgpack(decodeStored(bytes.subarray(at, from))))
-  }
-  return written.put(bytes.subarray(from)).finish()
 }

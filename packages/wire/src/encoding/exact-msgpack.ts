@@ -6,7 +6,7 @@
 //   bigint from -2^31     int 64
 //   bigint below -2^31    float 64
 
-import { ok, type Result } from '@myelin/base'
+import { ByteWriter, ok, type Result } from '@myelin/base'
 import { WireError } from '../errors.ts'
 import { decodeMsgpack, encodeMsgpack, MsgpackExtension, MsgpackTimestamp } from './msgpack.ts'
 import type { MsgpackFault } from './msgpack-scan.ts'
@@ -30,12 +30,34 @@ export function encodeExactMsgpack(value: unknown): Uint8Array {
 /** Its size and its depth are the only limits of the value. It shares no memory with `bytes`. */
 export function decodeExactMsgpack(bytes: Uint8Array): Result<unknown, MsgpackFault> {
   const own = new Uint8Array(bytes)
-  const decoded = decodeWhole(own)
+  const decoded = decodeWholeMsgpack(own)
   return decoded.ok ? ok(withBigints(decoded.value, own)) : decoded
 }
 
+/** Well-formed `bytes` with the forms of bigints as plain integers, for programs that tell 1 from 1.0. It is a copy. */
+export function withPlainIntegers(bytes: Uint8Array): Uint8Array {
+  const places = placesOfBigints(bytes)
+  if (places.length === 0) return new Uint8Array(bytes)
+  const view = viewOf(bytes)
+  const written = new ByteWriter(bytes.length)
+  let from = 0
+  for (const at of places) {
+    written.put(bytes.subarray(from, at))
+    written.put(
+      encodeMsgpack(bytes[at] === int64 ? view.getBigInt64(at + 1) : view.getFloat64(at + 1)),
+    )
+    from = at + 9
+  }
+  return written.put(bytes.subarray(from)).finish()
+}
+
+/** Whether well-formed `bytes` of such a program have a float that would be read as a bigint. */
+export function hasBigintFloats(bytes: Uint8Array): boolean {
+  return bytes.includes(float64) && placesOfBigints(bytes).some((at) => bytes[at] === float64)
+}
+
 /** Each item takes a byte at least, so no value exceeds these limits. */
-function decodeWhole(bytes: Uint8Array): Result<unknown, MsgpackFault> {
+export function decodeWholeMsgpack(bytes: Uint8Array): Result<unknown, MsgpackFault> {
   const most = bytes.length
   return decodeMsgpack(bytes, {
     itemsMax: most,
@@ -103,7 +125,7 @@ function withBigints(value: unknown, bytes: Uint8Array): unknown {
     marked[at] = float64
     viewOf(marked).setFloat64(at + 1, Number.NaN)
   }
-  const decoded = decodeWhole(marked)
+  const decoded = decodeWholeMsgpack(marked)
   return decoded.ok ? restored(value, decoded.value) : value
 }
 
@@ -123,7 +145,7 @@ function restored(value: unknown, marked: unknown): unknown {
 }
 
 /** Items follow the heads of their lists and maps, so one pass meets all heads. */
-export function placesOfBigints(bytes: Uint8Array): readonly number[] {
+function placesOfBigints(bytes: Uint8Array): readonly number[] {
   const view = viewOf(bytes)
   const places: number[] = []
   for (let at = 0; at < bytes.length; at += 1 + bytesAfterHead(view, at)) {
