@@ -42,6 +42,8 @@ export interface CallBasics {
   /** Aborts when the connection ends. It is the same for all of its calls; see `perConnection`. */
   readonly connection: AbortSignal
   readonly values: CallValues
+  /** False for a program at the door that only shares the agent. */
+  readonly isOwner: boolean
   /** The setting `request.timeoutMs`. */
   readonly timeoutMs: number
   /** Calls another control method of the agent, for the same caller. */

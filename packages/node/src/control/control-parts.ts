@@ -32,6 +32,8 @@ export interface CallParts extends ControlParts {
   /** Aborts when the connection ends. The default is `signal`. */
   readonly connection?: AbortSignal
   readonly values?: CallValues | undefined
+  /** The default is true. */
+  readonly isOwner?: boolean
   readonly nameOf?: PeerLookup['nameOf']
   readonly flows?: FlowPages
   /**

@@ -104,6 +104,7 @@ function callOf(feature: AnyFeature, parts: CallParts, params: object): FeatureC
     signal,
     connection,
     values,
+    isOwner: parts.isOwner ?? true,
     takeOver,
     timeoutMs: agent.configuration.request.timeoutMs,
     callMethod: (name, its) =>

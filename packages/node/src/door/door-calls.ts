@@ -106,10 +106,11 @@ export function methodFor(
     const answer = rights.isOwner || !hasAddresses.has(method) ? text : redactAddresses(text)
     return isPacked ? encode(JSON.parse(answer)) : utf8Encode(answer)
   }
+  const parts = { agent, clock, connection, values, nameOf }
   return {
     check,
     run: (signal) =>
-      callControlMethod(method, params, { agent, clock, signal, connection, values, nameOf }),
+      callControlMethod(method, params, { ...parts, signal, isOwner: rights.isOwner }),
     encode: (result) => {
       const payload = payloadOf(result)
       if (payload.length + headBytes <= doorFrameBytesMax) return payload
