@@ -52,6 +52,8 @@ export interface AttemptParts {
   readonly clock: Clock
   readonly logger: Logger
   readonly tracer: Tracer
+  /** What the handler gets for its input and checkpoint. */
+  readonly decode?: typeof decodeValue | undefined
   sign(leaf: Uint8Array): Promise<Uint8Array>
   /** Called once, when the attempt gives up its place. */
   vacated(): void
@@ -148,6 +150,7 @@ export class Attempt {
 
   #describe(): RunningJob {
     const { id, from, submitter, attempt, fence, input, checkpoint } = this.#lease
+    const { decode = decodeValue } = this.#parts
     const signalOf = () => {
       this.#stop ??= new AbortController()
       if (this.#aborted !== undefined) this.#stop.abort(this.#aborted.reason)
@@ -161,8 +164,8 @@ export class Attempt {
       attempt,
       fence,
       trace: this.#span.trace,
-      input: refusing(() => decodeValue('input', input)),
-      checkpoint: checkpoint && refusing(() => decodeValue('checkpoint', checkpoint.value)),
+      input: refusing(() => decode('input', input)),
+      checkpoint: checkpoint && refusing(() => decode('checkpoint', checkpoint.value)),
       // Most short handlers never ask for it.
       get signal() {
         return signalOf()

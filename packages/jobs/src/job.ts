@@ -41,6 +41,8 @@ export interface JobParts {
   readonly task: Uint8Array | undefined
   readonly place: JobPlace
   readonly patience: Patience
+  /** What `result` gives for the stored bytes. */
+  readonly decode?: typeof decodeValue
 }
 
 const cursorPattern = /^(\d{1,15})\.(\d{1,15})$/
@@ -83,7 +85,8 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
       let end = this.#done
       while (end === undefined) end = (await this.#read(undefined, options)).end
       const { result, worker, proof } = this.#check(end)
-      return { value: decodeValue('result', result) as Result, worker, proof: proof.slice() }
+      const { decode = decodeValue } = this.#parts
+      return { value: decode('result', result) as Result, worker, proof: proof.slice() }
     } catch (error) {
       throw hasCode(error, 'JOB_TIMEOUT') ? await this.#explain(error, options) : error
     }
@@ -109,19 +112,32 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
 
   /** The same with cursors, for a reader that comes back. */
   async *events(options: EventOptions = {}): AsyncGenerator<JobEvent<Part>, void> {
+    for await (const events of Job.storedEvents(this, options))
+      for (const event of events) {
+        options.signal?.throwIfAborted()
+        if (event.kind === 'rewind') yield event
+        else yield { ...event, value: decodeValue('part', event.value) as Part }
+      }
+  }
+
+  /** The events of each page together, with their values as they are stored. */
+  static async *storedEvents(
+    job: Job,
+    options: EventOptions,
+  ): AsyncGenerator<readonly JobEvent<Uint8Array>[], void> {
     checkOptions(eventRules, options)
     const [, fence = 0, index = 0] = cursorPattern.exec(options.after ?? '') ?? []
     const start = { fence: Number(fence), index: Number(index) }
-    for await (const { page, read } of this.#pages(start, options.signal)) {
+    for await (const { page, read } of job.#pages(start, options.signal)) {
       const cursorAt = (at: number) => `${page.from.fence}.${at}`
       let at = page.from.index
-      if (at < read) yield { kind: 'rewind', index: at, cursor: cursorAt(at) }
-      for (const part of page.parts) {
-        options.signal?.throwIfAborted()
-        const value = decodeValue('part', part) as Part
-        yield { kind: 'part', index: at, value, cursor: cursorAt(at + 1) }
+      const events: JobEvent<Uint8Array>[] = []
+      if (at < read) events.push({ kind: 'rewind', index: at, cursor: cursorAt(at) })
+      for (const value of page.parts) {
+        events.push({ kind: 'part', index: at, value, cursor: cursorAt(at + 1) })
         at += 1
       }
+      if (events.length > 0) yield events
     }
   }
 

@@ -35,6 +35,8 @@ export const graceMsDefault = 5 * second
 /** How long a closing worker waits for its handlers, and then for its last reports, in ms. */
 export const drainMsDefault = 10 * second
 export const farewellMs = 2 * second
+/** The shortest time for which a program at the door may promise to be heard, in ms. */
+export const programLeaseMsMin = 200
 /** How long a call waits for a keeper that does not answer, in ms. */
 export const callMsDefault = 30 * second
 /** How long a keeper that has said that it has jobs may hold a worker's free places, in ms. */

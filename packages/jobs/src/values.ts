@@ -1,7 +1,8 @@
-// Inputs, parts, checkpoints and results as bytes: MessagePack, and no bytes for `undefined`.
+// Inputs, parts, checkpoints and results as bytes: MessagePack, and no bytes for `undefined`. After
+// `plainMark`, which MessagePack never uses, no form stands for a bigint (exact-msgpack.ts of wire).
 
 import { describeError, emptyBytes, mib } from '@myelin/base'
-import { decodeExactMsgpack, encodeExactMsgpack } from '@myelin/wire'
+import { decodeExactMsgpack, decodeWholeMsgpack, encodeExactMsgpack } from '@myelin/wire'
 import { jobError } from './errors.ts'
 import { checkpointBytesMax, partBytesMax, reasonLengthMax, valueBytesMax } from './limits.ts'
 
@@ -14,6 +15,17 @@ const bytesMax = {
 
 export type ValueKind = keyof typeof bytesMax
 
+export const plainMark = 0xc1
+
+/** A value that is checked and encoded already. */
+export class EncodedValue {
+  readonly bytes: Uint8Array
+
+  constructor(bytes: Uint8Array) {
+    this.bytes = bytes
+  }
+}
+
 /** Deeper values are refused, and those that contain themselves. */
 const depthMax = 40
 
@@ -22,7 +34,8 @@ export function encodeValue(kind: ValueKind, value: unknown): Uint8Array {
   if (value === undefined) return emptyBytes
   let bytes: Uint8Array
   try {
-    bytes = encodeExactMsgpack(withoutUndefined(value, 0))
+    bytes =
+      value instanceof EncodedValue ? value.bytes : encodeExactMsgpack(withoutUndefined(value, 0))
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : describeError(cause)
     throw jobError('JOB_INPUT', `the ${kind} cannot be stored: ${reason}`, cause)
@@ -36,7 +49,10 @@ export function encodeValue(kind: ValueKind, value: unknown): Uint8Array {
 /** The value is the caller's own. Throws `JOB_PROTOCOL` for bytes that are none. */
 export function decodeValue(kind: ValueKind, bytes: Uint8Array): unknown {
   if (bytes.length === 0) return undefined
-  const decoded = decodeExactMsgpack(bytes)
+  const decoded =
+    bytes[0] === plainMark
+      ? decodeWholeMsgpack(new Uint8Array(bytes.subarray(1)))
+      : decodeExactMsgpack(bytes)
   if (decoded.ok) return decoded.value
   throw jobError(
     'JOB_PROTOCOL',

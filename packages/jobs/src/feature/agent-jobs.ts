@@ -8,7 +8,7 @@ import { blockOf } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import { type JobHandler, spanFacts } from '../attempt.ts'
 import { jobError } from '../errors.ts'
-import { Job } from '../job.ts'
+import { Job, type JobParts } from '../job.ts'
 import { keyedJobId, laneOf, newJobId } from '../job-rules.ts'
 import { Keeper } from '../keeper/keeper.ts'
 import { OwnPlace } from '../keeper/own-place.ts'
@@ -37,7 +37,7 @@ import { KeeperLines } from './keeper-lines.ts'
 import { WorkerSearch } from './meeting.ts'
 import { callType, jobsFile } from './names.ts'
 import { Places } from './places.ts'
-import { type StartedWorker, Workers } from './workers.ts'
+import { type StartedWorker, type WorkerHooks, Workers } from './workers.ts'
 
 export async function openJobs(host: JobsHost): Promise<Jobs> {
   await using undo = new AsyncDisposableStack()
@@ -132,6 +132,14 @@ export class Jobs {
     return new Job({ id, queue, task: undefined, place, patience: this.#patience })
   }
 
+  /** What a handle needs, without asking the keeper. */
+  async partsOf(id: string, options: PlaceOptions & WaitOptions): Promise<JobParts> {
+    checkId(id)
+    checkOptions(callRules, options)
+    const place = await this.#places.of(options.at)
+    return { id, queue: '', task: undefined, place, patience: this.#patience }
+  }
+
   /** The newest first. */
   async list(options: ListOptions = {}): Promise<readonly JobStatus[]> {
     checkOptions(listRules, options)
@@ -152,12 +160,20 @@ export class Jobs {
     queue: string,
     handler: JobHandler,
     options: WorkOptions,
+    hooks: WorkerHooks = {},
   ): Promise<StartedWorker> {
     const at = options.at ?? this.#host.settings.jobs.at
     const place = await this.#places.of(at)
     // The setting names the agent itself where all agents share one configuration.
     if (at !== undefined && place === this.own) this.own.open()
-    return this.workers.start({ queue, handler, options, place, searches: at === undefined })
+    return this.workers.start({
+      ...hooks,
+      queue,
+      handler,
+      options,
+      place,
+      searches: at === undefined,
+    })
   }
 
   /** Serves a line that a peer has opened, until it ends. */

@@ -7,6 +7,7 @@ import type { Jobs } from './agent-jobs.ts'
 import type { JobsCore } from './host.ts'
 import { type JobWorker, startWorker } from './job-worker.ts'
 import { callType, jobsFile, manageType, submitType, workType } from './names.ts'
+import type { JobMethods } from './protocol.ts'
 import { settings } from './settings.ts'
 
 export type { JobWorker } from './job-worker.ts'
@@ -30,6 +31,7 @@ export interface JobMembers {
 interface Shape {
   readonly attached: { readonly members: JobMembers }
   readonly core: JobsCore
+  readonly methods: JobMethods
 }
 
 export const jobs: Feature<Jobs, typeof settings, Shape> = {
@@ -54,4 +56,21 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
     return { members: { jobs: { ...forwardTo(slot, methods), work } } }
   },
   open: async (host) => (await import('./agent-jobs.ts')).openJobs(host),
+  control: async () => (await import('./control.ts')).jobControl,
+  doorCalls: {
+    'job-submit': 'whole',
+    'job-status': 'whole',
+    'job-cancel': 'whole',
+    'job-retry': 'whole',
+    'job-result': 'whole',
+    'job-events': 'whole',
+    'job-list': 'whole',
+    'job-queues': 'whole',
+    'job-work': 'whole',
+    'job-yield': 'whole',
+    'job-save': 'whole',
+    'job-finish': 'whole',
+    'job-beat': 'whole',
+    'job-drain': 'whole',
+  },
 }

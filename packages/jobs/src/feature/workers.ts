@@ -2,7 +2,7 @@
 
 import type { Counter, Histogram, Tracer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import type { JobHandler } from '../attempt.ts'
+import type { AttemptParts, JobHandler } from '../attempt.ts'
 import { closed } from '../errors.ts'
 import { graceMsDefault } from '../limits.ts'
 import type { WorkOptions } from '../options.ts'
@@ -19,7 +19,12 @@ export interface WorkersParts {
   readonly patience: Patience
 }
 
-export interface WorkerTerms {
+export interface WorkerHooks extends Pick<AttemptParts, 'decode'> {
+  /** Called when the worker has closed, whoever has closed it. */
+  readonly ended?: () => void
+}
+
+export interface WorkerTerms extends WorkerHooks {
   readonly queue: string
   readonly handler: JobHandler
   readonly options: WorkOptions
@@ -53,7 +58,7 @@ export class Workers {
     return [...this.#started.keys()]
   }
 
-  start({ queue, handler, options, place, searches }: WorkerTerms): StartedWorker {
+  start({ queue, handler, options, place, searches, decode, ended }: WorkerTerms): StartedWorker {
     if (this.#isClosed) throw closed('agent')
     const { host, tracer, patience } = this.#parts
     const { concurrency = 1, graceMs = graceMsDefault } = options
@@ -62,7 +67,7 @@ export class Workers {
     let number = 0
     while (taken.has(number)) number += 1
     const worker = new Worker({
-      ...{ queue, handler, concurrency, graceMs, number, tracer },
+      ...{ queue, handler, concurrency, graceMs, number, tracer, decode },
       ...{ clock: host.clock, logger: host.logger, sign: this.#sign },
       ended: (outcome, durationMs) => {
         attempts.add(1, queue, outcome)
@@ -76,7 +81,7 @@ export class Workers {
       search?.[Symbol.dispose]()
       await worker.close(drainMs)
       holding[Symbol.dispose]()
-      this.#started.delete(worker)
+      if (this.#started.delete(worker)) ended?.()
     }
     this.#started.set(worker, { close, search })
     return { close }

@@ -1,0 +1,121 @@
+// The implementation of the methods in protocol.ts.
+
+import { type FeatureControl, type MethodCalls, NodeError } from '@myelin/feature'
+import { jobError } from '../errors.ts'
+import { Job, type JobParts } from '../job.ts'
+import { drainMsDefault, programLeaseMsMin, spanMsMax } from '../limits.ts'
+import { checkOptions, checkQueue, type PlaceOptions, span, whole, workRules } from '../options.ts'
+import type { JobStatus } from '../place.ts'
+import type { Jobs } from './agent-jobs.ts'
+import type { ProgramRun } from './program-run.ts'
+import { fromProgram, toProgram } from './program-values.ts'
+import { type ProgramCall, ProgramWorker, programOf } from './program-worker.ts'
+import { type AboutJob, type JobMethods, jobSchemas } from './protocol.ts'
+
+type Call = ProgramCall & { readonly slot: { open(): Promise<Jobs> } }
+
+const programRules = { ...workRules, leaseMs: whole(programLeaseMsMin, spanMsMax) }
+
+const calls: MethodCalls<JobMethods, Call> = {
+  'job-submit': async ({ queue, input: _, ...options }, call) => {
+    const input = fromProgram('input', call.values.packed('input'))
+    const { id } = await (await call.slot.open()).submit(queue, input, permitted(options, call))
+    return { id, queue }
+  },
+  'job-status': (asked, call) => ask('status', asked, call),
+  'job-cancel': (asked, call) => ask('cancel', asked, call),
+  'job-retry': (asked, call) => ask('retry', asked, call),
+  'job-result': async (asked, call) => {
+    const parts = await partsOf(asked, call)
+    const job = new Job({ ...parts, decode: (kind, bytes) => toProgram(call.values, kind, bytes) })
+    return await job.signedResult({ timeoutMs: asked.timeoutMs, signal: call.signal })
+  },
+  'job-events': async ({ after, ...asked }, call) => {
+    const job = new Job(await partsOf(asked, call))
+    return (async function* () {
+      for await (const stored of Job.storedEvents(job, { after, signal: call.signal })) {
+        const events = stored.map((one) =>
+          one.kind === 'part' ? { ...one, value: toProgram(call.values, 'part', one.value) } : one,
+        )
+        yield { events }
+      }
+    })()
+  },
+  'job-list': async (options, call) => ({
+    jobs: await (await call.slot.open()).list(permitted(options, call)),
+  }),
+  'job-queues': async (options, call) => ({
+    queues: await (await call.slot.open()).queues(permitted(options, call)),
+  }),
+  'job-work': async ({ queue, ...given }, call) => {
+    checkQueue(queue)
+    checkOptions(programRules, given)
+    const { leaseMs, signal: _, ...options } = permitted(given, call)
+    return await new ProgramWorker(await call.slot.open(), call, { queue, options, leaseMs }).open()
+  },
+  'job-yield': async ({ run, parts }, call) => {
+    await runOf(run, call).add(parts.map((_, at) => call.values.packed('parts', at)))
+    return {}
+  },
+  'job-save': async ({ run }, call) => {
+    await runOf(run, call).save(call.values.packed('checkpoint'))
+    return {}
+  },
+  'job-finish': async (asked, call) => {
+    if (asked.error === undefined ? asked.isFinal === true : (asked.result ?? null) !== null)
+      throw jobError('JOB_INPUT', 'pass a "result", or an "error" with or without "isFinal"')
+    const run = runOf(asked.run, call)
+    programOf(call).runs.delete(asked.run)
+    await run.finish(asked, call.values.packed('result'))
+    return {}
+  },
+  'job-beat': ({ worker }, call) => {
+    workerOf(worker, call).beat()
+    return {}
+  },
+  'job-drain': async ({ worker, drainMs = drainMsDefault }, call) => {
+    checkOptions({ drainMs: span }, { drainMs })
+    await workerOf(worker, call).drain(drainMs)
+    return {}
+  },
+}
+
+export const jobControl: FeatureControl<JobMethods, Call> = { schemas: jobSchemas, calls }
+
+/** The address of a broker makes the agent dial a host with its login, and can name files. */
+function permitted<Options extends PlaceOptions>(
+  options: Options,
+  { isOwner, host, signal }: Call,
+): Options & { readonly signal: AbortSignal } {
+  const { at } = options
+  if (isOwner || typeof at !== 'string' || at === host.settings.jobs.at || !at.includes('://'))
+    return { ...options, signal }
+  const message = 'this program has no right to name another broker than that of "jobs.at"'
+  throw new NodeError('NODE_DOOR_FORBIDDEN', message, { kind: 'usage' })
+}
+
+async function partsOf({ id, ...options }: AboutJob, call: Call): Promise<JobParts> {
+  return await (await call.slot.open()).partsOf(id, permitted(options, call))
+}
+
+async function ask(
+  method: 'status' | 'cancel' | 'retry',
+  asked: AboutJob,
+  call: Call,
+): Promise<JobStatus> {
+  const { id, place, patience } = await partsOf(asked, call)
+  const options = { timeoutMs: asked.timeoutMs, signal: call.signal }
+  return await patience.call(() => place[method](id), options)
+}
+
+function runOf(number: number, call: Call): ProgramRun {
+  const run = programOf(call).runs.get(number)
+  if (run !== undefined) return run
+  throw jobError('JOB_LOST', `this connection has no run ${number}, or has finished it`)
+}
+
+function workerOf(number: number, call: Call): ProgramWorker {
+  const worker = programOf(call).workers.get(number)
+  if (worker !== undefined) return worker
+  throw jobError('JOB_CLOSED', `this connection has no worker ${number}, or has closed it`)
+}

@@ -1,0 +1,179 @@
+// A worker whose handler is a program at the door, or the command `myelin work`.
+
+import type { Timer } from '@myelin/base'
+import { type CallBasics, perConnection } from '@myelin/feature'
+import type { RunningJob } from '../attempt.ts'
+import { closed, type JobError, jobError } from '../errors.ts'
+import type { WorkOptions } from '../options.ts'
+import type { ValueKind } from '../values.ts'
+import type { Jobs } from './agent-jobs.ts'
+import type { JobsHost } from './host.ts'
+import { ProgramRun } from './program-run.ts'
+import { toProgram } from './program-values.ts'
+import type { WorkNews } from './protocol.ts'
+import type { StartedWorker } from './workers.ts'
+
+export type ProgramCall = CallBasics & { readonly host: JobsHost }
+
+interface Terms {
+  readonly queue: string
+  readonly options: WorkOptions
+  readonly leaseMs: number | undefined
+}
+
+/** Silence is counted in looks, so a pause of the agent itself is not taken for one of the program. */
+const looksPerLease = 4
+
+/** The workers and runs of one connection by their numbers. */
+export const programOf = perConnection(() => ({
+  workers: new Map<number, ProgramWorker>(),
+  runs: new Map<number, ProgramRun>(),
+}))
+
+/** It begins at random, so that a number from before a restart names nothing after it. */
+let lastNumber: number | undefined
+
+function nextNumber({ random }: JobsHost): number {
+  lastNumber ??= new DataView(random.fill(new Uint8Array(4)).buffer).getUint32(0) >>> 2
+  lastNumber = (lastNumber % (2 ** 31 - 1)) + 1
+  return lastNumber
+}
+
+export class ProgramWorker {
+  readonly #jobs: Jobs
+  readonly #call: ProgramCall
+  readonly #terms: Terms
+  readonly #own: ReturnType<typeof programOf>
+  readonly #number: number
+  readonly #news: WorkNews[] = []
+  /** The runs that the program has not finished, each with the way to abort it. */
+  readonly #runs = new Map<ProgramRun, (reason: JobError) => void>()
+  /** Undefined while the program is silent. */
+  #started: Promise<StartedWorker> | undefined
+  #timer: Timer | undefined
+  #silentLooks = 0
+  #isClosing = false
+  #end: { readonly failure?: unknown } | undefined
+  #wake: (() => void) | undefined
+
+  constructor(jobs: Jobs, call: ProgramCall, terms: Terms) {
+    this.#jobs = jobs
+    this.#call = call
+    this.#terms = terms
+    this.#own = programOf(call)
+    this.#number = nextNumber(call.host)
+  }
+
+  /** Rejects if the worker cannot start. */
+  async open(): Promise<AsyncIterable<WorkNews>> {
+    const { signal } = this.#call
+    signal.throwIfAborted()
+    this.#news.push({ kind: 'ready', worker: this.#number })
+    this.#own.workers.set(this.#number, this)
+    signal.addEventListener('abort', () => void this.#leave())
+    await this.#start()
+    this.#watch()
+    return this.#tell()
+  }
+
+  beat(): void {
+    this.#silentLooks = 0
+    if (this.#started === undefined && !this.#isClosing)
+      this.#start().catch((failure: unknown) => this.#stop({ failure }))
+  }
+
+  async drain(drainMs: number): Promise<void> {
+    this.#isClosing = true
+    await this.#close(drainMs)
+    this.#stop({})
+  }
+
+  #start(): Promise<StartedWorker> {
+    const { queue, options } = this.#terms
+    const started = this.#jobs.startWorker(queue, (job) => this.#handle(job), options, {
+      decode: (kind: ValueKind, bytes) => toProgram(this.#call.values, kind, bytes),
+      ended: () => {
+        if (this.#started === started && !this.#isClosing) this.#stop({ failure: closed('agent') })
+      },
+    })
+    this.#started = started
+    return started
+  }
+
+  async *#handle(job: RunningJob): AsyncGenerator<unknown, unknown> {
+    const { signal, save: _, ...facts } = job
+    const [run, number] = [new ProgramRun(job), nextNumber(this.#call.host)]
+    let isAborted = false
+    const abort = (reason: JobError) => {
+      run.abort(reason)
+      if (!isAborted && this.#own.runs.has(number))
+        this.#say({ kind: 'abort', run: number, code: reason.code, message: reason.message })
+      isAborted = true
+    }
+    signal.addEventListener('abort', () => {
+      abort(signal.reason)
+      if (this.#call.signal.aborted) run.leave()
+    })
+    this.#runs.set(run, abort)
+    this.#own.runs.set(number, run)
+    this.#say({ kind: 'job', run: number, ...facts })
+    try {
+      return yield* run.handle()
+    } finally {
+      this.#runs.delete(run)
+    }
+  }
+
+  async *#tell(): AsyncGenerator<WorkNews> {
+    for (;;) {
+      const news = this.#news.shift()
+      if (news !== undefined) yield news
+      else if (this.#end?.failure !== undefined) throw this.#end.failure
+      else if (this.#end !== undefined) return
+      else await new Promise<void>((resolve) => (this.#wake = resolve))
+    }
+  }
+
+  #say(news: WorkNews): void {
+    if (this.#end === undefined) this.#news.push(news)
+    this.#wake?.()
+  }
+
+  #watch(): void {
+    const { leaseMs, queue } = this.#terms
+    if (leaseMs === undefined || this.#end !== undefined) return
+    const { clock, logger } = this.#call.host
+    this.#timer = clock.setTimer(Math.ceil(leaseMs / looksPerLease), () => {
+      this.#watch()
+      this.#silentLooks += 1
+      if (this.#silentLooks <= looksPerLease || this.#started === undefined) return
+      logger.log('warn', 'job-program-silent', { queue, leaseMs, jobs: this.#runs.size })
+      const reason = jobError('JOB_LOST', `the program was silent for more than ${leaseMs} ms`)
+      for (const abort of this.#runs.values()) abort(reason)
+      void this.#close(0)
+      this.#started = undefined
+    })
+  }
+
+  async #close(drainMs: number): Promise<void> {
+    const started = await this.#started?.catch(() => undefined)
+    await started?.close(drainMs)
+  }
+
+  /** The channel has closed. */
+  async #leave(): Promise<void> {
+    this.#isClosing = true
+    this.#stop({})
+    for (const news of this.#news.splice(0))
+      if (news.kind === 'job') this.#own.runs.delete(news.run)
+    await this.#close(0)
+    for (const run of this.#runs.keys()) run.leave()
+  }
+
+  #stop(end: { readonly failure?: unknown }): void {
+    this.#end ??= end
+    this.#timer?.cancel()
+    this.#own.workers.delete(this.#number)
+    this.#wake?.()
+  }
+}

@@ -1,0 +1,127 @@
+// The control methods of jobs, which commands and programs at the door share (docs/reference/jobs.md). Pure.
+
+import type { MethodSchemas } from '@myelin/feature'
+import type { AgentId } from '@myelin/identity'
+import { type Check, checks, type Schema } from '@myelin/wire'
+import type { RunningJob } from '../attempt.ts'
+import type { JobEvent } from '../job.ts'
+import {
+  callRules,
+  type ListOptions,
+  listRules,
+  type PlaceOptions,
+  type SubmitOptions,
+  submitRules,
+  type WorkOptions,
+  workRules,
+} from '../options.ts'
+import type { JobStatus, QueueStatus } from '../place.ts'
+
+export type Asking = PlaceOptions & { readonly timeoutMs?: number | undefined }
+export type AboutJob = Asking & { readonly id: string }
+
+export type Submitting = Omit<SubmitOptions, 'signal'> & {
+  readonly queue: string
+  readonly input?: unknown
+}
+
+export interface Working extends WorkOptions {
+  readonly queue: string
+  /** How long the program may be silent before its jobs go to other workers. */
+  readonly leaseMs?: number | undefined
+}
+
+export interface Finishing {
+  readonly run: number
+  readonly result?: unknown
+  readonly error?: string | undefined
+  readonly isFinal?: boolean | undefined
+}
+
+export interface GivenJob extends Omit<RunningJob, 'signal' | 'save'> {
+  readonly kind: 'job'
+  readonly run: number
+}
+
+export type WorkNews =
+  | { readonly kind: 'ready'; readonly worker: number }
+  | GivenJob
+  | {
+      readonly kind: 'abort'
+      readonly run: number
+      readonly code: string
+      readonly message: string
+    }
+
+export interface JobMethods {
+  'job-submit': { params: Submitting; result: { readonly id: string; readonly queue: string } }
+  'job-status': { params: AboutJob; result: JobStatus }
+  'job-cancel': { params: AboutJob; result: JobStatus }
+  'job-retry': { params: AboutJob; result: JobStatus }
+  'job-result': {
+    params: AboutJob
+    result: { readonly value: unknown; readonly worker: AgentId; readonly proof: Uint8Array }
+  }
+  'job-events': {
+    params: Omit<AboutJob, 'timeoutMs'> & { readonly after?: string | undefined }
+    result: AsyncIterable<{ readonly events: readonly JobEvent[] }>
+  }
+  'job-list': {
+    params: Omit<ListOptions, 'signal'>
+    result: { readonly jobs: readonly JobStatus[] }
+  }
+  'job-queues': { params: Asking; result: { readonly queues: readonly QueueStatus[] } }
+  'job-work': { params: Working; result: AsyncIterable<WorkNews> }
+  'job-yield': {
+    params: { readonly run: number; readonly parts: readonly unknown[] }
+    result: object
+  }
+  'job-save': { params: { readonly run: number; readonly checkpoint?: unknown }; result: object }
+  'job-finish': { params: Finishing; result: object }
+  'job-beat': { params: { readonly worker: number }; result: object }
+  'job-drain': {
+    params: { readonly worker: number; readonly drainMs?: number | undefined }
+    result: object
+  }
+}
+
+const { count, optional } = checks
+/** What the feature checks itself, so that every language gets the errors of `agent.jobs`. */
+const later = {
+  expects: 'anything',
+  isOptional: true,
+  accepts: () => true,
+} as unknown as Check<never>
+
+function kind<Value>(expects: string, accepts: (value: unknown) => boolean): Check<Value> {
+  return { expects, isOptional: false, accepts: (value): value is Value => accepts(value) }
+}
+
+function named<Options>(rules: Options): Schema<Record<Exclude<keyof Options, 'signal'>, never>> {
+  const names = Object.keys(rules as object).filter((name) => name !== 'signal')
+  return Object.fromEntries(names.map((name) => [name, later])) as never
+}
+
+const aboutJob = { ...named(callRules), id: later }
+
+export const jobSchemas: MethodSchemas<JobMethods> = {
+  'job-submit': { ...named(submitRules), queue: later, input: later },
+  'job-status': aboutJob,
+  'job-cancel': aboutJob,
+  'job-retry': aboutJob,
+  'job-result': aboutJob,
+  'job-events': { id: later, at: later, after: later },
+  'job-list': named(listRules),
+  'job-queues': named(callRules),
+  'job-work': { ...named(workRules), queue: later, leaseMs: later },
+  'job-yield': { run: count, parts: kind('a list', Array.isArray) },
+  'job-save': { run: count, checkpoint: later },
+  'job-finish': {
+    run: count,
+    result: later,
+    error: optional(kind<string>('a text', (value) => typeof value === 'string')),
+    isFinal: optional(kind<boolean>('true or false', (value) => typeof value === 'boolean')),
+  },
+  'job-beat': { worker: count },
+  'job-drain': { worker: count, drainMs: later },
+}
