@@ -16,6 +16,8 @@ const software: readonly (readonly [rival: RegExp, name: string, probe: Probe])[
   [/jetstream/i, '@nats-io/jetstream', ofPackage],
   [/nats bench/i, 'nats', ofProgram],
   [/nats-py/i, 'nats-py', ofPython],
+  [/bullmq/i, 'bullmq', ofPackage],
+  [/bullmq/i, 'redis-server', ofProgram],
   [/zeromq/i, 'zeromq', ofPackage],
   [/pyzmq/i, 'pyzmq', ofPython],
   [/zenoh/i, 'eclipse-zenoh', ofPython],

@@ -216,6 +216,7 @@ test('the repository has its benches, and a part of micro runs', async () => {
     'fabric',
     'htx',
     'identity',
+    'jobs',
     'learning',
     'local',
     'lossy',

@@ -1,0 +1,124 @@
+// Jobs beside BullMQ and a work queue of JetStream (docs/guides/jobs.md). In all, submitter and worker are processes of
+// their own, and a job and its result are synced to the same disk before they are confirmed. Myelin also encrypts, and
+// signs each result.
+
+import { describeError } from '@myelin/base'
+import {
+  type Bench,
+  type BenchOptions,
+  type Contest,
+  costOf,
+  defineBench,
+  median,
+} from './harness.ts'
+import { Crew, type Turn } from './jobs/crew.ts'
+
+const rivals = { bullmq: 'BullMQ', jetStream: 'JetStream' } as const
+const peers = Object.values(rivals)
+
+export const bench: Bench = defineBench({
+  name: 'jobs',
+  summary: 'Durable jobs, beside BullMQ on Redis and a work queue of JetStream.',
+  open: async (options) => ({
+    contests: contestsOf(options),
+    [Symbol.asyncDispose]: async () => {},
+  }),
+})
+
+async function* contestsOf(options: BenchOptions): AsyncGenerator<Contest> {
+  const { only = '', size = options.isQuick ? 2000 : 1_000_000 } = options
+  const backlog = `${size.toLocaleString('en-US')} jobs waiting`
+  if (only === '' || !backlog.includes(only)) yield* running(options)
+  if (backlog.includes(only)) yield* waiting(backlog, size)
+}
+
+async function* running({ isQuick = false, note }: BenchOptions): AsyncGenerator<Contest> {
+  await using open = new AsyncDisposableStack()
+  const others: [string, Crew][] = []
+  for (const [rival, name] of Object.entries(rivals))
+    try {
+      others.push([name, open.use(await Crew.rival(rival as keyof typeof rivals))])
+    } catch (error) {
+      note?.(`${name} is left out: ${describeError(error)}`)
+    }
+  for (const queue of ['submitter', 'third'] as const) {
+    await using crew = await Crew.myelin(queue)
+    const where = queue === 'third' ? ', queue in a third agent' : ''
+    const crews = [['myelin', crew] as const, ...others]
+    const turnMs = isQuick ? 50 : 3000
+    const many = `100 under way${where}`
+    yield {
+      title: many,
+      metrics: [
+        { metric: many, unit: 'jobs/s', goals: peers.map((peer) => ({ peer, atLeast: 2 })) },
+        costOf(many),
+      ],
+      contenders: crews.map(([name, one]) => ({
+        name,
+        sample: () => one.jobs(100, turnMs).then(({ perSecond, costUs }) => [perSecond, costUs]),
+      })),
+    }
+    const lone = `submit to result, 1 under way${where}`
+    yield {
+      title: lone,
+      metrics: [{ metric: lone, unit: 'ms', goals: peers.map((peer) => ({ peer, atMost: 1 })) }],
+      contenders: crews.map(([name, one]) => ({
+        name,
+        sample: async () => [(await one.jobs(1, turnMs)).medianMs],
+      })),
+    }
+    yield alone(`parts of one job${where}`, 'parts/s', { atLeast: 100_000 }, () =>
+      crew.submitter.ask('parts', isQuick ? 100 : 300_000),
+    )
+    yield alone(`cancel until the handler's signal${where}`, 'ms', { atMost: 50 }, async () => {
+      const times: number[] = []
+      while (times.length < (isQuick ? 1 : 21)) {
+        const calledMs = await crew.submitter.ask<number>('cancel')
+        times.push((await crew.worker.ask<number>('abortedMs')) - calledMs)
+      }
+      return median(times)
+    })
+    yield alone(
+      `worker killed until its job runs elsewhere${where}`,
+      'ms',
+      { atMost: 2000 },
+      async () => {
+        await crew.addWorker()
+        return await crew.submitter.ask('failOver')
+      },
+    )
+  }
+}
+
+async function* waiting(title: string, size: number): AsyncGenerator<Contest> {
+  await using large = await Crew.myelin('submitter')
+  await using small = await Crew.myelin('submitter')
+  await large.submitter.ask('fill', { count: size, flying: 100 })
+  await small.submitter.ask('fill', { count: size / 100, flying: 100 })
+  const sample = async (crew: Crew) => {
+    const { medianMs } = await crew.submitter.ask<Turn>('fill', { count: 200, flying: 1 })
+    return [medianMs, ...(await crew.submitter.ask<number[]>('memory'))]
+  }
+  const units = { 'a submit': 'ms', heap: 'MB', 'memory of the process': 'MB' }
+  yield {
+    title,
+    metrics: Object.entries(units).map(([metric, unit]) => ({
+      metric: `${metric}, ${title}`,
+      unit,
+    })),
+    contenders: [
+      { name: 'myelin', sample: () => sample(large) },
+      { name: `${(size / 100).toLocaleString('en-US')} waiting`, sample: () => sample(small) },
+    ],
+  }
+}
+
+function alone(
+  title: string,
+  unit: string,
+  goal: { readonly atLeast: number } | { readonly atMost: number },
+  measure: () => Promise<number>,
+): Contest {
+  const contenders = [{ name: 'myelin', sample: async () => [await measure()] }]
+  return { title, metrics: [{ metric: title, unit, goals: [goal] }], contenders }
+}

@@ -1,0 +1,91 @@
+// The processes that a job passes. All keep their files on the disk of the temporary folder.
+
+import { join } from 'node:path'
+import { Child } from '../../child.ts'
+import { processorUsOf } from '../peers/processor-time.ts'
+import { temporaryFolder } from '../peers/temporary.ts'
+import { startJetStream } from '../rivals/jetstream.ts'
+import { startRedis } from '../rivals/redis.ts'
+import type { Rival, Start } from './party.ts'
+
+export interface Turn {
+  readonly count: number
+  readonly perSecond: number
+  readonly medianMs: number
+}
+
+export class Crew implements AsyncDisposable {
+  submitter!: Child
+  worker!: Child
+  #keeper: Child | undefined
+  readonly #pids: number[] = []
+  readonly #open = new AsyncDisposableStack()
+
+  /** The queue is in the submitter, or in a third agent. */
+  static myelin(queue: 'submitter' | 'third'): Promise<Crew> {
+    return Crew.#build(async (crew) => {
+      if (queue === 'third') crew.#keeper = await crew.#agent()
+      crew.submitter = await crew.#agent()
+      crew.#keeper ??= crew.submitter
+      crew.worker = await crew.addWorker()
+    })
+  }
+
+  static rival(rival: Rival): Promise<Crew> {
+    return Crew.#build(async (crew) => {
+      const { address, pid, stop } = await (rival === 'bullmq' ? startRedis : startJetStream)(
+        temporaryFolder(),
+      )
+      crew.#open.defer(stop)
+      crew.#pids.push(pid)
+      crew.worker = await crew.#party()
+      crew.submitter = await crew.#party()
+      await crew.worker.ask('rivalWork', { rival, address })
+      await crew.submitter.ask('rivalSubmit', { rival, address })
+    })
+  }
+
+  static async #build(build: (crew: Crew) => Promise<void>): Promise<Crew> {
+    await using undo = new AsyncDisposableStack()
+    const crew = undo.use(new Crew())
+    await build(crew)
+    undo.move()
+    return crew
+  }
+
+  async addWorker(): Promise<Child> {
+    const worker = await this.#agent()
+    await worker.ask('work')
+    return worker
+  }
+
+  /** With the processor time of all processes for one job, in µs. */
+  async jobs(flying: number, turnMs: number): Promise<Turn & { readonly costUs: number }> {
+    const usedUs = () => this.#pids.reduce((sum, pid) => sum + processorUsOf(pid), 0)
+    const beforeUs = usedUs()
+    const turn = await this.submitter.ask<Turn>('jobs', { flying, turnMs })
+    return { ...turn, costUs: (usedUs() - beforeUs) / turn.count }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#open.disposeAsync()
+  }
+
+  async #agent(): Promise<Child> {
+    const party = await this.#party()
+    const token = await this.#keeper?.ask<string>('invite')
+    const namesKeeper = this.#keeper !== this.submitter
+    await party.ask('start', {
+      home: join(temporaryFolder(), 'home'),
+      token,
+      namesKeeper,
+    } satisfies Start)
+    return party
+  }
+
+  async #party(): Promise<Child> {
+    const party = this.#open.use(await Child.start(join(import.meta.dirname, 'party.ts')))
+    this.#pids.push(await party.ask<number>('pid'))
+    return party
+  }
+}

@@ -1,0 +1,136 @@
+// One process of the bench "jobs": a submitter, a worker or a keeper, of Myelin or of a rival.
+
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { createAgent, type NodeAgent, type RunningJob } from '@myelin/node'
+import { serve } from '../../child.ts'
+import { median } from '../harness.ts'
+import { bullmq, jetStream, type RunJob } from '../rivals/job-queues.ts'
+
+export interface Start {
+  readonly home: string
+  /** The token of the agent that keeps the queue, if that is another. */
+  readonly token?: string | undefined
+  /** Whether calls name that agent with `at`. */
+  readonly namesKeeper?: boolean
+}
+
+export type Rival = keyof typeof rivals
+
+const rivals = { bullmq, jetStream }
+const concurrency = 100
+const inputs = Array.from({ length: 256 }, () => randomBytes(128).toString('hex'))
+const handle = (input: string) => input.slice(0, 32)
+/** One clock for all processes of a machine. */
+const nowMs = () => Number(process.hrtime.bigint()) / 1e6
+
+let agent: NodeAgent
+let at: string | undefined
+let run: RunJob
+let aborted = Promise.withResolvers<number>()
+
+async function* waitForAbort({ signal, attempt }: RunningJob): AsyncGenerator<unknown> {
+  aborted = Promise.withResolvers()
+  yield { pid: process.pid, attempt, atMs: nowMs() }
+  await once(signal, 'abort')
+  aborted.resolve(nowMs())
+}
+
+/** Calls `call` from so many loops for a while. Returns the time of each call, and of all. */
+async function repeat(
+  flying: number,
+  isOver: (count: number) => boolean,
+  call: (input: string) => Promise<unknown>,
+) {
+  const times: number[] = []
+  const startMs = nowMs()
+  let count = 0
+  const loop = async () => {
+    do {
+      const calledMs = nowMs()
+      await call(inputs[count++ % inputs.length] as string)
+      if (times.length < 100_000) times.push(nowMs() - calledMs)
+    } while (!isOver(count))
+  }
+  await Promise.all(Array.from({ length: flying }, loop))
+  return { count, perSecond: (1000 * count) / (nowMs() - startMs), medianMs: median(times) }
+}
+
+serve({
+  pid: () => process.pid,
+  async start({ home, token, namesKeeper }: Start) {
+    agent = await createAgent({ home, listen: token === undefined ? ['/ip4/127.0.0.1/tcp/0'] : [] })
+    const keeper = token === undefined ? undefined : await agent.join(token)
+    at = namesKeeper ? keeper : undefined
+    run = async (input) => await (await agent.jobs.submit('bench', input, { at })).result()
+  },
+  invite: () => agent.invite(),
+  work() {
+    agent.jobs.work<string>('bench', ({ input }) => handle(input), { concurrency, at })
+    agent.jobs.work('wait', waitForAbort, { at })
+    agent.jobs.work<number>(
+      'parts',
+      async function* ({ input }) {
+        for (let i = 0; i < input; i += 1) yield `token ${i}`
+      },
+      { at },
+    )
+  },
+  rivalWork: ({ rival, address }: { rival: Rival; address: string }) =>
+    rivals[rival].work(address, concurrency, handle),
+  async rivalSubmit({ rival, address }: { rival: Rival; address: string }) {
+    run = await rivals[rival].submitter(address)
+  },
+  jobs({ flying, turnMs }: { flying: number; turnMs: number }) {
+    const untilMs = nowMs() + turnMs
+    return repeat(
+      flying,
+      () => nowMs() >= untilMs,
+      async (input) => assert.equal(await run(input), handle(input)),
+    )
+  },
+  /** Returns parts a second. */
+  async parts(count: number) {
+    const startMs = nowMs()
+    let read = 0
+    for await (const part of await agent.jobs.submit('parts', count, { at }))
+      assert.equal(part, `token ${read++}`)
+    assert.equal(read, count)
+    return (1000 * count) / (nowMs() - startMs)
+  },
+  /** Returns when `cancel` was called. */
+  async cancel() {
+    const job = await agent.jobs.submit('wait', undefined, { at })
+    await job.parts().next()
+    const calledMs = nowMs()
+    await job.cancel()
+    return calledMs
+  },
+  abortedMs: () => aborted.promise,
+  /** Kills the worker of a job, and returns the time until another one has begun it. */
+  async failOver() {
+    const job = await agent.jobs.submit<void, { pid: number; atMs: number }>('wait', undefined, {
+      at,
+    })
+    const parts = job.parts({ onRewind: () => {} })
+    const pid = (await parts.next()).value?.pid as number
+    const killedMs = nowMs()
+    process.kill(pid, 'SIGKILL')
+    const againMs = (await parts.next()).value?.atMs as number
+    await job.cancel()
+    return againMs - killedMs
+  },
+  /** Submits jobs that no worker takes. */
+  fill: ({ count, flying }: { count: number; flying: number }) =>
+    repeat(
+      flying,
+      (done) => done >= count,
+      (input) => agent.jobs.submit('backlog', input),
+    ),
+  memory() {
+    globalThis.gc?.()
+    const { heapUsed, rss } = process.memoryUsage()
+    return [heapUsed / 1e6, rss / 1e6]
+  },
+})
