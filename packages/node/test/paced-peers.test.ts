@@ -93,6 +93,20 @@ test('a request that is cancelled while it waits never runs, and uses up no rate
   assert.deepEqual(got, ['first', 'last'])
 })
 
+test('a change of subscriptions that waits for over a minute still arrives before the next', async (t) => {
+  const { host, peer, pass } = await pair(t, { rates: { messagesPerSecond: 1, burst: 1 } })
+  await pass(1000)
+  await peer.topics.subscribe('first', () => {}).ready
+  await pass(1000)
+  await peer.sendMany(host.id, 'json', numbers(75))
+  for (const topic of ['second', 'third']) {
+    peer.topics.subscribe(topic, () => {})
+    for (let second = 0; second < 45; second += 1) await pass(1000)
+  }
+  for (const topic of ['second', 'third']) await host.topics.publish(topic, randomBytes(1))
+  assert.ok((host.peers()[0]?.stats.messagesReceived ?? 0) > 75, 'the session is still the first')
+})
+
 test('a message that is larger than the bytes of a second arrives, and delays the next', async (t) => {
   const member = { sends: ['*'], receives: ['*'], rates: { bytesPerSecond: 10_000 } }
   const { host, peer, got, pass } = await pair(t, { policy: { member } })

@@ -2,7 +2,7 @@
 // may publish. A new session gets the complete list, and so does one whose rights have changed;
 // the others get the changes.
 
-import { type Clock, hexEncode, type Random } from '@myelin/base'
+import { type Clock, hexEncode, type Random, withDeadline } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { subscriptionsTypeName } from '@myelin/wire'
 import type { Connections } from '../connections/connections.ts'
@@ -12,6 +12,8 @@ import { resourceOfTopic } from './topic.ts'
 
 /** How long after a failure the list is sent to a peer again, while the session lives. */
 const tellAgainMs = 1000
+/** How long the peer has to confirm a frame. */
+const confirmMs = 60_000
 
 export interface SubscriptionListParts {
   readonly clock: Clock
@@ -90,8 +92,14 @@ export class SubscriptionList {
     try {
       await Promise.all(
         frames.map(async (frame) => {
-          const answer = await session.request(subscriptionsTypeName, encodeSubscriptions(frame))
-          answer.release()
+          // The peer counts the versions, so a late frame must not be cancelled.
+          const bytes = encodeSubscriptions(frame)
+          const answer = session.request(subscriptionsTypeName, bytes, { timeoutMs: Infinity })
+          await withDeadline(answer, {
+            clock: this.#parts.clock,
+            timeoutMs: confirmMs,
+            what: 'the peer',
+          })
         }),
       )
     } catch {
