@@ -124,6 +124,14 @@ test('a plain handler gives one value, and a plain request to a generator says w
   assert.equal(counter.made, 0)
 })
 
+test('permissions decide about a streamed answer as about any request', async () => {
+  const member = { sends: ['echo'], receives: ['*'] }
+  await using pair = await openPair({ policy: { member } })
+  const counter = countWithoutEnd(pair.worker)
+  const parts = await read(pair.caller.requestStream(pair.worker.id, 'json', 0))
+  assert.deepEqual([parts, counter.made], [['FABRIC_FORBIDDEN'], 0])
+})
+
 test('a generator runs to its end before a message counts as handled', async () => {
   await using pair = await openPair()
   let steps = 0
