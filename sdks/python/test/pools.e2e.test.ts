@@ -1,22 +1,13 @@
 // Pools across languages: workers in Python with a caller in TypeScript, and the reverse.
 
 import assert from 'node:assert/strict'
-import { spawn, spawnSync } from 'node:child_process'
-import { once } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
-import { createInterface } from 'node:readline'
 import { test } from 'node:test'
 import { utf8Decode, utf8Encode } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { type AnycastOptions, createAgent, jsonType, type NodeAgent } from '@myelin/node'
 import { eventually, verifies } from '@myelin/testkit'
-import { environment } from '../../compliance/environment.ts'
+import { skipWithoutPython as skip, startPython } from './python-program.ts'
 
-const folder = resolve(import.meta.dirname, '..')
-const hasPython = spawnSync('python3', ['--version']).status === 0
-const skip = hasPython ? false : '"python3 --version" fails here'
 const keys = Array.from({ length: 8 }, (_, number) => `user-${number}`)
 const fourOfEach = (...names: string[]) => names.flatMap((name) => Array(4).fill(name))
 
@@ -32,29 +23,10 @@ async function pythonMember(
   hosts: readonly NodeAgent[],
   opened: AsyncDisposableStack,
 ) {
-  const scratch = mkdtempSync(join(tmpdir(), 'myelin-pool-'))
-  opened.defer(() => rmSync(scratch, { recursive: true }))
   const tokens = await Promise.all(hosts.map((host) => host.invite()))
-  const own = {
-    PYTHONPATH: join(folder, 'src'),
-    PYTHONDONTWRITEBYTECODE: '1',
-    XDG_DATA_HOME: scratch,
-  }
-  const child = spawn('python3', [join(folder, 'tests/pool_member.py'), mode, ...tokens], {
-    cwd: scratch,
-    env: { ...process.env, ...environment, ...own },
-    stdio: ['pipe', 'pipe', 'inherit'],
-  })
-  const exited = once(child, 'exit')
-  opened.defer(async () => {
-    child.kill()
-    await exited
-  })
-  const lines = createInterface(child.stdout)[Symbol.asyncIterator]()
-  const read = async () =>
-    JSON.parse((await lines.next()).value ?? assert.fail(`${mode} has ended`))
+  const { tell, read } = startPython(['pool_member.py', mode, ...tokens], opened)
   const ask = (word: string) => {
-    child.stdin.write(`${word}\n`)
+    tell(word)
     return read()
   }
   return { mode, id: (await read()) as AgentId, ask }

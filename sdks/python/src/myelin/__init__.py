@@ -19,6 +19,7 @@ from .groups import Group
 from .locks import LockLost
 from .messages import Mail, Message, Publication
 from .neural_comm import NeuralComm, SecureChannel, SwarmNetwork
+from .signals import Signal
 from .vaults import Vault
 
 __all__ = [
@@ -37,6 +38,7 @@ __all__ = [
     "Refused",
     "Reply",
     "SecureChannel",
+    "Signal",
     "Stream",
     "SwarmNetwork",
     "Topic",

@@ -57,8 +57,10 @@ class Link(f.FrameProtocol):
         self._fault: MyelinError | None = None
         self.closed = self.loop.create_future()
         self.failed: Callable[[MyelinError, str, str], None] = lambda error, peer, type: None
-        self.extensions: Collection[str] = ()
-        """What the agent can do beyond release 0.1."""
+        self.has_requests = False
+        """Whether the agent knows cancellation and streamed answers, which release 0.1 does not."""
+        self.closer: asyncio.Task[Any] | None = None
+        """The task that has closed the link. If it is a handler's, that is not cancelled."""
         self.is_closed_here = False
         self.is_frozen = False
         self.watchdog = Watchdog(self._probe, self._frozen)
@@ -107,7 +109,11 @@ class Link(f.FrameProtocol):
     def _give_up(self, op: int, id: int) -> None:
         """Undoes an operation whose caller has gone, so that nothing stays open without a reader."""
         is_waiting = self._calls.pop(id, None) is not None
-        if id in self._channels:
+        if op == f.REQUEST:
+            self.forget_channel(id)
+            if is_waiting and self.has_requests:
+                self.tell(f.head(f.CANCEL, id))
+        elif id in self._channels:
             self.close_channel(id)
             if is_waiting:
                 # The agent may still be opening it.
@@ -276,7 +282,8 @@ class Link(f.FrameProtocol):
     # The transport
 
     def greeted(self, window: int, extensions: Collection[str] = ()) -> None:
-        self._window, self.extensions, self._is_greeted = window, extensions, True
+        self._window, self._is_greeted = window, True
+        self.has_requests = "requests" in extensions
         self.watchdog.running()
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
@@ -337,7 +344,7 @@ class Link(f.FrameProtocol):
 
     def close(self) -> None:
         """Ends the connection when everything has been sent."""
-        self.is_closed_here = True
+        self.is_closed_here, self.closer = True, asyncio.current_task()
         self.watchdog.closing()
         if self._transport is not None:
             self._flush()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import os
-from collections.abc import Callable, Generator, Mapping, Sequence
+from collections.abc import AsyncGenerator, Callable, Generator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 from typing import Any, Literal, TypeVar
@@ -13,6 +13,7 @@ from . import _frames as f
 from . import payloads
 from ._life import Life
 from ._link import Link
+from ._requests import Messages, listen_options, read_parts
 from .accepting import Accepting
 from .channels import Handler, Inbox, Reader, Stream, Topic
 from .claims import Claims
@@ -161,13 +162,33 @@ class Agent:
         timeout: float | None = None,
         priority: Priority | None = None,
     ) -> Message:
-        """Asks another agent and returns its answer. The timeout is 60 seconds unless you set it."""
+        """Asks another agent and returns its answer. The timeout is 60 seconds unless you set it.
+        Cancelling the task cancels the handler at the peer."""
         type = payloads.type_name(type)
         is_plain = priority is None and timeout is None
         options = None if is_plain else _given(priority=priority, timeoutMs=_ms(timeout))
         payload = payloads.encode(type, value)
         _, answer = await self.link.call(f.REQUEST, to, type, options, payload)
         return Message(*answer)
+
+    def request_stream(
+        self,
+        to: str,
+        type: str,
+        value: Any = b"",
+        *,
+        timeout: float | None = None,
+        priority: Priority | None = None,
+    ) -> AsyncGenerator[Message, None]:
+        """Asks another agent when you begin to read, and gives you each value that its handler yields:
+        ``async for part in agent.request_stream(...)``. The handler waits while you are behind, and leaving
+        the loop cancels it. If you keep the result in a variable, ``aclose`` does that.
+
+        :param timeout: for the whole answer. Without it, you wait at most 60 seconds for each value.
+        """
+        type = payloads.type_name(type)
+        options = _given(priority=priority, timeoutMs=_ms(timeout))
+        return read_parts(self.link, to, type, options, bytes(payloads.encode(type, value)))
 
     async def mail(
         self,
@@ -192,7 +213,8 @@ class Agent:
 
     def on(self, type: str, *, shared: bool = False) -> Callable[[Function], Function]:
         """Decorator for the function that handles messages and requests of a type. What it returns
-        answers a request. It may be a coroutine function. Mail of the type goes there as well.
+        answers a request. It may be a coroutine function, whose task is cancelled with the request, or a
+        generator of either kind, for ``request_stream``. Mail of the type goes there as well.
 
         :param shared: take turns with other programs that share the type.
         """
@@ -214,8 +236,7 @@ class Agent:
 
     async def messages(self, type: str, *, shared: bool = False) -> Reader[Message]:
         """Reads messages of a type: ``async for message in await agent.messages("news")``."""
-        reader: Reader[Message] = Reader(self.link)
-        options = {"isShared": True} if shared else None
+        reader, options = Messages(self.link), listen_options(self.link, shared)
         await self.link.call(f.LISTEN, type=payloads.type_name(type), options=options, channel=reader)
         return reader
 

@@ -71,6 +71,8 @@ async def next_in(arrived: asyncio.Queue[Any], link: Link) -> Message:
 class Credit:
     """Returns credit to the agent as messages are done with."""
 
+    credit_part = CREDIT_PART
+
     def __init__(self, link: Link) -> None:
         self.link = link
         self.id = 0
@@ -78,7 +80,7 @@ class Credit:
 
     def done(self, size: int) -> None:
         self._owed += size
-        if self._owed >= CREDIT_PART:
+        if self._owed >= self.credit_part:
             self.link.credit(self.id, self._owed)
             self._owed = 0
 

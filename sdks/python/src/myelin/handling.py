@@ -3,19 +3,29 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import inspect
 import logging
-from collections.abc import Awaitable
+from types import AsyncGeneratorType, GeneratorType
 from typing import Any
 
 from . import _frames as f
 from . import payloads
+from ._callbacks import in_threads
 from ._link import Link
-from .channels import Credit, Handler, Reply
-from .errors import AgentGone, Refused
+from ._requests import Asked, encode_answer, listen_options
+from ._threads import Threads
+from .channels import Credit, Handler
+from .errors import AgentGone, MyelinError, Refused
 from .messages import Message
 
 log = logging.getLogger("myelin")
+
+_GENERATORS = (GeneratorType, AsyncGeneratorType)
+
+
+class _OnlyStreams(Exception):
+    pass
 
 
 class Handling(Credit):
@@ -24,62 +34,93 @@ class Handling(Credit):
     def __init__(self, link: Link, handler: Handler) -> None:
         super().__init__(link)
         self._handler = handler
-        self._tasks: set[asyncio.Future[Any]] = set()
+        self._running: dict[asyncio.Task[None], Message] = {}
 
     @classmethod
     async def open(cls, type: str, handler: Handler, is_shared: bool, link: Link) -> Handling:
-        channel = cls(link, handler)
-        options = {"isShared": True} if is_shared else None
+        channel, options = cls(link, handler), listen_options(link, is_shared)
         await link.call(f.LISTEN, type=payloads.type_name(type), options=options, channel=channel)
         return channel
 
     def arrived(
         self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer, size: int
     ) -> None:
-        message = Message(peer, type, payload, op == f.REQUEST)
+        message = Message(peer, type, payload, op == f.REQUEST, options)
         try:
             result = self._handler(message)
             # Most handlers return nothing, and the test for an awaitable is slow.
-            if result is not None and inspect.isawaitable(result):
-                self._wait(result, number, type, size)
+            if result is not None and (isinstance(result, _GENERATORS) or inspect.isawaitable(result)):
+                self._begin(result, message, number, size)
                 return
             if number != 0:
-                self._answer(result, number, type)
+                self.link.answer(number, *encode_answer(result, type))
         except Exception as error:
-            self._failed(error, number, type)
+            self._failed(error, message, number)
         self.done(size)
 
-    def _wait(self, result: Awaitable[Any], number: int, type: str, size: int) -> None:
-        def finish(task: asyncio.Future[Any]) -> None:
-            self._tasks.discard(task)
-            try:
-                self._answer(task.result(), number, type)
-            except BaseException as error:
-                self._failed(error, number, type)
+    def _begin(self, result: Any, message: Message, number: int, size: int) -> None:
+        asked = Asked(self.link, number, message) if message.is_request else None
+        task = self.link.loop.create_task(self._run(result, message, number, size, asked))
+        self._running[task] = message
+        task.add_done_callback(self._running.pop)
+        if asked is not None:
+            # In the next turn the task has begun, so that its handler can clean up.
+            asked.stop = lambda: self.link.loop.call_soon(self._cancel, task)
+
+    def _cancel(self, task: asyncio.Task[None]) -> None:
+        if task is not self.link.closer:
+            task.cancel()
+
+    async def _run(self, result: Any, message: Message, number: int, size: int, asked: Asked | None) -> None:
+        try:
+            if not isinstance(result, _GENERATORS):
+                result = await result
+            if isinstance(result, _GENERATORS):
+                await self._generate(result, message, number, asked)
+            elif number != 0:
+                self.link.answer(number, *encode_answer(result, message.type))
+        except (Exception, asyncio.CancelledError) as error:
+            self._failed(error, message, number)
+        finally:
+            self.link.forget_channel(number)
             self.done(size)
 
-        task = asyncio.ensure_future(result)
-        self._tasks.add(task)
-        task.add_done_callback(finish)
+    async def _generate(self, values: Any, message: Message, number: int, asked: Asked | None) -> None:
+        if isinstance(values, GeneratorType):
+            # It may take long for each value, and the loop has to hear of a cancellation meanwhile.
+            threads = Threads()
+            threads.close()
+            values = in_threads(values, threads)
+        async with contextlib.aclosing(values):
+            if asked is None:
+                async for _ in values:
+                    await asyncio.sleep(0)
+                    message.signal.raise_if_set()
+                if number != 0:
+                    self.link.answer(number)
+            elif message.is_streamed:
+                await asked.stream(values)
+            else:
+                raise _OnlyStreams("the handler answers with a stream; use request_stream")
 
-    def _answer(self, result: Any, number: int, type: str) -> None:
-        if number == 0:
-            return
-        answer_type = ""
-        if isinstance(result, Reply):
-            answer_type = type = payloads.type_name(result.type)
-            result = result.value
-        self.link.answer(number, payloads.encode(type, result), answer_type)
-
-    def _failed(self, error: BaseException, number: int, type: str) -> None:
+    def _failed(self, error: BaseException, message: Message, number: int) -> None:
         is_gone = not self.link.is_open or self.link.is_closed_here
-        is_stopped = isinstance(error, asyncio.CancelledError) or (is_gone and isinstance(error, AgentGone))
-        if not is_stopped and not isinstance(error, Refused):
-            log.error("the handler of %r failed", type, exc_info=error)
+        reason = message.signal.reason
+        if isinstance(error, _OnlyStreams):
+            code = "FABRIC_ANSWER_STREAMED"
+        elif isinstance(error, Refused):
+            code = "FABRIC_HANDLER_REFUSED"
+        else:
+            code = error.__class__.__name__
+            is_stopped = isinstance(error, MyelinError) and (is_gone or reason is not None)
+            if not is_stopped and not isinstance(error, asyncio.CancelledError):
+                log.error("the handler of %r failed", message.type, exc_info=error)
         if number != 0 and not is_gone:
-            code = "FABRIC_HANDLER_REFUSED" if isinstance(error, Refused) else error.__class__.__name__
             self.link.fail(number, code, str(error))
 
     def ended(self, error: Exception | None) -> None:
-        if error is not None and not isinstance(error, AgentGone):
+        if isinstance(error, AgentGone):
+            for message in self._running.values():
+                message.signal.set(error)
+        elif error is not None:
             log.error("a handler was removed", exc_info=error)

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import json
+import time
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
 from . import payloads, tensors
 from ._frames import Buffer
+from .signals import Signal
 
 if TYPE_CHECKING:
     import numpy as np
@@ -18,7 +20,12 @@ if TYPE_CHECKING:
 class Message:
     """A message from another agent. The session has proved who sent it."""
 
-    def __init__(self, sender: str, type: str, buffer: Buffer, is_request: bool = False) -> None:
+    _options = b""
+    _arrived = 0.0
+
+    def __init__(
+        self, sender: str, type: str, buffer: Buffer, is_request: bool = False, options: bytes = b""
+    ) -> None:
         self.sender = sender
         """The id of the agent that sent it."""
         self.type = type
@@ -26,6 +33,41 @@ class Message:
         """The payload without a copy: ``bytes`` or, if it is large, a ``bytearray``."""
         self.is_request = is_request
         """Whether the sender waits for an answer."""
+        if options:
+            self._options, self._arrived = options, time.monotonic()
+
+    @property
+    def signal(self) -> Signal:
+        """Is set when the work on this message is not wanted any more: when the caller of a request
+        cancels, times out or dies, and when the agent ends."""
+        # Few handlers look at it, and two threads must get the same one.
+        signal: Signal = vars(self).get("_signal") or vars(self).setdefault("_signal", Signal())
+        return signal
+
+    @property
+    def deadline(self) -> float | None:
+        """When the caller stops waiting, by ``time.monotonic``. None if it has no time limit."""
+        ms = self._about.get("timeoutMs")
+        return None if ms is None else self._arrived + ms / 1000
+
+    @property
+    def time_left(self) -> float | None:
+        """The seconds until the deadline: the ``timeout`` for requests that the handler makes."""
+        deadline = self.deadline
+        return None if deadline is None else max(0.0, deadline - time.monotonic())
+
+    @property
+    def is_streamed(self) -> bool:
+        """Whether the caller has used ``request_stream``."""
+        return "credit" in self._about
+
+    @cached_property
+    def _about(self) -> dict[str, Any]:
+        return json.loads(self._options) if self._options else {}
+
+    def __getstate__(self) -> dict[str, Any]:
+        """A copy for another process does not hear of a cancellation."""
+        return {name: value for name, value in vars(self).items() if name != "_signal"}
 
     @cached_property
     def payload(self) -> bytes:

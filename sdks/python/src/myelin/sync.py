@@ -19,7 +19,7 @@ import inspect
 import logging
 import threading
 import weakref
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable, Generator, Iterator
 from concurrent.futures import TimeoutError as FutureTimeout
 from functools import partial
 from typing import Any, Generic, TypeVar
@@ -31,7 +31,7 @@ from ._sync_mesh import Mesh
 from ._sync_state import Claims, Cluster, Vaults
 from ._twin import Bridge, Twin, blocking, declare
 from .channels import Handler, Item
-from .errors import AgentGone
+from .errors import AgentGone, MyelinError
 from .messages import Message, Publication
 
 log = logging.getLogger("myelin")
@@ -112,13 +112,13 @@ class Agent(Twin[asynchronous.Agent]):
         self.mesh = Mesh(self)
         self._turn = threading.RLock()
         # Messages whose handlers have not returned.
-        self._unhandled: set[asyncio.Future[Any]] = set()
+        self._unhandled: dict[asyncio.Future[Any], Message] = {}
         _fork.watch(self)
         _agents.add(self)
 
     def forked(self) -> None:
         self._turn = threading.RLock()
-        self._unhandled = set()
+        self._unhandled = {}
 
     def start(self) -> Agent:
         """Starts the agent, or connects to the running one, also again after ``AgentGone``."""
@@ -153,7 +153,9 @@ class Agent(Twin[asynchronous.Agent]):
     async def _close(self, is_in_handler: bool) -> None:
         try:
             if self._unhandled and not is_in_handler:
-                _, left = await asyncio.wait(self._unhandled, timeout=_HANDLERS_SECONDS)
+                for message in self._unhandled.values():
+                    message.signal.set(MyelinError("FABRIC_CLOSED", "the agent is closing", "recoverable"))
+                _, left = await asyncio.wait(set(self._unhandled), timeout=_HANDLERS_SECONDS)
                 if left:
                     log.warning("the agent closes, and %d messages have not been handled", len(left))
         finally:
@@ -203,11 +205,22 @@ class Agent(Twin[asynchronous.Agent]):
                 )
             if is_told:
                 result = asyncio.ensure_future(result)
-                self._unhandled.add(result)
-                result.add_done_callback(self._unhandled.discard)
+                self._unhandled[result] = message
+                result.add_done_callback(self._unhandled.pop)
             return result
 
         return handle
+
+    def request_stream(
+        self, to: str, type: str, value: Any = b"", **options: Any
+    ) -> Generator[Message, None, None]:
+        """Gives you each value that the peer's handler yields. Leaving the loop cancels it; if you keep the
+        result in a variable, ``close`` does that. The options are ``timeout`` and ``priority``."""
+        yield from self._bridge.call(self._inner.request_stream, to, type, value, **options)
+
+    def accept(self, type: str, handler: Callable[[Stream], Any]) -> None:
+        """Calls ``handler`` for each stream that a peer opens with the type, each in a thread."""
+        self._bridge.run(self._inner.accept(type, self._bridge.callback(handler)))
 
     send = blocking(asynchronous.Agent.send)
     post = blocking(asynchronous.Agent.post)

@@ -1,0 +1,133 @@
+"""Requests that can be cancelled, and answers in parts (docs/reference/sdk-protocol.md)."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import AsyncGenerator, Callable, Mapping
+from typing import Any
+
+from . import _frames as f
+from . import payloads
+from ._link import Link
+from .channels import Change, Reader, Reply
+from .errors import AgentGone, MyelinError, error_from
+from .messages import Message
+
+# How far a handler may run ahead of its reader.
+_PARTS_CREDIT = 65536
+
+
+def listen_options(link: Link, is_shared: bool) -> dict[str, bool]:
+    wishes = {"isShared": is_shared, "isCancellable": link.has_requests}
+    return {name: True for name, is_wished in wishes.items() if is_wished}
+
+
+def encode_answer(result: Any, type: str) -> tuple[f.Buffer, str]:
+    """The payload of an answer or part, and its type if that is not the one of the request."""
+    if not isinstance(result, Reply):
+        return payloads.encode(type, result), ""
+    other = payloads.type_name(result.type)
+    return payloads.encode(other, result.value), other
+
+
+class Asked:
+    """A request that the program has not ended yet. It takes the frames with the request's number."""
+
+    def __init__(self, link: Link, number: int, message: Message) -> None:
+        self.id = number
+        self.stop: Callable[[], object] = lambda: None
+        """Called when the answer can reach nobody any more."""
+        self._link = link
+        self._message = message
+        self._credit = 0
+        self._changed = Change(link)
+        link.add_channel(number, self)
+
+    def arrived(
+        self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer, size: int
+    ) -> None:
+        if op == f.CREDIT:
+            self._credit += number
+            self._changed.wake()
+        elif op == f.CANCEL:
+            self.ended(error_from(bytes(payload)))
+
+    def ended(self, error: Exception | None) -> None:
+        reason = error if isinstance(error, MyelinError) else AgentGone()
+        self._message.signal.set(reason)
+        self._changed.wake()
+        # An agent that closes still passes on the answers that come soon.
+        if reason.code != "FABRIC_CLOSED" or self._message.is_streamed:
+            self.stop()
+
+    async def stream(self, values: AsyncGenerator[Any, Any]) -> None:
+        """Sends each value as a part. The next one is made only when the caller has room for it."""
+        link, message = self._link, self._message
+        self._credit += message._about["credit"]
+        while True:
+            while self._credit <= 0 and not message.signal.is_set():
+                await self._changed.wait()
+            message.signal.raise_if_set()
+            try:
+                payload, type = encode_answer(await anext(values), message.type)
+            except StopAsyncIteration:
+                break
+            head = f.head(f.PART, self.id, type=type, payload_bytes=len(payload))
+            self._credit -= link.write(head, payload)
+        # A generator that has returned because of the signal has not given the whole answer.
+        message.signal.raise_if_set()
+        link.write(f.head(f.END, self.id))
+
+
+class Messages(Reader[Message]):
+    """Messages and requests of a type. A request is confirmed when the next item is asked for."""
+
+    def _item(self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer) -> Message:
+        message = Message(peer, type, payload, op == f.REQUEST, options)
+        if message.is_request:
+            Asked(self.link, number, message)
+        return message
+
+    async def _finish(self, item: Message, number: int, size: int) -> None:
+        self.link.forget_channel(number)
+        await super()._finish(item, number, size)
+
+    async def aclose(self) -> None:
+        """Ends the reader. Requests that have not been confirmed fail."""
+        for message, number, _ in (*self._taken, *self._items):
+            if message.is_request:
+                self.link.forget_channel(number)
+                with contextlib.suppress(AgentGone):
+                    self.link.fail(number, "PROGRAM", "the reader was closed", "recoverable")
+        await super().aclose()
+
+
+class _Parts(Reader[Message]):
+    credit_part = _PARTS_CREDIT // 4
+
+
+async def read_parts(
+    link: Link, to: str, type: str, options: Mapping[str, Any], payload: f.Buffer
+) -> AsyncGenerator[Message, None]:
+    if not link.has_requests:
+        message = "the running agent is of release 0.1, which cannot stream answers; upgrade and restart it"
+        raise MyelinError("DOOR_PROTOCOL", message, "usage")
+    parts = _Parts(link)
+    options = {**options, "credit": _PARTS_CREDIT}
+
+    async def ask() -> None:
+        try:
+            await link.call(f.REQUEST, to, type, options, payload, flags=f.STREAMED_FLAG, channel=parts)
+        except Exception as error:
+            parts.ended(error)
+        else:
+            parts.ended(None)
+        link.forget_channel(parts.id)
+
+    asking = asyncio.ensure_future(ask())
+    try:
+        async for part in parts:
+            yield part
+    finally:
+        asking.cancel()
