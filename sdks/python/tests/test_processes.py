@@ -79,6 +79,16 @@ class Blocking(unittest.TestCase):
             self.alice.post("bob", "number", number)
         self.assertEqual([heard.get(timeout=PATIENCE) for _ in range(100)], list(range(100)))
 
+    def test_closing_waits_for_messages_that_have_arrived(self):
+        guest, heard = self.enterContext(Agent(self.folder / "bob")), []
+        guest.handle("slow", lambda message: message.signal.wait(PATIENCE) and heard.append(message.value))
+        guest.handle("behind", lambda message: None)
+        for number in range(3):
+            self.alice.send("bob", "slow", number)
+        self.alice.send("bob", "behind", delivery="at-least-once")
+        guest.close()
+        self.assertEqual(heard, [0, 1, 2])
+
     def test_mail_is_acknowledged_and_released_without_await(self):
         self.alice.mail("bob", "letter", "once")
         with self.bob.inbox("letter") as inbox:

@@ -10,6 +10,7 @@ from collections.abc import AsyncGenerator, Awaitable, Callable, Generator, Iter
 from concurrent.futures import CancelledError, Future
 from typing import Any
 
+from ._later import Later, Laters
 from ._loop import Loop
 from ._threads import Threads, waiting, when_waiting
 
@@ -38,6 +39,7 @@ class Callbacks:
     def __init__(self) -> None:
         self._shared = Threads()
         self._threads: dict[object, Threads] = {}
+        self._laters: Laters | None = None
         self._loops: list[_HandlerLoop] = []
 
     def threads(self, owner: object, limit: int) -> Threads:
@@ -46,17 +48,23 @@ class Callbacks:
             self._threads[owner] = Threads(limit)
         return self._threads[owner]
 
-    def call(
-        self, function: Callable[[], Any], threads: Threads | None = None, *, serial: bool = False
-    ) -> Awaitable[Any]:
+    def call(self, function: Callable[[], Any], threads: Threads | None = None) -> Awaitable[Any]:
         """Calls a plain function in a thread. A generator that it returns becomes an asynchronous one."""
         threads = threads or self._shared
-        return self._result(_in_thread(function, threads, serial), threads, serial)
+        return self._result(_in_thread(function, threads), threads)
 
-    async def _result(self, called: Awaitable[Any], threads: Threads, serial: bool) -> Any:
-        result = await called
-        if result is None:
-            return None
+    def tell(self, function: Callable[[], Any], threads: Threads, *, serial: bool) -> Later:
+        """Like ``call``, for what cannot be cancelled."""
+        self._laters = self._laters or Laters()
+        later = self._laters.call(function, threads, serial=serial)
+        later.follow = lambda result: self._follow(result, threads, serial=serial)
+        return later
+
+    async def _result(self, called: Awaitable[Any], threads: Threads) -> Any:
+        return await self._follow(await called, threads)
+
+    async def _follow(self, result: Any, threads: Threads, *, serial: bool = False) -> Any:
+        """Goes on with the coroutine or generator that a plain function has returned."""
         if inspect.isawaitable(result):
             return await self.wait(result, serial=serial)
         return self.parts(result, threads)
@@ -87,7 +95,7 @@ class Callbacks:
             loop.stop(waits=False)
 
 
-def _in_thread(function: Callable[[], Any], threads: Threads, serial: bool = False) -> asyncio.Future[Any]:
+def _in_thread(function: Callable[[], Any], threads: Threads) -> asyncio.Future[Any]:
     """If the result is cancelled before the function has begun, it is not called."""
     loop = asyncio.get_running_loop()
     outcome = loop.create_future()
@@ -107,7 +115,7 @@ def _in_thread(function: Callable[[], Any], threads: Threads, serial: bool = Fal
         with contextlib.suppress(RuntimeError):
             loop.call_soon_threadsafe(settle, *ending)
 
-    threads.submit(job, serial=serial)
+    threads.submit(job)
     return outcome
 
 

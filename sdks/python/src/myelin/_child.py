@@ -46,12 +46,12 @@ class Child:
     async def end(self, *, is_frozen: bool = False) -> None:
         """Waits until the agent has finished its work, or stays for other programs. Its input has been
         closed."""
-        if not is_frozen and await _until(self._is_done, _END_SECONDS):
+        if not is_frozen and await until(self._is_done, _END_SECONDS):
             return
         log.warning("the agent does not end, and is stopped; messages that it had taken may be lost")
         for stop in [self.process.kill] if is_frozen else [self.process.terminate, self.process.kill]:
             stop()
-            if await _until(self._is_done, _SIGNAL_SECONDS):
+            if await until(self._is_done, _SIGNAL_SECONDS):
                 return
 
     def _is_done(self) -> bool:
@@ -59,12 +59,12 @@ class Child:
 
     async def error(self) -> MyelinError:
         """Why the agent did not start. It has ended."""
-        await _until(lambda: not self._reading.is_alive(), 1)
+        await until(lambda: not self._reading.is_alive(), 1)
         reason = " ".join(self._last_lines) or f"it ended with code {self.process.returncode}"
         return MyelinError("DOOR_CLOSED", f"the agent did not start: {reason}", "usage")
 
 
-async def _until(condition: Callable[[], bool], seconds: float) -> bool:
+async def until(condition: Callable[[], bool], seconds: float) -> bool:
     deadline = time.monotonic() + seconds
     while not condition():
         if time.monotonic() > deadline:

@@ -205,6 +205,10 @@ class Link(f.FrameProtocol):
         channel.id = id
         self._channels[id] = channel
 
+    @property
+    def channels(self) -> Collection[Channel]:
+        return self._channels.values()
+
     def forget_channel(self, id: int) -> None:
         self._channels.pop(id, None)
 

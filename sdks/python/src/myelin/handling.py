@@ -6,12 +6,14 @@ import asyncio
 import contextlib
 import inspect
 import logging
+from functools import partial
 from types import AsyncGeneratorType, GeneratorType
 from typing import Any
 
 from . import _frames as f
 from . import payloads
 from ._callbacks import in_threads
+from ._later import Later
 from ._link import Link
 from ._requests import Asked, encode_answer, listen_options
 from ._threads import Threads
@@ -34,7 +36,8 @@ class Handling(Credit):
     def __init__(self, link: Link, handler: Handler) -> None:
         super().__init__(link)
         self._handler = handler
-        self._running: dict[asyncio.Task[None], Message] = {}
+        self.running: dict[object, Message] = {}
+        """The messages whose handlers have not ended."""
 
     @classmethod
     async def open(cls, type: str, handler: Handler, is_shared: bool, link: Link) -> Handling:
@@ -49,20 +52,37 @@ class Handling(Credit):
         try:
             result = self._handler(message)
             # Most handlers return nothing, and the test for an awaitable is slow.
-            if result is not None and (isinstance(result, _GENERATORS) or inspect.isawaitable(result)):
-                self._begin(result, message, number, size)
-                return
+            if result is not None:
+                if isinstance(result, Later):
+                    self.running[result] = message
+                    result.finish = partial(self._finish, result, number, size)
+                    return
+                if isinstance(result, _GENERATORS) or inspect.isawaitable(result):
+                    self._begin(result, message, number, size)
+                    return
             if number != 0:
                 self.link.answer(number, *encode_answer(result, type))
         except Exception as error:
             self._failed(error, message, number)
         self.done(size)
 
+    def _finish(self, later: Later, number: int, size: int, result: Any, error: BaseException | None) -> None:
+        message = self.running.pop(later)
+        del later.finish
+        if result is not None:
+            self._begin(later.follow(result), message, number, size)
+            return
+        if error is not None:
+            self._failed(error, message, number)
+        elif number != 0:
+            self.link.tell(f.head(f.ANSWER, number))
+        self.done(size)
+
     def _begin(self, result: Any, message: Message, number: int, size: int) -> None:
         asked = Asked(self.link, number, message) if message.is_request else None
         task = self.link.loop.create_task(self._run(result, message, number, size, asked))
-        self._running[task] = message
-        task.add_done_callback(self._running.pop)
+        self.running[task] = message
+        task.add_done_callback(self.running.pop)
         if asked is not None:
             # In the next turn the task has begun, so that its handler can clean up.
             asked.stop = lambda: self.link.loop.call_soon(self._cancel, task)
@@ -120,7 +140,7 @@ class Handling(Credit):
 
     def ended(self, error: Exception | None) -> None:
         if isinstance(error, AgentGone):
-            for message in self._running.values():
+            for message in self.running.values():
                 message.signal.set(error)
         elif error is not None:
             log.error("a handler was removed", exc_info=error)

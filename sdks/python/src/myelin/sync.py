@@ -12,26 +12,28 @@
 
 from __future__ import annotations
 
-import asyncio
 import atexit
 import contextlib
 import inspect
 import logging
 import threading
 import weakref
-from collections.abc import Awaitable, Callable, Generator, Iterator
+from collections.abc import Callable, Generator, Iterator
 from concurrent.futures import TimeoutError as FutureTimeout
 from functools import partial
 from typing import Any, Generic, TypeVar
 
 from . import _fork, channels, messages
 from . import agent as asynchronous
+from ._child import until
+from ._link import Link
 from ._loop import NotRunning
 from ._sync_mesh import Mesh
 from ._sync_state import Claims, Cluster, Vaults
 from ._twin import Bridge, Twin, blocking, declare
 from .channels import Handler, Item
 from .errors import AgentGone, MyelinError
+from .handling import Handling
 from .messages import Message, Publication
 
 log = logging.getLogger("myelin")
@@ -111,14 +113,11 @@ class Agent(Twin[asynchronous.Agent]):
         super().__init__(Bridge(), asynchronous.Agent(*args, **options))
         self.mesh = Mesh(self)
         self._turn = threading.RLock()
-        # Messages whose handlers have not returned.
-        self._unhandled: dict[asyncio.Future[Any], Message] = {}
         _fork.watch(self)
         _agents.add(self)
 
     def forked(self) -> None:
         self._turn = threading.RLock()
-        self._unhandled = {}
 
     def start(self) -> Agent:
         """Starts the agent, or connects to the running one, also again after ``AgentGone``."""
@@ -152,12 +151,9 @@ class Agent(Twin[asynchronous.Agent]):
 
     async def _close(self, is_in_handler: bool) -> None:
         try:
-            if self._unhandled and not is_in_handler:
-                for message in self._unhandled.values():
-                    message.signal.set(MyelinError("FABRIC_CLOSED", "the agent is closing", "recoverable"))
-                _, left = await asyncio.wait(set(self._unhandled), timeout=_HANDLERS_SECONDS)
-                if left:
-                    log.warning("the agent closes, and %d messages have not been handled", len(left))
+            if not is_in_handler:
+                with contextlib.suppress(AgentGone):
+                    await _finish_messages(self._inner.link)
         finally:
             await self._inner.close()
 
@@ -194,20 +190,13 @@ class Agent(Twin[asynchronous.Agent]):
         is_coroutine = inspect.iscoroutinefunction(function)
 
         def handle(message: Message) -> Any:
-            callbacks, is_told = self._bridge.callbacks, not message.is_request
-            result: Awaitable[Any]
+            callbacks = self._bridge.callbacks
             if is_coroutine:
-                result = callbacks.wait(function(message), serial=is_told)
-            else:
-                threads = callbacks.threads((type, concurrency), concurrency)
-                result = callbacks.call(
-                    partial(function, message), threads, serial=is_told and concurrency == 1
-                )
-            if is_told:
-                result = asyncio.ensure_future(result)
-                self._unhandled[result] = message
-                result.add_done_callback(self._unhandled.pop)
-            return result
+                return callbacks.wait(function(message), serial=not message.is_request)
+            threads = callbacks.threads((type, concurrency), concurrency)
+            if message.is_request:
+                return callbacks.call(partial(function, message), threads)
+            return callbacks.tell(partial(function, message), threads, serial=concurrency == 1)
 
         return handle
 
@@ -252,6 +241,20 @@ def _hand_over_posts() -> None:
     for agent in list(_agents):
         with contextlib.suppress(AgentGone, FutureTimeout):
             agent._bridge.submit(settle(agent)).result(_HANDLERS_SECONDS)
+
+
+async def _finish_messages(link: Link) -> None:
+    """Nobody sends again the messages that wait for a thread here, so their handlers get some time."""
+
+    def unhandled() -> list[Message]:
+        handlings = (channel for channel in link.channels if isinstance(channel, Handling))
+        return [message for one in handlings for message in one.running.values() if not message.is_request]
+
+    arrived = set(unhandled())
+    for message in arrived:
+        message.signal.set(MyelinError("FABRIC_CLOSED", "the agent is closing", "recoverable"))
+    if not await until(lambda: arrived.isdisjoint(unhandled()), _HANDLERS_SECONDS):
+        log.warning("the agent closes, and %d messages have not been handled", len(unhandled()))
 
 
 def _is_in_handler() -> bool:
