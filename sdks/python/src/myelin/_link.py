@@ -3,22 +3,17 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
-import copy
 import json
 from collections.abc import Callable, Collection, Mapping
 from functools import partial
 from typing import Any, Protocol
 
-from . import _fork
 from . import _frames as f
-from ._watchdog import Watchdog
-from .errors import AgentGone, MyelinError, error_from
+from ._connection import Connection
+from .errors import MyelinError, error_from
 
 # Credit returns to the agent in parts of this size, so that it costs few frames.
 CREDIT_PART = 256 * 1024
-# Payloads from this size on are not copied to join them with their head.
-_LARGE = 65536
 # How long after its time limit a request fails here. The agent usually says better why.
 _LATE_SECONDS = 1
 _FAULT_CHARACTERS_MAX = 10_000
@@ -39,34 +34,20 @@ class Channel(Protocol):
     def ended(self, error: Exception | None) -> None: ...
 
 
-class Link(f.FrameProtocol):
+class Link(Connection):
     def __init__(self) -> None:
         super().__init__()
-        self.loop = asyncio.get_running_loop()
-        self._transport: asyncio.WriteTransport | None = None
         self._next = 1
         self._calls: dict[int, asyncio.Future[Answer]] = {}
         self._channels: dict[int, Channel] = {}
         self._window = 0
         self._waiting: list[asyncio.Future[None]] = []
-        self._queue: list[f.Buffer] = []
-        self._is_gathering = False
         self._is_full = False
-        self._is_greeted = False
         self._has_posted = False
-        self._fault: MyelinError | None = None
         self.closed = self.loop.create_future()
         self.failed: Callable[[MyelinError, str, str], None] = lambda error, peer, type: None
         self.has_requests = False
         """Whether the agent knows cancellation and streamed answers, which release 0.1 does not."""
-        self.closer: asyncio.Task[Any] | None = None
-        """The task that has closed the link. If it is a handler's, that is not cancelled."""
-        self.is_closed_here = False
-        self.is_frozen = False
-        self.watchdog = Watchdog(self._probe, self._frozen)
-        _fork.watch(self)
-
-    # Sending
 
     async def call(
         self,
@@ -149,35 +130,6 @@ class Link(f.FrameProtocol):
         while self._window <= 0 or self._is_full:
             await self._room()
 
-    def write(self, head: bytes, payload: f.Buffer = b"", *, is_alone: bool = False) -> int:
-        """The first frame of a turn and large frames leave at once, and the others of that turn
-        together. ``is_alone`` says that no other is likely to follow, which saves a turn of the event
-        loop. Returns the length of the frame."""
-        if self._transport is None or self.is_closed_here:
-            raise self._gone()
-        size = len(payload)
-        if size > _LARGE:
-            # The agent can work on it while the program makes the next one.
-            queue, self._queue = self._queue, []
-            self._transport.write(b"".join((*queue, head)))
-            self._transport.write(payload)
-        elif self._is_gathering:
-            self._queue.append(head)
-            if size:
-                # Its owner may change it before it has left, if the call is cancelled.
-                self._queue.append(bytes(payload))
-        else:
-            self._transport.write(head + payload if size else head)
-            if not is_alone:
-                self._is_gathering = True
-                self.loop.call_soon(self._flush)
-        return len(head) + size
-
-    def tell(self, head: bytes) -> None:
-        """Sends a frame that means nothing once the connection has ended."""
-        if self._transport is not None and not self.is_closed_here and not self.loop.is_closed():
-            self.write(head)
-
     def answer(self, number: int, payload: f.Buffer = b"", type: str = "") -> None:
         self.write(f.head(f.ANSWER, number, type=type, payload_bytes=len(payload)), payload)
 
@@ -212,12 +164,6 @@ class Link(f.FrameProtocol):
     def forget_channel(self, id: int) -> None:
         self._channels.pop(id, None)
 
-    def _flush(self) -> None:
-        self._is_gathering = False
-        queue, self._queue = self._queue, []
-        if self._transport is not None and queue:
-            self._transport.write(b"".join(queue))
-
     async def _room(self, answer: asyncio.Future[Answer] | None = None) -> None:
         self.check()
         waiter = self.loop.create_future()
@@ -235,8 +181,6 @@ class Link(f.FrameProtocol):
         for waiter in waiting:
             if not waiter.done():
                 waiter.set_result(None)
-
-    # Receiving
 
     def frame_received(
         self,
@@ -283,16 +227,10 @@ class Link(f.FrameProtocol):
             # The agent says why it ends the connection.
             self._fault = error
 
-    # The transport
-
     def greeted(self, window: int, extensions: Collection[str] = ()) -> None:
         self._window, self._is_greeted = window, True
         self.has_requests = "requests" in extensions
         self.watchdog.running()
-
-    def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        assert isinstance(transport, asyncio.WriteTransport)
-        self._transport = transport
 
     def pause_writing(self) -> None:
         self._is_full = True
@@ -301,11 +239,6 @@ class Link(f.FrameProtocol):
         self._is_full = False
         self.watchdog.silent_ticks = 0
         self._wake()
-
-    def malformed(self) -> None:
-        self._fault = MyelinError("DOOR_PROTOCOL", "the other side does not speak the protocol", "protocol")
-        if self._transport is not None:
-            self._transport.abort()
 
     def connection_lost(self, exc: Exception | None) -> None:
         self._transport = None
@@ -320,61 +253,6 @@ class Link(f.FrameProtocol):
         self._wake()
         if not self.closed.done():
             self.closed.set_result(None)
-
-    def _gone(self) -> MyelinError:
-        if self._fault is not None:
-            return copy.copy(self._fault)
-        if self.is_closed_here:
-            return AgentGone("the agent has been closed")
-        return AgentGone("the agent has ended; start() connects again")
-
-    @property
-    def is_open(self) -> bool:
-        return self._transport is not None
-
-    def check(self) -> None:
-        """Raises unless the caller can use the link."""
-        if self._transport is None:
-            raise self._gone()
-        self.check_loop()
-
-    def check_loop(self) -> None:
-        # Unlike get_running_loop, this returns None where there is no loop.
-        if asyncio._get_running_loop() is not self.loop:
-            raise RuntimeError(
-                "the agent belongs to another event loop; if that has ended, start() the agent in this one, "
-                "and to call it from several threads use myelin.sync.Agent"
-            )
-
-    def close(self) -> None:
-        """Ends the connection when everything has been sent."""
-        self.is_closed_here, self.closer = True, asyncio.current_task()
-        self.watchdog.closing()
-        if self._transport is not None:
-            self._flush()
-        if self._transport is not None:
-            self._transport.close()
-
-    def abort(self) -> None:
-        self.watchdog.stop()
-        transport, self._transport = self._transport, None
-        # Only the package's own transport can do without its loop.
-        if transport is not None:
-            with contextlib.suppress(RuntimeError):
-                transport.abort()
-
-    def _probe(self) -> None:
-        if self._is_greeted and not self.is_closed_here:
-            self.tell(f.head(f.HELLO, options={"version": 1}))
-
-    def _frozen(self) -> None:
-        self.is_frozen = True
-        self._fault = AgentGone("the agent does not respond; it may have been stopped by a signal")
-        self.abort()
-
-    def forked(self) -> None:
-        _fork.keep(self._transport)
-        self._transport, self._fault = None, _fork.error()
 
 
 def _expire(answer: asyncio.Future[Answer]) -> None:
