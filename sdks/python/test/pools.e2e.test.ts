@@ -15,6 +15,9 @@ async function typescriptMember(name: string): Promise<NodeAgent> {
   const agent = await createAgent({ name, listen: ['/ip4/127.0.0.1/tcp/0'], mesh: { isOn: true } })
   agent.types.register(jsonType({ name: 'who-is' }))
   agent.mesh?.serve('typescript', 'who-is', () => [name])
+  agent.mesh?.serve('counters', 'json', async function* () {
+    yield* [1, 2, 3]
+  })
   return agent
 }
 
@@ -56,8 +59,13 @@ test('Python and TypeScript serve and call each other’s pools', { skip }, asyn
   const owners: unknown[] = []
   for (const { ask } of members) {
     await eventually(async () => (await ask('list')).length === 2)
-    assert.deepEqual((await ask('list'))[0], ['ann', ['who-is'], ['typescript']])
+    assert.deepEqual((await ask('list'))[0], [
+      'ann',
+      ['json', 'who-is'],
+      ['counters', 'typescript'],
+    ])
     assert.deepEqual((await ask('burst')).sort(), fourOfEach('ann', 'ben'))
+    assert.deepEqual(await ask('stream'), [1, 2, 3])
     owners.push(await ask('keys'))
     assert.ok((await ask('pass-on')) >= 1)
   }

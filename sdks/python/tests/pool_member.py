@@ -39,6 +39,8 @@ async def with_asyncio():
                 options = [{"key": key} if word == "keys" else {"balance": "in-turn"} for key in KEYS]
                 calls = (mesh.anycast("typescript", "who-is", [], **given) for given in options)
                 say([answer.value[0] for answer in await asyncio.gather(*calls)])
+            elif word == "stream":
+                say([part.value async for part in mesh.anycast_stream("counters", "json", 0)])
             elif word == "pass-on":
                 say(await mesh.publish(f"heard/{MODE}", (await news.next()).text))
             elif word == "leave":
@@ -64,6 +66,8 @@ def without_asyncio():
                 say(list(threads.map(lambda _: ask(balance="in-turn"), KEYS)))
             elif word == "keys":
                 say([ask(key=key) for key in KEYS])
+            elif word == "stream":
+                say([part.value for part in mesh.anycast_stream("counters", "json", 0)])
             elif word == "pass-on":
                 say(mesh.publish(f"heard/{MODE}", news.next().text))
             elif word == "leave":

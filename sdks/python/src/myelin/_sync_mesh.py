@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from collections.abc import Generator
+from typing import TYPE_CHECKING, Any
 
 from . import mesh
 from ._twin import Twin, blocking
 from .channels import Handler
 
 if TYPE_CHECKING:
-    from .messages import Publication
+    from .messages import Message, Publication
     from .sync import Agent, Reader
 
 
@@ -44,6 +45,12 @@ class Mesh(Twin[mesh.Mesh]):
         """Reads what members publish under exactly this topic."""
         reader: Reader[Publication] = self._bridge.call(self._inner.subscribe, topic)
         return reader
+
+    def anycast_stream(
+        self, topic: str, type: str, value: Any = b"", **options: Any
+    ) -> Generator[Message, None, None]:
+        """Like ``anycast``, and gives you each value that the handler yields."""
+        yield from self._bridge.call(self._inner.anycast_stream, topic, type, value, **options)
 
     anycast = blocking(mesh.Mesh.anycast)
     publish = blocking(mesh.Mesh.publish)

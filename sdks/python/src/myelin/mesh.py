@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import contextlib
 import json
+from collections.abc import AsyncGenerator
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal
 
 from . import _frames as f
 from . import payloads
+from ._requests import read_parts
 from .channels import Handler, Topic
 from .errors import AgentGone
 from .handling import Handling
@@ -116,17 +118,26 @@ class Mesh:
         :param timeout: for all attempts together, in seconds; 60 by default.
         """
         type = payloads.type_name(type)
-        given = {
-            "topic": topic,
-            "balance": balance,
-            "key": key,
-            "isRepeatable": repeatable or None,
-            "timeoutMs": _ms(timeout),
-            "priority": priority,
-        }
-        options = {name: option for name, option in given.items() if option is not None}
+        options = _options(topic, balance, key, repeatable, timeout, priority)
         _, answer = await self._agent.link.call(f.REQUEST, "", type, options, payloads.encode(type, value))
         return Message(*answer)
+
+    def anycast_stream(
+        self,
+        topic: str,
+        type: str,
+        value: Any = b"",
+        *,
+        balance: Balance | None = None,
+        key: str | None = None,
+        repeatable: bool = False,
+        timeout: float | None = None,
+        priority: Priority | None = None,
+    ) -> AsyncGenerator[Message, None]:
+        """Like ``anycast``, and gives you each value that the handler yields, as ``request_stream`` does."""
+        type = payloads.type_name(type)
+        options = _options(topic, balance, key, repeatable, timeout, priority)
+        return read_parts(self._agent.link, "", type, options, bytes(payloads.encode(type, value)))
 
     async def publish(
         self,
@@ -168,6 +179,25 @@ class Mesh:
             for one in found["agents"]
         )
         return Services(tuple(agents), {one["agent"]: one["reason"] for one in found["unanswered"]})
+
+
+def _options(
+    topic: str,
+    balance: Balance | None,
+    key: str | None,
+    repeatable: bool,
+    timeout: float | None,
+    priority: Priority | None,
+) -> dict[str, Any]:
+    given = {
+        "topic": topic,
+        "balance": balance,
+        "key": key,
+        "isRepeatable": repeatable or None,
+        "timeoutMs": _ms(timeout),
+        "priority": priority,
+    }
+    return {name: option for name, option in given.items() if option is not None}
 
 
 def _ms(seconds: float | None) -> int | None:
