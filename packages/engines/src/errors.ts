@@ -14,6 +14,8 @@ export type EngineErrorCode =
   | 'ENGINE_OPTION'
   /** The server does not answer, or it refuses the connection. */
   | 'ENGINE_UNREACHABLE'
+  /** The server does not accept the login or certificate, or lacks a permission for it. */
+  | 'ENGINE_REFUSED'
   /** The server would confirm mail before the mail is on its disk. */
   | 'ENGINE_NOT_DURABLE'
   /** The engine takes no more mail for the recipient, or no mail of this size. */

@@ -28,6 +28,13 @@ export interface RedisOptions {
   readonly logger: Logger
 }
 
+interface ConnectionOptions extends RedisOptions {
+  /** Contents of PEM files, and the name to ask the server for. */
+  readonly tls?: Readonly<Record<'ca' | 'cert' | 'key' | 'servername', string | undefined>>
+  /** The longest pause before it connects again, in ms. */
+  readonly retryMsMax?: number
+}
+
 /** Returns bulk strings (`$` in the protocol RESP) as bytes. */
 const binary = { typeMapping: { 36: Buffer } }
 
@@ -48,12 +55,12 @@ export class RedisConnection implements Disposable {
   }
 
   /** Connects to the server. Throws `ENGINE_PACKAGE` or `ENGINE_UNREACHABLE`. */
-  static async open(options: RedisOptions): Promise<RedisConnection> {
+  static async open(options: ConnectionOptions): Promise<RedisConnection> {
     const { createClient, ErrorReply } = await loadClient(
       () => import('@redis/client'),
       ['@redis/client@6.3.1'],
     )
-    const { url, user, password, logger, clock } = options
+    const { url, user, password, logger, clock, tls, retryMsMax: maxMs = 5_000 } = options
     const client = createClient({
       url,
       RESP: 2,
@@ -63,9 +70,10 @@ export class RedisConnection implements Disposable {
       // The ping reveals a server that has gone without closing the connection.
       pingInterval: limits.engineFetchMs,
       socket: {
+        ...(tls as object),
         socketTimeout: limits.engineAnswerMs,
         reconnectStrategy: (attempts) =>
-          backoffMs(attempts + 1, systemRandom, { maxMs: 5_000, jitter: 0.25 }),
+          backoffMs(attempts + 1, systemRandom, { maxMs, jitter: 0.25 }),
       },
     }) as unknown as RedisClientType
     client.on('error', (error) =>
@@ -91,6 +99,17 @@ export class RedisConnection implements Disposable {
 
   async connect(): Promise<void> {
     if (!this.#client.isOpen) await this.#client.connect()
+  }
+
+  /** A connection with subscriptions takes no commands. It renews them when it connects again. */
+  async subscribe(channel: string, heard: (message: Buffer) => void): Promise<void> {
+    const terms = { clock: this.#clock, timeoutMs: limits.engineAnswerMs, what: 'the answer' }
+    if (!this.isReady) throw new Error('the connection was lost')
+    await withDeadline(this.#client.subscribe(channel, heard, true), terms)
+  }
+
+  async unsubscribe(channel: string, heard: (message: Buffer) => void): Promise<void> {
+    if (this.#client.isOpen) await this.#client.unsubscribe(channel, heard, true)
   }
 
   watch(changed: () => void): Disposable {
@@ -161,6 +180,8 @@ export class RedisConnection implements Disposable {
    * server.
    */
   #reconnect(): void {
+    // Commands that were sent together run out of time together.
+    if (!this.#client.isReady) return
     this.#client.destroy()
     this.#client.connect().catch(() => {})
   }

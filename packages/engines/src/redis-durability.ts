@@ -40,12 +40,12 @@ export async function requireDurable(ask: Ask): Promise<void> {
 function refuseCluster(info: unknown): void {
   const nodes = Number(/^cluster_size:(\d+)/m.exec(String(info))?.[1] ?? 0)
   if (nodes <= 1) return
-  const message = `this Redis is a cluster of ${nodes} nodes, each with the mail of some agents only; use a Redis server that is not part of a cluster`
+  const message = `this Redis is a cluster of ${nodes} nodes, each with a part of the keys only; use a Redis server that is not part of a cluster`
   throw new EngineError('ENGINE_OPTION', message, { kind: 'usage' })
 }
 
 function notDurable(name: string, wanted: string, value?: string): EngineError {
   const is = value ?? 'unknown, since the server does not answer CONFIG GET'
-  const message = `Redis would lose mail that it has confirmed: set ${name} ${wanted} (it is ${is})`
+  const message = `Redis would lose what it has confirmed: set ${name} ${wanted} (it is ${is})`
   return new EngineError('ENGINE_NOT_DURABLE', message, { kind: 'usage' })
 }

@@ -21,21 +21,37 @@ export interface StoreAddress {
   readonly key: string | undefined
 }
 
-export type StoreScheme = 'etcd' | 'etcds' | 'nats' | 'tls' | 'memory'
+export type StoreScheme = 'etcd' | 'etcds' | 'nats' | 'tls' | 'memory' | 'redis' | 'rediss'
 
 const form =
-  /^(etcds?|nats|tls|memory):\/\/(?:([^/?]*)@)?([^/?@]+)(?:\/([A-Za-z0-9_-]*))?(?:\?(.*))?$/
+  /^(etcds?|nats|tls|memory|rediss?):\/\/(?:([^/?]*)@)?([^/?@]+)(?:\/([A-Za-z0-9_-]*))?(?:\?(.*))?$/
 const files = ['ca', 'cert', 'key', 'password-file'] as const
 const defaultName = 'myelin'
 const defaultPorts: Readonly<Record<StoreScheme, string>> = {
   ...{ etcd: ':2379', etcds: ':2379', nats: ':4222', tls: ':4222', memory: '' },
+  ...{ redis: ':6379', rediss: ':6379' },
 }
 
 /** Throws `ENGINE_OPTION` for an address that cannot be read. The message does not repeat it. */
 export async function readStoreAddress(text: string): Promise<StoreAddress> {
+  const mend = 'write etcd://host:2379 or nats://host:4222; TLS is etcds:// or tls://'
+  return await read(text, /^(?:etcds?|nats|tls|memory):/, mend)
+}
+
+/** The same for a broker. Redis has one host. */
+export async function readBrokerAddress(text: string): Promise<StoreAddress> {
+  const mend = 'write redis://host:6379 or nats://host:4222; TLS is rediss:// or tls://'
+  const address = await read(text, /^(?:rediss?|nats|tls):/, mend)
+  const { scheme, hosts, ca, cert } = address
+  if (scheme.startsWith('redis') && hosts.length > 1) throw invalid('name one server of Redis')
+  if ((scheme === 'redis' || scheme === 'nats') && (ca ?? cert) !== undefined)
+    throw invalid('certificates need TLS, so write rediss:// or tls://')
+  return address
+}
+
+async function read(text: string, schemes: RegExp, mend: string): Promise<StoreAddress> {
   const [, scheme, login = '', hosts = '', name, query = ''] = form.exec(text) ?? []
-  if (scheme === undefined)
-    throw invalid('write etcd://host:2379 or nats://host:4222; TLS is etcds:// or tls://')
+  if (scheme === undefined || !schemes.test(text)) throw invalid(mend)
   const options = new URLSearchParams(query)
   const unknown = [...options.keys()].find((key) => !files.includes(key as (typeof files)[number]))
   if (unknown !== undefined) throw invalid(`after the question mark, use ${files.join(', ')}`)
