@@ -182,7 +182,8 @@ export class Jobs {
   }
 
   health(): readonly HealthLine[] {
-    return jobsHealth(this.own.keeper, this.workers, this.#host.settings.jobs.bytesMax)
+    const own = jobsHealth(this.own.keeper, this.workers, this.#host.settings.jobs.bytesMax)
+    return [...own, ...this.#places.brokers.health()]
   }
 
   async forgetPeer(peer: AgentId): Promise<RemainingParts> {

@@ -5,10 +5,12 @@ import type { AgentId } from '@myelin/identity'
 import { closed, jobError } from '../errors.ts'
 import type { OwnPlace } from '../keeper/own-place.ts'
 import type { JobPlace } from '../place.ts'
+import { BrokerPlaces, isBrokerAddress } from './broker-places.ts'
 import type { JobsHost } from './host.ts'
 import { PeerPlace } from './peer-place.ts'
 
 export class Places {
+  readonly brokers: BrokerPlaces
   readonly #host: JobsHost
   readonly #own: OwnPlace
   readonly #others = new Map<string, JobPlace>()
@@ -17,12 +19,14 @@ export class Places {
   constructor(host: JobsHost, own: OwnPlace) {
     this.#host = host
     this.#own = own
+    this.brokers = new BrokerPlaces(host)
   }
 
   /** Throws `JOB_INPUT` for a place that is unknown. */
   async of(at: string | undefined = this.#host.settings.jobs.at): Promise<JobPlace> {
     if (this.#isClosed) throw closed('agent')
     if (at === undefined) return this.#own
+    if (isBrokerAddress(at)) return await this.brokers.of(at)
     const keeper = this.#resolve(at)
     if (keeper === this.#host.fabric.id) return this.#own
     const place = this.#others.get(keeper) ?? new PeerPlace(this.#host, keeper)
@@ -32,7 +36,8 @@ export class Places {
 
   async close(): Promise<void> {
     this.#isClosed = true
-    await Promise.all([this.#own, ...this.#others.values()].map((place) => place.close()))
+    const places = [this.#own, this.brokers, ...this.#others.values()]
+    await Promise.all(places.map((place) => place.close()))
   }
 
   #resolve(at: string): AgentId {

@@ -1,6 +1,6 @@
 // The settings of jobs.
 
-import { group, hour, integer, milliseconds, second, text } from '@myelin/feature'
+import { group, hour, integer, milliseconds, second, secretPathForm, text } from '@myelin/feature'
 
 const day = 24 * hour
 
@@ -11,11 +11,15 @@ export const settings = {
       {
         default: undefined,
         form: {
-          pattern: /^[^\s@]+(?: [^\s@]+)*$/,
-          says: 'an agent, or an address without a login',
+          pattern: /^(?:[a-z]+:\/\/[^\s@:]+@[^\s@]+|[^\s@]+(?: [^\s@]+)*)$/,
+          says: 'an agent, or an address without a password',
           isPrivate: true,
         },
       },
+    ),
+    keyFile: text(
+      'File with the key that seals the jobs in a broker, the same for all its agents. Make it with "openssl rand -hex 32".',
+      { default: undefined, form: secretPathForm },
     ),
     keepMs: integer(
       'How long the jobs that this agent submits are kept after their end.',

@@ -22,22 +22,35 @@ import { checkResult, taskDigest } from '../result-proof.ts'
 import { type JobEntry, newEntry } from './job-entry.ts'
 import type { JobRows } from './job-rows.ts'
 
-export interface BookParts {
-  readonly rows: JobRows
+/** What a book needs of its file. */
+export interface BookRows
+  extends Pick<
+    JobRows,
+    'tallies' | 'running' | 'find' | 'lanes' | 'due' | 'nextSeq' | 'insert' | 'update' | 'delete'
+  > {
+  readonly values: Pick<
+    JobRows['values'],
+    | `put${'Input' | 'Checkpoint' | 'Result' | 'Parts'}`
+    | ('input' | 'checkpoint' | 'result' | 'parts' | 'cutParts')
+  >
+}
+
+export interface BookParts<Rows = JobRows> {
+  readonly rows: Rows
   readonly clock: Clock
   readonly random: Random
   /** Called after each step. */
   changed(entry: JobEntry, before: JobState | undefined): void
 }
 
-export class JobBook {
-  readonly rows: JobRows
-  readonly #parts: BookParts
+export class JobBook<Rows extends BookRows = JobRows> {
+  readonly rows: Rows
+  readonly #parts: BookParts<Rows>
   /** The running jobs, each with the digest of its task once that is known. */
   readonly #running = new Map<string, { readonly entry: JobEntry; task?: Uint8Array }>()
   readonly #lanes = new Map<string, Set<number>>()
 
-  constructor(parts: BookParts) {
+  constructor(parts: BookParts<Rows>) {
     this.#parts = parts
     this.rows = parts.rows
     for (const entry of this.rows.running()) this.#running.set(entry.id, { entry })
@@ -156,11 +169,16 @@ export class JobBook {
     this.#move(entry, 'waiting', undefined)
   }
 
+  /** Ends the delay of a job. */
+  release(entry: JobEntry): void {
+    this.#move(entry, 'waiting', undefined)
+  }
+
   /** Lets delayed jobs wait for their turn, and deletes those whose time is over. */
   sweep(): void {
     for (const entry of this.rows.due(this.#nowMs, sweptMax)) {
       if (isEnd(entry.state)) this.rows.delete(entry)
-      else this.#move(entry, 'waiting', undefined)
+      else this.release(entry)
       if (!this.rows.tallies.has(entry.queue)) this.#lanes.delete(entry.queue)
     }
   }

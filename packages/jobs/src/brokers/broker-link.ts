@@ -1,0 +1,119 @@
+// A broker that has been checked on this connection, with its clock and with what is wrong with it.
+
+import { type Clock, describeError } from '@myelin/base'
+import { closed, hasCode, jobError } from '../errors.ts'
+import { startGraceMs } from '../limits.ts'
+import type { Broker, BrokerParts } from './broker.ts'
+import * as limits from './limits.ts'
+import type { QueueKey } from './queue-key.ts'
+
+export class BrokerLink {
+  readonly broker: Broker
+  readonly key: QueueKey
+  /** The time of day is that of the broker, counted on by the monotonic clock. */
+  readonly clock: Clock
+  /** Called when news may have been missed. */
+  readonly resets: Set<() => void> = new Set()
+  #offsetMs = 0
+  #greeting: Promise<void> | undefined
+  #greetedMs = 0
+  #failure: string | undefined
+  #troubledMs = Number.NEGATIVE_INFINITY
+  #calls = 0
+  /** When the broker has last answered, or else when the oldest open call began. */
+  #heardMs = 0
+  #isClosed = false
+
+  constructor(create: (parts: BrokerParts) => Broker, key: QueueKey, clock: Clock) {
+    const nowMs = () => Math.floor(clock.monotonicMs() + this.#offsetMs)
+    this.key = key
+    this.clock = { ...clock, wallMs: nowMs }
+    this.broker = create({ nowMs, reset: () => this.#reset() })
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed
+  }
+
+  get trouble(): string | undefined {
+    const isSilent = this.#calls > 0 && this.clock.monotonicMs() - this.#heardMs > limits.silenceMs
+    return this.#failure ?? (isSilent ? `${this.broker.title} does not answer` : undefined)
+  }
+
+  /** False for a while after the broker was away, since the workers have to come back too. */
+  get isSteady(): boolean {
+    return this.clock.monotonicMs() - this.#troubledMs > startGraceMs
+  }
+
+  async use<Answer>(call: (broker: Broker) => Promise<Answer>): Promise<Answer> {
+    if (this.#isClosed) throw closed('agent')
+    const startMs = this.clock.monotonicMs()
+    if (this.#calls === 0) this.#heardMs = startMs
+    this.#calls += 1
+    try {
+      if (this.#greeting === undefined || startMs - this.#greetedMs > limits.clockMs) {
+        this.#greetedMs = startMs
+        this.#greeting = this.#greet()
+      }
+      await this.#greeting
+      const answer = await call(this.broker)
+      this.#heard()
+      return answer
+    } catch (error) {
+      if (this.#isClosed) throw closed('agent')
+      if (hasCode(error, 'JOB_UNREACHABLE', 'JOB_FORBIDDEN', 'JOB_STORE')) this.#failed(error)
+      throw error
+    } finally {
+      this.#calls -= 1
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    for (const reset of [...this.resets]) reset()
+    await this.broker[Symbol.asyncDispose]()
+  }
+
+  async #greet(): Promise<void> {
+    const { broker, clock } = this
+    const mark = this.key.nameOf('the key')
+    try {
+      if ((await broker.greet(mark)) !== mark) {
+        const message = `the jobs in ${broker.title} are sealed with another key; give all agents the same jobs.keyFile, or add another /NAME to the address`
+        throw jobError('JOB_FORBIDDEN', message)
+      }
+      for (
+        let [round, tookMs] = [0, Infinity];
+        round < 3 && tookMs > limits.clockDoubtMs;
+        round++
+      ) {
+        const startMs = clock.monotonicMs()
+        const nowMs = await broker.time()
+        tookMs = clock.monotonicMs() - startMs
+        this.#offsetMs = nowMs - startMs - tookMs / 2
+      }
+    } catch (error) {
+      this.#greeting = undefined
+      throw error
+    }
+  }
+
+  #heard(): void {
+    const nowMs = this.clock.monotonicMs()
+    if (nowMs - this.#heardMs > limits.silenceMs) this.#troubledMs = nowMs
+    this.#heardMs = nowMs
+    this.#failure = undefined
+  }
+
+  #failed(error: unknown): void {
+    this.#failure = describeError(error)
+    this.#troubledMs = this.clock.monotonicMs()
+    this.#greeting = undefined
+  }
+
+  #reset(): void {
+    this.#greeting = undefined
+    this.#troubledMs = this.clock.monotonicMs()
+    for (const reset of [...this.resets]) reset()
+  }
+}

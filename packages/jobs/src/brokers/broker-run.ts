@@ -1,0 +1,152 @@
+// One attempt at a broker, from the change that begins it to that which ends it.
+
+import { equalBytes } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import { cancelledJob, hasCode, JobError, jobError, lostLease } from '../errors.ts'
+import { isPassing } from '../holds.ts'
+import { pause } from '../patience.ts'
+import type { Assignment, Report } from '../place.ts'
+import { taskDigest } from '../result-proof.ts'
+import { isSignedBySubmitter } from './job-record.ts'
+import type { Found, Ledger } from './ledger.ts'
+
+export interface RunParts {
+  readonly ledger: Ledger
+  readonly self: AgentId
+  readonly shift: string
+  /** False once the shift has lost its lease. */
+  isOnShift(): boolean
+}
+
+const unsigned = 'its submitter has not signed this order'
+
+export class BrokerRun {
+  readonly id: string
+  /** 0 until the attempt is about to begin. */
+  fence = 0
+  readonly #parts: RunParts
+  #found: Found
+  #input: Uint8Array | undefined
+
+  constructor(found: Found, parts: RunParts) {
+    this.id = found.record.entry.id
+    this.#found = found
+    this.#parts = parts
+  }
+
+  get name(): string {
+    return this.#found.name
+  }
+
+  /** Undefined if the job is not this worker's, or cannot run. */
+  async begin(): Promise<Assignment | undefined> {
+    const { ledger, self, shift } = this.#parts
+    const before = this.#found
+    const draft = ledger.draft(before)
+    const { record, values, drops, entry, book } = draft
+    const assignment = book.begin(entry, self)
+    record.shift = shift
+    if (!isSignedBySubmitter(record)) book.fail(entry, 'refused', unsigned)
+    this.fence = entry.fence
+    // A change without an answer may yet take effect, so it is repeated until there is one.
+    const found = await this.#insist(
+      async () =>
+        (await ledger.write({ name: before.name, before, record, values, drops })) ??
+        (await ledger.get(before.name)),
+    )
+    if (found?.record.shift !== shift || this.#lossIn(found) !== undefined) return undefined
+    this.#found = found
+    return await this.#insist(() => this.#load(assignment))
+  }
+
+  /** Why the job is no longer this attempt's. */
+  async loss(): Promise<JobError | undefined> {
+    try {
+      return this.#lossIn(await this.#parts.ledger.get(this.name))
+    } catch (error) {
+      if (hasCode(error, 'JOB_PROTOCOL')) return undefined
+      throw error
+    }
+  }
+
+  async stored(index: number): Promise<readonly Uint8Array[]> {
+    return await this.#parts.ledger.parts(this.#found, index).catch(async (error) => {
+      if (!hasCode(error, 'JOB_PROTOCOL')) throw passing(error)
+      await this.#fail('failed', error.message).catch((cause) => Promise.reject(passing(cause)))
+      throw jobError('JOB_LOST', error.message)
+    })
+  }
+
+  async report(report: Report): Promise<void> {
+    const { ledger, self } = this.#parts
+    let objection: unknown
+    const changing = ledger.change(
+      this.#found,
+      (draft) => {
+        objection = undefined
+        draft.input = this.#input ?? draft.input
+        try {
+          if (!draft.book.isRepeated(this, self, report))
+            draft.book.report(draft.book.held(this, self), report)
+        } catch (error) {
+          objection = error
+        }
+      },
+      { isOwn: true },
+    )
+    const found = await changing.catch((error) => Promise.reject(passing(error)))
+    if (found === undefined) throw lostLease(this.id)
+    if (objection !== undefined) throw objection
+    this.#found = found
+  }
+
+  async #load(assignment: Assignment): Promise<Assignment | undefined> {
+    const { ledger } = this.#parts
+    const { entry, task, ...kept } = this.#found.record
+    try {
+      const input = await ledger.value(this.#found, kept.input)
+      if (!equalBytes(taskDigest(entry.queue, input), task))
+        return await this.#fail('refused', unsigned)
+      const value = kept.checkpoint && (await ledger.value(this.#found, kept.checkpoint))
+      this.#input = input
+      return {
+        ...assignment,
+        input,
+        checkpoint: value && { value, index: entry.checkpointAt ?? 0 },
+      }
+    } catch (error) {
+      if (!hasCode(error, 'JOB_PROTOCOL')) throw error
+      return await this.#fail('failed', error.message)
+    }
+  }
+
+  async #fail(outcome: 'failed' | 'refused', reason: string): Promise<undefined> {
+    await this.#parts.ledger.change(this.#found, ({ book, entry }, found) => {
+      if (this.#lossIn(found) === undefined) book.fail(entry, outcome, reason)
+    })
+  }
+
+  #lossIn(found: Found | undefined): JobError | undefined {
+    const { fence, state, worker } = found?.record.entry ?? {}
+    const isOwn = fence === this.fence && worker === this.#parts.self
+    if (isOwn && state === 'running') return undefined
+    return isOwn && state === 'cancelled' ? cancelledJob(this.id) : lostLease(this.id)
+  }
+
+  async #insist<Value>(call: () => Promise<Value>): Promise<Value | undefined> {
+    for (let round = 1; this.#parts.isOnShift(); round += 1)
+      try {
+        return await call()
+      } catch (error) {
+        if (!isPassing(passing(error))) return undefined
+        await pause(this.#parts.ledger.link.clock, round)
+      }
+    return undefined
+  }
+}
+
+/** An operator can mend a login or a key, and the job is still this attempt's meanwhile. */
+function passing(error: unknown): unknown {
+  const isMendable = error instanceof JobError && error.code === 'JOB_FORBIDDEN'
+  return isMendable ? jobError('JOB_STORE', error.message, error) : error
+}

@@ -1,0 +1,112 @@
+// What queues need of a broker: one sealed record for each job, which is replaced only by somebody who
+// has seen the last one, and lists in which the records are filed. The broker decides nothing else.
+//
+// Jobs and workers have names here that tell nothing. All calls throw the errors of jobs.
+
+import type { JobFilter, JobState } from '../place.ts'
+
+export interface Stored {
+  readonly name: string
+  /** Rises with each change, and is never used again for this name. */
+  readonly revision: number
+  readonly sealed: Uint8Array
+}
+
+/** What the broker knows of a job. */
+export interface Filing {
+  readonly queue: string
+  readonly state: JobState
+  /** Orders jobs by age. */
+  readonly seq: number
+  readonly priority: number
+  /** Stands for the submitter. */
+  readonly source: string
+  readonly lane: number
+  readonly dueMs: number | undefined
+  readonly fence: number
+  /** The worker of a running job. */
+  readonly shift: string | undefined
+}
+
+export interface Change extends Stored {
+  readonly filing: Filing
+  /** Undefined for a new job, whose `revision` is 0. Otherwise that is the one to replace. */
+  readonly before: Filing | undefined
+  /** Tells the values of this job from those of an earlier one with its name. */
+  readonly group: string
+  /** Each key only ever gets one value. */
+  readonly values: ReadonlyMap<string, Uint8Array>
+  readonly drops: readonly string[]
+  /** A worker that is told to look at the job. */
+  readonly revokes: string | undefined
+}
+
+export interface Wish {
+  readonly queue: string
+  readonly count: number
+  /** Has a 1 at the index of each lane to pick from. */
+  readonly lanes: string
+  /** Sources not to pick from. */
+  readonly shunned: readonly string[]
+}
+
+export interface ShiftState {
+  readonly sealed: Uint8Array | undefined
+  readonly isConnected: boolean
+  /** The names of the jobs that it may be running. */
+  held(): Promise<readonly string[]>
+  /** Forgets the shift, unless it has taken jobs since. */
+  drop(): Promise<void>
+}
+
+export type Counts = Readonly<Record<JobState, number>>
+
+export interface Listening extends Disposable {
+  /** From then on, nothing is missed without a call of `reset`. */
+  readonly ready: Promise<void>
+}
+
+export interface BrokerParts {
+  /** Called when a connection is new, so that news may have been missed. */
+  reset(): void
+  /** By the clock of the broker. */
+  nowMs(): number
+}
+
+export interface Broker extends AsyncDisposable {
+  /** For messages: its kind and hosts. */
+  readonly title: string
+  /** What is unsafe about the server, although it can be used. */
+  readonly warning?: { readonly says: string; readonly mend: string } | undefined
+  /** Connects, checks the server, and stores the mark of the key if there is none. Returns the stored one. */
+  greet(mark: string): Promise<string>
+  time(): Promise<number>
+
+  get(name: string): Promise<Stored | undefined>
+  /** Resolves with the new revision, or with undefined if the record is another one by now. */
+  commit(change: Change): Promise<number | undefined>
+  values(name: string, group: string, keys: readonly string[]): Promise<(Uint8Array | undefined)[]>
+  /** Deletes this revision, and the values if there is a group. */
+  remove(stored: Stored, group: string | undefined): Promise<void>
+
+  /** The next waiting jobs, and running ones whose shift is unknown. Each comes again unless it is changed. */
+  pick(wish: Wish): Promise<{ readonly jobs: readonly Stored[]; readonly hasMore: boolean }>
+  /** Jobs that may be due, in the same way, and when to ask again. */
+  due(): Promise<{ readonly jobs: readonly Stored[]; readonly nextMs: number | undefined }>
+  /** Gives back an unchanged job of these two calls. */
+  putBack(name: string, delayMs: number): Promise<void>
+
+  /** The newest first. */
+  list(filter: Omit<JobFilter, 'before'>, beforeSeq: number | undefined): Promise<readonly Stored[]>
+  counts(): Promise<ReadonlyMap<string, Counts>>
+
+  /** A shift is one worker for as long as it keeps its lease. `held` has the fences of its jobs by their names. */
+  beat(shift: string, sealed: Uint8Array, held: ReadonlyMap<string, number>): Promise<void>
+  shifts(): Promise<readonly string[]>
+  shift(shift: string): Promise<ShiftState>
+
+  onChange(name: string, changed: (stored: Stored) => void): Listening
+  onWaiting(queue: string, woken: () => void): Listening
+  /** The shift is connected for as long as this lasts. */
+  onRevoked(shift: string, revoked: (name: string) => void): Listening
+}

@@ -1,0 +1,78 @@
+// The next record of a job. Its steps are those of a keeper, in a book that holds only this job.
+
+import { type Clock, emptyBytes, type Random } from '@myelin/base'
+import { type BookRows, JobBook } from '../keeper/job-book.ts'
+import type { JobEntry } from '../keeper/job-entry.ts'
+import type { JobRecord, Kept } from './job-record.ts'
+import { inlineBytesMax } from './limits.ts'
+import { batchKey, encodeBatch } from './stored-parts.ts'
+
+export interface DraftParts {
+  /** Its wall clock is that of the broker. */
+  readonly clock: Clock
+  readonly random: Random
+}
+
+export class JobDraft {
+  readonly record: JobRecord
+  readonly entry: JobEntry
+  readonly book: JobBook<BookRows>
+  /** What is to be stored with the record, and what is needless then. */
+  readonly values: Map<string, Uint8Array> = new Map()
+  readonly drops: string[] = []
+  /** The book needs it to check a result. */
+  input: Uint8Array = emptyBytes
+  isChanged = false
+
+  constructor(record: JobRecord, { clock, random }: DraftParts) {
+    this.entry = { ...record.entry }
+    this.record = { ...record, entry: this.entry }
+    const changed = () => {
+      this.isChanged = true
+    }
+    this.book = new JobBook({ rows: this.#rows(), clock, random, changed })
+  }
+
+  /** Values are fetched when they are needed, so the book reads none here. */
+  #rows(): BookRows {
+    const { record, entry, values } = this
+    const nothing = () => {}
+    return {
+      ...{ tallies: new Map(), running: () => [], due: () => [], lanes: () => new Set() },
+      ...{ insert: nothing, update: nothing, delete: nothing },
+      nextSeq: () => entry.seq,
+      find: () => entry,
+      values: {
+        ...{ putInput: nothing, cutParts: nothing, parts: () => [], checkpoint: () => emptyBytes },
+        input: () => this.input,
+        result: () => ({ result: emptyBytes, proof: emptyBytes }),
+        putCheckpoint: (_, value) => {
+          if (record.checkpoint !== undefined && record.checkpoint.inline === undefined)
+            this.drops.push(record.checkpoint.key)
+          record.checkpoint = keep(values, `checkpoint-${entry.fence}-${entry.serial}`, value)
+        },
+        putResult: (_, result, proof) => {
+          record.result = keep(values, `result-${entry.fence}`, result)
+          record.proof = proof
+        },
+        putParts: (_, index, parts) => this.#putParts(index, parts),
+      },
+    }
+  }
+
+  #putParts(index: number, parts: readonly Uint8Array[]): void {
+    const { record } = this
+    const { fence } = this.entry
+    const own = record.stretches.find((one) => one.fence === fence) ?? { fence, index, batches: 0 }
+    const earlier = record.stretches.filter((one) => one.index < own.index)
+    record.stretches = [...earlier, { ...own, batches: own.batches + 1 }]
+    this.values.set(batchKey(fence, own.batches), encodeBatch({ index, parts }))
+  }
+}
+
+/** Adds a value that is too large for the record to `values`. */
+export function keep(values: Map<string, Uint8Array>, key: string, value: Uint8Array): Kept {
+  if (value.length <= inlineBytesMax) return { key, inline: value }
+  values.set(key, value)
+  return { key, inline: undefined }
+}

@@ -1,0 +1,97 @@
+// A job as it is sealed in a broker, and the signature of its submitter.
+
+import { utf8Encode } from '@myelin/base'
+import { sha256 } from '@myelin/crypto'
+import type { AgentId } from '@myelin/identity'
+import { jobIdPattern } from '../job-rules.ts'
+import type { JobEntry } from '../keeper/job-entry.ts'
+import { lanesCount, marksMax, priorityMax, queueBytesMax, reasonLengthMax } from '../limits.ts'
+import {
+  bytes,
+  encodeField,
+  type Field,
+  type Fields,
+  listOf,
+  oneOf,
+  optional,
+  record,
+  text,
+  whole,
+} from '../line/fields.ts'
+import { queuePattern, tracePattern } from '../options.ts'
+import { jobStates, type Position } from '../place.ts'
+import { checkResult, proofBytesMax, resultLeaf } from '../result-proof.ts'
+import { inlineBytesMax } from './limits.ts'
+
+/** A value that is in the record, or else stored under the key. */
+export interface Kept {
+  readonly key: string
+  readonly inline: Uint8Array | undefined
+}
+
+/** The parts that one attempt has stored, from `index` up to where the next stretch begins. */
+export interface Stretch extends Position {
+  readonly batches: number
+}
+
+export interface JobRecord {
+  readonly entry: JobEntry
+  readonly group: string
+  /** The digest of queue and input, and the submitter's signature under that and its terms. */
+  readonly task: Uint8Array
+  readonly order: Uint8Array
+  readonly input: Kept
+  checkpoint: Kept | undefined
+  result: Kept | undefined
+  proof: Uint8Array | undefined
+  stretches: readonly Stretch[]
+  /** That of the last attempt. */
+  shift: string | undefined
+}
+
+type Terms = Pick<
+  JobEntry,
+  'queue' | 'priority' | 'attempts' | 'backoffMs' | 'timeLimitMs' | 'keepMs' | 'lane' | 'trace'
+>
+
+const count = whole()
+const time = optional(count)
+const word = text(64, /^[0-9a-z.-]+$/)
+export const agentField: Field<AgentId> = text<AgentId>(52, /^[1-9A-Za-z]+$/)
+export const queueField: Field<string> = text(queueBytesMax, queuePattern)
+const kept = record<Kept>({ key: word, inline: optional(bytes(inlineBytesMax)) })
+const terms: Fields<Terms> = {
+  ...{ queue: queueField, priority: whole(-priorityMax, priorityMax), attempts: count },
+  ...{ backoffMs: count, timeLimitMs: time, keepMs: count, lane: whole(0, lanesCount) },
+  trace: optional(text(55, tracePattern)),
+}
+const termsField = record<Terms>(terms)
+
+export const recordField: Field<JobRecord> = record<JobRecord>({
+  entry: record<JobEntry>({
+    ...{ id: text(32, jobIdPattern), ...terms, seq: count, submitter: agentField },
+    ...{ createdMs: count, state: oneOf(jobStates), dueMs: time, attempt: count, fence: count },
+    ...{ serial: count, worker: optional(agentField), startedMs: time, endedMs: time },
+    ...{ error: optional(text(4 * reasonLengthMax)), parts: count, partBytes: count },
+    marks: listOf(record<Position>({ fence: count, index: count }), marksMax),
+    checkpointAt: time,
+  }),
+  ...{ group: word, task: bytes(32), order: bytes(proofBytesMax), input: kept },
+  ...{ checkpoint: optional(kept), result: optional(kept), proof: optional(bytes(proofBytesMax)) },
+  stretches: listOf(record<Stretch>({ fence: count, index: count, batches: count }), 2 ** 20),
+  shift: optional(word),
+})
+
+/** No queue has this name, and no attempt the fence 0, so an order never passes for a result. */
+const orderContext = utf8Encode('myelin job order\0')
+
+/** What the submitter signs, in the form of a result, so that the orders of a turn share a signature. */
+export function orderLeaf(order: Terms & { readonly id: string }, task: Uint8Array): Uint8Array {
+  return resultLeaf(order.id, 0, sha256(orderContext, task), encodeField(termsField, order))
+}
+
+export function isSignedBySubmitter({ entry, task, order }: JobRecord): boolean {
+  const result = encodeField(termsField, entry)
+  const proven = checkResult(order, { id: entry.id, task: sha256(orderContext, task), result })
+  return proven.ok && proven.value.worker === entry.submitter
+}

@@ -1,0 +1,36 @@
+// The limits of queues in brokers.
+
+import { assert, kib } from '@myelin/base'
+
+/** How often an agent with workers looks for due jobs and lost workers, and one without, in ms. */
+export const tickMs = 250
+export const slowTickMs = 1000
+/** How long a worker may be without a connection before its jobs go to others, in ms. */
+export const absenceMs = 500
+/** The workers that one agent looks after, besides those that are lost. */
+export const neighboursCount = 3
+/** A worker tells the broker at least this often that it lives, in ms. */
+export const beatMsMax = 5000
+/** How long a job that a worker has picked is hidden from the others before it has begun, in ms. */
+export const pickMs = 1000
+export const pickedMax = 128
+/** Due jobs that are handled at once. */
+export const dueMax = 256
+/** How long a job is left alone whose record cannot be opened, in ms. */
+export const damagedMs = 30_000
+/** A waiting reader looks at its job after this time, in case that news was lost, in ms. */
+export const rereadMs = 10_000
+/** How long the clock of the broker is not read again, and how long reading it may take, in ms. */
+export const clockMs = 60_000
+export const clockDoubtMs = 250
+/** How long opening and closing wait for the broker, and after what silence it counts as away, in ms. */
+export const courtesyMs = 1000
+export const silenceMs = 3000
+/** A value up to this size is kept in the record of its job. */
+export const inlineBytesMax = kib
+/** Stored batches of parts that are fetched for one page. */
+export const pageBatchesMax = 64
+/** Characters that the file with the key must have. */
+export const keyLengthMin = 32
+
+assert(absenceMs + 2 * tickMs <= pickMs, 'a lost worker is known when its picked jobs come back')

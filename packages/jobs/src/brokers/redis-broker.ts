@@ -1,0 +1,159 @@
+// The records of jobs in Redis. Each change is one script, so an agent that is killed leaves nothing half done.
+
+import type { RedisLink } from '@myelin/engines/brokers'
+import { type JobFilter, jobStates } from '../place.ts'
+import type { Broker, Change, Counts, Listening, ShiftState, Stored, Wish } from './broker.ts'
+import { asJobError, listeningTo } from './engine-errors.ts'
+import { dueMax, pickMs } from './limits.ts'
+import { scripts, seqDigits } from './redis-scripts.ts'
+
+type Word = string | number | Uint8Array
+type Row = readonly [name: Buffer, revision: Buffer, sealed: Buffer]
+
+export class RedisBroker implements Broker {
+  readonly title: string
+  readonly #link: RedisLink
+  readonly #prefix: string
+
+  constructor(link: RedisLink, space: string) {
+    this.title = link.title
+    this.#link = link
+    this.#prefix = `${space}:jobs:`
+  }
+
+  async greet(mark: string): Promise<string> {
+    const key = `${this.#prefix}key`
+    const known = await this.#send<Buffer | null>('GET', key)
+    if (known === null) await this.#send('SET', key, mark, 'NX')
+    return String(known ?? (await this.#send('GET', key)))
+  }
+
+  async time(): Promise<number> {
+    const [seconds, micros] = await this.#send<Buffer[]>('TIME')
+    return Number(seconds) * 1000 + Number(micros) / 1000
+  }
+
+  async get(name: string): Promise<Stored | undefined> {
+    const words = ['HMGET', `${this.#prefix}job:${name}`, 'revision', 'sealed']
+    const [revision, sealed] = await this.#send<(Buffer | null)[]>(...words)
+    return sealed ? { name, revision: Number(revision), sealed } : undefined
+  }
+
+  async commit(change: Change): Promise<number | undefined> {
+    const { name, revision, sealed, drops, values, revokes = '' } = change
+    const { queue, state, seq, priority, source, lane, shift = '', dueMs = '' } = change.filing
+    const filing = [queue, state, rankOf(seq), 0 - priority, `${source}.${lane}`, shift, dueMs]
+    const rest = [revokes, drops.length, ...drops, ...[...values].flat()]
+    return (
+      (await this.#run<number>('commit', name, revision, sealed, ...filing, ...rest)) || undefined
+    )
+  }
+
+  async values(name: string, _: string, keys: readonly string[]): Promise<(Buffer | undefined)[]> {
+    const key = `${this.#prefix}values:${name}`
+    return (await this.#send<(Buffer | null)[]>('HMGET', key, ...keys)).map(
+      (one) => one ?? undefined,
+    )
+  }
+
+  async remove({ name, revision }: Stored): Promise<void> {
+    await this.#run('remove', name, revision)
+  }
+
+  async pick({ queue, count, lanes, shunned }: Wish): ReturnType<Broker['pick']> {
+    const words = [queue, count, lanes, shunned.join(), pickMs]
+    const [rows, hasMore] = await this.#run<[Row[], number]>('pick', ...words)
+    return { jobs: rows.map(storedOf), hasMore: hasMore === 1 }
+  }
+
+  async due(): ReturnType<Broker['due']> {
+    const [rows, nextMs] = await this.#run<[Row[], Buffer?]>('due', dueMax, pickMs)
+    return { jobs: rows.map(storedOf), nextMs: nextMs && Number(nextMs) }
+  }
+
+  async putBack(name: string, delayMs: number): Promise<void> {
+    await this.#run('putBack', name, delayMs)
+  }
+
+  async list(filter: Omit<JobFilter, 'before'>, seq: number | undefined): Promise<Stored[]> {
+    const { queue = '', state = '', limit } = filter
+    const before = seq === undefined ? '+' : `(${rankOf(seq)}`
+    return (await this.#run<Row[]>('list', queue, state, before, limit)).map(storedOf)
+  }
+
+  async counts(): Promise<ReadonlyMap<string, Counts>> {
+    const rows = await this.#run<[Buffer, ...number[]][]>('counts')
+    const countsOf = (counts: readonly number[]) =>
+      Object.fromEntries(jobStates.map((state, i) => [state, counts[i]])) as Counts
+    return new Map(rows.map(([queue, ...counts]) => [String(queue), countsOf(counts)]))
+  }
+
+  async beat(shift: string, sealed: Uint8Array): Promise<void> {
+    await this.#run('beat', shift, sealed)
+  }
+
+  async shifts(): Promise<readonly string[]> {
+    return (await this.#send<Buffer[]>('HKEYS', `${this.#prefix}shifts`)).map(String)
+  }
+
+  async shift(shift: string): Promise<ShiftState> {
+    const prefix = this.#prefix
+    const [sealed, [, listeners]] = await Promise.all([
+      this.#send<Buffer | null>('HGET', `${prefix}shifts`, shift),
+      this.#send<[Buffer, number]>('PUBSUB', 'NUMSUB', `${prefix}shift:${shift}`),
+    ])
+    return {
+      sealed: sealed ?? undefined,
+      isConnected: listeners > 0,
+      held: async () =>
+        (await this.#send<Buffer[]>('SMEMBERS', `${prefix}held:${shift}`)).map(String),
+      drop: () => this.#run('drop', shift),
+    }
+  }
+
+  onChange(name: string, changed: (stored: Stored) => void): Listening {
+    return this.#listen(`job:${name}`, (message) => {
+      const at = message.indexOf(' ')
+      changed({ name, revision: Number(message.subarray(0, at)), sealed: message.subarray(at + 1) })
+    })
+  }
+
+  onWaiting(queue: string, woken: () => void): Listening {
+    return this.#listen(`waiting:${queue}`, () => woken())
+  }
+
+  onRevoked(shift: string, revoked: (name: string) => void): Listening {
+    return this.#listen(`shift:${shift}`, (name) => revoked(String(name)))
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#link[Symbol.dispose]()
+  }
+
+  #listen(channel: string, heard: (message: Buffer) => void): Listening {
+    return listeningTo(this.#link.subscribe(this.#prefix + channel, heard))
+  }
+
+  #send<Answer>(...words: readonly string[]): Promise<Answer> {
+    return this.#link.send<Answer>(words).catch(asJobError)
+  }
+
+  #run<Answer = void>(script: keyof typeof scripts, ...words: readonly Word[]): Promise<Answer> {
+    const all = [this.#prefix, ...words.map(wordOf)]
+    return this.#link.evaluate<Answer>(scripts[script], all).catch(asJobError)
+  }
+}
+
+function rankOf(seq: number): string {
+  return seq.toString(16).padStart(seqDigits, '0')
+}
+
+function wordOf(word: Word): string | Buffer {
+  return typeof word === 'object'
+    ? Buffer.from(word.buffer, word.byteOffset, word.length)
+    : `${word}`
+}
+
+function storedOf([name, revision, sealed]: Row): Stored {
+  return { name: String(name), revision: Number(revision), sealed }
+}

@@ -1,0 +1,160 @@
+// The scripts that keep the records of jobs and their lists in step, inside Redis. The first argument of
+// each is the prefix of all keys:
+//
+//   job:NAME                 hash: revision, sealed record, and the fields by which it is filed
+//   values:NAME              hash: what is too large for the record
+//   list:STATE[:QUEUE]       all jobs by age
+//   wait:SOURCE.LANE:QUEUE   waiting jobs by priority and age; lanes:QUEUE names those that have any
+//   due                      jobs by the time at which somebody must look at them
+//   shifts, held:SHIFT       the cards of workers, and their running jobs
+//
+// Picking only moves a job from `wait` to `due`. That need not survive a restart, so it skips the disk.
+
+const common = `
+local p = ARGV[1]
+local call = redis.call
+local function now()
+  local time = call('TIME')
+  return time[1] * 1000 + math.floor(time[2] / 1000)
+end
+local function filed(name)
+  local f = call('HMGET', p .. 'job:' .. name, 'revision', 'queue', 'state', 'rank', 'priority', 'lane', 'shift')
+  return { revision = f[1] or '0', queue = f[2], state = f[3], rank = f[4], priority = f[5], lane = f[6], shift = f[7] }
+end
+local function stored(names)
+  local all = {}
+  for _, name in ipairs(names) do
+    local f = call('HMGET', p .. 'job:' .. name, 'revision', 'sealed')
+    if f[1] then all[#all + 1] = { name, f[1], f[2] or '' } else call('ZREM', p .. 'due', name) end
+  end
+  return all
+end
+local function enqueue(f)
+  call('ZADD', p .. 'wait:' .. f.lane .. ':' .. f.queue, f.priority, f.rank)
+  call('SADD', p .. 'lanes:' .. f.queue, f.lane)
+  call('PUBLISH', p .. 'waiting:' .. f.queue, '')
+end
+local function unfile(name, f)
+  call('ZREM', p .. 'due', name)
+  call('ZREM', p .. 'list:' .. f.state, f.rank)
+  call('ZREM', p .. 'list:' .. f.state .. ':' .. f.queue, f.rank)
+  if f.state == 'running' then call('SREM', p .. 'held:' .. f.shift, name) end
+  if f.state ~= 'waiting' then return end
+  local key = p .. 'wait:' .. f.lane .. ':' .. f.queue
+  call('ZREM', key, f.rank)
+  if call('EXISTS', key) == 0 then call('SREM', p .. 'lanes:' .. f.queue, f.lane) end
+end
+local states = { 'waiting', 'delayed', 'running', 'done', 'dead', 'cancelled' }
+`
+
+/** Hexadecimal digits of the age, which come before the name in the members of lists. */
+export const seqDigits = 14
+
+export const scripts = {
+  // A full Redis refuses a script whose first write adds something. So it takes no new jobs, and finishes the others.
+  commit: `${common}
+local name, revision, sealed, due, revokes, drops = ARGV[2], ARGV[3], ARGV[4], ARGV[11], ARGV[12], tonumber(ARGV[13])
+local f = { queue = ARGV[5], state = ARGV[6], rank = ARGV[7] .. name, priority = ARGV[8], lane = ARGV[9], shift = ARGV[10] }
+local old = filed(name)
+if old.revision ~= revision then return 0 end
+if old.state then unfile(name, old) else call('SADD', p .. 'queues', f.queue) end
+local next = call('INCR', p .. 'revision')
+local digits = string.format('%d', next)
+call('HSET', p .. 'job:' .. name, 'revision', digits, 'sealed', sealed, 'queue', f.queue, 'state', f.state,
+  'rank', f.rank, 'priority', f.priority, 'lane', f.lane, 'shift', f.shift)
+for i = 14, 13 + drops do call('HDEL', p .. 'values:' .. name, ARGV[i]) end
+for i = 14 + drops, #ARGV, 2 do call('HSET', p .. 'values:' .. name, ARGV[i], ARGV[i + 1]) end
+call('ZADD', p .. 'list:' .. f.state, 0, f.rank)
+call('ZADD', p .. 'list:' .. f.state .. ':' .. f.queue, 0, f.rank)
+if due ~= '' then call('ZADD', p .. 'due', due, name) end
+if f.state == 'waiting' then enqueue(f) end
+if f.state == 'running' then
+  call('SADD', p .. 'held:' .. f.shift, name)
+  call('HSETNX', p .. 'shifts', f.shift, '')
+end
+if revokes ~= '' then call('PUBLISH', p .. 'shift:' .. revokes, name) end
+call('PUBLISH', p .. 'job:' .. name, digits .. ' ' .. sealed)
+return next`,
+
+  remove: `${common}
+local name = ARGV[2]
+local f = filed(name)
+if f.revision ~= ARGV[3] then return end
+unfile(name, f)
+call('UNLINK', p .. 'job:' .. name, p .. 'values:' .. name)
+for _, state in ipairs(states) do
+  if call('EXISTS', p .. 'list:' .. state .. ':' .. f.queue) == 1 then return end
+end
+call('SREM', p .. 'queues', f.queue)`,
+
+  pick: `${common}
+redis.set_repl(redis.REPL_NONE)
+local queue, count, lanes, shunned, back = ARGV[2], tonumber(ARGV[3]), ARGV[4], ARGV[5], now() + ARGV[6]
+local heads, names = {}, {}
+local function look(lane)
+  local key = p .. 'wait:' .. lane .. ':' .. queue
+  local head = call('ZRANGE', key, 0, 0, 'WITHSCORES')
+  heads[lane] = head[1] and { key = key, rank = head[1], priority = tonumber(head[2]) }
+  if not head[1] then call('SREM', p .. 'lanes:' .. queue, lane) end
+end
+for _, lane in ipairs(call('SMEMBERS', p .. 'lanes:' .. queue)) do
+  local source, number = string.match(lane, '(%x+)%.(%d+)')
+  if string.sub(lanes, number + 1, number + 1) == '1' and not string.find(shunned, source, 1, true) then look(lane) end
+end
+while #names < count and next(heads) do
+  local lane, best
+  for at, head in pairs(heads) do
+    if not best or head.priority < best.priority or (head.priority == best.priority and head.rank < best.rank) then
+      lane, best = at, head
+    end
+  end
+  names[#names + 1] = string.sub(best.rank, ${seqDigits + 1})
+  call('ZREM', best.key, best.rank)
+  call('ZADD', p .. 'due', back, names[#names])
+  look(lane)
+end
+return { stored(names), next(heads) and 1 or 0 }`,
+
+  due: `${common}
+redis.set_repl(redis.REPL_NONE)
+local time = now()
+local names = call('ZRANGEBYSCORE', p .. 'due', '-inf', time, 'LIMIT', 0, ARGV[2])
+for _, name in ipairs(names) do
+  call('ZREM', p .. 'due', name)
+  call('ZADD', p .. 'due', time + ARGV[3], name)
+end
+return { stored(names), call('ZRANGE', p .. 'due', 0, 0, 'WITHSCORES')[2] }`,
+
+  putBack: `${common}
+redis.set_repl(redis.REPL_NONE)
+local name, delay = ARGV[2], tonumber(ARGV[3])
+local f = filed(name)
+if call('ZREM', p .. 'due', name) == 0 or not f.state or f.state == 'running' then return end
+if f.state == 'waiting' and delay == 0 then enqueue(f) else call('ZADD', p .. 'due', now() + delay, name) end`,
+
+  list: `${common}
+local queue, wanted, before, limit = ARGV[2], ARGV[3], ARGV[4], tonumber(ARGV[5])
+local ranks, names = {}, {}
+for _, state in ipairs(wanted == '' and states or { wanted }) do
+  local key = p .. 'list:' .. state .. (queue == '' and '' or ':' .. queue)
+  for _, rank in ipairs(call('ZREVRANGEBYLEX', key, before, '-', 'LIMIT', 0, limit)) do ranks[#ranks + 1] = rank end
+end
+table.sort(ranks, function(a, b) return a > b end)
+for i = 1, math.min(limit, #ranks) do names[i] = string.sub(ranks[i], ${seqDigits + 1}) end
+return stored(names)`,
+
+  counts: `${common}
+local all = {}
+for i, queue in ipairs(call('SMEMBERS', p .. 'queues')) do
+  all[i] = { queue }
+  for j, state in ipairs(states) do all[i][j + 1] = call('ZCARD', p .. 'list:' .. state .. ':' .. queue) end
+end
+return all`,
+
+  beat: `
+redis.call('HDEL', ARGV[1] .. 'shifts', ARGV[2])
+redis.call('HSET', ARGV[1] .. 'shifts', ARGV[2], ARGV[3])`,
+
+  drop: `
+if redis.call('EXISTS', ARGV[1] .. 'held:' .. ARGV[2]) == 0 then redis.call('HDEL', ARGV[1] .. 'shifts', ARGV[2]) end`,
+} as const
