@@ -16,11 +16,14 @@ from .agent import Agent
 from .channels import Inbox, Reader, Reply, Stream, Topic
 from .errors import AgentGone, MyelinError, Refused
 from .groups import Group
+from .job import Job, JobEvent, JobStatus, SignedResult
 from .locks import LockLost
 from .messages import Mail, Message, Publication
 from .neural_comm import NeuralComm, SecureChannel, SwarmNetwork
+from .running_job import RunningJob
 from .signals import Signal
 from .vaults import Vault
+from .workers import Worker
 
 __all__ = [
     "Agent",
@@ -28,6 +31,9 @@ __all__ = [
     "Extension",
     "Group",
     "Inbox",
+    "Job",
+    "JobEvent",
+    "JobStatus",
     "LockLost",
     "Mail",
     "Message",
@@ -37,10 +43,13 @@ __all__ = [
     "Reader",
     "Refused",
     "Reply",
+    "RunningJob",
     "SecureChannel",
     "Signal",
+    "SignedResult",
     "Stream",
     "SwarmNetwork",
     "Topic",
     "Vault",
+    "Worker",
 ]

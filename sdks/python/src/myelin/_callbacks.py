@@ -51,7 +51,7 @@ class Callbacks:
     def call(self, function: Callable[[], Any], threads: Threads | None = None) -> Awaitable[Any]:
         """Calls a plain function in a thread. A generator that it returns becomes an asynchronous one."""
         threads = threads or self._shared
-        return self._result(_in_thread(function, threads), threads)
+        return self._result(in_thread(function, threads), threads)
 
     def tell(self, function: Callable[[], Any], threads: Threads, *, serial: bool) -> Later:
         """Like ``call``, for what cannot be cancelled."""
@@ -95,7 +95,7 @@ class Callbacks:
             loop.stop(waits=False)
 
 
-def _in_thread(function: Callable[[], Any], threads: Threads) -> asyncio.Future[Any]:
+def in_thread(function: Callable[[], Any], threads: Threads) -> asyncio.Future[Any]:
     """If the result is cancelled before the function has begun, it is not called."""
     loop = asyncio.get_running_loop()
     outcome = loop.create_future()
@@ -110,7 +110,7 @@ def _in_thread(function: Callable[[], Any], threads: Threads) -> asyncio.Future[
         try:
             ending: tuple[Any, Any] = outcome.set_result, function()
         except BaseException as error:
-            ending = outcome.set_exception, _passable(error)
+            ending = outcome.set_exception, passable(error)
         # The agent may have been closed meanwhile.
         with contextlib.suppress(RuntimeError):
             loop.call_soon_threadsafe(settle, *ending)
@@ -119,20 +119,20 @@ def _in_thread(function: Callable[[], Any], threads: Threads) -> asyncio.Future[
     return outcome
 
 
-def _passable(error: BaseException) -> Exception:
+def passable(error: BaseException) -> Exception:
     """A future cannot carry these, or they would stop the loop that awaits it."""
     if isinstance(error, Exception) and not isinstance(error, StopIteration):
         return error
-    passable = RuntimeError(f"the handler raised {type(error).__name__}")
-    passable.__cause__ = error
-    return passable
+    wrapped = RuntimeError(f"the handler raised {type(error).__name__}")
+    wrapped.__cause__ = error
+    return wrapped
 
 
 async def _awaited(work: Awaitable[Any]) -> Any:
     try:
         return await work
     except (SystemExit, KeyboardInterrupt) as error:
-        raise _passable(error) from error
+        raise passable(error) from error
 
 
 Give = Callable[[Any], Future[None]]
@@ -150,7 +150,7 @@ def in_threads(parts: Generator[Any, Any, Any], threads: Threads) -> AsyncGenera
                 except CancelledError:
                     return
 
-    return _handed_over(lambda give: _in_thread(lambda: produce(give), threads))
+    return _handed_over(lambda give: in_thread(lambda: produce(give), threads))
 
 
 def _in_loop(parts: AsyncGenerator[Any, Any], loop: Loop) -> AsyncGenerator[Any, None]:

@@ -233,6 +233,10 @@ class Life:
         """The channel that has taken the place of one from ``lasting``."""
         return self._lasting.get(first, (None, first))[1]
 
+    def forget(self, first: Linked) -> None:
+        """Leaves a channel from ``lasting`` open, but does not open it again."""
+        self._lasting.pop(first, None)
+
     def remove(self, first: Linked) -> None:
         _, channel = self._lasting.pop(first, (None, first))
         channel.link.close_channel(channel.id)

@@ -30,6 +30,13 @@ class Extension:
     data: bytes
 
 
+@dataclass(frozen=True)
+class Packed:
+    """A value that is encoded already."""
+
+    data: bytes
+
+
 def encode(value: Any) -> bytes:
     out = bytearray()
     _write(out, value)
@@ -62,6 +69,8 @@ def _write(out: bytearray, value: Any) -> None:
         _write_length(out, len(value), (0x90, 16), (None, 0xDC, 0xDD))
         for item in value:
             _write(out, item)
+    elif isinstance(value, Packed):
+        out += value.data
     elif isinstance(value, Extension):
         _write_length(out, len(value.data), (0, 0), (0xC7, 0xC8, 0xC9))
         out += value.type.to_bytes(1, "big", signed=True) + value.data

@@ -112,6 +112,12 @@ class Bridge(Loop):
         is_generator = inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function)
         return generate if is_generator else call
 
+    def discard(self, items: AsyncIterator[Any]) -> None:
+        """Closes a generator. The collector may call this in any thread, so it does not wait."""
+        if inspect.isasyncgen(items):
+            with contextlib.suppress(AgentGone):
+                self.submit(_close(items))
+
     def stop(self, *, waits: bool = True) -> None:
         super().stop(waits=waits)
         callbacks, self.callbacks = self.callbacks, Callbacks()
@@ -166,10 +172,7 @@ class Twin(Generic[Inner]):
             while (item := self._bridge.run(_next(items))) is not _END:
                 yield self._bridge.twin(item)
         finally:
-            # The collector may run this in any thread, so it does not wait.
-            if inspect.isasyncgen(items):
-                with contextlib.suppress(AgentGone):
-                    self._bridge.submit(_close(items))
+            self._bridge.discard(items)
 
     def __enter__(self: Self) -> Self:
         twin: Any = self

@@ -20,6 +20,7 @@ from .claims import Claims
 from .clusters import Cluster
 from .groups import Groups
 from .handling import Handling
+from .jobs import Jobs
 from .mesh import Mesh
 from .messages import Message
 from .vaults import Vaults
@@ -81,6 +82,7 @@ class Agent:
         self.cluster = Cluster(self)
         self.claims = Claims(self)
         self.mesh = Mesh(self)
+        self.jobs = Jobs(self)
 
     # Its life
 
@@ -101,6 +103,7 @@ class Agent:
     async def close(self) -> None:
         """Sends what is left. A private agent then ends, as soon as no other program shares it."""
         await self._life.close()
+        await self.jobs._settle()
 
     async def __aenter__(self) -> Agent:
         return await self.start()

@@ -28,6 +28,9 @@ from . import agent as asynchronous
 from ._child import until
 from ._link import Link
 from ._loop import NotRunning
+from ._sync_jobs import Job as Job
+from ._sync_jobs import Jobs
+from ._sync_jobs import Worker as Worker
 from ._sync_mesh import Mesh
 from ._sync_state import Claims, Cluster, Vaults
 from ._twin import Bridge, Twin, blocking, declare
@@ -112,6 +115,7 @@ class Agent(Twin[asynchronous.Agent]):
     def __init__(self, *args: Any, **options: Any) -> None:
         super().__init__(Bridge(), asynchronous.Agent(*args, **options))
         self.mesh = Mesh(self)
+        self.jobs = Jobs(self)
         self._turn = threading.RLock()
         _fork.watch(self)
         _agents.add(self)

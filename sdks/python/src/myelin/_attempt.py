@@ -1,0 +1,184 @@
+"""One run of a job's handler, from the agent's offer to ``job-finish``.
+
+A plain function or generator runs in one thread from its first line to its last. A coroutine or asynchronous
+generator runs in one task, which an abort cancels. The run ends only when the handler has, ``finally``
+included, because until then it keeps its place among those of ``concurrency``.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import inspect
+import logging
+import threading
+import time
+from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Generator
+from concurrent.futures import Future
+from contextvars import ContextVar, copy_context
+from functools import partial
+from typing import Any
+
+from ._callbacks import in_thread, passable
+from ._calls import call
+from ._job_values import Kind, pack
+from ._link import Link
+from ._msgpack import Packed
+from ._reports import Reports
+from ._threads import Threads
+from .errors import AgentGone, MyelinError, Refused
+from .running_job import RunningJob
+from .signals import Signal
+
+log = logging.getLogger("myelin")
+
+JobHandler = Callable[[RunningJob], Any]
+Spawn = Callable[[Coroutine[Any, Any, Any]], Awaitable[Any]]
+"""Runs a coroutine in the event loop for handlers."""
+
+# How long an asynchronous generator may keep its loop busy, and the turns of that loop in which a part then
+# leaves or an abort arrives.
+_BUSY_SECONDS = 0.005
+_TURNS = 4
+_REASON_CHARACTERS_MAX = 2000
+
+current: ContextVar[Attempt | None] = ContextVar("attempt", default=None)
+"""The attempt whose handler is calling."""
+
+
+class _Unstorable(Refused):
+    """Another attempt would fail at the same value."""
+
+
+class Attempt:
+    def __init__(self, link: Link, told: dict[str, Any]) -> None:
+        self._link = link
+        self._run: int = told["run"]
+        self._reports = Reports(link, self._run, self.abort)
+        self.job = RunningJob(told, Signal(), self._reports)
+        self._aborted: MyelinError | None = None
+        self._task: asyncio.Task[Any] | None = None
+        self.is_dropped = False
+        """Whether the worker's channel has ended, so that the agent has given the job back."""
+
+    async def run(self, handler: JobHandler, threads: Threads, spawn: Spawn) -> None:
+        current.set(self)
+        ending: dict[str, Any]
+        try:
+            ending = {"result": _packed("result", await self._work(handler, threads, spawn))}
+        except Exception as error:
+            ending = self._failure(error)
+        await self._reports.flush()
+        if self._aborted is not None:
+            ending = {"error": self._aborted.message, "isFinal": self._aborted.code == "JOB_INPUT"}
+        self._reports.stop(MyelinError("JOB_LOST", "the attempt has ended", "recoverable"))
+        if self.is_dropped:
+            return
+        try:
+            await call(self._link, "job-finish", {"run": self._run, **ending})
+        except MyelinError as error:
+            if "result" in ending and not isinstance(error, AgentGone):
+                refusal = self._failure(_Unstorable(f"the result cannot be stored: {error.message}"))
+                with contextlib.suppress(MyelinError):
+                    await call(self._link, "job-finish", {"run": self._run, **refusal})
+
+    def abort(self, reason: MyelinError) -> None:
+        if self._aborted is not None:
+            return
+        self._aborted = reason
+        self.job.signal.set(reason)
+        if (task := self._task) is not None:
+            with contextlib.suppress(RuntimeError):
+                task.get_loop().call_soon_threadsafe(self._cancel)
+        self._reports.stop(reason)
+
+    def _cancel(self) -> None:
+        if self._task is not None and self._task is not self._link.closer:
+            self._task.cancel()
+
+    async def _work(self, handler: JobHandler, threads: Threads, spawn: Spawn) -> Any:
+        if inspect.iscoroutinefunction(handler) or inspect.isasyncgenfunction(handler):
+            result = handler(self.job)
+        else:
+            result = await in_thread(partial(copy_context().run, self._work_plainly, handler), threads)
+        if inspect.isawaitable(result) or inspect.isasyncgen(result):
+            result, error = await spawn(self._work_in_task(result))
+            if error is not None:
+                raise error
+        if inspect.isgenerator(result):
+            result = await in_thread(partial(copy_context().run, self._stream_plainly, result), threads)
+        return self.job._result if result is None else result
+
+    def _work_plainly(self, handler: JobHandler) -> Any:
+        result = handler(self.job) if self._aborted is None else None
+        return self._stream_plainly(result) if inspect.isgenerator(result) else result
+
+    def _stream_plainly(self, parts: Generator[Any, Any, Any]) -> Any:
+        with contextlib.closing(parts):
+            while self._aborted is None:
+                try:
+                    part = next(parts)
+                except StopIteration as end:
+                    return end.value
+                if (room := self._add(part)) is not None:
+                    room.result()
+        return None
+
+    async def _work_in_task(self, work: Any) -> tuple[Any, Exception | None]:
+        """Gives a result or an error. It takes the cancellation, so that its caller sees the true end."""
+        self._task = asyncio.current_task()
+        try:
+            if self._aborted is not None and inspect.iscoroutine(work):
+                work.close()
+                return None, None
+            result = await work if inspect.isawaitable(work) else work
+            return await self._stream(result) if inspect.isasyncgen(result) else result, None
+        except BaseException as error:
+            if isinstance(error, KeyboardInterrupt) and threading.current_thread() is threading.main_thread():
+                raise
+            return None, passable(error)
+        finally:
+            self._task = None
+
+    async def _stream(self, parts: AsyncGenerator[Any, Any]) -> Any:
+        busy_until = 0.0
+        try:
+            while self._aborted is None and (part := await anext(parts, parts)) is not parts:
+                if (room := self._add(part)) is not None:
+                    await asyncio.wrap_future(room)
+                if time.monotonic() >= busy_until:
+                    for _ in range(_TURNS):
+                        await asyncio.sleep(0)
+                    busy_until = time.monotonic() + _BUSY_SECONDS
+        finally:
+            # A cancellation that is still on its way must not interrupt the generator's ``finally``.
+            self._task = None
+            await parts.aclose()
+
+    def _add(self, part: Any) -> Future[None] | None:
+        return self._reports.add(_packed("part", part))
+
+    def _failure(self, error: Exception) -> dict[str, Any]:
+        is_refusal = isinstance(error, Refused)
+        if self._aborted is None and (not is_refusal or isinstance(error, _Unstorable)):
+            trace = None if is_refusal else error
+            log.error("%r has failed: %s", self.job, _reason(error), exc_info=trace)
+        return {"error": _reason(error), "isFinal": is_refusal}
+
+
+def _packed(kind: Kind, value: Any) -> Packed:
+    try:
+        return pack(kind, value)
+    except MyelinError as error:
+        raise _Unstorable(error.message) from None
+
+
+def _reason(error: Exception) -> str:
+    name = type(error).__name__
+    try:
+        text = str(error)
+    except Exception:
+        text = ""
+    if text and not isinstance(error, Refused):
+        text = f"{name}: {text}"
+    return (text or name)[:_REASON_CHARACTERS_MAX].encode(errors="replace").decode()

@@ -1,0 +1,33 @@
+"""Inputs, parts, checkpoints and results of jobs, packed where they are made. So a later change of the
+object does not reach them, and one that cannot be stored is refused before it shares a frame with others."""
+
+from __future__ import annotations
+
+from typing import Any, Literal
+
+from ._calls import exact, milliseconds
+from ._msgpack import Packed, encode
+from .errors import MyelinError
+
+Kind = Literal["input", "part", "checkpoint", "result"]
+
+# The limits of docs/reference/jobs.md.
+_MIB_MAX: dict[Kind, int] = {"input": 8, "part": 1, "checkpoint": 4, "result": 8}
+
+
+def pack(kind: Kind, value: Any) -> Packed:
+    """Raises ``JOB_INPUT`` for a value that is too large, or would not come back the same."""
+    try:
+        data = encode(exact(value))
+    except (TypeError, ValueError) as error:
+        raise MyelinError("JOB_INPUT", f"the {kind} cannot be stored: {error}", "usage") from None
+    if len(data) > _MIB_MAX[kind] << 20:
+        mend = "yield it in parts" if kind == "result" else "split it, or pass where it is stored"
+        message = f"the {kind} has {len(data)} bytes, and the limit is {_MIB_MAX[kind]} MiB; {mend}"
+        raise MyelinError("JOB_INPUT", message, "usage")
+    return Packed(data)
+
+
+def span(seconds: float | None) -> int | None:
+    """In ms. Jobs give 0 a meaning of its own, such as no delay."""
+    return 0 if seconds == 0 else milliseconds(seconds)

@@ -1,0 +1,175 @@
+"""The handle of a job (docs/guides/jobs.md). It holds no state of the job, so any number of handles can
+exist, in any program, and they work again when ``start`` has followed the loss of the agent."""
+
+from __future__ import annotations
+
+import contextlib
+import inspect
+from collections.abc import AsyncGenerator, Callable
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, Literal
+
+from ._calls import call, follow, given
+from ._job_values import span
+from .errors import MyelinError
+
+if TYPE_CHECKING:
+    from .agent import Agent
+
+JobState = Literal["waiting", "delayed", "running", "done", "dead", "cancelled"]
+OnRewind = Callable[[int], object]
+
+
+@dataclass(frozen=True)
+class JobStatus:
+    """Times are in seconds since 1970, as those of ``time.time``."""
+
+    id: str
+    queue: str
+    state: JobState
+    submitter: str
+    worker: str | None
+    """The agent of the last attempt."""
+    workers: int
+    """How many workers serve the queue now. With 0, a waiting job waits for the first."""
+    priority: int
+    attempt: int
+    """How many attempts have begun, of ``attempts``."""
+    attempts: int
+    parts: int
+    error: str | None
+    """Why the last attempt has failed."""
+    created: float
+    started: float | None
+    due: float | None
+    """When a delayed job may run."""
+    ended: float | None
+    expires: float | None
+    """When a job that has ended is deleted."""
+    trace: str | None
+
+
+@dataclass(frozen=True)
+class JobEvent:
+    """A part, or a ``rewind``: a later attempt has yielded something else, so keep only the first
+    ``index`` parts."""
+
+    kind: Literal["part", "rewind"]
+    index: int
+    value: Any
+    cursor: str
+    """Pass it to ``events`` as ``after`` to go on right behind this event."""
+
+
+@dataclass(frozen=True)
+class SignedResult:
+    """A result whose signature the agent has checked."""
+
+    value: Any
+    worker: str
+    proof: bytes
+
+
+class Job:
+    """A submitted job. ``async for`` reads its parts. Leaving a loop or a wait does not cancel it."""
+
+    def __init__(self, agent: Agent, id: str, queue: str, at: str | None) -> None:
+        self.id = id
+        self.queue = queue
+        self._agent = agent
+        self._at = at
+        self._is_cancelled_here = False
+
+    def __repr__(self) -> str:
+        return f"<Job {self.id} of {self.queue!r}>"
+
+    async def result(self, timeout: float | None = None) -> Any:
+        """Waits for the end, also while the keeper is away. Raises ``MyelinError`` with the code
+        ``JOB_DEAD``, ``JOB_CANCELLED``, or ``JOB_TIMEOUT`` and what the job waits for."""
+        return (await self.signed_result(timeout)).value
+
+    async def signed_result(self, timeout: float | None = None) -> SignedResult:
+        """The same, with the worker that has signed the result."""
+        signed = await self._call("job-result", timeout)
+        return SignedResult(signed.get("value"), signed["worker"], signed["proof"])
+
+    def __aiter__(self) -> AsyncGenerator[Any, None]:
+        return self.parts()
+
+    async def parts(
+        self, *, on_rewind: OnRewind | None = None, timeout: float | None = None
+    ) -> AsyncGenerator[Any, None]:
+        """Yields each part once, from the first. Ends with the job, and raises what ``result`` would.
+
+        :param on_rewind: gets the number of parts that still count when a later attempt has replaced
+            the others. Without it, the loop raises ``JOB_REWOUND``.
+        :param timeout: how long to wait for each part, and for the end.
+        """
+        async with contextlib.aclosing(self._pages(None, timeout)) as pages:
+            async for page in pages:
+                for event in page:
+                    if event.kind == "part":
+                        yield event.value
+                    elif inspect.isawaitable(told := self._rewind(event.index, on_rewind)):
+                        await told
+
+    async def events(
+        self, *, after: str | None = None, timeout: float | None = None
+    ) -> AsyncGenerator[JobEvent, None]:
+        """The same with cursors, for a reader that comes back."""
+        async with contextlib.aclosing(self._pages(after, timeout)) as pages:
+            async for page in pages:
+                for event in page:
+                    yield event
+
+    async def status(self, timeout: float | None = None) -> JobStatus:
+        return status_from(await self._call("job-status", timeout))
+
+    async def cancel(self, timeout: float | None = None) -> bool:
+        """Aborts the handler. False if the job is done or dead. Loops over this handle then end without
+        an error."""
+        self._is_cancelled_here = True
+        return bool((await self._call("job-cancel", timeout))["state"] == "cancelled")
+
+    async def retry(self, timeout: float | None = None) -> None:
+        """Gives a dead or cancelled job all its attempts again. Raises ``JOB_CONFLICT`` if it is done."""
+        self._is_cancelled_here = False
+        if (await self._call("job-retry", timeout))["state"] == "done":
+            raise MyelinError("JOB_CONFLICT", f"the job {self.id} is done; submit a new one", "usage")
+
+    async def _call(self, method: str, timeout: float | None) -> Any:
+        return await call(self._agent.link, method, given(id=self.id, at=self._at, timeoutMs=span(timeout)))
+
+    async def _pages(self, after: str | None, timeout: float | None) -> AsyncGenerator[list[JobEvent], None]:
+        span(timeout)
+        params = given(id=self.id, at=self._at, after=after)
+        try:
+            async with await follow(self._agent.link, "job-events", params, _events_from) as pages:
+                while (page := await pages.next(timeout)) is not None:
+                    yield page
+                if not pages.is_ended:
+                    message = f"the job {self.id} has given no part in {timeout} s; it goes on"
+                    raise MyelinError("JOB_TIMEOUT", message, "recoverable")
+        except MyelinError as error:
+            if error.code != "JOB_CANCELLED" or not self._is_cancelled_here:
+                raise
+
+    def _rewind(self, index: int, on_rewind: OnRewind | None) -> object:
+        if on_rewind is not None:
+            return on_rewind(index)
+        what = f"a later attempt of the job {self.id} has replaced its parts from number {index} on"
+        raise MyelinError("JOB_REWOUND", f"{what}; read them again, or pass on_rewind", "recoverable")
+
+
+def status_from(told: dict[str, Any]) -> JobStatus:
+    names = ("id", "queue", "state", "submitter", "workers", "priority", "attempt", "attempts", "parts")
+    fields = {name: told[name] for name in names}
+    fields |= {name: told.get(name) for name in ("worker", "error", "trace")}
+    for name in ("created", "started", "due", "ended", "expires"):
+        ms = told.get(f"{name}Ms")
+        fields[name] = None if ms is None else ms / 1000
+    return JobStatus(**fields)
+
+
+def _events_from(told: dict[str, Any]) -> list[JobEvent]:
+    return [JobEvent(one["kind"], one["index"], one.get("value"), one["cursor"]) for one in told["events"]]

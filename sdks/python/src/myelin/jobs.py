@@ -1,0 +1,244 @@
+"""Jobs: long work that streams its output, can be cancelled and survives restarts (docs/guides/jobs.md).
+Times are in seconds. ``at`` names where a queue lives; the default is the setting ``jobs.at``, or this agent.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import builtins
+import logging
+from collections.abc import Callable
+from concurrent.futures import Future
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, TypedDict, TypeVar
+
+from . import _fork
+from ._attempt import JobHandler, Spawn
+from ._calls import call, given
+from ._interrupts import interrupts
+from ._job_values import pack, span
+from .job import Job, JobState, JobStatus, status_from
+from .workers import DRAIN_SECONDS, GRACE_SECONDS, LEASE_SECONDS, Shift, Terms, Worker
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+    from .agent import Agent
+
+log = logging.getLogger("myelin")
+
+Function = TypeVar("Function", bound=JobHandler)
+
+
+class WorkOptions(TypedDict, total=False):
+    """The options of ``work`` and ``worker``."""
+
+    concurrency: int
+    """How many jobs run at once. The default is 1."""
+    at: str | None
+    grace: float
+    """How long a handler keeps its place after its signal is set. The default is 5."""
+    lease: float | None
+    """The jobs go to other workers if this program stands still for so long. The default is 30. Pass None
+    if a handler blocks the event loop, or holds the GIL, for longer."""
+
+
+@dataclass(frozen=True)
+class QueueWorker:
+    agent: str
+    concurrency: int
+    running: int
+
+
+@dataclass(frozen=True)
+class QueueStatus:
+    """The jobs of a queue by their states, and who serves it."""
+
+    queue: str
+    waiting: int
+    delayed: int
+    running: int
+    done: int
+    dead: int
+    cancelled: int
+    workers: list[QueueWorker]
+
+
+class Jobs:
+    """``agent.jobs``"""
+
+    def __init__(self, agent: Agent) -> None:
+        self._agent = agent
+        self._spawn: Spawn = asyncio.ensure_future
+        self._shifts: dict[Shift, Worker] = {}
+        self._failures: set[asyncio.Future[None]] = set()
+        _fork.watch(self)
+
+    def forked(self) -> None:
+        _fork.keep(self._shifts, self._failures)
+        self._shifts, self._failures = {}, set()
+
+    # Submitting
+
+    async def submit(
+        self,
+        queue: str,
+        input: Any = None,
+        *,
+        at: str | None = None,
+        priority: int | None = None,
+        delay: float | None = None,
+        attempts: int | None = None,
+        backoff: float | None = None,
+        time_limit: float | None = None,
+        keep: float | None = None,
+        idempotency_key: str | None = None,
+        affinity: str | None = None,
+        trace: str | None = None,
+        timeout: float | None = None,
+    ) -> Job:
+        """Returns when the job is on the disk of its keeper.
+
+        :param input: None, bool, int, float, str, bytes, and lists and dicts of them.
+        :param priority: higher ones run first. The default is 0.
+        :param attempts: how often the job may begin, also after the loss of a worker. The default is 5.
+        :param backoff: the delay after the first failure, which doubles with each. The default is 1.
+        :param time_limit: how long one attempt may run.
+        :param keep: how long the job is kept after its end. The default is seven days.
+        :param idempotency_key: while a job with this key is kept, you get it in place of a new one.
+        :param affinity: jobs with the same key go to the same worker.
+        :param trace: the ``traceparent`` of the span that leads to the job.
+        :param timeout: how long to try to reach the keeper. The default is 30.
+        """
+        params = given(queue=queue, input=pack("input", input), at=at, priority=priority, attempts=attempts)
+        params |= given(delayMs=span(delay), backoffMs=span(backoff), timeLimitMs=span(time_limit))
+        params |= given(keepMs=span(keep), idempotencyKey=idempotency_key, affinity=affinity, trace=trace)
+        submitted = await self._call("job-submit", timeout, **params)
+        return Job(self._agent, submitted["id"], queue, at)
+
+    async def get(self, id: str, *, at: str | None = None, timeout: float | None = None) -> Job:
+        """The handle of a job that was submitted earlier. Raises ``JOB_UNKNOWN``."""
+        return Job(self._agent, id, (await self._call("job-status", timeout, id=id, at=at))["queue"], at)
+
+    async def list(
+        self,
+        queue: str | None = None,
+        *,
+        state: JobState | None = None,
+        before: str | None = None,
+        limit: int | None = None,
+        at: str | None = None,
+        timeout: float | None = None,
+    ) -> builtins.list[JobStatus]:
+        """The newest first, 100 unless you set ``limit``. ``before`` is the last id of the page before."""
+        which = given(queue=queue, state=state, before=before, limit=limit, at=at)
+        return [status_from(one) for one in (await self._call("job-list", timeout, **which))["jobs"]]
+
+    async def queues(
+        self, *, at: str | None = None, timeout: float | None = None
+    ) -> builtins.list[QueueStatus]:
+        return [_queue_from(one) for one in (await self._call("job-queues", timeout, at=at))["queues"]]
+
+    async def _call(self, method: str, timeout: float | None, **params: Any) -> Any:
+        return await call(self._agent.link, method, given(**params, timeoutMs=span(timeout)))
+
+    # Working
+
+    def worker(self, queue: str, **options: Unpack[WorkOptions]) -> Callable[[Function], Function]:
+        """Decorator for the handler of a queue, which works whenever the agent runs; see ``work``."""
+        params = _work_params(queue, **options)
+
+        def decorate(handler: Function) -> Function:
+            life = self._agent._life
+            if life.is_started:
+                raise RuntimeError("the agent is running; use: await agent.jobs.work(queue, handler)")
+            life.declared.append(self._worker(handler, params)._open)
+            return handler
+
+        return decorate
+
+    async def work(self, queue: str, handler: JobHandler, **options: Unpack[WorkOptions]) -> Worker:
+        """Calls ``handler`` with a ``RunningJob`` for each job of the queue. What it returns is the result,
+        and a generator yields parts first. ``raise myelin.Refused(reason)`` fails without another attempt.
+
+        A plain function or generator runs in a thread. When the job is aborted, its ``signal`` is set, a
+        generator is closed at its next ``yield``, and the task of an ``async`` handler is cancelled.
+        """
+        return await self._worker(handler, _work_params(queue, **options))._start()
+
+    async def serve(self, *, drain: float = DRAIN_SECONDS) -> None:
+        """Starts the agent and works until Ctrl-C, SIGTERM or ``close``, also over restarts of a shared
+        agent. After a signal, running jobs have ``drain`` seconds, or until the next. Closes the agent."""
+        span(drain)
+        with interrupts() as asked:
+            try:
+                await self._serve(asked, drain)
+            finally:
+                await self._agent.close()
+
+    async def drain(self, timeout: float = DRAIN_SECONDS) -> None:
+        """Closes all workers. Jobs that still run after ``timeout`` are aborted, and go to others."""
+        await asyncio.gather(*(worker.aclose(timeout) for worker in {*self._here().values()}))
+
+    def _worker(self, handler: JobHandler, params: dict[str, Any]) -> Worker:
+        if not callable(handler):
+            raise TypeError(f"the handler must be a function, not {type(handler).__name__}")
+        return Worker(self._agent._life, Terms(handler, params, self._spawn), self._opened)
+
+    def _opened(self, shift: Shift, worker: Worker) -> None:
+        def ended(_: object) -> None:
+            for failed in self._failures:
+                if shift.failure is not None and not failed.done():
+                    failed.set_exception(shift.failure)
+
+        shift.reading.add_done_callback(ended)
+        self._shifts = self._here() | {shift: worker}
+
+    def _here(self) -> dict[Shift, Worker]:
+        """Without those that are over, or that an earlier ``asyncio.run`` has left."""
+        loop, shifts = asyncio.get_running_loop(), self._shifts.items()
+        return {one: worker for one, worker in shifts if one.offers.link.loop is loop and not one.is_over}
+
+    async def _serve(self, asked: Future[None], drain: float) -> None:
+        failed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        self._failures.add(failed)
+        ends = {asyncio.ensure_future(self._agent.serve_forever()), asyncio.wrap_future(asked), failed}
+        try:
+            done, _ = await asyncio.wait(ends, return_when=asyncio.FIRST_COMPLETED)
+        finally:
+            self._failures.discard(failed)
+            for end in ends:
+                end.cancel()
+        for end in done:
+            end.result()
+        if asked.done():
+            if running := sum(shift.running for shift in self._shifts):
+                log.warning("waiting up to %g s for running jobs (%d); Ctrl-C aborts them", drain, running)
+            await self.drain(drain)
+
+    async def _settle(self) -> None:
+        """After the agent has closed, lets the handlers clean up."""
+        shifts = self._here()
+        for shift in shifts:
+            shift.stop()
+        if shifts:
+            await asyncio.gather(*(shift.settle() for shift in shifts))
+
+
+def _work_params(
+    queue: str,
+    *,
+    concurrency: int = 1,
+    at: str | None = None,
+    grace: float = GRACE_SECONDS,
+    lease: float | None = LEASE_SECONDS,
+) -> dict[str, Any]:
+    if not isinstance(queue, str):
+        raise TypeError('the queue must be a text, as in: @agent.jobs.worker("summarise")')
+    return given(queue=queue, concurrency=concurrency, at=at, graceMs=span(grace), leaseMs=span(lease))
+
+
+def _queue_from(told: dict[str, Any]) -> QueueStatus:
+    counts = {state: told[state] for state in ("waiting", "delayed", "running", "done", "dead", "cancelled")}
+    workers = [QueueWorker(one["agent"], one["concurrency"], one["running"]) for one in told["workers"]]
+    return QueueStatus(told["queue"], workers=workers, **counts)

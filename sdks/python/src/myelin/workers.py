@@ -1,0 +1,181 @@
+"""Workers: they take the jobs of a queue from the agent, and run a handler for each."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import logging
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from ._attempt import Attempt, JobHandler, Spawn, current
+from ._calls import Flow, call, follow
+from ._job_values import span
+from ._life import Life
+from ._link import Link
+from ._threads import THREADS_MAX, Threads
+from .errors import AgentGone, MyelinError
+
+log = logging.getLogger("myelin")
+
+DRAIN_SECONDS = 10.0
+GRACE_SECONDS = 5.0
+LEASE_SECONDS = 30.0
+_BEATS_PER_LEASE = 4
+
+
+@dataclass(frozen=True)
+class Terms:
+    handler: JobHandler
+    params: Mapping[str, Any]
+    """Those of ``job-work``."""
+    spawn: Spawn
+
+
+class Shift:
+    """The time of a worker on one connection with the agent."""
+
+    def __init__(self, terms: Terms, offers: Flow[Any], number: int) -> None:
+        self.offers = offers
+        self.failure: MyelinError | None = None
+        """Why the agent has ended the worker, unless one of them has closed."""
+        self._terms = terms
+        self._queue: str = terms.params["queue"]
+        self._number = number
+        # The agent limits the jobs. Further threads are for those whose predecessors ignore their abort.
+        self._threads = Threads(terms.params["concurrency"] + THREADS_MAX)
+        self._running: dict[int, tuple[Attempt, asyncio.Task[None]]] = {}
+        self._is_abandoned = False
+        self._beating = asyncio.ensure_future(self._beat())
+        self.reading = asyncio.ensure_future(self._read())
+
+    @classmethod
+    async def open(cls, terms: Terms, link: Link) -> Shift:
+        offers: Flow[Any] = await follow(link, "job-work", terms.params, dict)
+        try:
+            ready = await anext(offers, None)
+            if ready is None:
+                raise AgentGone("the agent is stopping; start() connects again")
+        except BaseException:
+            offers.close()
+            raise
+        return cls(terms, offers, ready["worker"])
+
+    @property
+    def is_calling(self) -> bool:
+        """Whether the caller is one of its handlers, which must not wait for its own end."""
+        return any(attempt is current.get() for attempt, _ in self._running.values())
+
+    @property
+    def running(self) -> int:
+        return len(self._running)
+
+    @property
+    def is_over(self) -> bool:
+        return self.reading.done() and not self._running
+
+    async def _beat(self) -> None:
+        """The agent outlives a program that is frozen, and would hold its jobs for ever."""
+        lease_ms = self._terms.params.get("leaseMs")
+        with contextlib.suppress(MyelinError):
+            while lease_ms is not None:
+                await asyncio.sleep(lease_ms / 1000 / _BEATS_PER_LEASE)
+                await call(self.offers.link, "job-beat", {"worker": self._number})
+
+    async def _read(self) -> None:
+        try:
+            async for told in self.offers:
+                if told["kind"] == "job" and not self.offers.is_ended:
+                    self._begin(told)
+                elif told["kind"] == "abort" and told["run"] in self._running:
+                    self._running[told["run"]][0].abort(MyelinError(told["code"], told["message"], "usage"))
+        except MyelinError as error:
+            if self.offers.link.is_open and not error.code.endswith("_CLOSED"):
+                self.failure = error
+                log.error("the worker of %r has ended: %s", self._queue, error)
+        finally:
+            self.stop()
+
+    def _begin(self, told: dict[str, Any]) -> None:
+        attempt, run = Attempt(self.offers.link, told), told["run"]
+        task = asyncio.ensure_future(attempt.run(self._terms.handler, self._threads, self._terms.spawn))
+        self._running[run] = attempt, task
+        task.add_done_callback(lambda _: self._running.pop(run))
+
+    def stop(self) -> None:
+        """Gives all jobs back at once, and aborts their handlers."""
+        self.offers.close()
+        self._beating.cancel()
+        for attempt, _ in self._running.values():
+            attempt.is_dropped = True
+            attempt.abort(MyelinError("JOB_CLOSED", "its worker has stopped", "usage"))
+        self._threads.close()
+
+    async def settle(self) -> None:
+        """Waits for the handlers that ``stop`` has aborted, within their grace."""
+        tasks = {task for attempt, task in self._running.values() if attempt is not current.get()}
+        if tasks and not self._is_abandoned:
+            _, left = await asyncio.wait(tasks, timeout=self._terms.params["graceMs"] / 1000)
+            if left and not self._is_abandoned:
+                self._is_abandoned = True
+                log.warning("%d handlers of %r ignore their signal", len(left), self._queue)
+
+    async def drain(self, seconds: float) -> None:
+        try:
+            if not self.offers.is_ended:
+                params = {"worker": self._number, "drainMs": span(seconds)}
+                # It fails if the worker or the agent has closed meanwhile.
+                with contextlib.suppress(MyelinError):
+                    await call(self.offers.link, "job-drain", params)
+        finally:
+            self.stop()
+        await self.settle()
+
+
+class Worker:
+    """Works on a queue until you close it or the agent, also after ``start`` has followed a loss."""
+
+    def __init__(self, life: Life, terms: Terms, opened: Callable[[Shift, Worker], None]) -> None:
+        self.queue: str = terms.params["queue"]
+        self._life = life
+        self._terms = terms
+        self._opened = opened
+        self._shift: Shift | None = None
+        self._first: Flow[Any] | None = None
+        self._closing: set[asyncio.Future[None]] = set()
+
+    def __repr__(self) -> str:
+        return f"<Worker of {self.queue!r}>"
+
+    async def _open(self, link: Link) -> Flow[Any]:
+        self._shift = await Shift.open(self._terms, link)
+        self._opened(self._shift, self)
+        return self._shift.offers
+
+    async def _start(self) -> Worker:
+        self._first = await self._life.lasting(self._open)
+        return self
+
+    async def aclose(self, drain: float = DRAIN_SECONDS) -> None:
+        """Takes no more jobs. Those that still run after ``drain`` seconds are aborted, and go to other
+        workers. Called by one of its own handlers, it returns at once."""
+        span(drain)
+        closing = asyncio.ensure_future(self._close(drain))
+        self._closing.add(closing)
+        closing.add_done_callback(self._closing.discard)
+        if self._shift is None or not self._shift.is_calling:
+            await closing
+
+    async def _close(self, drain: float) -> None:
+        if self._first is not None:
+            self._life.forget(self._first)
+        if self._shift is not None:
+            await self._shift.drain(drain)
+
+    async def __aenter__(self) -> Worker:
+        return self
+
+    async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        is_interrupted = kind is not None and not issubclass(kind, Exception)
+        await self.aclose(0 if is_interrupted else DRAIN_SECONDS)
