@@ -22,6 +22,21 @@ const value = fc.oneof(
   fc.dictionary(key, fc.oneof(leaf, list), { noNullPrototype: true }),
 )
 
+test('texts around the length of the short form are written as MessagePack writes them', () => {
+  const property = fc.property(
+    fc.string({ unit: 'binary', maxLength: 12 }),
+    fc.nat(33),
+    (tail, length) => {
+      const text = `\ufeff${'a'.repeat(length)}${tail}`.slice(length % 2)
+      assert.deepEqual(
+        [encodeStored(text), decodeStored(encodeMsgpack(text))],
+        [encodeMsgpack(text), text],
+      )
+    },
+  )
+  fc.assert(property, { seed: 44, numRuns: 300 })
+})
+
 test('numbers and bigints keep their types, and other readers get equal numbers', () => {
   const property = fc.property(value, (given) => {
     const bytes = encodeStored(given)

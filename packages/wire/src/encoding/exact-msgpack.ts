@@ -6,12 +6,14 @@
 //   bigint from -2^31     int 64
 //   bigint below -2^31    float 64
 
-import { ByteWriter, ok, type Result } from '@myelin/base'
+import { ByteWriter, ok, type Result, utf8Decode, utf8EncodePooled } from '@myelin/base'
 import { WireError } from '../errors.ts'
 import { decodeMsgpack, encodeMsgpack, MsgpackExtension, MsgpackTimestamp } from './msgpack.ts'
 import type { MsgpackFault } from './msgpack-scan.ts'
 
-const [float64, int64] = [0xcb, 0xd3]
+const [float64, int64, shortText] = [0xcb, 0xd3, 0xa0]
+/** Tokens of a model are such texts. They skip the library, whose set-up costs more than they do. */
+const shortTextBytesMax = 31
 const int32Min = -(2 ** 31)
 
 /** The bytes that follow the heads c4 to df: a fixed number, or if negative, the size of their length. */
@@ -22,13 +24,24 @@ const following = [
 
 /** Throws `WIRE_MSGPACK_VALUE` for a value that would not come back the same. */
 export function encodeExactMsgpack(value: unknown): Uint8Array {
-  // This comes first, because it refuses a value that contains itself.
+  if (typeof value === 'string' && value.length <= shortTextBytesMax && value.isWellFormed()) {
+    const text = utf8EncodePooled(value)
+    const bytes = new Uint8Array(1 + text.length)
+    bytes[0] = shortText + text.length
+    bytes.set(text, 1)
+    if (text.length <= shortTextBytesMax) return bytes
+  }
+  // This comes before the rest, because it refuses a value that contains itself.
   const bytes = encodeMsgpack(value)
   return hasExactForms(value) ? encodeExactly(value) : bytes
 }
 
 /** Its size and its depth are the only limits of the value. It shares no memory with `bytes`. */
 export function decodeExactMsgpack(bytes: Uint8Array): Result<unknown, MsgpackFault> {
+  const isShortText =
+    bytes.length <= 1 + shortTextBytesMax && bytes[0] === shortText + bytes.length - 1
+  const text = isShortText && bytes.length > 0 ? utf8Decode(bytes.subarray(1)) : undefined
+  if (text !== undefined) return ok(text)
   const own = new Uint8Array(bytes)
   const decoded = decodeWholeMsgpack(own)
   return decoded.ok ? ok(withBigints(decoded.value, own)) : decoded
