@@ -37,7 +37,7 @@ async function cancelInPython(host: NodeAgent, id: AgentId, python: PythonProgra
 }
 
 async function readFromPython(host: NodeAgent, id: AgentId, python: PythonProgram) {
-  const heard: string[] = []
+  const heard: unknown[] = []
   const hear = async (text: string) => {
     for await (const part of host.requestStream(id, 'words', utf8Encode(text)))
       heard.push(utf8Decode(part.payload as Uint8Array))

@@ -216,6 +216,7 @@ class Document(unittest.IsolatedAsyncioTestCase):
                     return message
 
             reading = asyncio.ensure_future(first())
+            await soon(lambda: len(two.agent._life._lasting) == len(myelin.neural_comm._TYPES))
             while not await two.agent.peers():
                 await asyncio.sleep(0.05)
             response = await one.send_message(
