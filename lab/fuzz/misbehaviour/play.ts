@@ -16,6 +16,7 @@ import { openDoor } from './subjects/door.ts'
 import { openFabric } from './subjects/fabric.ts'
 import { openGroups } from './subjects/groups.ts'
 import { openHttp } from './subjects/http.ts'
+import { openJobs } from './subjects/jobs.ts'
 import { openNetworks } from './subjects/networks.ts'
 import { openTraining } from './subjects/training.ts'
 import { openVaults } from './subjects/vaults.ts'
@@ -32,7 +33,7 @@ export interface PlayParts extends SceneParts {
 
 const openers: readonly OpenSubject[] = [
   ...[openFabric, openNetworks, openCluster, openVaults, openGroups],
-  ...[openAssistants, openDoor, openHttp, openTraining],
+  ...[openAssistants, openDoor, openHttp, openTraining, openJobs],
 ]
 
 const inputsOfTurn = 32

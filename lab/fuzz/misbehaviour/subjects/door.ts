@@ -46,6 +46,7 @@ export const openDoor: OpenSubject = async (scene) => {
       join: { token, timeoutMs: 500 },
     },
     ...{ 'trust-add': { agent: removed.id }, 'trust-remove': { agent: ben.id } },
+    ...(await jobParams(scene)),
     'group-create': { name: 'door', suite: 1 },
     'group-invite': { group: 'door', agent: 'ben', text: 'a' },
     'group-propose': { group: 'door', question: 'a', choices: ['a', 'b'] },
@@ -82,6 +83,25 @@ export const openDoor: OpenSubject = async (scene) => {
     for (const program of programs) program.close()
   })
   return { generators: [...operations, ...calls] }
+}
+
+async function jobParams({ agent }: Scene): Promise<Record<string, object>> {
+  const [queue, timeoutMs, run] = ['door', 100, 1]
+  const { id } = await agent.jobs.submit(queue)
+  const about = ['status', 'cancel', 'retry', 'result'].map((step) => `job-${step}`)
+  return {
+    ...Object.fromEntries(about.map((method) => [method, { id, timeoutMs }])),
+    'job-submit': { queue, input: { a: [1] }, priority: 1, idempotencyKey: 'a', keepMs: 1000 },
+    'job-events': { id, after: '1.1' },
+    'job-list': { queue, state: 'waiting', before: id, limit: 10 },
+    'job-queues': { at: 'ann', timeoutMs },
+    'job-work': { queue, concurrency: 2, graceMs: 10, leaseMs: 200 },
+    'job-yield': { run, parts: ['a'] },
+    'job-save': { run, checkpoint: 1 },
+    'job-finish': { run, error: 'a', isFinal: true },
+    'job-beat': { worker: 1 },
+    'job-drain': { worker: 1, drainMs: 10 },
+  }
 }
 
 /** Connects again whenever the agent has ended its connection. */

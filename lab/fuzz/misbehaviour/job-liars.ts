@@ -1,0 +1,197 @@
+// A submitter, a worker and a keeper of jobs that lie. Each holds a conversation on one line, with its
+// calls in any order, changed fields, and now and then frames of a wrong length or kind.
+
+import { emptyBytes } from '@myelin/base'
+import { systemClock as clock } from '@myelin/base/system'
+import { publicKeyOf } from '@myelin/identity'
+import { jobError } from '../../../packages/jobs/src/errors.ts'
+import { keyedJobId, newJobId } from '../../../packages/jobs/src/job-rules.ts'
+import {
+  beat,
+  type Call,
+  keeperNotices,
+  submitterCalls,
+  workerCalls,
+} from '../../../packages/jobs/src/line/calls.ts'
+import { encodeField, type Field } from '../../../packages/jobs/src/line/fields.ts'
+import { Line, type LineStream } from '../../../packages/jobs/src/line/line.ts'
+import {
+  type Assignment,
+  jobStates,
+  outcomes,
+  type Report,
+} from '../../../packages/jobs/src/place.ts'
+import { resultLeaf, signResults, taskDigest } from '../../../packages/jobs/src/result-proof.ts'
+import { encodeValue } from '../../../packages/jobs/src/values.ts'
+import type { Liar, Scene } from './scene.ts'
+import { answerMs } from './subject.ts'
+
+/** What a liar knows of. */
+export interface Known {
+  readonly queues: readonly string[]
+  readonly ids: readonly string[]
+}
+
+const value = encodeValue('input', { text: 'a', list: [1, 2n, emptyBytes] })
+const trace = `00-${'1'.repeat(32)}-${'2'.repeat(16)}-01`
+
+export async function lieAsSubmitter(scene: Scene, { agent }: Liar, known: Known): Promise<void> {
+  const { random, twister } = scene
+  const talk = new Talk(scene, await agent.stream(scene.agent.id, 'job-submit'))
+  const queue = random.pick(known.queues)
+  const key = random.chance(0.3) ? twister.text() : undefined
+  const own = key === undefined ? newJobId(Date.now(), random) : keyedJobId(agent.id, queue, key)
+  const id = () => (random.chance(0.5) ? own : random.pick(known.ids))
+  const submit = () =>
+    talk.say(submitterCalls.submit, {
+      ...{ id: random.chance(0.9) ? own : id(), queue, input: value, priority: 0, delayMs: 0 },
+      ...{ attempts: 3, backoffMs: 10, timeLimitMs: 1000, keepMs: 1000, lane: random.pick([0, 7]) },
+      ...{ idempotencyKey: key, trace },
+    })
+  const state = random.pick([undefined, ...jobStates])
+  await submit()
+  await talk.inAnyOrder([
+    submit,
+    () => void talk.say(submitterCalls.read, { id: id(), from: { fence: 1, index: 1 } }),
+    () => talk.say(random.pick([submitterCalls.cancel, submitterCalls.retry]), id()),
+    () => talk.say(submitterCalls.status, id()),
+    () => talk.say(submitterCalls.list, { queue, state, before: id(), limit: 10 }),
+    () => talk.say(submitterCalls.queues, undefined),
+    () => talk.say(workerCalls.limit, 1),
+  ])
+}
+
+export async function lieAsWorker(scene: Scene, { agent }: Liar, known: Known): Promise<void> {
+  const { random } = scene
+  const talk = new Talk(scene, await agent.stream(scene.agent.id, 'job-work'))
+  const publicKey = publicKeyOf(agent.id)
+  const sign = (message: Uint8Array) => scene.signatures.signAs(publicKey, message) ?? emptyBytes
+  const queue = random.pick(known.queues)
+  const guessed = { id: random.pick(known.ids), fence: Date.now() }
+  const work = async (job: Pick<Assignment, 'id' | 'fence' | 'input' | 'checkpoint'>) => {
+    const { id, fence } = job
+    let [serial, index] = [0, job.checkpoint?.index ?? 0]
+    const report = async (outcome: Report['outcome']) => {
+      const result = talk.sometimes(value)
+      const leaf = resultLeaf(id, fence, taskDigest(queue, job.input), result)
+      const [proof] = await signResults([leaf], { publicKey, sign })
+      const parts = outcome === 'returned' ? [] : [value, value]
+      const checkpoint = random.chance(0.5) ? { value, index: index + 1 } : undefined
+      const rest = { parts, checkpoint, outcome, error: 'a', result, proof }
+      const report = { serial: ++serial, index, ...rest }
+      index += parts.length
+      await talk.say(workerCalls.report, { id, fence, report })
+    }
+    await talk.inAnyOrder([
+      () => report('running'),
+      () => report('running'),
+      () => report(random.pick(outcomes)),
+      () => talk.say(workerCalls.stored, { id, fence, index: 0 }),
+    ])
+  }
+  talk.line.serve(keeperNotices.give, (job) => void work(job))
+  const greet = () =>
+    talk.say(workerCalls.serve, {
+      queue,
+      concurrency: 2,
+      number: 0,
+      insists: true,
+      holds: [guessed],
+    })
+  if (random.chance(0.9)) await greet()
+  await talk.say(workerCalls.limit, 2)
+  await talk.inAnyOrder([
+    greet,
+    () => talk.say(workerCalls.limit, 4),
+    () => talk.say(beat, undefined),
+    () => work({ ...guessed, input: value, checkpoint: undefined }),
+    () => talk.say(submitterCalls.queues, undefined),
+  ])
+}
+
+/** Answers a worker of the agent. */
+export async function lieAsKeeper(scene: Scene, stream: LineStream): Promise<void> {
+  const { random, twister } = scene
+  const talk = new Talk(scene, stream)
+  const hold = { id: newJobId(Date.now(), random), fence: 1 }
+  const fault = () => jobError(random.pick(['JOB_LOST', 'JOB_STORE', 'JOB_FULL']), twister.text())
+  const give = () =>
+    talk.say(keeperNotices.give, {
+      ...{ ...hold, fence: hold.fence++, submitter: random.pick(twister.ids), input: value },
+      ...{ attempt: 1, timeLimitMs: 1000, trace, checkpoint: { value, index: 1 }, parts: 3 },
+    })
+  talk.line.serve(workerCalls.serve, () => (random.chance(0.8) ? 100 : talk.sometimes(100)))
+  talk.line.serve(workerCalls.stored, () => Array(random.pick([0, 1, 5])).fill(value))
+  talk.line.serve(workerCalls.report, () => {
+    if (random.chance(0.2)) throw fault()
+  })
+  talk.line.serve(workerCalls.limit, () =>
+    talk.inAnyOrder([
+      give,
+      give,
+      () => talk.say(keeperNotices.revoke, { ...hold, fence: hold.fence - 1, fault: fault() }),
+      () => talk.say(keeperNotices.more, true),
+      () => talk.say(beat, undefined),
+    ]),
+  )
+  await talk.line.ended
+}
+
+class Talk {
+  readonly line: Line
+  readonly #scene: Scene
+  #callsLeft = 24
+
+  constructor(scene: Scene, stream: LineStream) {
+    const { random, twister } = scene
+    this.#scene = scene
+    const crooked: LineStream = {
+      queuedBytes: 0,
+      write: (bytes) => stream.write(random.chance(0.06) ? twister.bytes(bytes) : bytes),
+      drained: () => stream.drained(),
+      finish: () => stream.finish(),
+      reset: () => stream.reset(),
+      stop: () => stream.stop(),
+      [Symbol.asyncIterator]: () => stream[Symbol.asyncIterator](),
+    }
+    this.line = new Line(crooked, clock, 'the agent').start()
+    const over = jobError('JOB_CLOSED', 'the liar has said enough')
+    const lifeMs = random.between(10, answerMs / 4)
+    setTimeout(() => this.line.close(over, { isAbrupt: random.chance(0.5) }), lifeMs).unref()
+  }
+
+  sometimes<Value>(value: Value): Value {
+    const changed = this.#scene.random.chance(0.3) ? this.#scene.twister.value(value) : value
+    return typeof changed === typeof value && changed?.constructor === value?.constructor
+      ? changed
+      : value
+  }
+
+  /** Resolves with the answer or the refusal. */
+  async say<Params, Result>(call: Call<Params, Result>, honest: Params): Promise<void> {
+    if (this.#callsLeft-- <= 0) return
+    const params = this.#lie(call.params, honest)
+    if (call.result === undefined) this.line.tell(call as Call<Params>, params)
+    else await this.line.call(call, params).catch(() => {})
+  }
+
+  /** Takes a few steps, and does not always wait for the answer to one. */
+  async inAnyOrder(steps: readonly (() => Promise<unknown> | undefined)[]): Promise<void> {
+    const { random } = this.#scene
+    for (let left = random.between(1, 4); left > 0 && !this.line.isEnded; left -= 1) {
+      const step = random.pick(steps)()
+      if (random.chance(0.7)) await step
+    }
+  }
+
+  #lie<Params>(field: Field<Params>, honest: Params): Params {
+    const lie = this.sometimes(honest)
+    try {
+      encodeField(field, lie)
+      return lie
+    } catch {
+      // The format cannot express the value.
+      return honest
+    }
+  }
+}
