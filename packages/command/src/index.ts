@@ -74,3 +74,4 @@ export {
 } from './terminal/output.ts'
 export { alignColumns, cutText, shortenIds, wrapText } from './terminal/table.ts'
 export { timeLeft } from './terminal/time-left.ts'
+export { typedValue, valueForms } from './typed-value.ts'

@@ -1,10 +1,17 @@
 // myelin vault set: stores an entry.
 
-import { agentOptions, defineCommand, printable, textOrInput, usageError } from '@myelin/command'
+import {
+  agentOptions,
+  defineCommand,
+  printable,
+  textOrInput,
+  typedValue,
+  usageError,
+  valueForms,
+} from '@myelin/command'
 import { valueBytesMax } from '../../limits.ts'
 import { encodeControlValue } from '../control-value.ts'
 import type { VaultMethods } from '../protocol.ts'
-import { typedValue, valueForms } from './typed-value.ts'
 
 /** Indented JSON is much longer than what is stored of it. */
 const inputBytesMax = 16 * valueBytesMax

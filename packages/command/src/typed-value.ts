@@ -1,8 +1,9 @@
-// What "vault set" stores for what was typed or piped: JSON where it is JSON, and otherwise the text.
+// What a command stores for what was typed or piped: JSON where it is JSON, and otherwise the text.
 // A number that would be printed in another way stays a text, such as a version or a long id.
 
 import { decodeTextFile, utf8Decode } from '@myelin/base'
-import { parseExactJson, usageError } from '@myelin/command'
+import { usageError } from './errors.ts'
+import { parseExactJson } from './exact-json.ts'
 
 export const valueForms = ['text', 'json', 'bytes'] as const
 export type ValueForm = (typeof valueForms)[number]
