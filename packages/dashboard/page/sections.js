@@ -27,7 +27,9 @@ function Section({ section: { name: feature, title, tables }, view }) {
               <th scope="row"><bdi>${key}</bdi></th>
               <td>
                 <bdi>${value}</bdi>
-                <div class="quiet"><bdi>${by}</bdi>, <${Age} view=${view} atMs=${atMs} /></div>
+                <div class="quiet">
+                  <bdi>${by}</bdi>${atMs === undefined ? '' : html`, <${Age} view=${view} atMs=${atMs} />`}
+                </div>
               </td>
             </tr>`,
           )}

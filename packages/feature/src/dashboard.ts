@@ -16,7 +16,7 @@ export interface DashboardTable {
     readonly value: string
     /** The name of the agent that has changed it last, and when. */
     readonly by: string
-    readonly atMs: number
+    readonly atMs?: number
   }[]
 }
 
