@@ -32,7 +32,7 @@ export const commandSections: readonly CommandSection[] = [
     'status, logs, peers, doctor, explain, config, metrics, backup, restore, end, version, completion, help',
   ),
   section('experimental', 'Coding agents', 'connect, team, dashboard, mcp, lease'),
-  section('experimental', 'Pools of workers', 'anycast, services'),
+  section('experimental', 'Jobs and pools of workers', 'job, work, anycast, services'),
   section('experimental', 'Other languages and protocols', 'door, a2a, bridge'),
   section('experimental', 'Groups and shared state', 'group, vault, cluster, claim'),
   section('experimental', 'Security', 'ca, enrol, keys, policy, audit, compliance, sbom'),

@@ -91,6 +91,12 @@ export class Output {
     this.#stdout.write(this.#stdout.isTTY === true ? `${line()}\n` : content)
   }
 
+  /** Writes text as it is, without a line break. */
+  text(content: string): void {
+    this.#clearProgress()
+    this.#stdout.write(content)
+  }
+
   /** Prints a line about the run, for people. */
   note(text: string): void {
     this.#clearProgress()

@@ -32,6 +32,7 @@ import type { JobOrder, JobStatus, QueueStatus } from '../place.ts'
 import { taskDigest } from '../result-proof.ts'
 import { encodeValue } from '../values.ts'
 import type { JobsHost } from './host.ts'
+import { measureQueues } from './job-gauges.ts'
 import { jobsHealth } from './jobs-health.ts'
 import { KeeperLines } from './keeper-lines.ts'
 import { WorkerSearch } from './meeting.ts'
@@ -85,7 +86,9 @@ export class Jobs {
     })
     this.workers = new Workers({ host, tracer: tracing.tracer, patience: this.#patience })
     host.handle(callType, ({ from }) => this.workers.meet(from))
-    this.own.openIfUsed()
+    // An agent that lives for one command leaves the file to others until it needs it.
+    if (settings.jobs.servesPeers) this.own.openIfUsed()
+    measureQueues(host.metrics, this.own)
   }
 
   /** Resolves when the job is on the disk of its keeper. */
@@ -130,6 +133,10 @@ export class Jobs {
     const place = await this.#places.of(options.at)
     const { queue } = await this.#patience.call(() => place.status(id), options)
     return new Job({ id, queue, task: undefined, place, patience: this.#patience })
+  }
+
+  async isOwn(at: string | undefined): Promise<boolean> {
+    return (await this.#places.of(at)) === this.own
   }
 
   /** What a handle needs, without asking the keeper. */
@@ -182,20 +189,22 @@ export class Jobs {
   }
 
   health(): readonly HealthLine[] {
-    const own = jobsHealth(this.own.keeper, this.workers, this.#host.settings.jobs.bytesMax)
+    const { bytesMax } = this.#host.settings.jobs
+    const own = jobsHealth(this.own.openIfUsed(), this.workers, bytesMax)
     return [...own, ...this.#places.brokers.health()]
   }
 
   async forgetPeer(peer: AgentId): Promise<RemainingParts> {
-    const count = (await this.own.keeper?.cancelAllOf(peer)) ?? 0
+    const count = (await this.own.openIfUsed()?.cancelAllOf(peer)) ?? 0
     const ended = count === 0 ? [] : [{ kind: 'jobs', note: `${count} of its jobs were cancelled` }]
     return { ended, remaining: [], unchecked: [] }
   }
 
   end(): void {
-    const queues = this.own.keeper?.queues() ?? []
+    const queues = this.own.openIfUsed()?.queues() ?? []
     const count = queues.reduce((sum, one) => sum + one.waiting + one.delayed + one.running, 0)
-    if (count > 0) throw jobError('JOB_CONFLICT', `${count} jobs have not ended; cancel them first`)
+    const mend = 'wait for them, or cancel them with: myelin job cancel --all'
+    if (count > 0) throw jobError('JOB_CONFLICT', `jobs that have not ended: ${count}; ${mend}`)
   }
 
   async close(): Promise<void> {

@@ -4,9 +4,19 @@ import { type FeatureControl, type MethodCalls, NodeError } from '@myelin/featur
 import { jobError } from '../errors.ts'
 import { Job, type JobParts } from '../job.ts'
 import { drainMsDefault, programLeaseMsMin, spanMsMax } from '../limits.ts'
-import { checkOptions, checkQueue, type PlaceOptions, span, whole, workRules } from '../options.ts'
+import {
+  callRules,
+  checkOptions,
+  checkQueue,
+  type PlaceOptions,
+  span,
+  whole,
+  workRules,
+} from '../options.ts'
 import type { JobStatus } from '../place.ts'
 import type { Jobs } from './agent-jobs.ts'
+import { changeAll } from './change-all.ts'
+import { lending } from './lending.ts'
 import type { ProgramRun } from './program-run.ts'
 import { fromProgram, toProgram } from './program-values.ts'
 import { type ProgramCall, ProgramWorker, programOf } from './program-worker.ts'
@@ -17,6 +27,13 @@ type Call = ProgramCall & { readonly slot: { open(): Promise<Jobs> } }
 const programRules = { ...workRules, leaseMs: whole(programLeaseMsMin, spanMsMax) }
 
 const calls: MethodCalls<JobMethods, Call> = {
+  'job-place': async ({ at }, call) => {
+    checkOptions(callRules, { at })
+    return { isOwn: await (await call.slot.open()).isOwn(at), isLent: lending.isOn }
+  },
+  'job-change-all': async ({ step, ...options }, call) => ({
+    changed: await changeAll(await call.slot.open(), step, permitted(options, call)),
+  }),
   'job-submit': async ({ queue, input: _, ...options }, call) => {
     const input = fromProgram('input', call.values.packed('input'))
     const { id } = await (await call.slot.open()).submit(queue, input, permitted(options, call))

@@ -1,6 +1,7 @@
 // What jobs need of their agent.
 
 import type { Tracer } from '@myelin/base'
+import type { CommandHost, ServiceHost } from '@myelin/command'
 import type { FeatureHost, Group, ValueOf } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { settings } from './settings.ts'
@@ -14,5 +15,9 @@ export interface JobsCore {
   readonly mesh: JobsMesh | undefined
   openTracer(): Promise<{ readonly tracer: Tracer } & AsyncDisposable>
 }
+
+/** What `myelin work` needs of its program. */
+export type WorkHost = CommandHost &
+  ServiceHost<{ readonly configuration: { readonly home: string | undefined } }>
 
 export type JobsHost = FeatureHost<ValueOf<Group<typeof settings>>, JobsCore>

@@ -4,13 +4,16 @@ import { type Feature, forwardTo } from '@myelin/feature'
 import type { JobHandler } from '../attempt.ts'
 import type { WorkOptions } from '../options.ts'
 import type { Jobs } from './agent-jobs.ts'
-import type { JobsCore } from './host.ts'
+import type { JobsCore, WorkHost } from './host.ts'
 import { type JobWorker, startWorker } from './job-worker.ts'
-import { callType, jobsFile, manageType, submitType, workType } from './names.ts'
+import { callType, jobsFile, jobVariables, manageType, submitType, workType } from './names.ts'
 import type { JobMethods } from './protocol.ts'
 import { settings } from './settings.ts'
 
 export type { JobWorker } from './job-worker.ts'
+
+/** A shell does not wait long for a keeper that is away. */
+const hurried = { timeoutMs: 1000 }
 
 const methods = ['get', 'list', 'queues', 'submit'] as const
 
@@ -32,11 +35,15 @@ interface Shape {
   readonly attached: { readonly members: JobMembers }
   readonly core: JobsCore
   readonly methods: JobMethods
+  readonly commandHost: WorkHost
 }
 
 export const jobs: Feature<Jobs, typeof settings, Shape> = {
   name: 'jobs',
   settings,
+  // It would take its leases with it a moment later.
+  forOneCall: (given) => ({ jobs: { ...given.jobs, servesPeers: false } }),
+  variables: jobVariables,
   messageTypes: [callType],
   reservedTypes: [submitType, workType, manageType],
   stores: [{ path: jobsFile, writers: 'own lock', save: 'copy', restore: 'goes on' }],
@@ -72,5 +79,32 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
     'job-finish': 'whole',
     'job-beat': 'whole',
     'job-drain': 'whole',
+  },
+  dashboard: {
+    title: 'Jobs',
+    tables: async ({ own }, nameOf) =>
+      (await import('./job-tables.ts')).jobTables(own.keeper, nameOf),
+  },
+  commandGroups: { job: 'Durable jobs that stream, can be cancelled and survive restarts' },
+  commands: {
+    'job submit': async () => (await import('./commands/submit.ts')).jobSubmit,
+    'job list': async () => (await import('./commands/list.ts')).jobList,
+    'job queues': async () => (await import('./commands/queues.ts')).jobQueues,
+    'job show': async () => (await import('./commands/show.ts')).jobShow,
+    'job watch': async () => (await import('./commands/watch.ts')).jobWatch,
+    'job cancel': async () => (await import('./commands/change.ts')).jobCancel,
+    'job retry': async () => (await import('./commands/change.ts')).jobRetry,
+    work: async () => (await import('./commands/work.ts')).work,
+  },
+  completions: {
+    queues: {
+      placeholder: 'QUEUE',
+      names: async (agent) =>
+        (await agent.call('job-queues', hurried)).queues.map(({ queue }) => queue),
+    },
+    jobs: {
+      placeholder: 'JOB',
+      names: async (agent) => (await agent.call('job-list', hurried)).jobs.map(({ id }) => id),
+    },
   },
 }

@@ -34,7 +34,8 @@ export class KeeperLines {
   async accept(stream: LineStream & { readonly type: string }, from: AgentId): Promise<void> {
     const line = new Line(stream, this.#parts.host.clock, from)
     const others = [...this.#lines.values()].filter((agent) => agent === from)
-    if (this.#isClosed || others.length > workersPerPeerMax) return line.close(closed('agent'))
+    const isAway = this.#isClosed || !this.#parts.host.settings.jobs.servesPeers
+    if (isAway || others.length > workersPerPeerMax) return line.close(closed('agent'))
     this.#lines.set(line, from)
     if (stream.type === submitType) this.#serveSubmitter(line, from)
     else this.#serveWorker(line, from)

@@ -104,7 +104,7 @@ export class WorkerSearch implements Disposable {
 
   /** Call this when a job begins to wait. */
   start(): void {
-    if (this.#timer !== undefined || this.#isClosed) return
+    if (this.#timer !== undefined || this.#isClosed || !this.#host.settings.jobs.servesPeers) return
     this.#round = 0
     this.#timer = this.#host.clock.setTimer(10, () => this.#search())
   }

@@ -12,3 +12,13 @@ export const callType = 'mesh-jobs'
 export const jobsFile = 'jobs.sqlite'
 
 export const resourceOf = (queue: string): string => `job/${queue}`
+
+/** What the command of `myelin work` learns about its job. It may run `myelin` itself, which must accept them. */
+export const jobVariables = [
+  'MYELIN_JOB_ID',
+  'MYELIN_JOB_QUEUE',
+  'MYELIN_JOB_ATTEMPT',
+  'MYELIN_JOB_FENCE',
+  'MYELIN_JOB_FROM',
+  'MYELIN_JOB_SUBMITTER',
+] as const

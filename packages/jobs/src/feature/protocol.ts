@@ -54,6 +54,16 @@ export type WorkNews =
     }
 
 export interface JobMethods {
+  /** For commands only, as is the next. `isLent` says that the agent runs inside a `myelin work`. */
+  'job-place': {
+    params: PlaceOptions
+    result: { readonly isOwn: boolean; readonly isLent: boolean }
+  }
+  /** Cancels the jobs that have not ended, or retries the dead ones. */
+  'job-change-all': {
+    params: Asking & { readonly step: 'cancel' | 'retry'; readonly queue?: string | undefined }
+    result: { readonly changed: number }
+  }
   'job-submit': { params: Submitting; result: { readonly id: string; readonly queue: string } }
   'job-status': { params: AboutJob; result: JobStatus }
   'job-cancel': { params: AboutJob; result: JobStatus }
@@ -105,6 +115,8 @@ function named<Options>(rules: Options): Schema<Record<Exclude<keyof Options, 's
 const aboutJob = { ...named(callRules), id: later }
 
 export const jobSchemas: MethodSchemas<JobMethods> = {
+  'job-place': { at: later },
+  'job-change-all': { ...named(callRules), queue: later, step: checks.oneOf('cancel', 'retry') },
   'job-submit': { ...named(submitRules), queue: later, input: later },
   'job-status': aboutJob,
   'job-cancel': aboutJob,

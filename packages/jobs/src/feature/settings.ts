@@ -1,6 +1,15 @@
 // The settings of jobs.
 
-import { group, hour, integer, milliseconds, second, secretPathForm, text } from '@myelin/feature'
+import {
+  flag,
+  group,
+  hour,
+  integer,
+  milliseconds,
+  second,
+  secretPathForm,
+  text,
+} from '@myelin/feature'
 
 const day = 24 * hour
 
@@ -29,6 +38,9 @@ export const settings = {
       'How long a worker may be silent before its jobs go to others.',
       milliseconds(30 * second, 200, hour),
     ),
+    servesPeers: flag('Whether other agents can use the queues that this agent keeps.', {
+      default: true,
+    }),
     bytesMax: integer('Size of the jobs in the home at which new ones are refused.', {
       default: 8 * 2 ** 30,
       min: 2 ** 20,

@@ -166,6 +166,15 @@ export class JobRows {
     return this.#entries(sql, [afterSeq, submitter, limit])
   }
 
+  /** The newest jobs, or dead ones of a queue, in a time that does not grow with the jobs. */
+  latest(limit: number, deadOf?: string): readonly JobEntry[] {
+    if (deadOf === undefined)
+      return this.#entries('SELECT * FROM job ORDER BY seq DESC LIMIT ?', [limit])
+    const sql = `SELECT * FROM job WHERE state = 4 AND queue = ?
+      ORDER BY lane DESC, priority, seq DESC LIMIT ?`
+    return this.#entries(sql, [deadOf, limit])
+  }
+
   /** The lanes in which jobs wait. */
   lanes(queue: string): Set<number> {
     const sql = 'SELECT min(lane) FROM job WHERE state = 0 AND queue = ? AND lane > ?'

@@ -157,6 +157,13 @@ export class Keeper {
       }))
   }
 
+  /** For a glance: it does not wait for the disk. */
+  latest(limit: number, deadOf?: string): readonly JobStatus[] {
+    return this.#shelf
+      .use(({ rows }) => rows.latest(limit, deadOf))
+      .map((one) => this.#statusOf(one))
+  }
+
   serve(link: WorkerLink, holds: readonly Hold[]): Shift {
     return this.#leases.serve(link, holds)
   }

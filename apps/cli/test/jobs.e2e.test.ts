@@ -1,0 +1,115 @@
+// The commands of jobs as processes, in a folder without `myelin up` and with it.
+
+import assert from 'node:assert/strict'
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type TestContext, test } from 'node:test'
+import { eventually } from '@myelin/testkit'
+import { type RunningMyelin, runMyelin, startMyelin } from './run-myelin.ts'
+
+/** The input is a script, so one worker serves all cases. */
+const shell = ['work', 'q', '--grace-ms', '200', '--', 'sh']
+
+async function folder(t: TestContext) {
+  const cwd = mkdtempSync(join(tmpdir(), 'myelin-jobs-'))
+  const place = { cwd, environment: { HOME: cwd, PATH: '/usr/bin:/bin' } }
+  const started: RunningMyelin[] = []
+  t.after(async () => {
+    await Promise.all(started.map((one) => one[Symbol.asyncDispose]()))
+    rmSync(cwd, { recursive: true, force: true })
+  })
+  const run = (...words: string[]) => runMyelin(words, place)
+  await run('init', 'ann')
+  writeFileSync(join(cwd, 'myelin.toml'), 'name = "ann"\nlisten = []\ndiscovery.use = ["static"]\n')
+  return {
+    place,
+    run,
+    submit: async (...words: string[]) => (await run('job', 'submit', 'q', ...words)).stdout.trim(),
+    start: (...words: string[]) => started[started.push(startMyelin(words, place)) - 1] as RunningMyelin,
+    /** The process id that a script has written. */
+    pidIn: async (name: string) => {
+      const read = () => existsSync(join(cwd, name)) && Number(readFileSync(join(cwd, name), 'utf8'))
+      return (await eventually(read, { what: name })) as number
+    },
+  }
+}
+
+/** It ignores TERM, as does the process that it starts. */
+const stubborn = (name: string) => `trap '' TERM; sleep 120 & echo $! > ${name}; wait`
+
+function ends(pid: number): Promise<unknown> {
+  const isGone = () => {
+    try {
+      process.kill(pid, 0)
+      // In a container, nobody may collect an orphan.
+      return / Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'))
+    } catch (error) {
+      return (error as NodeJS.ErrnoException).code === 'ESRCH'
+    }
+  }
+  return eventually(isGone, { what: `the end of the process ${pid}` })
+}
+
+test('jobs are stored without an agent, and a worker in the same folder runs them', async (t) => {
+  const { run, start, place } = await folder(t)
+  const script = 'echo $MYELIN_JOB_QUEUE $MYELIN_JOB_ATTEMPT; printf "a\\033\\377"'
+  const [stored, absent, late] = await Promise.all([
+    run('job', 'submit', 'q', script),
+    run('work', 'q', '--', 'no-such-program'),
+    run('job', 'submit', 'idle', '--wait', '--timeout-ms', '300'),
+  ])
+  assert.match(stored.stderr, /runs when the agent does/)
+  assert.match(absent.stderr, /there is no program "no-such-program"/)
+  assert.deepEqual([stored.code, absent.code, late.code], [0, 1, 5])
+  const watching = run('job', 'watch', stored.stdout.trim())
+  const worker = start(...shell)
+  assert.equal(Buffer.from((await watching).bytes).toString('latin1'), 'q 1\na\u001b\u00ff')
+  const [dead, large] = await Promise.all([
+    run('job', 'submit', 'q', 'printf "so\\033rry" >&2; exit 7', '--attempts', '1', '--wait'),
+    runMyelin(['job', 'submit', 'q', '-', '--wait'], { ...place, input: 'head -c 9000000 /dev/zero' }),
+  ])
+  assert.equal(dead.code, 3)
+  assert.match(dead.stderr, /JOB_DEAD: .*exit code 7: so\\u001brry/)
+  assert.deepEqual([large.code, large.bytes.length], [0, 9_000_000])
+  worker.kill('SIGINT')
+  assert.equal(await worker.exit, 0)
+  assert.equal((await run('job', 'retry', '--queue', 'q')).stdout, 'retried 1 job\n')
+  assert.equal((await run('job', 'cancel', '--all')).stdout, 'cancelled 2 jobs\n')
+  const unchanged = await run('job', 'cancel', stored.stdout.trim())
+  assert.deepEqual([unchanged.code, unchanged.stdout], [1, 'cancelled 0 jobs\n'])
+})
+
+test('a cancellation, and the death of the worker, end all processes of a job', async (t) => {
+  const { run, start, submit, pidIn } = await folder(t)
+  await start('up', '--json').line(/"ready"/)
+  const worker = start(...shell)
+  const cancelled = await submit(stubborn('first'))
+  const pid = await pidIn('first')
+  const watching = run('job', 'watch', cancelled, '--json')
+  await run('job', 'cancel', cancelled)
+  await ends(pid)
+  assert.equal((await watching).code, 4)
+  const id = await submit(stubborn('second'))
+  const orphan = await pidIn('second')
+  worker.kill('SIGKILL')
+  await ends(orphan)
+  const { state, attempt } = JSON.parse((await run('job', 'show', id, '--json')).stdout)
+  assert.deepEqual([state, attempt], ['waiting', 1])
+})
+
+test('Ctrl-C lets a job finish, and a second worker then takes the agent over', async (t) => {
+  const { run, start, submit, pidIn, place } = await folder(t)
+  const first = start(...shell)
+  await first.line(/working on/)
+  const second = start('work', 'other', '--', 'cat')
+  const id = await submit('echo $$ > runs; until [ -e go ]; do sleep 0.05; done; echo finished')
+  await Promise.all([pidIn('runs'), second.line(/working on/)])
+  first.kill('SIGINT')
+  await first.line(/finishing the jobs/)
+  writeFileSync(join(place.cwd, 'go'), '')
+  assert.equal(await first.exit, 0)
+  const echoed = await run('job', 'submit', 'other', '{ "a": 1 }', '--watch')
+  assert.equal(echoed.stdout, '{"a":1}\n')
+  assert.equal((await run('job', 'watch', id, '--wait')).stdout, 'finished\n')
+})

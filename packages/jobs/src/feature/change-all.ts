@@ -1,0 +1,50 @@
+// Cancels or retries many jobs, with the calls that every place has.
+
+import { hasCode } from '../errors.ts'
+import { listedMax } from '../limits.ts'
+import type { ListOptions } from '../options.ts'
+import type { JobState } from '../place.ts'
+import type { Jobs } from './agent-jobs.ts'
+
+type Step = 'cancel' | 'retry'
+
+/** Jobs change their states meanwhile, so a further pass finds those that the last has missed. */
+const cancelPassesMax = 5
+
+/** Resolves with the number of jobs that it has changed. */
+export async function changeAll(jobs: Jobs, step: Step, options: ListOptions): Promise<number> {
+  if (step === 'retry') return await changeState(jobs, step, { ...options, state: 'dead' })
+  let changed = 0
+  for (let pass = 0, before = -1; pass < cancelPassesMax && changed > before; pass += 1) {
+    before = changed
+    // The running ones come last, or waiting ones would take their places.
+    for (const state of ['delayed', 'waiting', 'running'] satisfies JobState[])
+      changed += await changeState(jobs, step, { ...options, state })
+  }
+  return changed
+}
+
+async function changeState(jobs: Jobs, step: Step, filter: ListOptions): Promise<number> {
+  const { at, timeoutMs, signal } = filter
+  const change = async (id: string) => {
+    const { place, patience } = await jobs.partsOf(id, { at })
+    try {
+      const { state } = await patience.call(() => place[step](id), { timeoutMs })
+      return step === 'retry' || state === 'cancelled'
+    } catch (error) {
+      if (hasCode(error, 'JOB_UNKNOWN')) return false
+      throw error
+    }
+  }
+  let changed = 0
+  for (let page = await jobs.list({ ...filter, limit: listedMax }); page.length > 0; ) {
+    signal?.throwIfAborted()
+    // The last job of this page may expire soon after its change.
+    const before = page.length < listedMax ? undefined : page.at(-1)?.id
+    const next =
+      before === undefined ? [] : await jobs.list({ ...filter, before, limit: listedMax })
+    changed += (await Promise.all(page.map(({ id }) => change(id)))).filter(Boolean).length
+    page = next
+  }
+  return changed
+}

@@ -1,0 +1,92 @@
+// One job as one run of a command.
+
+import { once } from 'node:events'
+import { describeError } from '@myelin/base'
+import { reasonLengthMax } from '../../limits.ts'
+import type { jobVariables } from '../names.ts'
+import type { GivenJob } from '../protocol.ts'
+import { bytesOf } from './job-output.ts'
+import { OutputLines } from './output-lines.ts'
+import type { Environment, Group, ProcessGroups } from './process-groups.ts'
+
+export interface CommandTerms {
+  readonly command: readonly string[]
+  readonly environment: Environment
+  readonly groups: ProcessGroups
+  /** Gets the standard error of the command. */
+  complains(text: string): void
+}
+
+export interface RunParts {
+  readonly job: GivenJob
+  readonly signal: AbortSignal
+  /** The command waits while this does. */
+  send(parts: readonly unknown[]): Promise<unknown>
+}
+
+export type CommandEnding = { readonly result: unknown } | { readonly error: string }
+
+/** The words before it take the rest of a reason. */
+const tailLengthMax = reasonLengthMax - 100
+
+/** Never rejects. Resolves when nothing of the command runs any more. */
+export async function runCommand(terms: CommandTerms, parts: RunParts): Promise<CommandEnding> {
+  const { job, signal } = parts
+  let group: Group | undefined
+  let isStopped = false
+  // The pipes stay open until then, so that a command can say its last words.
+  const stop = async () => {
+    isStopped = true
+    await group?.end()
+    for (const pipe of group?.child.stdio ?? []) pipe?.destroy()
+  }
+  signal.addEventListener('abort', stop)
+  try {
+    const { TRACEPARENT: _, ...inherited } = terms.environment
+    group = terms.groups.start(terms.command, { ...inherited, ...variablesOf(job) })
+    const { child } = group
+    await once(child, 'spawn')
+    const closed = once(child, 'close')
+    let tail = ''
+    child.stderr.setEncoding('utf8').on('data', (text: string) => {
+      tail = (tail + text).slice(-tailLengthMax)
+      terms.complains(text)
+    })
+    // A command need not read its input.
+    child.stdin.on('error', () => {}).end(bytesOf(job.input))
+    const lines = new OutputLines()
+    let failure: unknown
+    const send = async (some: readonly unknown[]) => {
+      if (some.length === 0 || isStopped) return
+      await parts.send(some).catch((error: unknown) => {
+        failure = error
+        void stop()
+      })
+    }
+    for await (const chunk of child.stdout) await send(lines.push(chunk))
+    await send(lines.rest())
+    const [code, killer] = await closed
+    if (isStopped) throw failure ?? signal.reason
+    if (code === 0) return { result: lines.result() }
+    const how = code === null ? `was killed by ${killer}` : `has ended with the exit code ${code}`
+    const words = tail.trim().toWellFormed()
+    return { error: `the command ${how}${words === '' ? '' : `: ${words}`}` }
+  } catch (error) {
+    return { error: describeError(signal.aborted ? signal.reason : error) }
+  } finally {
+    signal.removeEventListener('abort', stop)
+    await stop()
+  }
+}
+
+function variablesOf(job: GivenJob): Record<(typeof jobVariables)[number], string> {
+  return {
+    MYELIN_JOB_ID: job.id,
+    MYELIN_JOB_QUEUE: job.queue,
+    MYELIN_JOB_ATTEMPT: `${job.attempt}`,
+    MYELIN_JOB_FENCE: `${job.fence}`,
+    MYELIN_JOB_FROM: job.from,
+    MYELIN_JOB_SUBMITTER: job.submitter,
+    ...(job.trace !== undefined && { TRACEPARENT: job.trace }),
+  }
+}

@@ -1,0 +1,95 @@
+// How the commands reach the jobs: through the running agent, or by opening its home for a moment.
+
+import { setTimeout as delay } from 'node:timers/promises'
+import { MyelinError } from '@myelin/base'
+import {
+  type AgentCalls,
+  type AgentChoice,
+  agentOptions,
+  type CommandHost,
+  type OptionSpecs,
+  printableReason,
+} from '@myelin/command'
+import type { JobMethods } from '../protocol.ts'
+
+export type JobCalls = AgentCalls<JobMethods>
+
+export interface Reaching {
+  readonly host: CommandHost
+  readonly options: AgentChoice
+  readonly signal: AbortSignal
+}
+
+export const placeOptions = {
+  at: {
+    kind: 'text',
+    value: 'PLACE',
+    describes:
+      'Agent or broker that keeps the queue (default: the setting jobs.at, or this agent).',
+  },
+  ...agentOptions,
+} as const satisfies OptionSpecs
+
+export const jobOperand = { describes: 'Id of the job.' } as const
+
+/** How long a command waits for others that have opened the same home, and between its looks, in ms. */
+const turnMsMax = 20_000
+const lookMs = 200
+
+/** Of commands that open one home at once, one has the jobs, and the others wait for their turn. */
+export async function withJobs<Value>(
+  { host, options, signal }: Reaching,
+  use: (calls: JobCalls) => Promise<Value>,
+): Promise<Value> {
+  return await inTurn(signal, async () => {
+    await using calls = await host.openAgent<JobMethods>(options)
+    return await use(calls)
+  })
+}
+
+/** Repeats what has failed because another process has the file. Nothing has happened then. */
+export async function inTurn<Value>(
+  signal: AbortSignal,
+  work: () => Promise<Value>,
+): Promise<Value> {
+  for (const endMs = performance.now() + turnMsMax; ; await nap(signal))
+    try {
+      return await work()
+    } catch (error) {
+      const isTaken = codeOf(error) === 'JOB_STORE' && /another process/.test(String(error))
+      if (!isTaken || performance.now() > endMs) throw harmless(error)
+    }
+}
+
+/** Undefined if the agent is not running. */
+export async function runningAgent({ host, options }: Reaching): Promise<JobCalls | undefined> {
+  try {
+    return await host.openDaemon<JobMethods>(options)
+  } catch (error) {
+    if (codeOf(error) === 'NODE_DAEMON_ABSENT') return undefined
+    throw error
+  }
+}
+
+/** Whether a call has failed because the agent has stopped. */
+export function isAgentGone(error: unknown): boolean {
+  if (codeOf(error) === 'NODE_CONTROL') return (error as MyelinError).kind === 'recoverable'
+  return codeOf(error) === 'JOB_CLOSED'
+}
+
+export function codeOf(error: unknown): string | undefined {
+  return error instanceof MyelinError ? error.code : undefined
+}
+
+/** Rejects with the reason of the signal. */
+export async function nap(signal: AbortSignal): Promise<void> {
+  await delay(lookMs * (0.5 + Math.random()), undefined, { signal }).catch(() => {})
+  signal.throwIfAborted()
+}
+
+/** The message of such an error may be the words of a keeper or a worker. */
+function harmless(error: unknown): unknown {
+  if (codeOf(error)?.startsWith('JOB_'))
+    (error as Error).message = printableReason((error as Error).message)
+  return error
+}

@@ -1,0 +1,48 @@
+// myelin job list: the newest jobs.
+
+import { defineCommand, numberOption, storedLine, usageError } from '@myelin/command'
+import { listedDefault, listedMax } from '../../limits.ts'
+import { jobStates } from '../../place.ts'
+import { placeOptions, withJobs } from './job-agent.ts'
+
+export const jobList = defineCommand({
+  name: 'job list',
+  summary: 'List jobs, the newest first.',
+  options: {
+    queue: { kind: 'text', value: 'QUEUE', describes: 'Only the jobs of this queue.' },
+    state: {
+      kind: 'text',
+      value: 'STATE',
+      values: jobStates,
+      describes: 'Only jobs in this state.',
+    },
+    limit: { kind: 'text', value: 'N', describes: `At most so many (default: ${listedDefault}).` },
+    before: { kind: 'text', value: 'JOB', describes: 'Only jobs that are older than this one.' },
+    ...placeOptions,
+  },
+  examples: ['myelin job list', 'myelin job list --queue shout --state dead --json'],
+  run: async ({ options, host, output, signal }) => {
+    const { queue, before, at } = options
+    const limit = numberOption('limit', options.limit, { min: 1, max: listedMax }) ?? listedDefault
+    const state = jobStates.find((one) => one === options.state)
+    if (state !== options.state) throw usageError(`--state must be one of ${jobStates.join(', ')}`)
+    const found = await withJobs({ host, options, signal }, (calls) =>
+      calls.call('job-list', { queue, state, before, limit, at }, signal),
+    )
+    const rows = found.jobs.map((job) => [
+      job.id,
+      storedLine(output, job.queue),
+      job.state,
+      `${job.attempt}/${job.attempts}`,
+      new Date(job.createdMs).toISOString(),
+      job.state === 'done' ? '' : storedLine(output, job.error ?? ''),
+    ])
+    const titles = ['JOB', 'QUEUE', 'STATE', 'ATTEMPT', 'SUBMITTED', 'ERROR']
+    const fit = { whole: 'JOB', spare: ['SUBMITTED', 'ATTEMPT'] }
+    if (rows.length === 0 && !output.isJson) output.note('there are no such jobs')
+    else output.result(found, () => output.table([titles, ...rows], fit))
+    if (rows.length === limit && !output.isJson)
+      output.note(`there may be older ones; add --before ${found.jobs.at(-1)?.id}`)
+    return 0
+  },
+})

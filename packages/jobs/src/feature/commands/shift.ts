@@ -1,0 +1,117 @@
+// The work of `myelin work` over one connection to its agent.
+
+import { systemClock } from '@myelin/base/system'
+import { type Output, printableReason } from '@myelin/command'
+import type { GivenJob, Working } from '../protocol.ts'
+import { type CommandTerms, runCommand } from './command-run.ts'
+import { inTurn, type JobCalls } from './job-agent.ts'
+
+export interface ShiftTerms extends CommandTerms {
+  readonly asked: Working & { readonly leaseMs: number }
+  readonly drainMs: number
+  readonly output: Output
+  /** Begins the drain. */
+  readonly signal: AbortSignal
+}
+
+/** A connection can have 32 calls in progress. The others are for the channel, the heartbeat and the drain. */
+const callsMax = 24
+
+export class Shift {
+  readonly #calls: JobCalls
+  readonly #terms: ShiftTerms
+  readonly #runs = new Map<
+    number,
+    { readonly stop: AbortController; readonly over: Promise<void> }
+  >()
+  readonly #waiting: (() => void)[] = []
+  #free = callsMax
+
+  constructor(calls: JobCalls, terms: ShiftTerms) {
+    this.#calls = calls
+    this.#terms = terms
+  }
+
+  /** Resolves after the drain, and rejects if the agent has gone. Either way, no command runs any more. */
+  async run(): Promise<void> {
+    const { asked, signal } = this.#terms
+    using opened = new DisposableStack()
+    try {
+      const channel = await inTurn(signal, async () => {
+        // A file that a command has created while the agent started is opened by this.
+        if ((await this.#calls.call('job-place', { at: asked.at })).isOwn)
+          await this.#calls.call('job-queues', { at: asked.at })
+        return await this.#calls.follow('job-work', asked)
+      })
+      for await (const news of channel)
+        if (news.kind === 'ready') this.#begin(news.worker, opened)
+        else if (news.kind === 'job') this.#take(news)
+        else this.#runs.get(news.run)?.stop.abort(news.message)
+    } finally {
+      for (const { stop } of this.#runs.values()) stop.abort('the agent has stopped')
+      await Promise.all(Array.from(this.#runs.values(), ({ over }) => over))
+    }
+  }
+
+  #begin(worker: number, opened: DisposableStack): void {
+    const { asked, drainMs, output, signal } = this.#terms
+    // The channel fails too if one of these does.
+    const beat = () => {
+      if (opened.disposed) return
+      void this.#calls.call('job-beat', { worker }).catch(() => {})
+      systemClock.setTimer(asked.leaseMs / 10, beat)
+    }
+    beat()
+    const drain = () => {
+      void this.#calls.call('job-drain', { worker, drainMs }).catch(() => {})
+      if (this.#runs.size > 0)
+        output.note(`finishing the jobs that run (${this.#runs.size}); a second signal aborts them`)
+    }
+    signal.addEventListener('abort', drain)
+    opened.defer(() => signal.removeEventListener('abort', drain))
+    if (signal.aborted) drain()
+    const { queue, concurrency } = asked
+    this.#tell(
+      { event: 'working', queue, concurrency },
+      `working on "${queue}", ${concurrency} at a time`,
+    )
+  }
+
+  #take(job: GivenJob): void {
+    const { id, run, attempt } = job
+    const stop = new AbortController()
+    const work = async () => {
+      this.#tell({ event: 'started', id, attempt }, `${id} started, attempt ${attempt}`)
+      const send = (parts: readonly unknown[]) =>
+        this.#limited(() => this.#calls.call('job-yield', { run, parts }, stop.signal))
+      const ending = await runCommand(this.#terms, { job, signal: stop.signal, send })
+      const finishing = this.#limited(() => this.#calls.call('job-finish', { run, ...ending }))
+      const refused = await finishing.then(
+        () => undefined,
+        (error: Error) => error.message,
+      )
+      const reason = stop.signal.reason ?? ('error' in ending ? ending.error : refused)
+      const event = stop.signal.aborted ? 'aborted' : reason === undefined ? 'finished' : 'failed'
+      this.#tell({ event, id, attempt, reason }, `${id} ${event}${reason ? `: ${reason}` : ''}`)
+    }
+    this.#runs.set(run, { stop, over: work().finally(() => this.#runs.delete(run)) })
+  }
+
+  async #limited(call: () => Promise<unknown>): Promise<void> {
+    if (this.#free > 0) this.#free -= 1
+    else await new Promise<void>((resolve) => this.#waiting.push(resolve))
+    try {
+      await call()
+    } finally {
+      const next = this.#waiting.shift()
+      if (next === undefined) this.#free += 1
+      else next()
+    }
+  }
+
+  #tell(record: object, line: string): void {
+    const { output } = this.#terms
+    if (output.isJson) output.record(record, () => '')
+    else output.note(printableReason(line))
+  }
+}

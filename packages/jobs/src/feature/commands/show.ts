@@ -1,0 +1,72 @@
+// myelin job show: the state of one job.
+
+import { base64urlEncode, utf8Decode } from '@myelin/base'
+import {
+  agentNaming,
+  alignColumns,
+  defineCommand,
+  payloadLine,
+  showValue,
+  storedLine,
+} from '@myelin/command'
+import { describeWait } from '../../job.ts'
+import { isEnd } from '../../place.ts'
+import { withoutAgent } from './following.ts'
+import { jobOperand, placeOptions, withJobs } from './job-agent.ts'
+import { bytesOf, shown } from './job-output.ts'
+
+/** Characters of a reason or a result that a terminal gets. */
+const lengthMax = 2000
+
+export const jobShow = defineCommand({
+  name: 'job show',
+  summary: 'Show the state of a job, and its result or its last error.',
+  details: ['"myelin job watch --wait" writes the result exactly.'],
+  options: { ...placeOptions },
+  operands: { job: jobOperand },
+  examples: ['myelin job show 019b5e3c8f00a1b2c3d4e5f60718293a --json'],
+  run: async ({ operands, options, host, output, signal }) => {
+    const asked = { id: operands.job, at: options.at }
+    const { job, signed, isAsleep, nameOf } = await withJobs(
+      { host, options, signal },
+      async (calls) => {
+        const job = await calls.call('job-status', asked, signal)
+        return {
+          job,
+          signed: job.state === 'done' ? await calls.call('job-result', asked, signal) : undefined,
+          isAsleep: !calls.isDaemon && (await calls.call('job-place', { at: asked.at })).isOwn,
+          nameOf: await agentNaming(calls, output),
+        }
+      },
+    )
+    const result = signed && {
+      ...shown(signed.value),
+      worker: signed.worker,
+      proof: base64urlEncode(signed.proof),
+    }
+    output.result({ ...job, result }, () => {
+      const time = (ms: number | undefined) => (ms === undefined ? ms : new Date(ms).toISOString())
+      const why = isAsleep ? `the agent is not running; ${withoutAgent}` : describeWait(job)
+      const facts = {
+        ...{ job: job.id, queue: job.queue },
+        state: isEnd(job.state) ? job.state : `${job.state}: ${why}`,
+        attempt: `${job.attempt} of ${job.attempts}`,
+        ...{ priority: `${job.priority}`, parts: `${job.parts}` },
+        ...{ submitter: nameOf(job.submitter), worker: job.worker && nameOf(job.worker) },
+        ...{ submitted: time(job.createdMs), started: time(job.startedMs), due: time(job.dueMs) },
+        ...{ ended: time(job.endedMs), expires: time(job.expiresMs), trace: job.trace },
+        ...{ error: job.error, result: signed && resultText(signed.value) },
+      }
+      return alignColumns(
+        Object.entries(facts).flatMap(([name, fact]) =>
+          fact ? [[name, storedLine(output, fact, lengthMax)]] : [],
+        ),
+      )
+    })
+    return 0
+  },
+})
+
+function resultText(value: unknown): string {
+  return utf8Decode(bytesOf(value))?.replace(/\n$/, '') ?? payloadLine(showValue(value))
+}

@@ -1,0 +1,127 @@
+// myelin job submit: stores a job, and may wait for it.
+
+import {
+  defineCommand,
+  numberOption,
+  printable,
+  tellingStop,
+  textOrInput,
+  timeoutOf,
+  typedValue,
+  usageError,
+  valueForms,
+} from '@myelin/command'
+import * as limits from '../../limits.ts'
+import { tracePattern } from '../../options.ts'
+import { isEnd } from '../../place.ts'
+import { exitDetails, followJob, waitOption, withoutAgent } from './following.ts'
+import { inTurn, placeOptions, type Reaching, runningAgent, withJobs } from './job-agent.ts'
+import { textOrBytes } from './job-output.ts'
+
+const text = <Value extends string>(value: Value, describes: string) =>
+  ({ kind: 'text', value, describes }) as const
+
+export const jobSubmit = defineCommand({
+  name: 'job submit',
+  summary: 'Put a job into a queue, and print its id.',
+  details: [
+    'An INPUT that is JSON is passed as such, and any other as text. The standard input is passed exactly, as text or bytes, unless you add --as json.',
+    'If the agent is not running, the job is stored, and runs when "myelin up" or "myelin work" does.',
+    `With --wait or --watch, the command goes on as "myelin job watch" does. ${exitDetails}`,
+  ],
+  options: {
+    wait: { kind: 'flag', describes: 'Wait for the end, and print the result instead of the id.' },
+    watch: { kind: 'flag', describes: 'The same, with the parts as they come.' },
+    as: { ...text('FORM', 'Pass the input as text, json or bytes.'), values: valueForms },
+    priority: text('N', 'Higher ones run first (default: 0).'),
+    attempts: text('N', 'How often the job may begin (default: 5).'),
+    'delay-ms': text('MS', 'Begin after this time, such as 10m.'),
+    'backoff-ms': text('MS', 'Delay after the first failure, which then doubles (default: 1s).'),
+    'time-limit-ms': text('MS', 'End an attempt after this time (default: never).'),
+    'keep-ms': text('MS', 'Keep the job so long after its end (default: the setting jobs.keepMs).'),
+    'idempotency-key': text('KEY', 'Submitting again with this key gives the same job.'),
+    affinity: text('KEY', 'Jobs with this key go to the same worker.'),
+    ...waitOption,
+    ...placeOptions,
+  },
+  operands: {
+    queue: { describes: 'Name of the queue.' },
+    input: { describes: 'Text or JSON, or "-" for the standard input.', optional: true },
+  },
+  examples: [
+    'myelin job submit shout hello --watch',
+    `myelin job submit resize '{"width":640}' --priority 5 --time-limit-ms 10m`,
+    'myelin job submit compress - --wait < notes.md',
+  ],
+  run: async (context) => {
+    const { operands, options, host, output, environment } = context
+    const { at } = options
+    const [isWaiting, timeoutMs] = [options.wait || options.watch, timeoutOf(options)]
+    const span = (name: 'delay-ms' | 'backoff-ms' | 'time-limit-ms' | 'keep-ms', min = 0) =>
+      numberOption(name, options[name], { min, max: limits.spanMsMax })
+    const order = {
+      ...{ queue: operands.queue, at, affinity: options.affinity },
+      priority: priorityOf(options.priority),
+      attempts: numberOption('attempts', options.attempts, { min: 1, max: limits.attemptsMax }),
+      ...{ delayMs: span('delay-ms'), backoffMs: span('backoff-ms') },
+      ...{ timeLimitMs: span('time-limit-ms', 1), keepMs: span('keep-ms', limits.keepMsMin) },
+      idempotencyKey: options['idempotency-key'],
+      trace: tracePattern.exec(environment.TRACEPARENT ?? '')?.[0],
+      timeoutMs,
+      // Until `signal` is read, Ctrl-C ends the wait for the input.
+      input: await inputOf(operands.input, options.as),
+    }
+    const reaching = { host, options, signal: context.signal }
+    const { id, status, isAsleep } = await withJobs(reaching, async (calls) => {
+      const { isOwn } = await calls.call('job-place', { at }, reaching.signal)
+      const submitting = calls.call('job-submit', order, reaching.signal)
+      const { id } = await tellingStop(submitting, 'the job may have been stored')
+      // The job is stored, whatever happens now.
+      const asked = { id, at, timeoutMs: 1000 }
+      const status = await calls.call('job-status', asked).catch(() => undefined)
+      return { id, status, isAsleep: isOwn && !calls.isDaemon }
+    })
+    const isAgentRunning = !isAsleep || (await tellNewAgent(reaching, id))
+    const { state, workers } = status ?? {}
+    const submitted = { id, queue: order.queue, state, workers, isAgentRunning }
+    if (isWaiting) {
+      if (output.isJson) output.record({ kind: 'submitted', ...submitted }, () => '')
+      return await followJob({ ...reaching, output, id, at, hasParts: options.watch, timeoutMs })
+    }
+    output.result(submitted, () => [id])
+    if (output.isJson || state === undefined) return 0
+    if (isEnd(state)) {
+      if (order.idempotencyKey !== undefined) output.note(`the job of this key is ${state}`)
+    } else if (!isAgentRunning) output.note(`stored; it runs when the agent does: ${withoutAgent}`)
+    else if (workers === 0) output.note(`stored; no worker serves "${order.queue}" at the moment`)
+    return 0
+  },
+})
+
+async function inputOf(word: string | undefined, as: string | undefined): Promise<unknown> {
+  const form = valueForms.find((name) => name === as)
+  if (as !== form)
+    throw usageError(`--as must be text, json or bytes, not "${printable(as ?? '')}"`)
+  if (word === undefined) {
+    if (form === undefined) return undefined
+    throw usageError('INPUT is missing; write "-" for the standard input')
+  }
+  // Indented JSON is much longer than what is stored of it.
+  const written = await textOrInput(word, (form === 'json' ? 4 : 1) * limits.valueBytesMax)
+  return word === '-' && form === undefined ? textOrBytes(written) : typedValue(written, form)
+}
+
+function priorityOf(written: string | undefined): number | undefined {
+  if (written === undefined) return undefined
+  const max = limits.priorityMax
+  if (/^-?\d+$/.test(written) && Math.abs(Number(written)) <= max) return Number(written) || 0
+  throw usageError(`--priority must be a whole number from -${max} to ${max}`)
+}
+
+/** An agent that has started meanwhile could not open the file, or has not seen it. Resolves with false if none has. */
+async function tellNewAgent(reaching: Reaching, id: string): Promise<boolean> {
+  await using calls = await runningAgent(reaching).catch(() => undefined)
+  if (calls === undefined) return false
+  await inTurn(reaching.signal, () => calls.call('job-status', { id })).catch(() => {})
+  return true
+}

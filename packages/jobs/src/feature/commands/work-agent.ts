@@ -1,0 +1,83 @@
+// The agent of `myelin work`: the one that is running, or else one that runs inside the command.
+
+import type { AgentChoice, CommandContext } from '@myelin/command'
+import type { PlaceOptions } from '../../options.ts'
+import type { WorkHost } from '../host.ts'
+import { lending } from '../lending.ts'
+import { codeOf, inTurn, isAgentGone, type JobCalls, nap, runningAgent } from './job-agent.ts'
+
+export interface WorkContext extends CommandContext<WorkHost> {
+  readonly options: AgentChoice & PlaceOptions
+  /** Whether the command line has options for an agent that is about to start. */
+  readonly needsOwn: boolean
+}
+
+type Work = (calls: JobCalls) => Promise<void>
+
+/** How often a command that could not start the agent looks for one that has started it. */
+const rivalLooks = 15
+
+/** Repeats `work` when the agent has gone. Resolves when `work` does, or after `myelin down` of its own agent. */
+export async function withWorkAgent(context: WorkContext, work: Work): Promise<void> {
+  const { output, signal, needsOwn } = context
+  let mayStart = true
+  let failed: { readonly error: unknown; looks: number } | undefined
+  for (; ; await nap(signal)) {
+    await using calls = needsOwn ? undefined : await runningAgent(context)
+    if (calls !== undefined) {
+      failed = undefined
+      try {
+        const { at } = context.options
+        mayStart = (await inTurn(signal, () => calls.call('job-place', { at }))).isLent
+        return await work(calls)
+      } catch (error) {
+        if (!isAgentGone(error)) throw error
+        output.note(`the agent has stopped; ${mayStart ? 'starting it here' : 'waiting for it'}`)
+      }
+    } else if (failed !== undefined) {
+      failed.looks += 1
+      if (failed.looks > rivalLooks) throw failed.error
+    } else if (mayStart)
+      try {
+        return await withOwnAgent(context, work)
+      } catch (error) {
+        const isRace = ['NODE_DAEMON_RUNS', 'TRANSPORT_IN_USE'].includes(codeOf(error) ?? '')
+        if (needsOwn || !isRace) throw error
+        failed = { error, looks: 0 }
+      }
+  }
+}
+
+/** The command uses its socket as other commands do. The agent outlives the drain. */
+async function withOwnAgent(context: WorkContext, work: Work): Promise<void> {
+  const { host, output, environment, options } = context
+  const [stop, stopped] = [new AbortController(), new AbortController()]
+  const created = Promise.withResolvers<string | undefined>()
+  lending.isOn = true
+  const serving = host.runService(
+    { host, output, environment, options, signal: stop.signal },
+    async ({ configuration }) => {
+      created.resolve(configuration.home)
+      return new AsyncDisposableStack()
+    },
+  )
+  const ended = serving.catch(() => {}).then(() => stopped.abort())
+  try {
+    const home = await Promise.race([created.promise, ended])
+    const reaching = {
+      host,
+      options: { ...options, home: home ?? options.home },
+      signal: stopped.signal,
+    }
+    for (; !stopped.signal.aborted; await nap(stopped.signal).catch(() => {})) {
+      await using calls = await runningAgent(reaching)
+      if (calls !== undefined) return await work(calls)
+    }
+  } catch (error) {
+    if (!isAgentGone(error)) throw error
+  } finally {
+    stop.abort()
+    // Its failure to start is the reason for all that went wrong here.
+    await serving
+  }
+}

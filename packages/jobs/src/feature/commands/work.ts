@@ -1,0 +1,103 @@
+// myelin work: runs a command for each job of a queue.
+
+import {
+  agentOptions,
+  commonOptions,
+  type DefineCommand,
+  defineCommand,
+  numberOption,
+  type OptionSpecs,
+  StopRequest,
+} from '@myelin/command'
+import { concurrencyMax, graceMsDefault, spanMsMax } from '../../limits.ts'
+import { checkQueue } from '../../options.ts'
+import type { WorkHost } from '../host.ts'
+import { jobVariables } from '../names.ts'
+import { placeOptions } from './job-agent.ts'
+import { forTerminal } from './job-output.ts'
+import { ProcessGroups, requireProgram } from './process-groups.ts'
+import { Shift } from './shift.ts'
+import { withWorkAgent } from './work-agent.ts'
+
+const define: DefineCommand<WorkHost> = defineCommand
+
+/** The jobs of a worker that is suspended for so long go to others, in ms. */
+const leaseMs = 30_000
+/** The time from a KILL to the report that the command has ended, in ms. */
+const killMs = 2000
+
+const ownOptions = {
+  concurrency: { kind: 'text', value: 'N', describes: 'Run so many jobs at once (default: 1).' },
+  at: {
+    ...placeOptions.at,
+    describes:
+      'Take jobs only from this agent or broker (default: the setting jobs.at, or this agent and its peers).',
+  },
+  'grace-ms': { kind: 'text', value: 'MS', describes: 'Time from TERM to KILL (default: 5s).' },
+  'drain-ms': {
+    kind: 'text',
+    value: 'MS',
+    describes: 'After Ctrl-C, abort the jobs that run longer than this (default: never).',
+  },
+} as const satisfies OptionSpecs
+
+export const work = define({
+  name: 'work',
+  isService: true,
+  runsAgent: true,
+  summary: 'Run a command for each job of a queue.',
+  details: [
+    'The command gets the input of the job on its standard input. Each line of its output is a part, and all of it is the result. Another exit code than 0 fails the attempt, with the end of the standard error as its reason. A cancellation or a time limit ends the command and all that it has started.',
+    `Its environment has ${jobVariables.join(', ')}.`,
+    'If the agent is not running, it runs inside this command. Ctrl-C takes no more jobs and waits for those that run; a second one aborts them.',
+  ],
+  options: ownOptions,
+  operands: {
+    queue: { describes: 'Name of the queue.' },
+    command: {
+      describes: 'The program and its arguments, after "--". No shell reads them.',
+      repeats: true,
+    },
+  },
+  examples: [
+    'myelin work shout -- tr a-z A-Z',
+    'myelin work compress --concurrency 4 --at alice -- gzip -9',
+  ],
+  run: async ({
+    operands: { queue, command },
+    options: own,
+    host,
+    output,
+    environment,
+    signal,
+  }) => {
+    const options = own as typeof own & Parameters<WorkHost['openAgent']>[0]
+    const concurrency =
+      numberOption('concurrency', own.concurrency, { min: 1, max: concurrencyMax }) ?? 1
+    const graceMs =
+      numberOption('grace-ms', own['grace-ms'], { min: 0, max: spanMsMax - killMs }) ??
+      graceMsDefault
+    const drainMs =
+      numberOption('drain-ms', own['drain-ms'], { min: 0, max: spanMsMax }) ?? spanMsMax
+    checkQueue(queue)
+    requireProgram(command[0] ?? '', environment)
+    using groups = new ProcessGroups(graceMs)
+    const asked = { queue, at: own.at, concurrency, graceMs: graceMs + killMs, leaseMs }
+    const log = output.logStream
+    const complains = (text: string) =>
+      void log.write(log.isTTY === true ? forTerminal(text) : text)
+    const terms = { asked, drainMs, command, environment, groups, complains, output, signal }
+    const known = { ...ownOptions, ...agentOptions, ...commonOptions }
+    const needsOwn = Object.entries<unknown>(own).some(
+      ([name, value]) =>
+        !(name in known) && (Array.isArray(value) ? value.length > 0 : Boolean(value)),
+    )
+    const context = { host, output, environment, signal, options, needsOwn }
+    await withWorkAgent(context, (calls) => new Shift(calls, terms).run()).catch(
+      (error: unknown) => {
+        if (!(error instanceof StopRequest)) throw error
+      },
+    )
+    return 0
+  },
+})
