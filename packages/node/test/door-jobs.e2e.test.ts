@@ -147,6 +147,15 @@ test('a part that is too large makes the job dead, whatever the program says the
   await assert.rejects(job.result(), { code: 'JOB_DEAD', message: /the limit is 1 MiB/ })
 })
 
+test('an input that no frame holds as JSON ends its job, and not the worker', async () => {
+  await using world = await openDoorWorld()
+  const work = await sorting(await world.program()).work()
+  const job = await world.host.jobs.submit('q', '\u0001'.repeat(3_000_000))
+  await assert.rejects(job.result(), { code: 'JOB_DEAD', message: /too large .* JSON/ })
+  await world.host.jobs.submit('q', 'next')
+  assert.equal((await work.next()).input, 'next')
+})
+
 test('a program that closes its channel, drains, ends or is silent gives its job back', async () => {
   await using world = await openDoorWorld()
   const job = await world.host.jobs.submit('q', 1, { attempts: 9 })

@@ -15,6 +15,7 @@ import {
 } from '../options.ts'
 import type { JobStatus } from '../place.ts'
 import type { Jobs } from './agent-jobs.ts'
+import { isBrokerAddress } from './broker-places.ts'
 import { changeAll } from './change-all.ts'
 import { lending } from './lending.ts'
 import type { ProgramRun } from './program-run.ts'
@@ -105,7 +106,7 @@ function permitted<Options extends PlaceOptions>(
   { isOwner, host, signal }: Call,
 ): Options & { readonly signal: AbortSignal } {
   const { at } = options
-  if (isOwner || typeof at !== 'string' || at === host.settings.jobs.at || !at.includes('://'))
+  if (isOwner || typeof at !== 'string' || at === host.settings.jobs.at || !isBrokerAddress(at))
     return { ...options, signal }
   const message = 'this program has no right to name another broker than that of "jobs.at"'
   throw new NodeError('NODE_DOOR_FORBIDDEN', message, { kind: 'usage' })

@@ -1,10 +1,13 @@
 // Values of programs in other languages, which tell 1 from 1.0. Their MessagePack is stored as it is.
 
-import { concatBytes } from '@myelin/base'
+import { base64Encode, concatBytes, mib, utf8Length } from '@myelin/base'
 import type { CallValues } from '@myelin/feature'
 import { decodeWholeMsgpack, hasBigintFloats, withPlainIntegers } from '@myelin/wire'
 import { jobError } from '../errors.ts'
 import { decodeValue, EncodedValue, encodeValue, plainMark, type ValueKind } from '../values.ts'
+
+/** What a frame or a line holds of one value as JSON, in bytes. It writes six for a control character. */
+const jsonBytesMax = 15 * mib
 
 /** Takes well-formed MessagePack. Throws `JOB_INPUT` for a value that cannot be stored. */
 export function fromProgram(
@@ -24,10 +27,25 @@ export function fromProgram(
   return value
 }
 
-/** What stands for stored bytes in a result. Throws `JOB_PROTOCOL` for bytes that are no value. */
+/** What stands for stored bytes in a result. Throws `JOB_PROTOCOL` for bytes that are no value, and `JOB_INPUT` for one that cannot be passed. */
 export function toProgram(values: CallValues, kind: ValueKind, bytes: Uint8Array): unknown {
   if (decodeValue(kind, bytes) === undefined) return null
-  return values.unpacked(bytes[0] === plainMark ? bytes.subarray(1) : withPlainIntegers(bytes))
+  const value = values.unpacked(bytes[0] === plainMark ? new Uint8Array(bytes.subarray(1)) : withPlainIntegers(bytes))
+  // It would end the channel of a worker, with all its other jobs.
+  if (bytes.length > mib && speaksJson(values) && jsonBytesOf(value) > jsonBytesMax)
+    throw jobError('JOB_INPUT', `the ${kind} is too large for a program that reads JSON; pass it as bytes`)
+  return value
+}
+
+/** Only then is nil decoded. */
+function speaksJson(values: CallValues): boolean {
+  return values.unpacked(Uint8Array.of(0xc0)) === null
+}
+
+function jsonBytesOf(value: unknown): number {
+  const written = (_name: string, item: unknown) =>
+    item instanceof Uint8Array ? base64Encode(item) : typeof item === 'bigint' ? `${item}` : item
+  return utf8Length(JSON.stringify(value, written))
 }
 
 function isContainer(head: number): boolean {
