@@ -95,6 +95,35 @@ test("one trace leads from a person's answer to what the assistant elsewhere doe
   assert.doesNotMatch(JSON.stringify(spans), /4711/)
 })
 
+test('a job is one trace, from its submitter through each attempt to the jobs that it submits', {
+  tags: ['slow'],
+}, async (t) => {
+  const { spans, url } = await collector(t)
+  const open = (name: string) => createAgent({ name, listen: [`/memory/traces-${name}`], traces: { url } })
+  {
+    await using boss = await open('boss')
+    await using hand = await open('hand')
+    await hand.join(await boss.invite())
+    hand.jobs.work('sum', async ({ input, attempt, trace }) => {
+      if (attempt === 1) throw new Error(`cannot read ${input}`)
+      await hand.jobs.submit('file', input, { trace })
+    })
+    await (await boss.jobs.submit('sum', 'a secret', { backoffMs: 0 })).result()
+  }
+  const nameOf = (id?: string) => spans.find(({ spanId }) => spanId === id)?.name
+  const steps = spans.map(({ agent, name, parentSpanId, status }) =>
+    [agent, name, nameOf(parentSpanId), status?.code === 2 ? 'failed' : 'ok'].join(', '),
+  )
+  assert.deepEqual(steps.sort(), [
+    'boss, send sum, , ok',
+    'hand, process sum, send sum, failed',
+    'hand, process sum, send sum, ok',
+    'hand, send file, process sum, ok',
+  ])
+  assert.equal(new Set(spans.map(({ traceId }) => traceId)).size, 1)
+  assert.doesNotMatch(JSON.stringify(spans), /secret/)
+})
+
 test('a letter that could not be written is a failed step of a trace', async (t) => {
   const { spans, url } = await collector(t)
   {
