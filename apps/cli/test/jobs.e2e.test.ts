@@ -26,10 +26,12 @@ async function folder(t: TestContext) {
     place,
     run,
     submit: async (...words: string[]) => (await run('job', 'submit', 'q', ...words)).stdout.trim(),
-    start: (...words: string[]) => started[started.push(startMyelin(words, place)) - 1] as RunningMyelin,
+    start: (...words: string[]) =>
+      started[started.push(startMyelin(words, place)) - 1] as RunningMyelin,
     /** The process id that a script has written. */
     pidIn: async (name: string) => {
-      const read = () => existsSync(join(cwd, name)) && Number(readFileSync(join(cwd, name), 'utf8'))
+      const read = () =>
+        existsSync(join(cwd, name)) && Number(readFileSync(join(cwd, name), 'utf8'))
       return (await eventually(read, { what: name })) as number
     },
   }
@@ -67,7 +69,10 @@ test('jobs are stored without an agent, and a worker in the same folder runs the
   assert.equal(Buffer.from((await watching).bytes).toString('latin1'), 'q 1\na\u001b\u00ff')
   const [dead, large] = await Promise.all([
     run('job', 'submit', 'q', 'printf "so\\033rry" >&2; exit 7', '--attempts', '1', '--wait'),
-    runMyelin(['job', 'submit', 'q', '-', '--wait'], { ...place, input: 'head -c 9000000 /dev/zero' }),
+    runMyelin(['job', 'submit', 'q', '-', '--wait'], {
+      ...place,
+      input: 'head -c 9000000 /dev/zero',
+    }),
   ])
   assert.equal(dead.code, 3)
   assert.match(dead.stderr, /JOB_DEAD: .*exit code 7: so\\u001brry/)

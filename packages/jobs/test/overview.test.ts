@@ -16,10 +16,15 @@ test('the dashboard and the metrics show queues, workers and dead jobs, also aft
   await reaches(dead, 'dead')
   const waiting = await agent.jobs.submit('idle')
   const [section] = await runnerOf(agent).dashboard(() => 'ann')
-  const rows = section?.tables.map(({ rows }) => rows.map(({ key, value, by }) => `${key}|${value}|${by}`))
+  const rows = section?.tables.map(({ rows }) =>
+    rows.map(({ key, value, by }) => `${key}|${value}|${by}`),
+  )
   assert.deepEqual(rows, [
     ['idle|1 waiting|no worker', 'q|1 dead|ann runs 0 of 2'],
-    [`${waiting.id}|idle: no worker serves the queue "idle"|ann`, `${dead.id}|q: dead: no paper|ann`],
+    [
+      `${waiting.id}|idle: no worker serves the queue "idle"|ann`,
+      `${dead.id}|q: dead: no paper|ann`,
+    ],
     [`${dead.id}|q: dead: no paper|ann`],
   ])
   assert.match(await gauges(), /^myelin_jobs\{queue="q",state="dead"\} 1$/m)
@@ -51,7 +56,9 @@ test('an agent that lives for one command cancels the jobs of a removed peer, an
   const { id } = await bob.jobs.submit('q', 1, { at: running.id })
   await running.close()
   const agent = await bootAtHome('ann', { jobs: { servesPeers: false } })
-  await assert.rejects(bob.jobs.get(id, { at: agent.id, timeoutMs: 300 }), { code: 'JOB_UNREACHABLE' })
+  await assert.rejects(bob.jobs.get(id, { at: agent.id, timeoutMs: 300 }), {
+    code: 'JOB_UNREACHABLE',
+  })
   const removal = { agent: bob.id, keepMemberships: true }
   const { ended } = await localControl({ agent, clock }).call('trust-remove', removal)
   assert.ok(ended?.some(({ kind }) => kind === 'jobs'))

@@ -99,7 +99,8 @@ test('a job is one trace, from its submitter through each attempt to the jobs th
   tags: ['slow'],
 }, async (t) => {
   const { spans, url } = await collector(t)
-  const open = (name: string) => createAgent({ name, listen: [`/memory/traces-${name}`], traces: { url } })
+  const open = (name: string) =>
+    createAgent({ name, listen: [`/memory/traces-${name}`], traces: { url } })
   {
     await using boss = await open('boss')
     await using hand = await open('hand')

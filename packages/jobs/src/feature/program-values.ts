@@ -30,10 +30,15 @@ export function fromProgram(
 /** What stands for stored bytes in a result. Throws `JOB_PROTOCOL` for bytes that are no value, and `JOB_INPUT` for one that cannot be passed. */
 export function toProgram(values: CallValues, kind: ValueKind, bytes: Uint8Array): unknown {
   if (decodeValue(kind, bytes) === undefined) return null
-  const value = values.unpacked(bytes[0] === plainMark ? new Uint8Array(bytes.subarray(1)) : withPlainIntegers(bytes))
+  const value = values.unpacked(
+    bytes[0] === plainMark ? new Uint8Array(bytes.subarray(1)) : withPlainIntegers(bytes),
+  )
   // It would end the channel of a worker, with all its other jobs.
   if (bytes.length > mib && speaksJson(values) && jsonBytesOf(value) > jsonBytesMax)
-    throw jobError('JOB_INPUT', `the ${kind} is too large for a program that reads JSON; pass it as bytes`)
+    throw jobError(
+      'JOB_INPUT',
+      `the ${kind} is too large for a program that reads JSON; pass it as bytes`,
+    )
   return value
 }
 
