@@ -94,6 +94,12 @@ export class NatsServer implements AsyncDisposable {
     return answer as Answer
   }
 
+  /** For subscriptions, which end with it. */
+  async connection(): Promise<NatsConnection> {
+    this.#link ??= this.#connect()
+    return (await this.#link).connection
+  }
+
   async inbox(signal: AbortSignal): Promise<Inbox> {
     const { client, place } = this.#parts
     this.#link ??= this.#connect()
