@@ -3,7 +3,7 @@
 import { type Clock, describeError } from '@myelin/base'
 import { closed, hasCode, jobError } from '../errors.ts'
 import { startGraceMs } from '../limits.ts'
-import type { Broker, BrokerParts } from './broker.ts'
+import type { Broker } from './broker.ts'
 import * as limits from './limits.ts'
 import type { QueueKey } from './queue-key.ts'
 
@@ -24,11 +24,11 @@ export class BrokerLink {
   #heardMs = 0
   #isClosed = false
 
-  constructor(create: (parts: BrokerParts) => Broker, key: QueueKey, clock: Clock) {
+  constructor(broker: Broker, key: QueueKey, clock: Clock) {
     const nowMs = () => Math.floor(clock.monotonicMs() + this.#offsetMs)
     this.key = key
     this.clock = { ...clock, wallMs: nowMs }
-    this.broker = create({ nowMs, reset: () => this.#reset() })
+    this.broker = broker
   }
 
   get isClosed(): boolean {
@@ -66,6 +66,13 @@ export class BrokerLink {
     } finally {
       this.#calls -= 1
     }
+  }
+
+  /** Call it when a connection is new. Another server may answer there. */
+  reset(): void {
+    this.#greeting = undefined
+    this.#troubledMs = this.clock.monotonicMs()
+    for (const reset of [...this.resets]) reset()
   }
 
   async close(): Promise<void> {
@@ -109,11 +116,5 @@ export class BrokerLink {
     this.#failure = describeError(error)
     this.#troubledMs = this.clock.monotonicMs()
     this.#greeting = undefined
-  }
-
-  #reset(): void {
-    this.#greeting = undefined
-    this.#troubledMs = this.clock.monotonicMs()
-    for (const reset of [...this.resets]) reset()
   }
 }

@@ -1,6 +1,7 @@
 // The limits of queues in brokers.
 
 import { assert, kib } from '@myelin/base'
+import { valueBytesMax } from '../limits.ts'
 
 /** How often an agent with workers looks for due jobs and lost workers, and one without, in ms. */
 export const tickMs = 250
@@ -33,4 +34,15 @@ export const pageBatchesMax = 64
 /** Characters that the file with the key must have. */
 export const keyLengthMin = 32
 
+/** NATS takes messages of up to 1 MiB by default, and answers in base 64. */
+export const chunkBytes = 256 * kib
+export const chunksMax = 64
+/** How long a record may follow its ticket in NATS, in ms. The ticket waits twice as long. */
+export const ticketMs = 60_000
+/** How long NATS keeps a consumer that nobody uses, in ms. */
+export const consumerMs = 600_000
+/** Records that are read at once to list and count the jobs in NATS. */
+export const censusBatch = 1000
+
+assert(chunkBytes * chunksMax > valueBytesMax + kib, 'the chunks hold a sealed value')
 assert(absenceMs + 2 * tickMs <= pickMs, 'a lost worker is known when its picked jobs come back')

@@ -1,13 +1,14 @@
 // Opens the queues at the address of a broker.
 
 import { type Clock, withDeadline } from '@myelin/base'
-import { RedisLink, readBrokerAddress } from '@myelin/engines/brokers'
+import { NatsLink, RedisLink, readBrokerAddress } from '@myelin/engines/brokers'
 import { hasCode } from '../errors.ts'
 import type { Broker, BrokerParts } from './broker.ts'
 import { BrokerLink } from './broker-link.ts'
 import { BrokerPlace, type BrokerPlaceParts } from './broker-place.ts'
 import { asJobError } from './engine-errors.ts'
 import { courtesyMs } from './limits.ts'
+import { NatsBroker } from './nats-broker.ts'
 import { QueueKey } from './queue-key.ts'
 import { RedisBroker } from './redis-broker.ts'
 
@@ -21,9 +22,16 @@ export async function openBroker(url: string, parts: OpenBrokerParts): Promise<B
   const { clock, logger } = parts
   const address = await readBrokerAddress(url).catch(asJobError)
   const key = await QueueKey.read(parts.keyFile, address.name)
-  const create = ({ reset }: BrokerParts): Broker =>
-    new RedisBroker(new RedisLink(address, { clock, logger, reset }), address.name)
-  const link = new BrokerLink(create, key, clock)
+  const space = address.name
+  const create = async ({ reset, nowMs }: BrokerParts): Promise<Broker> => {
+    const shared = { clock, logger, reset }
+    if (address.scheme.startsWith('redis'))
+      return new RedisBroker(new RedisLink(address, shared), space)
+    const nats = await NatsLink.load(address, shared).catch(asJobError)
+    return new NatsBroker(nats, { space, clock, nowMs })
+  }
+  const broker = await create({ reset: () => link.reset(), nowMs: () => link.clock.wallMs() })
+  const link: BrokerLink = new BrokerLink(broker, key, clock)
   const greeting = link.use(async () => {})
   try {
     await withDeadline(greeting, { clock, timeoutMs: courtesyMs, what: 'the broker' })

@@ -1,0 +1,237 @@
+// The records of jobs in NATS JetStream. A change stores its ticket and its values first, and counts
+// from the one conditional write of its record.
+
+import { type Clock, concatBytes, emptyBytes, utf8Encode } from '@myelin/base'
+import type { NatsLink, NatsMessage } from '@myelin/engines/brokers'
+import { jobError } from '../errors.ts'
+import { isEnd, type JobFilter } from '../place.ts'
+import type { Broker, Change, Counts, Listening, ShiftState, Stored, Wish } from './broker.ts'
+import { asJobError, listeningTo } from './engine-errors.ts'
+import { chunkBytes, chunksMax, ticketMs } from './limits.ts'
+import { NatsCensus } from './nats-census.ts'
+import {
+  type Message,
+  type MessageAnswer,
+  messageOf,
+  NatsStreams,
+  natsCodes,
+  tokenOf,
+} from './nats-streams.ts'
+import { NatsTickets } from './nats-tickets.ts'
+
+export interface NatsBrokerParts {
+  readonly space: string
+  readonly clock: Clock
+  nowMs(): number
+}
+
+const chunksHeader = 'Myelin-Chunks'
+
+export class NatsBroker implements Broker {
+  readonly title: string
+  readonly #link: NatsLink
+  readonly #clock: Clock
+  readonly #streams: NatsStreams
+  readonly #tickets: NatsTickets
+  readonly #census: NatsCensus
+
+  constructor(link: NatsLink, { space, clock, nowMs }: NatsBrokerParts) {
+    const streams = new NatsStreams(link, space)
+    const heldBy = async (shift: string) =>
+      cardOf(await streams.last('STATE', `state.shift.${shift}`))?.held
+    this.title = link.title
+    this.#link = link
+    this.#clock = clock
+    this.#streams = streams
+    this.#tickets = new NatsTickets({ streams, clock, nowMs, heldBy })
+    this.#census = new NatsCensus(streams, nowMs)
+  }
+
+  get warning(): Broker['warning'] {
+    if (!this.#streams.isReplicated || this.#link.replicatesSafely) return undefined
+    const mend = 'upgrade the servers to 2.10.29 or later, or give the streams one replica'
+    return { says: 'with NATS 2.9, replicas can come to differ, and a job can end twice', mend }
+  }
+
+  async greet(mark: string): Promise<string> {
+    const streams = this.#streams
+    this.#tickets.forgetConsumers()
+    await streams.make()
+    const known = await streams.last('STATE', 'state.key')
+    if (known === undefined) await streams.put({ subject: 'state.key', body: utf8Encode(mark) }, 0)
+    return String((known ?? (await streams.last('STATE', 'state.key')))?.body)
+  }
+
+  async time(): Promise<number> {
+    await this.#streams.put({ subject: 'state.clock', body: emptyBytes })
+    const message = await this.#streams.last('STATE', 'state.clock')
+    if (message !== undefined && message.timeMs > 0) return message.timeMs
+    throw jobError('JOB_UNREACHABLE', `${this.title} does not tell its time`)
+  }
+
+  get(name: string): Promise<Stored | undefined> {
+    return this.#streams.record(name)
+  }
+
+  async commit(change: Change): Promise<number | undefined> {
+    const { name, group, filing, revokes } = change
+    const streams = this.#streams
+    const startMs = this.#clock.monotonicMs()
+    const issuing = this.#tickets.issue(change)
+    // The ticket of an end only frees room later, so the result need not wait for it.
+    const before = isEnd(filing.state) ? void issuing.catch(() => {}) : issuing
+    const values = Array.from(change.values, ([key, value]) =>
+      this.#putValue(`${name}.${group}.${key}`, value),
+    )
+    await Promise.all([before, ...values])
+    if (this.#clock.monotonicMs() - startMs > ticketMs)
+      throw jobError('JOB_UNREACHABLE', `${this.title} has taken too long to store a value`)
+    const revision = await streams.putRecord(change)
+    if (revision === undefined) {
+      this.#discard(change, issuing).catch(() => {})
+      return undefined
+    }
+    this.#tickets.committed(change)
+    if (filing.state === 'waiting') this.#link.tell(this.#waiting(filing.queue))
+    if (revokes !== undefined) this.#link.tell(`${streams.prefix}.alive.${revokes}`, name)
+    for (const key of change.drops) streams.dropValues(name, group, key).catch(() => {})
+    await issuing.catch(() => this.#tickets.issue(change)).catch(() => {})
+    return revision
+  }
+
+  values(
+    name: string,
+    group: string,
+    keys: readonly string[],
+  ): Promise<(Uint8Array | undefined)[]> {
+    return Promise.all(keys.map((key) => this.#value(`${name}.${group}.${key}`)))
+  }
+
+  async remove({ name, revision }: Stored, group: string | undefined): Promise<void> {
+    const streams = this.#streams
+    let last: number | undefined = revision
+    if (group !== undefined) {
+      // A new revision keeps others from reviving the job while its values go.
+      const found = await streams.record(name)
+      last = found?.revision === revision ? await streams.putRecord(found) : undefined
+      if (last === undefined) return
+      await streams.dropValues(name, group)
+    }
+    await streams.delete('RECORDS', last)
+    this.#tickets.removed(name, revision)
+  }
+
+  pick(wish: Wish): ReturnType<Broker['pick']> {
+    return this.#tickets.pick(wish)
+  }
+
+  due(): ReturnType<Broker['due']> {
+    return this.#tickets.due()
+  }
+
+  async putBack(name: string, delayMs: number): Promise<void> {
+    this.#tickets.settle(name, delayMs)
+  }
+
+  async list(filter: Omit<JobFilter, 'before'>, seq: number | undefined): Promise<Stored[]> {
+    const names = await this.#census.names(filter, seq)
+    return (await Promise.all(names.map((name) => this.get(name)))).flatMap((one) => one ?? [])
+  }
+
+  counts(): Promise<ReadonlyMap<string, Counts>> {
+    return this.#census.counts()
+  }
+
+  async beat(shift: string, sealed: Uint8Array, held: ReadonlyMap<string, number>): Promise<void> {
+    const body = { sealed: Buffer.from(sealed).toString('base64'), held: Object.fromEntries(held) }
+    await this.#streams.put({ subject: `state.shift.${shift}`, body })
+    this.#tickets.carded(held)
+  }
+
+  shifts(): Promise<readonly string[]> {
+    return this.#streams.subjects('STATE', 'state.shift')
+  }
+
+  async shift(shift: string): Promise<ShiftState> {
+    const streams = this.#streams
+    const question = streams.questionFor('STATE', `state.shift.${shift}`)
+    const { isHeard, answer } = await this.#link
+      .probe<MessageAnswer>(`${streams.prefix}.alive.${shift}`, question, natsCodes.messageMissing)
+      .catch(asJobError)
+    const message = messageOf(answer)
+    const card = cardOf(message)
+    return {
+      sealed: card?.sealed,
+      isConnected: isHeard,
+      held: async () => Object.keys(card?.held ?? {}),
+      drop: async () => message && (await streams.delete('STATE', message.revision)),
+    }
+  }
+
+  onChange(name: string, changed: (stored: Stored) => void): Listening {
+    return this.#listen(`${this.#streams.prefix}.news.${name}`, ({ headers, data }) =>
+      changed({ name, revision: Number(headers?.get('Nats-Sequence')), sealed: data }),
+    )
+  }
+
+  onWaiting(queue: string, woken: () => void): Listening {
+    return this.#listen(this.#waiting(queue), () => woken())
+  }
+
+  onRevoked(shift: string, revoked: (name: string) => void): Listening {
+    return this.#listen(`${this.#streams.prefix}.alive.${shift}`, (message) => {
+      if (message.data.length > 0) revoked(message.string())
+    })
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#link[Symbol.asyncDispose]()
+  }
+
+  #waiting(queue: string): string {
+    return `${this.#streams.prefix}.waiting.${tokenOf(queue)}`
+  }
+
+  #listen(subject: string, heard: (message: NatsMessage) => void): Listening {
+    return listeningTo(this.#link.subscribe(subject, heard))
+  }
+
+  /** Takes back what was stored for a change that has come too late. */
+  async #discard(change: Change, issuing: Promise<number | undefined>): Promise<void> {
+    const ticket = await issuing
+    if (change.before === undefined && change.values.size > 0)
+      await this.#streams.dropValues(change.name, change.group)
+    if (ticket !== undefined) await this.#streams.delete('TICKETS', ticket)
+  }
+
+  async #putValue(place: string, value: Uint8Array): Promise<void> {
+    const count = Math.ceil(value.length / chunkBytes)
+    const headers = { [chunksHeader]: `${count}` }
+    for (let at = 0; at < count; at += 1) {
+      const body = value.subarray(at * chunkBytes, (at + 1) * chunkBytes)
+      await this.#streams.put({ subject: `value.${place}.${at}`, body, headers })
+    }
+  }
+
+  async #value(place: string): Promise<Uint8Array | undefined> {
+    const chunks: Uint8Array[] = []
+    for (let count = 1; chunks.length < Math.min(count, chunksMax); ) {
+      const message = await this.#streams.last('VALUES', `value.${place}.${chunks.length}`)
+      if (message === undefined) return undefined
+      count = Number(message.header(chunksHeader))
+      chunks.push(message.body)
+    }
+    return concatBytes(...chunks)
+  }
+}
+
+function cardOf(
+  message: Message | undefined,
+): { readonly sealed: Uint8Array; readonly held: Readonly<Record<string, number>> } | undefined {
+  try {
+    const { sealed, held } = JSON.parse(String(message?.body))
+    return { sealed: Buffer.from(sealed, 'base64'), held: { ...held } }
+  } catch {
+    return undefined
+  }
+}

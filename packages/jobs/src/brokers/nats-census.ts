@@ -1,0 +1,108 @@
+// Lists and counts of the jobs in NATS, which has neither. The first call reads how each job is filed,
+// and later ones read what has changed since. Agents that only submit and work never need it.
+
+import type { NatsMessage } from '@myelin/engines/brokers'
+import { jobError } from '../errors.ts'
+import { isEnd, type JobFilter, type JobState, jobStates } from '../place.ts'
+import type { Counts, Filing } from './broker.ts'
+import { asJobError } from './engine-errors.ts'
+import { censusBatch, silenceMs } from './limits.ts'
+import {
+  decodeFiling,
+  filingHeader,
+  type NatsStreams,
+  nanosPerMs,
+  type StreamInfo,
+} from './nats-streams.ts'
+
+type Row = Pick<Filing, 'queue' | 'state' | 'seq' | 'dueMs'>
+
+export class NatsCensus {
+  readonly #streams: NatsStreams
+  readonly #nowMs: () => number
+  readonly #rows = new Map<string, Row>()
+  #created = ''
+  #revision = 0
+  #updating: Promise<unknown> = Promise.resolve()
+
+  constructor(streams: NatsStreams, nowMs: () => number) {
+    this.#streams = streams
+    this.#nowMs = nowMs
+  }
+
+  async names(filter: Omit<JobFilter, 'before'>, beforeSeq = Infinity): Promise<readonly string[]> {
+    await this.#update()
+    const fits = ({ queue, state, seq }: Row) =>
+      seq < beforeSeq && queue === (filter.queue ?? queue) && state === (filter.state ?? state)
+    const found = [...this.#rows]
+      .filter(([, row]) => fits(row))
+      .sort(([, a], [, b]) => b.seq - a.seq)
+    return found.slice(0, filter.limit).map(([name]) => name)
+  }
+
+  async counts(): Promise<ReadonlyMap<string, Counts>> {
+    await this.#update()
+    const all = new Map<string, Record<JobState, number>>()
+    const none = () => Object.fromEntries(jobStates.map((state) => [state, 0])) as Counts
+    for (const { queue, state } of this.#rows.values()) {
+      const counts = all.get(queue) ?? { ...none() }
+      counts[state] += 1
+      all.set(queue, counts)
+    }
+    return all
+  }
+
+  #update(): Promise<void> {
+    const updating = this.#updating.then(() => this.#catchUp())
+    this.#updating = updating.catch(() => {})
+    return updating
+  }
+
+  async #catchUp(): Promise<void> {
+    const stream = this.#streams.nameOf('RECORDS')
+    const { created, state } = (await this.#streams.api(`STREAM.INFO.${stream}`, {})) as StreamInfo
+    if (created !== this.#created || state.last_seq < this.#revision) {
+      this.#rows.clear()
+      this.#revision = 0
+      this.#created = created
+    }
+    if (state.last_seq > this.#revision) await this.#read(stream)
+    const nowMs = this.#nowMs()
+    for (const [name, { state, dueMs = 0 }] of this.#rows)
+      if (isEnd(state) && dueMs <= nowMs) this.#rows.delete(name)
+  }
+
+  async #read(stream: string): Promise<void> {
+    const streams = this.#streams
+    const config = {
+      ...{ deliver_policy: 'by_start_sequence', opt_start_seq: this.#revision + 1 },
+      ...{ ack_policy: 'none', headers_only: true, mem_storage: true, num_replicas: 1 },
+      inactive_threshold: 2 * silenceMs * nanosPerMs,
+    }
+    const body = { stream_name: stream, config }
+    const { name } = (await streams.api(`CONSUMER.CREATE.${stream}`, body)) as { name: string }
+    const terms = { batch: censusBatch, no_wait: true }
+    for (let isOver = false; !isOver; ) {
+      const pulling = streams.link.pull(`$JS.API.CONSUMER.MSG.NEXT.${stream}.${name}`, terms)
+      const messages = await pulling.catch(asJobError)
+      const pending = messages?.map((message) => this.#note(message)).at(-1) ?? 0
+      isOver = pending === 0
+      // After a batch that was cut off, the consumer is ahead of what has arrived.
+      if (messages === undefined || (!isOver && messages.length < censusBatch))
+        throw jobError('JOB_UNREACHABLE', `${streams.link.title} has not listed all jobs`)
+    }
+    streams.api(`CONSUMER.DELETE.${stream}.${name}`, {}).catch(() => {})
+  }
+
+  /** Returns how many messages follow. */
+  #note({ subject, reply = '', headers }: NatsMessage): number {
+    const { queue, state, seq, dueMs } = decodeFiling(headers?.get(filingHeader)).filing
+    if (jobStates.includes(state))
+      this.#rows.set(subject.slice(subject.lastIndexOf('.') + 1), { queue, state, seq, dueMs })
+    // $JS.ACK[.domain.account].stream.consumer.deliveries.sequence.number.time.pending
+    const tokens = reply.split('.')
+    const [sequence, , , pending] = tokens.slice(tokens.length === 9 ? 5 : 7)
+    this.#revision = Number(sequence)
+    return Number(pending)
+  }
+}

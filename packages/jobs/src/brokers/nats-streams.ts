@@ -1,0 +1,178 @@
+// The streams of one space in NATS, and the messages in them. All subjects begin with `myelin.jobs.SPACE`:
+//
+//   RECORDS   job.NAME                      the last record of each job, which NATS repeats on news.NAME
+//   VALUES    value.NAME.GROUP.KEY.N        what is too large for it, in chunks
+//   TICKETS   ticket.…                      the order in which jobs are looked at (nats-tickets.ts)
+//   STATE     state.key, .clock, .shift.S   the mark of the key, the time, and the cards of workers
+
+import type { NatsLink, NatsRequest } from '@myelin/engines/brokers'
+import { jobError } from '../errors.ts'
+import type { JobState } from '../place.ts'
+import type { Filing, Stored } from './broker.ts'
+import { asJobError } from './engine-errors.ts'
+
+export type StreamKind = 'RECORDS' | 'VALUES' | 'TICKETS' | 'STATE'
+
+export interface Message {
+  readonly revision: number
+  readonly body: Buffer
+  readonly timeMs: number
+  header(name: string): string | undefined
+}
+
+export interface MessageAnswer {
+  readonly message: { seq: number; time: string; data?: string; hdrs?: string }
+}
+
+export interface Filed extends Stored {
+  readonly filing: Filing
+  readonly group: string
+}
+
+export interface StreamInfo {
+  readonly created: string
+  readonly config: { readonly storage: string; readonly num_replicas: number }
+  readonly state: { readonly last_seq: number; readonly subjects?: Record<string, number> }
+}
+
+/** The numbers of `server/errors.json` in the source of nats-server. */
+export const natsCodes = {
+  messageMissing: 10037,
+  streamMissing: 10059,
+  wrongLastSequence: 10071,
+  deleteFailed: [10043, 10057],
+  consumerExists: [10013, 10100, 10148],
+} as const
+
+export const filingHeader = 'Myelin-Filing'
+export const nanosPerMs = 1_000_000
+
+export class NatsStreams {
+  readonly link: NatsLink
+  readonly prefix: string
+  isReplicated = false
+  readonly #space: string
+
+  constructor(link: NatsLink, space: string) {
+    this.link = link
+    this.prefix = `myelin.jobs.${space}`
+    this.#space = space
+  }
+
+  nameOf(kind: StreamKind): string {
+    return `JOBS_${this.#space}_${kind}`
+  }
+
+  /** Makes those that are missing. An operator may have made them before, with other settings; they stay. */
+  async make(): Promise<void> {
+    const { prefix } = this
+    const latest = { max_msgs_per_subject: 1 }
+    const republish = { src: `${prefix}.job.>`, dest: `${prefix}.news.>` }
+    const streams: Readonly<Record<StreamKind, object>> = {
+      RECORDS: { subjects: [`${prefix}.job.>`], ...latest, republish },
+      VALUES: { subjects: [`${prefix}.value.>`], ...latest },
+      TICKETS: { subjects: [`${prefix}.ticket.>`], retention: 'workqueue' },
+      STATE: { subjects: [`${prefix}.state.>`], ...latest },
+    }
+    const make = async ([kind, terms]: [string, object]) => {
+      const name = this.nameOf(kind as StreamKind)
+      const common = { name, storage: 'file', discard: 'new', num_replicas: this.link.replicas }
+      const info =
+        (await this.api<StreamInfo>(`STREAM.INFO.${name}`, {}, natsCodes.streamMissing)) ??
+        (await this.api<StreamInfo>(`STREAM.CREATE.${name}`, { ...common, ...terms }))
+      this.isReplicated ||= info?.config.num_replicas !== 1
+      if (info?.config.storage !== 'file')
+        throw jobError('JOB_STORE', `NATS would lose jobs: give the stream ${name} file storage`)
+    }
+    await Promise.all(Object.entries(streams).map(make))
+  }
+
+  api<Answer>(call: string, body: object, ...expected: number[]): Promise<Answer | undefined> {
+    return this.link
+      .call<Answer>({ subject: `$JS.API.${call}`, body }, ...expected)
+      .catch(asJobError)
+  }
+
+  /** With `after`, it resolves with undefined unless that is the last revision of the subject. */
+  async put(request: NatsRequest, after?: number): Promise<number | undefined> {
+    const condition = after !== undefined && { 'Nats-Expected-Last-Subject-Sequence': `${after}` }
+    const subject = `${this.prefix}.${request.subject}`
+    const outgoing = {
+      ...request,
+      subject,
+      ...(condition && { headers: { ...request.headers, ...condition } }),
+    }
+    // The second code is that for a rival write that the replicas have not confirmed yet.
+    const calling = this.link.call<{ seq: number }>(outgoing, natsCodes.wrongLastSequence, 10164)
+    return (await calling.catch(asJobError))?.seq
+  }
+
+  questionFor(kind: StreamKind, subject: string): NatsRequest {
+    const body = { last_by_subj: `${this.prefix}.${subject}` }
+    return { subject: `$JS.API.STREAM.MSG.GET.${this.nameOf(kind)}`, body }
+  }
+
+  async last(kind: StreamKind, subject: string): Promise<Message | undefined> {
+    const question = this.questionFor(kind, subject)
+    const calling = this.link.call<MessageAnswer>(question, natsCodes.messageMissing)
+    return messageOf(await calling.catch(asJobError))
+  }
+
+  async record(name: string): Promise<Filed | undefined> {
+    const message = await this.last('RECORDS', `job.${name}`)
+    if (message === undefined) return undefined
+    const { revision, body: sealed } = message
+    return { name, revision, sealed, ...decodeFiling(message.header(filingHeader)) }
+  }
+
+  /** Resolves like `put`. */
+  putRecord({ name, revision, sealed, filing, group }: Filed): Promise<number | undefined> {
+    const headers = { [filingHeader]: encodeFiling(filing, group) }
+    return this.put({ subject: `job.${name}`, body: sealed, headers }, revision)
+  }
+
+  /** What follows the start in each subject below it that has messages. */
+  async subjects(kind: StreamKind, start: string): Promise<readonly string[]> {
+    const common = `${this.prefix}.${start}.`
+    const body = { subjects_filter: `${common}>` }
+    const info = await this.api<StreamInfo>(`STREAM.INFO.${this.nameOf(kind)}`, body)
+    return Object.keys(info?.state.subjects ?? {}).map((subject) => subject.slice(common.length))
+  }
+
+  async delete(kind: StreamKind, seq: number): Promise<void> {
+    const expected = [natsCodes.messageMissing, ...natsCodes.deleteFailed]
+    await this.api(`STREAM.MSG.DELETE.${this.nameOf(kind)}`, { seq, no_erase: true }, ...expected)
+  }
+
+  async dropValues(...start: readonly string[]): Promise<void> {
+    const filter = `${this.prefix}.value.${start.join('.')}.>`
+    await this.api(`STREAM.PURGE.${this.nameOf('VALUES')}`, { filter })
+  }
+}
+
+export function messageOf(answer: MessageAnswer | undefined): Message | undefined {
+  if (answer === undefined) return undefined
+  const { seq, time, data = '', hdrs = '' } = answer.message
+  const header = (name: string) =>
+    new RegExp(`^${name}: ?(.*)$`, 'm').exec(Buffer.from(hdrs, 'base64').toString())?.[1]
+  return { revision: seq, body: Buffer.from(data, 'base64'), timeMs: Date.parse(time), header }
+}
+
+/** The name of a queue may have dots, and letters that no header can hold. */
+export const tokenOf = (queue: string): string => Buffer.from(queue).toString('base64url')
+
+function encodeFiling(filing: Filing, group: string): string {
+  const { queue, state, seq, priority, source, lane, dueMs = '', fence, shift = '' } = filing
+  return [tokenOf(queue), state, seq, priority, source, lane, dueMs, fence, shift, group].join(',')
+}
+
+export function decodeFiling(header = ''): Pick<Filed, 'filing' | 'group'> {
+  const [token = '', state, seq, priority, source = '', lane, due, fence, shift, group = ''] =
+    header.split(',')
+  const filing: Filing = {
+    ...{ queue: Buffer.from(token, 'base64url').toString(), state: state as JobState, source },
+    ...{ seq: Number(seq), priority: Number(priority), lane: Number(lane), fence: Number(fence) },
+    ...{ dueMs: due ? Number(due) : undefined, shift: shift || undefined },
+  }
+  return { filing, group }
+}
