@@ -8,7 +8,7 @@
 //   due                      jobs by the time at which somebody must look at them
 //   shifts, held:SHIFT       the cards of workers, and their running jobs
 //
-// Picking only moves a job from `wait` to `due`. That need not survive a restart, so it skips the disk.
+// Picking moves a job from `wait` to `due`, from where it comes back unless it begins.
 
 const common = `
 local p = ARGV[1]
@@ -88,7 +88,6 @@ end
 call('SREM', p .. 'queues', f.queue)`,
 
   pick: `${common}
-redis.set_repl(redis.REPL_NONE)
 local queue, count, lanes, shunned, back = ARGV[2], tonumber(ARGV[3]), ARGV[4], ARGV[5], now() + ARGV[6]
 local heads, names = {}, {}
 local function look(lane)
@@ -116,7 +115,6 @@ end
 return { stored(names), next(heads) and 1 or 0 }`,
 
   due: `${common}
-redis.set_repl(redis.REPL_NONE)
 local time = now()
 local names = call('ZRANGEBYSCORE', p .. 'due', '-inf', time, 'LIMIT', 0, ARGV[2])
 for _, name in ipairs(names) do
@@ -126,7 +124,6 @@ end
 return { stored(names), call('ZRANGE', p .. 'due', 0, 0, 'WITHSCORES')[2] }`,
 
   putBack: `${common}
-redis.set_repl(redis.REPL_NONE)
 local name, delay = ARGV[2], tonumber(ARGV[3])
 local f = filed(name)
 if call('ZREM', p .. 'due', name) == 0 or not f.state or f.state == 'running' then return end
