@@ -61,7 +61,8 @@ test('the tests of the Python package pass', {
 
 test('the examples of its README run', { skip: skipWithoutPython }, async (t) => {
   const readme = await readFile(join(folder, 'README.md'), 'utf8')
-  const examples = [...readme.matchAll(/```python\n(.*?)```/gs)].map(([, code]) => code as string)
+  const blocks = readme.matchAll(/```python\n(?!# Fragment)(.*?)```/gs)
+  const examples = [...blocks].map(([, code]) => code as string)
   const expected = [/^\{'sum': 6\}$/m, /^6\.0$/m]
   assert.equal(examples.length, expected.length)
   for (const [i, code] of examples.entries()) {
