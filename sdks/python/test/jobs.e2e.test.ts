@@ -12,7 +12,7 @@ test('Python and TypeScript work on each other’s jobs', { skip }, async () => 
   await using opened = new AsyncDisposableStack()
   const host = opened.use(await createAgent({ name: 'host', listen: ['/ip4/127.0.0.1/tcp/0'] }))
   const python = startPython(['job_peer.py', await host.invite()], opened)
-  const id = await python.read<AgentId>()
+  const id: AgentId = await python.read()
 
   const job = await host.jobs.submit('python', values)
   assert.deepEqual(await Array.fromAsync(job), values)
