@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { eventually } from '@myelin/testkit'
+import { freePort } from '../../../packages/engines/test/servers.ts'
 import { type RunningMyelin, runMyelin, startMyelin } from './run-myelin.ts'
 
 /** The input is a script, so one worker serves all cases. */
@@ -117,4 +118,21 @@ test('Ctrl-C lets a job finish, and a second worker then takes the agent over', 
   const echoed = await run('job', 'submit', 'other', '{ "a": 1 }', '--watch')
   assert.equal(echoed.stdout, '{"a":1}\n')
   assert.equal((await run('job', 'watch', id, '--wait')).stdout, 'finished\n')
+})
+
+test('workers that start at once share one agent, and a second Ctrl-C aborts a job', async (t) => {
+  const { start, submit, pidIn } = await folder(t)
+  const listen = ['--set', `listen=/ip4/127.0.0.1/tcp/${await freePort()}`]
+  const worker = start('work', ...listen, ...shell.slice(1))
+  const other = start('work', 'other', ...listen, '--', 'cat')
+  await Promise.all([other.line(/working on/), submit(stubborn('runs'))])
+  const pid = await pidIn('runs')
+  let code: unknown
+  void worker.exit.then((exit) => (code = exit))
+  const isEnded = () => {
+    worker.kill('SIGINT')
+    return code === 130
+  }
+  await eventually(isEnded, { what: 'the exit code 130' })
+  await ends(pid)
 })

@@ -14,18 +14,19 @@ export interface WorkContext extends CommandContext<WorkHost> {
 
 type Work = (calls: JobCalls) => Promise<void>
 
-/** How often a command that could not start the agent looks for one that has started it. */
+/** A command that cannot start the agent may have a rival that is about to. It looks so often before each further start. */
 const rivalLooks = 15
+const startsMax = 5
 
 /** Repeats `work` when the agent has gone. Resolves when `work` does, or after `myelin down` of its own agent. */
 export async function withWorkAgent(context: WorkContext, work: Work): Promise<void> {
   const { output, signal, needsOwn } = context
   let mayStart = true
-  let failed: { readonly error: unknown; looks: number } | undefined
+  let [starts, looks] = [0, 0]
   for (; ; await nap(signal)) {
     await using calls = needsOwn ? undefined : await runningAgent(context)
     if (calls !== undefined) {
-      failed = undefined
+      ;[starts, looks] = [0, 0]
       try {
         const { at } = context.options
         mayStart = (await inTurn(signal, () => calls.call('job-place', { at }))).isLent
@@ -34,16 +35,16 @@ export async function withWorkAgent(context: WorkContext, work: Work): Promise<v
         if (!isAgentGone(error)) throw error
         output.note(`the agent has stopped; ${mayStart ? 'starting it here' : 'waiting for it'}`)
       }
-    } else if (failed !== undefined) {
-      failed.looks += 1
-      if (failed.looks > rivalLooks) throw failed.error
-    } else if (mayStart)
+    } else if (looks > 0) looks -= 1
+    else if (mayStart)
       try {
         return await withOwnAgent(context, work)
       } catch (error) {
         const isRace = ['NODE_DAEMON_RUNS', 'TRANSPORT_IN_USE'].includes(codeOf(error) ?? '')
-        if (needsOwn || !isRace) throw error
-        failed = { error, looks: 0 }
+        starts += 1
+        if (needsOwn || !isRace || starts === startsMax) throw error
+        if (starts === 1) output.note('another process may be starting the agent; waiting for it')
+        looks = rivalLooks
       }
   }
 }
