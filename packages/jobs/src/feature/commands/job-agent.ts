@@ -10,13 +10,14 @@ import {
   type OptionSpecs,
   printableReason,
 } from '@myelin/command'
+import { callRules, checkOptions, type PlaceOptions } from '../../options.ts'
 import type { JobMethods } from '../protocol.ts'
 
 export type JobCalls = AgentCalls<JobMethods>
 
 export interface Reaching {
   readonly host: CommandHost
-  readonly options: AgentChoice
+  readonly options: AgentChoice & PlaceOptions
   readonly signal: AbortSignal
 }
 
@@ -41,6 +42,7 @@ export async function withJobs<Value>(
   { host, options, signal }: Reaching,
   use: (calls: JobCalls) => Promise<Value>,
 ): Promise<Value> {
+  checkOptions(callRules, { at: options.at })
   return await inTurn(signal, async () => {
     await using calls = await host.openAgent<JobMethods>(options)
     return await use(calls)
