@@ -105,6 +105,8 @@ export class RedisLink implements Disposable {
     const open = () => RedisConnection.open(scheme === 'rediss' ? { ...options, tls } : options)
     using undo = new DisposableStack()
     const commands = undo.use(await open())
+    // Without a login, the check of durability would only say that it gets no answer.
+    await commands.send(['PING'])
     const news = undo.use(await open())
     commands.watchDurability(() => {})
     for (const connection of [commands, news])

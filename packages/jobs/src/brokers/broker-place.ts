@@ -69,7 +69,7 @@ export class BrokerPlace implements JobPlace {
       const record = this.#newRecord(order, { task, order: signed, values })
       if (await ledger.write({ name, before: undefined, record, values, drops: [] })) return
       const found = await ledger.get(name)
-      if (found === undefined) continue
+      if (found === undefined) throw ledger.undecided()
       const { entry, task: known } = found.record
       if (ledger.isExpired(found)) await ledger.remove(found)
       else if (entry.submitter === this.#parts.self && equalBytes(known, task)) return
@@ -86,7 +86,10 @@ export class BrokerPlace implements JobPlace {
       if (stored !== undefined && stored.revision <= found.revision) continue
       found = (stored && ledger.open(stored)) ?? (await this.#find(id))
     }
-    return await this.#page(found, from)
+    // The values of a job go when its time is over.
+    return await this.#page(found, from).catch((error) => {
+      throw ledger.isExpired(found) ? unknownJob(id) : error
+    })
   }
 
   async status(id: string): Promise<JobStatus> {

@@ -69,6 +69,14 @@ export class BrokerRun {
     }
   }
 
+  /** Gives the job back, if it is this attempt's after all. */
+  async abandon(): Promise<void> {
+    const found = await this.#parts.ledger.get(this.name)
+    if (found?.record.shift !== this.#parts.shift) return
+    this.#found = found
+    await this.#fail('stopped', 'its worker was told that it had lost its lease')
+  }
+
   async stored(index: number): Promise<readonly Uint8Array[]> {
     return await this.#parts.ledger.parts(this.#found, index).catch(async (error) => {
       if (!hasCode(error, 'JOB_PROTOCOL')) throw passing(error)
@@ -120,7 +128,7 @@ export class BrokerRun {
     }
   }
 
-  async #fail(outcome: 'failed' | 'refused', reason: string): Promise<undefined> {
+  async #fail(outcome: 'failed' | 'refused' | 'stopped', reason: string): Promise<undefined> {
     await this.#parts.ledger.change(this.#found, ({ book, entry }, found) => {
       if (this.#lossIn(found) === undefined) book.fail(entry, outcome, reason)
     })

@@ -36,6 +36,8 @@ export class BrokerSupply implements Supply, Member {
   /** All attempts that have begun or may have, and those that are yet to go to the worker. */
   readonly #runs = new Set<BrokerRun>()
   readonly #beginning = new Map<BrokerRun, { isDoubted: boolean }>()
+  /** Since when attempts count as lost. An old copy may have said so, so they are looked at once more. */
+  readonly #lost = new Map<BrokerRun, number>()
   readonly #shunned = new Set<AgentId>()
   readonly #leaving = Promise.withResolvers<void>()
   #listening: readonly Listening[] = []
@@ -113,6 +115,7 @@ export class BrokerSupply implements Supply, Member {
     this.#next?.cancel()
     this.#lease = undefined
     this.#runs.clear()
+    this.#lost.clear()
     this.#beginning.clear()
     this.#holds.loseAll(lostLease)
   }
@@ -128,7 +131,7 @@ export class BrokerSupply implements Supply, Member {
   }
 
   async #beat({ checks = false }: { readonly checks?: boolean } = {}): Promise<void> {
-    if (checks) for (const run of this.#runs) this.#check(run)
+    if (checks) this.#checkAll()
     if (this.#isBeating || this.#isClosed) return
     const { self: agent, leaseMs, ledger, shifts } = this.#parts
     const { queue, number, concurrency } = this.#taker
@@ -140,7 +143,7 @@ export class BrokerSupply implements Supply, Member {
       await ledger.link.use(() => Promise.all(this.#listening.map(({ ready }) => ready)))
       const [sentMs, untilMs] = [clock.monotonicMs(), clock.wallMs() + leaseMs]
       const card = { agent, queue, number, concurrency, running: this.#holds.size, untilMs }
-      const begun = [...this.#runs].filter((run) => !this.#beginning.has(run))
+      const begun = [...this.#lost.keys(), ...this.#runs].filter((run) => !this.#beginning.has(run))
       await shifts.beat(shift, card, new Map(begun.map(({ name, fence }) => [name, fence])))
       if (shift === this.shift) this.#renew(sentMs + leaseMs - clock.monotonicMs())
     } catch {
@@ -165,6 +168,17 @@ export class BrokerSupply implements Supply, Member {
     })
   }
 
+  #checkAll(): void {
+    for (const run of this.#runs) this.#check(run)
+    const nowMs = this.#parts.ledger.link.clock.monotonicMs()
+    for (const [run, sinceMs] of this.#lost)
+      if (nowMs - sinceMs > limits.staleMs)
+        run.abandon().then(
+          () => this.#lost.delete(run),
+          () => {},
+        )
+  }
+
   #check(run: BrokerRun): void {
     const beginning = this.#beginning.get(run)
     if (beginning !== undefined) beginning.isDoubted = true
@@ -179,8 +193,10 @@ export class BrokerSupply implements Supply, Member {
       )
   }
 
-  #forget(run: BrokerRun): void {
-    this.#hasNews = this.#runs.delete(run) || this.#hasNews
+  #forget(run: BrokerRun, { isReported = false }: { readonly isReported?: boolean } = {}): void {
+    if (!this.#runs.delete(run)) return
+    this.#hasNews = true
+    if (!isReported) this.#lost.set(run, this.#parts.ledger.link.clock.monotonicMs())
   }
 
   async #learn(names: readonly string[]): Promise<string> {
@@ -236,7 +252,7 @@ export class BrokerSupply implements Supply, Member {
       return await this.#putBack(found, limits.damagedMs)
     if (!mayGive(submitter, queue)) {
       const isKnown = this.#shunned.has(submitter)
-      if (isKnown || this.#shunned.size >= queuesMax) return await this.#putBack(found, 250)
+      if (isKnown || this.#shunned.size >= queuesMax) return await this.#putBack(found, limits.tickMs)
       logger.log('warn', 'job-submitter-refused', { queue, submitter })
       this.#shunned.add(submitter)
       return await this.#putBack(found, 0)
@@ -271,7 +287,7 @@ export class BrokerSupply implements Supply, Member {
     }
     const report = async (_: unknown, given: Report) => {
       await run.report(given).catch(ended)
-      if (given.outcome !== 'running') this.#forget(run)
+      if (given.outcome !== 'running') this.#forget(run, { isReported: true })
     }
     const stored = (_: unknown, index: number) => run.stored(index).catch(ended)
     this.#wanted -= 1

@@ -88,7 +88,7 @@ export class Ledger {
     { isOwn = false }: { readonly isOwn?: boolean } = {},
   ): Promise<Found | undefined> {
     const { name } = known
-    for (let before: Found | undefined = known; before; before = await this.get(name)) {
+    for (let before: Found | undefined = known; before; before = await this.#after(before)) {
       const draft = this.draft(before)
       step(draft, before)
       if (!draft.isChanged) return before
@@ -141,8 +141,20 @@ export class Ledger {
     return this.#storedParts.read(found.record, index, (keys) => this.#values(found, keys))
   }
 
+  undecided(): JobError {
+    const message = `${this.link.broker.title} has refused a change, and shows no other`
+    return jobError('JOB_UNREACHABLE', message)
+  }
+
   damaged(what: string): JobError {
     return jobError('JOB_PROTOCOL', `${what} was changed or lost in ${this.link.broker.title}`)
+  }
+
+  /** The record that has replaced this one. */
+  async #after({ name, revision }: Found): Promise<Found | undefined> {
+    const found = await this.get(name)
+    if (Object.is(found?.revision, revision)) throw this.undecided()
+    return found
   }
 
   async #values({ name, record }: Found, keys: readonly string[]): Promise<Uint8Array[]> {

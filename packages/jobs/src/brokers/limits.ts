@@ -21,6 +21,8 @@ export const dueMax = 256
 export const damagedMs = 30_000
 /** A waiting reader looks at its job after this time, in case that news was lost, in ms. */
 export const rereadMs = 10_000
+/** How long a replaced leader of NATS may answer from its old copy, in ms. */
+export const staleMs = 10_000
 /** How long the clock of the broker is not read again, and how long reading it may take, in ms. */
 export const clockMs = 60_000
 export const clockDoubtMs = 250

@@ -21,12 +21,13 @@ export interface OpenBrokerParts extends BrokerPlaceParts {
 export async function openBroker(url: string, parts: OpenBrokerParts): Promise<BrokerPlace> {
   const { clock, logger } = parts
   const address = await readBrokerAddress(url).catch(asJobError)
-  const key = await QueueKey.read(parts.keyFile, address.name)
-  const space = address.name
+  const isRedis = address.scheme.startsWith('redis')
+  // For Redis, a number names a database.
+  const space = isRedis && /^\d+$/.test(address.name) ? 'myelin' : address.name
+  const key = await QueueKey.read(parts.keyFile, space)
   const create = async ({ reset, nowMs }: BrokerParts): Promise<Broker> => {
     const shared = { clock, logger, reset }
-    if (address.scheme.startsWith('redis'))
-      return new RedisBroker(new RedisLink(address, shared), space)
+    if (isRedis) return new RedisBroker(new RedisLink(address, shared), space)
     const nats = await NatsLink.load(address, shared).catch(asJobError)
     return new NatsBroker(nats, { space, clock, nowMs })
   }

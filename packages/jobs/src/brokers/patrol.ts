@@ -141,8 +141,10 @@ export class Patrol {
     if (ledger.isExpired(found)) return await ledger.remove(found)
     const { state, dueMs = 0 } = found.record.entry
     const leftMs = Math.max(0, dueMs - ledger.link.clock.wallMs())
-    if (state !== 'delayed' || leftMs > 0)
-      return await ledger.link.use((broker) => broker.putBack(found.name, leftMs))
+    if (state !== 'delayed' || leftMs > 0) {
+      await ledger.link.use((broker) => broker.putBack(found.name, leftMs))
+      return leftMs > 0 ? this.sweepAt(dueMs) : undefined
+    }
     await ledger.change(found, ({ book, entry }) => {
       if (entry.state === 'delayed' && entry.dueMs === dueMs) book.release(entry)
     })
