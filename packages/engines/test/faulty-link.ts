@@ -8,6 +8,7 @@ export interface FaultyLink extends Disposable {
   readonly host: string
   /** From the first request with this text on, no requests or no answers pass. */
   stall(what: 'requests' | 'answers', text?: string): void
+  isStalled(): boolean
   /** Passes on the requests that were held back. Resolves when the server has answered. */
   release(): Promise<void>
 }
@@ -34,6 +35,7 @@ export async function faultyLink(url: string): Promise<FaultyLink> {
       plan = { what, text }
       if (text === '') stalled = what
     },
+    isStalled: () => stalled !== undefined,
     release: async () => {
       const [first] = held
       for (const { far, chunk } of held.splice(0)) far.write(chunk)

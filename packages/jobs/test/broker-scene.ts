@@ -2,8 +2,10 @@
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { TestContext } from 'node:test'
+import { after, type TestContext } from 'node:test'
 import type { CreateAgentOptions } from '@myelin/node'
+import { skipWithoutTool } from '@myelin/testkit'
+import { natsServer, redisServer, type Server } from '../../engines/test/servers.ts'
 import { scene } from './job-scene.ts'
 
 let spaces = 0
@@ -21,6 +23,31 @@ export async function brokerScene(
   const jobs = { at: `${server}/${space}${query}`, keyFile: join(folder, 'jobs.key'), ...more }
   writeFileSync(jobs.keyFile, `${'5e'.repeat(32)}\n`)
   const submitter = await boot('boss', { jobs })
-  const worker = (roles: string[] = ['worker']) => guestOf(submitter, 'hand', { jobs, roles })
+  const worker = (roles: string[] = ['worker'], own: CreateAgentOptions['jobs'] = {}) =>
+    guestOf(submitter, 'hand', { jobs: { ...jobs, ...own }, roles })
   return { folder, space, settings: jobs, boot, submitter, worker }
+}
+
+export interface BrokerKind {
+  readonly name: 'Redis' | 'NATS'
+  readonly skip: ReturnType<typeof skipWithoutTool>
+  start(): Promise<Server>
+}
+
+export const redis: BrokerKind = {
+  name: 'Redis',
+  skip: skipWithoutTool('redis-server'),
+  start: () => redisServer(),
+}
+export const nats: BrokerKind = {
+  name: 'NATS',
+  skip: skipWithoutTool('nats-server'),
+  start: () => natsServer(),
+}
+
+/** One server for all tests of a file. */
+export async function sharedServer({ skip, start }: BrokerKind): Promise<Server> {
+  const server = skip ? undefined : await start()
+  after(() => server?.[Symbol.asyncDispose]())
+  return server as Server
 }

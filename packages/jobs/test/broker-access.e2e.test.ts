@@ -1,0 +1,70 @@
+// Logins, TLS and the settings of the servers that keep queues.
+
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { type TestContext, test } from 'node:test'
+import { freePort, natsServer, redisServer, synced } from '../../engines/test/servers.ts'
+import { brokerScene, nats, redis } from './broker-scene.ts'
+
+const skip = redis.skip || nats.skip
+
+async function runAt(t: TestContext, url: string): Promise<unknown> {
+  const { submitter } = await brokerScene(t, url)
+  const job = await submitter.jobs.submit('echo', 'through')
+  submitter.jobs.work('echo', ({ input }) => input)
+  const result = await job.result()
+  await submitter.close()
+  return result
+}
+
+test('both brokers take TLS and a password from a file, and say what is wrong', { skip }, async (t) => {
+  await using first = await natsServer('IP:127.0.0.1', 'authorization { user: ann, password: right }')
+  const [ca, port] = [first.authority, await freePort()]
+  await using _second = await redisServer([
+    ...[...synced, '--tls-port', `${port}`, '--tls-auth-clients', 'no', '--tls-cert-file', ca],
+    ...['--tls-key-file', join(first.folder, 'key.pem'), '--requirepass', 'right'],
+    ...['--user', 'ann', 'on', '>right', '~*', '&*', '+@all'],
+  ])
+  const login = (password: string) => {
+    writeFileSync(join(first.folder, password), `${password}\n`)
+    return `password-file=${join(first.folder, password)}`
+  }
+  for (const server of [first.url, `rediss://127.0.0.1:${port}`]) {
+    const url = server.replace('//', '//ann@')
+    assert.equal(await runAt(t, `${url}?ca=${ca}&${login('right')}`), 'through')
+    const [code, password] = ['JOB_FORBIDDEN', /check user, password/]
+    await assert.rejects(runAt(t, `${url}?ca=${ca}&${login('wrong')}`), { code, message: password })
+    await assert.rejects(runAt(t, `${server}?ca=${ca}`), { code, message: password })
+    await assert.rejects(runAt(t, `${url}?${login('right')}`), { code, message: /ca=/ })
+  }
+})
+
+test('a Redis that confirms jobs before they are on disk is refused', { skip }, async (t) => {
+  await using server = await redisServer(['--appendonly', 'yes'])
+  await assert.rejects(runAt(t, server.url), { code: 'JOB_STORE', message: /appendfsync always/ })
+})
+
+test('a full Redis takes no new jobs, and finishes those that it has', { skip }, async (t) => {
+  await using server = await redisServer([...synced, '--maxmemory', '3mb'])
+  const { jobs } = (await brokerScene(t, server.url)).submitter
+  const first = await jobs.submit('fill', new Uint8Array(100_000))
+  const fill = async () => {
+    for (;;) await jobs.submit('fill', new Uint8Array(100_000))
+  }
+  await assert.rejects(fill(), { code: 'JOB_FULL', message: /maxmemory/ })
+  jobs.work('fill', ({ input }) => input)
+  assert.deepEqual(await first.result(), new Uint8Array(100_000))
+})
+
+test('an agent passes over a server of NATS that is down', { skip }, async (t) => {
+  await using server = await natsServer()
+  const url = server.url.replace('//', `//127.0.0.1:${await freePort()},`)
+  assert.equal(await runAt(t, url), 'through')
+})
+
+test('an address that cannot be used is refused without being repeated', async (t) => {
+  const { jobs } = (await brokerScene(t, `redis://127.0.0.1:${await freePort()}`)).submitter
+  for (const at of ['amqp://ann:secret@host', 'redis://ann:secret@a,b', 'nats://a?secret=1'])
+    await assert.rejects(jobs.list({ at }), { code: 'JOB_INPUT', message: /^(?!.*secret)/ })
+})
