@@ -1,29 +1,21 @@
 // The jobs that a broker has for one worker. It picks them when the broker says that some wait, and a few
 // times a second in case that was missed.
 
-import { type Logger, type Random, sleep, type Timer } from '@myelin/base'
-import type { AgentId } from '@myelin/identity'
+import { type Random, sleep, type Timer } from '@myelin/base'
 import { closed, lostLease } from '../errors.ts'
 import { Holds, isPassing } from '../holds.ts'
-import { queuesMax } from '../limits.ts'
 import type { Report, Supply, Taker } from '../place.ts'
-import type { Listening, Stored } from './broker.ts'
+import type { Listening } from './broker.ts'
 import { BrokerRun } from './broker-run.ts'
-import type { Found, Ledger } from './ledger.ts'
+import { JobPicker, type PickerParts } from './job-picker.ts'
+import type { Found } from './ledger.ts'
 import * as limits from './limits.ts'
 import type { Member, Patrol } from './patrol.ts'
-import type { Shifts } from './shifts.ts'
 
-export interface SupplyParts {
-  readonly self: AgentId
+export interface SupplyParts extends PickerParts {
   readonly leaseMs: number
   readonly random: Random
-  readonly logger: Logger
-  readonly ledger: Ledger
-  readonly shifts: Shifts
   readonly patrol: Patrol
-  /** Whether the rules of this agent let its workers run the jobs of that one. */
-  mayGive(submitter: AgentId, queue: string): boolean
 }
 
 export class BrokerSupply implements Supply, Member {
@@ -38,12 +30,11 @@ export class BrokerSupply implements Supply, Member {
   readonly #beginning = new Map<BrokerRun, { isDoubted: boolean }>()
   /** Since when attempts count as lost. An old copy may have said so, so they are looked at once more. */
   readonly #lost = new Map<BrokerRun, number>()
-  readonly #shunned = new Set<AgentId>()
+  readonly #picker: JobPicker
   readonly #leaving = Promise.withResolvers<void>()
   #listening: readonly Listening[] = []
   #lease: Timer | undefined
   #next: Timer | undefined
-  #lanes: { readonly others: string; readonly own: string } | undefined
   #wanted = 0
   #mayHave = true
   #hasNews = false
@@ -56,6 +47,14 @@ export class BrokerSupply implements Supply, Member {
     this.#parts = parts
     this.#taker = taker
     this.#holds = new Holds(taker, this)
+    this.#picker = new JobPicker(taker, parts, {
+      shift: () => this.shift,
+      begin: (found) => {
+        const isReady = !this.#isClosed && this.#lease !== undefined
+        if (isReady) void this.#begin(found)
+        return isReady
+      },
+    })
     parts.patrol.members.add(this)
     parts.patrol.start()
     parts.ledger.link.resets.add(this.#reset)
@@ -63,9 +62,7 @@ export class BrokerSupply implements Supply, Member {
   }
 
   get trouble(): string | undefined {
-    const [shunned] = this.#shunned
-    const refusal = shunned && `no role of ${shunned} allows it to receive "job-work"`
-    return this.#parts.ledger.link.trouble ?? refusal
+    return this.#parts.ledger.link.trouble ?? this.#picker.refusal
   }
 
   want(count: number): void {
@@ -75,7 +72,7 @@ export class BrokerSupply implements Supply, Member {
 
   tick(names: readonly string[]): void {
     if (this.#hasNews || !names.includes(this.shift)) void this.#beat()
-    this.#learn(names).then(this.#wake, () => {})
+    this.#picker.learn(names).then(this.#wake, () => {})
   }
 
   close(): void {
@@ -199,15 +196,6 @@ export class BrokerSupply implements Supply, Member {
     if (!isReported) this.#lost.set(run, this.#parts.ledger.link.clock.monotonicMs())
   }
 
-  async #learn(names: readonly string[]): Promise<string> {
-    const { self: agent, shifts } = this.#parts
-    const { queue, number } = this.#taker
-    const others = shifts.among(names, queue).filter((name) => name !== this.shift)
-    if (this.#lanes?.others !== others.join())
-      this.#lanes = { others: others.join(), own: await shifts.lanesOf({ agent, number }, others) }
-    return this.#lanes.own
-  }
-
   async #pump(): Promise<void> {
     if (this.#isPicking) return
     this.#isPicking = true
@@ -215,55 +203,13 @@ export class BrokerSupply implements Supply, Member {
       const room = () => (this.#isClosed ? 0 : this.#wanted - this.#beginning.size)
       while (this.#mayHave && this.#lease !== undefined && room() > 0) {
         this.#mayHave = false
-        if (await this.#pick(Math.min(room(), limits.pickedMax))) this.#mayHave = true
+        if (await this.#picker.pick(Math.min(room(), limits.pickedMax))) this.#mayHave = true
       }
     } catch {
       // What was picked comes again, and the next tick asks for it.
     } finally {
       this.#isPicking = false
     }
-  }
-
-  /** Resolves with true if more may wait. */
-  async #pick(count: number): Promise<boolean> {
-    const { ledger, shifts, mayGive } = this.#parts
-    const { queue } = this.#taker
-    for (const agent of this.#shunned) if (mayGive(agent, queue)) this.#shunned.delete(agent)
-    const shunned = Array.from(this.#shunned, (agent) => ledger.sourceOf(agent))
-    let lanes = this.#lanes?.own ?? (await this.#learn(await shifts.names()))
-    const wish = { queue, count, lanes, shunned }
-    const { jobs, hasMore } = await ledger.link.use((broker) => broker.pick(wish))
-    const found = await Promise.all(jobs.map((stored) => ledger.openOrShelve(stored)))
-    // A worker that has just come owns some of the lanes.
-    if (found.some((one) => one?.record.entry.lane)) lanes = await this.#learn(await shifts.names())
-    await Promise.all(found.map((one) => one && this.#consider(one, lanes)))
-    return hasMore
-  }
-
-  async #consider(found: Found, lanes: string): Promise<unknown> {
-    const { ledger, mayGive, logger } = this.#parts
-    const { state, fence, queue, lane, submitter } = found.record.entry
-    if (state === 'running')
-      return await ledger.change(found, ({ book, entry }) => {
-        if (entry.state === 'running' && entry.fence === fence)
-          book.fail(entry, 'stopped', 'its worker was lost')
-      })
-    if (state !== 'waiting' || queue !== this.#taker.queue)
-      return await this.#putBack(found, limits.damagedMs)
-    if (!mayGive(submitter, queue)) {
-      const isKnown = this.#shunned.has(submitter)
-      if (isKnown || this.#shunned.size >= queuesMax) return await this.#putBack(found, limits.tickMs)
-      logger.log('warn', 'job-submitter-refused', { queue, submitter })
-      this.#shunned.add(submitter)
-      return await this.#putBack(found, 0)
-    }
-    if (lanes[lane] !== '1' || this.#isClosed || this.#lease === undefined)
-      return await this.#putBack(found, 0)
-    return void this.#begin(found)
-  }
-
-  #putBack({ name }: Stored, delayMs: number): Promise<void> {
-    return this.#parts.ledger.link.use((broker) => broker.putBack(name, delayMs))
   }
 
   async #begin(found: Found): Promise<void> {
