@@ -24,7 +24,9 @@ const engines = [
   'packages/engines/test/engines.e2e.test.ts',
   'packages/node/test/mail-engine.e2e.test.ts',
 ]
-const redisTests = [...engines, 'packages/engines/test/redis.e2e.test.ts']
+const queuesIn = (broker: string) =>
+  ['place', 'troubles'].map((suite) => `packages/jobs/test/${broker}-${suite}.e2e.test.ts`)
+const redisTests = [...engines, 'packages/engines/test/redis.e2e.test.ts', ...queuesIn('redis')]
 
 const subjects: readonly Subject[] = [
   {
@@ -44,7 +46,7 @@ const subjects: readonly Subject[] = [
     name: 'nats-2.14',
     source: { go: 'github.com/nats-io/nats-server/v2@v2.14.5' },
     program: 'nats-server',
-    tests: [...engines, 'packages/engines/test/nats.e2e.test.ts'],
+    tests: [...engines, 'packages/engines/test/nats.e2e.test.ts', ...queuesIn('nats')],
   },
   {
     name: 'vault',

@@ -18,8 +18,13 @@ async function runAt(t: TestContext, url: string): Promise<unknown> {
   return result
 }
 
-test('both brokers take TLS and a password from a file, and say what is wrong', { skip }, async (t) => {
-  await using first = await natsServer('IP:127.0.0.1', 'authorization { user: ann, password: right }')
+test('both brokers take TLS and a password from a file, and say what is wrong', {
+  skip,
+}, async (t) => {
+  await using first = await natsServer(
+    'IP:127.0.0.1',
+    'authorization { user: ann, password: right }',
+  )
   const [ca, port] = [first.authority, await freePort()]
   await using _second = await redisServer([
     ...[...synced, '--tls-port', `${port}`, '--tls-auth-clients', 'no', '--tls-cert-file', ca],

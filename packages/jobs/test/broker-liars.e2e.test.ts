@@ -27,109 +27,144 @@ const inBoth =
       await t.test(name, async (inner) => await run(await brokerScene(inner, url), folder))
   }
 
-test('the files of a broker have no value, error text, key or agent', { skip }, inBoth(async ({ submitter }, folder) => {
-  submitter.jobs.work('visible', async function* ({ attempt, save }) {
-    yield 'secret part'
-    await save(long('secret checkpoint'))
-    if (attempt === 1) throw new Error('secret error')
-    return 'secret result'
-  })
-  const options = { idempotencyKey: 'secret key', affinity: 'secret lane', backoffMs: 0 }
-  const job = await submitter.jobs.submit('visible', long('secret input'), options)
-  await job.result()
-  const files = readdirSync(folder, { recursive: true, withFileTypes: true })
-  const all = files
-    .filter((file) => file.isFile() && /\.(?:aof|blk)$/.test(file.name))
-    .map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'latin1'))
-    .join()
-  assert.match(all, /checkpoint-/)
-  for (const text of ['secret', job.id, submitter.id]) assert.ok(!all.includes(text), text)
-}))
+test(
+  'the files of a broker have no value, error text, key or agent',
+  { skip },
+  inBoth(async ({ submitter }, folder) => {
+    submitter.jobs.work('visible', async function* ({ attempt, save }) {
+      yield 'secret part'
+      await save(long('secret checkpoint'))
+      if (attempt === 1) throw new Error('secret error')
+      return 'secret result'
+    })
+    const options = { idempotencyKey: 'secret key', affinity: 'secret lane', backoffMs: 0 }
+    const job = await submitter.jobs.submit('visible', long('secret input'), options)
+    await job.result()
+    const files = readdirSync(folder, { recursive: true, withFileTypes: true })
+    const all = files
+      .filter((file) => file.isFile() && /\.(?:aof|blk)$/.test(file.name))
+      .map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'latin1'))
+      .join()
+    assert.match(all, /checkpoint-/)
+    for (const text of ['secret', job.id, submitter.id]) assert.ok(!all.includes(text), text)
+  }),
+)
 
-test('a value that the broker has changed or moved reaches nobody', { skip }, inBoth(async ({ submitter: { jobs }, settings }) => {
-  await using insides = await insidesOf(settings.at)
-  const swap = async (kind: string) => {
-    const [a = '', b = ''] = (await insides.keys()).filter((key) => key.includes(kind))
-    const [first, second] = [await insides.get(a), await insides.get(b)]
-    await Promise.all([insides.put(a, second), insides.put(b, first)])
-  }
-  const submit = (text: string) => jobs.submit('swap', long(text), { attempts: 1 })
-  const both = [await submit('one'), await submit('two')]
-  await swap('input')
-  jobs.work('swap', function* ({ input }) {
-    yield input
-    return input
-  })
-  for (const job of both)
-    await assert.rejects(job.result(), { code: 'JOB_DEAD', message: /"input" .* was changed/ })
-  await swap('input')
-  for (const job of both) await job.retry()
-  await eventually(async () => (await jobs.queues())[0]?.done === 2)
-  for (const kind of ['result', 'parts', 'job.']) {
-    await swap(kind)
-    const reading = jobs.get(both[0]?.id ?? '').then((job) => Array.fromAsync(job))
-    await assert.rejects(reading, { code: 'JOB_PROTOCOL', message: /was changed/ }, kind)
-    await swap(kind)
-  }
-  assert.equal(await both[0]?.result(), long('one'))
-}))
+test(
+  'a value that the broker has changed or moved reaches nobody',
+  { skip },
+  inBoth(async ({ submitter: { jobs }, settings }) => {
+    await using insides = await insidesOf(settings.at)
+    const swap = async (kind: string) => {
+      const [a = '', b = ''] = (await insides.keys()).filter((key) => key.includes(kind))
+      const [first, second] = [await insides.get(a), await insides.get(b)]
+      await Promise.all([insides.put(a, second), insides.put(b, first)])
+    }
+    const submit = (text: string) => jobs.submit('swap', long(text), { attempts: 1 })
+    const both = [await submit('one'), await submit('two')]
+    await swap('input')
+    jobs.work('swap', function* ({ input }) {
+      yield input
+      return input
+    })
+    for (const job of both)
+      await assert.rejects(job.result(), { code: 'JOB_DEAD', message: /"input" .* was changed/ })
+    await swap('input')
+    for (const job of both) await job.retry()
+    await eventually(async () => (await jobs.queues())[0]?.done === 2)
+    for (const kind of ['result', 'parts', 'job.']) {
+      await swap(kind)
+      const reading = jobs.get(both[0]?.id ?? '').then((job) => Array.fromAsync(job))
+      await assert.rejects(reading, { code: 'JOB_PROTOCOL', message: /was changed/ }, kind)
+      await swap(kind)
+    }
+    assert.equal(await both[0]?.result(), long('one'))
+  }),
+)
 
-test('a damaged record holds up no other job', { skip }, inBoth(async ({ submitter: { jobs }, settings }) => {
-  await using insides = await insidesOf(settings.at)
-  await jobs.submit('damage', 'first')
-  const [key = ''] = await insides.keys()
-  await insides.put(key, (await insides.get(key)).reverse())
-  jobs.work('damage', ({ input }) => input)
-  assert.equal(await (await jobs.submit('damage', 'second')).result(), 'second')
-}))
+test(
+  'a damaged record holds up no other job',
+  { skip },
+  inBoth(async ({ submitter: { jobs }, settings }) => {
+    await using insides = await insidesOf(settings.at)
+    await jobs.submit('damage', 'first')
+    const [key = ''] = await insides.keys()
+    await insides.put(key, (await insides.get(key)).reverse())
+    jobs.work('damage', ({ input }) => input)
+    assert.equal(await (await jobs.submit('damage', 'second')).result(), 'second')
+  }),
+)
 
-test('a wrong or missing key is refused, and harms no job', { skip }, inBoth(async ({ submitter, worker, folder, boot, settings }) => {
-  const job = await submitter.jobs.submit('keyed', 1, { attempts: 1 })
-  const keyFile = join(folder, 'other.key')
-  const { jobs } = await worker(['member'], { keyFile })
-  await assert.rejects(jobs.list(), { code: 'JOB_INPUT', message: /cannot be read \(ENOENT\)/ })
-  writeFileSync(keyFile, 'short\n')
-  await assert.rejects(jobs.list(), { code: 'JOB_INPUT', message: /less than 32 characters/ })
-  writeFileSync(keyFile, 'a7'.repeat(32))
-  jobs.work('keyed', () => 'wrong').ready.catch(() => {})
-  await assert.rejects(jobs.submit('keyed'), { code: 'JOB_FORBIDDEN', message: /another key/ })
-  const keyless = (await boot('keyless')).jobs.submit('keyed', 1, { at: settings.at })
-  await assert.rejects(keyless, { code: 'JOB_INPUT', message: /openssl rand/ })
-  submitter.jobs.work('keyed', () => 'right')
-  assert.equal(await job.result(), 'right')
-}))
+test(
+  'a wrong or missing key is refused, and harms no job',
+  { skip },
+  inBoth(async ({ submitter, worker, folder, boot, settings }) => {
+    const job = await submitter.jobs.submit('keyed', 1, { attempts: 1 })
+    const keyFile = join(folder, 'other.key')
+    const { jobs } = await worker(['member'], { keyFile })
+    await assert.rejects(jobs.list(), { code: 'JOB_INPUT', message: /cannot be read \(ENOENT\)/ })
+    writeFileSync(keyFile, 'short\n')
+    await assert.rejects(jobs.list(), { code: 'JOB_INPUT', message: /less than 32 characters/ })
+    writeFileSync(keyFile, 'a7'.repeat(32))
+    jobs.work('keyed', () => 'wrong').ready.catch(() => {})
+    await assert.rejects(jobs.submit('keyed'), { code: 'JOB_FORBIDDEN', message: /another key/ })
+    const keyless = (await boot('keyless')).jobs.submit('keyed', 1, { at: settings.at })
+    await assert.rejects(keyless, { code: 'JOB_INPUT', message: /openssl rand/ })
+    submitter.jobs.work('keyed', () => 'right')
+    assert.equal(await job.result(), 'right')
+  }),
+)
 
-test('a worker leaves the jobs of a stranger with the key to others', { skip }, inBoth(async ({ submitter, worker, boot, settings }) => {
-  const stranger = await boot('stranger', { jobs: settings })
-  const strange = await stranger.jobs.submit('open', 0, { priority: 9, attempts: 1 })
-  ;(await worker()).jobs.work('open', ({ from }) => from)
-  assert.equal(await (await submitter.jobs.submit('open')).result(), submitter.id)
-  assert.equal((await strange.status()).state, 'waiting')
-  stranger.jobs.work('open', () => 'own')
-  assert.equal(await strange.result(), 'own')
-}))
+test(
+  'a worker leaves the jobs of a stranger with the key to others',
+  { skip },
+  inBoth(async ({ submitter, worker, boot, settings }) => {
+    const stranger = await boot('stranger', { jobs: settings })
+    const strange = await stranger.jobs.submit('open', 0, { priority: 9, attempts: 1 })
+    ;(await worker()).jobs.work('open', ({ from }) => from)
+    assert.equal(await (await submitter.jobs.submit('open')).result(), submitter.id)
+    assert.equal((await strange.status()).state, 'waiting')
+    stranger.jobs.work('open', () => 'own')
+    assert.equal(await strange.result(), 'own')
+  }),
+)
 
-test('a submitter refuses the result of an agent that may not work for it', { skip }, inBoth(async ({ submitter, worker }) => {
-  ;(await worker(['coordinator'])).jobs.work('open', () => 'not allowed')
-  const job = await submitter.jobs.submit('open')
-  await assert.rejects(job.result(), { code: 'JOB_FORBIDDEN', message: /allows "job-work"/ })
-}))
+test(
+  'a submitter refuses the result of an agent that may not work for it',
+  { skip },
+  inBoth(async ({ submitter, worker }) => {
+    ;(await worker(['coordinator'])).jobs.work('open', () => 'not allowed')
+    const job = await submitter.jobs.submit('open')
+    await assert.rejects(job.result(), { code: 'JOB_FORBIDDEN', message: /allows "job-work"/ })
+  }),
+)
 
-test('an order in the name of another submitter never runs', { skip }, inBoth(async ({ submitter, worker, settings }) => {
-  const clock = systemClock
-  const forger = await openBroker(settings.at, {
-    ...{ self: submitter.id, keyFile: settings.keyFile, leaseMs: 30_000, clock },
-    ...{ random: systemRandom, logger: silentLogger, mayGive: () => true, mayWork: () => true },
-    sign: signingInTurns(AgentKeys.generate(systemRandom), clock),
-  })
-  const id = newJobId(clock.wallMs(), systemRandom)
-  const submitting = forger.submit({
-    ...{ id, queue: 'open', input: encodeValue('input', 1), priority: 0, delayMs: 0, attempts: 5 },
-    ...{ backoffMs: 0, keepMs: 3_600_000, lane: 0 },
-    ...{ timeLimitMs: undefined, idempotencyKey: undefined, trace: undefined },
-  })
-  await submitting.finally(() => forger.close())
-  ;(await worker()).jobs.work('open', () => 'forged')
-  const job = await submitter.jobs.get(id)
-  await assert.rejects(job.result(), { code: 'JOB_DEAD', message: /has not signed/ })
-}))
+test(
+  'an order in the name of another submitter never runs',
+  { skip },
+  inBoth(async ({ submitter, worker, settings }) => {
+    const clock = systemClock
+    const forger = await openBroker(settings.at, {
+      ...{ self: submitter.id, keyFile: settings.keyFile, leaseMs: 30_000, clock },
+      ...{ random: systemRandom, logger: silentLogger, mayGive: () => true, mayWork: () => true },
+      sign: signingInTurns(AgentKeys.generate(systemRandom), clock),
+    })
+    const id = newJobId(clock.wallMs(), systemRandom)
+    const submitting = forger.submit({
+      ...{
+        id,
+        queue: 'open',
+        input: encodeValue('input', 1),
+        priority: 0,
+        delayMs: 0,
+        attempts: 5,
+      },
+      ...{ backoffMs: 0, keepMs: 3_600_000, lane: 0 },
+      ...{ timeLimitMs: undefined, idempotencyKey: undefined, trace: undefined },
+    })
+    await submitting.finally(() => forger.close())
+    ;(await worker()).jobs.work('open', () => 'forged')
+    const job = await submitter.jobs.get(id)
+    await assert.rejects(job.result(), { code: 'JOB_DEAD', message: /has not signed/ })
+  }),
+)

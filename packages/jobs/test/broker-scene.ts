@@ -11,16 +11,12 @@ import { scene } from './job-scene.ts'
 let spaces = 0
 
 /** Each call has a name of its own in the broker, so that tests can share a server. */
-export async function brokerScene(
-  t: TestContext,
-  url: string,
-  more: CreateAgentOptions['jobs'] = {},
-) {
+export async function brokerScene(t: TestContext, url: string) {
   const { folder, boot, guestOf } = scene(t)
   spaces += 1
   const space = `test${spaces}`
   const [server, query = ''] = url.split(/(?=\?)/)
-  const jobs = { at: `${server}/${space}${query}`, keyFile: join(folder, 'jobs.key'), ...more }
+  const jobs = { at: `${server}/${space}${query}`, keyFile: join(folder, 'jobs.key') }
   writeFileSync(jobs.keyFile, `${'5e'.repeat(32)}\n`)
   const submitter = await boot('boss', { jobs })
   const worker = (roles: string[] = ['worker'], own: CreateAgentOptions['jobs'] = {}) =>

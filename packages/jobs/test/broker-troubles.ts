@@ -14,7 +14,9 @@ const beginning = { Redis: '$7\r\nrunning\r\n', NATS: ',running,' }
 
 const brokerIs = (agent: NodeAgent, wanted: string) =>
   eventually(async () =>
-    (await agent.features.health()).some(({ state, says }) => state === wanted && / at 127/.test(says)),
+    (await agent.features.health()).some(
+      ({ state, says }) => state === wanted && / at 127/.test(says),
+    ),
   )
 
 export async function troubleSuite(kind: BrokerKind) {
@@ -26,7 +28,11 @@ export async function troubleSuite(kind: BrokerKind) {
     const link = await faultyLink(shared.url)
     t.after(() => link[Symbol.dispose]())
     const at = cast.settings.at.replace(new URL(shared.url).host, link.host)
-    return { ...cast, link, doomed: await cast.worker(['worker'], { at, ...(leaseMs && { leaseMs }) }) }
+    return {
+      ...cast,
+      link,
+      doomed: await cast.worker(['worker'], { at, ...(leaseMs && { leaseMs }) }),
+    }
   }
 
   it('a broker that is killed shows in health, and its jobs go on when it is back', async (t) => {
@@ -52,7 +58,11 @@ export async function troubleSuite(kind: BrokerKind) {
     await server.start()
     assert.deepEqual(await rest, ['after'])
     const results = [first, second, await third].map((job) => job.result())
-    assert.deepEqual(await Promise.all(results), [[1, 1], [2, 1], [3, 1]])
+    assert.deepEqual(await Promise.all(results), [
+      [1, 1],
+      [2, 1],
+      [3, 1],
+    ])
     await brokerIs(submitter, 'ok')
   })
 
@@ -138,9 +148,14 @@ export async function troubleSuite(kind: BrokerKind) {
       throw new Error('again')
     })
     const input = new Uint8Array(filled(8))
-    const job = await submitter.jobs.submit<Uint8Array, Uint8Array>('large', input, { backoffMs: 0 })
+    const job = await submitter.jobs.submit<Uint8Array, Uint8Array>('large', input, {
+      backoffMs: 0,
+    })
     const parts = await Array.fromAsync(job)
-    assert.deepEqual(parts.map((part) => filled(1).equals(part)), [true])
+    assert.deepEqual(
+      parts.map((part) => filled(1).equals(part)),
+      [true],
+    )
     assert.ok(filled(8).equals(await job.result()))
   })
 

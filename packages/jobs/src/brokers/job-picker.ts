@@ -81,7 +81,8 @@ export class JobPicker {
       return await this.#putBack(found, limits.damagedMs)
     if (!mayGive(submitter, queue)) {
       const isKnown = this.#shunned.has(submitter)
-      if (isKnown || this.#shunned.size >= queuesMax) return await this.#putBack(found, limits.tickMs)
+      if (isKnown || this.#shunned.size >= queuesMax)
+        return await this.#putBack(found, limits.tickMs)
       logger.log('warn', 'job-submitter-refused', { queue, submitter })
       this.#shunned.add(submitter)
       return await this.#putBack(found, 0)
