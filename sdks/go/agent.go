@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"io"
+	"slices"
 	"sync"
 )
 
@@ -20,6 +21,8 @@ type Agent struct {
 	stream  io.ReadWriteCloser
 	writing sync.Mutex
 	window  window
+	// isRecent is false for an agent of release 0.1, which neither cancels nor streams.
+	isRecent bool
 	// ctx ends with the connection. Its cause is the reason.
 	ctx  context.Context
 	stop context.CancelCauseFunc
@@ -30,7 +33,8 @@ type Agent struct {
 	entries map[uint32]entry
 }
 
-// An entry is something open under a number: a listener or a stream.
+// An entry is something open under a number: a listener, a stream, values that
+// the program reads, or a request that it handles.
 type entry interface {
 	take(*frame)
 	// end tells that no more frames come. The error is nil if the agent has closed the entry.
@@ -55,11 +59,15 @@ func open(ctx context.Context, stream io.ReadWriteCloser, limits []Option) (*Age
 		agent.Close()
 		return nil, err
 	}
-	greeting := struct{ WindowBytes int }{}
+	greeting := struct {
+		WindowBytes int
+		Extensions  []string
+	}{}
 	if json.Unmarshal(answer.payload, agent) != nil || json.Unmarshal(answer.payload, &greeting) != nil {
 		agent.Close()
 		return nil, &Error{Code: CodeProtocol, Message: "the agent sent an invalid greeting", Kind: "protocol"}
 	}
+	agent.isRecent = slices.Contains(greeting.Extensions, "requests")
 	agent.window.grant(greeting.WindowBytes - frameBytesMax + hello.size())
 	return agent, nil
 }
@@ -77,20 +85,8 @@ func (a *Agent) Done() <-chan struct{} { return a.ctx.Done() }
 // operate sends a frame and waits for the answer. A given entry is open under the number of the
 // frame from before it is sent.
 func (a *Agent) operate(ctx context.Context, f *frame, options []Option, opened entry) (*frame, error) {
-	text, err := encodeOptions(options)
-	if err != nil {
-		return nil, err
-	}
-	f.options = text
-	if err := f.check(); err != nil {
-		return nil, err
-	}
-	if err := a.window.take(ctx, a.ctx, f.size()); err != nil {
-		return nil, err
-	}
-	answered, err := a.send(f, opened)
-	if err != nil {
-		a.remove(f.id)
+	answered := make(chan *frame, 1)
+	if err := a.begin(ctx, f, options, opened, answered); err != nil {
 		return nil, err
 	}
 	select {
@@ -103,7 +99,12 @@ func (a *Agent) operate(ctx context.Context, f *frame, options []Option, opened 
 	case <-a.ctx.Done():
 		return nil, context.Cause(a.ctx)
 	case <-ctx.Done():
-		if opened != nil {
+		switch {
+		case a.isRecent && (f.op == opRequest || f.op == opCall || f.op == opFollow):
+			a.remove(f.id)
+			// Writing can wait, and the caller must not.
+			go a.write(stopOf(f))
+		case opened != nil:
 			// The agent may open it all the same.
 			go a.abandon(f.id, answered)
 		}
@@ -111,20 +112,42 @@ func (a *Agent) operate(ctx context.Context, f *frame, options []Option, opened 
 	}
 }
 
-// send writes the frame under the next number, so that numbers rise on the wire.
-func (a *Agent) send(f *frame, opened entry) (<-chan *frame, error) {
+// stopOf returns the frame that ends an operation early.
+func stopOf(f *frame) *frame {
+	if f.op == opRequest {
+		return &frame{op: opCancel, id: f.id}
+	}
+	return &frame{op: opClose, id: f.id}
+}
+
+// begin writes the frame under the next number, so that numbers rise on the wire. Without a channel
+// for the answer, the entry gets it.
+func (a *Agent) begin(ctx context.Context, f *frame, options []Option, opened entry, answered chan *frame) (err error) {
+	if f.options, err = encodeOptions(options); err != nil {
+		return err
+	}
+	if err := f.check(); err != nil {
+		return err
+	}
+	if err := a.window.take(ctx, a.ctx, f.size()); err != nil {
+		return err
+	}
 	a.writing.Lock()
 	defer a.writing.Unlock()
-	answered := make(chan *frame, 1)
 	a.mutex.Lock()
 	a.nextID = a.nextID%(1<<31-1) + 1
 	f.id = a.nextID
-	a.answers[f.id] = answered
+	if answered != nil {
+		a.answers[f.id] = answered
+	}
 	if opened != nil {
 		a.entries[f.id] = opened
 	}
 	a.mutex.Unlock()
-	return answered, a.writeLocked(f)
+	if err = a.writeLocked(f); err != nil {
+		a.remove(f.id)
+	}
+	return err
 }
 
 func (a *Agent) abandon(id uint32, answered <-chan *frame) {

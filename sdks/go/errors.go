@@ -40,10 +40,14 @@ func CodeOf(err error) string {
 }
 
 // Refuse is returned by a handler that refuses a message. The sender reads the reason, and mail
-// becomes a dead letter. The text of any other error stays here, and mail is delivered again.
+// becomes a dead letter. The text of any other error stays here, and mail is delivered again. A job
+// that is refused gets no further attempt.
 func Refuse(reason string) error {
 	return &Error{Code: CodeRefused, Message: reason, Kind: "fatal"}
 }
+
+// errOutdated is the result of what an agent of release 0.1 would not understand.
+var errOutdated = &Error{Code: CodeProtocol, Message: "the agent is of release 0.1; upgrade the command myelin", Kind: "usage"}
 
 func gone(cause error) error {
 	return &Error{Code: CodeClosed, Message: fmt.Sprintf("the agent has gone: %v", cause), Kind: "recoverable"}

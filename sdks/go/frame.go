@@ -24,10 +24,14 @@ const (
 	opData      = 15
 	opEnd       = 16
 	opCall      = 17
+	opFollow    = 18
+	opCancel    = 19
+	opPart      = 20
 )
 
 const (
 	groupFlag     = 1
+	streamedFlag  = 4
 	headBytes     = 20
 	frameBytesMax = 16_842_752
 	textBytesMax  = 65_535

@@ -32,15 +32,22 @@ type Details struct {
 }
 
 // Handler handles a message. What it returns answers a request. It may return [Refuse].
+//
+// The context of a request has the caller's deadline, and ends when the caller cancels or dies.
+// [context.Cause] then has a code, such as SESSION_REQUEST_CANCELLED.
 type Handler func(ctx context.Context, message *Message) ([]byte, error)
 
 // Listener is a channel on which messages arrive.
 type Listener struct {
 	agent  *Agent
 	handle Handler
-	id     uint32
-	done   chan struct{}
-	err    error
+	// stream is set instead of handle.
+	stream StreamedHandler
+	// outer is closed after this one.
+	outer *Listener
+	id    uint32
+	done  chan struct{}
+	err   error
 
 	mutex sync.Mutex
 	// queue is bounded by the credit.
@@ -52,7 +59,38 @@ type Listener struct {
 // Handle calls the handler for messages and requests of the type. Messages are handled one after the
 // other, requests at the same time. A type has one handler, unless all are [Shared].
 func (a *Agent) Handle(ctx context.Context, messageType string, handler Handler, options ...Option) (*Listener, error) {
-	return a.listen(ctx, &frame{op: opListen, typ: messageType}, handler, options)
+	return a.handle(ctx, messageType, &Listener{handle: handler}, options)
+}
+
+// HandleStreamed is like [Agent.Handle] for a handler that answers with any number of values, which
+// the caller reads with [Agent.RequestStream].
+func (a *Agent) HandleStreamed(ctx context.Context, messageType string, handler StreamedHandler, options ...Option) (*Listener, error) {
+	if !a.isRecent {
+		return nil, errOutdated
+	}
+	return a.handle(ctx, messageType, &Listener{stream: handler}, options)
+}
+
+func (a *Agent) handle(ctx context.Context, messageType string, listener *Listener, options []Option) (*Listener, error) {
+	if a.isRecent {
+		options = append([]Option{With("isCancellable", true)}, options...)
+	}
+	return a.openListener(ctx, &frame{op: opListen, typ: messageType}, listener, options)
+}
+
+// Serve handles the type, and joins the pool that [Agent.Anycast] calls under the topic. The agent
+// has to be in a mesh.
+func (a *Agent) Serve(ctx context.Context, topic, messageType string, handler Handler, options ...Option) (*Listener, error) {
+	handling, err := a.Handle(ctx, messageType, handler, options...)
+	if err != nil {
+		return nil, err
+	}
+	place := &Listener{handle: handler, outer: handling}
+	place, err = a.openListener(ctx, &frame{op: opSubscribe, typ: topic}, place, []Option{With("serves", messageType)})
+	if err != nil {
+		_ = handling.Close()
+	}
+	return place, err
 }
 
 // Subscribe calls the handler for what peers publish under the topic. It may end in /*.
@@ -76,7 +114,11 @@ func (a *Agent) Hear(ctx context.Context, group string, handler Handler, options
 }
 
 func (a *Agent) listen(ctx context.Context, f *frame, handler Handler, options []Option) (*Listener, error) {
-	listener := &Listener{agent: a, handle: handler, done: make(chan struct{})}
+	return a.openListener(ctx, f, &Listener{handle: handler}, options)
+}
+
+func (a *Agent) openListener(ctx context.Context, f *frame, listener *Listener, options []Option) (*Listener, error) {
+	listener.agent, listener.done = a, make(chan struct{})
 	if _, err := a.operate(ctx, f, options, listener); err != nil {
 		return nil, err
 	}
@@ -87,7 +129,11 @@ func (a *Agent) listen(ctx context.Context, f *frame, handler Handler, options [
 // Close stops listening.
 func (l *Listener) Close() error {
 	l.agent.end(l.id, nil)
-	return l.agent.write(&frame{op: opClose, id: l.id})
+	err := l.agent.write(&frame{op: opClose, id: l.id})
+	if err == nil && l.outer != nil {
+		return l.outer.Close()
+	}
+	return err
 }
 
 // Done is closed when no more messages arrive. Err says why.
@@ -110,7 +156,8 @@ func (l *Listener) end(err error) {
 
 func (l *Listener) take(f *frame) {
 	if f.op == opRequest {
-		go l.run(f)
+		// Its cancellation can follow at once.
+		go l.run(f, newQuestion(l.agent, f))
 		return
 	}
 	l.mutex.Lock()
@@ -134,23 +181,35 @@ func (l *Listener) work() {
 		next := l.queue[0]
 		l.queue = l.queue[1:]
 		l.mutex.Unlock()
-		l.run(next)
+		l.run(next, nil)
 	}
 }
 
-func (l *Listener) run(f *frame) {
-	message := &Message{Peer: f.peer, Type: f.typ, Payload: f.payload, IsRequest: f.op == opRequest}
+// run handles a message, or with a question a request.
+func (l *Listener) run(f *frame, asked *question) {
+	message := &Message{Peer: f.peer, Type: f.typ, Payload: f.payload, IsRequest: asked != nil}
 	if f.options != "" {
 		// Not all details are there for every kind of message.
 		_ = json.Unmarshal([]byte(f.options), &message.Details)
 	}
-	answer, err := l.handle(l.agent.ctx, message)
+	result := &frame{op: opAnswer, id: f.number}
+	var err error
+	switch {
+	case asked == nil && l.stream == nil:
+		_, err = l.handle(l.agent.ctx, message)
+	case asked == nil:
+		err = l.stream(l.agent.ctx, message, func([]byte) error { return context.Cause(l.agent.ctx) })
+	case l.stream == nil:
+		result.payload, err = l.handle(asked, message)
+	default:
+		result.op, err = opEnd, asked.stream(l.stream, message)
+	}
+	if asked != nil {
+		asked.finish()
+	}
 	if f.number != 0 {
-		result := &frame{op: opAnswer, id: f.number}
 		if err != nil {
 			result = &frame{op: opFail, id: f.number, payload: failureOf(err)}
-		} else if message.IsRequest {
-			result.payload = answer
 		}
 		if err := result.check(); err != nil {
 			result = &frame{op: opFail, id: f.number, payload: failureOf(err)}

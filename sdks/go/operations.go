@@ -40,13 +40,23 @@ type Answer struct {
 	Payload []byte
 }
 
-// Request sends a message to a peer and waits for the answer.
+// Request sends a message to a peer and waits for the answer. The handler learns the deadline of the
+// context, unless [Timeout] gives one, and is cancelled when the context ends.
 func (a *Agent) Request(ctx context.Context, peer, messageType string, payload []byte, options ...Option) (*Answer, error) {
+	if a.isRecent {
+		options = withDeadline(ctx, options)
+	}
 	answer, err := a.operate(ctx, &frame{op: opRequest, peer: peer, typ: messageType, payload: payload}, options, nil)
 	if err != nil {
 		return nil, err
 	}
 	return &Answer{Peer: answer.peer, Type: answer.typ, Payload: answer.payload}, nil
+}
+
+// Anycast asks one other agent that serves the topic; see [Agent.Serve]. Its options are those of a
+// request, and balance, key and isRepeatable.
+func (a *Agent) Anycast(ctx context.Context, topic, messageType string, payload []byte, options ...Option) (*Answer, error) {
+	return a.Request(ctx, "", messageType, payload, append([]Option{With("topic", topic)}, options...)...)
 }
 
 // Publish sends a message to all peers that have subscribed to the topic, and returns their number.
@@ -79,22 +89,26 @@ func (a *Agent) Join(ctx context.Context, token string) error {
 	return a.Call(ctx, "join", map[string]string{"token": token}, nil)
 }
 
-// Call calls a method of the agent, such as status, peers or join. Parameters and result are those
-// of the command with that name, with --json. Both may be nil.
+// Call calls a method of the agent, such as status, peers or vault-get; docs/reference/sdk-protocol.md
+// lists them. Parameters and result are JSON values, and both may be nil.
 func (a *Agent) Call(ctx context.Context, method string, parameters, result any) error {
-	f := &frame{op: opCall, typ: method}
-	if parameters != nil {
-		payload, err := json.Marshal(parameters)
-		if err != nil {
-			return err
-		}
-		f.payload = payload
+	f, err := methodFrame(opCall, method, parameters)
+	if err != nil {
+		return err
 	}
 	answer, err := a.operate(ctx, f, nil, nil)
 	if err != nil || result == nil {
 		return err
 	}
 	return decode(answer, result)
+}
+
+func methodFrame(op byte, method string, parameters any) (f *frame, err error) {
+	f = &frame{op: op, typ: method}
+	if parameters != nil {
+		f.payload, err = json.Marshal(parameters)
+	}
+	return f, err
 }
 
 func decode(answer *frame, target any) error {

@@ -1,7 +1,9 @@
 package myelin
 
 import (
+	"context"
 	"encoding/json"
+	"slices"
 	"time"
 )
 
@@ -26,6 +28,34 @@ func AtLeastOnce() Option { return With("delivery", "at-least-once") }
 
 // Shared lets other programs at the same agent handle the type, too. They take turns.
 func Shared() Option { return With("isShared", true) }
+
+// At names the agent that keeps a queue of jobs.
+func At(keeper string) Option { return With("at", keeper) }
+
+// Concurrency is the number of jobs that a worker runs at the same time.
+func Concurrency(jobs int) Option { return With("concurrency", jobs) }
+
+// timeoutMax is the longest timeout that an agent takes.
+const timeoutMax = 24 * time.Hour
+
+// withDeadline adds the deadline of the context, unless the options have a timeout.
+func withDeadline(ctx context.Context, options []Option) []Option {
+	deadline, hasDeadline := ctx.Deadline()
+	if !hasDeadline || slices.ContainsFunc(options, func(one Option) bool { return one.name == "timeoutMs" }) {
+		return options
+	}
+	left := max(0, min(time.Until(deadline), timeoutMax-time.Millisecond))
+	// Rounded up, so that the context ends first.
+	return append([]Option{Timeout(left + time.Millisecond)}, options...)
+}
+
+// parametersOf adds the options to the parameters of a method.
+func parametersOf(parameters map[string]any, options []Option) map[string]any {
+	for _, option := range options {
+		parameters[option.name] = option.value
+	}
+	return parameters
+}
 
 // encodeOptions keeps the order in which they are given.
 func encodeOptions(options []Option) (string, error) {

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"strconv"
 	"strings"
@@ -21,18 +22,26 @@ import (
 // driver holds one connection, and what was opened on it.
 type driver struct {
 	*myelin.Agent
-	listeners map[string]*myelin.Listener
+	listeners map[string]io.Closer
 	stream    *myelin.Stream
 	messages  chan *myelin.Message
 	release   chan struct{}
 	stumble   sync.Once
+	// cancel ends the request of ask, part and stop use what is being read.
+	cancel func() error
+	part   func() (string, error)
+	stop   func()
+	job    *myelin.Job
+	worker *myelin.Worker
 }
 
-// commands have a number of words, and then a text that may contain spaces.
-var commands = map[string]struct {
+// A command has a number of words, and then a text that may contain spaces.
+type command struct {
 	words int
 	run   func(*driver, context.Context, []string, []byte) (string, error)
-}{
+}
+
+var commands = map[string]command{
 	"connect": {3, func(d *driver, ctx context.Context, w []string, _ []byte) (_ string, err error) {
 		d.Agent, err = myelin.Dial(ctx, w[0], myelin.Limits{Types: list(w[1]), Peers: list(w[2])})
 		return "", err
@@ -74,11 +83,7 @@ var commands = map[string]struct {
 		if limit, _ := strconv.Atoi(w[2]); limit > 0 {
 			options = append(options, myelin.Timeout(time.Duration(limit)*time.Millisecond))
 		}
-		answer, err := d.Request(ctx, w[0], w[1], text, options...)
-		if err != nil {
-			return "", err
-		}
-		return answer.Type + " " + describe(answer.Payload), nil
+		return describeAnswer(d.Request(ctx, w[0], w[1], text, options...))
 	}},
 	"handle": {1, func(d *driver, ctx context.Context, w []string, _ []byte) (string, error) {
 		return d.keep(w[0])(d.Handle(ctx, w[0], d.obey))
@@ -141,6 +146,7 @@ var commands = map[string]struct {
 }
 
 func main() {
+	maps.Copy(commands, longCommands)
 	lines := bufio.NewReaderSize(os.Stdin, 1<<16)
 	d := newDriver()
 	for {
@@ -159,7 +165,7 @@ func main() {
 
 func newDriver() *driver {
 	return &driver{
-		listeners: map[string]*myelin.Listener{},
+		listeners: map[string]io.Closer{},
 		messages:  make(chan *myelin.Message, 1000),
 		release:   make(chan struct{}),
 	}
@@ -206,6 +212,12 @@ func (d *driver) obey(ctx context.Context, message *myelin.Message) ([]byte, err
 		err = errors.New("a secret of the program")
 	case "stumble":
 		d.stumble.Do(func() { err = errors.New("for the first time") })
+	case "wait":
+		err = d.awaitCancellation(ctx)
+	case "deadline":
+		if deadline, _ := ctx.Deadline(); time.Until(deadline) > 0 && time.Until(deadline) <= 10*time.Second {
+			return []byte("soon"), nil
+		}
 	case "hold":
 		select {
 		case <-d.release:
@@ -214,6 +226,13 @@ func (d *driver) obey(ctx context.Context, message *myelin.Message) ([]byte, err
 		}
 	}
 	return message.Payload, err
+}
+
+func describeAnswer(answer *myelin.Answer, err error) (string, error) {
+	if err != nil {
+		return "", err
+	}
+	return answer.Type + " " + describe(answer.Payload), nil
 }
 
 func list(word string) []string {
