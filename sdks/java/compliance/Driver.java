@@ -4,6 +4,8 @@ import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -23,6 +25,7 @@ import myelin.Json;
 import myelin.Message;
 import myelin.MyelinException;
 import myelin.Refusal;
+import myelin.Signal;
 import myelin.Stream;
 
 /** Runs the commands of sdks/compliance with this package. */
@@ -31,13 +34,16 @@ public final class Driver {
     private static final Map<String, Integer> WORDS = new HashMap<>();
 
     static {
-        for (String name : List.of("start", "close", "next", "release", "write", "end", "read")) WORDS.put(name, 0);
-        for (String name : List.of("send", "deliver", "stream")) WORDS.put(name, 2);
+        for (String name : List.of("start", "close", "next", "release", "write", "end", "read", "cancel", "part", "stop",
+                "job-result", "job-status", "job-cancel")) WORDS.put(name, 0);
+        for (String name : List.of("send", "deliver", "stream", "ask", "ask-stream", "serve", "anycast", "submit", "job", "work"))
+            WORDS.put(name, 2);
         for (String name : List.of("connect", "burst", "mail", "request")) WORDS.put(name, 3);
     }
 
-    private final Agent agent;
-    private final Map<String, AutoCloseable> channels = new HashMap<>();
+    final Agent agent;
+    private final LongWork longWork = new LongWork(this);
+    final Map<String, AutoCloseable> channels = new HashMap<>();
     private final BlockingQueue<Message> messages = new LinkedBlockingQueue<>();
     private final CountDownLatch release = new CountDownLatch(1);
     private final AtomicBoolean hasStumbled = new AtomicBoolean();
@@ -99,8 +105,7 @@ public final class Driver {
             }
             case "request" -> {
                 Map<String, Object> options = words[2].equals("0") ? Map.of() : Map.of("timeoutMs", Integer.valueOf(words[2]));
-                Answer answer = wait(agent.request(words[0], words[1], payload, options));
-                return answer.type() + " " + describe(answer.payload());
+                return describe(wait(agent.request(words[0], words[1], payload, options)));
             }
             case "publish" -> {
                 return wait(agent.publish(words[0], payload)).toString();
@@ -130,12 +135,14 @@ public final class Driver {
                 Map<String, Object> parameters = text.isEmpty() ? Map.of() : (Map<String, Object>) Json.read(payload);
                 return Json.write(wait(agent.call(words[0], parameters)));
             }
-            default -> throw new IllegalArgumentException(name);
+            default -> {
+                return longWork.run(name, words, payload);
+            }
         }
         return "";
     }
 
-    private static <T> T wait(CompletableFuture<T> future) throws Exception {
+    static <T> T wait(CompletableFuture<T> future) throws Exception {
         try {
             return future.get(20, TimeUnit.SECONDS);
         } catch (ExecutionException error) {
@@ -144,7 +151,7 @@ public final class Driver {
     }
 
     /** Does what a message says, and answers with its text. */
-    private byte[] obey(Message message) throws Exception {
+    byte[] obey(Message message) throws Exception {
         messages.add(message);
         switch (new String(message.payload(), StandardCharsets.UTF_8)) {
             case "refuse" -> throw new Refusal("not today");
@@ -152,14 +159,32 @@ public final class Driver {
             case "stumble" -> {
                 if (!hasStumbled.getAndSet(true)) throw new IllegalStateException("for the first time");
             }
+            case "wait" -> awaitCancellation(message.signal());
+            case "deadline" -> {
+                long leftMs = Duration.between(Instant.now(), message.signal().deadline().orElseThrow()).toMillis();
+                if (leftMs > 0 && leftMs <= 10_000) return payloadOf("soon");
+            }
             case "hold" -> release.await();
             default -> {}
         }
         return message.payload();
     }
 
+    void awaitCancellation(Signal signal) {
+        note("cancelled", signal.whenCancelled().join().code());
+        signal.throwIfCancelled();
+    }
+
+    void note(String type, String text) {
+        messages.add(new Message("", type, payloadOf(text), false, Map.of()));
+    }
+
+    static String describe(Answer answer) {
+        return answer.type() + " " + describe(answer.payload());
+    }
+
     /** Reads a text: - is empty, and *N is N times x. */
-    private static byte[] payloadOf(String text) {
+    static byte[] payloadOf(String text) {
         if (text.equals("-")) return new byte[0];
         if (!text.startsWith("*")) return text.getBytes(StandardCharsets.UTF_8);
         byte[] payload = new byte[Integer.parseInt(text.substring(1))];

@@ -5,10 +5,8 @@ import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -18,7 +16,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * An agent that identifies itself, finds others and talks to them, encrypted from end to end. The work is done
  * in another process, the command myelin. Operations return at once; their futures fail with a
- * {@link MyelinException}. Their options are those of docs/reference/sdk-protocol.md.
+ * {@link MyelinException}. Their options are those of docs/reference/sdk-protocol.md. Cancelling the future of a
+ * request or call cancels that operation.
  */
 public final class Agent implements AutoCloseable {
     /** How long an agent may take to say goodbye to its peers. */
@@ -37,8 +36,9 @@ public final class Agent implements AutoCloseable {
         Map<String, Object> options = Json.object("version", 1);
         options.putAll(limits);
         try {
-            Frame answer = link.operate(frame(Frame.HELLO, "", "", options, EMPTY), null).join();
+            Frame answer = link.operate(Frame.of(Frame.HELLO, "", "", options, EMPTY), null).join();
             greeting = (Map<?, ?>) Json.read(answer.payload());
+            link.isRecent = greeting.get("extensions") instanceof List<?> names && names.contains("requests");
             link.openWindow(((Number) greeting.get("windowBytes")).longValue());
         } catch (CompletionException error) {
             close();
@@ -99,7 +99,7 @@ public final class Agent implements AutoCloseable {
     }
 
     public CompletableFuture<Void> send(String peer, String type, byte[] payload, Map<String, Object> options) {
-        return link.operate(frame(Frame.MESSAGE, peer, type, options, payload), null).thenApply(answer -> null);
+        return link.operate(Frame.of(Frame.MESSAGE, peer, type, options, payload), null).thenApply(answer -> null);
     }
 
     /**
@@ -108,7 +108,7 @@ public final class Agent implements AutoCloseable {
      */
     public CompletableFuture<Map<String, Object>> mail(String peer, String type, byte[] payload, String receipt) {
         Map<String, Object> options = Map.of("receipt", receipt);
-        return link.operate(frame(Frame.MESSAGE, peer, type, options, payload), null).thenApply(Agent::result);
+        return link.operate(Frame.of(Frame.MESSAGE, peer, type, options, payload), null).thenApply(Frame::result);
     }
 
     /** Asks a peer. */
@@ -118,14 +118,23 @@ public final class Agent implements AutoCloseable {
 
     /** Asks a peer, for example with the option timeoutMs. */
     public CompletableFuture<Answer> request(String peer, String type, byte[] payload, Map<String, Object> options) {
-        return link.operate(frame(Frame.REQUEST, peer, type, options, payload), null)
-                .thenApply(answer -> new Answer(answer.peer(), answer.type(), answer.payload()));
+        return link.stoppable(new Link.Operation(Frame.of(Frame.REQUEST, peer, type, options, payload), null), Frame::answer);
+    }
+
+    /** Asks a peer that answers with any number of values. The option timeoutMs limits the whole answer. */
+    public Values<Answer> requestStream(String peer, String type, byte[] payload, Map<String, Object> options) {
+        return Inflow.request(link, peer, type, payload, options);
+    }
+
+    /** Asks one other agent that serves the topic. It has the options of a request, and balance, key and isRepeatable. */
+    public CompletableFuture<Answer> anycast(String topic, String type, byte[] payload, Map<String, Object> options) {
+        return request("", type, payload, Json.with(options, "topic", topic));
     }
 
     /** Sends a message to all peers that have subscribed to the topic. The result is their number. */
     public CompletableFuture<Long> publish(String topic, byte[] payload) {
-        return link.operate(frame(Frame.PUBLISH, "", topic, Map.of(), payload), null)
-                .thenApply(answer -> (Long) result(answer).get("delivered"));
+        return link.operate(Frame.of(Frame.PUBLISH, "", topic, Map.of(), payload), null)
+                .thenApply(answer -> (Long) answer.result().get("delivered"));
     }
 
     /** Sends an encrypted message to the members of a group. */
@@ -140,18 +149,37 @@ public final class Agent implements AutoCloseable {
     }
 
     public CompletableFuture<Listener> handle(String type, Handler handler, Map<String, Object> options) {
-        return listen(frame(Frame.LISTEN, "", type, options, EMPTY), new Messages(link, handler));
+        return listen(type, options, new Messages(link, handler));
+    }
+
+    /** The same for a handler that answers with any number of values. */
+    public CompletableFuture<Listener> handleStreamed(String type, StreamedHandler handler, Map<String, Object> options) {
+        if (!link.isRecent) return CompletableFuture.failedFuture(MyelinException.outdated());
+        return listen(type, options, new Messages(link, null, handler));
+    }
+
+    /** Handles the type, and joins the pool that anycast calls under the topic. The agent has to be in a mesh. */
+    public CompletableFuture<Listener> serve(String topic, String type, Handler handler) {
+        Frame entering = Frame.of(Frame.SUBSCRIBE, "", topic, Map.of("serves", type), EMPTY);
+        return handle(type, handler).thenCompose(handling -> listen(entering, new Messages(link, handler))
+                .whenComplete((place, error) -> {
+                    if (error != null) handling.close();
+                })
+                .thenApply(place -> new Listener(() -> {
+                    place.close();
+                    handling.close();
+                })));
     }
 
     /** Handles what peers publish under the topic, which may end in /*. */
     public CompletableFuture<Listener> subscribe(String topic, Handler handler) {
-        return listen(frame(Frame.SUBSCRIBE, "", topic, Map.of(), EMPTY), new Messages(link, handler));
+        return listen(Frame.of(Frame.SUBSCRIBE, "", topic, Map.of(), EMPTY), new Messages(link, handler));
     }
 
     /** Handles mail of the types, or all mail without a handler. It is done when the handler returns. */
     public CompletableFuture<Listener> inbox(Handler handler, String... types) {
         Map<String, Object> options = types.length == 0 ? Map.of() : Map.of("types", List.of(types));
-        return listen(frame(Frame.INBOX, "", "", options, EMPTY), new Messages(link, handler));
+        return listen(Frame.of(Frame.INBOX, "", "", options, EMPTY), new Messages(link, handler));
     }
 
     /** Handles the messages of a group. */
@@ -160,13 +188,20 @@ public final class Agent implements AutoCloseable {
     }
 
     private CompletableFuture<Listener> listen(Frame frame, Link.Entry entry) {
-        return link.operate(frame, entry).thenApply(answer -> new Listener(link, answer.id()));
+        return link.operate(frame, entry).thenApply(answer -> new Listener(() -> {
+            if (link.remove(answer.id()) != null) link.send(Frame.about(Frame.CLOSE, answer.id()));
+        }));
+    }
+
+    private CompletableFuture<Listener> listen(String type, Map<String, Object> options, Messages messages) {
+        Map<String, Object> all = link.isRecent ? Json.with(options, "isCancellable", true) : options;
+        return listen(Frame.of(Frame.LISTEN, "", type, all, EMPTY), messages);
     }
 
     /** Opens a stream to a peer. */
     public CompletableFuture<Stream> openStream(String peer, String type) {
         Stream stream = new Stream(link, 0, peer);
-        return link.operate(frame(Frame.STREAM, peer, type, Map.of(), EMPTY), stream.entry).thenApply(stream::opened);
+        return link.operate(Frame.of(Frame.STREAM, peer, type, Map.of(), EMPTY), stream.entry).thenApply(stream::opened);
     }
 
     /** Calls the handler, in a thread of its own, for each stream that a peer opens with the type. */
@@ -183,7 +218,7 @@ public final class Agent implements AutoCloseable {
             @Override
             public void end(MyelinException reason) {}
         };
-        return listen(frame(Frame.ACCEPT, "", type, Map.of(), EMPTY), streams);
+        return listen(Frame.of(Frame.ACCEPT, "", type, Map.of(), EMPTY), streams);
     }
 
     /** Returns a token with which one other agent can join this one. */
@@ -196,10 +231,19 @@ public final class Agent implements AutoCloseable {
         return call("join", Map.of("token", token)).thenApply(result -> null);
     }
 
-    /** Calls a method of the agent. Parameters and result are those of the command of that name, with --json. */
+    /** Calls a method of the agent, such as status, peers or vault-get; docs/reference/sdk-protocol.md lists them. */
     public CompletableFuture<Map<String, Object>> call(String method, Map<String, Object> parameters) {
-        byte[] payload = parameters.isEmpty() ? EMPTY : Json.write(parameters).getBytes(StandardCharsets.UTF_8);
-        return link.operate(frame(Frame.CALL, "", method, Map.of(), payload), null).thenApply(Agent::result);
+        return link.call(method, parameters);
+    }
+
+    /** Calls a method that streams, such as vault-changes or cluster-lock. The future completes when it has begun. */
+    public CompletableFuture<Values<Map<String, Object>>> follow(String method, Map<String, Object> parameters) {
+        return Inflow.follow(link, method, parameters, values -> values);
+    }
+
+    /** Submits, finds and runs jobs. */
+    public Jobs jobs() {
+        return new Jobs(link);
     }
 
     /** Ends the connection, and an agent that this program has started. */
@@ -213,14 +257,5 @@ public final class Agent implements AutoCloseable {
             process.destroyForcibly();
             Thread.currentThread().interrupt();
         }
-    }
-
-    private static Frame frame(int op, String peer, String type, Map<String, Object> options, byte[] payload) {
-        return new Frame(op, 0, 0, 0, peer, type, options.isEmpty() ? "" : Json.write(options), payload);
-    }
-
-    @SuppressWarnings("unchecked")
-    private static Map<String, Object> result(Frame answer) {
-        return answer.payload().length == 0 ? new LinkedHashMap<>() : (Map<String, Object>) Json.read(answer.payload());
     }
 }

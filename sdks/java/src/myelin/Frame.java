@@ -5,17 +5,22 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.Map;
 
 /** A frame of the protocol that docs/reference/sdk-protocol.md specifies. */
 record Frame(int op, int flags, int id, int number, String peer, String type, String options, byte[] payload) {
     static final int HELLO = 1, ANSWER = 2, FAIL = 3, CLOSE = 4, CREDIT = 5, MESSAGE = 6, REQUEST = 7, LISTEN = 8,
-            ACCEPT = 9, SUBSCRIBE = 10, INBOX = 11, HEAR = 12, PUBLISH = 13, STREAM = 14, DATA = 15, END = 16, CALL = 17;
+            ACCEPT = 9, SUBSCRIBE = 10, INBOX = 11, HEAR = 12, PUBLISH = 13, STREAM = 14, DATA = 15, END = 16, CALL = 17,
+            FOLLOW = 18, CANCEL = 19, PART = 20;
+    /** The flag of a request whose caller reads a stream. */
+    static final int STREAMED = 4;
     static final int HEAD_BYTES = 20;
     /** What the agent may send on a channel or stream before it gets credit back, and the other way round. */
     static final int CREDIT_BYTES = 1 << 20;
     private static final int BYTES_MAX = 16_842_752;
     private static final int TEXT_BYTES_MAX = 65_535;
-    private static final byte[] EMPTY = new byte[0];
+    static final byte[] EMPTY = new byte[0];
 
     /** A frame about something that is open. */
     static Frame about(int op, int id, int number, byte[] payload) {
@@ -24,6 +29,30 @@ record Frame(int op, int flags, int id, int number, String peer, String type, St
 
     static Frame about(int op, int id) {
         return about(op, id, 0, EMPTY);
+    }
+
+    static Frame of(int op, String peer, String type, Map<String, Object> options, byte[] payload) {
+        return new Frame(op, 0, 0, 0, peer, type, options.isEmpty() ? "" : Json.write(options), payload);
+    }
+
+    /** A call of a method, or the following of one. */
+    static Frame method(int op, String name, Map<String, Object> parameters) {
+        return of(op, "", name, Map.of(), parameters.isEmpty() ? EMPTY : bytes(Json.write(parameters)));
+    }
+
+    /** The payload as a JSON object. */
+    @SuppressWarnings("unchecked")
+    Map<String, Object> result() {
+        return payload.length == 0 ? new LinkedHashMap<>() : (Map<String, Object>) Json.read(payload);
+    }
+
+    @SuppressWarnings("unchecked")
+    Map<String, Object> details() {
+        return options.isEmpty() ? Map.of() : (Map<String, Object>) Json.read(bytes(options));
+    }
+
+    Answer answer() {
+        return new Answer(peer, type, payload);
     }
 
     Frame withId(int id) {

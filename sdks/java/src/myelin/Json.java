@@ -1,10 +1,13 @@
 package myelin;
 
+import java.lang.reflect.Array;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 
 /** JSON as maps, lists, texts, numbers, booleans and null. */
 public final class Json {
@@ -22,6 +25,14 @@ public final class Json {
         return object;
     }
 
+    /** A copy with further pairs, which come last. */
+    static Map<String, Object> with(Map<String, Object> given, Object... pairs) {
+        Map<String, Object> object = new LinkedHashMap<>(given);
+        object.putAll(object(pairs));
+        return object;
+    }
+
+    /** Bytes become {"$bytes": base64}, which the methods of an agent read as bytes. */
     public static String write(Object value) {
         StringBuilder target = new StringBuilder();
         write(value, target);
@@ -55,6 +66,10 @@ public final class Json {
                 before = ",";
             }
             target.append(']');
+        } else if (value instanceof byte[] bytes) {
+            write(Map.of("$bytes", Base64.getEncoder().encodeToString(bytes)), target);
+        } else if (value != null && value.getClass().isArray()) {
+            write(IntStream.range(0, Array.getLength(value)).mapToObj(i -> Array.get(value, i)).toList(), target);
         } else if (value == null || value instanceof Number || value instanceof Boolean) target.append(value);
         else quote(value.toString(), target);
     }

@@ -15,13 +15,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.Function;
 
 /**
  * The connection with an agent. One thread reads and another writes, so neither waits for a program, and a
  * program that is interrupted does not close the connection.
  */
 final class Link {
-    /** Something that is open under a number: a listener or a stream. */
+    /** Something that is open under a number: a listener, a stream, values, or a request that is handled. */
     interface Entry {
         void take(Frame frame);
 
@@ -29,7 +30,18 @@ final class Link {
         void end(MyelinException reason);
     }
 
-    private record Operation(Frame frame, Entry opened, CompletableFuture<Frame> answer) {}
+    /** What was sent, or waits for the window. Its future gets the answer. */
+    static final class Operation {
+        final CompletableFuture<Frame> answer = new CompletableFuture<>();
+        private final Frame frame;
+        private final Entry opened;
+        private int id;
+
+        Operation(Frame frame, Entry opened) {
+            this.frame = frame;
+            this.opened = opened;
+        }
+    }
 
     private static final Frame LAST = Frame.about(0, 0);
 
@@ -38,6 +50,8 @@ final class Link {
         thread.setDaemon(true);
         return thread;
     });
+    /** False for an agent of release 0.1, which neither cancels nor streams. */
+    volatile boolean isRecent;
     private final ReadableByteChannel input;
     private final WritableByteChannel output;
     private final BlockingQueue<Frame> writing = new LinkedBlockingQueue<>();
@@ -59,18 +73,49 @@ final class Link {
 
     /** Sends an operation. The entry is open from before it leaves, and the answer has its number. */
     CompletableFuture<Frame> operate(Frame frame, Entry opened) {
-        CompletableFuture<Frame> answer = new CompletableFuture<>();
+        return begin(new Operation(frame, opened));
+    }
+
+    /** The same for a request or method, which is stopped if the program cancels or completes the result. */
+    <T> CompletableFuture<T> stoppable(Operation operation, Function<Frame, T> read) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        begin(operation).thenApply(read).whenComplete((value, error) -> {
+            if (error != null) result.completeExceptionally(error);
+            else if (!result.complete(value)) stop(operation);
+        });
+        result.whenComplete((value, error) -> {
+            if (error != null || !operation.answer.isDone()) stop(operation);
+        });
+        return result;
+    }
+
+    CompletableFuture<Map<String, Object>> call(String method, Map<String, Object> parameters) {
+        return call(method, parameters, result -> result);
+    }
+
+    <T> CompletableFuture<T> call(String method, Map<String, Object> parameters, Function<Map<String, Object>, T> read) {
+        return stoppable(new Operation(Frame.method(Frame.CALL, method, parameters), null), read.compose(Frame::result));
+    }
+
+    CompletableFuture<Frame> begin(Operation operation) {
         try {
-            frame.encodeHead();
+            operation.frame.encodeHead();
         } catch (MyelinException error) {
             return CompletableFuture.failedFuture(error);
         }
         synchronized (this) {
             if (end != null) return CompletableFuture.failedFuture(end);
-            waiting.add(new Operation(frame, opened, answer));
+            waiting.add(operation);
             sendWaiting();
         }
-        return answer;
+        return operation.answer;
+    }
+
+    /** Ends a request or method early. */
+    synchronized void stop(Operation operation) {
+        if (waiting.remove(operation)) return;
+        boolean isOpen = answers.remove(operation.id) != null | entries.remove(operation.id) != null;
+        if (isOpen && isRecent) send(Frame.about(operation.frame.op() == Frame.REQUEST ? Frame.CANCEL : Frame.CLOSE, operation.id));
     }
 
     synchronized void openWindow(long bytes) {
@@ -82,7 +127,9 @@ final class Link {
         while (window > 0 && !waiting.isEmpty()) {
             Operation next = waiting.poll();
             lastId = lastId == Integer.MAX_VALUE ? 1 : lastId + 1;
-            answers.put(lastId, next.answer);
+            next.id = lastId;
+            // The end of a streamed answer has to follow its values.
+            if ((next.frame.flags() & Frame.STREAMED) == 0) answers.put(lastId, next.answer);
             if (next.opened != null) entries.put(lastId, next.opened);
             window -= next.frame.size();
             writing.add(next.frame.withId(lastId));
@@ -114,8 +161,11 @@ final class Link {
             if (end != null) return;
             end = reason;
             unanswered = new ArrayList<>(answers.values());
-            for (Operation one : waiting) unanswered.add(one.answer);
-            opened = List.copyOf(entries.values());
+            opened = new ArrayList<>(entries.values());
+            for (Operation one : waiting) {
+                unanswered.add(one.answer);
+                if (one.opened != null) opened.add(one.opened);
+            }
             answers.clear();
             waiting.clear();
             entries.clear();
@@ -170,7 +220,7 @@ final class Link {
             if (opened != null) opened.end(frame.op() == Frame.FAIL ? MyelinException.of(frame) : null);
         } else if (opened != null) opened.take(frame);
         else if (frame.op() == Frame.STREAM) send(Frame.about(Frame.CLOSE, frame.id()));
-        else if (frame.number() != 0 && frame.op() != Frame.CREDIT) {
+        else if (frame.number() != 0 && (frame.op() == Frame.MESSAGE || frame.op() == Frame.REQUEST)) {
             byte[] reason = MyelinException.encode(new Exception("the program has stopped listening"));
             send(Frame.about(Frame.FAIL, frame.number(), 0, reason));
         }

@@ -2,16 +2,14 @@ package myelin;
 
 /** An open channel, on which messages or streams arrive. Close it to end that. */
 public final class Listener implements AutoCloseable {
-    private final Link link;
-    private final int id;
+    private final Runnable closing;
 
-    Listener(Link link, int id) {
-        this.link = link;
-        this.id = id;
+    Listener(Runnable closing) {
+        this.closing = closing;
     }
 
     @Override
     public void close() {
-        if (link.remove(id) != null) link.send(Frame.about(Frame.CLOSE, id));
+        closing.run();
     }
 }

@@ -1,22 +1,24 @@
 package myelin;
 
-import java.nio.charset.StandardCharsets;
-import java.util.Map;
-
 /** Hands what arrives on a channel to a handler, and answers. */
 final class Messages implements Link.Entry {
     /** Requests that are handled at the same time. */
     private static final int REQUESTS_MAX = 16;
 
-    private static final byte[] EMPTY = new byte[0];
-
     private final Link link;
+    /** One of the two is null. */
     private final Handler handler;
+    private final StreamedHandler streamed;
     private final Lane messages;
     private final Lane requests;
     private int handledBytes;
 
     Messages(Link link, Handler handler) {
+        this(link, handler, null);
+    }
+
+    Messages(Link link, Handler handler, StreamedHandler streamed) {
+        this.streamed = streamed;
         this.link = link;
         this.handler = handler;
         this.messages = new Lane(link.executor, 1);
@@ -25,24 +27,29 @@ final class Messages implements Link.Entry {
 
     @Override
     public void take(Frame frame) {
-        (frame.op() == Frame.REQUEST ? requests : messages).add(() -> run(frame));
+        Question question = new Question(link, frame);
+        (frame.op() == Frame.REQUEST ? requests : messages).add(() -> run(frame, question));
     }
 
     @Override
     public void end(MyelinException reason) {}
 
-    private void run(Frame frame) {
-        Frame result = handle(frame);
+    private void run(Frame frame, Question question) {
+        Frame result = handle(frame, question);
+        question.finish();
         if (frame.number() != 0) link.send(result);
         returnCredit(frame);
     }
 
-    private Frame handle(Frame frame) {
+    private Frame handle(Frame frame, Question question) {
         boolean isRequest = frame.op() == Frame.REQUEST;
         try {
-            Message message = new Message(frame.peer(), frame.type(), frame.payload(), isRequest, details(frame));
+            // It may have waited for its turn.
+            question.signal.throwIfCancelled();
+            Message message = new Message(frame.peer(), frame.type(), frame.payload(), isRequest, frame.details(), question.signal);
+            if (streamed != null) return question.stream(streamed, message);
             byte[] answer = handler.handle(message);
-            Frame result = Frame.about(Frame.ANSWER, frame.number(), 0, isRequest && answer != null ? answer : EMPTY);
+            Frame result = Frame.about(Frame.ANSWER, frame.number(), 0, isRequest && answer != null ? answer : Frame.EMPTY);
             // It may be too large.
             result.encodeHead();
             return result;
@@ -51,17 +58,11 @@ final class Messages implements Link.Entry {
         }
     }
 
-    @SuppressWarnings("unchecked")
-    private static Map<String, Object> details(Frame frame) {
-        if (frame.options().isEmpty()) return Map.of();
-        return (Map<String, Object>) Json.read(frame.options().getBytes(StandardCharsets.UTF_8));
-    }
-
     /** A quarter of the credit at a time. */
     private synchronized void returnCredit(Frame frame) {
         handledBytes += frame.size();
         if (handledBytes < Frame.CREDIT_BYTES / 4) return;
-        link.send(Frame.about(Frame.CREDIT, frame.id(), handledBytes, EMPTY));
+        link.send(Frame.about(Frame.CREDIT, frame.id(), handledBytes, Frame.EMPTY));
         handledBytes = 0;
     }
 }

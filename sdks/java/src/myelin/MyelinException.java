@@ -37,6 +37,10 @@ public final class MyelinException extends RuntimeException {
         return new MyelinException("DOOR_CLOSED", reason, "recoverable");
     }
 
+    static MyelinException outdated() {
+        return new MyelinException("DOOR_PROTOCOL", "the agent is of release 0.1; upgrade the command myelin", "usage");
+    }
+
     /** Reads the payload of a fail frame. */
     static MyelinException of(Frame frame) {
         if (Json.read(frame.payload()) instanceof Map<?, ?> fault && fault.get("code") instanceof String code)
@@ -47,8 +51,11 @@ public final class MyelinException extends RuntimeException {
     /** The payload of a fail frame about the exception of a handler. */
     static byte[] encode(Throwable error) {
         boolean isRefusal = error instanceof Refusal;
-        Map<String, Object> fault = Json.object("code", isRefusal ? "FABRIC_HANDLER_REFUSED" : "PROGRAM",
-                "message", "" + error.getMessage(), "kind", isRefusal ? "fatal" : "recoverable");
+        return encode(isRefusal ? "FABRIC_HANDLER_REFUSED" : "PROGRAM", "" + error.getMessage(), isRefusal ? "fatal" : "recoverable");
+    }
+
+    static byte[] encode(String code, String message, String kind) {
+        Map<String, Object> fault = Json.object("code", code, "message", message, "kind", kind);
         return Json.write(fault).getBytes(StandardCharsets.UTF_8);
     }
 }
