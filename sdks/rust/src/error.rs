@@ -15,7 +15,8 @@ pub struct Error {
 }
 
 impl Error {
-    /// A handler returns it to refuse a message for a reason that the sender reads. Mail becomes a dead letter.
+    /// A handler returns it to refuse a message for a reason that the sender reads. Mail becomes a dead letter,
+    /// and a job gets no further attempt.
     pub fn refused(reason: &str) -> Error {
         Error {
             kind: "fatal",
@@ -38,6 +39,18 @@ impl Error {
 
     pub(crate) fn closed(message: &str) -> Error {
         Error::new("DOOR_CLOSED", message)
+    }
+
+    pub(crate) fn outdated() -> Error {
+        Error::new(
+            "DOOR_PROTOCOL",
+            "the agent is of release 0.1; upgrade the command myelin",
+        )
+    }
+
+    /// Whether the program has made it with [`Error::refused`], unlike a refusal that it passes on.
+    pub(crate) fn is_final(&self) -> bool {
+        self.kind == "fatal"
     }
 
     /// Reads the payload of a `fail` frame.

@@ -19,6 +19,12 @@ pub const STREAM: u8 = 14;
 pub const DATA: u8 = 15;
 pub const END: u8 = 16;
 pub const CALL: u8 = 17;
+pub const FOLLOW: u8 = 18;
+pub const CANCEL: u8 = 19;
+pub const PART: u8 = 20;
+
+/// The flag of a request whose caller reads a stream.
+pub const STREAMED: u8 = 4;
 
 pub const HEAD_BYTES: usize = 20;
 /// What may be sent on a channel or stream before credit comes back.
@@ -28,6 +34,7 @@ const FRAME_BYTES_MAX: usize = 16_842_752;
 #[derive(Default)]
 pub struct Frame {
     pub op: u8,
+    pub flags: u8,
     pub id: u32,
     pub number: u32,
     pub peer: String,
@@ -44,6 +51,26 @@ impl Frame {
             id,
             ..Frame::default()
         }
+    }
+
+    /// An operation, which gets its number when it is sent.
+    pub fn new(op: u8, peer: &str, kind: &str, options: &str, payload: &[u8]) -> Frame {
+        Frame {
+            peer: peer.to_owned(),
+            kind: kind.to_owned(),
+            options: options.to_owned(),
+            payload: payload.to_vec(),
+            ..Frame::about(op, 0)
+        }
+    }
+
+    /// The frame that ends this operation early.
+    pub fn stop(&self) -> Frame {
+        Frame::about(if self.op == REQUEST { CANCEL } else { CLOSE }, self.id)
+    }
+
+    pub fn text(&self) -> String {
+        String::from_utf8_lossy(&self.payload).into_owned()
     }
 
     /// The length of the whole frame, which is what it costs of a credit.
@@ -66,7 +93,7 @@ impl Frame {
     pub fn encode(&self) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(self.size());
         bytes.extend((self.size() as u32 - 4).to_be_bytes());
-        bytes.extend([self.op, 0]);
+        bytes.extend([self.op, self.flags]);
         bytes.extend((self.peer.len() as u16).to_be_bytes());
         bytes.extend(self.id.to_be_bytes());
         bytes.extend(self.number.to_be_bytes());
@@ -108,6 +135,7 @@ impl Frame {
         input.read_exact(&mut payload).map_err(gone)?;
         Ok(Frame {
             op,
+            flags: head[5],
             id,
             number,
             peer: peer_text,

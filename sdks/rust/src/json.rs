@@ -1,5 +1,7 @@
 //! As much JSON as the protocol needs.
 
+use crate::Error;
+
 /// A text with quotes and escapes.
 pub fn quote(text: &str) -> String {
     let mut quoted = String::from("\"");
@@ -46,6 +48,74 @@ pub fn field(json: &str, name: &str) -> Option<String> {
     None
 }
 
+/// The JSON text of the value under a name of an object.
+pub fn member<'a>(json: &'a str, name: &str) -> Option<&'a str> {
+    let key = quote(name);
+    items(json).into_iter().find_map(|pair| {
+        Some(
+            pair.strip_prefix(&key)?
+                .trim_start()
+                .strip_prefix(':')?
+                .trim_start(),
+        )
+    })
+}
+
+/// The JSON texts of the elements of a list, or the pairs of an object.
+pub fn items(json: &str) -> Vec<&str> {
+    let mut rest = json.trim().strip_prefix(['[', '{']).unwrap_or_default();
+    let mut found = Vec::new();
+    while let Some(end) = value_end(rest).filter(|end| *end < rest.len()) {
+        found.extend(Some(rest[..end].trim()).filter(|item| !item.is_empty()));
+        rest = &rest[end + 1..];
+    }
+    found
+}
+
+/// An object with the pairs of another, which may be an empty text, and further ones whose values are JSON.
+pub fn object(given: &str, pairs: &[(&str, &str)]) -> Result<String, Error> {
+    let invalid =
+        |what: &str| Error::new("DOOR_PROTOCOL", &format!("{what} must be one JSON value"));
+    let given = given.trim();
+    if !(given.is_empty() || given.starts_with('{') && given.ends_with('}') && is_one(given)) {
+        return Err(Error::new(
+            "DOOR_PROTOCOL",
+            "the options must be a JSON object, or empty",
+        ));
+    }
+    let mut all: Vec<String> = items(given).into_iter().map(str::to_owned).collect();
+    for (name, value) in pairs {
+        if !is_one(value) {
+            return Err(invalid(name));
+        }
+        all.push(format!("\"{name}\":{value}"));
+    }
+    Ok(format!("{{{}}}", all.join(",")))
+}
+
+/// Whether it cannot reach into what stands around it. The agent checks the rest.
+pub fn is_one(value: &str) -> bool {
+    !value.trim().is_empty() && value_end(value) == Some(value.len())
+}
+
+/// Where the first comma or closing bracket outside of the first value stands, or the end.
+fn value_end(json: &str) -> Option<usize> {
+    let (mut depth, mut is_text, mut is_escaped) = (0, false, false);
+    for (at, byte) in json.bytes().enumerate() {
+        match byte {
+            _ if is_escaped => is_escaped = false,
+            b'\\' if is_text => is_escaped = true,
+            b'"' => is_text = !is_text,
+            _ if is_text => {}
+            b'{' | b'[' => depth += 1,
+            b',' | b'}' | b']' if depth == 0 => return Some(at),
+            b'}' | b']' => depth -= 1,
+            _ => {}
+        }
+    }
+    (depth == 0 && !is_text).then_some(json.len())
+}
+
 /// Reads a text up to its closing quote. Returns its length in the source, too, with the quote.
 fn unquote(source: &str) -> Option<(String, usize)> {
     let mut text = String::new();
@@ -84,6 +154,28 @@ mod tests {
         assert_eq!(field(json, "n").as_deref(), Some("12"));
         assert_eq!(field(json, "c"), None);
         assert_eq!(field("{\"open", "open"), None);
+    }
+
+    #[test]
+    fn members_and_items_keep_their_json() {
+        let json = r#" { "a" : [1, {"b":"]\"}"}] , "b":null } "#;
+        assert_eq!(member(json, "b"), Some("null"));
+        assert_eq!(items(member(json, "a").unwrap()), ["1", r#"{"b":"]\"}"}"#]);
+        assert_eq!(member(json, "c"), None);
+        assert!(items("[ ]").is_empty() && items("[\"open").is_empty());
+    }
+
+    #[test]
+    fn a_value_cannot_add_pairs_to_its_object() {
+        assert_eq!(object("{ }", &[("a", "[1,2]")]).unwrap(), r#"{"a":[1,2]}"#);
+        assert_eq!(
+            object(r#"{"b":1}"#, &[("a", "2")]).unwrap(),
+            r#"{"b":1,"a":2}"#
+        );
+        for value in ["", r#"1,"at":"x""#, "1}", "[1", "\"open"] {
+            assert!(object("", &[("a", value)]).is_err(), "{value}");
+        }
+        assert!(object("[1]", &[]).is_err());
     }
 
     #[test]

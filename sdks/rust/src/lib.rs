@@ -6,20 +6,31 @@
 
 mod error;
 mod frame;
+mod handling;
+mod job;
 mod json;
 mod link;
+mod signal;
 mod stream;
+mod values;
+mod worker;
 
 pub use error::Error;
-pub use json::{field, quote};
+pub use handling::Answering;
+pub use job::{Job, Part, Parts};
+pub use json::{field, items, member, quote};
+pub use signal::Signal;
 pub use stream::Stream;
+pub use values::Values;
+pub use worker::{RunningJob, Worker};
 
-use frame::{Frame, CREDIT, CREDIT_BYTES};
+use frame::Frame;
 use link::{Link, Taker};
 use std::os::unix::net::UnixStream;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
-use std::sync::{mpsc, Arc, Mutex};
+use std::sync::atomic::Ordering;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// How long an agent may take to say goodbye to its peers.
@@ -52,6 +63,8 @@ pub struct Message {
 pub struct Listener {
     link: Arc<Link>,
     id: u32,
+    /// It is closed after this one.
+    outer: Option<Box<Listener>>,
 }
 
 /// What a program is limited to. A type that ends in `*` stands for all that begin like it.
@@ -132,6 +145,9 @@ impl Agent {
             .grant(window.ok_or_else(|| {
                 Error::new("DOOR_PROTOCOL", "the agent sent an invalid greeting")
             })?);
+        let is_recent =
+            items(member(&greeting, "extensions").unwrap_or_default()).contains(&"\"requests\"");
+        agent.link.is_recent.store(is_recent, Ordering::Relaxed);
         agent.id = answer.peer;
         Ok(agent)
     }
@@ -174,16 +190,43 @@ impl Agent {
         )
     }
 
+    /// The same with options as JSON, such as `timeoutMs`, and with a signal that cancels the request.
+    pub fn request_with(
+        &self,
+        peer: &str,
+        kind: &str,
+        payload: &[u8],
+        options: &str,
+        signal: Option<&Signal>,
+    ) -> Result<Message, Error> {
+        let frame = Frame::new(frame::REQUEST, peer, kind, options, payload);
+        self.link.operate_until(frame, None, signal).map(message)
+    }
+
+    /// Asks one other agent that serves the topic. It has the options of a request, and `balance`, `key` and
+    /// `isRepeatable`.
+    pub fn anycast(
+        &self,
+        topic: &str,
+        kind: &str,
+        payload: &[u8],
+        options: &str,
+        signal: Option<&Signal>,
+    ) -> Result<Message, Error> {
+        let options = json::object(options, &[("topic", &quote(topic))])?;
+        self.request_with("", kind, payload, &options, signal)
+    }
+
     /// Sends a message to all peers that have subscribed to the topic.
     pub fn publish(&self, topic: &str, payload: &[u8]) -> Result<(), Error> {
         self.operate(Operation::Publish, "", topic, "", payload)
             .map(drop)
     }
 
-    /// Calls a method of the agent. Parameters and result are JSON, as those of the command of that name.
+    /// Calls a method of the agent. Parameters and result are JSON. docs/reference/sdk-protocol.md lists the
+    /// methods, such as `status`, `peers` and `vault-get`.
     pub fn call(&self, method: &str, parameters: &str) -> Result<String, Error> {
-        self.operate(Operation::Call, "", method, "", parameters.as_bytes())
-            .map(text)
+        self.link.call(method, parameters, None)
     }
 
     /// Returns a token with which one other agent can join this one.
@@ -206,19 +249,12 @@ impl Agent {
         options: &str,
         payload: &[u8],
     ) -> Result<Message, Error> {
-        let (peer, kind, options) = (peer.to_owned(), kind.to_owned(), options.to_owned());
-        let frame = Frame {
-            peer,
-            kind,
-            options,
-            payload: payload.to_vec(),
-            ..Frame::about(operation as u8, 0)
-        };
+        let frame = Frame::new(operation as u8, peer, kind, options, payload);
         self.link.operate(frame, None).map(message)
     }
 
     /// Handles messages and requests of the type, one after the other, in a thread of its own. The result answers
-    /// a request.
+    /// a request. For long work, use [`Agent::handle_with`].
     pub fn handle<F>(&self, kind: &str, handler: F) -> Result<Listener, Error>
     where
         F: Fn(&Message) -> Result<Vec<u8>, Error> + Send + 'static,
@@ -237,67 +273,15 @@ impl Agent {
     where
         F: Fn(&Message) -> Result<Vec<u8>, Error> + Send + 'static,
     {
-        let (arrived, messages) = mpsc::channel::<Frame>();
-        let link = self.link.clone();
-        std::thread::spawn(move || {
-            let mut handled = 0;
-            for frame in messages {
-                handled += frame.size();
-                let (id, number) = (frame.id, frame.number);
-                let message = message(frame);
-                let answer = handler(&message).and_then(|payload| {
-                    let payload = if message.is_request {
-                        payload
-                    } else {
-                        Vec::new()
-                    };
-                    let answer = Frame {
-                        payload,
-                        ..Frame::about(frame::ANSWER, number)
-                    };
-                    answer.check().map(|()| answer)
-                });
-                if number != 0 {
-                    link.send(&answer.unwrap_or_else(|error| error.frame(number)));
-                }
-                if handled >= CREDIT_BYTES / 4 {
-                    let number = std::mem::take(&mut handled) as u32;
-                    link.send(&Frame {
-                        number,
-                        ..Frame::about(CREDIT, id)
-                    });
-                }
-            }
-        });
-        // Dropped with the channel, which ends the thread.
-        let arrived = Mutex::new(arrived);
-        self.open(
-            operation as u8,
-            kind,
-            options,
-            Arc::new(move |taken| {
-                if let Ok(frame) = taken {
-                    let _ = link::lock(&arrived).send(frame);
-                }
-            }),
-        )
+        let taker = handling::in_order(&self.link, handler);
+        self.open(operation as u8, kind, options, taker)
     }
 
     /// Opens a stream to a peer.
     pub fn stream(&self, peer: &str, kind: &str) -> Result<Stream, Error> {
         let (mut stream, taker) = Stream::new(self.link.clone(), 0, peer);
-        let (peer, kind) = (peer.to_owned(), kind.to_owned());
-        stream.id = self
-            .link
-            .operate(
-                Frame {
-                    peer,
-                    kind,
-                    ..Frame::about(frame::STREAM, 0)
-                },
-                Some(taker),
-            )?
-            .id;
+        let frame = Frame::new(frame::STREAM, peer, kind, "", &[]);
+        stream.id = self.link.operate(frame, Some(taker))?.id;
         Ok(stream)
     }
 
@@ -316,6 +300,9 @@ impl Agent {
                 let (Ok(frame), Some(link)) = (taken, link.upgrade()) else {
                     return;
                 };
+                if frame.op != frame::STREAM {
+                    return;
+                }
                 // Its first bytes can follow at once.
                 let (stream, taker) = Stream::new(link.clone(), frame.id, &frame.peer);
                 link.add(frame.id, taker);
@@ -326,18 +313,12 @@ impl Agent {
     }
 
     fn open(&self, op: u8, kind: &str, options: &str, taker: Taker) -> Result<Listener, Error> {
-        let (kind, options) = (kind.to_owned(), options.to_owned());
-        let answer = self.link.operate(
-            Frame {
-                kind,
-                options,
-                ..Frame::about(op, 0)
-            },
-            Some(taker),
-        )?;
+        let frame = Frame::new(op, "", kind, options, &[]);
+        let answer = self.link.operate(frame, Some(taker))?;
         Ok(Listener {
             link: self.link.clone(),
             id: answer.id,
+            outer: None,
         })
     }
 }

@@ -1,18 +1,23 @@
 //! The connection with an agent. One thread reads it; every other thread may write.
 
 use crate::frame::{self, Frame};
-use crate::Error;
+use crate::{Error, Signal};
 use std::collections::HashMap;
 use std::io::{BufReader, Read, Write};
 use std::net::Shutdown;
 use std::os::unix::net::UnixStream;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{channel, Sender};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
 /// Takes the frames of a channel or stream. The last thing that it gets is the end. It must not wait.
 pub type Taker = Arc<dyn Fn(Result<Frame, Error>) + Send + Sync>;
 
+/// Gets the answer to an operation, or the reason why nothing waits for it any more.
+type Answered = Sender<Result<Frame, Error>>;
+
 pub struct Link {
+    pub is_recent: AtomicBool,
     state: Mutex<State>,
     /// Tells that the window or the end has changed.
     changed: Condvar,
@@ -22,7 +27,7 @@ pub struct Link {
 struct State {
     last_id: u32,
     window: i64,
-    answers: HashMap<u32, Sender<Frame>>,
+    answers: HashMap<u32, Answered>,
     takers: HashMap<u32, Taker>,
     end: Option<Error>,
 }
@@ -46,6 +51,7 @@ impl Link {
         };
         let output: Box<dyn Write + Send> = Box::new(output);
         let link = Arc::new(Link {
+            is_recent: AtomicBool::new(false),
             state: Mutex::new(state),
             changed: Condvar::new(),
             output: Mutex::new(output),
@@ -56,35 +62,84 @@ impl Link {
     }
 
     /// Sends an operation and waits for the answer. The taker is open from before the frame leaves.
-    pub fn operate(&self, mut frame: Frame, taker: Option<Taker>) -> Result<Frame, Error> {
-        frame.check()?;
+    pub fn operate(&self, frame: Frame, taker: Option<Taker>) -> Result<Frame, Error> {
+        self.operate_until(frame, taker, None)
+    }
+
+    /// The same for a request or method, which the signal stops.
+    pub fn operate_until(
+        &self,
+        mut frame: Frame,
+        taker: Option<Taker>,
+        signal: Option<&Signal>,
+    ) -> Result<Frame, Error> {
+        signal.map_or(Ok(()), Signal::check)?;
         let (answered, answer) = channel();
-        self.spend(frame.size() as i64)?;
-        {
-            // Numbers rise on the wire.
-            let mut output = lock(&self.output);
-            let mut state = lock(&self.state);
-            if let Some(end) = &state.end {
-                return Err(end.clone());
-            }
-            state.last_id = state.last_id % (i32::MAX as u32) + 1;
-            frame.id = state.last_id;
-            state.answers.insert(frame.id, answered);
-            state.takers.extend(taker.map(|taker| (frame.id, taker)));
-            drop(state);
-            // If it fails, the reader finds out why.
-            let _ = output
-                .write_all(&frame.encode())
-                .and_then(|()| output.flush());
-        }
+        self.begin(&mut frame, taker, Some(answered.clone()))?;
+        let _watch =
+            signal.map(|signal| signal.watch(move |reason| drop(answered.send(Err(reason)))));
         match answer.recv() {
-            Ok(answer) if answer.op == frame::FAIL => Err(Error::read(&answer.payload)),
-            Ok(answer) => Ok(answer),
-            Err(_) => Err(lock(&self.state)
-                .end
-                .clone()
-                .unwrap_or_else(|| Error::closed("the agent has gone"))),
+            Ok(Ok(answer)) if answer.op == frame::FAIL => Err(Error::read(&answer.payload)),
+            Ok(Ok(answer)) => Ok(answer),
+            Ok(Err(reason)) => {
+                self.stop(&frame.stop());
+                Err(reason)
+            }
+            Err(_) => Err(Error::closed("the agent has gone")),
         }
+    }
+
+    /// Calls a method with JSON.
+    pub fn call(
+        &self,
+        method: &str,
+        parameters: &str,
+        signal: Option<&Signal>,
+    ) -> Result<String, Error> {
+        let frame = Frame::new(frame::CALL, "", method, "", parameters.as_bytes());
+        Ok(self.operate_until(frame, None, signal)?.text())
+    }
+
+    /// Sends an operation, and sets its number. If nothing waits for the answer, the taker gets it.
+    pub fn begin(
+        &self,
+        frame: &mut Frame,
+        taker: Option<Taker>,
+        answered: Option<Answered>,
+    ) -> Result<(), Error> {
+        frame.check()?;
+        self.spend(frame.size() as i64)?;
+        // Numbers rise on the wire.
+        let mut output = lock(&self.output);
+        let mut state = lock(&self.state);
+        if let Some(end) = &state.end {
+            return Err(end.clone());
+        }
+        state.last_id = state.last_id % (i32::MAX as u32) + 1;
+        frame.id = state.last_id;
+        state
+            .answers
+            .extend(answered.map(|answered| (frame.id, answered)));
+        state.takers.extend(taker.map(|taker| (frame.id, taker)));
+        drop(state);
+        // If it fails, the reader finds out why.
+        let _ = output
+            .write_all(&frame.encode())
+            .and_then(|()| output.flush());
+        Ok(())
+    }
+
+    /// Forgets an operation, and sends the frame that stops it if it is still open.
+    pub fn stop(&self, stop: &Frame) {
+        let was_waiting = lock(&self.state).answers.remove(&stop.id).is_some();
+        if (self.remove(stop.id) || was_waiting) && self.is_recent() {
+            self.send(stop);
+        }
+    }
+
+    /// False for an agent of release 0.1, which neither cancels nor streams.
+    pub fn is_recent(&self) -> bool {
+        self.is_recent.load(Ordering::Relaxed)
     }
 
     /// Waits until the window has room.
@@ -121,20 +176,24 @@ impl Link {
 
     /// Returns whether it was open.
     pub fn remove(&self, id: u32) -> bool {
-        lock(&self.state).takers.remove(&id).is_some()
+        // Its handler may own something that needs the lock when it is dropped.
+        let taker = lock(&self.state).takers.remove(&id);
+        taker.is_some()
     }
 
     /// Ends the connection. The first reason counts.
     pub fn close(&self, reason: Error) {
-        let (answers, takers) = {
+        let (reason, answers, takers) = {
             let mut state = lock(&self.state);
-            state.end.get_or_insert(reason.clone());
             (
+                state.end.get_or_insert(reason).clone(),
                 std::mem::take(&mut state.answers),
                 std::mem::take(&mut state.takers),
             )
         };
-        drop(answers);
+        for answered in answers.into_values() {
+            let _ = answered.send(Err(reason.clone()));
+        }
         self.changed.notify_all();
         for taker in takers.into_values() {
             taker(Err(reason.clone()));
@@ -163,10 +222,11 @@ impl Link {
         let mut state = lock(&self.state);
         if frame.op == frame::ANSWER || frame.op == frame::FAIL {
             if let Some(answered) = state.answers.remove(&frame.id) {
+                drop(state);
                 if frame.op == frame::FAIL {
-                    state.takers.remove(&frame.id);
+                    self.remove(frame.id);
                 }
-                let _ = answered.send(frame);
+                let _ = answered.send(Ok(frame));
                 return;
             }
         }
@@ -183,7 +243,11 @@ impl Link {
         match (taker, frame.op) {
             (None, _) => self.decline(&frame),
             (Some(taker), frame::FAIL) => taker(Err(Error::read(&frame.payload))),
-            (Some(taker), frame::CLOSE) => taker(Err(Error::closed("the other side has ended it"))),
+            (Some(taker), frame::CLOSE) => {
+                // For values that are followed, this is the clean end.
+                taker(Ok(frame));
+                taker(Err(Error::closed("the other side has ended it")))
+            }
             (Some(taker), _) => taker(Ok(frame)),
         }
     }

@@ -1,14 +1,17 @@
 //! Runs the commands of sdks/compliance with this package.
 
-use myelin::{field, Agent, Error, Limits, Listener, Message, Operation, Stream};
+mod long_work;
+
+use myelin::{field, Agent, Error, Limits, Listener, Message, Operation, Signal, Stream};
 use std::collections::HashMap;
 use std::io::{self, BufRead, Read, Write};
 use std::sync::{mpsc, Arc, Condvar, Mutex};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// One connection, and what was opened on it.
 struct Driver {
-    agent: Option<Agent>,
+    agent: Option<Arc<Agent>>,
+    long_work: long_work::Opened,
     listeners: HashMap<String, Listener>,
     stream: Option<Stream>,
     shared: Arc<Shared>,
@@ -23,6 +26,18 @@ struct Shared {
     released: Condvar,
 }
 
+impl Shared {
+    fn note(&self, kind: &str, text: &str) {
+        let _ = self.arrived.lock().unwrap().send(format!("{kind} {text}"));
+    }
+
+    fn await_cancellation(&self, signal: &Signal) -> Result<(), Error> {
+        let reason = signal.sleep(Duration::MAX).expect_err("a cancellation");
+        self.note("cancelled", &reason.code);
+        Err(reason)
+    }
+}
+
 impl Driver {
     fn new() -> Driver {
         let (arrived, messages) = mpsc::channel();
@@ -35,6 +50,7 @@ impl Driver {
         };
         Driver {
             agent: None,
+            long_work: Default::default(),
             listeners: HashMap::new(),
             stream: None,
             shared: Arc::new(shared),
@@ -62,15 +78,17 @@ impl Driver {
                     types: (w[1] != "-").then_some(&types),
                     peers: (w[2] != "-").then_some(&peers),
                 };
-                self.agent = Some(Agent::connect(w[0], &limits)?);
+                self.agent = Some(Agent::connect(w[0], &limits)?.into());
             }
             "start" => {
-                self.agent = Some(Agent::start(&line.split_whitespace().collect::<Vec<_>>())?)
+                self.agent =
+                    Some(Agent::start(&line.split_whitespace().collect::<Vec<_>>())?.into())
             }
             "close" => {
                 self.agent = None;
                 self.listeners.clear();
                 self.stream = None;
+                self.long_work = Default::default();
             }
             "next" => {
                 let next = self.messages.recv_timeout(Duration::from_secs(20));
@@ -80,6 +98,7 @@ impl Driver {
                 *self.shared.is_released.lock().unwrap() = true;
                 self.shared.released.notify_all();
             }
+            "leave" if !self.listeners.contains_key(line) => self.long_work.worker = None,
             "leave" => drop(self.listeners.remove(line)),
             "write" | "end" | "read" => return self.use_stream(name, line),
             _ => return self.operate(name, &words),
@@ -180,39 +199,57 @@ impl Driver {
                 self.listeners
                     .insert(one[0].to_owned(), agent.accept(one[0], echo)?);
             }
-            _ => {
+            "handle" | "serve" => {
+                let shared = self.shared.clone();
+                let handler =
+                    move |message: &Message, signal: &Signal| obey(message, signal, &shared);
+                let listener = match name {
+                    "serve" => agent.serve(two[0], two[1], handler)?,
+                    _ => agent.handle_with(one[0], "", handler)?,
+                };
+                self.listeners.insert(one[0].to_owned(), listener);
+            }
+            "produce" => {
+                let shared = self.shared.clone();
+                let listener = agent.handle_streamed(one[0], "", move |message, answering| {
+                    long_work::produce(message, answering, &shared)
+                })?;
+                self.listeners.insert(one[0].to_owned(), listener);
+            }
+            "subscribe" | "inbox" | "share" => {
                 let types = format!("{{\"types\":[\"{}\"]}}", one[0]);
                 let (operation, kind, options) = match name {
                     "subscribe" => (Operation::Subscribe, one[0], ""),
                     "inbox" if one[0] == "-" => (Operation::Inbox, "", ""),
                     "inbox" => (Operation::Inbox, "", &*types),
-                    "share" => (Operation::Listen, one[0], "{\"isShared\":true}"),
-                    _ => (Operation::Listen, one[0], ""),
+                    _ => (Operation::Listen, one[0], "{\"isShared\":true}"),
                 };
                 let shared = self.shared.clone();
                 let listener = agent.listen(operation, kind, options, move |message| {
-                    obey(message, &shared)
+                    obey(message, &Signal::new(), &shared)
                 })?;
                 self.listeners.insert(one[0].to_owned(), listener);
             }
+            _ => return self.long_work.run(agent, name, words, &self.shared),
         }
         Ok(String::new())
     }
 }
 
 /// Does what a message says, and answers with its text.
-fn obey(message: &Message, shared: &Shared) -> Result<Vec<u8>, Error> {
-    let _ = shared.arrived.lock().unwrap().send(format!(
-        "{} {}",
-        message.kind,
-        describe(&message.payload)
-    ));
+fn obey(message: &Message, signal: &Signal, shared: &Shared) -> Result<Vec<u8>, Error> {
+    shared.note(&message.kind, &describe(&message.payload));
+    let is_soon = |deadline: Instant| {
+        (Instant::now()..Instant::now() + Duration::from_secs(10)).contains(&deadline)
+    };
     match &*message.payload {
         b"refuse" => return Err(Error::refused("not today")),
         b"break" => return Err(Error::failed("a secret of the program")),
         b"stumble" if !std::mem::replace(&mut *shared.has_stumbled.lock().unwrap(), true) => {
             return Err(Error::failed("for the first time"));
         }
+        b"wait" => shared.await_cancellation(signal)?,
+        b"deadline" if signal.deadline().is_some_and(is_soon) => return Ok(payload("soon")),
         b"hold" => drop(
             shared
                 .released

@@ -1,0 +1,263 @@
+//! Hands what arrives on a channel to a handler, and answers.
+
+use crate::frame::{self, Frame, CREDIT_BYTES};
+use crate::link::{lock, Link, Taker};
+use crate::{field, json, message, quote, Agent, Error, Listener, Message, Signal};
+use std::panic::{catch_unwind, AssertUnwindSafe};
+use std::sync::{mpsc, Arc, Condvar, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+/// The streamed answer to a request.
+pub struct Answering {
+    /// Has the deadline, and is cancelled when the caller cancels or dies.
+    pub signal: Signal,
+    link: Arc<Link>,
+    number: u32,
+    is_request: bool,
+    is_streamed: bool,
+    /// The credit for parts, and what tells that it or the signal has changed.
+    room: Arc<(Mutex<i64>, Condvar)>,
+}
+
+impl Agent {
+    /// Like [`Agent::handle`] for long work: each request gets a thread of its own, and a signal with its deadline
+    /// that is cancelled when the caller cancels or dies. The options are JSON, such as `isShared`.
+    pub fn handle_with<F>(&self, kind: &str, options: &str, handler: F) -> Result<Listener, Error>
+    where
+        F: Fn(&Message, &Signal) -> Result<Vec<u8>, Error> + Send + Sync + 'static,
+    {
+        self.handle_at_once(kind, options, move |message, answering| {
+            handler(message, &answering.signal).map(|payload| answer(message, payload))
+        })
+    }
+
+    /// The same for a handler that answers with any number of values. Those for a message are dropped.
+    pub fn handle_streamed<F>(
+        &self,
+        kind: &str,
+        options: &str,
+        handler: F,
+    ) -> Result<Listener, Error>
+    where
+        F: Fn(&Message, &Answering) -> Result<(), Error> + Send + Sync + 'static,
+    {
+        if !self.link.is_recent() {
+            return Err(Error::outdated());
+        }
+        self.handle_at_once(kind, options, move |message, answering| {
+            if message.is_request && !answering.is_streamed {
+                return Err(Error::new(
+                    "FABRIC_ANSWER_STREAMED",
+                    "the handler answers with a stream",
+                ));
+            }
+            handler(message, answering)?;
+            // Values may have been dropped, so this is no clean end.
+            answering.signal.check()?;
+            Ok(Frame::about(
+                if message.is_request {
+                    frame::END
+                } else {
+                    frame::ANSWER
+                },
+                0,
+            ))
+        })
+    }
+
+    /// Handles the type like [`Agent::handle_with`], and joins the pool that [`Agent::anycast`] calls under the
+    /// topic. The agent has to be in a mesh.
+    pub fn serve<F>(&self, topic: &str, kind: &str, handler: F) -> Result<Listener, Error>
+    where
+        F: Fn(&Message, &Signal) -> Result<Vec<u8>, Error> + Send + Sync + 'static,
+    {
+        let handling = self.handle_with(kind, "", handler)?;
+        let options = json::object("", &[("serves", &quote(kind))])?;
+        let mut place = self.open(frame::SUBSCRIBE, topic, &options, Arc::new(drop))?;
+        place.outer = Some(Box::new(handling));
+        Ok(place)
+    }
+
+    fn handle_at_once<F>(&self, kind: &str, options: &str, handler: F) -> Result<Listener, Error>
+    where
+        F: Fn(&Message, &Answering) -> Result<Frame, Error> + Send + Sync + 'static,
+    {
+        let options = match self.link.is_recent() {
+            true => json::object(options, &[("isCancellable", "true")])?,
+            false => options.to_owned(),
+        };
+        let (link, channel) = (self.link.clone(), Channel::new(&self.link));
+        let run = Arc::new(move |frame: Frame, answering: Answering| {
+            channel.run(frame, |message| handler(message, &answering))
+        });
+        let (running, linked) = (run.clone(), link.clone());
+        let messages = lane(move |frame| {
+            let answering = Answering::new(&linked, &frame);
+            running(frame, answering)
+        });
+        let taker = move |taken| match taken {
+            Ok(
+                request @ Frame {
+                    op: frame::REQUEST, ..
+                },
+            ) => {
+                // Its cancellation can follow at once.
+                let (answering, run) = (Answering::new(&link, &request), run.clone());
+                std::thread::spawn(move || run(request, answering));
+            }
+            other => messages(other),
+        };
+        self.open(frame::LISTEN, kind, &options, Arc::new(taker))
+    }
+}
+
+/// Handles messages and requests one after the other.
+pub(crate) fn in_order<F>(link: &Arc<Link>, handler: F) -> Taker
+where
+    F: Fn(&Message) -> Result<Vec<u8>, Error> + Send + 'static,
+{
+    let channel = Channel::new(link);
+    lane(move |frame| {
+        channel.run(frame, |message| {
+            handler(message).map(|payload| answer(message, payload))
+        })
+    })
+}
+
+/// The thread ends when the taker is dropped with its channel.
+fn lane(run: impl Fn(Frame) + Send + 'static) -> Taker {
+    let (arrived, frames) = mpsc::channel();
+    std::thread::spawn(move || frames.into_iter().for_each(run));
+    Arc::new(move |taken| {
+        if let Ok(
+            frame @ Frame {
+                op: frame::MESSAGE | frame::REQUEST,
+                ..
+            },
+        ) = taken
+        {
+            let _ = arrived.send(frame);
+        }
+    })
+}
+
+fn answer(message: &Message, payload: Vec<u8>) -> Frame {
+    let payload = if message.is_request {
+        payload
+    } else {
+        Vec::new()
+    };
+    Frame {
+        payload,
+        ..Frame::about(frame::ANSWER, 0)
+    }
+}
+
+/// A handler that panics has failed, and its caller must not wait for it.
+pub(crate) fn surviving<T>(handler: impl FnOnce() -> Result<T, Error>) -> Result<T, Error> {
+    catch_unwind(AssertUnwindSafe(handler))
+        .unwrap_or_else(|_| Err(Error::failed("the handler has panicked")))
+}
+
+struct Channel {
+    link: Arc<Link>,
+    /// What was handled, and for which the agent has got no credit yet.
+    handled_bytes: Mutex<usize>,
+}
+
+impl Channel {
+    fn new(link: &Arc<Link>) -> Channel {
+        Channel {
+            link: link.clone(),
+            handled_bytes: Mutex::new(0),
+        }
+    }
+
+    fn run(&self, frame: Frame, handler: impl FnOnce(&Message) -> Result<Frame, Error>) {
+        let (id, number, size) = (frame.id, frame.number, frame.size());
+        let message = message(frame);
+        let last = surviving(|| handler(&message))
+            .and_then(|last| last.check().map(|()| Frame { id: number, ..last }));
+        if number != 0 {
+            self.link
+                .send(&last.unwrap_or_else(|error| error.frame(number)));
+        }
+        let mut handled = lock(&self.handled_bytes);
+        *handled += size;
+        if *handled >= CREDIT_BYTES / 4 {
+            let number = std::mem::take(&mut *handled) as u32;
+            self.link.send(&Frame {
+                number,
+                ..Frame::about(frame::CREDIT, id)
+            });
+        }
+    }
+}
+
+impl Answering {
+    /// Sends one value. It waits while the caller does not read, and fails once the request is cancelled.
+    pub fn send(&self, value: &[u8]) -> Result<(), Error> {
+        if !self.is_request {
+            return Ok(());
+        }
+        let part = Frame {
+            payload: value.to_vec(),
+            ..Frame::about(frame::PART, self.number)
+        };
+        part.check()?;
+        let (room, changed) = &*self.room;
+        let is_full = |room: &mut i64| *room <= 0 && self.signal.check().is_ok();
+        *changed
+            .wait_while(lock(room), is_full)
+            .unwrap_or_else(PoisonError::into_inner) -= part.size() as i64;
+        self.signal.check()?;
+        self.link.send(&part);
+        Ok(())
+    }
+
+    fn new(link: &Arc<Link>, asked: &Frame) -> Answering {
+        let option =
+            |name| field(&asked.options, name).and_then(|number| number.parse::<f64>().ok());
+        let mut signal = Signal::new();
+        signal.deadline =
+            option("timeoutMs").map(|left| Instant::now() + Duration::from_millis(left as u64));
+        let room = Arc::new((
+            Mutex::new(option("credit").unwrap_or(0.0) as i64),
+            Condvar::new(),
+        ));
+        let (cancelling, granting) = (signal.clone(), room.clone());
+        let taker = move |taken: Result<Frame, Error>| {
+            let mut granted = 0;
+            match taken {
+                Ok(frame) if frame.op == frame::CREDIT => granted = i64::from(frame.number),
+                Ok(frame) if frame.op == frame::CANCEL => {
+                    cancelling.abort(Error::read(&frame.payload))
+                }
+                Ok(_) => {}
+                Err(reason) => cancelling.abort(reason),
+            }
+            *lock(&granting.0) += granted;
+            granting.1.notify_all();
+        };
+        let is_request = asked.op == frame::REQUEST;
+        if is_request {
+            link.add(asked.number, Arc::new(taker));
+        }
+        Answering {
+            signal,
+            link: link.clone(),
+            number: asked.number,
+            is_request,
+            is_streamed: asked.flags & frame::STREAMED != 0,
+            room,
+        }
+    }
+}
+
+impl Drop for Answering {
+    fn drop(&mut self) {
+        if self.is_request {
+            self.link.remove(self.number);
+        }
+    }
+}
