@@ -28,11 +28,15 @@
 #define MSG_NOSIGNAL 0 /* macOS has SO_NOSIGPIPE instead */
 #endif
 
-enum { HELLO = 1, FAIL = 3, CLOSE = 4, CREDIT = 5, DATA = 15, END = 16 };
+enum { HELLO = 1, FAIL = 3, CLOSE = 4, CREDIT = 5, DATA = 15, END = 16, FOLLOW = 18, CANCEL = 19, PART = 20 };
+enum { GROUP_FLAG = 1, STREAMED_FLAG = 4 };
 
 #define HEAD_BYTES 20
 #define FRAME_BYTES_MAX 16842752
 #define CREDIT_BYTES 1048576
+/* How far a handler or method may run ahead of myelin_next. */
+#define VALUES_CREDIT_BYTES 65536
+#define VALUES_CREDIT "\"credit\":65536"
 #define CHUNK_BYTES 65536
 /* Callbacks can wait, and run further ones meanwhile; deeper than this, messages have to wait instead. */
 #define DEPTH_MAX 8
@@ -43,16 +47,22 @@ typedef struct frame {
   struct frame *next;
   myelin_message message;
   uint32_t id;
+  int flags;
   size_t cost; /* of the whole frame */
   size_t read; /* by myelin_read */
   size_t filled;
   unsigned char bytes[]; /* payload, and then the texts */
 } frame;
 
-/* A channel or stream. */
+/* What myelin_next reads. */
+typedef enum values { NO_VALUES, ONE_ANSWER, STREAMED_ANSWER, FOLLOWED } values;
+
+/* A channel or stream, or values. */
 typedef struct entry {
   struct entry *next;
   uint32_t id;
+  values values;
+  int is_request;
   myelin_callback callback;
   void *context;
   frame *first, **last;
@@ -61,6 +71,16 @@ typedef struct entry {
   int64_t room; /* for bytes of a stream to the peer */
   char code[64];
 } entry;
+
+/* A request that the program has not answered yet. */
+typedef struct question {
+  struct question *next;
+  uint32_t number;
+  int is_streamed, is_watched;
+  int64_t deadline_ms; /* or -1 */
+  int64_t room;        /* for parts */
+  char code[64];       /* why it takes no more parts */
+} question;
 
 /* An operation that waits for its answer. It lives on the stack. */
 typedef struct waiting {
@@ -73,10 +93,13 @@ struct myelin {
   int fd;
   pid_t child;
   int is_closed, depth;
+  int is_recent; /* An agent of release 0.1 neither cancels nor streams. */
+  int has_news;  /* for myelin_poll, other than messages */
   uint32_t next_id;
   int64_t window;
   entry *entries;
   entry *turn; /* after whose messages others come first */
+  question *questions;
   waiting *waits;
   frame *partial;
   size_t input_from, input_to;
@@ -108,6 +131,12 @@ static int end(myelin *m, const char *code, const char *reason) {
 }
 
 static int fail_closed(myelin *m) { return fail(m, m->end_code, m->end_reason); }
+
+static int fail_outdated(myelin *m) {
+  return m->is_closed ? fail_closed(m) : fail(m, "DOOR_PROTOCOL", "the agent is of release 0.1; upgrade the command myelin");
+}
+
+int myelin_set_error(myelin *m, const char *code, const char *reason) { return fail(m, code, reason); }
 
 /* Reads the payload of a fail frame. */
 static void read_fault(const frame *f, char *code, size_t code_size, char *reason, size_t reason_size) {
@@ -185,8 +214,7 @@ int myelin_field(const char *json, const char *name, char *target, size_t size) 
   return -1;
 }
 
-/* Writes a text with its quotes. The target has room for six times its length and three bytes. */
-static void quote(char *target, const char *text) {
+void myelin_quote(char *target, const char *text) {
   *target++ = '"';
   for (; *text != 0; text++) {
     if ((unsigned char)*text < 0x20) target += sprintf(target, "\\u%04x", (unsigned)*text);
@@ -196,6 +224,62 @@ static void quote(char *target, const char *text) {
     }
   }
   strcpy(target, "\"");
+}
+
+/* An object with a pair and then those of the options, which may be NULL. The value is a text, unless it is NULL
+ * and the name is the whole pair. Free the result. */
+static char *with_pair(myelin *m, const char *name, const char *value, const char *options) {
+  static const char spaces[] = " \t\r\n";
+  const char *rest = options == NULL ? "" : options + strspn(options, spaces);
+  if (*rest != 0 && *rest != '{') return fail(m, "DOOR_PROTOCOL", "the options must be a JSON object"), NULL;
+  rest = *rest == 0 ? "}" : rest + 1 + strspn(rest + 1, spaces);
+  char *all = malloc(strlen(name) + 6 * strlen(value == NULL ? "" : value) + strlen(rest) + 8);
+  if (all == NULL) return fail(m, "DOOR_CLOSED", "no memory for the options"), NULL;
+  int length = sprintf(all, "{%s", name);
+  if (value != NULL) myelin_quote(all + length, value);
+  return strcat(strcat(all, *rest == '}' ? "" : ","), rest);
+}
+
+static int64_t number_field(const char *json, const char *name, int64_t otherwise) {
+  char digits[32];
+  return myelin_field(json, name, digits, sizeof digits) > 0 ? strtoll(digits, NULL, 10) : otherwise;
+}
+
+/* Requests that are being handled */
+
+int64_t myelin_now_ms(void) {
+  struct timespec now;
+  clock_gettime(CLOCK_MONOTONIC, &now);
+  return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+static question *find_question(const myelin *m, uint32_t number) {
+  question *one = m->questions;
+  while (one != NULL && one->number != number) one = one->next;
+  return one;
+}
+
+static void add_question(myelin *m, const frame *f) {
+  question *one = calloc(1, sizeof *one);
+  if (one == NULL) {
+    end(m, "DOOR_CLOSED", "no memory for a request");
+    return;
+  }
+  int64_t left_ms = number_field(f->message.options, "timeoutMs", -1);
+  one->number = f->message.number;
+  one->is_streamed = (f->flags & STREAMED_FLAG) != 0;
+  one->deadline_ms = left_ms < 0 || left_ms > INT32_MAX ? -1 : myelin_now_ms() + left_ms;
+  one->room = number_field(f->message.options, "credit", 0);
+  one->next = m->questions;
+  m->questions = one;
+}
+
+static void drop_question(myelin *m, uint32_t number) {
+  question **at = &m->questions;
+  while (*at != NULL && (*at)->number != number) at = &(*at)->next;
+  question *one = *at;
+  if (one != NULL) *at = one->next;
+  free(one);
 }
 
 /* Channels and streams */
@@ -264,6 +348,7 @@ static frame *begin_frame(myelin *m, const unsigned char *head) {
   f->cost = size;
   f->id = get32(head + 8);
   f->message.operation = head[4];
+  f->flags = head[5];
   f->message.channel = f->id;
   f->message.number = get32(head + 12);
   f->message.memory = f;
@@ -300,6 +385,16 @@ static void decline(myelin *m, const myelin_message *message, void *context) {
   else if (message->number != 0) myelin_fail(m, message->number, "the program has stopped listening");
 }
 
+/* Takes credit or a cancellation. */
+static void tell_question(myelin *m, const frame *f) {
+  question *asked = find_question(m, f->id);
+  char reason[1];
+  if (asked == NULL) return;
+  m->has_news |= asked->is_watched;
+  if (f->message.operation == CREDIT) asked->room += f->message.number;
+  else if (asked->code[0] == 0) read_fault(f, asked->code, sizeof asked->code, reason, sizeof reason);
+}
+
 static void route(myelin *m, frame *f) {
   int operation = f->message.operation;
   if (operation == MYELIN_ANSWER || operation == FAIL) {
@@ -313,6 +408,15 @@ static void route(myelin *m, frame *f) {
       read_fault(f, m->end_code, sizeof m->end_code, m->end_reason, sizeof m->end_reason);
   }
   entry *one = find(m, operation == MYELIN_STREAM ? f->message.number : f->id);
+  int is_last = operation == MYELIN_ANSWER || operation == FAIL || operation == CLOSE;
+  if (one != NULL && one->values != NO_VALUES && (is_last || operation == PART || operation == MYELIN_MESSAGE)) {
+    one->is_ended |= is_last;
+    m->has_news = 1;
+    keep(one, f);
+    return;
+  }
+  if (operation == MYELIN_REQUEST) add_question(m, f);
+  if (operation == CREDIT || operation == CANCEL) tell_question(m, f);
   if (operation == MYELIN_STREAM) {
     f->message.channel = f->message.number;
     f->message.number = f->id;
@@ -413,6 +517,7 @@ typedef struct parts {
   const char *peer, *type, *options;
   const void *payload;
   size_t size;
+  int flags;
 } parts;
 
 /* Returns the length of the frame, or -1. */
@@ -432,7 +537,7 @@ static int64_t write_frame(myelin *m, const parts *p) {
   unsigned char head[HEAD_BYTES] = {0};
   put32(head, size - 4);
   head[4] = (unsigned char)p->operation;
-  head[5] = p->operation == MYELIN_HEAR;
+  head[5] = (unsigned char)(p->operation == MYELIN_HEAR ? GROUP_FLAG : p->flags);
   put16(head + 6, lengths[0]);
   put32(head + 8, p->id);
   put32(head + 12, p->number);
@@ -476,8 +581,8 @@ static int64_t write_frame(myelin *m, const parts *p) {
 /* Notes what was handled, and returns credit a quarter of it at a time. */
 static void return_credit(myelin *m, entry *one, size_t bytes) {
   one->handled += bytes;
-  if (one->handled < CREDIT_BYTES / 4) return;
-  parts p = {CREDIT, one->id, (uint32_t)one->handled, NULL, NULL, NULL, NULL, 0};
+  if (one->handled < (one->values == NO_VALUES ? CREDIT_BYTES : VALUES_CREDIT_BYTES) / 4) return;
+  parts p = {CREDIT, one->id, (uint32_t)one->handled, NULL, NULL, NULL, NULL, 0, 0};
   one->handled = 0;
   write_frame(m, &p);
 }
@@ -502,7 +607,10 @@ static int dispatch(myelin *m) {
   frame *f = shift(one);
   m->turn = one;
   m->depth++;
-  one->callback(m, &f->message, one->context);
+  /* A request may have been cancelled while it waited for its turn. */
+  const question *asked = f->message.operation == MYELIN_REQUEST ? find_question(m, f->message.number) : NULL;
+  if (asked != NULL && asked->code[0] != 0) myelin_fail(m, asked->number, "the request was cancelled");
+  else one->callback(m, &f->message, one->context);
   m->depth--;
   /* The callback may have closed its channel. */
   one = find(m, f->message.channel);
@@ -517,23 +625,35 @@ static int step(myelin *m) { return dispatch(m) ? 0 : await(m, POLLIN, -1) < 0 ?
 int myelin_poll(myelin *m, int timeout_ms) {
   int count = 0;
   while (dispatch(m)) count++;
-  int arrived = await(m, POLLIN, count > 0 ? 0 : timeout_ms);
+  int arrived = await(m, POLLIN, count > 0 || m->has_news ? 0 : timeout_ms);
   while (arrived > 0 && dispatch(m)) count++;
+  count += m->has_news;
+  m->has_news = 0;
   return arrived < 0 && count == 0 ? -1 : count;
 }
 
 /* Operations */
 
-/* Sends an operation and waits for the answer, which the caller frees. Returns its number or -1. */
-static int64_t operate(myelin *m, parts *p, entry *opened, frame **answer) {
+/* Gives the operation its number when the window has room. */
+static void number_operation(myelin *m, parts *p, entry *opened) {
   while (!m->is_closed && m->window <= 0) step(m);
-  waiting wait = {m->waits, m->next_id, NULL};
+  p->id = m->next_id;
   m->next_id = m->next_id == INT32_MAX ? 1 : m->next_id + 1;
-  p->id = wait.id;
-  if (opened != NULL) opened->id = wait.id;
-  m->waits = &wait;
+  if (opened != NULL) opened->id = p->id;
+}
+
+static int64_t send_operation(myelin *m, const parts *p) {
   int64_t sent = m->is_closed ? fail_closed(m) : write_frame(m, p);
   if (sent > 0 && p->operation != HELLO) m->window -= sent;
+  return sent;
+}
+
+/* Sends an operation and waits for the answer, which the caller frees. Returns its number or -1. */
+static int64_t operate(myelin *m, parts *p, entry *opened, frame **answer) {
+  number_operation(m, p, opened);
+  waiting wait = {m->waits, p->id, NULL};
+  m->waits = &wait;
+  int64_t sent = send_operation(m, p);
   while (sent > 0 && wait.answer == NULL && !m->is_closed) step(m);
   m->waits = wait.next;
   frame *f = wait.answer;
@@ -551,7 +671,7 @@ static int64_t operate(myelin *m, parts *p, entry *opened, frame **answer) {
 
 int myelin_operate(myelin *m, int operation, const char *peer, const char *type, const char *options,
                    const void *payload, size_t size, myelin_message *answer) {
-  parts p = {operation, 0, 0, peer, type, options, payload, size};
+  parts p = {operation, 0, 0, peer, type, options, payload, size, 0};
   frame *f = NULL;
   if (operate(m, &p, NULL, &f) < 0) return -1;
   if (answer != NULL) *answer = f->message;
@@ -566,12 +686,25 @@ void myelin_free(myelin_message *answer) {
 
 int64_t myelin_open(myelin *m, int operation, const char *peer, const char *type, const char *options,
                     myelin_callback callback, void *context) {
+  char *all = NULL;
+  if (operation == MYELIN_LISTEN && m->is_recent && (options = all = with_pair(m, "\"isCancellable\":true", NULL, options)) == NULL)
+    return -1;
   entry *opened = add(m, UINT32_MAX);
-  if (opened == NULL) return fail(m, "DOOR_CLOSED", "no memory for a channel");
-  opened->callback = callback;
-  opened->context = context;
-  parts p = {operation, 0, 0, peer, type, options, NULL, 0};
-  return operate(m, &p, opened, NULL);
+  if (opened != NULL) {
+    opened->callback = callback;
+    opened->context = context;
+  }
+  parts p = {operation, 0, 0, peer, type, options, NULL, 0, 0};
+  int64_t channel = opened == NULL ? fail(m, "DOOR_CLOSED", "no memory for a channel") : operate(m, &p, opened, NULL);
+  free(all);
+  return channel;
+}
+
+int64_t myelin_serve(myelin *m, const char *topic, const char *type) {
+  char *options = with_pair(m, "\"serves\":", type, NULL);
+  int64_t channel = options == NULL ? -1 : myelin_open(m, MYELIN_SUBSCRIBE, NULL, topic, options, decline, NULL);
+  free(options);
+  return channel;
 }
 
 int64_t myelin_set_callback(myelin *m, const char *type, myelin_callback callback, void *context) {
@@ -596,35 +729,117 @@ int myelin_request(myelin *m, const char *peer, const char *type, const void *pa
   return myelin_operate(m, MYELIN_REQUEST, peer, type, options, payload, size, answer);
 }
 
+int myelin_anycast(myelin *m, const char *topic, const char *type, const char *options, const void *payload,
+                   size_t size, myelin_message *answer) {
+  char *all = with_pair(m, "\"topic\":", topic, options);
+  int result = all == NULL ? -1 : myelin_operate(m, MYELIN_REQUEST, NULL, type, all, payload, size, answer);
+  free(all);
+  return result;
+}
+
+int myelin_call(myelin *m, const char *method, const char *parameters, myelin_message *answer) {
+  return myelin_operate(m, MYELIN_CALL, NULL, method, NULL, parameters, parameters == NULL ? 0 : strlen(parameters), answer);
+}
+
 int myelin_publish(myelin *m, const char *topic, const void *payload, size_t size) {
   return myelin_operate(m, MYELIN_PUBLISH, NULL, topic, NULL, payload, size, NULL);
 }
 
 int myelin_invite(myelin *m, char *token, size_t size) {
   myelin_message answer;
-  if (myelin_operate(m, MYELIN_CALL, NULL, "invite", NULL, NULL, 0, &answer) < 0) return -1;
+  if (myelin_call(m, "invite", NULL, &answer) < 0) return -1;
   int length = myelin_field(answer.payload, "token", token, size);
   myelin_free(&answer);
   return length < 0 ? fail(m, "DOOR_TOO_LARGE", "the token is longer than its target") : length;
 }
 
 int myelin_join(myelin *m, const char *token) {
-  char *parameters = malloc(6 * strlen(token) + 20);
-  if (parameters == NULL) return fail(m, "DOOR_CLOSED", "no memory for the token");
-  strcpy(parameters, "{\"token\":");
-  quote(parameters + 9, token);
-  strcat(parameters, "}");
-  int result = myelin_operate(m, MYELIN_CALL, NULL, "join", NULL, parameters, strlen(parameters), NULL);
+  char *parameters = with_pair(m, "\"token\":", token, NULL);
+  int result = parameters == NULL ? -1 : myelin_call(m, "join", parameters, NULL);
   free(parameters);
   return result;
 }
 
+/* Values */
+
+static int64_t open_values(myelin *m, parts *p, values kind) {
+  if (!m->is_recent && kind != ONE_ANSWER) return fail_outdated(m);
+  entry *opened = add(m, UINT32_MAX);
+  if (opened == NULL) return fail(m, "DOOR_CLOSED", "no memory for a channel");
+  opened->values = kind;
+  opened->is_request = p->operation == MYELIN_REQUEST;
+  if (kind == FOLLOWED) return operate(m, p, opened, NULL);
+  number_operation(m, p, opened);
+  if (send_operation(m, p) > 0) return succeed(m), p->id;
+  drop(m, opened);
+  return -1;
+}
+
+int64_t myelin_ask(myelin *m, const char *peer, const char *type, const char *options, const void *payload,
+                   size_t size) {
+  parts p = {MYELIN_REQUEST, 0, 0, peer, type, options, payload, size, 0};
+  return open_values(m, &p, ONE_ANSWER);
+}
+
+int64_t myelin_ask_stream(myelin *m, const char *peer, const char *type, const char *options, const void *payload,
+                          size_t size) {
+  char *all = with_pair(m, VALUES_CREDIT, NULL, options);
+  parts p = {MYELIN_REQUEST, 0, 0, peer, type, all, payload, size, STREAMED_FLAG};
+  int64_t number = all == NULL ? -1 : open_values(m, &p, STREAMED_ANSWER);
+  free(all);
+  return number;
+}
+
+int64_t myelin_begin_call(myelin *m, const char *method, const char *parameters) {
+  parts p = {MYELIN_CALL, 0, 0, NULL, method, NULL, parameters, parameters == NULL ? 0 : strlen(parameters), 0};
+  return open_values(m, &p, ONE_ANSWER);
+}
+
+int64_t myelin_follow(myelin *m, const char *method, const char *parameters) {
+  parts p = {FOLLOW, 0, 0, NULL, method, "{" VALUES_CREDIT "}", parameters, parameters == NULL ? 0 : strlen(parameters), 0};
+  return open_values(m, &p, FOLLOWED);
+}
+
+/* An end or error stays in the queue, for each further call. */
+static int take_value(myelin *m, entry *one, myelin_message *value) {
+  frame *f = one->first;
+  int operation = f == NULL ? CLOSE : f->message.operation;
+  if (operation == FAIL) return read_fault(f, m->code, sizeof m->code, m->reason, sizeof m->reason), -1;
+  if (operation == CLOSE || (operation == MYELIN_ANSWER && one->values != ONE_ANSWER)) return succeed(m), MYELIN_ENDED;
+  shift(one);
+  if (!one->is_ended) return_credit(m, one, f->cost);
+  *value = f->message;
+  return succeed(m), MYELIN_VALUE;
+}
+
+int myelin_next(myelin *m, uint32_t number, int timeout_ms, myelin_message *value) {
+  int64_t end_ms = myelin_now_ms() + timeout_ms;
+  for (int is_late = 0;;) {
+    /* A callback may have closed it. */
+    entry *one = find(m, number);
+    if (one == NULL || one->values == NO_VALUES) return fail(m, "DOOR_CLOSED", "nothing is open under this number");
+    if (one->first != NULL || one->is_ended) return take_value(m, one, value);
+    if (is_late) return succeed(m), MYELIN_PENDING;
+    int64_t left_ms = end_ms - myelin_now_ms();
+    is_late = timeout_ms >= 0 && left_ms <= 0;
+    if (!is_late && dispatch(m)) continue;
+    if (await(m, POLLIN, timeout_ms < 0 ? -1 : is_late ? 0 : (int)left_ms) < 0) return -1;
+  }
+}
+
 /* Answers */
+
+/* Sends the frame that ends a message or request. One that is too large leaves it open. */
+static int conclude(myelin *m, const parts *p) {
+  if (write_frame(m, p) < 0) return -1;
+  drop_question(m, p->id);
+  return succeed(m);
+}
 
 int myelin_answer(myelin *m, uint32_t number, const void *payload, size_t size) {
   if (number == 0) return succeed(m);
-  parts p = {MYELIN_ANSWER, number, 0, NULL, NULL, NULL, payload, size};
-  return write_frame(m, &p) < 0 ? -1 : succeed(m);
+  parts p = {MYELIN_ANSWER, number, 0, NULL, NULL, NULL, payload, size, 0};
+  return conclude(m, &p);
 }
 
 static int refuse(myelin *m, uint32_t number, const char *code, const char *reason, const char *kind) {
@@ -632,12 +847,12 @@ static int refuse(myelin *m, uint32_t number, const char *code, const char *reas
   char *fault = malloc(6 * strlen(reason) + 128);
   if (fault == NULL) return fail(m, "DOOR_CLOSED", "no memory for the reason");
   int length = sprintf(fault, "{\"code\":\"%s\",\"message\":", code);
-  quote(fault + length, reason);
+  myelin_quote(fault + length, reason);
   sprintf(fault + strlen(fault), ",\"kind\":\"%s\"}", kind);
-  parts p = {FAIL, number, 0, NULL, NULL, NULL, fault, strlen(fault)};
-  int64_t sent = write_frame(m, &p);
+  parts p = {FAIL, number, 0, NULL, NULL, NULL, fault, strlen(fault), 0};
+  int result = conclude(m, &p);
   free(fault);
-  return sent < 0 ? -1 : succeed(m);
+  return result;
 }
 
 int myelin_refuse(myelin *m, uint32_t number, const char *reason) {
@@ -646,6 +861,65 @@ int myelin_refuse(myelin *m, uint32_t number, const char *reason) {
 
 int myelin_fail(myelin *m, uint32_t number, const char *reason) {
   return refuse(m, number, "PROGRAM", reason, "recoverable");
+}
+
+/* The request with what has arrived for it by now, or NULL. */
+static question *watch(myelin *m, uint32_t number) {
+  question *asked = find_question(m, number);
+  if (asked == NULL) return NULL;
+  asked->is_watched = 1;
+  /* Credits bound what can arrive. */
+  while (asked->code[0] == 0 && await(m, POLLIN, 0) > 0) {}
+  if (asked->code[0] == 0 && m->is_closed) strcpy(asked->code, m->end_code);
+  return asked;
+}
+
+const char *myelin_cancelled(myelin *m, uint32_t number) {
+  const question *asked = watch(m, number);
+  return asked == NULL || asked->code[0] == 0 ? NULL : asked->code;
+}
+
+int64_t myelin_time_left(const myelin *m, uint32_t number) {
+  const question *asked = find_question(m, number);
+  if (asked == NULL || asked->deadline_ms < 0) return -1;
+  int64_t left_ms = asked->deadline_ms - myelin_now_ms();
+  return left_ms < 0 ? 0 : left_ms;
+}
+
+int myelin_has_room(myelin *m, uint32_t number) {
+  const question *asked = watch(m, number);
+  return asked == NULL || !asked->is_streamed || asked->code[0] != 0 || asked->room > 0;
+}
+
+/* Whether the caller still reads a stream. */
+static int takes_parts(question *asked) {
+  if (asked->code[0] == 0 && !asked->is_streamed) strcpy(asked->code, "FABRIC_ANSWER_STREAMED");
+  return asked->code[0] == 0;
+}
+
+int myelin_answer_part(myelin *m, uint32_t number, const void *payload, size_t size) {
+  question *asked = watch(m, number);
+  if (asked == NULL) return m->is_closed ? fail_closed(m) : succeed(m);
+  while (takes_parts(asked) && asked->room <= 0) {
+    if (step(m) < 0) return -1;
+    if ((asked = find_question(m, number)) == NULL) return fail(m, "DOOR_CLOSED", "a callback has ended the request");
+  }
+  if (!takes_parts(asked)) return fail(m, asked->code, "the caller takes no more parts");
+  parts p = {PART, number, 0, NULL, NULL, NULL, payload, size, 0};
+  int64_t sent = write_frame(m, &p);
+  if (sent < 0) return strcpy(asked->code, m->code), -1;
+  asked->room -= sent;
+  return succeed(m);
+}
+
+int myelin_answer_end(myelin *m, uint32_t number) {
+  question *asked = find_question(m, number);
+  if (asked == NULL) return myelin_answer(m, number, NULL, 0);
+  if (!asked->is_streamed) return refuse(m, number, "FABRIC_ANSWER_STREAMED", "the handler answers with a stream", "usage");
+  /* Parts may have been dropped, so this is no clean end. */
+  if (!takes_parts(asked)) return myelin_fail(m, number, "the answer is incomplete");
+  parts p = {END, number, 0, NULL, NULL, NULL, NULL, 0, 0};
+  return conclude(m, &p);
 }
 
 /* What is open */
@@ -664,8 +938,16 @@ int myelin_close(myelin *m, uint32_t channel) {
   entry *one = channel == 0 ? NULL : find(m, channel);
   if (one == NULL) return succeed(m);
   int is_over = one->is_ended && (one->is_written || one->code[0] != 0);
+  int is_request = one->is_request;
+  if (one->values != NO_VALUES) is_over = one->is_ended || !m->is_recent;
+  /* Their senders wait for an answer, which the first entry gives. */
+  while (one->callback != NULL && one->first != NULL) {
+    frame *f = shift(one);
+    f->next = NULL;
+    keep(find(m, 0), f);
+  }
   drop(m, one);
-  parts p = {CLOSE, channel, 0, NULL, NULL, NULL, NULL, 0};
+  parts p = {is_request ? CANCEL : CLOSE, channel, 0, NULL, NULL, NULL, NULL, 0, 0};
   return is_over || write_frame(m, &p) >= 0 ? succeed(m) : -1;
 }
 
@@ -687,7 +969,7 @@ int myelin_write(myelin *m, uint32_t stream, const void *bytes, size_t size) {
       continue;
     }
     size_t count = size < CHUNK_BYTES ? size : CHUNK_BYTES;
-    parts p = {DATA, stream, 0, NULL, NULL, NULL, at, count};
+    parts p = {DATA, stream, 0, NULL, NULL, NULL, at, count, 0};
     one->room -= (int64_t)(count + HEAD_BYTES);
     if (write_frame(m, &p) < 0) return -1;
     at += count;
@@ -701,7 +983,7 @@ int myelin_end(myelin *m, uint32_t stream) {
   if (one == NULL) return fail_stream(m, one);
   if (one->is_written) return succeed(m);
   one->is_written = 1;
-  parts p = {END, stream, 0, NULL, NULL, NULL, NULL, 0};
+  parts p = {END, stream, 0, NULL, NULL, NULL, NULL, 0, 0};
   return write_frame(m, &p) < 0 ? -1 : succeed(m);
 }
 
@@ -729,9 +1011,8 @@ int64_t myelin_read(myelin *m, uint32_t stream, void *target, size_t size) {
 /* Connections */
 
 static int greet(myelin *m, const char *options) {
-  parts p = {HELLO, 0, 0, NULL, NULL, options == NULL ? "{\"version\":1}" : options, NULL, 0};
+  parts p = {HELLO, 0, 0, NULL, NULL, options == NULL ? "{\"version\":1}" : options, NULL, 0, 0};
   frame *answer;
-  char window[24] = "";
   fcntl(m->fd, F_SETFL, fcntl(m->fd, F_GETFL) | O_NONBLOCK);
   fcntl(m->fd, F_SETFD, FD_CLOEXEC);
 #ifdef SO_NOSIGPIPE
@@ -740,8 +1021,11 @@ static int greet(myelin *m, const char *options) {
 #endif
   if (operate(m, &p, NULL, &answer) < 0) return -1;
   snprintf(m->id, sizeof m->id, "%s", answer->message.peer);
-  myelin_field(answer->message.payload, "windowBytes", window, sizeof window);
-  m->window = strtol(window, NULL, 10);
+  m->window = number_field(answer->message.payload, "windowBytes", 0);
+  /* Quotes within a text have escapes, so only a key can look like this. */
+  const char *list = strstr(answer->message.payload, "\"extensions\":[");
+  const char *found = list == NULL ? NULL : strstr(list, "\"requests\"");
+  m->is_recent = found != NULL && found < list + strcspn(list, "]");
   free(answer);
   return m->window > 0 ? 0 : end(m, "DOOR_PROTOCOL", "the agent sent an invalid greeting");
 }
@@ -851,6 +1135,7 @@ void myelin_destroy(myelin *m) {
   if (m->fd >= 0) close(m->fd);
   if (m->child > 0) await_exit(m->child);
   while (m->entries != NULL) drop(m, m->entries);
+  while (m->questions != NULL) drop_question(m, m->questions->number);
   free(m->partial);
   free(m);
 }

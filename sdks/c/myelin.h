@@ -30,6 +30,9 @@ enum {
   MYELIN_CALL = 17
 };
 
+/* What myelin_next returns, apart from -1. */
+enum { MYELIN_ENDED = 0, MYELIN_VALUE = 1, MYELIN_PENDING = 2 };
+
 /* A connection with an agent. */
 typedef struct myelin myelin;
 
@@ -40,7 +43,7 @@ typedef struct myelin_message {
   uint32_t number;     /* Unless it is 0, answer it, now or later. Of a stream, this is the stream. */
   const char *peer;    /* agent id of the sender */
   const char *type;    /* message type, or topic */
-  const char *options; /* JSON with details of mail, or empty */
+  const char *options; /* JSON with details of mail or of a request, or empty */
   const void *payload;
   size_t size;
   void *memory; /* what myelin_free frees */
@@ -82,6 +85,36 @@ int myelin_mail(myelin *agent, const char *peer, const char *type, const void *p
 int myelin_request(myelin *agent, const char *peer, const char *type, const void *payload, size_t size,
                    int timeout_ms, myelin_message *answer);
 
+/* Asks one other agent that serves the topic. The options are JSON or NULL: those of a request, and
+ * balance, key and isRepeatable. Free the answer with myelin_free. */
+int myelin_anycast(myelin *agent, const char *topic, const char *type, const char *options, const void *payload,
+                   size_t size, myelin_message *answer);
+
+/* Asks a peer without waiting, and returns a number for myelin_next, which gives the answer as its only value.
+ * End it with myelin_close in any case: that cancels a handler that still runs. The options are JSON or NULL. */
+int64_t myelin_ask(myelin *agent, const char *peer, const char *type, const char *options, const void *payload,
+                   size_t size);
+
+/* The same for a peer that answers with any number of values. It runs only a little ahead of the reader. */
+int64_t myelin_ask_stream(myelin *agent, const char *peer, const char *type, const char *options,
+                          const void *payload, size_t size);
+
+/* Calls a method of the agent, such as "status" or "vault-get". Parameters, which may be NULL, and the payload of
+ * the answer are JSON. Free the answer with myelin_free, unless it is NULL. */
+int myelin_call(myelin *agent, const char *method, const char *parameters, myelin_message *answer);
+
+/* The same without waiting. It returns a number for myelin_next; end it with myelin_close. */
+int64_t myelin_begin_call(myelin *agent, const char *method, const char *parameters);
+
+/* Calls a method that streams, such as "vault-changes" or "cluster-lock". When that has begun, it returns a
+ * number for myelin_next. End it with myelin_close. */
+int64_t myelin_follow(myelin *agent, const char *method, const char *parameters);
+
+/* Takes the next value. A timeout of 0 neither waits nor runs callbacks, and -1 has no limit. Returns
+ * MYELIN_VALUE (free it with myelin_free), MYELIN_ENDED after the last one, MYELIN_PENDING if the time is over,
+ * or -1. */
+int myelin_next(myelin *agent, uint32_t number, int timeout_ms, myelin_message *value);
+
 /* Sends to all peers that have subscribed to the topic. */
 int myelin_publish(myelin *agent, const char *topic, const void *payload, size_t size);
 
@@ -97,6 +130,9 @@ void myelin_free(myelin_message *answer);
 /* Copies a text or number from a JSON object. Returns its length, or -1 if it is not there or too long. */
 int myelin_field(const char *json, const char *name, char *target, size_t size);
 
+/* Writes a text as JSON, with its quotes. The target has room for six times its length and three bytes. */
+void myelin_quote(char *target, const char *text);
+
 /* Calls the function for each message and request of the type. Returns the channel. */
 int64_t myelin_set_callback(myelin *agent, const char *type, myelin_callback callback, void *context);
 
@@ -104,6 +140,29 @@ int64_t myelin_set_callback(myelin *agent, const char *type, myelin_callback cal
  * MYELIN_ACCEPT (streams), and MYELIN_LISTEN with options. */
 int64_t myelin_open(myelin *agent, int operation, const char *peer, const char *type, const char *options,
                     myelin_callback callback, void *context);
+
+/* Joins the pool that myelin_anycast calls under the topic, for a type that has a callback. The agent has to be in
+ * a mesh. Returns a channel; close it before that of the callback. */
+int64_t myelin_serve(myelin *agent, const char *topic, const char *type);
+
+/* Why the request with this number is not wanted any more, such as "SESSION_REQUEST_CANCELLED" if its caller has
+ * cancelled or died, or NULL. Ask often during long work; it neither waits nor runs callbacks. A cancelled request
+ * still needs its answer or myelin_fail, and the text is there until then. */
+const char *myelin_cancelled(myelin *agent, uint32_t number);
+
+/* The milliseconds until the deadline of that request, at which it is cancelled, or -1 if it has none. */
+int64_t myelin_time_left(const myelin *agent, uint32_t number);
+
+/* Sends one value of a streamed answer. It waits while the caller does not read, and fails once the request is
+ * cancelled. Values for a message that is no request are dropped. */
+int myelin_answer_part(myelin *agent, uint32_t number, const void *payload, size_t size);
+
+/* Whether myelin_answer_part would return without waiting. */
+int myelin_has_room(myelin *agent, uint32_t number);
+
+/* Ends a streamed answer, also after a part has failed; the caller then gets an error. myelin_refuse and
+ * myelin_fail end it too. */
+int myelin_answer_end(myelin *agent, uint32_t number);
 
 /* Answers the message with this number. Mail is done then. A message without a number needs no answer,
  * and these three functions do nothing for it. */
@@ -119,11 +178,12 @@ int myelin_fail(myelin *agent, uint32_t number, const char *reason);
 void myelin_pause(myelin *agent, uint32_t channel);
 void myelin_resume(myelin *agent, uint32_t channel);
 
-/* Ends a channel or stream. */
+/* Ends a channel or stream, or what myelin_next reads. */
 int myelin_close(myelin *agent, uint32_t channel);
 
 /* Calls the callbacks for what has arrived, or waits for that. A timeout of 0 does not wait, and -1 has
- * no limit. Returns the number of messages. Callbacks also run while other functions wait. */
+ * no limit. Returns the number of messages. Callbacks also run while other functions wait. News for myelin_next,
+ * and for a request whose cancellation or room you have asked about, counts as a message. */
 int myelin_poll(myelin *agent, int timeout_ms);
 
 /* Becomes readable when something arrives. Before you wait for it, call myelin_poll with 0. */
@@ -140,6 +200,10 @@ int myelin_end(myelin *agent, uint32_t stream);
 
 /* Waits for bytes, and returns how many it has read: 0 at the end. */
 int64_t myelin_read(myelin *agent, uint32_t stream, void *target, size_t size);
+
+/* For myelin_jobs.c: sets the last error and returns -1, and tells a steady time in milliseconds. */
+int myelin_set_error(myelin *agent, const char *code, const char *reason);
+int64_t myelin_now_ms(void);
 
 #ifdef __cplusplus
 }

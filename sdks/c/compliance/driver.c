@@ -1,7 +1,7 @@
 /* Runs the commands of sdks/compliance with this package. */
 #define _POSIX_C_SOURCE 200809L
 
-#include "../myelin.h"
+#include "driver.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -10,18 +10,12 @@
 
 enum { WORDS_MAX = 4, NAMES_MAX = 16, HELD_MAX = 16 };
 
-/* A text as the cases write it: *N is N times x, and - is empty. */
-typedef struct text {
-  char *bytes;
-  size_t size;
-} text;
-
 typedef struct kept {
   struct kept *next;
   char *line;
 } kept;
 
-static myelin *agent;
+myelin *agent;
 static struct {
   char name[128];
   uint32_t channel;
@@ -35,18 +29,19 @@ static struct {
 static int held_count, has_stumbled;
 static uint32_t stream;
 
-static text read_text(const char *written) {
-  text result = {NULL, strlen(written)};
-  if (*written == '*') result.size = strtoul(written + 1, NULL, 10);
-  if (strcmp(written, "-") == 0) result.size = 0;
-  result.bytes = malloc(result.size + 1);
-  if (*written == '*') memset(result.bytes, 'x', result.size);
-  else memcpy(result.bytes, written, result.size);
-  return result;
+text read_text(const char *written) {
+  text made = {NULL, strlen(written)};
+  if (*written == '*') made.size = strtoul(written + 1, NULL, 10);
+  if (strcmp(written, "-") == 0) made.size = 0;
+  made.bytes = malloc(made.size + 1);
+  if (*written == '*') memset(made.bytes, 'x', made.size);
+  else memcpy(made.bytes, written, made.size);
+  made.bytes[made.size] = 0;
+  return made;
 }
 
 /* The reverse of read_text. Free the result. */
-static char *describe(const char *type, const void *payload, size_t size) {
+char *describe(const char *type, const void *payload, size_t size) {
   const char *bytes = payload;
   size_t same = 0;
   char *line = malloc(strlen(type) + size + 40);
@@ -61,13 +56,18 @@ static int is(const myelin_message *message, const char *written) {
   return message->size == strlen(written) && memcmp(message->payload, written, message->size) == 0;
 }
 
-/* Does what a message says, and answers with its text. */
-static void obey(myelin *m, const myelin_message *message, void *context) {
-  (void)context;
+void note(const char *type, const void *payload, size_t size) {
   kept *one = calloc(1, sizeof *one);
-  one->line = describe(message->type, message->payload, message->size);
+  one->line = describe(type, payload, size);
   *last = one;
   last = &one->next;
+}
+
+/* Does what a message says, and answers with its text. */
+void obey(myelin *m, const myelin_message *message, void *context) {
+  (void)context;
+  note(message->type, message->payload, message->size);
+  int64_t left_ms = myelin_time_left(m, message->number);
   int is_request = message->operation == MYELIN_REQUEST;
   int stumbles = is(message, "stumble") && !has_stumbled;
   has_stumbled |= stumbles;
@@ -77,6 +77,8 @@ static void obey(myelin *m, const myelin_message *message, void *context) {
     held[held_count++].number = message->number;
     myelin_pause(m, message->channel);
   } else if (message->number == 0) return;
+  else if (is(message, "wait")) await_cancellation(message->number);
+  else if (is(message, "deadline") && left_ms > 0 && left_ms <= 10000) myelin_answer(m, message->number, "soon", 4);
   else if (is(message, "refuse")) myelin_refuse(m, message->number, "not today");
   else if (is(message, "break") || stumbles) myelin_fail(m, message->number, "a secret of the program");
   else myelin_answer(m, message->number, message->payload, is_request ? message->size : 0);
@@ -118,6 +120,7 @@ static int connect_to(char **words) {
   char options[1024] = "{\"version\":1";
   add_list(options, "types", words[1]);
   add_list(options, "peers", words[2]);
+  end_long_work();
   myelin_destroy(agent);
   agent = myelin_connect(words[0], strcat(options, "}"));
   return greeted();
@@ -127,30 +130,34 @@ static int start(char *line) {
   const char *flags[16] = {NULL};
   int count = 0;
   for (char *word = strtok(line, " "); word != NULL && count < 15; word = strtok(NULL, " ")) flags[count++] = word;
+  end_long_work();
   myelin_destroy(agent);
   agent = myelin_create(flags);
   return greeted();
 }
 
-static int open_channel(const char *name, int operation, const char *type, const char *options) {
-  int64_t channel = myelin_open(agent, operation, NULL, type, options, operation == MYELIN_ACCEPT ? echo : obey, NULL);
+int keep_channel(const char *name, int64_t channel) {
   if (channel < 0) return -1;
   snprintf(names[names_count].name, sizeof names->name, "%s", name);
   names[names_count++].channel = (uint32_t)channel;
   return 0;
 }
 
-static int leave(const char *name) {
-  for (int i = names_count - 1; i >= 0; i--)
-    if (strcmp(names[i].name, name) == 0) return myelin_close(agent, names[i].channel);
-  return -1;
+static int open_channel(const char *name, int operation, const char *type, const char *options) {
+  return keep_channel(name, myelin_open(agent, operation, NULL, type, options, operation == MYELIN_ACCEPT ? echo : obey, NULL));
 }
 
-static char *result; /* what follows ok, or NULL */
+static int leave(const char *name) {
+  for (int i = names_count - 1; i >= 0; i--)
+    if (strcmp(names[i].name, name) == 0 && myelin_close(agent, names[i].channel) < 0) return -1;
+  return leave_queue(name);
+}
+
+char *result; /* what follows ok, or NULL */
 
 static int next(void) {
   while (first == NULL)
-    if (myelin_poll(agent, -1) < 0) return -1;
+    if (tend(), first == NULL && myelin_poll(agent, -1) < 0) return -1;
   kept *one = first;
   result = one->line;
   first = one->next;
@@ -173,6 +180,7 @@ static int read_stream(void) {
 }
 
 static int close_agent(void) {
+  end_long_work();
   myelin_destroy(agent);
   /* What comes next meets a connection that is closed. */
   agent = myelin_connect("", NULL);
@@ -219,7 +227,7 @@ static int run_operation(const char *name, char **w, text payload) {
   if (strcmp(name, "publish") == 0) return ask(MYELIN_PUBLISH, NULL, w[0], NULL, payload);
   if (strcmp(name, "call") == 0) return ask(MYELIN_CALL, NULL, w[0], NULL, payload);
   if (strcmp(name, "write") == 0) return myelin_write(agent, stream, payload.bytes, payload.size);
-  return -1;
+  return run_long_work(name, w, payload);
 }
 
 static int run(const char *name, char **w, char *rest) {
@@ -258,7 +266,8 @@ static int run(const char *name, char **w, char *rest) {
 /* How many words stand before the text, which may contain spaces. */
 static int words_of(const char *name) {
   static const char *const three[] = {"connect", "burst", "mail", "request", NULL};
-  static const char *const two[] = {"send", "deliver", "stream", NULL};
+  static const char *const two[] = {"send", "deliver", "stream", "ask", "ask-stream", "serve", "anycast", "submit", "job",
+                                    "work", NULL};
   static const char *const none[] = {"start", "write", "end", "read", "next", "release", "close", NULL};
   static const char *const *const lists[] = {none, two, three};
   static const int counts[] = {0, 2, 3};
@@ -293,7 +302,9 @@ int main(void) {
   size_t room = 0;
   for (;;) {
     /* Messages are handled while no command comes. */
-    int is_open = agent != NULL && myelin_poll(agent, 0) >= 0;
+    int count = agent == NULL ? -1 : 1;
+    while (count > 0) count = (tend(), myelin_poll(agent, 0));
+    int is_open = count == 0;
     struct pollfd both[2] = {{0, POLLIN, 0}, {is_open ? myelin_fd(agent) : -1, POLLIN, 0}};
     poll(both, 2, -1);
     if (both[0].revents == 0) continue;
@@ -301,6 +312,7 @@ int main(void) {
     run_line(line);
   }
   free(line);
+  end_long_work();
   myelin_destroy(agent);
   return 0;
 }

@@ -8,11 +8,12 @@ mkdirSync(built, { recursive: true })
 const driver = resolve(built, 'c-driver')
 const strict = ['-std=c99', '-Wall', '-Wextra', '-pedantic', '-Werror', '-g']
 const sanitized = [...strict, '-fsanitize=address,undefined', '-fno-sanitize-recover']
+const sources = ['myelin.c', 'myelin_jobs.c', 'compliance/driver.c', 'compliance/long_work.c']
 
 compliance({
   language: 'C',
   needs: ['cc'],
   folder,
-  build: ['cc', ...sanitized, '-o', driver, 'myelin.c', 'compliance/driver.c'],
+  build: ['cc', ...sanitized, '-o', driver, ...sources],
   driver: [driver],
 })

@@ -17,7 +17,7 @@ const skip = missingTools(['cc', 'make'])
 
 test('the example of the C package compiles and connects as written', { skip }, () =>
   inFolder(async (place) => {
-    for (const file of ['myelin.c', 'myelin.h', 'Makefile'])
+    for (const file of ['myelin.c', 'myelin.h', 'myelin_jobs.c', 'myelin_jobs.h', 'Makefile'])
       copyFileSync(join(folder, file), join(place, file))
     await runIn(place, ['make'])
     writeFileSync(join(place, 'greet.c'), readmeBlock(folder, 'c'))
