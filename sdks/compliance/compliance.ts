@@ -2,10 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { test } from 'node:test'
 import { setTimeout } from 'node:timers/promises'
+import { type Language, type Step, sectionsOf } from './cases.ts'
 import { Driver } from './driver.ts'
 import { environment } from './environment.ts'
 import { runIn } from './example.ts'
@@ -13,7 +12,7 @@ import { openScene, type Places } from './scene.ts'
 import { replayTranscript } from './transcript.ts'
 
 export interface ComplianceOptions {
-  readonly language: string
+  readonly language: Language
   /** Commands without which the tests are skipped. */
   readonly needs: readonly string[]
   /** The folder of the package, in which it is built. */
@@ -36,7 +35,7 @@ export function compliance({ language, needs, folder, build, driver }: Complianc
     if (build !== undefined) await runIn(folder, build)
     await using scene = await openScene()
     await using drivers = new Drivers(openDriver, scene.places)
-    for (const { title, steps } of readCases()) {
+    for (const { title, steps } of sectionsOf(language).flatMap(({ cases }) => cases)) {
       await t.test(title, async () => {
         try {
           for (const [i, step] of steps.entries()) {
@@ -87,12 +86,6 @@ async function ended(pid: number): Promise<void> {
   assert.fail('the agent outlives its program')
 }
 
-interface Step {
-  readonly program: string
-  readonly command: string
-  readonly result: string
-}
-
 /** Nothing confirms that a program has left, so the agent may still count it as the handler of its type. */
 async function take(
   { program, command, result }: Step,
@@ -108,35 +101,14 @@ async function take(
   }
 }
 
-/** Reads cases.txt, whose head describes it. */
-function readCases(): { readonly title: string; readonly steps: readonly Step[] }[] {
-  const text = readFileSync(join(import.meta.dirname, 'cases.txt'), 'utf8')
-  return text
-    .trim()
-    .split('\n\n')
-    .map((block) => block.split('\n'))
-    .filter((lines) => lines.some((line) => !line.startsWith('#')))
-    .map(([title = '', ...lines]) => ({
-      title: title.slice(2),
-      steps: lines.map((line) => {
-        const [before = '', result = ''] = line.split(' => ')
-        return { program: before.slice(0, 1), command: before.slice(2), result }
-      }),
-    }))
-}
-
 /** Replaces names in braces. Other braces belong to JSON. */
 function place(text: string, places: Places): string {
   return text.replace(/\{(\w+)\}/g, (_, name: string) => places[name] ?? '')
 }
 
 function matches(actual: string, expected: string, command: string): void {
-  const start = expected.endsWith('…') ? expected.slice(0, -1) : undefined
-  assert.equal(
-    start === undefined ? actual : actual.slice(0, start.length),
-    start ?? expected,
-    command,
-  )
+  const pattern = expected.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&').replaceAll('…', '.*')
+  if (!new RegExp(`^${pattern}$`).test(actual)) assert.equal(actual, expected, command)
 }
 
 /** The programs a, b and c. Each is started when a case needs it, and connected anew for each case. */
@@ -145,6 +117,7 @@ class Drivers implements AsyncDisposable {
   readonly #places: Places
   readonly #drivers = new Map<string, Driver>()
   readonly #connected = new Set<string>()
+  #last = ''
 
   constructor(open: () => Driver, places: Places) {
     this.#open = open
@@ -157,10 +130,17 @@ class Drivers implements AsyncDisposable {
       driver = this.#open()
       this.#drivers.set(program, driver)
     }
+    if (command === 'kill') {
+      driver.kill()
+      this.#drivers.delete(program)
+      this.#connected.delete(program)
+      return 'ok'
+    }
     const opens = /^(?:connect|start) /.test(command)
     if (!opens && !this.#connected.has(program))
       assert.equal(await driver.run(`connect ${this.#places.door} - -`), 'ok')
-    const result = await driver.run(place(command, this.#places))
+    const result = await driver.run(place(command, { ...this.#places, last: this.#last }))
+    this.#last = result.slice('ok '.length)
     if (opens && result !== 'ok') this.#connected.delete(program)
     else this.#connected.add(program)
     return result

@@ -1,12 +1,11 @@
 // The peer that the programs of the compliance cases and of the transcript talk to. Each of its
 // message types does one thing; a payload such as `question why` names a type and a text.
 
-import { MyelinError, utf8Encode } from '@myelin/base'
-import { type Received, Refusal, reply } from '@myelin/fabric'
+import { utf8Encode } from '@myelin/base'
+import { type HandlerInput, Refusal, reply } from '@myelin/fabric'
 import { type CreateAgentOptions, createAgent, type NodeAgent, registerBytes } from '@myelin/node'
 import type { SessionStream } from '@myelin/session'
-
-type Behaviour = (agent: NodeAgent, message: Received<Uint8Array>) => unknown
+import { type Behaviour, describe, expand, outcomeOf, wordsOf } from './peer-texts.ts'
 
 const behaviours: Readonly<Record<string, Behaviour>> = {
   echo: (_, { payload }) => payload,
@@ -19,9 +18,9 @@ const behaviours: Readonly<Record<string, Behaviour>> = {
     throw new Refusal('not today')
   },
   silent: () => new Promise(() => {}),
-  'call-back': (agent, { from, payload }) => {
+  'call-back': (agent, { from, payload, signal }) => {
     const [type, text] = wordsOf(agent, payload)
-    const asked = agent.request(from, type, expand(text), { timeoutMs: 10_000 })
+    const asked = agent.request(from, type, expand(text), { timeoutMs: 10_000, signal })
     return outcomeOf(asked.then((answer) => describe(answer.payload)))
   },
   /** Resolves when the program has handled the message. */
@@ -76,13 +75,16 @@ const streams: Readonly<Record<string, (stream: SessionStream) => unknown>> = {
   },
 }
 
-/** Opens the peer with all its message types. */
-export async function openPeer(options: CreateAgentOptions): Promise<NodeAgent> {
+/** Opens the peer with all its message types, and with those that `extend` gives. */
+export async function openPeer(
+  options: CreateAgentOptions,
+  extend?: (peer: NodeAgent) => Readonly<Record<string, Behaviour>>,
+): Promise<NodeAgent> {
   const peer = await createAgent({ name: 'peer', ...options })
-  for (const [type, behave] of Object.entries(behaviours)) {
+  for (const [type, behave] of Object.entries({ ...behaviours, ...extend?.(peer) })) {
     registerBytes(peer, type)
     peer.handle(type, async (message) => {
-      const answer = await behave(peer, message as Received<Uint8Array>)
+      const answer = await behave(peer, message as HandlerInput<Uint8Array>)
       return typeof answer === 'string' ? utf8Encode(answer) : (answer ?? new Uint8Array())
     })
   }
@@ -92,34 +94,6 @@ export async function openPeer(options: CreateAgentOptions): Promise<NodeAgent> 
   }
   peer.subscribe('alerts/*', () => {})
   return peer
-}
-
-/** A payload such as `question why`: a type and a text. */
-function wordsOf(agent: NodeAgent, payload: Uint8Array): [string, string] {
-  const text = Buffer.from(payload).toString()
-  const at = text.indexOf(' ')
-  const type = text.slice(0, at)
-  if (!type.includes('/')) registerBytes(agent, type)
-  return [type, text.slice(at + 1)]
-}
-
-/** Like the drivers, it writes `*N` for N times x. */
-function expand(text: string): Uint8Array {
-  return text.startsWith('*') ? Buffer.alloc(Number(text.slice(1)), 'x') : utf8Encode(text)
-}
-
-function describe(bytes: unknown): string {
-  const text = Buffer.from(bytes as Uint8Array).toString()
-  return /^x{100,}$/.test(text) ? `*${text.length}` : text
-}
-
-/** `ok` with what came back, or `error` with the code. */
-async function outcomeOf(done: Promise<unknown>): Promise<string> {
-  try {
-    return `ok ${(await done) ?? ''}`.trimEnd()
-  } catch (error) {
-    return `error ${error instanceof MyelinError ? error.code : error}`
-  }
 }
 
 async function write(stream: SessionStream, bytes: Uint8Array): Promise<void> {

@@ -5,8 +5,10 @@ import { createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createAgent, openDoor } from '@myelin/node'
+import { eventually } from '@myelin/testkit'
 import { encodeFrame, FrameReader, op } from '../../packages/node/src/door/door-frame.ts'
 import { openPeer } from './peer.ts'
+import { longBehaviours } from './peer-long-work.ts'
 
 /** What cases may write in braces. */
 export type Places = Readonly<Record<string, string>>
@@ -24,15 +26,23 @@ const misbehaviours: Readonly<Record<string, Buffer | undefined>> = {
   newer: failure('the agent speaks version 2'),
 }
 
+const member = { listen: ['/ip4/127.0.0.1/tcp/0'], mesh: { isOn: true } }
+
 export async function openScene(): Promise<Scene> {
   await using opened = new AsyncDisposableStack()
   const folder = mkdtempSync(join(tmpdir(), 'myelin-'))
   opened.defer(() => rmSync(folder, { recursive: true }))
-  const peer = await openPeer({ listen: ['/ip4/127.0.0.1/tcp/0'] })
+  const peer = await openPeer(member, longBehaviours)
   // One of its handlers never ends.
   opened.defer(() => peer.close({ drainMs: 0 }))
-  const agent = opened.use(await createAgent({ name: 'worker' }))
+  const agent = opened.use(await createAgent({ ...member, name: 'worker' }))
   await agent.join(await peer.invite())
+  peer.mesh?.subscribe('echoes', () => {})
+  await Promise.all([
+    eventually(() => agent.mesh?.callable('echoes').length === 1),
+    agent.cluster.start([agent.id]),
+    ...[agent, peer].map(({ claims }) => claims.start([agent.id, peer.id])),
+  ])
   const door = opened.use(openDoor(agent))
   const places: Record<string, string> = {
     door: join(folder, 'door.sock'),

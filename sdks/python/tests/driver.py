@@ -1,12 +1,13 @@
 """Runs the commands of sdks/compliance with this package."""
 
 import asyncio
+import base64
 import contextlib
 import json
 import sys
 
 import myelin
-from myelin import MyelinError
+from myelin import MyelinError, _calls
 
 
 class Driver:
@@ -17,6 +18,7 @@ class Driver:
         self.released = asyncio.Event()
         self.has_stumbled = False
         self.channels = {}
+        self.places = {}
 
     async def connect(self, path, types, peers):
         self.agent = myelin.Agent(socket=path, only_types=words(types), only_peers=words(peers))
@@ -44,8 +46,7 @@ class Driver:
         return found and found["level"]
 
     async def request(self, peer, type, ms, text):
-        answer = await self.agent.request(peer, type, payload(text), timeout=int(ms) / 1000 or None)
-        return f"{answer.type} {describe(answer.payload)}"
+        return tell(await self.agent.request(peer, type, payload(text), timeout=int(ms) / 1000 or None))
 
     async def handle(self, type):
         self.channels[type] = await self.agent.handle(type, self.obey)
@@ -75,22 +76,37 @@ class Driver:
         self.reading = asyncio.ensure_future(read())
 
     async def obey(self, message):
-        self.messages.put_nowait(message)
+        self.note(getattr(message, "topic", message.type), describe(message.payload))
         if message.buffer == b"refuse":
             raise myelin.Refused("not today")
         if message.buffer == b"break" or (message.buffer == b"stumble" and not self.has_stumbled):
             self.has_stumbled = True
             raise ValueError("a secret of the program")
+        if message.buffer == b"wait":
+            await self.cancellation(message.signal)
+        if message.buffer == b"deadline" and 0 < message.time_left <= 10:
+            return b"soon"
         if message.buffer == b"hold":
             await self.released.wait()
         return message.buffer
 
     async def leave(self, name):
-        await self.agent.remove(self.channels[name])
+        if name in self.channels:
+            await self.agent.remove(self.channels[name])
+        else:
+            await self.places[name]()
 
     async def next(self):
-        message = await asyncio.wait_for(self.messages.get(), 20)
-        return f"{getattr(message, 'topic', message.type)} {describe(message.payload)}"
+        return await asyncio.wait_for(self.messages.get(), 20)
+
+    def note(self, type, text):
+        self.messages.put_nowait(f"{type} {text}")
+
+    async def cancellation(self, signal):
+        try:
+            raise await signal
+        finally:
+            self.note("cancelled", signal.reason and signal.reason.code)
 
     async def release(self):
         self.released.set()
@@ -118,9 +134,116 @@ class Driver:
         return describe(await self.open.read())
 
     async def call(self, method, parameters="{}"):
-        return json.dumps(
-            await self.agent.call(method, **json.loads(parameters or "{}")), separators=(",", ":")
-        )
+        return tell(await self.agent.call(method, **json.loads(parameters or "{}")))
+
+    async def ask(self, peer, type, text):
+        self.asked = asyncio.ensure_future(self.agent.request(peer, type, payload(text)))
+
+    async def cancel(self):
+        self.asked.cancel()
+        with contextlib.suppress(asyncio.CancelledError):
+            return tell(await self.asked)
+
+    async def ask_stream(self, peer, type, text):
+        self.values = self.agent.request_stream(peer, type, payload(text))
+
+    async def follow(self, method, parameters):
+        # Programs use the classes that are built on this.
+        self.values = await _calls.follow(self.agent.link, method, json.loads(parameters), lambda one: one)
+
+    async def part(self):
+        try:
+            return tell(await anext(self.values))
+        except StopAsyncIteration:
+            return "end"
+
+    async def stop(self):
+        await self.values.aclose()
+
+    async def produce(self, type):
+        async def spell(message):
+            for word in message.payload.decode().split():
+                if word == "refuse":
+                    raise myelin.Refused("not today")
+                if word == "break":
+                    raise ValueError("a secret of the program")
+                try:
+                    while word == "flood":
+                        yield payload("*10000")
+                finally:
+                    if word == "flood":
+                        self.note("cancelled", message.signal.reason.code)
+                yield payload(word)
+
+        self.channels[type] = await self.agent.handle(type, spell)
+
+    async def anycast(self, topic, type, text):
+        return tell(await self.agent.mesh.anycast(topic, type, payload(text)))
+
+    async def serve(self, topic, type):
+        self.places[topic] = (await self.agent.mesh.serve(topic, type, self.obey)).aclose
+
+    async def submit(self, queue, options, value):
+        self.found = await self.agent.jobs.submit(queue, json.loads(value), **keywords(options))
+        return self.found.id
+
+    async def job(self, id, options):
+        self.found = await self.agent.jobs.get(id, **keywords(options))
+        return self.found.queue
+
+    async def job_parts(self, manner):
+        on_rewind = None if manner == "strict" else lambda index: self.note("rewind", index)
+        self.values = self.found.parts(on_rewind=on_rewind)
+
+    async def job_result(self):
+        return tell(await self.found.result())
+
+    async def job_status(self):
+        status = await self.found.status()
+        return f"{status.state} {status.attempt}"
+
+    async def job_cancel(self):
+        return tell(await self.found.cancel())
+
+    async def work(self, queue, options):
+        async def take_steps(job):
+            start = job.checkpoint or 0
+            for at, step in enumerate(job.input[start:], start):
+                if step == "refuse":
+                    raise myelin.Refused("not today")
+                if step == "break" or (step == "stumble" and job.attempt == 1):
+                    raise ValueError("it broke")
+                if step == "save":
+                    await job.save(at + 1)
+                elif step == "wait":
+                    self.note(job.queue, "wait")
+                    await self.cancellation(job.signal)
+                elif step != "stumble":
+                    yield step
+            job.set_result([job.attempt, start])
+
+        self.worker = await self.agent.jobs.work(queue, take_steps, **keywords(options))
+        self.places[queue] = lambda: self.worker.aclose(0)
+
+    async def drain(self, ms):
+        await self.worker.aclose(int(ms) / 1000)
+
+
+def tell(value):
+    if isinstance(value, myelin.Message):
+        return f"{value.type} {describe(value.payload)}"
+    return json.dumps(value, separators=(",", ":"), ensure_ascii=False, default=tagged)
+
+
+def tagged(data):
+    return {"$bytes": base64.b64encode(data).decode()}
+
+
+def keywords(options):
+    given = json.loads(options)
+    if "backoffMs" in given:
+        given["backoff"] = given.pop("backoffMs") / 1000
+    return given
 
 
 def words(text):
@@ -140,8 +263,10 @@ def describe(data):
 
 
 ARGUMENTS = {"connect": 3, "burst": 4, "mail": 4, "request": 4, "send": 3, "deliver": 3}
-ARGUMENTS |= dict.fromkeys(("publish", "stream", "call"), 2)
-ARGUMENTS |= dict.fromkeys(("close", "next", "release", "end", "read"), 0)
+ARGUMENTS |= dict.fromkeys(("ask", "ask-stream", "anycast", "submit"), 3)
+ARGUMENTS |= dict.fromkeys(("publish", "stream", "call", "follow", "serve", "job", "work"), 2)
+ARGUMENTS |= dict.fromkeys(("close", "next", "release", "end", "read", "cancel", "part", "stop"), 0)
+ARGUMENTS |= dict.fromkeys(("job-result", "job-status", "job-cancel"), 0)
 
 
 async def main():
@@ -155,7 +280,7 @@ async def main():
             # Handlers of the connection before can still run.
             driver = Driver()
         try:
-            result = await getattr(driver, name)(*arguments)
+            result = await getattr(driver, name.replace("-", "_"))(*arguments)
             print(f"ok {result}" if result else "ok", flush=True)
         except MyelinError as error:
             print("error", error.code, flush=True)
