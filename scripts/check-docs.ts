@@ -15,6 +15,7 @@ import { tools } from '../lab/tools.ts'
 import { checkBenchTables } from './docs/bench-pages.ts'
 import { checkCommentCitations } from './docs/comment-citations.ts'
 import { headingsOf } from './docs/headings.ts'
+import { languageTable } from './docs/language-table.ts'
 import { layerDiagram } from './docs/layer-diagram.ts'
 import { wrongCalls } from './docs/npm-scripts.ts'
 import { checkMarkedNames, stabilityTables } from './docs/stability-tables.ts'
@@ -29,6 +30,7 @@ const settingsPage = 'docs/reference/configuration.md'
 const compliancePage = 'docs/reference/compliance.md'
 const stabilityPage = 'docs/reference/stability.md'
 const dutiesPage = 'docs/reference/duties.md'
+const languagesPage = 'docs/reference/languages.md'
 const architecturePage = 'ARCHITECTURE.md'
 const threatsPage = 'THREAT_MODEL.md'
 const pages = [
@@ -51,6 +53,7 @@ const faults = [
   ...checkWritten(compliancePage, printed.compliance),
   ...checkWritten(dutiesPage, printed.duties),
   ...checkWritten(stabilityPage, stabilityTables(root)),
+  ...checkWritten(languagesPage, languageTable(root)),
   ...checkMarkedNames(root),
   ...checkLayerDiagram(),
   ...checkBenchTables(pages, process.argv.includes('--write')),

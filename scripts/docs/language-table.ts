@@ -1,0 +1,36 @@
+// The table of what each language has. Its rows are the sections of the compliance cases.
+
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import {
+  type Language,
+  languages,
+  readSections,
+  type Section,
+  sectionsOf,
+} from '../../sdks/compliance/cases.ts'
+
+/** The commands of a driver that need no function for the feature itself. */
+const generalCommands = /^(?:call|follow|part|stop)\b/
+
+export function languageTable(root: string): string {
+  const browser = readFileSync(join(root, 'packages/browser/src/browser-agent.ts'), 'utf8')
+  const python = readFileSync(join(root, 'sdks/python/src/myelin/agent.py'), 'utf8')
+  const cellOf = (language: Language, { title, member, cases }: Section): string => {
+    if (!sectionsOf(language).some((passed) => passed.title === title)) return 'no'
+    const steps = cases.flatMap((one) => one.steps)
+    if (!steps.every(({ command }) => generalCommands.test(command))) return 'yes'
+    return language === 'Python' && python.includes(`self.${member} = `) ? 'yes' : 'by `call`'
+  }
+  const rows = readSections()
+    .filter(({ member }) => member !== undefined)
+    .map((section) => [
+      section.title,
+      'yes',
+      ...languages.map((language) => cellOf(language, section)),
+      browser.includes(`  readonly ${section.member}: `) ? 'yes' : 'no',
+    ])
+  const head = ['Feature', 'TypeScript', ...languages, 'Browser']
+  const lineOf = (cells: readonly string[]) => `| ${cells.join(' | ')} |\n`
+  return `${lineOf(head)}|${'---|'.repeat(head.length)}\n${rows.map(lineOf).join('')}`
+}
