@@ -41,7 +41,8 @@ export const compilers: Readonly<Partial<Record<Language, Compiler>>> = {
   },
   java: {
     program: 'javac',
-    words: ['-d', '.', '-sourcepath', `${sdks}/java/src`],
+    // The compiler ends before the optimizing compiler of its JVM has paid off.
+    words: ['-J-XX:TieredStopAtLevel=1', '-d', '.', '-sourcepath', `${sdks}/java/src`],
     around: (statements) =>
       `import java.util.*;\nimport myelin.*;\nclass Sample { void run() {\n${statements}} }\n`,
     files: (code) => ({ [`${/\bclass (\w+)/.exec(code)?.[1]}.java`]: code }),
