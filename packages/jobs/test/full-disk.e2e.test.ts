@@ -1,4 +1,4 @@
-// A keeper without room, and the largest values.
+// A keeper without room, the largest values, and long queues.
 
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
@@ -106,4 +106,19 @@ test('the largest values pass between three agents, several at once', async (t) 
     assert.deepEqual([await Array.fromAsync(job), await job.result()], [[part, part, part], input])
   }
   await Promise.all([run(), run(), run(), run()])
+})
+
+test('a list finds the newest jobs of a long queue, also behind many others', async (t) => {
+  const { jobs } = await scene(t).boot('solo')
+  const fill = (queue: string) =>
+    Promise.all(Array.from({ length: 20_001 }, () => jobs.submit(queue)))
+  for (const [queue, submitted] of Object.entries({
+    old: await fill('old'),
+    new: await fill('new'),
+  })) {
+    const ids = submitted.map(({ id }) => id).reverse()
+    const list = async (before?: string) =>
+      (await jobs.list({ queue, limit: 2, before })).map(({ id }) => id)
+    assert.deepEqual([await list(), await list(ids[19_999])], [ids.slice(0, 2), ids.slice(20_000)])
+  }
 })

@@ -30,8 +30,11 @@ const insert = `INSERT INTO job VALUES (${Array(25).fill('?').join()})`
 const update = `UPDATE job SET state = ?, due = ?, attempt = ?, fence = ?, serial = ?, worker = ?, started = ?,
   ended = ?, error = ?, parts = ?, part_bytes = ?, marks = ?, checkpoint_at = ? WHERE seq = ?`
 
-/** With more jobs in a state, the newest are found sooner from the end of the table than by the index. */
-const sortedMax = 20_000
+const newest = `WHERE state = ?1 AND queue = ?2 AND seq < ?3 AND (?4 IS NULL OR submitter = ?4) AND seq > ?6
+  ORDER BY seq DESC LIMIT ?5`
+
+/** The index has the jobs of a state in another order. If there are more than this, so many of the newest rows are tried first. */
+const scannedMax = 20_000
 
 export type Tally = Record<JobState, number>
 
@@ -204,10 +207,13 @@ export class JobRows {
       for (const one of states) {
         const count = this.tallies.get(queue)?.[one] ?? 0
         if (count === 0) continue
-        const sql = `SELECT seq FROM job ${count > sortedMax ? 'NOT INDEXED' : 'INDEXED BY job_turn'}
-          WHERE state = ?1 AND queue = ?2 AND seq < ?3 AND (?4 IS NULL OR submitter = ?4) ORDER BY seq DESC LIMIT ?5`
-        const values = [jobStates.indexOf(one), queue, beforeSeq, owner ?? null, limit]
-        for (const [seq] of this.#database.rows(sql, values)) seqs.push(seq as number)
+        const filter = [jobStates.indexOf(one), queue, beforeSeq, owner ?? null, limit]
+        const above = (way: string, floor: number) =>
+          this.#database.rows(`SELECT seq FROM job ${way} ${newest}`, [...filter, floor])
+        const edge = Math.min(beforeSeq, this.#lastSeq) - scannedMax
+        const recent = count > scannedMax ? above('NOT INDEXED', edge) : []
+        for (const [seq] of recent.length === limit ? recent : above('INDEXED BY job_turn', 0))
+          seqs.push(seq as number)
       }
     return seqs
       .sort((a, b) => b - a)
