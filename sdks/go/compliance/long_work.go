@@ -165,7 +165,7 @@ func (d *driver) awaitCancellation(ctx context.Context) error {
 	<-ctx.Done()
 	code := myelin.CodeOf(context.Cause(ctx))
 	if (code == "SESSION_REQUEST_TIMEOUT") != (ctx.Err() == context.DeadlineExceeded) {
-		code += " as " + ctx.Err().Error()
+		code = ctx.Err().Error() + " for " + code
 	}
 	d.note("cancelled", code)
 	return ctx.Err()
