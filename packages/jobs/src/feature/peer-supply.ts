@@ -185,7 +185,10 @@ export class PeerSupply implements Supply {
     const { host, keeper, taker } = this.#parts
     const isRefused = hasCode(error, 'JOB_FORBIDDEN', 'JOB_PROTOCOL')
     const reason = describeError(error)
-    if (this.#wasKeeper && !this.#isClosed) {
+    // A submitter that ends with its jobs is no trouble.
+    const isMissed = this.#parts.search === undefined || this.#holds.size > 0 || isRefused
+    if (!isMissed) this.trouble = undefined
+    else if (this.#wasKeeper && !this.#isClosed) {
       if (this.trouble === undefined)
         host.logger.log('warn', 'job-keeper-lost', { queue: taker.queue, keeper, reason })
       this.trouble = reason
