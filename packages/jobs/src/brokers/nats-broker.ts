@@ -63,6 +63,10 @@ export class NatsBroker implements Broker {
   }
 
   async time(): Promise<number> {
+    // From 2.10 on, the time can be had without a write, which a full server would refuse.
+    const call = `STREAM.INFO.${this.#streams.nameOf('STATE')}`
+    const { ts = '' } = (await this.#streams.api<{ ts?: string }>(call, {})) ?? {}
+    if (Date.parse(ts) > 0) return Date.parse(ts)
     await this.#streams.put({ subject: 'state.clock', body: emptyBytes })
     const message = await this.#streams.last('STATE', 'state.clock')
     if (message !== undefined && message.timeMs > 0) return message.timeMs
