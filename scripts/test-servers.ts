@@ -25,7 +25,9 @@ const engines = [
   'packages/node/test/mail-engine.e2e.test.ts',
 ]
 const queuesIn = (broker: string) =>
-  ['place', 'troubles'].map((suite) => `packages/jobs/test/${broker}-${suite}.e2e.test.ts`)
+  [`${broker}-place`, `${broker}-troubles`, 'broker-access'].map(
+    (file) => `packages/jobs/test/${file}.e2e.test.ts`,
+  )
 const redisTests = [...engines, 'packages/engines/test/redis.e2e.test.ts', ...queuesIn('redis')]
 
 const subjects: readonly Subject[] = [

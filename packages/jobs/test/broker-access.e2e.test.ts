@@ -4,7 +4,12 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { silentLogger } from '@myelin/base'
+import { systemClock } from '@myelin/base/system'
+import { NatsLink, readBrokerAddress } from '@myelin/engines/brokers'
+import { eventually } from '@myelin/testkit'
 import { freePort, natsServer, redisServer, synced } from '../../engines/test/servers.ts'
+import { NatsStreams, type StreamInfo } from '../src/brokers/nats-streams.ts'
 import { brokerScene, nats, redis } from './broker-scene.ts'
 
 const skip = redis.skip || nats.skip
@@ -66,6 +71,32 @@ test('an agent passes over a server of NATS that is down', { skip }, async (t) =
   await using server = await natsServer()
   const url = server.url.replace('//', `//127.0.0.1:${await freePort()},`)
   assert.equal(await runAt(t, url), 'through')
+})
+
+test('the first agent at a cluster of NATS makes replicated streams', { skip }, async (t) => {
+  const ports = [await freePort(), await freePort(), await freePort()]
+  const routes = ports.map((port) => `"nats://127.0.0.1:${port}"`)
+  const hosts: string[] = []
+  for (const port of ports) {
+    const cluster = `cluster { name: jobs, listen: "127.0.0.1:${port}", routes: [${routes}] }`
+    const server = await natsServer(undefined, `server_name: n${port}\n${cluster}`)
+    t.after(() => server[Symbol.asyncDispose]())
+    hosts.push(new URL(server.url).host)
+  }
+  const address = await readBrokerAddress(`nats://${hosts}`)
+  const parts = { clock: systemClock, logger: silentLogger, reset: () => {} }
+  let counts: readonly unknown[] = []
+  const make = async () => {
+    await using link = await NatsLink.load(address, parts)
+    const streams = new NatsStreams(link, 'first')
+    await streams.make()
+    const info = await streams.api<StreamInfo>(`STREAM.INFO.${streams.nameOf('RECORDS')}`, {})
+    counts = [info?.config.num_replicas, link.replicatesSafely ? 3 : 1]
+    return true
+  }
+  // It fails until the servers have elected a leader.
+  await eventually(() => make().catch(() => false))
+  assert.equal(counts[0], counts[1])
 })
 
 test('an address that cannot be used is refused without being repeated', async (t) => {

@@ -76,10 +76,11 @@ export class NatsStreams {
     }
     const make = async ([kind, terms]: [string, object]) => {
       const name = this.nameOf(kind as StreamKind)
+      const known = await this.api<StreamInfo>(`STREAM.INFO.${name}`, {}, natsCodes.streamMissing)
+      // Only now has the link heard whether there is a cluster.
       const common = { name, storage: 'file', discard: 'new', num_replicas: this.link.replicas }
       const info =
-        (await this.api<StreamInfo>(`STREAM.INFO.${name}`, {}, natsCodes.streamMissing)) ??
-        (await this.api<StreamInfo>(`STREAM.CREATE.${name}`, { ...common, ...terms }))
+        known ?? (await this.api<StreamInfo>(`STREAM.CREATE.${name}`, { ...common, ...terms }))
       this.isReplicated ||= info?.config.num_replicas !== 1
       if (info?.config.storage !== 'file')
         throw jobError('JOB_STORE', `NATS would lose jobs: give the stream ${name} file storage`)
