@@ -1,6 +1,6 @@
 // A broker that has been checked on this connection, with its clock and with what is wrong with it.
 
-import { type Clock, describeError } from '@myelin/base'
+import type { Clock } from '@myelin/base'
 import { closed, hasCode, jobError } from '../errors.ts'
 import { startGraceMs } from '../limits.ts'
 import type { Broker } from './broker.ts'
@@ -112,8 +112,8 @@ export class BrokerLink {
     this.#failure = undefined
   }
 
-  #failed(error: unknown): void {
-    this.#failure = describeError(error)
+  #failed(error: Error): void {
+    this.#failure = error.message
     this.#troubledMs = this.clock.monotonicMs()
     this.#greeting = undefined
   }

@@ -1,6 +1,7 @@
 // Queues in a broker. No agent keeps them: each reads and changes the sealed records by itself.
 
-import { emptyBytes, equalBytes, hexEncode, withDeadline } from '@myelin/base'
+import { emptyBytes, hexEncode, withDeadline } from '@myelin/base'
+import { equalConstantTime } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import { jobError, unknownJob } from '../errors.ts'
 import { resume } from '../job-rules.ts'
@@ -72,7 +73,7 @@ export class BrokerPlace implements JobPlace {
       if (found === undefined) throw ledger.undecided()
       const { entry, task: known } = found.record
       if (ledger.isExpired(found)) await ledger.remove(found)
-      else if (entry.submitter === this.#parts.self && equalBytes(known, task)) return
+      else if (entry.submitter === this.#parts.self && equalConstantTime(known, task)) return
       else throw conflict(order)
     }
   }

@@ -1,6 +1,6 @@
 // One attempt at a broker, from the change that begins it to that which ends it.
 
-import { equalBytes } from '@myelin/base'
+import { equalConstantTime } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import { cancelledJob, hasCode, JobError, jobError, lostLease } from '../errors.ts'
 import { isPassing } from '../holds.ts'
@@ -113,7 +113,7 @@ export class BrokerRun {
     const { entry, task, ...kept } = this.#found.record
     try {
       const input = await ledger.value(this.#found, kept.input)
-      if (!equalBytes(taskDigest(entry.queue, input), task))
+      if (!equalConstantTime(taskDigest(entry.queue, input), task))
         return await this.#fail('refused', unsigned)
       const value = kept.checkpoint && (await ledger.value(this.#found, kept.checkpoint))
       this.#input = input
