@@ -167,7 +167,9 @@ function requireThreadsApart(chunks: readonly OutputChunk[]): void {
 
 /** What an error's stack names: the workspace and the last of the modules in there. */
 function placeOf(path: string): string {
-  return `${relative(root, path).split(sep)[1] ?? 'shared'}-${basename(path, '.ts')}`
+  const [top, workspace = 'shared'] = relative(root, path).split(sep)
+  // A copy of the sources has links to dependencies outside of it.
+  return `${top === '..' ? 'shared' : workspace}-${basename(path, '.ts')}`
 }
 
 /** Node keeps a file twice as large in memory for a single character that is not ASCII. */
