@@ -116,6 +116,10 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'lab/faults/outage/main.ts',
       summary: 'kill sender, relay and receiver while mail flows',
     },
+    jobs: {
+      file: 'lab/faults/jobs/main.ts',
+      summary: 'kill workers, submitters and the queue while jobs run',
+    },
     stores: {
       file: 'lab/faults/stores/main.ts',
       summary: 'kill, freeze and cut off servers of etcd or NATS under a cluster',

@@ -70,6 +70,7 @@ export const lab: Readonly<Record<string, readonly string[]>> = {
     'packages/cluster/test/commands/cluster-crash.e2e.test.ts',
     'packages/node/test/mail-crash.e2e.test.ts',
     'packages/node/test/outage.e2e.test.ts',
+    'lab/test/job-kills.e2e.test.ts',
     'lab/test/troubles.e2e.test.ts',
   ],
   coverage: ['apps/cli/test/coverage.e2e.test.ts'],

@@ -55,6 +55,10 @@ export class ActorProcess<Told extends ClockOrder = ClockOrder> {
     return this.#word(word).promise
   }
 
+  signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
+    this.#child?.kill(signal)
+  }
+
   /** As a laptop that is closed, or a machine that swaps. */
   async stand(ms: number): Promise<void> {
     this.#child?.kill('SIGSTOP')

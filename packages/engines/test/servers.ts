@@ -24,12 +24,12 @@ export interface Server extends AsyncDisposable {
   thaw(): void
 }
 
-/** With TLS where a name is given for its certificate, `IP:…` or `DNS:…`; `settings` are lines of its configuration. */
-export async function natsServer(name?: string, settings = ''): Promise<Server> {
+/** With TLS where a name is given for its certificate, `IP:…` or `DNS:…`; `settings` are lines of its configuration, and `jetStream` of that block. */
+export async function natsServer(name?: string, settings = '', jetStream = ''): Promise<Server> {
   return await server('nats-server', name === undefined ? 'nats' : 'tls', (folder, port) => {
     const file = join(folder, 'nats.conf')
     const tls = name === undefined ? '' : `tls { ${certificate(folder, name)} }\n`
-    const common = `listen: "127.0.0.1:${port}"\njetstream { store_dir: "${folder}" }\n`
+    const common = `listen: "127.0.0.1:${port}"\njetstream { store_dir: "${folder}"\n${jetStream} }\n`
     writeFileSync(file, `${common}${tls}${settings}\n`)
     return ['-c', file]
   })
