@@ -2,6 +2,7 @@
 // scenarios must find. `find` must stand in the file exactly once.
 
 import { plantedDagBugs } from './dag-bugs.ts'
+import { plantedJobBugs } from './job-bugs.ts'
 import { plantedLieBugs } from './lie-bugs.ts'
 import { plantedPbftBugs } from './pbft-bugs.ts'
 import { plantedStoreBugs } from './store-bugs.ts'
@@ -20,12 +21,13 @@ export interface PlantedBug {
   readonly edits: readonly Edit[]
   /**
    * What must find it: a scenario of the simulator within `seeds` seeds, a test, or the misbehaving
-   * peers, with a finding that contains this text.
+   * peers or the trial of jobs, with a finding that contains this text.
    */
   readonly by:
     | { readonly sim: string; readonly seeds: number }
     | { readonly test: string; readonly title: string }
     | { readonly finding: string }
+    | { readonly trial: string }
 }
 
 const session = 'packages/session/src'
@@ -956,4 +958,5 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...plantedDagBugs,
   ...plantedVaultBugs,
   ...plantedLieBugs,
+  ...plantedJobBugs,
 ]

@@ -32,6 +32,9 @@ const leftOut = /(?:^|\/)(?:node_modules|dist|\.git)(?:\/|$)|\.tsbuildinfo$/
 /** A bug that makes its finder run for so long is found, too: as a hang. */
 const patienceMs = 900_000
 const liesCount = 20_000
+/** A trial that fails keeps its homes, so they are put into the copy. */
+const trialFile = 'lab/faults/jobs/main.ts'
+const trialWords = ['--store', 'sqlite-at', '--jobs', '1500', '--kills', '30', '--seed', '1']
 
 interface Verdict {
   readonly isFound: boolean
@@ -122,6 +125,13 @@ class Copy implements Disposable {
       const how = findings.find((text) => text.includes(by.finding))
       return { isFound: how !== undefined, how: how ?? findings.join('; '), seconds: seconds() }
     }
+    if ('trial' in by) {
+      const { output } = this.#node(trialFile, ...trialWords)
+      if (!/, after \d+ s$/m.test(output)) throw new Error(`the trial did not run:\n${output}`)
+      const faults = [...output.matchAll(/^found: (.*)/gm)].map(([, text = '']) => text)
+      const how = faults.find((text) => text.includes(by.trial))
+      return { isFound: how !== undefined, how: how ?? faults.join('; '), seconds: seconds() }
+    }
     const count = seeds ?? by.seeds
     const { isHang, output } = this.#node(
       'lab/sim/main.ts',
@@ -145,7 +155,11 @@ class Copy implements Disposable {
       ['--conditions=@myelin/source', ...words],
       {
         cwd: this.path,
-        env: { ...process.env, MYELIN_SHARED: shared },
+        env: {
+          ...process.env,
+          MYELIN_SHARED: shared,
+          ...(words[0] === trialFile && { TMPDIR: this.path }),
+        },
         encoding: 'utf8',
         timeout: patienceMs,
         killSignal: 'SIGKILL',
@@ -211,6 +225,9 @@ function controls(copy: Copy): string[] {
   const unplanted = lied && copy.seek({ ...lied, by: { finding: '' } })
   if (unplanted?.isFound)
     found.push(`misbehaving peers find a fault without a bug: ${unplanted.how}`)
+  const tried = [...verdicts.keys()].find(({ by }) => 'trial' in by)
+  const calm = tried && copy.seek({ ...tried, by: { trial: '' } })
+  if (calm?.isFound) found.push(`the trial of jobs finds a fault without a bug: ${calm.how}`)
   for (const [scenario, [bug, needed]] of seeds) {
     const control = copy.seek(bug, needed)
     if (control.isFound) found.push(`${scenario} fails without a bug too: ${control.how}`)
@@ -223,7 +240,9 @@ function table(): string[] {
     const [finder, where] =
       'test' in by
         ? [`\`${by.test}\``, by.title]
-        : ['sim' in by ? `simulator, \`${by.sim}\`` : 'misbehaving peers', how]
+        : 'trial' in by
+          ? ['trial of jobs', by.trial]
+          : ['sim' in by ? `simulator, \`${by.sim}\`` : 'misbehaving peers', how]
     return `| ${name} | ${what} | ${isFound ? finder : '**nothing**'} | ${where} | ${seconds.toFixed(1)} |`
   })
   return [
@@ -236,6 +255,7 @@ function table(): string[] {
 function page(): string {
   const bySimulator = chosen.filter(({ by }) => 'sim' in by).length
   const byPeers = chosen.filter(({ by }) => 'finding' in by).length
+  const byTrial = chosen.filter(({ by }) => 'trial' in by).length
   return `# Planted bugs
 
 Each bug in this list is added to a copy of the sources on purpose, and the test or simulation
@@ -246,7 +266,7 @@ line there for a new kind of bug.
 The last column is the time of one run on two shared cores, in seconds, including the start of
 the process. In the simulator, each scenario starts at seed 0 and may use 1,000 seeds.
 
-The simulator finds ${bySimulator} of the bugs, [misbehaving peers](misbehaviour.md) find ${byPeers}, and tests find ${chosen.length - bySimulator - byPeers}.
+The simulator finds ${bySimulator} of the bugs, [misbehaving peers](misbehaviour.md) find ${byPeers}, the [trial of jobs](resilience.md#jobs) finds ${byTrial}, and tests find ${chosen.length - bySimulator - byPeers - byTrial}.
 \`npm run lab -- planted-bugs --write\` writes this page.
 
 ${table().join('\n')}

@@ -1,0 +1,60 @@
+// Planted bugs of job queues, which the trial of kills must find (see list.ts).
+
+const book = 'packages/jobs/src/keeper/job-book.ts'
+const commits = 'packages/storage/src/group-commit.ts'
+
+export const plantedJobBugs = [
+  {
+    name: 'jobs-no-fence',
+    what: 'a worker that wakes up after its lease still delivers its result',
+    edits: [
+      {
+        file: book,
+        find: 'const isOwn = entry?.fence === fence && entry.worker === worker',
+        replace: 'const isOwn = entry !== undefined',
+      },
+      {
+        file: book,
+        find: 'proven.ok && proven.value.worker === entry.worker && proven.value.fence === entry.fence',
+        replace: 'proven.ok',
+      },
+      {
+        file: 'packages/jobs/src/holds.ts',
+        find: 'const all = [...this.#held.values()]\n    this.#held.clear()',
+        replace: 'const all: Held[] = []',
+      },
+    ],
+    by: { trial: 'a stale attempt has made its result' },
+  },
+  {
+    name: 'jobs-report-twice',
+    what: 'parts are stored again when the answer to their report was lost',
+    edits: [
+      { file: book, find: '&& serial <= entry.serial', replace: '&& serial < 0' },
+      {
+        file: 'packages/jobs/src/keeper/keeper.ts',
+        find: 'book.report(entry, report)',
+        replace:
+          'book.report(entry, report.serial > entry.serial ? report : { ...report, index: entry.parts })',
+      },
+    ],
+    by: { trial: 'a part is missing or doubled' },
+  },
+  {
+    name: 'jobs-confirmed-early',
+    what: 'a keeper confirms jobs before it has committed them',
+    edits: [
+      {
+        file: commits,
+        find: 'if (this.#group === undefined) return this.#syncing?.promise ?? Promise.resolve()',
+        replace: 'if (this.#group === undefined || this.#isOpen) return Promise.resolve()',
+      },
+      {
+        file: commits,
+        find: 'await new Promise<void>((resolve) => setImmediate(resolve))',
+        replace: 'await new Promise<void>((resolve) => setTimeout(resolve, 200))',
+      },
+    ],
+    by: { trial: 'JOB_UNKNOWN' },
+  },
+]
