@@ -41,7 +41,7 @@ export const programLeaseMsMin = 200
 export const callMsDefault = 30 * second
 /** How long a keeper that has said that it has jobs may hold a worker's free places, in ms. */
 export const reservationMs = second
-/** How long a handler may yield parts without a turn of the event loop, in ms. */
+/** How long a handler may yield parts, or a line take calls, without a turn of the event loop, in ms. */
 export const turnMs = 10
 
 /** A report or page ends with the part that reaches one of these. */
@@ -74,6 +74,8 @@ export const frameBytesMax = 16 * mib
 export const lineBytesMax = 8 * mib
 /** Calls of one line that are under way. */
 export const lineCallsMax = 200_000
+/** A peer that has not read its answers after so many further calls loses its line. */
+export const unreadAnswersMax = 100_000
 /** A line without calls ends after this time, in ms. */
 export const lineIdleMs = 10 * second
 /** Trusted peers that a worker or keeper calls by itself. */
@@ -83,4 +85,5 @@ assert(
   valueBytesMax + checkpointBytesMax + partBytesMax + 2 * batchBytes < frameBytesMax,
   'a frame holds a last report, with its result, a checkpoint and parts',
 )
+assert(9 * concurrencyMax < unreadAnswersMax, 'a worker has one call under way for each attempt')
 assert(signedResultsMax <= 255 && lanesCount <= 256, 'each fits in a byte')

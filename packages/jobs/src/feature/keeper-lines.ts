@@ -6,7 +6,7 @@ import type { Caller, Keeper } from '../keeper/keeper.ts'
 import type { Shift } from '../keeper/leases.ts'
 import { awayIfFailed, type OwnPlace } from '../keeper/own-place.ts'
 import type { WorkerLink } from '../keeper/roster.ts'
-import { workersPerPeerMax } from '../limits.ts'
+import { reasonLengthMax, workersPerPeerMax } from '../limits.ts'
 import { beat, type Greeting, keeperNotices, submitterCalls, workerCalls } from '../line/calls.ts'
 import { keepAlive } from '../line/keep-alive.ts'
 import { type Answering, Line, type LineStream } from '../line/line.ts'
@@ -136,8 +136,8 @@ export class KeeperLines {
   }
 }
 
-/** About the size of one status. */
-const listedBytes = 300
+/** About the most that one status takes. */
+const listedBytes = 300 + 4 * reasonLengthMax
 
 async function read(
   keeper: Keeper,

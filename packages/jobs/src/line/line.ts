@@ -4,14 +4,18 @@
 //
 // The kind is the number of a call, or one of `kinds`. A peer that breaks the form loses the line.
 
-import { ByteReader, ByteWriter, type Clock, concatBytes, describeError } from '@myelin/base'
+import { type ByteReader, ByteWriter, type Clock, describeError } from '@myelin/base'
 import { JobError, jobError } from '../errors.ts'
-import { frameBytesMax, lineBytesMax, lineCallsMax, reasonLengthMax } from '../limits.ts'
-import { type Call, faultField } from './calls.ts'
+import { lineBytesMax, lineCallsMax, reasonLengthMax, turnMs, unreadAnswersMax } from '../limits.ts'
+import { type Call, type Fault, faultField } from './calls.ts'
 import { type Field, nothing, readField } from './fields.ts'
+import { Frames } from './frames.ts'
 
 const kinds = { answer: 255, fault: 254, abandon: 253 } as const
-const headBytes = 9
+const unknownCall: Fault = {
+  code: 'JOB_PROTOCOL',
+  message: 'the agent does not know this call; upgrade it',
+}
 
 /** What a line needs of the stream of a session. */
 export interface LineStream extends AsyncIterable<Uint8Array> {
@@ -61,6 +65,9 @@ export class Line {
   #heldBytes = 0
   #room: PromiseWithResolvers<void> | undefined
   #lastCall = 0
+  #onlyAnswers = false
+  /** The calls that were taken since the stream had got `markBytes` in all. */
+  readonly #sent = { bytes: 0, markBytes: 0, calls: 0 }
 
   /** `peer` names the other end in errors. */
   constructor(stream: LineStream, clock: Clock, peer: string) {
@@ -107,7 +114,8 @@ export class Line {
 
   /** Begins to read. A line that only answers reads no further while its peer does not. */
   start({ onlyAnswers = false } = {}): this {
-    this.#read(onlyAnswers).catch((error) => this.#lost(error))
+    this.#onlyAnswers = onlyAnswers
+    this.#read().catch((error) => this.#lost(error))
     return this
   }
 
@@ -178,6 +186,7 @@ export class Line {
   #flush(): void {
     const output = this.#output
     this.#output = undefined
+    this.#sent.bytes += output?.length ?? 0
     try {
       if (output !== undefined) this.#stream.write(output.view())
     } catch (error) {
@@ -185,25 +194,24 @@ export class Line {
     }
   }
 
-  async #read(onlyAnswers: boolean): Promise<void> {
-    let chunks: Uint8Array[] = []
-    let [length, needed] = [0, headBytes]
+  async #read(): Promise<void> {
+    const clock = this.#clock
+    const frames = new Frames()
+    let busyMs = 0
     for await (const chunk of this.#stream) {
-      this.heardMs = this.#clock.monotonicMs()
-      chunks.push(chunk.slice())
-      length += chunk.length
-      if (length < needed) continue
-      let bytes = chunks.length === 1 ? (chunks[0] as Uint8Array) : joined(chunks)
-      for (needed = headBytes; bytes.length >= needed && !this.isEnded; needed = headBytes) {
-        needed = 4 + new ByteReader(bytes).u32()
-        if (needed < headBytes || needed > frameBytesMax) return this.#broken()
-        if (bytes.length < needed) break
-        while (onlyAnswers && this.isFull) await this.room()
-        this.#take(new ByteReader(bytes.subarray(4, needed)))
-        bytes = bytes.subarray(needed)
+      this.heardMs = clock.monotonicMs()
+      frames.add(chunk)
+      for (let frame = frames.next(); frame && !this.isEnded; frame = frames.next()) {
+        if (frame === 'malformed') return this.#broken()
+        while (this.#onlyAnswers && this.isFull) await this.room()
+        const startMs = clock.monotonicMs()
+        this.#take(frame)
+        // Thousands of slow calls fit in a chunk. Other peers and the timers get turns between them.
+        busyMs += clock.monotonicMs() - startMs
+        if (busyMs < turnMs) continue
+        busyMs = 0
+        await new Promise<void>((resolve) => clock.setTimer(0, resolve))
       }
-      chunks = bytes.length === 0 ? [] : [bytes]
-      length = bytes.length
     }
     this.#lost('it has hung up')
   }
@@ -231,15 +239,24 @@ export class Line {
     const served = this.#served.get(kind)
     const params = served && readField(served.call.params, reader)
     const isExcess = this.#answering.has(number) || this.#answering.size >= 2 * lineCallsMax
-    if (served === undefined)
-      this.#refuse(
-        number,
-        jobError('JOB_PROTOCOL', 'the agent does not know this call; upgrade it'),
-      )
+    const isNotice = served !== undefined && served.call.result === undefined
+    if (!isNotice && !this.#onlyAnswers && this.#isUnread()) this.#broken()
+    else if (served === undefined) this.#write(kinds.fault, number, faultField, unknownCall)
     else if (params === undefined) this.#broken()
-    else if (served.call.result === undefined) served.run(params.value, unanswered)
+    else if (isNotice) served.run(params.value, unanswered)
     else if (isExcess) this.#broken()
     else void this.#answer(number, served, params.value)
+  }
+
+  /** Counts a call. True if the peer goes on calling, and has not read what was written long before. */
+  #isUnread(): boolean {
+    const sent = this.#sent
+    sent.calls += 1
+    if (sent.calls < unreadAnswersMax) return false
+    const isUnread = sent.bytes - this.#stream.queuedBytes < sent.markBytes
+    sent.calls = 0
+    sent.markBytes = sent.bytes
+    return isUnread
   }
 
   async #answer(number: number, { call, run }: Served, params: unknown): Promise<void> {
@@ -251,7 +268,10 @@ export class Line {
     const answering: Answering = { abandoned: undefined, hold }
     this.#answering.set(number, answering)
     try {
-      this.#write(kinds.answer, number, call.result ?? nothing, await run(params, answering))
+      // An answer that is there at once has to count before the next call is read.
+      const given = run(params, answering)
+      const result = given instanceof Promise ? await given : given
+      this.#write(kinds.answer, number, call.result ?? nothing, result)
     } catch (error) {
       this.#refuse(number, error)
     }
@@ -274,12 +294,4 @@ export class Line {
     const message = `${this.#peer} has sent something that the protocol of jobs does not have`
     this.close(jobError('JOB_PROTOCOL', message), { isAbrupt: true })
   }
-}
-
-/** A peer chooses the number of chunks, so they are not passed as arguments. */
-function joined(chunks: readonly Uint8Array[]): Uint8Array {
-  if (chunks.length === 2) return concatBytes(...chunks)
-  const writer = new ByteWriter(chunks.reduce((sum, { length }) => sum + length, 0))
-  for (const chunk of chunks) writer.put(chunk)
-  return writer.view()
 }

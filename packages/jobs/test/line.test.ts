@@ -1,0 +1,88 @@
+// What the peer of a line can make it hold and do.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { ByteWriter, kib, mib } from '@myelin/base'
+import { systemClock } from '@myelin/base/system'
+import { eventually, VirtualClock } from '@myelin/testkit'
+import { lineBytesMax, unreadAnswersMax } from '../src/limits.ts'
+import type { Call } from '../src/line/calls.ts'
+import { bytes, nothing } from '../src/line/fields.ts'
+import { Line } from '../src/line/line.ts'
+import { joinedEnds, type LineEnd, lineEnd } from './line-ends.ts'
+
+const ask: Call<void, Uint8Array> = { number: 1, params: nothing, result: bytes(mib) }
+const put: Call<Uint8Array> = { number: 2, params: bytes(mib) }
+
+function calls(kind: number, count: number): Uint8Array {
+  const writer = new ByteWriter()
+  for (let call = 0; call < count; call += 1) writer.u32(5).u8(kind).u32(call)
+  return writer.view()
+}
+
+function flood({ inbox }: LineEnd): void {
+  for (let round = 0; round <= (2 * unreadAnswersMax) / 1000; round += 1)
+    inbox.push(calls(99, 1000))
+  inbox.close()
+}
+
+test('a peer that calls and reads no answers loses the line', { tags: ['slow'] }, async () => {
+  const end = lineEnd()
+  const line = new Line(end, systemClock, 'liar').start()
+  flood(end)
+  await eventually(() => line.isEnded)
+  assert.equal((await line.ended).code, 'JOB_PROTOCOL')
+})
+
+test('a peer that reads its answers may call without end', { tags: ['slow'] }, async () => {
+  const [end] = joinedEnds()
+  const line = new Line(end, systemClock, 'peer').start()
+  flood(end)
+  await eventually(() => line.isEnded)
+  assert.match((await line.ended).message, /has hung up/)
+})
+
+test('short calls with long answers wait while the line is full', async () => {
+  const end = lineEnd()
+  const line = new Line(end, systemClock, 'liar')
+  line.serve(ask, () => new Uint8Array(64 * kib))
+  line.start({ onlyAnswers: true })
+  end.inbox.push(calls(ask.number, 1000))
+  await eventually(() => end.queuedBytes >= lineBytesMax)
+  assert.ok(end.queuedBytes < 2 * lineBytesMax, `${end.queuedBytes} bytes wait`)
+})
+
+test('slow calls of one peer leave turns to the others', async () => {
+  const [end, clock] = [lineEnd(), new VirtualClock()]
+  let served = 0
+  const slow = {
+    ...{ wallMs: () => 0, monotonicMs: () => served, defer: queueMicrotask },
+    setTimer: clock.setTimer.bind(clock),
+  }
+  const line = new Line(end, slow, 'liar')
+  line.serve(ask, () => {
+    served += 1
+    return new Uint8Array(0)
+  })
+  line.start({ onlyAnswers: true })
+  for (let round = 0; round < 10; round += 1) end.inbox.push(calls(ask.number, 10))
+  await new Promise(setImmediate)
+  assert.ok(served < 20, `${served} calls have run in one turn`)
+  await clock.advance(10)
+  assert.equal(served, 100)
+})
+
+test('frames are whole, however their bytes are cut', async () => {
+  const [end] = joinedEnds()
+  const line = new Line(end, systemClock, 'liar')
+  const value = Uint8Array.from({ length: 300 }, (_, at) => at)
+  const got: Uint8Array[] = []
+  line.serve(put, (given) => got.push(given))
+  line.start()
+  const frame = new ByteWriter().u32(309).u8(put.number).u32(0).bytes32(value).view()
+  const all = Uint8Array.from([...frame, ...frame, ...frame])
+  for (const size of [1, 7, 400])
+    for (let at = 0; at < all.length; at += size) end.inbox.push(all.slice(at, at + size))
+  await eventually(() => got.length === 9)
+  assert.deepEqual(got, Array(9).fill(value))
+})
