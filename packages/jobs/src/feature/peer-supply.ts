@@ -134,8 +134,8 @@ export class PeerSupply implements Supply {
     this.#limit = 0
     line.serve(keeperNotices.give, (assignment) => {
       this.#received += 1
-      // Each job that goes back is kept in memory until the keeper confirms that.
-      const isFlood = this.#holds.size >= 8 * taker.concurrency + 64
+      // A job is kept in memory until the keeper answers its report, also after it was revoked.
+      const isFlood = Math.max(this.#holds.size, line.openCalls) >= 8 * taker.concurrency + 64
       if (!isFlood && this.#mayGive()) this.#holds.take(assignment, this.#calls)
       else
         line.close(jobError('JOB_FORBIDDEN', 'the keeper may not give this job'), {
@@ -161,13 +161,18 @@ export class PeerSupply implements Supply {
     this.#isServing = false
     taker.hasMore(this, false)
     const leftMs = line.heardMs + leaseMs - host.clock.monotonicMs()
-    if (!this.#isClosed)
-      this.#expiry = host.clock.setTimer(leftMs, () => this.#holds.loseAll(lostLease))
+    if (!this.#isClosed) this.#expiry = host.clock.setTimer(leftMs, () => this.#expire())
     throw reason
   }
 
+  /** A greeting that is under way has named the attempts, and the keeper would wait for them for ever. */
+  #expire(): void {
+    if (this.#holds.size > 0) this.#line?.close(jobError('JOB_UNREACHABLE', 'the lease has ended'))
+    this.#holds.loseAll(lostLease)
+  }
+
   #call<Params, Result>(call: Call<Params, Result>, params: Params): Promise<Result> {
-    if (this.#line?.isEnded === false) return this.#line.call(call, params)
+    if (this.#isServing && this.#line?.isEnded === false) return this.#line.call(call, params)
     return Promise.reject(jobError('JOB_UNREACHABLE', 'the keeper is away'))
   }
 
