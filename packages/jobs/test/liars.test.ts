@@ -1,6 +1,8 @@
 // Workers and keepers that are let in, and lie.
 
 import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { AgentKeys } from '@myelin/identity'
@@ -16,23 +18,37 @@ import { reaches, scene } from './job-scene.ts'
 
 const part = (value: unknown) => encodeValue('part', value)
 
+const greetingFor = (queue: string) => ({
+  queue,
+  concurrency: 1,
+  number: 0,
+  insists: true,
+  holds: [],
+})
+
+function allow(policyFile: string, resource: string): void {
+  const member = `sends = ["*"]\nreceives = ["*"]\nresources = ["${resource}"]`
+  writeFileSync(policyFile, `[roles.member]\n${member}\n`)
+}
+
 async function lineTo(keeper: NodeAgent, liar: NodeAgent, type: string) {
   return new Line(await liar.stream(keeper.id, type), systemClock, 'keeper')
 }
 
 /** A worker that holds the first attempt of a job. */
 async function holding(t: TestContext, options: object = {}, leaseMs = 30_000) {
-  const { boot, guestOf } = scene(t)
-  const keeper = await boot('hub', { jobs: { leaseMs } })
+  const { boot, guestOf, folder } = scene(t)
+  const policyFile = join(folder, 'policy.toml')
+  allow(policyFile, '*')
+  const keeper = await boot('hub', { jobs: { leaseMs }, access: { policyFile } })
   const job = await keeper.jobs.submit('work', 'input', { backoffMs: 0, ...options })
-  const line = await lineTo(keeper, await guestOf(keeper, 'liar'), 'job-work')
+  const liar = await guestOf(keeper, 'liar')
+  const line = await lineTo(keeper, liar, 'job-work')
   const given = Promise.withResolvers<Assignment>()
   line.serve(keeperNotices.give, given.resolve)
   for (const notice of [beat, keeperNotices.more, keeperNotices.revoke])
     line.serve(notice as never, () => {})
-  await line
-    .start()
-    .call(workerCalls.serve, { queue: 'work', concurrency: 1, number: 0, insists: true, holds: [] })
+  await line.start().call(workerCalls.serve, greetingFor('work'))
   line.tell(workerCalls.limit, 1)
   const { id, fence, input } = await given.promise
   const blank = { serial: 1, index: 0, parts: [], outcome: 'running' }
@@ -40,6 +56,13 @@ async function holding(t: TestContext, options: object = {}, leaseMs = 30_000) {
     line.call(workerCalls.report, { id, fence, report: { ...blank, ...fields } as Report })
   return {
     keeper,
+    liar,
+    hold: { id, fence },
+    /** Leaves the liar only the queue "paint". */
+    demote: async () => {
+      allow(policyFile, 'job/paint')
+      await eventually(async () => (await liar.jobs.queues({ at: keeper.id })).length === 0)
+    },
     job,
     line,
     report,
@@ -130,4 +153,32 @@ test('a line that breaks the form ends, and the keeper goes on', async (t) => {
   }
   await liar.jobs.submit('work', 0, { at: keeper.id })
   await eventually(async () => (await keeper.jobs.list()).length === 1)
+})
+
+test('the right for one queue lets no report about another count', {
+  tags: ['slow'],
+}, async (t) => {
+  const { keeper, liar, job, hold, demote } = await holding(t)
+  await demote()
+  const line = await lineTo(keeper, liar, 'job-work')
+  await line.start().call(workerCalls.serve, greetingFor('paint'))
+  const report = {
+    serial: 1,
+    index: 0,
+    parts: [part('a')],
+    outcome: 'refused',
+  } as unknown as Report
+  await assert.rejects(line.call(workerCalls.stored, { ...hold, index: 0 }), { code: 'JOB_LOST' })
+  await assert.rejects(line.call(workerCalls.report, { ...hold, report }), { code: 'JOB_LOST' })
+  assert.equal((await job.status()).parts, 0)
+})
+
+test('a worker that has lost its right loses its jobs, whatever it sends', {
+  tags: ['slow'],
+}, async (t) => {
+  const { job, line, demote } = await holding(t, { attempts: 1 }, 2000)
+  const chatter = setInterval(() => line.tell(workerCalls.limit, 1), 50)
+  t.after(() => clearInterval(chatter))
+  await demote()
+  await reaches(job, 'dead')
 })

@@ -51,8 +51,7 @@ export class BrokerPlaces {
     const place = await openBroker(url, {
       ...{ self, keyFile, leaseMs, clock, random, logger, sign: signingInTurns(home.keys, clock) },
       mayGive: (agent, queue) =>
-        agent === self ||
-        judge.gateOf(agent)?.hears(workType, resourceOf(queue)) === 'allowed',
+        agent === self || judge.gateOf(agent)?.hears(workType, resourceOf(queue)) === 'allowed',
       mayWork: (agent, queue) =>
         agent === self || judge.gateOf(agent)?.maySend(workType, resourceOf(queue)) === true,
     })

@@ -81,10 +81,10 @@ export class KeeperLines {
     let serving:
       | { readonly keeper: Keeper; readonly shift: Shift; readonly link: WorkerLink }
       | undefined
-    const keeperOf = () => {
+    const served = () => {
       if (serving?.link.mayWork() !== true)
         throw jobError('JOB_LOST', 'this worker has no jobs here')
-      return serving.keeper
+      return serving
     }
     line.serve(workerCalls.serve, (greeting) => {
       if (serving !== undefined) throw jobError('JOB_PROTOCOL', 'a line serves one worker')
@@ -96,19 +96,20 @@ export class KeeperLines {
       return leaseMs
     })
     line.serve(workerCalls.limit, (count) => serving?.shift.limit(count))
-    line.serve(workerCalls.report, ({ id, fence, report }) =>
-      keeperOf().report(agent, { id, fence }, report),
-    )
-    line.serve(workerCalls.stored, ({ id, fence, index }, { hold }) => {
-      if (line.isFull) throw jobError('JOB_FULL', 'the line is full')
-      const parts = keeperOf().stored(agent, { id, fence }, index)
-      hold(bytesOf(parts))
-      return parts
+    line.serve(workerCalls.report, ({ id, fence, report }) => {
+      const { keeper, link } = served()
+      return keeper.report(link, { id, fence }, report)
     })
-    line.serve(beat, () => serving?.link.mayWork())
-    keepAlive(line, host.clock, leaseMs, () =>
-      serving?.shift.close(`its worker was silent for ${leaseMs} ms`, 0),
-    )
+    line.serve(workerCalls.stored, (query, { hold }) => {
+      if (line.isFull) throw jobError('JOB_FULL', 'the line is full')
+      const { keeper, link } = served()
+      return keeper.stored(link, query, (parts) => hold(bytesOf(parts)))
+    })
+    line.serve(beat, () => {})
+    keepAlive(line, host.clock, leaseMs, {
+      beats: () => serving?.link.mayWork(),
+      silent: () => serving?.shift.close(`its worker was silent for ${leaseMs} ms`, 0),
+    })
     void line.ended.then(() => serving?.shift.close('its worker was lost'))
   }
 

@@ -2,7 +2,7 @@
 
 import type { Clock, Logger, Random, Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { jobError, unknownJob } from '../errors.ts'
+import { jobError, lostLease, unknownJob } from '../errors.ts'
 import { isIdOfOrder } from '../job-rules.ts'
 import { sweptMax } from '../limits.ts'
 import type { Hold } from '../line/calls.ts'
@@ -42,6 +42,9 @@ export interface Caller {
   readonly agent: AgentId
   reach(queue: string): 'all' | 'own' | 'none'
 }
+
+/** A worker speaks only about the queue for which its right was checked. */
+export type Reporter = Pick<WorkerLink, 'agent' | 'queue'>
 
 /** A timer that is set further ahead would not notice a step of the clock. */
 const sweepMsMax = 10_000
@@ -168,10 +171,10 @@ export class Keeper {
     return this.#leases.serve(link, holds)
   }
 
-  async report(worker: AgentId, hold: Hold, report: Report): Promise<void> {
+  async report(worker: Reporter, hold: Hold, report: Report): Promise<void> {
     const isNew = await this.#shelf.confirm((book) => {
-      if (book.isRepeated(hold, worker, report)) return false
-      const entry = book.held(hold, worker)
+      if (book.isRepeated(hold, worker.agent, report)) return false
+      const entry = heldBy(book, worker, hold)
       const values = [...report.parts, report.result, report.checkpoint?.value]
       const bytes = values.reduce((sum, value) => sum + (value?.length ?? 0), 0)
       if (bytes > 0) this.#shelf.reserve(bytes, 2)
@@ -187,10 +190,16 @@ export class Keeper {
   }
 
   /** Parts of the job of a running attempt. */
-  stored(worker: AgentId, hold: Hold, index: number): readonly Uint8Array[] {
-    return this.#shelf.use((book) => {
-      const { seq, parts } = book.held(hold, worker)
-      return index < parts ? book.rows.values.parts(seq, index) : []
+  stored(
+    worker: Reporter,
+    hold: Hold & { readonly index: number },
+    sized?: (parts: readonly Uint8Array[]) => void,
+  ): Promise<readonly Uint8Array[]> {
+    return this.#shelf.confirm((book) => {
+      const { seq, parts: count } = heldBy(book, worker, hold)
+      const parts = hold.index < count ? book.rows.values.parts(seq, hold.index) : []
+      sized?.(parts)
+      return parts
     })
   }
 
@@ -269,4 +278,10 @@ export class Keeper {
     })
     this.#sweep = { dueMs, timer }
   }
+}
+
+function heldBy(book: JobBook, { agent, queue }: Reporter, hold: Hold): JobEntry {
+  const entry = book.held(hold, agent)
+  if (entry.queue !== queue) throw lostLease(hold.id)
+  return entry
 }

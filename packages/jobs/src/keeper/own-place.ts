@@ -149,8 +149,8 @@ class OwnSupply implements Supply {
     const holds = new Holds(this.#taker, this)
     const calls: HoldCalls = {
       from,
-      stored: async (hold, index) => keeper.stored(from, hold, index),
-      report: (hold, report) => keeper.report(from, hold, report),
+      stored: ({ id, fence }, index) => keeper.stored(link, { id, fence, index }),
+      report: (hold, report) => keeper.report(link, hold, report),
     }
     const link: WorkerLink = {
       ...{ agent: from, queue, concurrency, number, mayWork: () => true },

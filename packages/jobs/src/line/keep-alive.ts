@@ -7,18 +7,26 @@ import type { Line } from './line.ts'
 
 const beatsPerLease = 4
 
-/** Ends the line if its peer is silent for a whole lease, and calls `silent` before that. */
-export function keepAlive(line: Line, clock: Clock, leaseMs: number, silent?: () => void): void {
+export interface AliveHooks {
+  /** Called with each beat of this side. */
+  beats?(): void
+  /** Called before the line ends for silence. */
+  silent?(): void
+}
+
+/** Ends the line if its peer is silent for a whole lease. */
+export function keepAlive(line: Line, clock: Clock, leaseMs: number, hooks: AliveHooks = {}): void {
   let timer: Timer
   const isSilent = () => clock.monotonicMs() - line.heardMs >= leaseMs
   // After a pause of this process, what has arrived meanwhile is read before the verdict.
   const tick = (isSecondLook: boolean) => {
     if (isSilent() && isSecondLook) {
-      silent?.()
+      hooks.silent?.()
       return line.close(jobError('JOB_UNREACHABLE', `the peer was silent for ${leaseMs} ms`), {
         isAbrupt: true,
       })
     }
+    hooks.beats?.()
     line.tell(beat, undefined)
     const isDoubtful = isSilent()
     timer = clock.setTimer(isDoubtful ? 20 : leaseMs / beatsPerLease, () => tick(isDoubtful))
