@@ -31,6 +31,8 @@ interface Run extends Hold {
   hand: Hand | undefined
   /** Takes the job back. */
   timer: Timer | undefined
+  /** That of the time limit. It runs on whether or not a worker holds the job. */
+  limit: Timer | undefined
 }
 
 export class Leases {
@@ -48,17 +50,18 @@ export class Leases {
   /** Makes the leases agree with a book that has just been opened. */
   load(book: JobBook, { isStart }: { readonly isStart: boolean }): void {
     const known = [...this.#ending, ...this.#runs.values()]
-    for (const run of known) this.#release(run)
+    for (const run of known) this.#drop(run)
     this.#ending.clear()
     this.#runs.clear()
     const hands = new Map(known.map(({ id, fence, hand }) => [`${id} ${fence}`, hand]))
     for (const entry of book.running) {
-      const run = this.#add(entry)
+      // A report that was made in time may have waited for this keeper.
+      const run = this.#add(entry, startGraceMs)
       const hand = hands.get(`${run.id} ${run.fence}`)
       hands.delete(`${run.id} ${run.fence}`)
       const graceMs =
         isStart && entry.worker === this.#parts.self ? 0 : isStart ? startGraceMs : lossGraceMs
-      if (hand !== undefined && this.#isOnShift(hand)) this.#hold(run, hand, entry)
+      if (hand !== undefined && this.#isOnShift(hand)) this.#hold(run, hand)
       else this.#takeBack(run, graceMs, 'its worker was lost')
     }
     for (const run of known)
@@ -76,7 +79,7 @@ export class Leases {
         const [run, entry] = [this.#runs.get(hold.id), book.find(hold.id)]
         const isOwn =
           entry?.worker === link.agent && entry.queue === link.queue && entry.fence === hold.fence
-        if (isOwn && run !== undefined) this.#hold(run, hand, entry)
+        if (isOwn && run !== undefined) this.#hold(run, hand)
         else link.revoke(hold, isOwn ? this.#reasonFor(hold, book) : lostLease(hold.id))
       }
     }
@@ -104,7 +107,7 @@ export class Leases {
     const run = this.#runs.get(entry.id)
     if (run === undefined) return
     this.#runs.delete(run.id)
-    this.#release(run)
+    this.#drop(run)
     this.#ending.add(run)
     const reason = isReported
       ? undefined
@@ -128,7 +131,8 @@ export class Leases {
   }
 
   close(): void {
-    for (const run of this.#runs.values()) run.timer?.cancel()
+    for (const { timer, limit } of this.#runs.values())
+      for (const one of [timer, limit]) one?.cancel()
   }
 
   #deal(book: JobBook, queue: string): void {
@@ -157,7 +161,7 @@ export class Leases {
     const assignment = book.begin(entry, hand.link.agent)
     const run = this.#add(entry)
     const bytes = assignment.input.length + (assignment.checkpoint?.value.length ?? 0)
-    this.#hold(run, hand, entry)
+    this.#hold(run, hand)
     hand.given += 1
     hand.pendingBytes += bytes
     const sent = () => {
@@ -177,20 +181,21 @@ export class Leases {
     }, failed)
   }
 
-  #add({ id, fence }: JobEntry): Run {
-    const run = { id, fence, hand: undefined, timer: undefined }
+  #add({ id, fence, timeLimitMs, startedMs = 0 }: JobEntry, leftMsMin = 0): Run {
+    const run: Run = { id, fence, hand: undefined, timer: undefined, limit: undefined }
     this.#runs.set(id, run)
+    if (timeLimitMs === undefined) return run
+    // The worker ends the attempt by itself. This is for one that hangs or lies.
+    const leftMs = startedMs + timeLimitMs + lossGraceMs - this.#parts.clock.wallMs()
+    const reason = timeLimitText(timeLimitMs)
+    run.limit = this.#failAfter(run, Math.max(leftMs, leftMsMin), 'failed', reason)
     return run
   }
 
-  #hold(run: Run, hand: Hand, { timeLimitMs, startedMs = 0 }: JobEntry): void {
+  #hold(run: Run, hand: Hand): void {
     this.#release(run)
     run.hand = hand
     hand.jobs.add(run.id)
-    if (timeLimitMs === undefined) return
-    // The worker ends the attempt by itself. This is for one that hangs or lies.
-    const leftMs = startedMs + timeLimitMs + lossGraceMs - this.#parts.clock.wallMs()
-    run.timer = this.#failAfter(run, leftMs, 'failed', timeLimitText(timeLimitMs))
   }
 
   #takeBack(run: Run, graceMs: number, reason: string): void {
@@ -205,6 +210,11 @@ export class Leases {
         .shelf()
         .tryTo((book) => book.fail(book.find(run.id) as JobEntry, outcome, reason)),
     )
+  }
+
+  #drop(run: Run): void {
+    run.limit?.cancel()
+    this.#release(run)
   }
 
   #release(run: Run): void {
