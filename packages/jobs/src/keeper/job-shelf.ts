@@ -76,6 +76,11 @@ export class JobShelf {
     }
   }
 
+  /** Call this when a change has become durable. The store may have failed since. */
+  recovered(): void {
+    if (this.#book !== undefined && this.#parts.path !== undefined) this.failure = undefined
+  }
+
   /** Throws `JOB_FULL`. With a `share` above 1, running jobs can still end when no new one fits. */
   reserve(bytes: number, share = 1): void {
     const { bytesMax } = this.#parts

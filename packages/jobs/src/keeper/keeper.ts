@@ -92,7 +92,7 @@ export class Keeper {
       book.add(order, agent)
       return true
     })
-    if (isNew) this.#shelf.failure = undefined
+    if (isNew) this.#shelf.recovered()
   }
 
   /** Calls `then` once, when `page` may have news. The result ends the wait. */
@@ -175,8 +175,10 @@ export class Keeper {
     const isNew = await this.#shelf.confirm((book) => {
       if (book.isRepeated(hold, worker.agent, report)) return false
       const entry = heldBy(book, worker, hold)
+      // Empty parts take room too.
+      const framing = 4 * report.parts.length
       const values = [...report.parts, report.result, report.checkpoint?.value]
-      const bytes = values.reduce((sum, value) => sum + (value?.length ?? 0), 0)
+      const bytes = values.reduce((sum, value) => sum + (value?.length ?? 0), framing)
       if (bytes > 0) this.#shelf.reserve(bytes, 2)
       this.#isReporting = true
       try {
@@ -186,7 +188,7 @@ export class Keeper {
       }
       return true
     })
-    if (isNew) this.#shelf.failure = undefined
+    if (isNew) this.#shelf.recovered()
   }
 
   /** Parts of the job of a running attempt. */

@@ -1,0 +1,124 @@
+// A keeper on virtual time: its time limits, its room, and failures of its store.
+
+import assert from 'node:assert/strict'
+import { join } from 'node:path'
+import { type TestContext, test } from 'node:test'
+import { emptyBytes, silentLogger } from '@myelin/base'
+import { systemRandom } from '@myelin/base/system'
+import { AgentKeys } from '@myelin/identity'
+import { VirtualClock } from '@myelin/testkit'
+import { newJobId } from '../src/job-rules.ts'
+import { type Caller, Keeper } from '../src/keeper/keeper.ts'
+import type { WorkerLink } from '../src/keeper/roster.ts'
+import { batchPartsMax } from '../src/limits.ts'
+import type { Assignment, JobOrder, Report } from '../src/place.ts'
+import { scene } from './job-scene.ts'
+
+const [self, worker] = [
+  AgentKeys.generate(systemRandom).agent,
+  AgentKeys.generate(systemRandom).agent,
+]
+const caller: Caller = { agent: self, reach: () => 'all' }
+const faulty: Caller = { agent: self, reach: () => assert.fail('a fault of the file') }
+const blank = { serial: 1, index: 0, parts: [], outcome: 'running' } as unknown as Report
+
+function order(terms: Partial<JobOrder> = {}): JobOrder {
+  return {
+    ...{ id: newJobId(0, systemRandom), queue: 'work', input: emptyBytes, priority: 0, delayMs: 0 },
+    ...{ attempts: 1, backoffMs: 0, timeLimitMs: undefined, keepMs: 3_600_000, lane: 0 },
+    ...{ idempotencyKey: undefined, trace: undefined, ...terms },
+  }
+}
+
+function linkOf(give: (assignment: Assignment) => void = () => {}): WorkerLink {
+  return {
+    ...{ agent: worker, queue: 'work', concurrency: 1, number: 0, mayWork: () => true },
+    ...{ give: (assignment) => void give(assignment), revoke: () => {}, more: () => {} },
+  }
+}
+
+function keepers(t: TestContext, bytesMax = 2 ** 30) {
+  const clock = new VirtualClock()
+  const opened: Keeper[] = []
+  t.after(() => Promise.all(opened.map((keeper) => keeper.close())))
+  const path = join(scene(t).folder, 'jobs.sqlite')
+  const open = () => {
+    const parts = { self, path, bytesMax, clock, random: systemRandom, logger: silentLogger }
+    opened.push(new Keeper({ ...parts, isRemoved: () => false, waits: () => {} }))
+    return opened.at(-1) as Keeper
+  }
+  return { clock, open }
+}
+
+async function begin(keeper: Keeper, terms: Partial<JobOrder> = {}) {
+  const given = Promise.withResolvers<Assignment>()
+  const shift = keeper.serve(linkOf(given.resolve), [])
+  shift.limit(1)
+  await keeper.submit(caller, order(terms))
+  return { shift, hold: await given.promise }
+}
+
+test('a worker that keeps connecting again does not outlast the time limit', async (t) => {
+  const { clock, open } = keepers(t)
+  const keeper = open()
+  const { shift, hold } = await begin(keeper, { timeLimitMs: 1000 })
+  shift.close('lost')
+  for (let round = 0; round < 10; round += 1) {
+    await clock.advance(500)
+    keeper.serve(linkOf(), [hold]).close('lost')
+  }
+  assert.match((await keeper.act(caller, hold.id, 'status')).error ?? '', /time limit/)
+})
+
+test('a report that has waited for its keeper counts, although the time limit has passed', async (t) => {
+  const { clock, open } = keepers(t)
+  const first = open()
+  const { hold } = await begin(first, { timeLimitMs: 1000 })
+  await first.close()
+  await clock.advance(10_000)
+  const keeper = open()
+  keeper.serve(linkOf(), [hold])
+  await clock.advance(1000)
+  await keeper.report(linkOf(), hold, { ...blank, outcome: 'refused', error: 'in time' })
+  assert.equal((await keeper.act(caller, hold.id, 'status')).error, 'in time')
+})
+
+test('empty parts count against the room of the store', async (t) => {
+  const keeper = keepers(t, 100_000).open()
+  const { hold } = await begin(keeper)
+  const parts = Array(batchPartsMax).fill(emptyBytes)
+  const fill = async () => {
+    for (let at = 0; at < 10; at += 1)
+      await keeper.report(linkOf(), hold, {
+        ...blank,
+        serial: at + 1,
+        index: at * parts.length,
+        parts,
+      })
+  }
+  await assert.rejects(fill(), { code: 'JOB_FULL' })
+})
+
+test('a change that was durable before a failure of the store does not hide it', async (t) => {
+  const keeper = keepers(t).open()
+  const first = order()
+  await Promise.all([
+    keeper.submit(caller, first),
+    keeper
+      .page(caller, { id: first.id, from: undefined })
+      .then(() => assert.rejects(keeper.act(faulty, first.id, 'status'), { code: 'JOB_STORE' })),
+    keeper.submit(caller, order()),
+  ])
+  await assert.rejects(keeper.submit(caller, order()), { code: 'JOB_STORE' })
+})
+
+test('a worker does not learn of a cancellation that the store then loses', async (t) => {
+  const keeper = keepers(t).open()
+  const { hold } = await begin(keeper)
+  const calls = [
+    keeper.act(caller, hold.id, 'cancel'),
+    keeper.stored(linkOf(), { ...hold, index: 0 }),
+    keeper.act(faulty, hold.id, 'status'),
+  ]
+  await Promise.all(calls.map((call) => assert.rejects(call, { code: 'JOB_STORE' })))
+})
