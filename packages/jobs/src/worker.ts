@@ -27,7 +27,7 @@ interface Share {
 /** A supply that holds places in vain loses its turn for this many periods. */
 const restPeriods = 10
 
-export class Worker implements Taker {
+export class QueueWorker implements Taker {
   readonly queue: string
   readonly concurrency: number
   readonly number: number

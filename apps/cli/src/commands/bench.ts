@@ -96,7 +96,8 @@ export const bench = defineCommand({
     size: {
       kind: 'text',
       value: 'N',
-      describes: 'For "vault-size", "cluster-size" and "jobs": entries in the large one (default 1000000).',
+      describes:
+        'For "vault-size", "cluster-size" and "jobs": entries in the large one (default 1000000).',
     },
   },
   operands: { name: { describes: 'The benchmark to run.', optional: true } },

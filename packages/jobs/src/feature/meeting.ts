@@ -8,7 +8,7 @@ import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import type { Keeper } from '../keeper/keeper.ts'
 import { calledPeersMax } from '../limits.ts'
-import type { Worker } from '../worker.ts'
+import type { QueueWorker } from '../worker.ts'
 import type { JobsHost } from './host.ts'
 import { callType, resourceOf, workType } from './names.ts'
 import { PeerSupply } from './peer-supply.ts'
@@ -21,12 +21,12 @@ const announcedMs = 10_000
 /** Gives a worker the jobs of all peers, until disposed. */
 export class KeeperSearch implements Disposable {
   readonly #host: JobsHost
-  readonly #worker: Worker
+  readonly #worker: QueueWorker
   readonly #supplies = new Map<AgentId, PeerSupply>()
   readonly #announced = new Map<AgentId, number>()
   readonly #open = new DisposableStack()
 
-  constructor(host: JobsHost, worker: Worker) {
+  constructor(host: JobsHost, worker: QueueWorker) {
     this.#host = host
     this.#worker = worker
     const { fabric, core, clock } = host

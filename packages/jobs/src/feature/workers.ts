@@ -9,7 +9,7 @@ import type { WorkOptions } from '../options.ts'
 import type { Patience } from '../patience.ts'
 import type { JobPlace } from '../place.ts'
 import { signingInTurns } from '../result-signing.ts'
-import { Worker } from '../worker.ts'
+import { QueueWorker } from '../worker.ts'
 import type { JobsHost } from './host.ts'
 import { KeeperSearch } from './meeting.ts'
 
@@ -44,7 +44,7 @@ export class Workers {
   readonly #parts: WorkersParts
   readonly #sign: (leaf: Uint8Array) => Promise<Uint8Array>
   readonly #started = new Map<
-    Worker,
+    QueueWorker,
     StartedWorker & { readonly search: KeeperSearch | undefined }
   >()
   #isClosed = false
@@ -54,7 +54,7 @@ export class Workers {
     this.#sign = signingInTurns(parts.host.home.keys, parts.host.clock)
   }
 
-  get all(): readonly Worker[] {
+  get all(): readonly QueueWorker[] {
     return [...this.#started.keys()]
   }
 
@@ -66,7 +66,7 @@ export class Workers {
     const taken = new Set(this.all.filter((one) => one.queue === queue).map(({ number }) => number))
     let number = 0
     while (taken.has(number)) number += 1
-    const worker = new Worker({
+    const worker = new QueueWorker({
       ...{ queue, handler, concurrency, graceMs, number, tracer, decode },
       ...{ clock: host.clock, logger: host.logger, sign: this.#sign },
       ended: (outcome, durationMs) => {

@@ -1,5 +1,6 @@
 // How the commands reach the jobs: through the running agent, or by opening its home for a moment.
 
+import { randomInt } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import { MyelinError } from '@myelin/base'
 import {
@@ -85,7 +86,7 @@ export function codeOf(error: unknown): string | undefined {
 
 /** Rejects with the reason of the signal. */
 export async function nap(signal: AbortSignal): Promise<void> {
-  await delay(lookMs * (0.5 + Math.random()), undefined, { signal }).catch(() => {})
+  await delay(randomInt(lookMs / 2, (3 * lookMs) / 2), undefined, { signal }).catch(() => {})
   signal.throwIfAborted()
 }
 
