@@ -37,7 +37,7 @@ const trace = `00-${'1'.repeat(32)}-${'2'.repeat(16)}-01`
 
 export async function lieAsSubmitter(scene: Scene, { agent }: Liar, known: Known): Promise<void> {
   const { random, twister } = scene
-  const talk = new Talk(scene, await agent.stream(scene.agent.id, 'job-submit'))
+  const talk = new Talk(scene, await agent.stream(scene.agent.id, 'myelin-job-submit'))
   const queue = random.pick(known.queues)
   const key = random.chance(0.3) ? twister.text() : undefined
   const own = key === undefined ? newJobId(Date.now(), random) : keyedJobId(agent.id, queue, key)
@@ -63,7 +63,7 @@ export async function lieAsSubmitter(scene: Scene, { agent }: Liar, known: Known
 
 export async function lieAsWorker(scene: Scene, { agent }: Liar, known: Known): Promise<void> {
   const { random } = scene
-  const talk = new Talk(scene, await agent.stream(scene.agent.id, 'job-work'))
+  const talk = new Talk(scene, await agent.stream(scene.agent.id, 'myelin-job-work'))
   const publicKey = publicKeyOf(agent.id)
   const sign = (message: Uint8Array) => scene.signatures.signAs(publicKey, message) ?? emptyBytes
   const queue = random.pick(known.queues)

@@ -135,7 +135,10 @@ test(
   inBoth(async ({ submitter, worker }) => {
     ;(await worker(['coordinator'])).jobs.work('open', () => 'not allowed')
     const job = await submitter.jobs.submit('open')
-    await assert.rejects(job.result(), { code: 'JOB_FORBIDDEN', message: /allows "job-work"/ })
+    await assert.rejects(job.result(), {
+      code: 'JOB_FORBIDDEN',
+      message: /allows "myelin-job-work"/,
+    })
   }),
 )
 

@@ -43,7 +43,7 @@ async function holding(t: TestContext, options: object = {}, leaseMs = 30_000) {
   const keeper = await boot('hub', { jobs: { leaseMs }, access: { policyFile } })
   const job = await keeper.jobs.submit('work', 'input', { backoffMs: 0, ...options })
   const liar = await guestOf(keeper, 'liar')
-  const line = await lineTo(keeper, liar, 'job-work')
+  const line = await lineTo(keeper, liar, 'myelin-job-work')
   const given = Promise.withResolvers<Assignment>()
   line.serve(keeperNotices.give, given.resolve)
   for (const notice of [beat, keeperNotices.more, keeperNotices.revoke])
@@ -119,7 +119,7 @@ test('the keeper ends an attempt whose worker ignores the time limit', {
 test('a submitter cannot take the id that the key of another will have', async (t) => {
   const { boot, guestOf } = scene(t)
   const keeper = await boot('hub')
-  const line = (await lineTo(keeper, await guestOf(keeper, 'liar'), 'job-submit')).start()
+  const line = (await lineTo(keeper, await guestOf(keeper, 'liar'), 'myelin-job-submit')).start()
   const terms = {
     priority: 0,
     delayMs: 0,
@@ -147,7 +147,7 @@ test('a line that breaks the form ends, and the keeper goes on', async (t) => {
     [0, 0, 0, 0, 0, 0, 0, 0, 0],
     [0, 0, 0, 6, 1, 0, 0, 0, 1, 9],
   ]) {
-    const stream = await liar.stream(keeper.id, 'job-submit')
+    const stream = await liar.stream(keeper.id, 'myelin-job-submit')
     stream.write(Uint8Array.from(frame))
     await assert.rejects(Array.fromAsync(stream), { code: 'SESSION_STREAM_RESET' })
   }
@@ -160,7 +160,7 @@ test('the right for one queue lets no report about another count', {
 }, async (t) => {
   const { keeper, liar, job, hold, demote } = await holding(t)
   await demote()
-  const line = await lineTo(keeper, liar, 'job-work')
+  const line = await lineTo(keeper, liar, 'myelin-job-work')
   await line.start().call(workerCalls.serve, greetingFor('paint'))
   const report = {
     serial: 1,

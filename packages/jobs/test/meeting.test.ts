@@ -58,9 +58,13 @@ test('a worker finds the jobs of a member of its mesh with which it has no sessi
 
 const policy = {
   member: { sends: ['*'], receives: ['*'] },
-  painter: { sends: ['job-work', 'mesh-*'], receives: ['mesh-*'], resources: ['job/paint*'] },
-  client: { sends: ['job-submit'], receives: [], resources: ['job/paint*'] },
-  silent: { sends: ['job-work'], receives: [] },
+  painter: {
+    sends: ['myelin-job-work', 'mesh-*'],
+    receives: ['mesh-*'],
+    resources: ['job/paint*'],
+  },
+  client: { sends: ['myelin-job-submit'], receives: [], resources: ['job/paint*'] },
+  silent: { sends: ['myelin-job-work'], receives: [] },
 }
 
 test('roles decide on which queues a peer may work', async (t) => {
@@ -74,7 +78,9 @@ test('roles decide on which queues a peer may work', async (t) => {
   assert.equal(await paint.result(), 'painter')
   for (const agent of [painter, client])
     await eventually(async () =>
-      (await agent.features.health()).some(({ says }) => /"pay".*allows "job-work"/.test(says)),
+      (await agent.features.health()).some(({ says }) =>
+        /"pay".*allows "myelin-job-work"/.test(says),
+      ),
     )
   assert.equal((await pay.status()).attempt, 0)
   await assert.rejects(painter.jobs.submit('paint'), { code: 'JOB_FORBIDDEN' })

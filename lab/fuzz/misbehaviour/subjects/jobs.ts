@@ -42,12 +42,12 @@ export const openJobs: OpenSubject = async (scene) => {
   return {
     generators: [
       {
-        target: 'stream job-submit',
+        target: 'stream myelin-job-submit',
         weight: 8,
         send: (liar) => lieAsSubmitter(scene, liar, knownTo(liar)),
       },
       {
-        target: 'stream job-work',
+        target: 'stream myelin-job-work',
         weight: 8,
         send: (liar) => lieAsWorker(scene, liar, knownTo(liar)),
       },

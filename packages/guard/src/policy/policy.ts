@@ -63,7 +63,7 @@ export const defaultPolicy: Policy = {
       'ping',
       'pong',
       'mesh-*',
-      'job-work',
+      'myelin-job-work',
     ],
     receives: [
       'coordination',
@@ -74,7 +74,7 @@ export const defaultPolicy: Policy = {
       'ping',
       'pong',
       'mesh-*',
-      'job-submit',
+      'myelin-job-submit',
     ],
   },
   /** Distributes tasks and collects results. */
@@ -88,7 +88,7 @@ export const defaultPolicy: Policy = {
       'ping',
       'pong',
       'mesh-*',
-      'job-submit',
+      'myelin-job-submit',
     ],
     receives: [
       'coordination',
@@ -99,7 +99,7 @@ export const defaultPolicy: Policy = {
       'ping',
       'pong',
       'mesh-*',
-      'job-work',
+      'myelin-job-work',
     ],
   },
   /**

@@ -213,7 +213,7 @@ export class BrokerPlace implements JobPlace {
       throw jobError('JOB_PROTOCOL', `the result of the job ${id} is not what a worker has signed`)
     const { worker } = proven.value
     if (this.#parts.mayWork(worker, queue)) return
-    const message = `the job ${id} was done by ${worker}, and no role of that agent here allows "job-work" about "job/${queue}"`
+    const message = `the job ${id} was done by ${worker}, and no role of that agent here allows "myelin-job-work" about "job/${queue}"`
     throw jobError('JOB_FORBIDDEN', message)
   }
 }

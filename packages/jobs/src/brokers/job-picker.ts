@@ -40,7 +40,9 @@ export class JobPicker {
 
   get refusal(): string | undefined {
     const [shunned] = this.#shunned
-    return shunned && `no role of the submitter ${shunned} here allows it to receive "job-work"`
+    return (
+      shunned && `no role of the submitter ${shunned} here allows it to receive "myelin-job-work"`
+    )
   }
 
   /** Resolves with the lanes of this worker among these shifts. */

@@ -1,11 +1,11 @@
 // The names of jobs in permission rules and in the home.
 
 /** The stream over which an agent submits and reads jobs. */
-export const submitType = 'job-submit'
+export const submitType = 'myelin-job-submit'
 /** The stream over which a worker takes jobs. */
-export const workType = 'job-work'
+export const workType = 'myelin-job-work'
 /** A right without a message: to see and change the jobs of other submitters. */
-export const manageType = 'job-manage'
+export const manageType = 'myelin-job-manage'
 /** Tells workers that an agent has jobs. */
 export const callType = 'mesh-jobs'
 

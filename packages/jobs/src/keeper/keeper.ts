@@ -83,7 +83,7 @@ export class Keeper {
     if (reach(order.queue) === 'none')
       throw jobError(
         'JOB_FORBIDDEN',
-        `no role of this agent at the keeper allows "job-submit" about "job/${order.queue}"`,
+        `no role of this agent at the keeper allows "myelin-job-submit" about "job/${order.queue}"`,
       )
     if (!isIdOfOrder(agent, order)) throw jobError('JOB_INPUT', 'the id does not belong to the job')
     const isNew = await this.#shelf.confirm((book) => {

@@ -144,7 +144,7 @@ const call = <Params, Result = never>(
   result?: Field<Result>,
 ): Call<Params, Result> => ({ number, params, ...(result && { result }) })
 
-/** On a line of the type `job-submit`. */
+/** On a line of the type `myelin-job-submit`. */
 export const submitterCalls = {
   submit: call(1, orderField, nothing),
   read: call(
@@ -159,7 +159,7 @@ export const submitterCalls = {
   queues: call(7, nothing, listOf(queueStatus, 100_000)),
 } as const
 
-/** On a line of the type `job-work`, from the worker. */
+/** On a line of the type `myelin-job-work`, from the worker. */
 export const workerCalls = {
   /** Answers with the length of leases in ms, or nothing if the agent keeps no jobs. */
   serve: call(16, greeting, optional(whole(100, limits.spanMsMax))),
