@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -82,4 +83,23 @@ test('a token lets an agent in while its call without one is being refused', asy
   const [refused, joined] = await Promise.allSettled([early, bob.join(token)])
   assert.equal(refused.status, 'rejected')
   assert.deepEqual(joined, { status: 'fulfilled', value: relay.id })
+})
+
+test('roles that are not understood let no member in', async () => {
+  await using bob = await listening('bob')
+  await using host = await listening('host')
+  const token = await bob.invite()
+  const refusal = { code: 'NODE_JOIN', message: /roles as a list/ }
+  for (const slip of [{ role: 'observer' }, { roles: 'observer' }, 'observer', ['observer']]) {
+    await assert.rejects(host.invite(slip as never), refusal)
+    await assert.rejects(host.join(token, slip as never), refusal)
+  }
+  assert.deepEqual(host.trust.list(), [])
+})
+
+test('another unknown option of a token is named in a warning', async () => {
+  await using host = await listening('host')
+  const warned = once(process, 'warning')
+  await host.invite({ lifetime: 60 } as never)
+  assert.match((await warned)[0].message, /invite ignores the option "lifetime"; .*lifetimeMs/)
 })

@@ -53,13 +53,14 @@ const tokenMends: Readonly<Record<JoinTokenFault, string>> = {
   token_malformed: 'ask for a new one',
 }
 
-export function issueJoinToken(
+export async function issueJoinToken(
   { fabric, home, configuration, clock, random }: JoiningParts,
   options: JoinTokenOptions = {},
 ): Promise<string> {
+  checkOptions('invite', options, ['roles', 'lifetimeMs', 'addresses', 'isSwarm'])
   const { roles = ['member'], lifetimeMs, isSwarm } = options
   const { addresses = [...configuration.announce, ...fabric.addresses] } = options
-  return home.tokens.issue({
+  return await home.tokens.issue({
     issuer: fabric.id,
     staticKey: home.keys.staticKey.publicKey,
     addresses: addresses.map((address) => splitPeer(address).address),
@@ -78,8 +79,10 @@ export function issueJoinToken(
 export async function join(
   parts: JoiningParts,
   text: string,
-  { roles, signal }: JoinOptions = {},
+  options: JoinOptions = {},
 ): Promise<AgentId> {
+  checkOptions('join', options, ['roles', 'signal'])
+  const { roles, signal } = options
   const { fabric, home, memory, access, clock } = parts
   const decoded = decodeJoinToken(text.trim())
   if (!decoded.ok) {
@@ -112,6 +115,27 @@ export async function join(
   }
   await memory.remember(fabric.known(issuer) ?? { agent: issuer, addresses }, { isJoined: true })
   return issuer
+}
+
+/**
+ * Roles that are not understood would leave a `member`, who may do everything. Other stray options
+ * have always been passed over, so they only warn.
+ */
+function checkOptions(call: string, options: JoinOptions, known: readonly string[]): void {
+  const isObject = typeof options === 'object' && !Array.isArray(options)
+  const strays = Object.entries(isObject ? options : {})
+    .filter(([name, value]) => value !== undefined && !known.includes(name))
+    .map(([name]) => name)
+  const isList = isObject && (options.roles === undefined || Array.isArray(options.roles))
+  if (!isList || strays.some((name) => /^role/i.test(name))) {
+    const message = `${call} takes roles as a list in its options, such as { roles: ['worker'] }`
+    throw new NodeError('NODE_JOIN', message, { kind: 'usage' })
+  }
+  for (const name of strays)
+    process.emitWarning(`${call} ignores the option "${name}"; it knows ${known.join(', ')}`, {
+      type: 'MyelinWarning',
+      code: 'OPTION_UNKNOWN',
+    })
 }
 
 function requireNotRemoved({ access }: JoiningParts, issuer: AgentId): void {
