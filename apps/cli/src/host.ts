@@ -28,6 +28,7 @@ export function cliHost(environment: Readonly<Record<string, string | undefined>
   return {
     openAgent: opener('openAgentControl'),
     openDaemon: opener('openDaemonControl'),
+    givenSetting: async (options, name) => (await settingsOf(options)).given?.(name),
     messageBytesMax: async (options) =>
       (await settingsOf(options)).configuration.limits.messageBytesMax,
     userFolder,

@@ -136,3 +136,23 @@ test('workers that start at once share one agent, and a second Ctrl-C aborts a j
   await eventually(isEnded, { what: 'the exit code 130' })
   await ends(pid)
 })
+
+test('the settings that a command is given count also while the agent runs', async (t) => {
+  const { run, start, submit, place } = await folder(t)
+  await start('up', '--json').line(/"ready"/)
+  writeFileSync(join(place.cwd, 'far.toml'), 'jobs.at = "nobody"\n')
+  const environment = { ...place.environment, MYELIN_JOBS__AT: 'nobody' }
+  const broker = ['--at', `redis://127.0.0.1:${await freePort()}`]
+  const [id, keyed, ...elsewhere] = await Promise.all([
+    submit('--set', 'jobs.keepMs=777000', '--set', 'jobs.at=nobody', '--at', 'ann'),
+    run('job', 'submit', 'q', ...broker, '--set', 'jobs.keyFile=jobs.key'),
+    run('job', 'submit', 'q', '--set', 'jobs.at=nobody'),
+    run('job', 'cancel', '--all', '--home', '.myelin', '--config', 'far.toml'),
+    runMyelin(shell, { ...place, environment }),
+  ])
+  assert.match(keyed.stderr, /the agent is running with no jobs.keyFile/)
+  for (const { stderr } of elsewhere) assert.match(stderr, /names no place of queues/)
+  assert.equal((await run('job', 'cancel', '--all')).stdout, 'cancelled 1 job\n')
+  const { endedMs, expiresMs } = JSON.parse((await run('job', 'show', id, '--json')).stdout)
+  assert.equal(expiresMs - endedMs, 777_000)
+})

@@ -34,7 +34,7 @@ export interface AgentCalls<Methods extends MethodTypes<Methods>> extends AsyncD
   names(): Promise<ReadonlyMap<string, string>>
 }
 
-/** Both methods throw `CLI_HOME` if there is no agent, and `CLI_CONFIGURATION` if the configuration has errors. */
+/** All methods throw `CLI_HOME` if there is no agent, and `CLI_CONFIGURATION` if the configuration has errors. */
 export interface CommandHost {
   /** Connects to the daemon of the home, or opens the home itself. */
   openAgent<Methods extends MethodTypes<Methods>>(choice: AgentChoice): Promise<AgentCalls<Methods>>
@@ -42,4 +42,6 @@ export interface CommandHost {
   openDaemon<Methods extends MethodTypes<Methods>>(
     choice: AgentChoice,
   ): Promise<AgentCalls<Methods>>
+  /** A setting that `--set`, `--config` or a variable gives to this call. A running daemon knows nothing of it. */
+  givenSetting(choice: AgentChoice, name: string): Promise<unknown>
 }

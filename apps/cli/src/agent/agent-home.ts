@@ -35,6 +35,8 @@ export interface AgentSettings {
   readonly claim?: AsyncDisposable
   /** True if the log level was set for this call. */
   readonly isLogWished: boolean
+  /** The value of a setting, if a flag, a variable or a file of `--config` has set it. */
+  readonly given?: (path: string) => unknown
 }
 
 /** Throws `CLI_HOME` if there is no agent, and `CLI_CONFIGURATION` if the configuration has errors. */
@@ -78,6 +80,12 @@ export async function loadAgentSettings(request: AgentRequest): Promise<AgentSet
     isAnyRunning: named === undefined,
     isOfFolder: named !== undefined && options.home === undefined,
     isLogWished: isGiven(loaded, 'log.level'),
+    given: (setting) => {
+      const isInNamedFile =
+        options.config.length > 0 && loaded.origins.get(setting)?.kind === 'file'
+      if (!isGiven(loaded, setting) && !isInNamedFile) return undefined
+      return setting.split('.').reduce<unknown>((group, key) => Object(group)[key], value)
+    },
   }
 }
 

@@ -1,5 +1,6 @@
 // The implementation of the methods in protocol.ts.
 
+import { resolve } from 'node:path'
 import { type FeatureControl, type MethodCalls, NodeError } from '@myelin/feature'
 import { jobError } from '../errors.ts'
 import { Job, type JobParts } from '../job.ts'
@@ -28,8 +29,9 @@ type Call = ProgramCall & { readonly slot: { open(): Promise<Jobs> } }
 const programRules = { ...workRules, leaseMs: whole(programLeaseMsMin, spanMsMax) }
 
 const calls: MethodCalls<JobMethods, Call> = {
-  'job-place': async ({ at }, call) => {
+  'job-place': async ({ at, keyFile }, call) => {
     checkOptions(callRules, { at })
+    if (keyFile !== undefined) requireKeyFile(keyFile, at, call)
     return { isOwn: await (await call.slot.open()).isOwn(at), isLent: lending.isOn }
   },
   'job-change-all': async ({ step, ...options }, call) => ({
@@ -110,6 +112,15 @@ function permitted<Options extends PlaceOptions>(
     return { ...options, signal }
   const message = 'this program has no right to name another broker than that of "jobs.at"'
   throw new NodeError('NODE_DOOR_FORBIDDEN', message, { kind: 'usage' })
+}
+
+function requireKeyFile(wished: string, at: string | undefined, { host }: Call): void {
+  const { keyFile, at: usual } = host.settings.jobs
+  if (!isBrokerAddress(at ?? usual ?? '')) return
+  if (keyFile !== undefined && resolve(keyFile) === wished) return
+  const has = keyFile === undefined ? 'no' : 'another'
+  const mend = 'start it again with that of this command'
+  throw jobError('JOB_INPUT', `the agent is running with ${has} jobs.keyFile; ${mend}`)
 }
 
 async function partsOf({ id, ...options }: AboutJob, call: Call): Promise<JobParts> {

@@ -56,7 +56,8 @@ export type WorkNews =
 export interface JobMethods {
   /** For commands only, as is the next. `isLent` says that the agent runs inside a `myelin work`. */
   'job-place': {
-    params: PlaceOptions
+    /** With `keyFile`, an absolute path, it fails if the agent uses another for that place. */
+    params: PlaceOptions & { readonly keyFile?: string | undefined }
     result: { readonly isOwn: boolean; readonly isLent: boolean }
   }
   /** Cancels the jobs that have not ended, or retries the dead ones. */
@@ -115,7 +116,7 @@ function named<Options>(rules: Options): Schema<Record<Exclude<keyof Options, 's
 const aboutJob = { ...named(callRules), id: later }
 
 export const jobSchemas: MethodSchemas<JobMethods> = {
-  'job-place': { at: later },
+  'job-place': { at: later, keyFile: later },
   'job-change-all': { ...named(callRules), queue: later, step: checks.oneOf('cancel', 'retry') },
   'job-submit': { ...named(submitRules), queue: later, input: later },
   'job-status': aboutJob,

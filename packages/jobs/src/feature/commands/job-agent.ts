@@ -13,6 +13,7 @@ import {
 } from '@myelin/command'
 import { callRules, checkOptions, type PlaceOptions } from '../../options.ts'
 import type { JobMethods } from '../protocol.ts'
+import { withGivenSettings } from './given-settings.ts'
 
 export type JobCalls = AgentCalls<JobMethods>
 
@@ -45,7 +46,7 @@ export async function withJobs<Value>(
 ): Promise<Value> {
   checkOptions(callRules, { at: options.at })
   return await inTurn(signal, async () => {
-    await using calls = await host.openAgent<JobMethods>(options)
+    await using calls = await withGivenSettings(await host.openAgent(options), host, options)
     return await use(calls)
   })
 }
@@ -67,7 +68,7 @@ export async function inTurn<Value>(
 /** Undefined if the agent is not running. */
 export async function runningAgent({ host, options }: Reaching): Promise<JobCalls | undefined> {
   try {
-    return await host.openDaemon<JobMethods>(options)
+    return await withGivenSettings(await host.openDaemon(options), host, options)
   } catch (error) {
     if (codeOf(error) === 'NODE_DAEMON_ABSENT') return undefined
     throw error
