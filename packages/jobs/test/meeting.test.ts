@@ -141,6 +141,16 @@ test('the jobs of a removed submitter are cancelled', async (t) => {
   await assert.rejects(running.result(), { code: 'JOB_CANCELLED' })
 })
 
+test('a removed submitter does not wait for its result for ever', { tags: ['slow'] }, async (t) => {
+  const { boot, guestOf } = scene(t)
+  const keeper = await boot('hub')
+  const boss = await guestOf(keeper, 'boss')
+  const job = await boss.jobs.submit('later', 1, { at: keeper.id })
+  const refused = assert.rejects(job.result(), { code: 'JOB_FORBIDDEN', message: /not trust/ })
+  await keeper.trust.remove(boss.id)
+  await refused
+})
+
 test('wrong names and options are refused by name', async (t) => {
   const { jobs } = await scene(t).boot('solo')
   for (const queue of ['', 'a b', 'a*', '-a', 'é'.repeat(65), 7])

@@ -1,8 +1,8 @@
 // The queues of another agent. One line carries all calls, and ends when it is idle.
 
-import type { Timer } from '@myelin/base'
+import { MyelinError, type Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { closed } from '../errors.ts'
+import { closed, jobError } from '../errors.ts'
 import { lineIdleMs } from '../limits.ts'
 import { type Call, submitterCalls as calls } from '../line/calls.ts'
 import type { Line } from '../line/line.ts'
@@ -22,11 +22,16 @@ import { submitType } from './names.ts'
 import { explained, openLine } from './open-line.ts'
 import { PeerSupply } from './peer-supply.ts'
 
+/** A keeper that has just started may not know the members of its mesh for so long, in ms. */
+const distrustMsMax = 5000
+
 export class PeerPlace implements JobPlace {
   readonly #host: JobsHost
   readonly #keeper: AgentId
   #line: Line | undefined
   #opening: Promise<Line> | undefined
+  /** When the keeper began to refuse each session. */
+  #distrustedMs: number | undefined
   #isUsed = false
   #isClosed = false
 
@@ -39,8 +44,15 @@ export class PeerPlace implements JobPlace {
     return this.#call(calls.submit, order)
   }
 
-  read(query: PageQuery, signal: AbortSignal | undefined): Promise<Page> {
-    return this.#call(calls.read, query, signal)
+  /** A reader waits without limit for a keeper that is away, but not for one that has shut it out. */
+  async read(query: PageQuery, signal: AbortSignal | undefined): Promise<Page> {
+    try {
+      return await this.#call(calls.read, query, signal)
+    } catch (error) {
+      const nowMs = this.#host.clock.monotonicMs()
+      if (!isDistrust(error) || nowMs - (this.#distrustedMs ?? nowMs) < distrustMsMax) throw error
+      throw jobError('JOB_FORBIDDEN', error.message, error)
+    }
   }
 
   status(id: string): Promise<JobStatus> {
@@ -94,7 +106,12 @@ export class PeerPlace implements JobPlace {
       this.#line = line.start()
       if (this.#isClosed) line.close(closed('agent'))
       this.#endWhenIdle(line)
+      this.#distrustedMs = undefined
       return line
+    } catch (error) {
+      if (isDistrust(error)) this.#distrustedMs ??= this.#host.clock.monotonicMs()
+      else this.#distrustedMs = undefined
+      throw error
     } finally {
       this.#opening = undefined
     }
@@ -110,4 +127,9 @@ export class PeerPlace implements JobPlace {
     timer = this.#host.clock.setTimer(lineIdleMs, look)
     void line.ended.then(() => timer?.cancel())
   }
+}
+
+function isDistrust(error: unknown): error is Error {
+  const cause = error instanceof Error ? error.cause : undefined
+  return cause instanceof MyelinError && cause.code === 'SESSION_NOT_TRUSTED'
 }
