@@ -256,3 +256,12 @@ test('a second agent in one home is told of, and works', async () => {
   await (await createAgent({ home, logger })).close()
   assert.equal(isTold(), false)
 })
+
+test('an agent that has closed does not warn that its home cannot be read', async () => {
+  const events: string[] = []
+  const logger: Logger = { log: (_level, event) => void events.push(event), child: () => logger }
+  const one = await createAgent({ home: fresh(), logger })
+  await one.close()
+  one.refreshHome()
+  assert.equal(events.includes('home-not-read'), false)
+})

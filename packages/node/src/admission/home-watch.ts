@@ -35,6 +35,7 @@ export class HomeWatch implements Disposable {
   /** True if the next check comes soon. */
   #isChanged = false
   #hasFailed = false
+  #isDisposed = false
 
   constructor(parts: HomeWatchParts) {
     this.#parts = parts
@@ -43,8 +44,9 @@ export class HomeWatch implements Disposable {
     this.#plan()
   }
 
-  /** Checks now. */
+  /** Checks now. Calls at the socket may still ask for that while the agent closes. */
   refresh(): void {
+    if (this.#isDisposed) return
     const { home, access, memory, logger, learn } = this.#parts
     try {
       // Agents that were shut out are handled first, so that the end of their trust is expected.
@@ -59,6 +61,7 @@ export class HomeWatch implements Disposable {
   }
 
   [Symbol.dispose](): void {
+    this.#isDisposed = true
     this.#timer?.cancel()
     this.#folder?.close()
   }
