@@ -2,8 +2,11 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { verifies } from '@myelin/testkit'
+import type { AgentId } from '@myelin/identity'
+import { VirtualClock, verifies } from '@myelin/testkit'
 import { CircuitBreaker } from '../src/connections/circuit-breaker.ts'
+import { Circuits } from '../src/connections/circuits.ts'
+import { FabricError } from '../src/errors.ts'
 
 verifies('R088')
 
@@ -57,4 +60,17 @@ test('an attempt that was called off counts for nothing', () => {
   circuit.abandon()
   assert.equal(circuit.state(1000), 'half-open')
   assert.equal(circuit.waitMs(1000), 0)
+})
+
+test('failures while a circuit is open do not announce it again', async () => {
+  const told: string[] = []
+  const circuits = new Circuits({
+    clock: new VirtualClock(),
+    options: { failuresMax: 2 },
+    tell: ({ kind }) => told.push(kind),
+  })
+  const refused = new FabricError('FABRIC_UNREACHABLE', 'away', { kind: 'recoverable' })
+  for (let i = 0; i < 5; i += 1)
+    await assert.rejects(circuits.watch('bob' as AgentId, () => Promise.reject(refused)))
+  assert.deepEqual(told, ['circuit-open'])
 })

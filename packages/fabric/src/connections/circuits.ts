@@ -55,7 +55,10 @@ export class Circuits {
         throw error
       }
       if (this.#circuits.size < knownPeersMax) this.#circuits.set(agent, circuit)
-      if (circuit.fail(clock.monotonicMs()))
+      const nowMs = clock.monotonicMs()
+      // `connect` tries also while the circuit is open, and its failures are no news.
+      const wasOpen = circuit.state(nowMs) === 'open'
+      if (circuit.fail(nowMs) && !wasOpen)
         tell({ kind: 'circuit-open', agent, forMs: options.openMs ?? circuitOpenMs })
       throw error
     }
