@@ -100,6 +100,9 @@ class Submitters(JobCase):
     async def test_mistakes_are_named(self):
         await self.fails("JOB_UNKNOWN", self.jobs.get("0" * 32))
         await self.fails("JOB_INPUT", self.jobs.submit("no spaces"), "queue")
+        await self.fails("JOB_INPUT", self.jobs.submit(self.queue, keep=0.5), "keep must be at least 1 s")
+        await self.fails("JOB_INPUT", self.jobs.submit(self.queue, time_limit=0), "time_limit must")
+        await self.fails("JOB_INPUT", self.jobs.work(self.queue, print, lease=0.1), "at least 0.2 s")
         await self.fails("JOB_INPUT", self.jobs.work(self.queue, print, concurrency=0), "concurrency")
         self.assertRaisesRegex(TypeError, "concurency", self.jobs.worker, self.queue, concurency=2)
         self.assertRaisesRegex(TypeError, "queue must be a text", self.jobs.worker, print)

@@ -31,3 +31,11 @@ def pack(kind: Kind, value: Any) -> Packed:
 def span(seconds: float | None) -> int | None:
     """In ms. Jobs give 0 a meaning of its own, such as no delay."""
     return 0 if seconds == 0 else milliseconds(seconds)
+
+
+def span_from(least: float, name: str, seconds: float | None) -> int | None:
+    """The agent would refuse a shorter time too, but in ms and by a name that Python does not have."""
+    in_ms = span(seconds)
+    if in_ms is not None and in_ms < least * 1000:
+        raise MyelinError("JOB_INPUT", f"{name} must be at least {least} s, not {seconds}", "usage")
+    return in_ms

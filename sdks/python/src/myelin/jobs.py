@@ -16,7 +16,7 @@ from . import _fork
 from ._attempt import JobHandler, Spawn
 from ._calls import call, given
 from ._interrupts import interrupts
-from ._job_values import pack, span
+from ._job_values import pack, span, span_from
 from .job import Job, JobState, JobStatus, status_from
 from .workers import DRAIN_SECONDS, GRACE_SECONDS, LEASE_SECONDS, Shift, Terms, Worker
 
@@ -111,8 +111,9 @@ class Jobs:
         :param timeout: how long to try to reach the keeper. The default is 30.
         """
         params = given(queue=queue, input=pack("input", input), at=at, priority=priority, attempts=attempts)
-        params |= given(delayMs=span(delay), backoffMs=span(backoff), timeLimitMs=span(time_limit))
-        params |= given(keepMs=span(keep), idempotencyKey=idempotency_key, affinity=affinity, trace=trace)
+        params |= given(delayMs=span(delay), backoffMs=span(backoff), keepMs=span_from(1, "keep", keep))
+        params |= given(timeLimitMs=span_from(0.001, "time_limit", time_limit))
+        params |= given(idempotencyKey=idempotency_key, affinity=affinity, trace=trace)
         submitted = await self._call("job-submit", timeout, **params)
         return Job(self._agent, submitted["id"], queue, at)
 
@@ -235,7 +236,8 @@ def _work_params(
 ) -> dict[str, Any]:
     if not isinstance(queue, str):
         raise TypeError('the queue must be a text, as in: @agent.jobs.worker("summarise")')
-    return given(queue=queue, concurrency=concurrency, at=at, graceMs=span(grace), leaseMs=span(lease))
+    lease_ms = span_from(0.2, "lease", lease)
+    return given(queue=queue, concurrency=concurrency, at=at, graceMs=span(grace), leaseMs=lease_ms)
 
 
 def _queue_from(told: dict[str, Any]) -> QueueStatus:
