@@ -4,12 +4,16 @@ import assert from 'node:assert/strict'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
-import { silentLogger } from '@myelin/base'
+import { emptyBytes, silentLogger } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { AgentKeys } from '@myelin/identity'
 import { eventually } from '@myelin/testkit'
+import { type JobRecord, recordField } from '../src/brokers/job-record.ts'
 import { openBroker } from '../src/brokers/open-broker.ts'
+import { QueueKey } from '../src/brokers/queue-key.ts'
 import { newJobId } from '../src/job-rules.ts'
+import { decodeField, encodeField } from '../src/line/fields.ts'
+import { resultLeaf, signResults } from '../src/result-proof.ts'
 import { signingInTurns } from '../src/result-signing.ts'
 import { encodeValue } from '../src/values.ts'
 import { insidesOf } from './broker-insides.ts'
@@ -139,6 +143,43 @@ test(
       code: 'JOB_FORBIDDEN',
       message: /allows "myelin-job-work"/,
     })
+  }),
+)
+
+test(
+  'a record that was rewritten with the key gets no result past the roles',
+  { skip },
+  inBoth(async ({ boot, settings, space }) => {
+    const policy = { painter: { sends: ['job-work'], receives: [], resources: ['job/paint'] } }
+    const [submitter, liar] = [
+      await boot('strict', { jobs: settings, policy }),
+      AgentKeys.generate(systemRandom),
+    ]
+    await submitter.trust.add({
+      agent: liar.agent,
+      roles: ['painter'],
+      source: 'manual',
+      addedMs: 0,
+    })
+    const key = await QueueKey.read(settings.keyFile, space)
+    await using insides = await insidesOf(settings.at)
+    const forgeries = [
+      { queue: 'pay', result: undefined },
+      { queue: 'paint', result: { key: 'result-1', inline: emptyBytes } },
+    ]
+    const codes: unknown[] = []
+    for (const { queue, result } of forgeries) {
+      const job = await submitter.jobs.submit('pay')
+      const name = key.nameOf(`job ${job.id}`)
+      const plain = key.open(`record ${name}`, await insides.get(`job.${name}`)) as Uint8Array
+      const record = decodeField(recordField, plain) as JobRecord
+      const [proof] = await signResults([resultLeaf(job.id, 1, record.task, emptyBytes)], liar)
+      const entry = { ...record.entry, queue, state: 'done', dueMs: 2 * Date.now() } as const
+      const forged = encodeField(recordField, { ...record, entry, result, proof })
+      await insides.put(`job.${name}`, Buffer.from(key.seal(`record ${name}`, forged)))
+      codes.push(await job.result().catch(({ code }) => code))
+    }
+    assert.deepEqual(codes, ['JOB_FORBIDDEN', 'JOB_PROTOCOL'])
   }),
 )
 

@@ -202,12 +202,15 @@ export class BrokerPlace implements JobPlace {
     const parts = await this.#ledger.parts(found, from.index)
     if (!isEnd(state) || from.index + parts.length < count) return { from, parts, end: undefined }
     const result = state === 'done' && kept ? await this.#ledger.value(found, kept) : undefined
-    if (result !== undefined) this.#checkWorker(found.record, result)
+    if (state === 'done') await this.#checkWorker(found, result ?? emptyBytes)
     return { from, parts, end: { state, error, result, proof } as JobEnd }
   }
 
-  #checkWorker({ entry, task, proof = emptyBytes }: JobRecord, result: Uint8Array): void {
+  /** Any agent with the key can write the record, so the queue counts only as the worker has signed it. */
+  async #checkWorker(found: Found, result: Uint8Array): Promise<void> {
+    const { entry, input, proof = emptyBytes } = found.record
     const { id, queue } = entry
+    const task = taskDigest(queue, await this.#ledger.value(found, input))
     const proven = checkResult(proof, { id, task, result })
     if (!proven.ok || proven.value.fence === 0)
       throw jobError('JOB_PROTOCOL', `the result of the job ${id} is not what a worker has signed`)
