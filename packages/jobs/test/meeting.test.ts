@@ -64,6 +64,7 @@ const policy = {
     resources: ['job/paint*'],
   },
   client: { sends: ['myelin-job-submit'], receives: [], resources: ['job/paint*'] },
+  shelf: { sends: [], receives: ['myelin-job-submit'], resources: ['job/paint*'] },
   silent: { sends: ['myelin-job-work'], receives: [] },
 }
 
@@ -110,6 +111,14 @@ test('a submitter sees only its own jobs, unless it may manage', async (t) => {
     ['paint'],
   )
   assert.equal(await (await admin.jobs.get(id)).cancel(), true)
+})
+
+test('roles decide which queues a peer may keep', async (t) => {
+  const { boot, guestOf } = scene(t)
+  const boss = await boot('boss', { policy })
+  const { id: at } = await guestOf(boss, 'shelf', { roles: ['shelf'] })
+  await boss.jobs.submit('paint', 1, { at })
+  await assert.rejects(boss.jobs.submit('pay', 2, { at }), { code: 'JOB_FORBIDDEN' })
 })
 
 test('a peer that may not give jobs gets no work done', async (t) => {

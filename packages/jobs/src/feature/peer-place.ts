@@ -18,7 +18,7 @@ import type {
   Taker,
 } from '../place.ts'
 import type { JobsHost } from './host.ts'
-import { submitType } from './names.ts'
+import { resourceOf, submitType } from './names.ts'
 import { explained, openLine } from './open-line.ts'
 import { PeerSupply } from './peer-supply.ts'
 
@@ -41,13 +41,13 @@ export class PeerPlace implements JobPlace {
   }
 
   submit(order: JobOrder): Promise<void> {
-    return this.#call(calls.submit, order)
+    return this.#call(calls.submit, order, { queue: order.queue })
   }
 
   /** A reader waits without limit for a keeper that is away, but not for one that has shut it out. */
   async read(query: PageQuery, signal: AbortSignal | undefined): Promise<Page> {
     try {
-      return await this.#call(calls.read, query, signal)
+      return await this.#call(calls.read, query, { signal })
     } catch (error) {
       const nowMs = this.#host.clock.monotonicMs()
       if (!isDistrust(error) || nowMs - (this.#distrustedMs ?? nowMs) < distrustMsMax) throw error
@@ -87,17 +87,27 @@ export class PeerPlace implements JobPlace {
   async #call<Params, Result>(
     call: Call<Params, Result>,
     params: Params,
-    signal?: AbortSignal,
+    { signal, queue }: { readonly signal?: AbortSignal | undefined; readonly queue?: string } = {},
   ): Promise<Result> {
     if (this.#isClosed) throw closed('agent')
     this.#isUsed = true
     try {
       if (this.#line?.isEnded !== false) this.#opening ??= this.#open()
       const line = this.#opening === undefined ? (this.#line as Line) : await this.#opening
+      if (queue !== undefined) this.#requireKeeps(queue)
       return await line.call(call, params, signal)
     } catch (error) {
       throw explained(error, this.#keeper, submitType)
     }
+  }
+
+  /** The line was allowed by its type alone. Without a gate, its session has ended. */
+  #requireKeeps(queue: string): void {
+    const about = resourceOf(queue)
+    const verdict = this.#host.judge.gateOf(this.#keeper)?.hears(submitType, about)
+    if (verdict === undefined || verdict === 'allowed') return
+    const message = `no role of ${this.#keeper} here receives "${submitType}" about "${about}"`
+    throw jobError('JOB_FORBIDDEN', message)
   }
 
   async #open(): Promise<Line> {
