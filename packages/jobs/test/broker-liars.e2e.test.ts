@@ -150,7 +150,9 @@ test(
   'a record that was rewritten with the key gets no result past the roles',
   { skip },
   inBoth(async ({ boot, settings, space }) => {
-    const policy = { painter: { sends: ['job-work'], receives: [], resources: ['job/paint'] } }
+    const policy = {
+      painter: { sends: ['myelin-job-work'], receives: [], resources: ['job/paint'] },
+    }
     const [submitter, liar] = [
       await boot('strict', { jobs: settings, policy }),
       AgentKeys.generate(systemRandom),
