@@ -10,7 +10,7 @@ import { VirtualClock } from '@myelin/testkit'
 import { newJobId } from '../src/job-rules.ts'
 import { type Caller, Keeper } from '../src/keeper/keeper.ts'
 import type { WorkerLink } from '../src/keeper/roster.ts'
-import { batchPartsMax } from '../src/limits.ts'
+import { batchPartsMax, lentMemoryBytesMax } from '../src/limits.ts'
 import type { Assignment, JobOrder, Report } from '../src/place.ts'
 import { scene } from './job-scene.ts'
 
@@ -41,8 +41,9 @@ function keepers(t: TestContext, bytesMax = 2 ** 30) {
   const clock = new VirtualClock()
   const opened: Keeper[] = []
   t.after(() => Promise.all(opened.map((keeper) => keeper.close())))
-  const path = join(scene(t).folder, 'jobs.sqlite')
-  const open = () => {
+  const file = join(scene(t).folder, 'jobs.sqlite')
+  const open = ({ hasHome = true } = {}) => {
+    const path = hasHome ? file : undefined
     const parts = { self, path, bytesMax, clock, random: systemRandom, logger: silentLogger }
     opened.push(new Keeper({ ...parts, isRemoved: () => false, waits: () => {} }))
     return opened.at(-1) as Keeper
@@ -97,6 +98,15 @@ test('empty parts count against the room of the store', async (t) => {
       })
   }
   await assert.rejects(fill(), { code: 'JOB_FULL' })
+})
+
+test('peers cannot fill the memory of an agent without a home', async (t) => {
+  const keeper = keepers(t).open({ hasHome: false })
+  const large = order({ input: new Uint8Array(lentMemoryBytesMax) })
+  await assert.rejects(keeper.submit({ ...caller, agent: worker }, large), {
+    code: 'JOB_FULL',
+    message: /give it a home/,
+  })
 })
 
 test('a change that was durable before a failure of the store does not hide it', async (t) => {

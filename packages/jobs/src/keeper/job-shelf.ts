@@ -2,11 +2,14 @@
 // all goes on from what the disk has.
 
 import type { Clock, Logger, Random, Timer } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
 import { closed, JobError, jobError } from '../errors.ts'
+import { lentMemoryBytesMax } from '../limits.ts'
 import { type BookParts, JobBook } from './job-book.ts'
 import { JobRows } from './job-rows.ts'
 
 export interface ShelfParts extends Pick<BookParts, 'changed'> {
+  readonly self: AgentId
   /** Undefined for jobs in memory. */
   readonly path: string | undefined
   readonly bytesMax: number
@@ -82,10 +85,13 @@ export class JobShelf {
   }
 
   /** Throws `JOB_FULL`. With a `share` above 1, running jobs can still end when no new one fits. */
-  reserve(bytes: number, share = 1): void {
-    const { bytesMax } = this.#parts
+  reserve(author: AgentId, bytes: number, share = 1): void {
+    const { self, path, bytesMax: setBytes } = this.#parts
+    // Any agent can be made a keeper, and the setting is sized for a disk.
+    const isLent = path === undefined && author !== self && setBytes > lentMemoryBytesMax
+    const bytesMax = isLent ? lentMemoryBytesMax : setBytes
     if (this.usedBytes + bytes > share * bytesMax) {
-      const mend = 'keep jobs for a shorter time, or raise jobs.bytesMax'
+      const mend = `keep jobs for a shorter time, or ${isLent ? 'give it a home' : 'raise jobs.bytesMax'}`
       throw jobError(
         'JOB_FULL',
         `the jobs of the keeper have reached its limit of ${bytesMax} bytes; ${mend}`,

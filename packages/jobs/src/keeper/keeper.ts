@@ -88,7 +88,7 @@ export class Keeper {
     if (!isIdOfOrder(agent, order)) throw jobError('JOB_INPUT', 'the id does not belong to the job')
     const isNew = await this.#shelf.confirm((book) => {
       if (book.knows(order, agent)) return false
-      this.#shelf.reserve(rowBytes + order.input.length)
+      this.#shelf.reserve(agent, rowBytes + order.input.length)
       book.add(order, agent)
       return true
     })
@@ -179,7 +179,7 @@ export class Keeper {
       const framing = 4 * report.parts.length
       const values = [...report.parts, report.result, report.checkpoint?.value]
       const bytes = values.reduce((sum, value) => sum + (value?.length ?? 0), framing)
-      if (bytes > 0) this.#shelf.reserve(bytes, 2)
+      if (bytes > 0) this.#shelf.reserve(worker.agent, bytes, 2)
       this.#isReporting = true
       try {
         book.report(entry, report)
