@@ -159,6 +159,9 @@ export class Kills {
     if (this.#isBusy(victim.role === 'worker' ? [victim] : this.#workers)) this.hits += 1
     this.counts[victim.role] += 1
     if (victim === this.#parts.broker) this.#calmMs = nowMs() + brokerGraceMs
+    // Chance alone rarely hits the moment between a commit and its answers.
+    const actor = this.#parts.actors.find((one) => one === victim)
+    if (this.#parts.random.chance(0.7)) await actor?.writing()
     await victim.kill()
     this.#parts.ledger.catchUp()
   }

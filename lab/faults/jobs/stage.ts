@@ -1,7 +1,7 @@
 // The processes of a trial: their homes, who has invited whom, and how each is killed and started again.
 
 import { randomBytes } from 'node:crypto'
-import { writeFileSync } from 'node:fs'
+import { existsSync, watch, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createAgent, type NodeAgent } from '@myelin/node'
@@ -22,6 +22,7 @@ export interface SceneOptions {
 
 const trusted = { roles: ['worker'], source: 'manual', addedMs: Date.now() } as const
 const isWorker = ({ role }: Actor) => role === 'worker'
+const pileMs = 100
 const counts = { submitter: 2, worker: 3, auditor: 1 } as const
 
 export async function setScene({ folder, store, broker, leaseMs }: SceneOptions): Promise<Scene> {
@@ -96,7 +97,11 @@ export class Mortal {
   }
 }
 
-export type MortalActor = Mortal & { readonly process: ActorProcess<Order> }
+export type MortalActor = Mortal & {
+  readonly process: ActorProcess<Order>
+  /** Resolves as soon as it writes a large change to its queue, if it keeps one. */
+  writing(): Promise<void>
+}
 
 export function mortalActor(
   actor: Actor,
@@ -108,5 +113,16 @@ export function mortalActor(
     process.begin(order())
     return process.said('ready')
   }
-  return Object.assign(new Mortal(actor, { start, kill: () => process.end() }), { process })
+  const writing = async () => {
+    const log = join(actor.home, 'jobs.sqlite-wal')
+    if (!existsSync(log)) return
+    // Calls pile up meanwhile, so that many answers depend on one commit.
+    await process.stand(pileMs)
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const watcher = watch(log, () => resolve())
+    await Promise.race([promise, sleep(pileMs)])
+    watcher.close()
+  }
+  const mortal = new Mortal(actor, { start, kill: () => process.end() })
+  return Object.assign(mortal, { process, writing })
 }

@@ -1,5 +1,6 @@
 // One trial of jobs under kills, from the first start to the verdict.
 
+import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -31,7 +32,11 @@ export interface Verdict {
 
 const brokers = {
   redis: () => redisServer(),
-  nats: () => natsServer(undefined, '', 'sync_interval: always'),
+  nats: () => {
+    // Version 2.9 does not start with this setting.
+    const isOld = /v2\.9\./.test(execFileSync('nats-server', ['--version'], { encoding: 'utf8' }))
+    return natsServer(undefined, '', isOld ? '' : 'sync_interval: always')
+  },
 }
 let bundling: Promise<string> | undefined
 
