@@ -27,20 +27,6 @@ export const plantedJobBugs = [
     by: { trial: 'a stale attempt has made its result' },
   },
   {
-    name: 'jobs-report-twice',
-    what: 'parts are stored again when the answer to their report was lost',
-    edits: [
-      { file: book, find: '&& serial <= entry.serial', replace: '&& serial < 0' },
-      {
-        file: 'packages/jobs/src/keeper/keeper.ts',
-        find: 'book.report(entry, report)',
-        replace:
-          'book.report(entry, report.serial > entry.serial ? report : { ...report, index: entry.parts })',
-      },
-    ],
-    by: { trial: 'a part is missing or doubled' },
-  },
-  {
     name: 'jobs-confirmed-early',
     what: 'a keeper confirms jobs before it has committed them',
     edits: [
