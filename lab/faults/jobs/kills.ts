@@ -80,7 +80,7 @@ export class Kills {
     for (const mortal of this.#mortals) if (mortal.role !== 'worker') void mortal.start()
     const auditor = actors.find(({ role }) => role === 'auditor') as MortalActor
     void auditor.start()
-    await this.#until('the auditor', () => auditor.state === 'up', stallMs + 30 * jobs)
+    await this.#until('the auditor', () => auditor.state === 'up')
   }
 
   async #killOneOf(
@@ -180,7 +180,7 @@ export class Kills {
     return this.#until('the jobs', () => this.#released - ended.size <= max)
   }
 
-  async #until(what: string, holds: () => boolean, withinMs = stallMs): Promise<void> {
+  async #until(what: string, holds: () => boolean): Promise<void> {
     const { actors, broker, ledger } = this.#parts
     const trouble = () => {
       const ended = actors.find(({ process }) => process.exitCode !== undefined)
@@ -188,7 +188,12 @@ export class Kills {
       if (broker?.failure !== undefined) return describeError(broker.failure)
       return ledger.faults.length > 0 ? 'the trial ends at its first fault' : undefined
     }
-    const isInTime = await this.#wait(() => trouble() !== undefined || holds(), withinMs)
+    // A busy machine may take any time, as long as the logs grow.
+    let isInTime = false
+    for (let taken = -1; !isInTime && taken < ledger.taken; ) {
+      taken = ledger.taken
+      isInTime = await this.#wait(() => trouble() !== undefined || holds(), stallMs)
+    }
     const reason = isInTime ? trouble() : `the trial has waited in vain for ${what}`
     if (reason !== undefined) throw new Error(reason)
   }

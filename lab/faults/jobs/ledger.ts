@@ -39,6 +39,8 @@ export class Ledger implements Disposable {
   resumptions = 0
   /** The jobs that the queue counts in the end. */
   counted = 0
+  /** The number of notes so far. */
+  taken = 0
   readonly #logs: ReadonlyMap<Actor, Notes>
   readonly #lives = new Map<string, number>()
   readonly #running = new Map<string, Set<Attempt>>()
@@ -62,6 +64,7 @@ export class Ledger implements Disposable {
   }
 
   take({ name, agent }: Actor, note: Note): void {
+    this.taken += 1
     if (note.is === 'started') {
       this.#lives.set(name, (this.#lives.get(name) ?? 0) + 1)
       this.#running.set(name, new Set())

@@ -95,7 +95,7 @@ function figuresOf(ledger: Ledger, kills: Kills): string[] {
   const views = [...ledger.views.values()].flatMap((ofJob) => [...ofJob.values()])
   const sum = (numbers: readonly number[]) => numbers.reduce((total, one) => total + one, 0)
   const times = kills.takeoversMs.toSorted((a, b) => a - b)
-  const seconds = (ms = Number.NaN) => `${(ms / 1000).toFixed(2)} s`
+  const seconds = (ms?: number) => (ms === undefined ? 'none' : `${(ms / 1000).toFixed(2)} s`)
   return [
     `kills: ${counts.worker} of workers, ${counts.submitter} of submitters, ${counts.keeper} of the keeper or broker; ${hits} while handlers ran; ${freezes} freezes`,
     `jobs: ${ends.length} confirmed, ${count('done')} done, ${count('dead')} dead (${lost.length} only by kills), ${count('cancelled')} cancelled`,
