@@ -86,3 +86,9 @@ test('frames are whole, however their bytes are cut', async () => {
   await eventually(() => got.length === 9)
   assert.deepEqual(got, Array(9).fill(value))
 })
+
+test('a call that cannot be written leaves nothing to reject later', () => {
+  const line = new Line(lineEnd(), systemClock, 'peer')
+  assert.throws(() => line.call({ ...ask, params: bytes(1) }, undefined as never))
+  assert.equal(line.openCalls, 0)
+})

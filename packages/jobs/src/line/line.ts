@@ -135,8 +135,8 @@ export class Line {
     while (this.#open.has(this.#lastCall))
     const number = this.#lastCall
     const { promise, resolve, reject } = Promise.withResolvers<Result>()
-    this.#open.set(number, { result: call.result, resolve, reject } as Open)
     this.#write(call.number, number, call.params, params)
+    this.#open.set(number, { result: call.result, resolve, reject } as Open)
     if (signal === undefined) return promise
     const abandon = () => {
       if (this.#open.delete(number)) this.#write(kinds.abandon, number, nothing, undefined)
