@@ -45,6 +45,8 @@ const common = [
   // It asks only what may leave.
   'fabric/src/messages/early.ts',
   'node/src/admission/peer-judge.ts',
+  // It asks only which topics a peer may be told of.
+  'node/src/agent/services.ts',
 ]
 
 /** It takes bundles, whose mail then comes by the way of all bundles. bitchat.e2e.test.ts tries who may bring them. */
