@@ -32,6 +32,7 @@ test('the commands that serve others are marked as services', async () => {
     'door',
     'mcp',
     'up',
+    'work',
   ])
 })
 
