@@ -1,11 +1,12 @@
 // A submitter, a worker and a keeper of jobs that lie. Each holds a conversation on one line, with its
 // calls in any order, changed fields, and now and then frames of a wrong length or kind.
 
-import { emptyBytes } from '@myelin/base'
+import { ByteWriter, emptyBytes } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
 import { publicKeyOf } from '@myelin/identity'
 import { jobError } from '../../../packages/jobs/src/errors.ts'
 import { keyedJobId, newJobId } from '../../../packages/jobs/src/job-rules.ts'
+import { frameBytesMax } from '../../../packages/jobs/src/limits.ts'
 import {
   beat,
   type Call,
@@ -13,7 +14,7 @@ import {
   submitterCalls,
   workerCalls,
 } from '../../../packages/jobs/src/line/calls.ts'
-import { encodeField, type Field } from '../../../packages/jobs/src/line/fields.ts'
+import type { Field } from '../../../packages/jobs/src/line/fields.ts'
 import { Line, type LineStream } from '../../../packages/jobs/src/line/line.ts'
 import {
   type Assignment,
@@ -187,7 +188,8 @@ class Talk {
   #lie<Params>(field: Field<Params>, honest: Params): Params {
     const lie = this.sometimes(honest)
     try {
-      encodeField(field, lie)
+      // Without a limit, the liar would copy a billion bytes for `{ length: 1e9 }`.
+      field.write(new ByteWriter(256, frameBytesMax), lie)
       return lie
     } catch {
       // The format cannot express the value.
