@@ -12,6 +12,7 @@ import {
   writeStreamHeader,
 } from '@myelin/wire'
 import fc from 'fast-check'
+import { withoutRequestNote } from '../src/packets/frame.ts'
 
 type Call = readonly [name: string, ...values: unknown[]]
 
@@ -157,4 +158,22 @@ test('frame headers are exactly as documented', () => {
     '0801020300000004000000050000000' + '1aa',
   )
   assert.equal(Buffer.from(encodeFrame.maxData(2 ** 40)).toString('hex'), '0d0000010000000000')
+})
+
+test('a request note has its documented bytes, and needs a reader that knows it', () => {
+  const note = encodeFrame.requestNote(3, 0x01020304, 1)
+  assert.equal(Buffer.from(note).toString('hex'), '11030102030400000001')
+  const { sink, calls } = recorder()
+  const knowing = {
+    ...sink,
+    requestNoteReceived: (...values: number[]) => void calls.push(['note', ...values]),
+  }
+  assert.equal(readFrames(note, sink), 'frame_kind')
+  assert.equal(readFrames(note.with(1, 4), knowing), 'frame_flags')
+  assert.deepEqual([readFrames(note, knowing), calls], [undefined, [['note', 3, 0x01020304, 1]]])
+  const rest = encodeFrame.keyUpdate()
+  assert.deepEqual(
+    [withoutRequestNote(concatBytes(note, rest)), withoutRequestNote(rest)],
+    [rest, rest],
+  )
 })
