@@ -1,12 +1,11 @@
 // A submitter, a worker and a keeper of jobs that lie. Each holds a conversation on one line, with its
 // calls in any order, changed fields, and now and then frames of a wrong length or kind.
 
-import { ByteWriter, emptyBytes } from '@myelin/base'
+import { emptyBytes } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
 import { publicKeyOf } from '@myelin/identity'
 import { jobError } from '../../../packages/jobs/src/errors.ts'
 import { keyedJobId, newJobId } from '../../../packages/jobs/src/job-rules.ts'
-import { frameBytesMax } from '../../../packages/jobs/src/limits.ts'
 import {
   beat,
   type Call,
@@ -14,7 +13,7 @@ import {
   submitterCalls,
   workerCalls,
 } from '../../../packages/jobs/src/line/calls.ts'
-import type { Field } from '../../../packages/jobs/src/line/fields.ts'
+import { encodeField, type Field } from '../../../packages/jobs/src/line/fields.ts'
 import { Line, type LineStream } from '../../../packages/jobs/src/line/line.ts'
 import {
   type Assignment,
@@ -34,13 +33,15 @@ export interface Known {
 }
 
 const value = encodeValue('input', { text: 'a', list: [1, 2n, emptyBytes] })
+/** A line cannot express a longer text, so the liar itself would throw. */
+const textLengthMax = 20_000
 const trace = `00-${'1'.repeat(32)}-${'2'.repeat(16)}-01`
 
 export async function lieAsSubmitter(scene: Scene, { agent }: Liar, known: Known): Promise<void> {
   const { random, twister } = scene
   const talk = new Talk(scene, await agent.stream(scene.agent.id, 'myelin-job-submit'))
   const queue = random.pick(known.queues)
-  const key = random.chance(0.3) ? twister.text() : undefined
+  const key = random.chance(0.3) ? twister.text().slice(0, textLengthMax) : undefined
   const own = key === undefined ? newJobId(Date.now(), random) : keyedJobId(agent.id, queue, key)
   const id = () => (random.chance(0.5) ? own : random.pick(known.ids))
   const submit = () =>
@@ -115,7 +116,11 @@ export async function lieAsKeeper(scene: Scene, stream: LineStream): Promise<voi
   const { random, twister } = scene
   const talk = new Talk(scene, stream)
   const hold = { id: newJobId(Date.now(), random), fence: 1 }
-  const fault = () => jobError(random.pick(['JOB_LOST', 'JOB_STORE', 'JOB_FULL']), twister.text())
+  const fault = () =>
+    jobError(
+      random.pick(['JOB_LOST', 'JOB_STORE', 'JOB_FULL']),
+      twister.text().slice(0, textLengthMax),
+    )
   const give = () =>
     talk.say(keeperNotices.give, {
       ...{ ...hold, fence: hold.fence++, submitter: random.pick(twister.ids), input: value },
@@ -187,13 +192,19 @@ class Talk {
 
   #lie<Params>(field: Field<Params>, honest: Params): Params {
     const lie = this.sometimes(honest)
+    if (hasFalseLength(lie)) return honest
     try {
-      // Without a limit, the liar would copy a billion bytes for `{ length: 1e9 }`.
-      field.write(new ByteWriter(256, frameBytesMax), lie)
+      encodeField(field, lie)
       return lie
     } catch {
       // The format cannot express the value.
       return honest
     }
   }
+}
+
+/** As bytes or text, `{ length: 1e9 }` would stall the liar, in the thread that is watched. */
+function hasFalseLength(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return false
+  return (!Array.isArray(value) && 'length' in value) || Object.values(value).some(hasFalseLength)
 }
