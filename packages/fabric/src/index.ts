@@ -61,7 +61,7 @@ export type {
 } from './datagrams/ports.ts'
 export type { DeliveryCounts } from './delivery/delivery-receiver.ts'
 export type { OutboxOptions } from './delivery/delivery-sender.ts'
-export { FabricError, type FabricErrorCode, Refusal } from './errors.ts'
+export { FabricError, type FabricErrorCode, failureOfNumber, Refusal } from './errors.ts'
 export type { Expulsion } from './fabric.ts'
 export { type AboutHandler, type DeliveryStats, Fabric } from './fabric.ts'
 export type { FabricParts } from './fabric-parts.ts'

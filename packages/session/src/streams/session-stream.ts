@@ -125,7 +125,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   }
 
   /**
-   * Cancels the sending direction. The peer's reader gets `SESSION_STREAM_RESET`. `code` is a
+   * Cancels the sending direction. The peer's reader gets `SESSION_STREAM_RESET` with `remoteCode`. `code` is a
    * number of the application, from 0 to 65,535.
    */
   reset(code = 0): void {
@@ -260,11 +260,9 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   /** Called when the peer has cancelled its direction. */
   resetByPeer(code: number): void {
     if (this.#isReceiveDone) return
-    this.#inbox.close(
-      new SessionError('SESSION_STREAM_RESET', `the peer reset the stream with code ${code}`, {
-        kind: 'recoverable',
-      }),
-    )
+    const message = `the peer reset the stream with code ${code}`
+    const error = new SessionError('SESSION_STREAM_RESET', message, { kind: 'recoverable' })
+    this.#inbox.close(Object.assign(error, { remoteCode: code }))
     this.#finishReceiving()
   }
 
