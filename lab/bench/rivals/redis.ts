@@ -2,20 +2,17 @@
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { type AddressInfo, createServer } from 'node:net'
 import { createInterface } from 'node:readline'
+import { freePort, synced } from '../../../packages/engines/test/servers.ts'
 import type { JetStreamServer } from './jetstream.ts'
 import { findProgram } from './rivals.ts'
 
 export async function startRedis(folder: string): Promise<JetStreamServer> {
   const program = findProgram('redis-server')
   if (program === undefined) throw new Error('there is no redis-server on the PATH')
-  const probe = createServer().listen(0, '127.0.0.1')
-  await once(probe, 'listening')
-  const { port } = probe.address() as AddressInfo
-  await probe[Symbol.asyncDispose]()
+  const port = await freePort()
   const place = ['--port', `${port}`, '--bind', '127.0.0.1', '--dir', folder, '--save', '']
-  const child = spawn(program, [...place, '--appendonly', 'yes', '--appendfsync', 'always'])
+  const child = spawn(program, [...place, ...synced])
   const kill = () => child.kill('SIGKILL')
   process.on('exit', kill)
   const ended = once(child, 'exit')

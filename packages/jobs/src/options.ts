@@ -3,6 +3,7 @@
 
 import { utf8Length } from '@myelin/base'
 import { jobError } from './errors.ts'
+import { jobIdPattern } from './job-rules.ts'
 import * as limits from './limits.ts'
 import { type JobState, jobStates } from './place.ts'
 
@@ -75,7 +76,7 @@ export const text = (expects: string, pattern: RegExp, bytesMax = 2048): Rule =>
 })
 
 const key = text(`text of 1 to ${limits.keyBytesMax} bytes`, /^\P{Cs}+$/u, limits.keyBytesMax)
-const id = text('the id of a job, which has 32 hexadecimal digits', /^[0-9a-f]{32}$/)
+const id = text('the id of a job, which has 32 hexadecimal digits', jobIdPattern)
 const queue = text(
   `a name of up to ${limits.queueBytesMax} bytes: letters and digits, and inside it _ . : / -`,
   queuePattern,

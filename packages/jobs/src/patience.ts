@@ -19,13 +19,15 @@ export class Patience {
   /** The process stays alive until this is disposed. */
   hold(): Disposable {
     this.#holders += 1
-    this.#timer ??= this.clock.setTimer(2 ** 31 - 1, () => this.#renew(), { keepsAlive: true })
+    this.#timer ??= this.clock.setTimer(Infinity, () => {}, { keepsAlive: true })
     let isHeld = true
     return {
       [Symbol.dispose]: () => {
         if (isHeld) this.#holders -= 1
         isHeld = false
-        if (this.#holders === 0) this.#renew()
+        if (this.#holders > 0) return
+        this.#timer?.cancel()
+        this.#timer = undefined
       },
     }
   }
@@ -89,12 +91,6 @@ export class Patience {
     }
     void run()
     return promise
-  }
-
-  #renew(): void {
-    this.#timer?.cancel()
-    this.#timer = undefined
-    if (this.#holders > 0) this.hold()[Symbol.dispose]()
   }
 }
 
