@@ -110,7 +110,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'packages/learning/src/prio3/prio3-sum-vec.ts': 'a seed that both servers know',
   'packages/learning/src/secure-aggregation/aggregation.ts': 'public keys',
   'packages/learning/src/secure-aggregation/member.ts': 'public keys',
-  'packages/learning/src/secure-aggregation/private-worker.ts': 'the task, which all members get',
+  'packages/learning/src/secure-aggregation/member-steps.ts': 'the task, which all members get',
   'packages/learning/src/secure-aggregation/recovery.ts':
     'hashes and public keys, which all members get',
   'packages/learning/src/two-servers/messages.ts': 'public keys',

@@ -9,6 +9,7 @@ import { compareBytes, equalBytes, err, ok, type Result } from '@myelin/base'
 import { verifyStatement } from '@myelin/identity'
 import { quorumOf } from '../quorum.ts'
 import { consentStatement } from './attendance.ts'
+import { addWords } from './masks.ts'
 import {
   type AggregationTerms,
   type Attendance,
@@ -40,13 +41,16 @@ export class Aggregation {
   readonly #keys: { readonly publicKey: Uint8Array; readonly encoded: Uint8Array }[] = []
   #roster: Roster | undefined
   readonly #offers = new Map<number, SharesOffer>()
+  readonly #width: number
   readonly #sum: Uint32Array
   readonly #present = new Set<number>()
   #attendance: Attendance | undefined
   readonly #consents = new Map<number, Uint8Array>()
   readonly #opened = new Map<number, OpenedShares>()
 
-  constructor(terms: AggregationTerms) {
+  /** Each number of a vector has `width` words. */
+  constructor(terms: AggregationTerms, width = 1) {
+    this.#width = width
     this.terms = terms
     this.#sum = new Uint32Array(terms.values + 1)
   }
@@ -106,7 +110,7 @@ export class Aggregation {
     const isAwaited = this.#offers.has(member) && !this.#present.has(member)
     if (!isAwaited || this.#attendance !== undefined) return err('member_not_awaited')
     if (vector.length !== this.#sum.length) return err('vector_length_invalid')
-    for (let at = 0; at < vector.length; at += 1) this.#sum[at]! += vector[at]!
+    addWords(this.#sum, vector, 1, this.#width)
     this.#present.add(member)
     return ok(undefined)
   }
@@ -154,6 +158,7 @@ export class Aggregation {
     const seedHashes = new Map(
       [...this.#offers].map(([member, { seedHash }]) => [member, seedHash]),
     )
-    return removeMasks(this.#sum, { roster, attendance, seedHashes, opened: this.#opened })
+    const parts = { roster, attendance, seedHashes, opened: this.#opened, width: this.#width }
+    return removeMasks(this.#sum, parts)
   }
 }

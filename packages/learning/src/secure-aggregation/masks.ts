@@ -12,16 +12,29 @@ const isBigEndian = new Uint8Array(Uint16Array.of(1).buffer)[0] === 0
 /** Here masks are made, since new memory costs more time than a mask. It is zero between two of them. */
 let pad = new Uint32Array(0)
 
-/** Adds the mask of a seed to `target`, or subtracts it, modulo 2^32. */
-export function applyMask(target: Uint32Array, seed: Uint8Array, sign: 1 | -1): void {
+/** Adds the mask of a seed to `target`, or subtracts it. Each number has `width` words. */
+export function applyMask(target: Uint32Array, seed: Uint8Array, sign: 1 | -1, width = 1): void {
   const { length, byteLength } = target
   if (pad.byteLength !== byteLength + aeadTagBytes) pad = new Uint32Array(length + aeadTagBytes / 4)
   const bytes = new Uint8Array(pad.buffer)
   aes256Gcm.sealInto(seed, nonce, bytes.subarray(0, byteLength), emptyBytes, bytes, 0)
   if (isBigEndian) swap32(bytes)
-  if (sign === 1) for (let at = 0; at < length; at += 1) target[at]! += pad[at]!
-  else for (let at = 0; at < length; at += 1) target[at]! -= pad[at]!
+  addWords(target, pad, sign, width)
   wipe(bytes)
+}
+
+/** Adds or subtracts numbers of `width` words each, the lowest first, modulo 2^(32 width). */
+export function addWords(target: Uint32Array, other: Uint32Array, sign: 1 | -1, width = 1): void {
+  const { length } = target
+  if (width > 1)
+    for (let from = 0; from < length; from += width)
+      for (let at = from, carry = 0; at < from + width; at += 1) {
+        const sum = target[at]! + sign * other[at]! + carry
+        target[at] = sum
+        carry = Math.floor(sum / 2 ** 32)
+      }
+  else if (sign === 1) for (let at = 0; at < length; at += 1) target[at]! += other[at]!
+  else for (let at = 0; at < length; at += 1) target[at]! -= other[at]!
 }
 
 /** Derives the seed of a mask for one session from a secret. The caller wipes both. */

@@ -139,9 +139,9 @@ export class AggregationMember implements Disposable {
 
   /**
    * Takes the shares of the neighbours, and masks `vector` in place. Neighbours whose shares are
-   * missing have dropped out before, and their masks are left out.
+   * missing have dropped out before, and their masks are left out. Each number has `width` words.
    */
-  mask(received: SealedShares, vector: Uint32Array): Result<Uint32Array, MemberFault> {
+  mask(received: SealedShares, vector: Uint32Array, width = 1): Result<Uint32Array, MemberFault> {
     const roster = this.#roster
     if (!this.#begins('mask', 'consent') || roster === undefined)
       return this.#stop('message_out_of_order')
@@ -156,13 +156,13 @@ export class AggregationMember implements Disposable {
     }
     if (this.#kept.size < roster.neighbourhoods.threshold) return this.#stop('shares_too_few')
     const own = maskSeed(this.#ownSeed, roster.session, 'own')
-    applyMask(vector, own, 1)
+    applyMask(vector, own, 1, width)
     for (const other of received.members) {
       // The roster holds only keys with which `agree` succeeds.
       const shared = this.#masks.agree(roster.members[other]!.maskKey)!
       const seed = maskSeed(shared, roster.session, 'pair')
       // One of the two adds the mask and the other one subtracts it, so it is not in the sum.
-      applyMask(vector, seed, this.#self > other ? 1 : -1)
+      applyMask(vector, seed, this.#self > other ? 1 : -1, width)
       wipe(shared)
       wipe(seed)
     }

@@ -3,8 +3,7 @@
 // has dropped out, and the others go on. If too few are left, the round begins again.
 
 import { describeError, err, ok, type Random, type Result, sleep } from '@myelin/base'
-import { sha256 } from '@myelin/crypto'
-import { type AgentId, publicKeyOf } from '@myelin/identity'
+import type { AgentId } from '@myelin/identity'
 import type { Coordination } from '@myelin/wire'
 import { LearningError } from '../errors.ts'
 import { weightsToBytes } from '../federated.ts'
@@ -18,21 +17,8 @@ import { shardRange } from '../shard.ts'
 import type { RoundParts, RoundTrainer, SentUpdate, TrainedRound } from '../swarm-events.ts'
 import { encodeTask } from '../task.ts'
 import { Aggregation } from './aggregation.ts'
-import { wordsOf } from './masks.ts'
-import {
-  type AggregationStep,
-  aggregationActions,
-  attendanceMessage,
-  commonPart,
-  consentsMessage,
-  offerMessage,
-  openedMessage,
-  type PrivateTask,
-  rosterMessage,
-  type SealedShares,
-  taskMessage,
-  termsMessage,
-} from './messages.ts'
+import { collectSum, type SumQuestion } from './collect-sum.ts'
+import { aggregationActions, commonPart, type PrivateTask, type SealedShares } from './messages.ts'
 import { meanOfSum } from './quantise.ts'
 import { Suspects, suspectParts } from './suspects.ts'
 
@@ -178,68 +164,27 @@ export class PrivateRounds implements RoundTrainer {
     workers: readonly AgentId[],
   ): Promise<Result<GroupSum, string>> {
     const { terms } = aggregation
-    const keyed = await this.#ask('terms', workers, () => termsMessage.encode(terms), {
-      take: (worker, body) => aggregation.takeKeys(publicKeyOf(worker), body),
-    })
-    if (keyed.length < aggregationMembersMin) return err('members_too_few')
-    const roster = aggregation.closeRoster()
-    if (!roster.ok) return roster
-    const numbers = new Map(keyed.map((one) => [one, aggregation.numberOf(publicKeyOf(one))]))
-    const numberOf = (worker: AgentId) => numbers.get(worker) as number
-    const sharing = await this.#ask('roster', keyed, () => rosterMessage.encode(roster.value), {
-      take: (worker, body) =>
-        decoded(offerMessage.decode(body), (offer) =>
-          aggregation.takeShares(numberOf(worker), offer),
-        ),
-    })
-    this.#hasTrained ||= sharing.length > 0
-    const commitments = new Map<AgentId, Uint8Array>()
-    const trained = await this.#ask(
-      'task',
-      sharing,
-      (worker) => {
-        const task = tasks(this.#shards.get(worker) as number)
-        return taskMessage.encode({ ...task, ...aggregation.sharesFor(numberOf(worker)) })
+    const summed = await collectSum(aggregation, workers, {
+      ask: (...question) => this.#ask(...question),
+      taskFor: (worker) => tasks(this.#shards.get(worker) as number),
+      onTasks: () => {
+        this.#hasTrained = true
       },
-      {
-        timeoutMs: this.#deadline.ms,
-        take: (worker, body) => {
-          commitments.set(worker, sha256(body))
-          return aggregation.takeVector(numberOf(worker), wordsOf(body))
-        },
-      },
-    )
-    const attendance = aggregation.closeVectors()
-    if (!attendance.ok) return attendance
-    const agreed = await this.#ask(
-      'attendance',
-      trained,
-      () => attendanceMessage.encode(attendance.value),
-      { take: (worker, signature) => aggregation.takeConsent(numberOf(worker), signature) },
-    )
-    const consents = aggregation.closeConsents()
-    if (!consents.ok) return consents
-    await this.#ask('consents', agreed, () => consentsMessage.encode(consents.value), {
-      take: (worker, body) =>
-        decoded(openedMessage.decode(body), (opened) =>
-          aggregation.takeOpened(numberOf(worker), opened),
-        ),
     })
-    const sum = aggregation.finish()
-    if (!sum.ok) return sum
-    const sent = trained.map((worker) => ({ worker, commitment: commitments.get(worker)! }))
+    if (!summed.ok) return summed
+    const { sum, sent, members } = summed.value
     if (this.#descent !== undefined) {
       const { examples, workers: shards, privacy } = this.#parts.plan
       // Shards differ a little. A member that claims far fewer examples makes the step far longer.
-      const examplesMin = (trained.length * Math.floor(examples / shards)) / 2
+      const examplesMin = (sent.length * Math.floor(examples / shards)) / 2
       const hiding = { clip: this.#descent.clip, noise: privacy!.noise, examples }
-      const noisy = readNoisySum(sum.value, hiding, examplesMin)
+      const noisy = readNoisySum(sum, hiding, examplesMin)
       if (!noisy.ok) return noisy
       const { gradient, shortShare } = noisy.value
       return ok({ change: Float32Array.from(gradient), shortShare, sent })
     }
-    const scale = { ...terms, members: keyed.length }
-    const mean = meanOfSum(sum.value, trained.length, scale)
+    const scale = { ...terms, members }
+    const mean = meanOfSum(sum, sent.length, scale)
     if (!mean.ok) return mean
     return ok({ change: Float32Array.from(mean.value.change), shortShare: 1, sent })
   }
@@ -283,47 +228,22 @@ export class PrivateRounds implements RoundTrainer {
     }
   }
 
-  /** Resolves with the workers whose answers were taken. The others have dropped out. */
-  async #ask(
-    step: AggregationStep,
-    workers: readonly AgentId[],
-    question: (worker: AgentId) => Uint8Array,
-    {
-      take,
-      timeoutMs = stepMs,
-    }: {
-      readonly take: (worker: AgentId, body: Uint8Array) => Result<unknown, string>
-      readonly timeoutMs?: number
-    },
-  ): Promise<AgentId[]> {
+  async #ask(worker: AgentId, { step, body, take }: SumQuestion): Promise<boolean> {
     const { agent, signal, tell } = this.#parts
     const action = aggregationActions[step]
-    const drop = (worker: AgentId, reason: string) =>
-      tell({ kind: 'member-dropped', worker, step, reason })
-    const ask = async (worker: AgentId): Promise<boolean> => {
-      try {
-        const body = question(worker)
-        const options = { signal, timeoutMs }
-        const answer = await agent.request(worker, 'coordination', { action, body }, options)
-        const { action: answered, body: given } = answer.payload as Coordination
-        const taken = answered === action ? take(worker, given) : { ok: false, fault: 'answer' }
-        if (taken.ok) return true
-        this.rejected += 1
-        drop(worker, (taken as { fault: string }).fault)
-      } catch (error) {
-        signal.throwIfAborted()
-        drop(worker, describeError(error))
-      }
-      return false
+    const drop = (reason: string) => tell({ kind: 'member-dropped', worker, step, reason })
+    try {
+      const options = { signal, timeoutMs: step === 'task' ? this.#deadline.ms : stepMs }
+      const answer = await agent.request(worker, 'coordination', { action, body }, options)
+      const { action: answered, body: given } = answer.payload as Coordination
+      const taken = answered === action ? take(given) : err('answer')
+      if (taken.ok) return true
+      this.rejected += 1
+      drop(taken.fault)
+    } catch (error) {
+      signal.throwIfAborted()
+      drop(describeError(error))
     }
-    const answers = await Promise.all(workers.map(ask))
-    return workers.filter((_, at) => answers[at])
+    return false
   }
-}
-
-function decoded<Value>(
-  read: Result<Value, string>,
-  take: (value: Value) => Result<unknown, string>,
-): Result<unknown, string> {
-  return read.ok ? take(read.value) : read
 }

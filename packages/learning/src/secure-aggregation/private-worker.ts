@@ -1,10 +1,9 @@
 // The worker's side of private rounds. It answers the steps of its coordinator and of nobody else, and sends it only
 // masked updates. If the coordinator begins another aggregation, the worker gives the old one up.
 
-import type { Clock, Random, Result } from '@myelin/base'
-import { equalBytes } from '@myelin/base'
+import type { Clock, Random } from '@myelin/base'
 import { type Agent, type Received, Refusal } from '@myelin/fabric'
-import { type AgentId, agentIdOf } from '@myelin/identity'
+import type { AgentId } from '@myelin/identity'
 import type { Coordination } from '@myelin/wire'
 import { datasetExamplesMax, networkParametersMax } from '../limits.ts'
 import { isGradientTask } from '../privacy/gradient-request.ts'
@@ -14,22 +13,7 @@ import { type ReceiptChecker, receiptAction } from '../receipts/receipt-checker.
 import type { ReceivedTask, ShardTrainer } from '../shard-trainer.ts'
 import type { StatementSigner } from '../statement-signer.ts'
 import type { WorkerEvent } from '../swarm-events.ts'
-import { reliableMembers } from './fellows.ts'
-import { bytesOfWords } from './masks.ts'
-import { AggregationMember } from './member.ts'
-import {
-  type AggregationStep,
-  type AggregationTerms,
-  aggregationActions,
-  attendanceMessage,
-  commonPart,
-  consentsMessage,
-  offerMessage,
-  openedMessage,
-  rosterMessage,
-  taskMessage,
-  termsMessage,
-} from './messages.ts'
+import { type AgreedTask, type Mask, MemberSteps, stepOf } from './member-steps.ts'
 import { quantise, type ValueScale } from './quantise.ts'
 
 /** What private rounds need of a worker. */
@@ -51,46 +35,31 @@ export interface PrivateWorkerParts {
   readonly onRefusal?: (reason: string) => void
 }
 
-/** The aggregation in which the worker takes part. */
-interface Participation {
-  readonly coordinator: AgentId
-  readonly terms: AggregationTerms
-  readonly member: AggregationMember
-  readonly ended: AbortController
-  /** What `reliableMembers` says about the roster. It is there from the roster until the task begins. */
-  reliable?: number | undefined
-}
-
-type Answer = (body: Uint8Array, from: AgentId) => Promise<Uint8Array> | Uint8Array
-
 /** Takes part in private rounds until it is disposed. */
 export class PrivateWorker implements Disposable {
   readonly #parts: PrivateWorkerParts
   readonly #handler: Disposable
-  #current: Participation | undefined
+  readonly #steps: MemberSteps
 
   constructor(parts: PrivateWorkerParts) {
     this.#parts = parts
+    this.#steps = new MemberSteps({
+      ...{ signer: parts.signer, random: parts.random, fellows: parts.fellows },
+      onRefusal: parts.onRefusal,
+      accepts: ({ values, range, examplesMax }) =>
+        values > 0 &&
+        values <= networkParametersMax &&
+        range > 0 &&
+        examplesMax >= 1 &&
+        examplesMax <= datasetExamplesMax,
+      answer: (task, mask) => this.#train(task, mask),
+    })
     this.#handler = parts.agent.handle('coordination', (message) => this.#answer(message))
   }
 
   [Symbol.dispose](): void {
     this.#handler[Symbol.dispose]()
-    this.#leave()
-  }
-
-  readonly #steps: Readonly<Record<AggregationStep, Answer>> = {
-    terms: (body, from) => this.#enter(taken(termsMessage.decode(body)), from),
-    roster: (body, from) => this.#share(body, this.#with(from)),
-    task: (body, from) => this.#train(body, this.#with(from)),
-    attendance: async (body, from) => {
-      const { member } = this.#with(from)
-      return taken(await member.consent(taken(attendanceMessage.decode(body))))
-    },
-    consents: (body, from) => {
-      const { member } = this.#with(from)
-      return openedMessage.encode(taken(member.open(taken(consentsMessage.decode(body)))))
-    },
+    this.#steps[Symbol.dispose]()
   }
 
   async #answer(message: Received<Coordination>): Promise<Coordination | undefined> {
@@ -101,68 +70,27 @@ export class PrivateWorker implements Disposable {
       this.#parts.receipts.take(message)
       return undefined
     }
-    const steps = Object.keys(aggregationActions) as AggregationStep[]
-    const step = steps.find((name) => aggregationActions[name] === action)
+    const step = stepOf(action)
     if (step === undefined) throw new Refusal('unknown action; this worker knows private rounds')
-    return { action, body: await this.#steps[step](body, from) }
+    return { action, body: await this.#steps.answer(step, body, from) }
   }
 
-  async #enter(terms: AggregationTerms, coordinator: AgentId): Promise<Uint8Array> {
-    const { values, range, examplesMax } = terms
-    const areBounds = values > 0 && values <= networkParametersMax && range > 0
-    if (!areBounds || examplesMax < 1 || examplesMax > datasetExamplesMax)
-      throw new Refusal('the terms are out of bounds')
-    this.#leave()
-    const { signer, random } = this.#parts
-    const member = new AggregationMember({ terms, signer, random })
-    this.#current = { coordinator, terms, member, ended: new AbortController() }
-    return taken(await member.advertise())
-  }
-
-  #with(from: AgentId): Participation {
-    if (this.#current?.coordinator === from) return this.#current
-    throw new Refusal('this worker takes part in no aggregation of yours; send terms first')
-  }
-
-  #share(body: Uint8Array, participation: Participation): Uint8Array {
-    const { member } = participation
-    const { signer, fellows } = this.#parts
-    const offer = taken(member.shareKeys(taken(rosterMessage.decode(body)).members))
-    const reliable = reliableMembers(member.roster!, { self: agentIdOf(signer.publicKey), fellows })
-    if (!reliable.ok) {
-      this.#leave()
-      this.#parts.onRefusal?.(
-        'too many members of the round are not among the fellows of this worker',
-      )
-    }
-    participation.reliable = taken(reliable)
-    return offerMessage.encode(offer)
-  }
-
-  async #train(body: Uint8Array, participation: Participation) {
-    const { terms, member, coordinator, ended, reliable } = participation
+  async #train(agreed: AgreedTask, mask: Mask): Promise<Uint8Array> {
+    const { taskId, parameters, weights, coordinator, terms, members, noiseShare } = agreed
     const { clock, signal, onEvent } = this.#parts
-    const { taskId, parameters, weights, members, sealed } = taken(taskMessage.decode(body))
-    if (!equalBytes(commonPart({ parameters, weights }), terms.task))
-      throw new Refusal('the task is not the one that all members have agreed to')
-    if (reliable === undefined) throw new Refusal('an aggregation has one task, after its roster')
-    participation.reliable = undefined
-    const roster = member.roster!.members.length
     onEvent?.({ kind: 'task-started', taskId })
     const startedMs = clock.monotonicMs()
     const task: ReceivedTask = {
-      ...{ taskId, parameters, coordinator },
+      ...{ taskId, parameters, coordinator, noiseShare },
       body: weights,
-      signal: AbortSignal.any([signal, ended.signal]),
-      noiseShare: reliable / quorumOf(roster),
+      signal: AbortSignal.any([signal, agreed.signal]),
     }
     const vector = await (isGradientTask(parameters)
-      ? this.#gradientVector(task, roster)
-      : this.#changeVector(task, { ...terms, members: roster }))
-    const masked = taken(member.mask({ members, sealed }, vector))
+      ? this.#gradientVector(task, members)
+      : this.#changeVector(task, { ...terms, members }))
+    const sent = mask(vector)
     const seconds = (clock.monotonicMs() - startedMs) / 1000
     onEvent?.({ kind: 'task-finished', taskId, verdict: 'masked', seconds })
-    const sent = bytesOfWords(masked)
     this.#parts.receipts.remember(sent, weights, coordinator)
     return sent
   }
@@ -181,16 +109,4 @@ export class PrivateWorker implements Disposable {
     const privacy = { ...request, examples: task.examples, quorum: quorumOf(roster) }
     return hideGradient(gradient, examples, { privacy, random })
   }
-
-  #leave(): void {
-    this.#current?.ended.abort()
-    this.#current?.member[Symbol.dispose]()
-    this.#current = undefined
-  }
-}
-
-/** The coordinator learns why the worker refuses, which says nothing about its data. */
-function taken<Value>(result: Result<Value, string>): Value {
-  if (result.ok) return result.value
-  throw new Refusal(`the aggregation cannot be trusted: ${result.fault}`)
 }

@@ -21,6 +21,8 @@ export interface RecoveryParts {
   readonly attendance: Attendance
   readonly seedHashes: ReadonlyMap<number, Uint8Array>
   readonly opened: ReadonlyMap<number, OpenedShares>
+  /** The words of each number. */
+  readonly width: number
 }
 
 /** Returns the sum without masks, in the same memory. */
@@ -28,7 +30,7 @@ export function removeMasks(
   sum: Uint32Array,
   parts: RecoveryParts,
 ): Result<Uint32Array, RecoveryFault> {
-  const { roster, attendance, seedHashes } = parts
+  const { roster, attendance, seedHashes, width } = parts
   const shares = sharesByMember(parts)
   const restore = (member: number, isRight: (secret: Uint8Array) => boolean) =>
     restoreSecret(shares.get(member) ?? [], roster.neighbourhoods.threshold, isRight)
@@ -36,7 +38,7 @@ export function removeMasks(
     const hash = seedHashes.get(member)!
     const seed = restore(member, (secret) => equalBytes(sha256(secret), hash))
     if (!seed.ok) return seed
-    applyMask(sum, maskSeed(seed.value, roster.session, 'own'), -1)
+    applyMask(sum, maskSeed(seed.value, roster.session, 'own'), -1, width)
   }
   const present = new Set(attendance.present)
   for (const member of attendance.dropped) {
@@ -49,7 +51,7 @@ export function removeMasks(
       if (!present.has(other)) continue
       const seed = maskSeed(pair.agree(roster.members[other]!.maskKey)!, roster.session, 'pair')
       // This undoes what `AggregationMember.mask` did for `other`.
-      applyMask(sum, seed, other > member ? -1 : 1)
+      applyMask(sum, seed, other > member ? -1 : 1, width)
     }
   }
   return ok(sum)

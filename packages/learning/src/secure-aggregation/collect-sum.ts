@@ -1,0 +1,120 @@
+// Takes the members of one secure aggregation through its steps. What the vectors mean, and how a
+// question reaches a member, is up to the caller.
+
+import { err, ok, type Result } from '@myelin/base'
+import { sha256 } from '@myelin/crypto'
+import { type AgentId, publicKeyOf } from '@myelin/identity'
+import { aggregationMembersMin } from '../limits.ts'
+import type { SentUpdate } from '../swarm-events.ts'
+import type { Aggregation } from './aggregation.ts'
+import { wordsOf } from './masks.ts'
+import {
+  type AggregationStep,
+  attendanceMessage,
+  consentsMessage,
+  offerMessage,
+  openedMessage,
+  type PrivateTask,
+  rosterMessage,
+  type SealedShares,
+  taskMessage,
+  termsMessage,
+} from './messages.ts'
+
+/** One step for one member. */
+export interface SumQuestion {
+  readonly step: AggregationStep
+  readonly body: Uint8Array
+  /** Counts the member's answer, or says why it is refused. */
+  readonly take: (answer: Uint8Array) => Result<unknown, string>
+}
+
+export interface SumParts {
+  /** Resolves to whether the answer was taken. Otherwise the member has dropped out. */
+  readonly ask: (member: AgentId, question: SumQuestion) => Promise<boolean>
+  readonly taskFor: (member: AgentId) => Omit<PrivateTask, keyof SealedShares>
+  /** Called before the tasks leave. From then on, the sum may become known. */
+  readonly onTasks?: () => void
+}
+
+export interface CollectedSum {
+  readonly sum: Uint32Array
+  /** The members whose vectors are in the sum. */
+  readonly sent: readonly SentUpdate[]
+  /** The size of the roster. */
+  readonly members: number
+}
+
+/** Members may drop out at any step, as long as a quorum stays. */
+export async function collectSum(
+  aggregation: Aggregation,
+  workers: readonly AgentId[],
+  { ask, taskFor, onTasks }: SumParts,
+): Promise<Result<CollectedSum, string>> {
+  const askAll = async (
+    step: AggregationStep,
+    members: readonly AgentId[],
+    bodyFor: (member: AgentId) => Uint8Array,
+    take: (member: AgentId, answer: Uint8Array) => Result<unknown, string>,
+  ): Promise<AgentId[]> => {
+    const answers = await Promise.all(
+      members.map((one) => ask(one, { step, body: bodyFor(one), take: (body) => take(one, body) })),
+    )
+    return members.filter((_, at) => answers[at])
+  }
+  const keyed = await askAll(
+    'terms',
+    workers,
+    () => termsMessage.encode(aggregation.terms),
+    (worker, body) => aggregation.takeKeys(publicKeyOf(worker), body),
+  )
+  if (keyed.length < aggregationMembersMin) return err('members_too_few')
+  const roster = aggregation.closeRoster()
+  if (!roster.ok) return roster
+  const numbers = new Map(keyed.map((one) => [one, aggregation.numberOf(publicKeyOf(one))]))
+  const numberOf = (worker: AgentId) => numbers.get(worker) as number
+  const sharing = await askAll(
+    'roster',
+    keyed,
+    () => rosterMessage.encode(roster.value),
+    (worker, body) => {
+      const offer = offerMessage.decode(body)
+      return offer.ok ? aggregation.takeShares(numberOf(worker), offer.value) : offer
+    },
+  )
+  if (sharing.length > 0) onTasks?.()
+  const commitments = new Map<AgentId, Uint8Array>()
+  const trained = await askAll(
+    'task',
+    sharing,
+    (worker) =>
+      taskMessage.encode({ ...taskFor(worker), ...aggregation.sharesFor(numberOf(worker)) }),
+    (worker, body) => {
+      commitments.set(worker, sha256(body))
+      return aggregation.takeVector(numberOf(worker), wordsOf(body))
+    },
+  )
+  const attendance = aggregation.closeVectors()
+  if (!attendance.ok) return attendance
+  const agreed = await askAll(
+    'attendance',
+    trained,
+    () => attendanceMessage.encode(attendance.value),
+    (worker, signature) => aggregation.takeConsent(numberOf(worker), signature),
+  )
+  const consents = aggregation.closeConsents()
+  if (!consents.ok) return consents
+  await askAll(
+    'consents',
+    agreed,
+    () => consentsMessage.encode(consents.value),
+    (worker, body) => {
+      const opened = openedMessage.decode(body)
+      return opened.ok ? aggregation.takeOpened(numberOf(worker), opened.value) : opened
+    },
+  )
+  const sum = aggregation.finish()
+  if (!sum.ok) return sum
+  const sent = trained.map((worker) => ({ worker, commitment: commitments.get(worker)! }))
+  return ok({ sum: sum.value, sent, members: keyed.length })
+}
