@@ -1,0 +1,32 @@
+// A table, as training and prediction read it: in batches, and as often as they need.
+
+/** `null` is an empty cell. A number is finite, and a text has no spaces at its ends. */
+export type Cell = number | string | null
+
+/** Some rows that follow each other. */
+export interface RowBatch {
+  /** Each has a cell for each column. */
+  readonly rows: readonly (readonly Cell[])[]
+  /** The line of the file on which each row begins, from 1. */
+  readonly lines: readonly number[]
+  /** How much of the table has been read with this batch, from 0 to 1. */
+  readonly progress: number
+  /** The cells as they were written, if `keepsTexts` was given. */
+  readonly texts?: readonly (readonly string[])[]
+}
+
+/** Options of `Table.batches`. */
+export interface BatchOptions {
+  readonly signal?: AbortSignal | undefined
+  readonly keepsTexts?: boolean
+}
+
+/** Rows with named columns. */
+export interface Table {
+  /** What errors call it, such as the path of its file. */
+  readonly name: string
+  /** The names differ from each other. A column without a name, such as the index of pandas, has ''. */
+  readonly columns: readonly string[]
+  /** Reads all rows from the first one. Throws `LEARNING_DATASET_INVALID` with the line and the column. */
+  batches(options?: BatchOptions): AsyncIterable<RowBatch>
+}
