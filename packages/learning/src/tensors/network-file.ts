@@ -28,16 +28,20 @@ interface NamedParameter {
 
 /** Returns the network as a safetensors file with the tensors `0.weight`, `0.bias`, `2.weight` and so on. */
 export function networkToFile(network: Network): Uint8Array {
-  const { shape, weights, model } = network
+  const { shape, model } = network
+  // The names of tensors do not tell a convolution from other layers.
+  const form = model !== undefined && { model, shape: shape.join('-') }
+  return encodeSafetensors(networkTensors(network), { format: 'pt', ...form })
+}
+
+export function networkTensors(network: Network): Record<string, Tensor> {
   const tensors: Record<string, Tensor> = {}
   for (const { name, parameter, at, end } of parametersOf(modelOf(network)))
     tensors[name] = {
       ...{ type: 'F32', shape: parameter.shape },
-      data: weightsToBytes(toRows(weights.subarray(at, end), parameter)),
+      data: weightsToBytes(toRows(network.weights.subarray(at, end), parameter)),
     }
-  // The names of tensors do not tell a convolution from other layers.
-  const form = model !== undefined && { model, shape: shape.join('-') }
-  return encodeSafetensors(tensors, { format: 'pt', ...form })
+  return tensors
 }
 
 /**
