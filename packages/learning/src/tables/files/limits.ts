@@ -1,0 +1,22 @@
+// The bounds of reading tables.
+
+/** Read from a file at once. Each piece becomes a batch, and the event loop has a turn after it. */
+export const pieceBytes = 64 * 1024
+
+/** A longer row is taken for a quote that is never closed, which would fill the memory. */
+export const rowCharsMax = 16 * 1024 * 1024
+
+/** The delimiter and the header are recognised in this many lines at the start of a file. */
+export const layoutLines = 200
+
+/** The start of a file is at most this long, however few lines it has. */
+export const layoutCharsMax = rowCharsMax
+
+/** After this many rows, a column that does not show its decimal mark takes that of the others. */
+export const markRows = 10_000
+
+/** The cells in a batch of a table that is not text. */
+export const batchCells = 32 * 1024
+
+/** An error shows this much of a cell or a name. */
+export const shownCharsMax = 40

@@ -1,0 +1,34 @@
+// Opens a file as a table. Its first bytes say what it is, whatever its name.
+
+import type { Table } from '../table.ts'
+import { refusal } from './refusal.ts'
+import { TableFile } from './table-file.ts'
+import { checkTableOptions, type TableOptions } from './table-options.ts'
+import { openTextTable } from './text-table.ts'
+
+const saveAsCsv = 'Save the table as CSV.'
+const unpack = 'Unpack it, or compress it with gzip.'
+
+/** Files that are taken for tables, by their first bytes in hexadecimal. */
+const otherFormats: readonly (readonly [RegExp, string])[] = [
+  [/^504b0304/, `an Excel workbook (.xlsx) or another ZIP archive. ${saveAsCsv}`],
+  [/^d0cf11e0/, `an Excel workbook (.xls). ${saveAsCsv}`],
+  [/^4152524f573100/, 'an Arrow or Feather file. Save the table as Parquet or CSV.'],
+  [/^(?:efbbbf)?(?:5b(?:0d|0a|20)*7b|7b(?:0d|0a|20)*22)/, `JSON. ${saveAsCsv}`],
+  [/^(?:28b52ffd|fd377a58|425a683.314159)/, `compressed with zstd, xz or bzip2. ${unpack}`],
+  [/^(?:fffe0000|0000feff)/, 'UTF-32. Save the file as CSV UTF-8.'],
+]
+
+/**
+ * Opens a CSV, TSV or Parquet file, and recognises its encoding, delimiter, header and decimal mark. The
+ * table holds no file open. Throws `LEARNING_DATASET_INVALID` for what is broken or ambiguous, here or when
+ * the rows are read.
+ */
+export async function openTable(path: string, options: TableOptions = {}): Promise<Table> {
+  checkTableOptions(options)
+  const file = await TableFile.at(path)
+  const start = Buffer.from(await file.slice(0, 16)).toString('hex')
+  const other = otherFormats.find(([pattern]) => pattern.test(start))
+  if (other !== undefined) throw refusal(file, `the file is ${other[1]}`)
+  return openTextTable(file, options)
+}
