@@ -21,7 +21,8 @@ export async function bundleCommand(
   folder: string,
   programs: Readonly<Record<string, string>> = {},
 ): Promise<void> {
-  const isOutside = (name: string) => /^node:|cedar|chainsafe|libp2p|mqtt|nats|redis/.test(name)
+  const isOutside = (name: string) =>
+    /^node:|cedar|chainsafe|hyparquet|libp2p|mqtt|nats|redis/.test(name)
   await bundle({ main, ...programs, ...threads }, { folder, isOutside })
 }
 

@@ -99,6 +99,7 @@ const marks: Readonly<Record<string, EntryMark>> = {
   'myelin/privacy/sphinx': experimental(
     'Sphinx packets of other networks, which agents do not use',
   ),
+  'myelin/tables': experimental('[tables](table-files.md), and models that are trained on them'),
   'myelin/transport': experimental(
     'transports, and the interface for your own ([introduction](../../packages/transport/README.md))',
   ),

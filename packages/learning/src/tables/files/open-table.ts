@@ -6,6 +6,8 @@ import { TableFile } from './table-file.ts'
 import { checkTableOptions, type TableOptions } from './table-options.ts'
 import { openTextTable } from './text-table.ts'
 
+/** PAR1, and the first byte of the Thrift structure after it, which a name such as PAR1 lacks. */
+const parquetStart = '5041523115'
 const saveAsCsv = 'Save the table as CSV.'
 const unpack = 'Unpack it, or compress it with gzip.'
 
@@ -28,6 +30,9 @@ export async function openTable(path: string, options: TableOptions = {}): Promi
   checkTableOptions(options)
   const file = await TableFile.at(path)
   const start = Buffer.from(await file.slice(0, 16)).toString('hex')
+  if (start.startsWith(parquetStart)) {
+    return (await import('./parquet-table.ts')).openParquetTable(file, options)
+  }
   const other = otherFormats.find(([pattern]) => pattern.test(start))
   if (other !== undefined) throw refusal(file, `the file is ${other[1]}`)
   return openTextTable(file, options)
