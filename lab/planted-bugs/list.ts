@@ -333,8 +333,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     what: 'two workers get the same task',
     edits: edit(
       'packages/fabric/src/tasks/task-board.ts',
-      "      if (entry.state === 'pending') free ??= entry\n",
-      "      if (entry.state === 'pending' || entry.state === 'assigned') free ??= entry\n",
+      "      if (entry.state === 'pending' && (",
+      "      if ((entry.state === 'pending' || entry.state === 'assigned') && (",
     ),
     by: simulated('coordinator'),
   },

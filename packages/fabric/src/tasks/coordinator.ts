@@ -8,7 +8,7 @@
 
 import { type Clock, emptyBytes, type Logger, type Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import type { TaskAssignment } from '@myelin/wire'
+import type { Coordination, TaskAssignment } from '@myelin/wire'
 import type { Agent } from '../agent.ts'
 import { Refusal } from '../errors.ts'
 import { taskWaitMs, workerMetadataBytesMax, workersMax } from '../limits.ts'
@@ -39,7 +39,7 @@ export interface CoordinatorOptions {
   /** How long a worker's request waits for a task before the worker is told to ask again, in ms. */
   readonly taskWaitMs?: number
   /** Decides which workers may register. By default all may. */
-  readonly mayRegister?: (worker: AgentId) => boolean
+  readonly mayRegister?: (worker: AgentId, metadata: Uint8Array) => boolean
   /** Decides whether a worker that asks may get a task now. By default all may. */
   readonly mayTake?: (worker: AgentId) => boolean
   /**
@@ -47,6 +47,8 @@ export interface CoordinatorOptions {
    * result. It is given up unless the result is true.
    */
   readonly beforeTask?: (worker: AgentId, task: TaskAssignment) => Promise<boolean> | boolean
+  /** Answers further actions, or returns undefined for an unknown one. */
+  readonly answer?: (from: AgentId, question: Coordination) => Coordination | undefined
   /** Called for each event of workers and tasks. */
   readonly onEvent?: (event: CoordinatorEvent) => void
 }
@@ -108,11 +110,11 @@ export class Coordinator implements Disposable {
     return this.#board.reassigned
   }
 
-  /** Adds tasks. Workers that are waiting get them at once. */
-  submit(tasks: readonly TaskAssignment[]): void {
+  /** Adds tasks. Workers that are waiting get them at once. With `owner`, no other worker gets them. */
+  submit(tasks: readonly TaskAssignment[], owner?: AgentId): void {
     // Those who wait for earlier tasks go on waiting for the same promise.
     if (this.#board.isSettled) this.#settled = Promise.withResolvers<void>()
-    for (const task of tasks) this.#board.add(task)
+    for (const task of tasks) this.#board.add(task, owner)
     this.#distribute()
   }
 
@@ -160,6 +162,12 @@ export class Coordinator implements Disposable {
     })
   }
 
+  /** Gives up a task that is not done. */
+  giveUp(taskId: string): void {
+    this.#board.giveUp(taskId)
+    this.#check()
+  }
+
   /** Removes finished tasks from the board. */
   clear(): void {
     this.#board.clear()
@@ -175,14 +183,13 @@ export class Coordinator implements Disposable {
     this.#resources.dispose()
   }
 
-  async #coordinate({
-    payload,
-    from,
-  }: Received<{ readonly action: string; readonly body: Uint8Array }>): Promise<unknown> {
+  async #coordinate({ payload, from }: Received<Coordination>): Promise<unknown> {
     if (payload.action === 'register') {
       this.#register(from, payload.body)
       return { action: 'registered', body: emptyBytes }
     }
+    const answer = this.#options.answer?.(from, payload)
+    if (answer !== undefined) return answer
     if (payload.action !== 'request-task')
       throw new Refusal('unknown action; this coordinator knows register and request-task')
     if (!this.#workers.has(from))
@@ -201,16 +208,13 @@ export class Coordinator implements Disposable {
     try {
       isAllowed = isOpen() && (await beforeTask(worker, task))
     } finally {
-      if (!isAllowed) {
-        this.#board.giveUp(task.taskId)
-        this.#check()
-      }
+      if (!isAllowed) this.giveUp(task.taskId)
     }
     return isAllowed && isOpen()
   }
 
   #register(worker: AgentId, metadata: Uint8Array): void {
-    if (this.#options.mayRegister?.(worker) === false)
+    if (this.#options.mayRegister?.(worker, metadata) === false)
       throw new Refusal('this coordinator does not accept this worker')
     if (metadata.length > workerMetadataBytesMax)
       throw new Refusal(`the metadata is too long; send at most ${workerMetadataBytesMax} bytes`)
@@ -264,8 +268,8 @@ export class Coordinator implements Disposable {
     for (const worker of [...this.#waiting.keys()]) {
       if (!this.#workers.has(worker) || !this.#mayTake(worker)) continue
       const task = this.#assign(worker)
-      if (task === undefined) return
-      this.#release(worker, task)
+      if (task !== undefined) this.#release(worker, task)
+      else if (this.#board.counts.pending === 0) return
     }
   }
 

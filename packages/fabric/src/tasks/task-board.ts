@@ -17,6 +17,8 @@ export type ReportVerdict =
 
 interface Entry {
   readonly task: TaskAssignment
+  /** The only worker that may get the task, if there is one. */
+  readonly owner: AgentId | undefined
   state: 'pending' | 'assigned' | 'done' | 'failed'
   worker: AgentId | undefined
   /** All workers that ever had the task. A late report of an earlier one still counts. */
@@ -59,11 +61,12 @@ export class TaskBoard {
     return pending + assigned === 0
   }
 
-  add(task: TaskAssignment): void {
+  add(task: TaskAssignment, owner?: AgentId): void {
     assert(!this.#entries.has(task.taskId), `task ${task.taskId} is on the board already`)
     assert(this.#entries.size < tasksMax, `a board holds at most ${tasksMax} tasks`)
     this.#entries.set(task.taskId, {
       task,
+      owner,
       state: 'pending',
       worker: undefined,
       workers: new Set(),
@@ -80,7 +83,7 @@ export class TaskBoard {
     for (const entry of this.#entries.values()) {
       // A worker that asks again has lost its task, so it gets the same one.
       if (entry.state === 'assigned' && entry.worker === worker) return entry.task
-      if (entry.state === 'pending') free ??= entry
+      if (entry.state === 'pending' && (entry.owner ?? worker) === worker) free ??= entry
     }
     if (free === undefined) return undefined
     free.state = 'assigned'
