@@ -11,7 +11,7 @@ import { demand } from './errors.ts'
 import type { Layer } from './layer.ts'
 import { createSparseRows, forwardLayer, rectify, type SparseRows } from './layer-kernels.ts'
 import { networkLayersMax, networkParametersMax, networkUnitsMax } from './limits.ts'
-import { firstWeights, type Model, readModel } from './models/model.ts'
+import { firstWeights, type Model, readModel, unknownWord } from './models/model.ts'
 import type { SeededRandom } from './seeded-random.ts'
 
 /** The number of units in each layer, inputs first, such as `[784, 200, 10]`. */
@@ -109,8 +109,10 @@ function requireModel(shape: NetworkShape, text: string): Model {
   demand(isPair, 'LEARNING_SHAPE_INVALID', mend)
   const model = readModel(text, shape[0]!, shape[1]!)
   const fault = model.ok ? '' : model.fault
+  const word = fault === 'model_word_unknown' ? unknownWord(text) : undefined
+  const place = word === undefined ? '' : ` at ${JSON.stringify(word.slice(0, 200))}`
   const what = `${JSON.stringify(text.slice(0, 200))} is no model from ${shape[0]} inputs to ${shape[1]} outputs`
-  demand(model.ok, 'LEARNING_SHAPE_INVALID', `${what}: ${fault}`)
+  demand(model.ok, 'LEARNING_SHAPE_INVALID', `${what}: ${fault}${place}`)
   return model.value
 }
 

@@ -116,7 +116,7 @@ export function readModel(
   inputs: number,
   outputs: number,
 ): Result<Model, ModelFault> {
-  const parts = text.split(' ', modelWordsMax + 1)
+  const parts = wordsOf(text)
   if (parts.length > modelWordsMax) return err('model_too_large')
   const layers: PlacedLayer[] = []
   let size: Size = [inputs]
@@ -141,17 +141,32 @@ export function readModel(
   return ok({ layers, parameters: weightsAt, inputs, outputs, values, readsSigns })
 }
 
+/** The first word of a model that names no layer, or has the wrong numbers. */
+export function unknownWord(text: string): string | undefined {
+  return wordsOf(text).find((part) => readWord(part) === undefined)
+}
+
+function wordsOf(text: string): string[] {
+  return text.trim().split(/\s+/, modelWordsMax + 1)
+}
+
+function readWord(part: string): Pick<PlacedLayer, 'kind' | 'numbers'> | undefined {
+  const [name = '', ...texts] = part.split(':', 4)
+  if (!Object.hasOwn(words, name)) return undefined
+  const kind = name as LayerKind
+  const areNumbers = texts.every((text) => /^[1-9][0-9]{0,5}$/.test(text))
+  if (!areNumbers || texts.length !== words[kind].numbers) return undefined
+  return { kind, numbers: texts.map(Number) }
+}
+
 function readLayer(
   part: string,
   size: Size,
 ): Result<Pick<PlacedLayer, 'kind' | 'layer' | 'numbers'>, ModelFault> {
-  const [name = '', ...texts] = part.split(':', 4)
-  if (!Object.hasOwn(words, name)) return err('model_word_unknown')
-  const kind = name as LayerKind
+  const read = readWord(part)
+  if (read === undefined) return err('model_word_unknown')
+  const { kind, numbers } = read
   const word: LayerWord = words[kind]
-  const areNumbers = texts.every((text) => /^[1-9][0-9]{0,5}$/.test(text))
-  if (!areNumbers || texts.length !== word.numbers) return err('model_word_unknown')
-  const numbers = texts.map(Number)
   const [a = 0, b = 0] = numbers
   const layer = word.make(size, a, b)
   return layer === undefined ? err('model_layer_misfit') : ok({ kind, layer, numbers })
