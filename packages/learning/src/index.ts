@@ -104,6 +104,7 @@ export type {
   ModelOutcome,
   ModelPlan,
   ModelRound,
+  RoundGaps,
 } from './own-model/model-events.ts'
 export type { StageOptions, StageWeights } from './pipeline/dense-stage.ts'
 export { localStage } from './pipeline/local-stage.ts'

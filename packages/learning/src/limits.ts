@@ -74,6 +74,11 @@ export const repeatsPerWorkerMax = 2
 /** Deadlines follow the slowest worker, but not further than this, in ms. */
 export const roundDeadlineMsMax = 3_600_000
 export const modelDeadlineMsMax = 24 * 3_600_000
+/** The most weights of your own model. Their mean takes 8 bytes for each. */
+export const modelWeightsMax = 250_000_000
+/** A file of weights up to this size travels in one message, and a larger one in pieces. */
+export const modelMessageBytesMax = 16 * mib - 64 * 1024
+export const modelPieceBytes = 4 * mib
 /** The most names of metrics that one worker adds to a training of your own model, and that all of them add. */
 export const workerMetricsMax = 64
 export const trainingMetricsMax = 256

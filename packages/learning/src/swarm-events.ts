@@ -31,6 +31,8 @@ export type SwarmEvent =
       readonly worker: AgentId
       readonly taskId: string
       readonly reason: string
+      /** The reason in words, for your own model. */
+      readonly detail?: string
     }
   /** A worker has left a private round at this step. The others go on without it. */
   | {

@@ -141,12 +141,9 @@ test('an update that cannot be one of the model is refused by name, and the othe
     ...first,
     weights: Float32Array.of(0, Number.POSITIVE_INFINITY, 0),
   })
-  const huge = modelToFile({ ...first, weights: new Float32Array(3).fill(1e6) })
   const wrong: readonly (readonly [Change, RegExp])[] = [
     [(update) => ({ ...update, data: other }), /^model_tensors_differ$/],
     [(update) => ({ ...update, data: infinite }), /^model_not_finite$/],
-    [(update) => ({ ...update, data: huge }), /^update_norm_excessive$/],
-    [(update) => ({ ...update, examples: 0 }), /^update_examples_invalid$/],
     [(update) => ({ ...update, model: 'digits-mlp' }), /another model/],
     [(update) => ({ ...update, data: update.data.subarray(0, 20) }), /^tensors_truncated$/],
   ]

@@ -2,12 +2,7 @@
 // checkpoint, so both are bounded.
 
 import type { AgentId } from '@myelin/identity'
-import {
-  datasetExamplesMax,
-  metricValueMax,
-  trainingMetricsMax,
-  workerMetricsMax,
-} from '../limits.ts'
+import { metricValueMax, trainingMetricsMax, workerMetricsMax } from '../limits.ts'
 
 /** Averages the measurements of one round after the other. */
 export class MetricMeans {
@@ -18,7 +13,7 @@ export class MetricMeans {
 
   /** Counts a measurement by its `examples`. */
   add(worker: AgentId, { examples = 1, ...metrics }: Readonly<Record<string, number>>): void {
-    if (!(examples >= 1 && examples <= datasetExamplesMax)) return
+    if (!(examples >= 1 && examples <= Number.MAX_SAFE_INTEGER)) return
     for (const [name, value] of Object.entries(metrics)) {
       if (!isMetric(value) || !this.#admits(worker, name)) continue
       const before = this.#sums.get(name) ?? { sum: 0, examples: 0 }

@@ -2,35 +2,29 @@
 // steps. In the first one, every worker trains the weights on its own data, and the coordinator averages them. In
 // the second one, every worker measures the new weights. The coordinator needs neither data nor a model.
 
-import { sleep, withDeadline } from '@myelin/base'
-import { Coordinator } from '@myelin/fabric'
-import type { AgentId } from '@myelin/identity'
+import { sleep } from '@myelin/base'
 import { LearningError } from '../errors.ts'
 import { dismissWorkers } from '../farewell.ts'
-import { finiteOr } from '../federated.ts'
-import { modelDeadlineMsMax } from '../limits.ts'
 import { ServerOptimiser } from '../sessions/server-optimiser.ts'
-import { type Model, modelToFile } from './model.ts'
+import { MetricMeans } from './metric-means.ts'
+import { modelOf, type Tensors, tensorsOf } from './model.ts'
+import { ModelAverage } from './model-average.ts'
 import { loadModel, saveModel } from './model-checkpoint.ts'
-import type {
-  ModelCoordinatorOptions,
-  ModelEvent,
-  ModelOutcome,
-  ModelRound,
-} from './model-events.ts'
-import { ModelResults } from './model-results.ts'
+import type { ModelCoordinatorOptions, ModelOutcome, ModelRound } from './model-events.ts'
+import type { ModelStep } from './model-step.ts'
+import { ModelWorkers } from './model-workers.ts'
 
 const gatherStepMs = 50
-/** Large models need long for their first batches. Later tasks have a multiple of what earlier ones took. */
-const firstDeadlineMs = 1_800_000
-const lateFactor = 10
-const deadlineMsMin = 60_000
-
-type Step = 'train' | 'evaluate'
+const gatherMsDefault = 60_000
+/** The first worker may take so many times as long, since a person has to bring it a token. */
+const firstWorkerFactor = 60
+/** The answer to a refused worker needs a moment to leave. */
+const lastAnswerMs = 200
+const reasonsShownMax = 3
 
 /**
  * Trains your own model to the end of the plan. The workers are programs, such as those that call
- * `myelin.swarm.work` in Python. Rejects with `LEARNING_SWARM_FAILED` if a round has no usable update.
+ * `myelin.swarm.work` in Python. Rejects with `LEARNING_SWARM_FAILED` if a round has no usable update, or no worker.
  */
 export async function runModelCoordinator(options: ModelCoordinatorOptions): Promise<ModelOutcome> {
   using training = new ModelTraining(options)
@@ -39,137 +33,117 @@ export async function runModelCoordinator(options: ModelCoordinatorOptions): Pro
 
 class ModelTraining implements Disposable {
   readonly #options: ModelCoordinatorOptions
-  readonly #coordinator: Coordinator
-  readonly #results: ModelResults
-  readonly #optimiser: ServerOptimiser
-  readonly #resources = new DisposableStack()
-  readonly #deadlines: Record<Step, number> = { train: firstDeadlineMs, evaluate: firstDeadlineMs }
-  /** The workers that have got a task in the open step, and until when it waits for the others to ask. */
-  #turn = { given: new Set<AgentId>(), untilMs: 0 }
-  #model: Model
+  readonly #workers: ModelWorkers
+  readonly #means = new MetricMeans()
+  readonly #optimiser: ServerOptimiser | undefined
+  readonly #gatherMs: number
+  #model: Tensors
   #rounds: readonly ModelRound[] = []
 
   constructor(options: ModelCoordinatorOptions) {
+    const { plan, model, gatherMs = gatherMsDefault } = options
     this.#options = options
-    const { agent, clock, logger, plan, model } = options
-    this.#model = model
-    this.#optimiser = new ServerOptimiser({ strategy: plan.strategy ?? 'fedavg' })
-    const tell = (event: ModelEvent) => {
-      if (event.kind === 'task-assigned') this.#turn.given.add(event.worker)
-      options.onEvent?.(event)
-    }
-    const mayTake = (worker: AgentId) => this.#mayTake(worker)
-    const mayRegister = (worker: AgentId) => this.#results.accepts(worker)
-    this.#coordinator = this.#resources.use(
-      new Coordinator({ agent, clock, logger, onEvent: tell, mayRegister, mayTake }),
-    )
-    const parts = { agent, coordinator: this.#coordinator, model, rule: plan.rule, tell }
-    this.#results = this.#resources.use(new ModelResults(parts))
+    this.#gatherMs = gatherMs
+    this.#model = tensorsOf(model)
+    this.#optimiser = plan.strategy && new ServerOptimiser({ strategy: plan.strategy })
+    this.#workers = new ModelWorkers({ ...options, gatherMs }, this.#model)
   }
 
   async run(): Promise<ModelOutcome> {
-    const { plan, store, signal, onEvent } = this.#options
-    const saved = await loadModel(store, this.#model, this.#options.logger)
-    if (saved !== undefined) {
-      this.#model = saved.model
-      this.#rounds = saved.rounds
-      onEvent?.({ kind: 'resumed', round: this.#done })
-      // The process may have ended before the last results were heard.
-      for (const round of saved.rounds) onEvent?.({ kind: 'model-measured', ...round })
+    const { coordinator } = this.#workers
+    const { clock, signal } = this.#options
+    try {
+      await this.#train()
+    } catch (error) {
+      // After a stop, the workers wait for the training to go on.
+      if (signal.aborted) throw error
+      const failure = error instanceof LearningError ? error.message : 'the coordinator has failed'
+      await dismissWorkers(coordinator, this.#done, { clock, signal, failure })
+      await sleep(clock, lastAnswerMs, signal)
+      throw error
     }
-    if (this.#done < plan.rounds) await this.#gather()
-    if (saved === undefined) await this.#finish(0, await this.#measured(this.#traffic(), 0))
-    while (this.#done < plan.rounds) {
-      signal.throwIfAborted()
-      await this.#runRound(this.#done + 1)
-    }
-    await dismissWorkers(this.#coordinator, this.#done, this.#options)
-    return { model: this.#model, rounds: this.#rounds, rejected: this.#results.rejected }
+    await dismissWorkers(coordinator, this.#done, { clock, signal })
+    return { model: modelOf(this.#model), rounds: this.#rounds, rejected: this.#workers.rejected }
   }
 
   [Symbol.dispose](): void {
-    this.#resources.dispose()
+    this.#workers[Symbol.dispose]()
   }
 
   get #done(): number {
     return this.#rounds.at(-1)?.round ?? 0
   }
 
-  /** Waits for all workers, because each of them has data that no other one has. */
-  async #gather(): Promise<void> {
-    const { plan, clock, signal, onEvent } = this.#options
-    let seen = -1
+  async #train(): Promise<void> {
+    const { plan, store, signal, logger, onEvent } = this.#options
+    const saved = await loadModel(store, this.#model, logger)
+    if (saved !== undefined) {
+      this.#model = saved.tensors
+      this.#rounds = saved.rounds
+      onEvent?.({ kind: 'resumed', round: this.#done })
+      // The process may have ended before the last results were heard.
+      for (const round of saved.rounds) onEvent?.({ kind: 'model-measured', ...round })
+    }
+    if (this.#done < plan.rounds) await this.#gather(plan.workers, firstWorkerFactor)
+    if (saved === undefined) await this.#finish(0, this.#traffic())
+    while (this.#done < plan.rounds) {
+      signal.throwIfAborted()
+      await this.#runRound(this.#done + 1)
+    }
+  }
+
+  /** Waits for the workers, as long as further ones come. */
+  async #gather(wanted: number, patience: number): Promise<void> {
+    const { clock, signal, onEvent } = this.#options
+    const { roster } = this.#workers
+    let [seen, most, untilMs] = [-1, 0, clock.monotonicMs() + patience * this.#gatherMs]
     for (;;) {
-      const workers = this.#coordinator.workers.length
-      if (workers >= plan.workers) return
-      if (workers !== seen) onEvent?.({ kind: 'waiting', workers, wanted: plan.workers })
+      const workers = roster.present.length
+      if (workers >= wanted) return
+      if (workers !== seen) onEvent?.({ kind: 'waiting', workers, wanted })
+      if (workers > most) [most, untilMs] = [workers, clock.monotonicMs() + this.#gatherMs]
       seen = workers
+      const reasons = roster.members.flatMap(({ absence }) => absence ?? [])
+      const haveStopped = reasons.length > 0 && reasons.every(({ kind }) => kind === 'stopped')
+      if (workers === 0 && (haveStopped || clock.monotonicMs() >= untilMs))
+        throw failure(
+          'no worker is there',
+          reasons.map(({ reason }) => reason),
+        )
+      if (clock.monotonicMs() >= untilMs) return
       await sleep(clock, gatherStepMs, signal)
     }
   }
 
   async #runRound(round: number): Promise<void> {
     const { plan, onEvent } = this.#options
+    await this.#gather(1, 1)
     const before = this.#traffic()
     onEvent?.({ kind: 'round-started', round, rounds: plan.rounds })
-    const { weights } = this.#model
-    this.#results.open('train', round, weights)
-    await this.#step('train', round)
-    const { updates, mean } = this.#results.average()
-    if (mean === undefined) {
-      const message = `round ${round} gave no usable update; check the output of the workers`
-      throw new LearningError('LEARNING_SWARM_FAILED', message)
-    }
-    const next = plan.strategy === undefined ? mean : this.#optimiser.step(weights, mean)
-    this.#model = {
-      shapes: this.#model.shapes,
-      weights: finiteOr(next, weights, this.#options.logger),
-    }
-    await this.#finish(round, await this.#measured(before, updates, round))
+    const average = new ModelAverage(this.#model, plan.rule)
+    const trained = await this.#workers.step(round, this.#model, average)
+    if (average.updates === 0)
+      throw failure(`round ${round} gave no usable update`, [...trained.reasons.values()])
+    this.#model = average.finish(this.#optimiser)
+    await this.#finish(round, before, trained)
   }
 
-  async #measured(before: Traffic, updates: number, round = 0): Promise<Omit<ModelRound, 'round'>> {
-    this.#results.open('evaluate', round, this.#model.weights)
-    await this.#step('evaluate', round)
+  /** Has the weights measured, and stores them. Round 0 has not trained. */
+  async #finish(round: number, before: Traffic, trained?: ModelStep): Promise<void> {
+    const lack = ({ counted }: ModelStep) => Math.max(0, this.#workers.roster.size - counted.size)
+    const updates = trained === undefined ? 0 : lack(trained)
+    const measured = await this.#workers.step(round, this.#model, this.#means)
+    const reasons = Object.fromEntries([...measured.reasons, ...(trained?.reasons ?? [])])
+    const missing = { updates, measurements: lack(measured), reasons }
     const after = this.#traffic()
-    const [bytes, messages] = [after.bytes - before.bytes, after.messages - before.messages]
-    return { updates, metrics: this.#results.metrics(), bytes, messages }
-  }
-
-  async #finish(round: number, result: Omit<ModelRound, 'round'>): Promise<void> {
-    this.#rounds = [...this.#rounds, { round, ...result }]
+    const result: ModelRound = {
+      ...{ round, updates: trained?.counted.size ?? 0, metrics: this.#means.finish() },
+      ...{ bytes: after.bytes - before.bytes, messages: after.messages - before.messages },
+      ...(missing.updates + missing.measurements > 0 && { missing }),
+    }
+    this.#rounds = [...this.#rounds, result]
     await saveModel(this.#options.store, this.#model, this.#rounds)
-    this.#options.onEvent?.({ kind: 'model-measured', round, ...result })
-  }
-
-  /** Gives each worker one task, and waits for the results. */
-  async #step(kind: Step, round: number): Promise<void> {
-    const { plan, clock, signal } = this.#options
-    const body = modelToFile(this.#model)
-    const startedMs = clock.monotonicMs()
-    const count = Math.max(1, this.#coordinator.workers.length)
-    const tasks = Array.from({ length: count }, (_, index) => ({
-      taskId: `round-${round}-${kind}-${index + 1}`,
-      ...{ kind, round, body, deadlineMs: Math.ceil(this.#deadlines[kind]) },
-      parameters: { ...plan.parameters, shardIndex: index, shardCount: count },
-    }))
-    this.#turn = { given: new Set(), untilMs: startedMs + this.#deadlines[kind] }
-    this.#coordinator.submit(tasks)
-    await withDeadline(this.#coordinator.settled(), { clock, signal, what: 'the round' })
-    this.#coordinator.clear()
-    const tookMs = clock.monotonicMs() - startedMs
-    this.#deadlines[kind] = Math.min(
-      modelDeadlineMsMax,
-      Math.max(deadlineMsMin, lateFactor * tookMs),
-    )
-  }
-
-  /** A fast worker must not take the task of one that has yet to ask, whose data would then not count. */
-  #mayTake(worker: AgentId): boolean {
-    const { given, untilMs } = this.#turn
-    if (!this.#results.hasCounted(worker) || this.#options.clock.monotonicMs() > untilMs)
-      return true
-    return this.#coordinator.workers.every(({ agent }) => given.has(agent))
+    this.#options.onEvent?.({ kind: 'model-measured', ...result })
   }
 
   #traffic(): Traffic {
@@ -182,4 +156,10 @@ class ModelTraining implements Disposable {
 interface Traffic {
   readonly bytes: number
   readonly messages: number
+}
+
+function failure(what: string, reasons: readonly string[]): LearningError {
+  const shown = [...new Set(reasons)].slice(0, reasonsShownMax).map((one) => `a worker ${one}`)
+  const why = shown.join('; ') || 'start the workers, and then the training again'
+  return new LearningError('LEARNING_SWARM_FAILED', `${what}: ${why}`)
 }

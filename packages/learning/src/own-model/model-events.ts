@@ -2,6 +2,7 @@
 
 import type { Clock, Logger, Store } from '@myelin/base'
 import type { Agent } from '@myelin/fabric'
+import type { AgentId } from '@myelin/identity'
 import type { RobustRule } from '../robust/rules.ts'
 import type { Strategy } from '../sessions/server-optimiser.ts'
 import type { SwarmEvent } from '../swarm-events.ts'
@@ -20,6 +21,20 @@ export interface ModelPlan {
   readonly rule?: RobustRule
   /** What becomes of the mean of a round, if it is not simply the next weights. */
   readonly strategy?: Strategy
+  /** An update that claims more examples is refused. By default there is no bound. */
+  readonly examplesMax?: number
+  /** An update with a larger weight is refused. By default there is no bound. */
+  readonly weightMax?: number
+}
+
+/** What a round lacks. */
+export interface RoundGaps {
+  /** How many workers have given no update. */
+  readonly updates: number
+  /** How many workers have given no measurement. */
+  readonly measurements: number
+  /** Why, for each of them that has ever joined. */
+  readonly reasons: Readonly<Record<AgentId, string>>
 }
 
 /** The result of one round. Round 0 is the measurement before the first one. */
@@ -33,6 +48,8 @@ export interface ModelRound {
   readonly bytes: number
   /** The messages that the coordinator has sent and received. */
   readonly messages: number
+  /** Only in a round that lacks a worker. */
+  readonly missing?: RoundGaps
 }
 
 /** What the coordinator reports to `onEvent`. */
@@ -59,6 +76,8 @@ export interface ModelCoordinatorOptions {
   readonly plan: ModelPlan
   /** The weights from which the training begins. */
   readonly model: Model
+  /** How long the training waits for a further worker once one is there, in ms. The default is a minute. */
+  readonly gatherMs?: number
   /** Stops the training when it aborts. */
   readonly signal: AbortSignal
   /** Called for each event of the training. */

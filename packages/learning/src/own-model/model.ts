@@ -1,15 +1,17 @@
-// A model of any kind, as named tensors. Its values lie in one list, so that the same code averages the weights
-// of every model. Files and messages have the safetensors format, which PyTorch and JAX read without copies.
+// A model of any kind, as named tensors. Files and messages have the safetensors format, which PyTorch and JAX read
+// without copies.
 
 import { err, ok, type Result } from '@myelin/base'
-import { weightsFromBytes, weightsToBytes } from '../federated.ts'
-import { networkParametersMax } from '../limits.ts'
+import { modelWeightsMax } from '../limits.ts'
 import {
   decodeSafetensors,
   encodeSafetensors,
   type SafetensorsFault,
   type Tensor,
 } from '../tensors/safetensors.ts'
+import { sizeOf, valuesOf, withValues } from './tensor-values.ts'
+
+export type Tensors = ReadonlyMap<string, Tensor>
 
 /** The weights of a model. */
 export interface Model {
@@ -17,6 +19,11 @@ export interface Model {
   readonly shapes: ReadonlyMap<string, readonly number[]>
   /** The values of all tensors, one after the other. */
   readonly weights: Float32Array
+  /**
+   * The tensors of other types than F32. They keep their type, and their precision wherever `weights` still has the
+   * nearest 32-bit float.
+   */
+  readonly exact?: ReadonlyMap<string, Tensor>
 }
 
 /** Why a model, or an update for one, is refused. */
@@ -24,68 +31,77 @@ export type ModelFault =
   | SafetensorsFault
   | 'model_not_finite'
   | 'model_size_wrong'
-  /** All tensors must have the type F32. */
+  /** A value of an update does not fit the type of its tensor. */
   | 'model_type_wrong'
   /** The tensors have other names or shapes than those of the training. */
   | 'model_tensors_differ'
 
-/** Reads a safetensors file whose tensors all have the type F32. */
+/** Reads a safetensors file. Its tensors may have any type, and infinities, as masks do, but no NaN. */
 export function modelFromFile(bytes: Uint8Array): Result<Model, ModelFault> {
   const read = decodeSafetensors(bytes)
   if (!read.ok) return read
-  const shapes = new Map([...read.value].map(([name, { shape }]) => [name, shape]))
-  return gather(read.value, shapes)
+  const count = countOf(read.value)
+  if (count === 0 || count > modelWeightsMax) return err('model_size_wrong')
+  const model = modelOf(read.value)
+  return model.weights.includes(Number.NaN) ? err('model_not_finite') : ok(model)
 }
 
 /** Returns the model as a safetensors file. */
 export function modelToFile(
-  { shapes, weights }: Model,
+  model: Model,
   metadata: Readonly<Record<string, string>> = {},
 ): Uint8Array {
-  let at = 0
-  const tensors = [...shapes].map(([name, shape]): [string, Tensor] => {
-    const from = at
-    at += sizeOf(shape)
-    return [name, { type: 'F32', shape, data: weightsToBytes(weights.subarray(from, at)) }]
-  })
   // Unlike an assignment, this makes an ordinary property of every name.
-  return encodeSafetensors(Object.fromEntries(tensors), metadata)
+  return encodeSafetensors(Object.fromEntries(tensorsOf(model)), metadata)
 }
 
-/** Reads the weights that a worker has sent, which must be those of the same tensors. */
-export function weightsOfModel(
-  bytes: Uint8Array,
-  { shapes }: Pick<Model, 'shapes'>,
-): Result<Float32Array, ModelFault> {
-  const read = decodeSafetensors(bytes)
-  if (!read.ok) return read
-  const isSame =
-    read.value.size === shapes.size &&
-    [...shapes].every(([name, shape]) => read.value.get(name)?.shape.join() === shape.join())
-  if (!isSame) return err('model_tensors_differ')
-  const model = gather(read.value, shapes)
-  return model.ok ? ok(model.value.weights) : model
+export function countOf(tensors: Tensors): number {
+  return tensors.values().reduce((sum, tensor) => sum + sizeOf(tensor), 0)
 }
 
-function gather(
-  tensors: ReadonlyMap<string, Tensor>,
-  shapes: Model['shapes'],
-): Result<Model, ModelFault> {
-  if ([...tensors.values()].some(({ type }) => type !== 'F32')) return err('model_type_wrong')
-  const count = [...shapes.values()].reduce((sum, shape) => sum + sizeOf(shape), 0)
-  if (count === 0 || count > networkParametersMax) return err('model_size_wrong')
-  const weights = new Float32Array(count)
+export function modelOf(tensors: Tensors): Model {
+  const weights = new Float32Array(countOf(tensors))
   let at = 0
-  for (const name of shapes.keys()) {
-    const { data } = tensors.get(name)!
-    const values = weightsFromBytes(data, data.length / 4)
-    if (!values.ok) return err('model_not_finite')
-    weights.set(values.value, at)
-    at += values.value.length
+  for (const tensor of tensors.values()) {
+    weights.set(valuesOf(tensor), at)
+    at += sizeOf(tensor)
   }
-  return ok({ shapes, weights })
+  const shapes = new Map([...tensors].map(([name, { shape }]) => [name, shape]))
+  const exact = new Map([...tensors].filter(([, { type }]) => type !== 'F32'))
+  return { shapes, weights, ...(exact.size > 0 && { exact }) }
 }
 
-function sizeOf(shape: readonly number[]): number {
-  return shape.reduce((product, one) => product * one, 1)
+/** The result shares the memory of the model. */
+export function tensorsOf({ shapes, weights, exact }: Model): Tensors {
+  let end = 0
+  return new Map(
+    [...shapes].map(([name, shape]): [string, Tensor] => {
+      const part = weights.subarray(end, end + sizeOf({ shape }))
+      end += part.length
+      const like = exact?.get(name)
+      const data = new Uint8Array(part.buffer, part.byteOffset, part.byteLength)
+      if (like === undefined) return [name, { type: 'F32', shape, data }]
+      const values = new Float64Array(valuesOf(like))
+      for (let at = 0; at < values.length; at += 1)
+        if (Math.fround(values[at]!) !== part[at]) values[at] = part[at]!
+      return [name, withValues(like, values)]
+    }),
+  )
+}
+
+/** Says how the names or shapes of tensors differ from those of the model, if they do. */
+export function differenceOf(tensors: Tensors, model: Tensors): string | undefined {
+  for (const [name, { shape }] of model) {
+    const found = tensors.get(name)?.shape
+    if (found === undefined) return `${theTensor(name)} is missing`
+    if (found.join() !== shape.join())
+      return `${theTensor(name)} has the shape [${found.slice(0, 16).join(', ')}] instead of [${shape.join(', ')}]`
+  }
+  const other = tensors.keys().find((name) => !model.has(name))
+  return other === undefined ? undefined : `${theTensor(other)} is not in the model`
+}
+
+/** The name may be the choice of a peer. */
+export function theTensor(name: string): string {
+  return `the tensor ${JSON.stringify(name.slice(0, 200))}`
 }

@@ -3,7 +3,7 @@
 // near the honest ones at the same time, unless they do no harm.
 
 /** Returns the places of the vectors, from the best score to the worst. */
-export function rankByKrum(vectors: readonly Float32Array[], outliers: number): number[] {
+export function rankByKrum(vectors: readonly ArrayLike<number>[], outliers: number): number[] {
   const near = Math.max(1, vectors.length - outliers - 2)
   const distances = vectors.map(() => new Float64Array(vectors.length))
   for (let a = 0; a < vectors.length; a += 1) {
@@ -20,7 +20,7 @@ export function rankByKrum(vectors: readonly Float32Array[], outliers: number): 
   return vectors.map((_, at) => at).sort((a, b) => scores[a]! - scores[b]!)
 }
 
-function squaredDistance(a: Float32Array, b: Float32Array): number {
+function squaredDistance(a: ArrayLike<number>, b: ArrayLike<number>): number {
   let squares = 0
   for (let at = 0; at < a.length; at += 1) squares += (a[at]! - b[at]!) ** 2
   return squares

@@ -19,6 +19,8 @@ export const robustRules = [
   'geometric-median',
 ] as const
 
+type Vector = Float32Array | Float64Array
+
 /** The name of a rule. */
 export type RobustRule = (typeof robustRules)[number]
 
@@ -26,11 +28,11 @@ export type RobustRule = (typeof robustRules)[number]
  * Combines updates by a rule that `outliers` of them cannot mislead. By default these are as many as
  * the rule allows, up to a third.
  */
-export function combineRobustly(
+export function combineRobustly<Values extends Vector = Float32Array>(
   rule: RobustRule,
-  vectors: readonly Float32Array[],
+  vectors: readonly Values[],
   outliers: number = outliersMax(rule, vectors.length),
-): Float32Array {
+): Values {
   const length = vectors[0]?.length ?? 0
   const areEqual = vectors.length > 0 && vectors.every((vector) => vector.length === length)
   demand(areEqual, 'LEARNING_WEIGHTS_INVALID', 'pass one update or more, of the same length')
@@ -40,7 +42,7 @@ export function combineRobustly(
     'LEARNING_OPTION_INVALID',
     `${rule} cannot withstand ${outliers} outliers among ${vectors.length} updates`,
   )
-  return combine[rule](vectors, outliers)
+  return combine[rule](vectors, outliers) as Values
 }
 
 /** The most outliers that a rule withstands. Krum needs n >= 2f + 3. */
@@ -52,7 +54,7 @@ function outliersMax(rule: RobustRule, count: number): number {
   return Math.min(outliersMost(rule, count), Math.floor(count / 3))
 }
 
-type Combine = (vectors: readonly Float32Array[], outliers: number) => Float32Array
+type Combine = (vectors: readonly Vector[], outliers: number) => Vector
 
 const combine: Readonly<Record<RobustRule, Combine>> = {
   'trimmed-mean': (vectors, outliers) => meanOfMiddle(vectors, outliers),
@@ -69,8 +71,8 @@ const combine: Readonly<Record<RobustRule, Combine>> = {
 }
 
 /** For each weight, the mean without the `cut` highest and the `cut` lowest values. */
-function meanOfMiddle(vectors: readonly Float32Array[], cut: number): Float32Array {
-  const mean = new Float32Array(vectors[0]!.length)
+function meanOfMiddle(vectors: readonly Vector[], cut: number): Vector {
+  const mean = vectors[0]!.slice()
   const values = new Float64Array(vectors.length)
   const end = vectors.length - cut
   for (let at = 0; at < mean.length; at += 1) {
@@ -87,8 +89,8 @@ const weiszfeldSteps = 32
 /** Keeps the weight of an update finite if the median lies on it. */
 const distanceMin = 1e-8
 
-function geometricMedian(vectors: readonly Float32Array[]): Float32Array {
-  let median = meanOfMiddle(vectors, 0)
+function geometricMedian(vectors: readonly Vector[]): Vector {
+  const median = meanOfMiddle(vectors, 0)
   for (let step = 0; step < weiszfeldSteps; step += 1) {
     const pulls = vectors.map((vector) => 1 / Math.max(distanceMin, distance(vector, median)))
     const total = pulls.reduce((sum, pull) => sum + pull, 0)
@@ -97,12 +99,12 @@ function geometricMedian(vectors: readonly Float32Array[]): Float32Array {
       const share = pulls[of]! / total
       for (let at = 0; at < next.length; at += 1) next[at]! += share * vector[at]!
     }
-    median = Float32Array.from(next)
+    median.set(next)
   }
   return median
 }
 
-function distance(a: Float32Array, b: Float32Array): number {
+function distance(a: Vector, b: Vector): number {
   let squares = 0
   for (let at = 0; at < a.length; at += 1) squares += (a[at]! - b[at]!) ** 2
   return Math.sqrt(squares)

@@ -76,7 +76,7 @@ export class ServerOptimiser {
   }
 
   /** Returns the next global weights, in new memory. `mean` is that of the updated weights. */
-  step(weights: Float32Array, mean: Float32Array): Float32Array {
+  step<Values extends Float32Array | Float64Array>(weights: Values, mean: Values): Values {
     const { rate, momentum, looksAhead = false } = this.#rates
     const square = squareOf[this.#strategy]
     if (this.#velocity.length !== weights.length) {
@@ -94,6 +94,6 @@ export class ServerOptimiser {
       const squares = square(this.#squares[at]!, change)
       this.#squares[at] = squares
       return weight + (rate * velocity) / (Math.sqrt(squares) + adaptivity)
-    })
+    }) as Values
   }
 }

@@ -59,6 +59,6 @@ async function readModel(path: string, bytes: Uint8Array) {
   const { modelFromFile } = await import('../../index.ts')
   const model = modelFromFile(bytes)
   if (model.ok) return model.value
-  const mend = 'save 32-bit floats with safetensors, and at most 4,000,000 of them'
+  const mend = 'save it with safetensors, without NaN, and with at most 250,000,000 weights'
   throw new CliError('CLI_INPUT', `${path} is not a usable model (${model.fault}); ${mend}`)
 }

@@ -10,6 +10,7 @@ import { Child, reasonOf } from '../swarm/child.ts'
 import { coordinateTraining, trainingOf } from '../swarm/coordinate-training.ts'
 import { coordinateModel } from './coordinate-model.ts'
 import { isOwnModel, type LearnOptionValues, modelPlanOf, trainingValues } from './learn-options.ts'
+import { gapNotes } from './round-gaps.ts'
 import {
   enter,
   heartbeatMs,
@@ -137,6 +138,7 @@ export class LastingTraining {
     const { output } = this.#options
     if (output.isJson) output.record(line, () => '')
     else if (this.#block === undefined) this.#tellPlainly(line)
+    for (const note of gapNotes(this.#record, line)) this.#note(note)
     if (isNews || Date.now() - this.#writtenMs > writeMsMin) this.#save()
     this.#draw()
   }

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { shellWord, utf8Encode } from '@myelin/base'
 import type { OptionSpecs } from '@myelin/command'
 import { CliError } from '@myelin/command'
-import type { ModelEvent } from '../../own-model/model-events.ts'
+import type { ModelEvent, RoundGaps } from '../../own-model/model-events.ts'
 import type { SwarmPlan } from '../../plan.ts'
 import type { SwarmEvent } from '../../swarm-events.ts'
 import type { CoordinatorLine } from '../swarm/events.ts'
@@ -46,6 +46,8 @@ export interface MeasuredRound {
   readonly metrics: Readonly<Record<string, number>>
   readonly bytes: number
   readonly endedMs: number
+  /** Only in a round that lacks a worker. */
+  readonly missing?: RoundGaps
 }
 
 export type TrainingState = 'waiting' | 'training' | 'ended' | 'stopped'
@@ -176,8 +178,9 @@ function enterEvent(record: TrainingRecord, event: SwarmEvent | ModelEvent): boo
       return true
     }
     case 'model-measured': {
-      const { round, updates, metrics, bytes } = event
-      addResult(record, { round, updates, metrics, bytes, endedMs: Date.now() })
+      const { round, updates, metrics, bytes, missing } = event
+      const result = { round, updates, metrics, bytes, endedMs: Date.now() }
+      addResult(record, { ...result, ...(missing && { missing }) })
       return true
     }
     default:

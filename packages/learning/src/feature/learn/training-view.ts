@@ -3,6 +3,7 @@
 
 import { shellWord } from '@myelin/base'
 import { alignColumns, chartLines, printable, shortenIds } from '@myelin/command'
+import { gapSummary } from './round-gaps.ts'
 import { metricOf, stateOf, type TrainingRecord } from './training-record.ts'
 
 const barCells = 12
@@ -48,6 +49,7 @@ export function trainingLines(
   const format = (value: number) => formatMetric(metric ?? '', value)
   return [
     headline(record, home),
+    ...gapSummary(record),
     ...(rows.length === 0
       ? []
       : ['', ...alignColumns([['WORKER', 'AGENT', 'STATE', 'UPDATES'], ...rows])]),

@@ -1,0 +1,35 @@
+// Says which rounds lack a worker, and why. Their figures are those of other data than the user expects.
+
+import { printable } from '@myelin/command'
+import type { RoundGaps } from '../../own-model/model-events.ts'
+import type { TrainingLine, TrainingRecord } from './training-record.ts'
+
+const reasonLengthMax = 300
+
+/** What to say at once about a line of the coordinator. */
+export function gapNotes(record: TrainingRecord, line: TrainingLine): string[] {
+  if (line.event !== 'swarm' || line.swarm.kind !== 'model-measured') return []
+  const { round, missing } = line.swarm
+  return missing === undefined ? [] : [gapText(record, round, missing)]
+}
+
+/** What to say about the whole training. */
+export function gapSummary(record: TrainingRecord): string[] {
+  const short = record.results.filter(({ missing }) => missing !== undefined)
+  const last = short.at(-1)
+  if (last?.missing === undefined) return []
+  const others = short.length > 1 ? [`${short.length} rounds lack a worker; the last of them:`] : []
+  return [...others, gapText(record, last.round, last.missing)]
+}
+
+function gapText({ workers }: TrainingRecord, round: number, gaps: RoundGaps): string {
+  const counts = Object.entries({ update: gaps.updates, measurement: gaps.measurements })
+    .filter(([, count]) => count > 0)
+    .map(([what, count]) => `${count} ${what}${count === 1 ? '' : 's'}`)
+  const reasons = Object.entries(gaps.reasons).map(([agent, reason]) => {
+    const name = workers.find((worker) => worker.agent === agent)?.name ?? agent
+    return printable(`${name} ${reason}`, reasonLengthMax)
+  })
+  const why = reasons.join('; ') || 'not all workers have joined'
+  return `round ${round} lacks ${counts.join(' and ')}: ${why}`
+}

@@ -1,0 +1,68 @@
+// Reads the weights that a worker has sent. They may have other types than the model, since an ordinary step in NumPy
+// widens them. Their number of examples and their size have no bound unless the plan sets one.
+
+import type { NeuralUpdate } from '@myelin/wire'
+import { decodeSafetensors, type Tensor } from '../tensors/safetensors.ts'
+import { differenceOf, type Tensors, theTensor } from './model.ts'
+import type { ModelPlan } from './model-events.ts'
+import { isFloat, rangeOf, valuesOf } from './tensor-values.ts'
+
+/** The name of any model that only the workers know, in the updates that they send. */
+const ownModel = 'own'
+/** How updates of such a model are encoded. */
+const modelEncoding = 'safetensors'
+
+export interface UpdateRefusal {
+  readonly reason: string
+  /** What the worker and the user are told. */
+  readonly detail: string
+}
+
+export function readUpdate(
+  { model: name, kind, encoding, data, examples }: NeuralUpdate,
+  model: Tensors,
+  { examplesMax = Number.MAX_SAFE_INTEGER, weightMax = Number.POSITIVE_INFINITY }: ModelPlan,
+): { readonly tensors: Tensors } | UpdateRefusal {
+  if (name !== ownModel || kind !== 'weights' || encoding !== modelEncoding) {
+    const reason = 'the update is of another kind or for another model'
+    return { reason, detail: `${reason}; send the tensors by their names` }
+  }
+  if (!(Number.isInteger(examples) && examples >= 0 && examples <= examplesMax)) {
+    const detail = `the update claims ${examples} examples, and the most is ${examplesMax}`
+    return { reason: 'update_examples_invalid', detail }
+  }
+  const read = decodeSafetensors(data)
+  if (!read.ok) return { reason: read.fault, detail: `the update cannot be read (${read.fault})` }
+  const difference = differenceOf(read.value, model)
+  if (difference !== undefined) return { reason: 'model_tensors_differ', detail: difference }
+  // The mean of no rows is NaN, and such an update does not count anyway.
+  if (examples === 0) return { tensors: read.value }
+  for (const [name, before] of model) {
+    const fault = faultOf(read.value.get(name)!, before, weightMax)
+    if (fault !== undefined) return { ...fault, detail: `${theTensor(name)} ${fault.detail}` }
+  }
+  return { tensors: read.value }
+}
+
+function faultOf(tensor: Tensor, before: Tensor, weightMax: number): UpdateRefusal | undefined {
+  const [lowest, highest] = rangeOf(before.type)
+  const bound = isFloat(before.type) ? weightMax : Number.POSITIVE_INFINITY
+  const [least, most] = [Math.max(lowest, -bound), Math.min(highest, bound)]
+  const values = valuesOf(tensor)
+  let old: ArrayLike<number> | undefined
+  for (let at = 0; at < values.length; at += 1) {
+    const value = values[at]!
+    if (value >= least && value <= most) continue
+    old ??= valuesOf(before)
+    // A mask keeps its infinities.
+    if (value === old[at]) continue
+    if (!Number.isFinite(value)) {
+      const detail = `contains ${value}; look for empty cells, or lower the learning rate`
+      return { reason: 'model_not_finite', detail }
+    }
+    return Math.abs(value) > bound
+      ? { reason: 'update_norm_excessive', detail: `has a weight beyond the bound of ${bound}` }
+      : { reason: 'model_type_wrong', detail: `has a value that ${before.type} cannot hold` }
+  }
+  return undefined
+}
