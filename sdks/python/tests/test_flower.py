@@ -86,6 +86,26 @@ class Flower(unittest.IsolatedAsyncioTestCase):
         self.assertAlmostEqual(float(slope[0]), 2, delta=0.1)
         self.assertAlmostEqual(float(height[0]), -1, delta=0.1)
 
+    async def test_an_app_may_return_doubles_in_a_list_and_need_not_evaluate(self):
+        import numpy as np
+        from flwr.app import ArrayRecord, Message, RecordDict
+        from flwr.clientapp import ClientApp
+
+        from myelin import flower
+        from myelin.training import Training
+
+        app = ClientApp()
+
+        @app.train()
+        def train(message, _context):
+            (slope,) = message.content["arrays"].to_numpy_ndarrays()
+            return Message(RecordDict({"arrays": ArrayRecord([slope + np.ones(1)])}), reply_to=message)
+
+        async with Training({"slope": np.zeros(1, "f4")}, workers=1, rounds=2) as training:
+            await asyncio.wait_for(flower.join(app, training.tokens[0]), 120)
+        slope = training.weights()["slope"]
+        self.assertEqual((slope.tolist(), slope.dtype), ([2], np.float32))
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -55,10 +55,22 @@ class _Client:
         content = self._ask("train", task)
         _, examples = _metrics_of(content)
         (arrays,) = content.array_records.values()
-        return Update({name: array.numpy() for name, array in arrays.items()}, examples)
+        weights = {name: array.numpy() for name, array in arrays.items()}
+        # An app that works with a list of arrays numbers them.
+        if set(weights) != set(task.tensors) and list(weights) == [
+            str(at) for at in range(len(task.tensors))
+        ]:
+            weights = dict(zip(task.tensors, weights.values(), strict=True))
+        return Update(weights, examples)
 
     def evaluate(self, task: Task) -> Measurement:
-        metrics, examples = _metrics_of(self._ask("evaluate", task))
+        try:
+            metrics, examples = _metrics_of(self._ask("evaluate", task))
+        except ValueError as error:
+            # Flower has no public way to ask whether an app evaluates.
+            if not str(error).startswith("No evaluate function registered"):
+                raise
+            return Measurement(1, {})
         return Measurement(examples, metrics)
 
     def _ask(self, kind: str, task: Task) -> Any:

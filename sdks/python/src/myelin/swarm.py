@@ -10,14 +10,16 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import inspect
 import logging
 import math
+import time
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from . import tensors
+from . import _pieces, tensors
 from .digits import read_idx, shard
 from .errors import AgentGone, MyelinError
 from .privacy import Privacy
@@ -41,6 +43,8 @@ _MODEL = "digits-mlp"
 # The names of a model that only the workers know, and of the form of its weights.
 _OWN_MODEL = "own"
 _ENCODING = "safetensors"
+# Tells the coordinator that this worker knows pieces, and stops when it is refused.
+_REGISTRATION = {"action": "register", "body": bytes([2])}
 
 
 @dataclass(frozen=True)
@@ -115,26 +119,30 @@ async def work(
     evaluate: Evaluate | None = None,
     hides_examples: bool = False,
     on_verdict: Callable[[str], None] = log.info,
+    patience: float = 3600,
 ) -> None:
     """Joins the coordinator that has issued the token, and works until the training ends or this is
-    cancelled. It waits for a coordinator that is away. ``train`` and ``evaluate`` run in a thread unless
-    they are coroutine functions.
+    cancelled. ``train`` and ``evaluate`` run in a thread unless they are coroutine functions.
+
+    Raises :class:`MyelinError` with the reason if an update is refused, if the training fails, or if the
+    coordinator is away for ``patience`` seconds.
 
     With ``hides_examples``, you say that ``train`` does what ``Task.privacy`` asks for. Without it, a
     training with a privacy budget is refused."""
     coordinator = (await agent.join(token, roles=["coordinator"]))["agent"]
     worker = _Worker(agent, coordinator, train, evaluate, hides_examples)
-    failures = 0
+    failures, away_since = 0, 0.0
     while True:
         try:
-            await agent.request(coordinator, "coordination", {"action": "register", "body": b""})
-            failures = 0
+            await worker.register()
             while True:
                 question = {"action": "request-task", "body": b""}
                 answer = await agent.request(coordinator, "coordination", question, timeout=_TASK_SECONDS)
                 if answer.type != "task-assignment":
+                    failures = 0
                     continue
                 verdict = await worker.work_on(answer.value)
+                failures = 0
                 if verdict is None:
                     return
                 on_verdict(verdict)
@@ -143,9 +151,14 @@ async def work(
         except MyelinError as error:
             if error.kind != "recoverable":
                 raise
+            if failures == 0:
+                away_since = time.monotonic()
+            if time.monotonic() - away_since >= patience:
+                message = f"the coordinator has been away for {patience:g} s: {error.message}"
+                raise MyelinError("LEARNING_SWARM_FAILED", message) from error
             failures += 1
             log.info("the coordinator is away: %s", error)
-            await asyncio.sleep(min(0.1 * 2**failures, _RETRY_SECONDS_MAX))
+            await asyncio.sleep(min(0.1 * 2 ** min(failures, 10), _RETRY_SECONDS_MAX))
 
 
 # Parameters of tasks that need an answer of another kind.
@@ -164,12 +177,37 @@ class _Worker:
     evaluate: Evaluate | None
     hides_examples: bool
 
+    async def register(self) -> None:
+        try:
+            await self.agent.request(self.coordinator, "coordination", _REGISTRATION)
+        except MyelinError as error:
+            if error.code != "FABRIC_HANDLER_REFUSED" or "try again later" in error.message:
+                raise
+            raise MyelinError(error.code, error.message, "usage") from error
+
     async def work_on(self, assignment: dict[str, Any]) -> str | None:
         """Returns what the coordinator says to the result. None if the training has ended."""
         if assignment["kind"] == "end":
             return None
+        if assignment["kind"] == "failed":
+            raise MyelinError("LEARNING_SWARM_FAILED", _text(assignment["body"]))
         try:
-            task = _read_task(assignment)
+            return await self._do(assignment)
+        except Exception as error:
+            if not isinstance(error, MyelinError) or error.kind != "recoverable":
+                # The round need not wait. The text of the error stays here, since it may quote the data.
+                status = {"state": "failed", "task_id": assignment["task_id"], "detail": type(error).__name__}
+                with contextlib.suppress(MyelinError):
+                    await self._tell(status)
+            raise
+
+    async def _do(self, assignment: dict[str, Any]) -> str:
+        size = assignment["parameters"].get("modelBytes")
+        body = assignment["body"] if size is None else await _pieces.fetch(self.agent, self.coordinator, size)
+        if body is None:
+            return "too-late"
+        try:
+            task = _read_task({**assignment, "body": body})
         except (AttributeError, KeyError, OverflowError, TypeError, ValueError) as error:
             raise MyelinError(
                 "LEARNING_TASK_INVALID", f"a task cannot be read: {error!r}", "recoverable"
@@ -179,7 +217,7 @@ class _Worker:
             return await self._measure(task)
         await self._tell({"state": "busy", "task_id": task.id, "progress": 0.0})
         update = await _call(self.train, task)
-        message = {
+        message: dict[str, Any] = {
             "task_id": task.id,
             "round": task.round,
             "kind": "weights",
@@ -188,7 +226,15 @@ class _Worker:
         # A loss says something about the examples.
         if update.loss is not None and task.privacy is None and math.isfinite(update.loss):
             message["loss"] = float(update.loss)
-        answer = await self.agent.request(self.coordinator, "neural-update", message | _write(update))
+        message |= _write(update, task)
+        rest = await _pieces.send_ahead(self.agent, self.coordinator, message["data"])
+        if rest is None:
+            return "too-late"
+        message["data"] = rest
+        answer = await self.agent.request(self.coordinator, "neural-update", message, timeout=_pieces.SECONDS)
+        if answer.value["action"] == "rejected" and answer.value["body"]:
+            reason = f"the update of round {task.round} was refused: {_text(answer.value['body'])}"
+            raise MyelinError("LEARNING_WEIGHTS_INVALID", reason, "usage")
         return str(answer.value["action"])
 
     def _require_able(self, task: Task) -> None:
@@ -218,6 +264,10 @@ class _Worker:
 
     async def _tell(self, status: dict[str, Any]) -> None:
         await self.agent.send(self.coordinator, "status-update", status)
+
+
+def _text(body: bytes) -> str:
+    return "".join(sign if sign.isprintable() else " " for sign in str(body[:2000], "utf-8", "replace"))
 
 
 def _is_budget_usable(parameters: Mapping[str, Any]) -> bool:
@@ -253,11 +303,21 @@ def _read_task(assignment: dict[str, Any]) -> Task:
     )
 
 
-def _write(update: Update) -> dict[str, Any]:
+def _without_aliases(weights: Mapping[str, Any], task: Task) -> dict[str, Any]:
+    """A file has tied weights under one name, and ``state_dict()`` under each of theirs."""
+
+    def identity(tensor: Any) -> Any:
+        return (tensor.data_ptr(), tensor.shape) if hasattr(tensor, "data_ptr") else id(tensor)
+
+    known = {identity(tensor) for name, tensor in weights.items() if name in task.tensors}
+    return {name: one for name, one in weights.items() if name in task.tensors or identity(one) not in known}
+
+
+def _write(update: Update, task: Task) -> dict[str, Any]:
     import numpy as np
 
     if isinstance(update.weights, Mapping):
-        data = tensors.pack(update.weights)
+        data = tensors.pack(_without_aliases(dict(update.weights), task))
         return {"model": _OWN_MODEL, "encoding": _ENCODING, "shapes": [], "data": data}
     weights = np.ascontiguousarray(update.weights, "<f4").reshape(-1)
     return {"model": _MODEL, "shapes": [[weights.size]], "data": weights.tobytes()}

@@ -1,7 +1,8 @@
 """Named arrays as payloads, in the safetensors format: 8 bytes length of the header (little-endian),
 a JSON header, and the data of the arrays one after the other.
 
-Reading makes no copies: the arrays share the memory of the message. https://huggingface.co/docs/safetensors"""
+Reading makes no copies: the arrays share the memory of the message. NumPy has no bfloat16, so such a
+tensor is read as 32-bit floats with the same values. https://huggingface.co/docs/safetensors"""
 
 from __future__ import annotations
 
@@ -15,27 +16,34 @@ if TYPE_CHECKING:
 
 _NAMES = {
     "F64": "f8", "F32": "f4", "F16": "f2", "I64": "i8", "I32": "i4", "I16": "i2", "I8": "i1",
-    "U64": "u8", "U32": "u4", "U16": "u2", "U8": "u1", "BOOL": "?",
+    "U64": "u8", "U32": "u4", "U16": "u2", "U8": "u1", "BOOL": "?", "BF16": "u2",
 }  # fmt: skip
-_HEADER_BYTES_MAX = 1 << 20
+_HEADER_BYTES_MAX = 100_000_000
 
 
 def pack(arrays: Mapping[str, Any], metadata: Mapping[str, str] | None = None) -> bytearray:
-    """Encodes NumPy arrays, or PyTorch tensors of the CPU."""
+    """Encodes NumPy arrays, or PyTorch tensors."""
     import numpy as np
 
-    names = {np.dtype(form): name for name, form in _NAMES.items()}
+    names = {np.dtype(form): name for name, form in _NAMES.items() if name != "BF16"}
     header: dict[str, Any] = {"__metadata__": dict(metadata)} if metadata else {}
     parts = []
     end = 0
     for name, given in arrays.items():
-        array = np.asarray(given.detach().cpu() if hasattr(given, "detach") else given)
+        is_brain_float = str(getattr(given, "dtype", "")).endswith("bfloat16")
+        if hasattr(given, "detach"):
+            given = given.detach().cpu()
+            given = given.float() if is_brain_float else given
+        array = np.asarray(given)
+        if is_brain_float:
+            # It is the upper half of a 32-bit float.
+            array = np.asarray(array.astype("f4").view("u4") >> 16).astype("u2")
         array = np.ascontiguousarray(array).reshape(array.shape)
         array = array.astype(array.dtype.newbyteorder("<"), copy=False)
         if array.dtype not in names:
             raise TypeError(f"{name} has the type {array.dtype}, which a message cannot carry")
         header[name] = {
-            "dtype": names[array.dtype],
+            "dtype": "BF16" if is_brain_float else names[array.dtype],
             "shape": list(array.shape),
             "data_offsets": [end, end + array.nbytes],
         }
@@ -69,6 +77,8 @@ def unpack(payload: bytes | bytearray | memoryview) -> dict[str, np.ndarray]:
             if not 0 <= begin <= end <= len(data):
                 raise ValueError
             array = np.frombuffer(data[begin:end], dtype=np.dtype(form).newbyteorder("<"))
+            if entry["dtype"] == "BF16":
+                array = (array.astype("u4") << 16).view("f4")
             arrays[name] = array.reshape(shape)
         except (KeyError, TypeError, ValueError) as error:
             raise ValueError(f"the tensor {name!r} is malformed") from error

@@ -1,0 +1,71 @@
+"""``Training`` and ``work`` away from the happy path."""
+
+import asyncio
+import tempfile
+import unittest
+
+import myelin
+
+try:
+    import numpy as np
+
+    from myelin.swarm import Update, work
+    from myelin.training import Training
+except ImportError:
+    np = None
+
+
+async def worker(token, train):
+    async with myelin.Agent(name="worker") as agent:
+        await asyncio.wait_for(work(agent, token, train), 120)
+
+
+def add_one(task):
+    return Update({name: value + np.float64(1) for name, value in task.tensors.items()}, 5)
+
+
+@unittest.skipIf(np is None, "NumPy is not installed")
+class OwnModel(unittest.IsolatedAsyncioTestCase):
+    async def test_an_error_of_the_command_is_raised_as_it_is(self):
+        with self.assertRaisesRegex(myelin.MyelinError, "medain"):
+            async with Training({"w": np.zeros(1)}, workers=1, epochs=3, average="medain"):
+                pass
+
+    async def test_a_refusal_ends_worker_and_training_which_then_goes_on_with_a_large_model(self):
+        home = self.enterContext(tempfile.TemporaryDirectory())
+        first = {"count": np.array(0), "half": np.zeros(1, "f2"), "large": np.arange(5_000_000, dtype="f4")}
+
+        def spoil(task):
+            update = add_one(task)
+            return update if task.round == 1 else Update({**update.weights, "half": np.array([1e9])}, 5)
+
+        async with Training(first, workers=1, rounds=2, home=home) as training:
+            with self.assertRaisesRegex(myelin.MyelinError, 'round 2 was refused: the tensor "half"'):
+                await worker(training.tokens[0], spoil)
+            with self.assertRaisesRegex(myelin.MyelinError, 'LEARNING_SWARM_FAILED.*"half"'):
+                _ = [result async for result in training]
+        with self.assertRaisesRegex(myelin.MyelinError, "other tensors"):
+            async with Training({"w": np.zeros(1)}, workers=1, rounds=2, home=home):
+                pass
+        async with Training(first, workers=1, rounds=2, home=home) as training:
+            await worker(training.tokens[0], add_one)
+            self.assertEqual([result.round async for result in training], [0, 1, 2])
+        for name, value in training.weights().items():
+            np.testing.assert_array_equal(value, first[name] + 2, strict=True)
+
+    async def test_a_round_names_the_worker_that_has_failed_but_not_its_data(self):
+        def fail(_task):
+            raise KeyError("a patient")
+
+        async with Training({"w": np.zeros(1)}, workers=2, rounds=1) as training:
+            working = map(worker, training.tokens, (add_one, fail))
+            ends = await asyncio.gather(*working, return_exceptions=True)
+            last = [result async for result in training][-1]
+        self.assertEqual([type(end) for end in ends], [type(None), KeyError])
+        self.assertEqual((last.updates, last.missing, last.unmeasured), (1, 1, 1))
+        self.assertEqual(list(last.reasons.values()), ["has failed: KeyError"])
+        self.assertEqual(training.weights()["w"].tolist(), [1])
+
+
+if __name__ == "__main__":
+    unittest.main()
