@@ -23,7 +23,11 @@ export function markersOf(missing: readonly string[] = usualMarkers): ReadonlySe
 /** A text in the one form in which it is compared. */
 export function cleanText(text: string): string {
   const trimmed = text.trim()
-  return /\r|[^ -\u02ff]/.test(trimmed) ? trimmed.replace(/\r\n?/g, '\n').normalize('NFC') : trimmed
+  if (!/[^ -~]/.test(trimmed)) return trimmed
+  return trimmed
+    .replace(/\r\n?/g, '\n')
+    .replace(/[\u00a0\u202f]/g, ' ')
+    .normalize('NFC')
 }
 
 /** The name of a column. pandas calls its index "Unnamed: 0" after it has read it from a file. */
@@ -59,7 +63,10 @@ export function plainNumber(text: string, markCode: number): number {
 
 /** The number that a clean text is with this decimal mark. Codes such as 007 are none. */
 export function numberOf(text: string, mark: Mark): number | undefined {
-  const match = patterns[mark].exec(text)
+  const first = text.charCodeAt(0)
+  // Of the characters that can begin a number, only a minus sign and wide forms lie above the digits.
+  if (first > 0x39 && first !== 0x2212 && first < 0xff0b) return undefined
+  const match = patterns[mark].exec(text) ?? patterns[mark].exec(usualForm(text))
   if (match === null || address.test(text)) return undefined
   const [, sign, grouped = '', fraction, exponent] = match
   const whole = grouped.replace(/\D/g, '')
@@ -73,6 +80,15 @@ export function numberOf(text: string, mark: Mark): number | undefined {
 
 export function isNumber(text: string): boolean {
   return (numberOf(text, '.') ?? numberOf(text, ',')) !== undefined
+}
+
+/**
+ * Wide digits, and the (1.5) and 1.5- of accounting. Without a mark, (1) and 1- are more likely names of
+ * categories.
+ */
+function usualForm(text: string): string {
+  if (/^[\uff0b-\uff19]+$/.test(text)) return text.normalize('NFKC')
+  return /[.,]\d/.test(text) ? text.replace(/^\((.*)\)$|^(.*)-$/, '-$1$2') : text
 }
 
 function numberPattern(mark: string, other: string): RegExp {

@@ -45,8 +45,6 @@ export class DecimalMarks {
     if (!Number.isNaN(plain) && !this.#hasNumberMarkers) return plain
     const text = cleanText(written)
     if (this.#markers.has(text)) return null
-    // Only a minus sign lies above the digits and can begin a number.
-    if (text.charCodeAt(0) > 0x39 && text[0] !== '\u2212') return text
     if (this.#given !== undefined) return numberOf(text, this.#given) ?? text
     const point = numberOf(text, '.')
     const comma = numberOf(text, ',')

@@ -92,23 +92,27 @@ function fitOf(rows: readonly Row[], delimiter: string): number {
   return (2 * cut.length + even.length) / rows.length + clean.length / cells.length
 }
 
-/** How many rows stand above the header. They fill at most half of the table's width. */
+/** How many rows stand above the header. They are shorter than the others, or at most half filled. */
 function titlesIn(rows: readonly Row[]): number {
-  const filled = rows.map(({ cells }) => cells.filter((cell) => !isBlank(cell)))
+  const filled = rows.map(({ cells }) => cells.map(cleanText).filter((cell) => cell !== ''))
   const usual = usualLength(rows)
   const width = Math.max(...filled.map(({ length }) => Math.min(length, usual)))
   const count = rows.findIndex(({ cells }, at) => {
     // pandas writes ",name" above an index and one column.
     const hasIndex = cells.length === 2 && usual === 2 && isBlank(cells[0]!)
-    return hasIndex || filled[at]!.length > width / 2
+    return hasIndex || (cells.length >= width && filled[at]!.length > width / 2)
   })
   if (count <= 0) return 0
   // If data follows, the row above was a header that lacks names, and is refused as such.
-  const numbers = filled[count]!.filter((cell) => isNumber(cell.trim()))
-  const areYears = numbers.every((cell) => /^(?:19|20)\d\d$/.test(cell.trim()))
-  const areTitles = filled.slice(0, count).every(({ length }) => length === 1)
+  const numbers = filled[count]!.filter(isNumber)
+  if (filled.slice(0, count).some(({ length }) => length > 1)) {
+    const hasNumbersBelow = filled.slice(count + 1, count + 4).some((row) => row.some(isNumber))
+    const isComplete = rows[count]!.cells.slice(1, width).every((cell) => !isBlank(cell))
+    return numbers.length === 0 && isComplete && hasNumbersBelow ? count : 0
+  }
+  const areYears = numbers.every((cell) => /^(?:19|20)\d\d$/.test(cell))
   const isNumbered = numbers.length > 1 && numbers.every((cell, at) => Number(cell) === at)
-  return numbers.length === 0 || (areTitles && (areYears || isNumbered)) ? count : 0
+  return areYears || isNumbered ? count : 0
 }
 
 /** pandas numbers columns without names from 0. */

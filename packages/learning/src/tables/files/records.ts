@@ -67,8 +67,7 @@ export function parseRecords(
   delimiter: string,
   { line, isLast }: { readonly line: number; readonly isLast: boolean },
 ): Parsed {
-  // The parser's other path is the faster one even without quotes.
-  const parser = new Papa.Parser({ delimiter, newline: '\n', fastMode: false })
+  const parser = new Papa.Parser({ delimiter, newline: '\n' })
   const { data, errors, meta }: Papa.ParseResult<string[]> = parser.parse(text, 0, !isLast)
   const hasQuotes = text.includes('"')
   const lines: number[] = []

@@ -59,8 +59,12 @@ export async function* batchesOf(
     await setImmediate()
     signal?.throwIfAborted()
     const length = Math.min(step, count - start)
-    const rows = Array.from({ length }, (_, at) => rowAt(start + at))
-    const lines = rows.map((_, at) => first + start + at + 1)
+    const rows: (readonly Cell[])[] = []
+    const lines: number[] = []
+    for (let at = start; at < start + length; at += 1) {
+      rows.push(rowAt(at))
+      lines.push(first + at + 1)
+    }
     const texts = keepsTexts && { texts: rows.map((row) => row.map((cell) => `${cell ?? ''}`)) }
     yield { rows, lines, progress: (first + start + length) / total, ...texts }
   }

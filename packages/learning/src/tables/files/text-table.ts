@@ -9,6 +9,7 @@ import { breaksIn, isBlank, type Records, readRecords } from './records.ts'
 import { demandDistinct, refusal } from './refusal.ts'
 import type { TableFile } from './table-file.ts'
 import type { TableOptions } from './table-options.ts'
+import { TotalRow } from './total-row.ts'
 
 export async function openTextTable(file: TableFile, options: TableOptions): Promise<Table> {
   const layout = layoutOf(await readStart(file, options), options)
@@ -25,6 +26,7 @@ export async function openTextTable(file: TableFile, options: TableOptions): Pro
   const marks = new DecimalMarks({ name, columns, delimiter, records }, options)
 
   async function* batches({ signal, keepsTexts }: BatchOptions = {}): AsyncGenerator<RowBatch> {
+    const totals = new TotalRow()
     for await (const { records: texts, lines, progress } of records()) {
       signal?.throwIfAborted()
       const rows: Cell[][] = []
@@ -33,8 +35,10 @@ export async function openTextTable(file: TableFile, options: TableOptions): Pro
         await marks.settle(texts[row]![open]!, open, lines[row]!, signal)
         open = convert(texts, lines, marks, rows)
       }
+      totals.watch(rows, lines)
       if (rows.length > 0) yield { rows, lines, progress, ...(keepsTexts && { texts }) }
     }
+    totals.demandNone(name, columns)
   }
   return { name, columns, batches }
 }
@@ -46,11 +50,11 @@ async function readStart(file: TableFile, options: TableOptions): Promise<Start>
   for await (const piece of readText(file, options.encoding)) {
     text += piece.text
     lines += breaksIn(piece.text)
-    if (piece.fault !== undefined) {
-      // Below the first lines, the reading reports it with its column.
-      if (lines < layoutLines) throw refusal({ name, line: lines + 1 }, piece.fault)
-    }
     const wanted = layoutLines + (options.headerLine ?? 0)
+    // Below the first lines, the reading reports a fault with its column.
+    if (piece.fault !== undefined && lines < wanted) {
+      throw refusal({ name, line: lines + 1 }, piece.fault)
+    }
     if (lines > wanted || text.length > layoutCharsMax || piece.fault !== undefined) {
       return { name, text: text.split('\n', wanted + 1).join('\n'), isLast: false }
     }
@@ -120,7 +124,7 @@ function isRepeated(record: readonly string[], { header, places }: Layout): bool
 function unevenRow(record: readonly string[], line: number, layout: Layout): Error {
   const { name, header, lengths, delimiter, firstLine } = layout
   const width = lengths[0]!
-  const fault = `the row has ${record.length} cells, and the header in line ${firstLine} has ${width}.`
+  const fault = `the row has ${record.length} ${record.length === 1 ? 'cell' : 'cells'}, and the header in line ${firstLine} has ${width}.`
   if (record.length < width) {
     const column = header[record.length]?.trim() || record.length + 1
     return refusal({ name, line, column }, `${fault} Add the missing cells, or remove the line.`)

@@ -10,6 +10,9 @@ export function cellOfValue(value: unknown, markers: ReadonlySet<string>): Cell 
     if (Number.isFinite(value)) return isMarked(value, markers) ? null : value + 0
     return Number.isNaN(value) ? null : value > 0 ? 'inf' : '-inf'
   }
+  if (typeof value === 'bigint' && Number.isSafeInteger(Number(value))) {
+    return cellOfValue(Number(value), markers)
+  }
   if (typeof value === 'boolean') return value ? 'True' : 'False'
   if (value instanceof Date) return Number.isNaN(value.getTime()) ? null : dateText(value)
   if (typeof value !== 'string' && typeof value !== 'bigint') return undefined
