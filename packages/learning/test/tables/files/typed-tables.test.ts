@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { csvLine } from '../../../src/tables/files/csv-line.ts'
+import { openTable } from '../../../src/tables/files/open-table.ts'
+import { openParquetTable } from '../../../src/tables/files/parquet-table.ts'
+import { TableFile } from '../../../src/tables/files/table-file.ts'
+import { tableOfRows } from '../../../src/tables/files/table-of-rows.ts'
+import { contentOf, tableFolder } from './saved-table.ts'
+
+const save = tableFolder()
+/** Written by pyarrow from `objects`, in two row groups and with another compression for each column. */
+const parquet = join(import.meta.dirname, 'pyarrow.parquet')
+const objects = [
+  { age: 52, weight: 70.5, city: ' Köln', ok: true, day: new Date('2024-01-02'), id: 2n ** 60n },
+  { weight: Number.NaN, city: 'NA', ok: false, day: null, id: 1n },
+  { id: 2n, age: 3, weight: -1.25, city: '007', day: new Date(0) },
+]
+const expected = [
+  ['age', 'weight', 'city', 'ok', 'day', 'id'],
+  [52, 70.5, 'Köln', 'True', '2024-01-02', '1152921504606846976'],
+  [null, null, null, 'False', null, 1],
+  [3, -1.25, '007', null, '1970-01-01', 2],
+]
+
+test('Parquet, objects and CSV give the same cells', async () => {
+  assert.deepEqual(await contentOf(openTable(parquet)), expected)
+  assert.deepEqual(await contentOf(tableOfRows('rows', objects)), expected)
+  assert.deepEqual(await contentOf(openTable(save(expected.map(csvLine).join('\n')))), expected)
+})
+
+test('Parquet is read by row groups', async () => {
+  const batches = await Array.fromAsync((await openTable(parquet)).batches())
+  assert.deepEqual(
+    batches.map(({ lines }) => lines),
+    [[1, 2], [3]],
+  )
+})
+
+test('a Parquet file that is cut off is refused', async () => {
+  const path = save(readFileSync(parquet).subarray(0, 900))
+  await assert.rejects(openTable(path), { code: 'LEARNING_DATASET_INVALID', message: /Parquet/ })
+})
+
+test('without its package, Parquet is refused with the command that installs it', async () => {
+  const absent = Object.assign(new Error('absent'), { code: 'ERR_MODULE_NOT_FOUND' })
+  const opened = openParquetTable(await TableFile.at(parquet), {}, () => Promise.reject(absent))
+  await assert.rejects(opened, /npm install hyparquet/)
+})
+
+test('a value that is no cell is refused with its row and column', () => {
+  assert.throws(() => tableOfRows('rows', [{ a: 1 }, { a: [1] }]), /rows, line 2, column "a"/)
+  assert.throws(() => tableOfRows('rows', [[1]]), /rows, line 1: a row is an object/)
+})
+
+test('a line of CSV neutralises formulas and leaves numbers alone', () => {
+  const formulas = ['=1+1', '+A1', '-2+3', '@SUM(A1)', ' =1']
+  assert.equal(csvLine(formulas), "'=1+1,'+A1,'-2+3,'@SUM(A1),' =1")
+  assert.equal(csvLine(['=A("x")', '\tx']), `"'=A(""x"")","'\tx"`)
+  assert.equal(csvLine([-3.5, '-3.5', '-3,5', '-1e-7', '-', null]), '-3.5,-3.5,"-3,5",-1e-7,-,')
+  assert.equal(csvLine([null]), '""')
+})
