@@ -41,10 +41,14 @@ const purePackages = [
 ]
 const shellModules =
   /from '(node:(?:net|fs|fs\/promises|dgram|child_process|tls|http|https|os|timers[^']*))'/g
-/** The files that may: the real implementations of base's ports. */
-const shellFiles = ['file-rules', 'http-server', 'system', 'system-clock', 'young-garbage'].map(
-  (name) => `packages/base/src/${name}.ts`,
-)
+/** The files that may: the real implementations of base's ports, and of the port `Table`. */
+const shellFiles = [
+  ...['file-rules', 'http-server', 'system', 'system-clock', 'young-garbage'].map(
+    (name) => `packages/base/src/${name}.ts`,
+  ),
+  'packages/learning/src/tables/files/table-file.ts',
+  'packages/learning/src/tables/files/table-of-rows.ts',
+]
 
 const faults = [...checkOrder(), ...checkReferences(), ...checkPurity(), ...checkFeatures()]
 for (const fault of faults) console.error(`layers: ${fault}`)
