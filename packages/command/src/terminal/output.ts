@@ -11,6 +11,8 @@ const columnsByDefault = 80
 
 export interface OutputStream {
   write(content: string | Uint8Array): unknown
+  once?(event: 'drain', listener: () => void): unknown
+  readonly writableNeedDrain?: boolean
   readonly isTTY?: boolean | undefined
   /** The width of the terminal. */
   readonly columns?: number | undefined
@@ -95,6 +97,13 @@ export class Output {
   text(content: string): void {
     this.#clearProgress()
     this.#stdout.write(content)
+  }
+
+  /** Writes a piece of a long text, and resolves when its reader has caught up. */
+  async piece(content: string): Promise<void> {
+    this.text(content)
+    if (this.#stdout.writableNeedDrain !== true) return
+    await new Promise<void>((resolve) => this.#stdout.once?.('drain', resolve))
   }
 
   /** Prints a line about the run, for people. */
