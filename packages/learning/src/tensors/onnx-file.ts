@@ -1,25 +1,18 @@
 // A trained network as an ONNX file, which ONNX Runtime and most other programs for neural networks run. The input
 // `inputs` and the output `outputs` have a row for each example.
 
-import { concatBytes } from '@myelin/base'
 import type { LayerKind, PlacedLayer } from '../models/model.ts'
 import { valuesOf } from '../models/model-layer.ts'
 import { modelOf, type Network } from '../network.ts'
 import { toRows } from './network-file.ts'
 import { encodeAttention } from './onnx-attention.ts'
 import {
-  bytesField,
-  encodeNode,
+  encodeModel,
   encodeTensor,
   encodeValueInfo,
   type Fields,
-  numberField,
   type OnnxNode,
 } from './onnx-message.ts'
-
-/** The format of 2023, which has GELU. */
-const formatVersion = 9
-const operatorsVersion = 20
 
 type NodeOf = Pick<OnnxNode, 'type' | 'attributes'>
 
@@ -85,17 +78,9 @@ export function networkToOnnx(network: Network): Uint8Array {
     if (product !== output) nodes.push({ type: 'Add', inputs: [product, ...biases], output })
     last = output
   }
-  const graph = [
-    ...nodes.map((node) => bytesField(1, encodeNode(node))),
-    bytesField(2, 'network'),
-    ...tensors.map((tensor) => bytesField(5, tensor)),
-    bytesField(11, encodeValueInfo('inputs', model.readsSigns ? 'int64' : 'float', model.inputs)),
-    bytesField(12, encodeValueInfo('outputs', 'float', model.outputs)),
-  ]
-  return concatBytes(
-    numberField(1, formatVersion),
-    bytesField(2, 'myelin'),
-    bytesField(7, graph),
-    bytesField(8, [bytesField(1, ''), numberField(2, operatorsVersion)]),
-  )
+  return encodeModel({
+    ...{ nodes, tensors },
+    inputs: [encodeValueInfo('inputs', model.readsSigns ? 'int64' : 'float', model.inputs)],
+    outputs: [encodeValueInfo('outputs', 'float', model.outputs)],
+  })
 }
