@@ -63,7 +63,7 @@ export function siteCells(report: TableReport): string[][] {
   const rows = report.sites.map(({ name, rows, together, alone }) => [
     printable(name),
     rows.toLocaleString('en-US'),
-    (together?.rows ?? 0).toLocaleString('en-US'),
+    together?.rows.toLocaleString('en-US') ?? '-',
     ...metrics.flatMap((one) => [together, alone].map((of) => metricText(one, of?.metrics[one]))),
   ])
   return [['site', 'rows', 'held out', ...titles], ...rows]

@@ -10,7 +10,7 @@ test('the report shows each site together and alone, and the rounds that lacked 
     '',
     'site  rows   held out  accuracy together  accuracy alone',
     'west  1,500  300       90.0 %             82.5 %',
-    'east  4      0         -                  -',
+    'east  4      -         -                  -',
     '',
     '"Together" is the model of all sites, and "alone" one that a site trains on its own rows only.',
     'Held-out figures are measured before the chosen model is finally fitted on all rows.',
