@@ -4,4 +4,24 @@ export { csvLine } from './files/csv-line.ts'
 export { openTable } from './files/open-table.ts'
 export { tableOfRows } from './files/table-of-rows.ts'
 export type { TableOptions } from './files/table-options.ts'
+export type {
+  CategoryColumn,
+  InputColumn,
+  NumberColumn,
+  TableSchema,
+  TargetColumn,
+} from './schema.ts'
 export type { BatchOptions, Cell, RowBatch, Table } from './table.ts'
+export type { TableModel } from './table-model.ts'
+export type { Quality, SiteReport, TableReport, TableRound } from './table-report.ts'
+export { tableModelFromFile, tableModelToFile } from './use/model-file.ts'
+export { tableModelToOnnx } from './use/onnx.ts'
+export {
+  type PredictedBatch,
+  type Prediction,
+  type PredictOptions,
+  predict,
+  predictRows,
+} from './use/predict.ts'
+export { reportPage } from './use/report-page.ts'
+export { reportLines } from './use/report-text.ts'

@@ -1,0 +1,176 @@
+// Applies a model to the rows of a table, batch by batch. The columns are found by their names.
+
+import { vectorBackend } from '../../models/vector-backend.ts'
+import { layersOf, type Network } from '../../network.ts'
+import { refusal, shown } from '../files/refusal.ts'
+import { tableOfRows } from '../files/table-of-rows.ts'
+import { coderOf, expand, inputCount, outputCount, type TargetColumn } from '../schema.ts'
+import type { BatchOptions, RowBatch, Table } from '../table.ts'
+import type { TableModel } from '../table-model.ts'
+
+/** So many rows are computed at once: with the widest layer, they take 4 MiB. */
+const rowsAtOnce = 256
+/** What 32-bit floats can tell. */
+const floatDigits = 7
+/** An error names at most so many missing columns. */
+const namedColumnsMax = 10
+
+/** What a model says about one row. */
+export interface Prediction {
+  /** A number, or a class as a table has it: the class 1 is a number too. */
+  readonly prediction: number | string
+  /** For classes, if you ask for them: one for each class of the schema, in that order. */
+  readonly probabilities?: readonly number[]
+}
+
+/** Rows of a table with their predictions. */
+export interface PredictedBatch extends RowBatch {
+  readonly predictions: readonly Prediction[]
+  /**
+   * For each input of the schema, how many of these cells the model does not know: new categories, and empty cells in a
+   * column that had none. The former count as no category, and empty numbers as the mean.
+   */
+  readonly unknownCells: readonly number[]
+}
+
+/** Options of `predict`. */
+export interface PredictOptions extends BatchOptions {
+  readonly hasProbabilities?: boolean
+}
+
+/**
+ * Reads a table in a stream and yields its rows with their predictions. Its columns may have any order, and those that
+ * the model does not use are ignored. Throws `LEARNING_DATASET_INVALID` for a missing column, and for a text where a
+ * number belongs.
+ */
+export async function* predict(
+  model: TableModel,
+  table: Table,
+  { hasProbabilities = false, ...options }: PredictOptions = {},
+): AsyncGenerator<PredictedBatch> {
+  const { schema, network } = model
+  const code = batchCoder(model, table)
+  const forward = forwardPass(network)
+  const read = outputReader(schema.target, hasProbabilities)
+  const [stride, width] = [schema.inputs.length, outputCount(schema)]
+  const inputs = new Float32Array(rowsAtOnce * inputCount(schema))
+  for await (const batch of table.batches(options)) {
+    const { codes, unknownCells } = code(batch)
+    const predictions: Prediction[] = []
+    for (let first = 0; first < batch.rows.length; first += rowsAtOnce) {
+      const count = Math.min(rowsAtOnce, batch.rows.length - first)
+      expand(schema, { codes: codes.subarray(first * stride), count, stride }, inputs)
+      const outputs = forward(inputs, count)
+      for (let row = 0; row < count; row += 1) {
+        const one = read(outputs.subarray(row * width, (row + 1) * width))
+        if (one === undefined) {
+          const place = { name: table.name, line: batch.lines[first + row] }
+          throw refusal(place, 'the model overflows for this row. Check its numbers.')
+        }
+        predictions.push(one)
+      }
+    }
+    yield { ...batch, predictions, unknownCells }
+  }
+}
+
+/**
+ * Does what `predict` does for objects such as `{ age: 52, ward: 'north' }`. Write `null` for an empty cell: a column
+ * that no object has is refused, because its name is probably misspelt.
+ */
+export async function predictRows(
+  model: TableModel,
+  rows: Iterable<object>,
+  options: Omit<PredictOptions, 'keepsTexts'> = {},
+): Promise<Prediction[]> {
+  const objects = [...rows]
+  if (objects.length === 0) return []
+  const all: Prediction[] = []
+  for await (const { predictions } of predict(model, tableOfRows('rows', objects), options))
+    for (const one of predictions) all.push(one)
+  return all
+}
+
+/** A class as the cell that it was made of. */
+export function classCell(label: string): number | string {
+  const number = Number(label)
+  return Number.isFinite(number) && `${number}` === label ? number : label
+}
+
+type BatchCoder = (batch: RowBatch) => { codes: Float32Array; unknownCells: number[] }
+
+function batchCoder({ schema: { inputs } }: TableModel, { name, columns }: Table): BatchCoder {
+  const places = inputs.map((input) => columns.indexOf(input.name))
+  const missing = inputs.filter((_, at) => places[at] === -1).map((input) => shown(input.name))
+  if (missing.length > 0) {
+    const more = missing.length - namedColumnsMax
+    const list = `${missing.slice(0, namedColumnsMax).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
+    const what = missing.length === 1 ? `the column ${list} is` : `the columns ${list} are`
+    const mend = 'The model needs each column that it has learned from; cells may be empty.'
+    throw refusal({ name }, `${what} missing. ${mend}`)
+  }
+  const coders = inputs.map(coderOf)
+  return ({ rows, lines }) => {
+    const codes = new Float32Array(rows.length * inputs.length)
+    const unknownCells = inputs.map(() => 0)
+    for (const [row, cells] of rows.entries())
+      for (let at = 0; at < inputs.length; at += 1) {
+        const column = inputs[at]!
+        const cell = cells[places[at]!] ?? null
+        const code = coders[at]!(cell)
+        if (code === undefined) {
+          const fault = `${shown(`${cell}`)} is not a number. Correct it, or leave the cell empty.`
+          throw refusal({ name, line: lines[row], column: column.name }, fault)
+        }
+        codes[row * inputs.length + at] = code
+        const isUnknown = column.kind === 'category' ? code < 0 : cell === null && !column.hasGaps
+        if (isUnknown) unknownCells[at]! += 1
+      }
+    return { codes, unknownCells }
+  }
+}
+
+/** The result of the function is valid until its next call. */
+function forwardPass(network: Network): (inputs: Float32Array, rows: number) => Float32Array {
+  const { shape, weights } = network
+  const layers = layersOf(shape)
+  const buffers = layers.map(({ outputs }) => new Float32Array(rowsAtOnce * outputs))
+  return (first, rows) =>
+    layers.reduce((a, { inputs: inner, outputs: columns, matrixAt, biasAt }, index) => {
+      if (index > 0) for (let at = 0; at < rows * inner; at += 1) if (a[at]! < 0) a[at] = 0
+      const out = buffers[index]!
+      const biases = weights.subarray(biasAt, biasAt + columns)
+      for (let row = 0; row < rows; row += 1) out.set(biases, row * columns)
+      const b = weights.subarray(matrixAt, biasAt)
+      vectorBackend.multiply({ a, b, out, rows, inner, columns, adds: true })
+      return out
+    }, first)
+}
+
+/** Returns undefined for outputs that are not finite. */
+type OutputReader = (outputs: Float32Array) => Prediction | undefined
+
+function outputReader(target: TargetColumn, hasProbabilities: boolean): OutputReader {
+  if (target.kind === 'number')
+    return (outputs) => {
+      const value = target.mean + target.scale * outputs[0]!
+      if (!Number.isFinite(value)) return undefined
+      // A value far from 0 with a small spread, such as a time, needs more digits.
+      const more = Math.max(0, Math.ceil(Math.log10(Math.abs(value) / target.scale)))
+      return { prediction: Number(value.toPrecision(Math.min(17, floatDigits + more))) }
+    }
+  const cells = target.classes.map(classCell)
+  return (outputs) => {
+    let best = 0
+    for (let at = 0; at < outputs.length; at += 1) {
+      if (!Number.isFinite(outputs[at])) return undefined
+      if (outputs[at]! > outputs[best]!) best = at
+    }
+    const prediction = cells[best]!
+    if (!hasProbabilities) return { prediction }
+    const powers = Array.from(outputs, (score) => Math.exp(score - outputs[best]!))
+    const sum = powers.reduce((a, b) => a + b)
+    const probabilities = powers.map((power) => Number((power / sum).toPrecision(floatDigits)))
+    return { prediction, probabilities }
+  }
+}
