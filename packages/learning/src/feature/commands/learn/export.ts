@@ -1,4 +1,4 @@
-// myelin learn export: takes the result of a training away: the network, a picture of its progress, or its figures.
+// myelin learn export: takes the result of a training away: the model, its report, a picture of its progress, or its figures.
 
 import { extname } from 'node:path'
 import { utf8Encode } from '@myelin/base'
@@ -6,6 +6,7 @@ import { CliError, defineCommand, usageError } from '@myelin/command'
 import { networkName } from '../../learn/lasting-training.ts'
 import { progressPicture } from '../../learn/progress-picture.ts'
 import { progressTable } from '../../learn/progress-table.ts'
+import type { TableEnding } from '../../learn/table-exports.ts'
 import {
   readRecord,
   type TrainingRecord,
@@ -16,7 +17,11 @@ import {
 type Writer = (record: TrainingRecord, home: string) => Promise<Uint8Array> | Uint8Array
 
 const writers: Readonly<Record<string, Writer>> = {
-  '.safetensors': readNetwork,
+  '.safetensors': unlessTables('.safetensors', readNetwork),
+  '.onnx': unlessTables('.onnx', readOnnx),
+  '.html': unlessTables('.html', () => {
+    throw new CliError('CLI_INPUT', 'only a training on tables has a report; export .svg or .csv')
+  }),
   '.svg': (record) => utf8Encode(progressPicture(record)),
   '.csv': (record) => utf8Encode(progressTable(record)),
 }
@@ -25,7 +30,8 @@ export const learnExport = defineCommand({
   name: 'learn export',
   summary: 'Export the result of a training as a file.',
   details: [
-    'The ending of the file says what it gets: .safetensors the trained weights, for PyTorch and others; .svg a chart of the progress; .csv the figures of each round. This also works while the training runs.',
+    'The ending of the file says what it gets: .safetensors the trained weights, for PyTorch and others; .onnx the model for ONNX Runtime; .html the report of a training on tables; .svg a chart of the progress; .csv the figures of each round.',
+    'This also works while the training runs, but a training on tables has its model and its report only at its end.',
   ],
   options: { ...trainingHomeOption },
   operands: { file: { describes: 'A new file, such as digits.safetensors or progress.svg.' } },
@@ -45,6 +51,24 @@ export const learnExport = defineCommand({
     return 0
   },
 })
+
+function unlessTables(ending: TableEnding, write: Writer): Writer {
+  return async (record, home) => {
+    if (Reflect.get(record.options, 'target') === undefined) return write(record, home)
+    const { exportTableTraining } = await import('../../learn/table-exports.ts')
+    return exportTableTraining(ending, record, home)
+  }
+}
+
+async function readOnnx(record: TrainingRecord, home: string): Promise<Uint8Array> {
+  const { networkFromFile, networkToOnnx } = await import('../../../index.ts')
+  const network = record.plan && networkFromFile(await readNetwork(record, home))
+  if (network?.ok) return networkToOnnx(network.value)
+  const why = network
+    ? 'the saved network is damaged'
+    : 'Myelin has only the weights of your own model'
+  throw new CliError('CLI_INPUT', `there is no ONNX file, because ${why}; export .safetensors`)
+}
 
 /** The network of the last finished round. */
 async function readNetwork(record: TrainingRecord, home: string): Promise<Uint8Array> {
