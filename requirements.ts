@@ -1535,8 +1535,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'research',
     feature: 'Differential privacy on outputs',
     criterion: 'ε-accounted',
-    status: 'planned',
-    lacks: 'Only training is private. The outputs of a network get no noise.',
+    status: 'done',
   },
   R203: {
     document: '002',

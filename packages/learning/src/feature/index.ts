@@ -13,7 +13,7 @@ const files: typeof trainingFiles = [
   'network.safetensors',
 ]
 const workers: typeof workersFolder = 'own-workers'
-const accounts = ['privacy-account.json', 'swarm-account-*.json']
+const accounts = ['privacy-account.json', 'prediction-account.json', 'swarm-account-*.json']
 
 interface Shape {
   readonly commandHost: TrainingHost
@@ -37,6 +37,7 @@ export const training: Feature<object, Record<never, never>, Shape> = {
     'learn join': async () => (await import('./commands/learn/join.ts')).learnJoin,
     'learn status': async () => (await import('./commands/learn/status.ts')).learnStatus,
     'learn export': async () => (await import('./commands/learn/export.ts')).learnExport,
+    'learn predict': async () => (await import('./commands/learn/predict.ts')).learnPredict,
     'learn spent': async () => (await import('./commands/learn/spent.ts')).learnSpent,
     'learn delete': async () => (await import('./commands/learn/delete.ts')).learnDelete,
     swarm: async () => (await import('./commands/swarm.ts')).swarm,
