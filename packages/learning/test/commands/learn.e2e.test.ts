@@ -11,6 +11,7 @@ import {
   evaluate,
   firstNetwork,
   networkFromFile,
+  networkToOnnx,
   saveCheckpoint,
   testDigits,
 } from '@myelin/learning'
@@ -85,6 +86,9 @@ test('a training is started, joined, watched, interrupted, continued and taken a
   assert.ok(network.ok)
   const { accuracy } = evaluate(network.value, testDigits(defaultPlan))
   assert.equal(accuracy, ended.results.at(-1)?.metrics.accuracy)
+  assert.equal((await runMyelin(['learn', 'export', 'digits.onnx'], inFolder)).code, 0)
+  const onnx = await readFile(join(folder, 'digits.onnx'))
+  assert.ok(onnx.equals(networkToOnnx(network.value)))
 })
 
 test('the progress is taken away as a picture and as a table', async () => {
@@ -108,7 +112,8 @@ test('what cannot work is refused with the command to type instead', async () =>
       1,
       /there is no training in nowhere; start one with "myelin learn start"/,
     ],
-    ['export digits.onnx', 2, /use one of \.safetensors, \.svg, \.csv/],
+    ['export digits.pdf', 2, /use one of \.safetensors, \.onnx, \.html, \.svg, \.csv/],
+    ['export digits.html', 1, /only a training on tables has a report/],
     ['join', 2, /the join token is missing/],
     ['join --home ./new', 2, /this worker has not joined a training yet/],
     ['start --home new --model model.safetensors', 1, /is not a usable model/],

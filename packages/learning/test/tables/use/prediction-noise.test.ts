@@ -15,6 +15,7 @@ function noiseOf(epsilon: number): PredictionNoise {
   const fill: Random['fill'] = (bytes) => {
     const words = new Uint16Array(bytes.buffer)
     for (let at = 0; at < words.length; at += 1) words[at] = source.below(65_536)
+    return bytes
   }
   return new PredictionNoise({ fill }, epsilon)
 }
