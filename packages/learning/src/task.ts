@@ -27,6 +27,7 @@ import {
   taskRoundMax,
   taskValuesMax,
 } from './limits.ts'
+import { wordsOf } from './models/model.ts'
 import { type OptimiserName, optimisers } from './models/optimiser.ts'
 import { countParameters, modelOf, type NetworkShape, networkFromWeights } from './network.ts'
 import type { ExamplePrivacy } from './privacy/example-privacy.ts'
@@ -110,6 +111,8 @@ export function encodeTask(task: TrainingTask): TaskParameters {
     ...plain,
     ...(privacy && { clip: privacy.clip, noise: privacy.noise }),
     ...(gradient && encodeRequest(gradient)),
+    // Workers of version 0.1 read only single spaces.
+    ...(task.model !== undefined && { model: wordsOf(task.model).join(' ') }),
     shape: shape.join('-'),
     shardIndex: shard.index,
     shardCount: shard.count,

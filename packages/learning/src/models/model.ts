@@ -146,7 +146,7 @@ export function unknownWord(text: string): string | undefined {
   return wordsOf(text).find((part) => readWord(part) === undefined)
 }
 
-function wordsOf(text: string): string[] {
+export function wordsOf(text: string): string[] {
   return text.trim().split(/\s+/, modelWordsMax + 1)
 }
 

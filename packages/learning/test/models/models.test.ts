@@ -136,7 +136,7 @@ test('a worker refuses what is no model for digits', () => {
   const parameters = encodeTask(task!)
   assert.deepEqual(decodeTask(parameters), { ok: true, value: task })
   const wrong = [
-    ...['', 'dense', 'dense:9', 'dense:010', 'dense:10:1', 'relu', 'toString:10', 'dense:10 '],
+    ...['', 'dense', 'dense:9', 'dense:010', 'dense:10:1', 'relu', 'toString:10'],
     ...['picture:1:27 flatten dense:10', 'picture:1:28 dense:10', 'convolution:8:5 dense:10'],
     ...['picture:1:28 convolution:8:29 flatten dense:10', 'dense:9999 dense:9999 dense:10'],
     ...['picture:1:28 convolution:999999:1 flatten dense:10', `${'relu '.repeat(70)}dense:10`],
@@ -166,4 +166,13 @@ test('a file of a model says which layers it has', () => {
   assert.deepEqual(networkFromFile(file, { shape: [128, 4], model: 'dense:4' }), {
     ...{ ok: false, fault: 'network_layers_wrong' },
   })
+})
+
+test('any white space separates the words of a model, and a wrong word is named', () => {
+  const networkOf = (model: string) => createNetwork([8, 2], new SeededRandom(1), model)
+  const { weights } = networkOf('dense:4 gelu dense:2')
+  assert.deepEqual(networkOf(' dense:4  gelu\r\ndense:2\n').weights, weights)
+  const [task] = planRound({ ...defaultPlan, shape: [784, 10], model: 'relu  dense:10 ' }, 0)
+  assert.equal(encodeTask(task!).model, 'relu dense:10')
+  assert.throws(() => networkOf('dense:4 rleu dense:2'), /model_word_unknown at "rleu"/)
 })
