@@ -50,7 +50,7 @@ function begin(plan: ModelPlan, gatherMs = 30_000) {
       if (answer?.action === 'rejected') return utf8Decode(answer.body)!
     }
   }
-  return { events, outcome, serve, places }
+  return { workers, events, outcome, serve, places }
 }
 
 test('many rows and large weights count, and each worker keeps its place', async () => {
@@ -74,6 +74,17 @@ test('a refused worker is told why, and each round that lacks it says so', async
   for (const swarm of events) enter(record, { event: 'swarm', swarm })
   const summary = /^2 rounds lack .*\nround 2 lacks 2 updates and 2 measurements: b was refused/
   assert.match(gapSummary(record).join('\n'), summary)
+})
+
+test('the task of a lost worker goes to no other one, and the round ends without it', async () => {
+  const { outcome, serve, workers } = begin({ workers: 2, rounds: 1 }, 200)
+  await workers.register('lost')
+  const working = serve('a', 1)
+  await workers.ask('lost')
+  workers.lose('lost')
+  await working
+  const reasons = { lost: 'has left' }
+  assert.deepEqual((await outcome).rounds[1]?.missing, { updates: 1, measurements: 1, reasons })
 })
 
 test('a training begins without a worker that does not come, and says so', async () => {

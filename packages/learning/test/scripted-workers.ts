@@ -6,17 +6,22 @@ import { eventually } from '@myelin/testkit'
 import type { TaskAssignment } from '@myelin/wire'
 
 type Handler = (message: { payload: unknown; from: AgentId }) => unknown
+type Watcher = (event: { kind: 'disconnected'; agent: string }) => void
 
 const body = new Uint8Array(0)
 
 export class ScriptedWorkers {
   readonly #handlers = new Map<string, Handler>()
+  readonly #watchers = new Set<Watcher>()
   readonly agent = {
     handle: (type: string, handler: Handler) => {
       this.#handlers.set(type, handler)
       return { [Symbol.dispose]: () => this.#handlers.delete(type) }
     },
-    watchPeers: () => ({ [Symbol.dispose]: () => {} }),
+    watchPeers: (watcher: Watcher) => {
+      this.#watchers.add(watcher)
+      return { [Symbol.dispose]: () => this.#watchers.delete(watcher) }
+    },
     peers: () => [],
     traffic: () => ({ bytesSent: 0, bytesReceived: 0, messagesSent: 0, messagesReceived: 0 }),
   } as unknown as Agent
@@ -31,6 +36,10 @@ export class ScriptedWorkers {
   async register(worker: string): Promise<void> {
     await eventually(() => this.#handlers.has('status-update'))
     await this.call(worker, 'coordination', { action: 'register', body })
+  }
+
+  lose(worker: string): void {
+    for (const watcher of this.#watchers) watcher({ kind: 'disconnected', agent: worker })
   }
 
   /** Resolves to undefined if the worker gets no task. */
