@@ -187,7 +187,9 @@ export function roundCost(plan: Omit<SwarmPlan, 'privacy'>): Omit<GaussianSteps,
   // The examples of the smallest shard are sampled most often.
   const examples = Math.floor(plan.examples / plan.workers)
   const batchSize = Math.min(plan.batchSize, examples)
-  return { rate: batchSize / examples, steps: plan.epochs * Math.ceil((examples + 1) / batchSize) }
+  const isEven = plan.examples % (plan.workers * Math.max(1, plan.classesPerShard)) === 0
+  const largest = isEven ? examples : examples + 1
+  return { rate: batchSize / examples, steps: plan.epochs * Math.ceil(largest / batchSize) }
 }
 
 /** Generates digits that no worker trains on, to measure the global network with. */

@@ -175,7 +175,7 @@ test('a damaged account stops the coordinator before any task', async () => {
   const store = memoryStore()
   await crashWithTask(roomy, { store })
   const whole = utf8Decode((await store.get(accountPath(roomy)))!)!
-  const smaller = whole.replace(/"steps":\d+/, '"steps":1')
+  const smaller = whole.replace(/"steps":\d+/, '"steps":0')
   assert.notEqual(smaller, whole)
   for (const text of [
     '',

@@ -57,7 +57,7 @@ export class LastingTraining {
   static async open(options: LastingTrainingOptions): Promise<LastingTraining> {
     const { given, before, home } = options
     const hasModel = isOwnModel(given.model)
-    const digits = hasModel ? undefined : await trainingOf(trainingValues(given, ''))
+    const digits = hasModel ? undefined : await trainingOf({ ...trainingValues(given, ''), home })
     const plan = digits?.plan ?? modelPlanOf(given)
     const now = Date.now()
     const listen = options.listen.length > 0 ? options.listen : (before?.listen ?? [])

@@ -10,6 +10,7 @@ import type { BudgetEntry } from '../../swarm-budget.ts'
 import type { SwarmEvent } from '../../swarm-events.ts'
 import type { TrainingAgent, TrainingHost } from '../host.ts'
 import { joinCoordinators, standbysOf } from './coordinators.ts'
+import { keepingEarlierNoise, type TrainingPlace } from './earlier-noise.ts'
 import type { CoordinatorLine } from './events.ts'
 import { type SwarmMeshOptions, swarmMesh } from './mesh-options.ts'
 import { planOf, type TrainingOptionValues, wholeNumber } from './training-options.ts'
@@ -150,18 +151,16 @@ function progressOf(swarm: SwarmEvent | LeadershipEvent, rounds: number): Status
   return { state: round === rounds ? 'done' : 'busy', taskId, detail, progress: round / rounds }
 }
 
-export async function trainingOf(options: TrainingOptionValues) {
+export async function trainingOf(options: TrainingOptionValues & TrainingPlace) {
   const { testDigits } = await import('../../index.ts')
   if (options.data === undefined) {
-    const plan = await planOf(options)
+    const plan = await keepingEarlierNoise(await planOf(options), options)
     return { plan, test: testDigits(plan) }
   }
   const { readIdx } = await import('./idx-data.ts')
   // The coordinator needs the test pictures, but only the number of training pictures.
-  return {
-    plan: await planOf(options, readIdx(options.data, 'train').count),
-    test: readIdx(options.data, 't10k'),
-  }
+  const plan = await planOf(options, readIdx(options.data, 'train').count)
+  return { plan: await keepingEarlierNoise(plan, options), test: readIdx(options.data, 't10k') }
 }
 
 interface Sampler extends Disposable {
