@@ -9,6 +9,7 @@ import {
   modelToFile,
   runModelCoordinator,
 } from '@myelin/learning'
+import { modelPlanOf } from '../src/feature/learn/learn-options.ts'
 import { gapSummary } from '../src/feature/learn/round-gaps.ts'
 import { enter, type TrainingRecord } from '../src/feature/learn/training-record.ts'
 import { ModelAverage } from '../src/own-model/model-average.ts'
@@ -101,6 +102,14 @@ test('a round without an update fails at the coordinator and at the workers', as
   await failed
 })
 
+test('the command sets the bounds that the user gives, and no others', () => {
+  const plain = modelPlanOf({})
+  assert.deepEqual([plain.examplesMax, plain.weightMax], [undefined, undefined])
+  const bounded = modelPlanOf({ 'max-rows': '5000', 'max-weight': '0.5' })
+  assert.deepEqual([bounded.examplesMax, bounded.weightMax], [5000, 0.5])
+  assert.throws(() => modelPlanOf({ 'max-rows': 'many' }), /--max-rows "many"/)
+})
+
 test('a training to which no worker comes ends with an error', async () => {
   await assert.rejects(begin({ workers: 1, rounds: 1 }, 1).outcome, /no worker is there/)
 })
@@ -129,13 +138,12 @@ test('each tensor keeps its type and its precision in the mean', () => {
 
 test('floats of 16 bits are read and rounded as the platform does it', () => {
   const cells = Uint16Array.from({ length: 0x7c00 }, (_, at) => at | (at % 3 === 0 ? 0x8000 : 0))
-  const Half = Reflect.get(globalThis, 'Float16Array') as Float32ArrayConstructor
   const all = tensor('F16', cells)
   const values = Array.from(valuesOf(all))
-  assert.deepEqual(values, [...new Half(cells.buffer)])
+  assert.deepEqual(values, [...new Float16Array(cells.buffer)])
   for (const factor of [1, 0.5, 1 + 2 ** -11, 1.37]) {
     const scaled = values.map((value) => value * factor)
-    assert.deepEqual(withValues(all, scaled).data, new Uint8Array(new Half(scaled).buffer))
+    assert.deepEqual(withValues(all, scaled).data, new Uint8Array(new Float16Array(scaled).buffer))
   }
   const brain = valuesOf(tensor('BF16', cells))
   assert.deepEqual(brain, new Float32Array(Uint32Array.from(cells, (cell) => cell << 16).buffer))

@@ -10,6 +10,7 @@ import {
   trainingOptions,
   wholeNumber,
 } from '../swarm/training-options.ts'
+import { boundOptions, boundsOf } from './bound-options.ts'
 
 const { save: _save, 'two-servers': _twoServers, agents: _agents, ...shared } = trainingOptions
 
@@ -27,6 +28,7 @@ export const learnOptions = {
     describes:
       'Network to train, or a file with the first weights of your own (NAME.safetensors), which programs in Python train on their own data.',
   },
+  ...boundOptions,
 } as const satisfies OptionSpecs
 
 type LearnSpecs = typeof learnOptions
@@ -89,6 +91,7 @@ export function modelPlanOf(given: LearnOptionValues): ModelPlan {
     rounds: wholeNumber('rounds', given.rounds, 1, 1000) ?? 10,
     parameters: { ...(epochs !== undefined && { epochs }), ...(seed !== undefined && { seed }) },
     ...ruleOf(given.average),
+    ...boundsOf(given),
     ...(strategy !== 'fedavg' && { strategy }),
   }
 }

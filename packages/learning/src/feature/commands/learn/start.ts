@@ -7,6 +7,7 @@ import { shellWord } from '@myelin/base'
 import type { DefineCommand } from '@myelin/command'
 import { CliError, defineCommand, usageError } from '@myelin/command'
 import type { TrainingHost } from '../../host.ts'
+import { refuseBounds } from '../../learn/bound-options.ts'
 import { LastingTraining } from '../../learn/lasting-training.ts'
 import { givenOptions, isOwnModel, learnOptions } from '../../learn/learn-options.ts'
 import {
@@ -70,6 +71,7 @@ export const learnStart = define({
       tokens: wholeNumber('tokens', options.tokens, 0, 1024),
       listen: options.listen,
     })
+    if (!isOwnModel(given.model)) refuseBounds(given)
     await mkdir(home, { recursive: true, mode: 0o700 })
     await training.run()
     return 0
