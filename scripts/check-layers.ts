@@ -48,6 +48,7 @@ const shellFiles = [
   ),
   'packages/learning/src/tables/files/table-file.ts',
   'packages/learning/src/tables/files/table-of-rows.ts',
+  'packages/learning/src/tables/training/row-store.ts',
 ]
 
 const faults = [...checkOrder(), ...checkReferences(), ...checkPurity(), ...checkFeatures()]

@@ -40,9 +40,22 @@ export class TaskAccount {
    * Enters a task on so many examples, and resolves when that is stored. `noiseShare` is the part of the variance of
    * shared noise on which the worker can rely. Throws `LEARNING_TASK_INVALID` if the worker should not do the task.
    */
-  async enter(task: TrainingTask, examples: number, noiseShare = 0): Promise<void> {
+  enter(task: TrainingTask, examples: number, noiseShare = 0): Promise<void> {
+    return this.#inTurn(() => useOf(task, examples, noiseShare))
+  }
+
+  /** Does the same for a use whose cost the caller knows. */
+  spend(use: PrivacyUse): Promise<void> {
+    return this.#inTurn(() => use)
+  }
+
+  get uses(): readonly PrivacyUse[] {
+    return this.#ledger.uses
+  }
+
+  async #inTurn(use: () => PrivacyUse): Promise<void> {
     const queue = this.#store ?? this
-    const enter = () => this.#enter(useOf(task, examples, noiseShare))
+    const enter = () => this.#enter(use())
     const entered = (entries.get(queue) ?? Promise.resolve()).then(enter, enter)
     entries.set(queue, entered)
     try {

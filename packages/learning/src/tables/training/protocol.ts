@@ -1,0 +1,176 @@
+// The messages of a training on tables: `coordination` requests with these actions. Both sides check all
+// that they get.
+
+import { hexEncode, parseBoundedJson, utf8Decode, utf8Encode } from '@myelin/base'
+import { sha256 } from '@myelin/crypto'
+import { Refusal } from '@myelin/fabric'
+import { networkUnitsMax } from '../../limits.ts'
+import type { PrivateTask, SealedShares } from '../../secure-aggregation/messages.ts'
+import { inputCount } from '../schema.ts'
+import type { Quality, SiteReport } from '../table-report.ts'
+import { readSchema } from '../use/stored-schema.ts'
+import {
+  columnsMax,
+  partsMax,
+  type Question,
+  questionKinds,
+  type Setup,
+  vectorLengthMax,
+} from './questions.ts'
+
+export const actions = {
+  /** From a site, each second: a `Presence`. */
+  here: 'table-here',
+  setup: 'table-setup',
+  /** A question without masks. */
+  sum: 'table-sum',
+  /** The chosen model before its last fit. The answer is a `SiteReport`, if that may leave the site. */
+  measure: 'table-measure',
+  /** An `Ending`. */
+  end: 'table-end',
+} as const
+
+export interface Presence {
+  readonly name: string
+  readonly columns: readonly string[]
+  /** Differs with each start of the site. */
+  readonly run: string
+  /** Grows while the site works. */
+  readonly pulse: number
+  /** The share of its table that it has read, while it reads. */
+  readonly progress?: number | undefined
+  /** Why it leaves. */
+  readonly fault?: string | undefined
+}
+
+/** The file of the model in base 64, or why there is none. */
+export interface Ending {
+  readonly model?: string
+  readonly reason?: string
+}
+
+export type Task = Omit<PrivateTask, keyof SealedShares>
+type Fields = Readonly<Record<string, unknown>>
+
+export function encodeJson(value: unknown): Uint8Array {
+  return utf8Encode(JSON.stringify(value))
+}
+
+export function fieldsOf(body: Uint8Array): Fields {
+  const parsed = parseBoundedJson(utf8Decode(body) ?? '')
+  return parsed.ok && typeof parsed.value === 'object' ? { ...parsed.value } : {}
+}
+
+export function digestOf(setup: Uint8Array): string {
+  return hexEncode(sha256(setup))
+}
+
+/** In little-endian order. */
+export function bytesOfNumbers(numbers: Float64Array): Uint8Array {
+  const view = new DataView(new ArrayBuffer(8 * numbers.length))
+  for (let at = 0; at < numbers.length; at += 1) view.setFloat64(8 * at, numbers[at]!, true)
+  return new Uint8Array(view.buffer)
+}
+
+/** Returns undefined unless all are numbers within the range of every sum. */
+export function numbersOf(bytes: Uint8Array): Float64Array | undefined {
+  if (bytes.length % 8 !== 0 || bytes.length > 8 * vectorLengthMax) return undefined
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
+  const numbers = new Float64Array(bytes.length / 8)
+  for (let at = 0; at < numbers.length; at += 1) numbers[at] = view.getFloat64(8 * at, true)
+  return numbers.every((number) => Math.abs(number) < 1e100) ? numbers : undefined
+}
+
+/** The digest makes sure that all members of a sum have the same setup. */
+export function taskOf({ numbers, ...question }: Question, setup: string): Task {
+  return {
+    taskId: question.kind,
+    parameters: { ...question, setup },
+    weights: bytesOfNumbers(numbers),
+  }
+}
+
+export function questionOf({ parameters, weights }: Task, setup: string | undefined): Question {
+  const { noise = 0, passes = 1, hidden = '0', part = 0, isAll = false } = parameters
+  const kind = questionKinds.find((one) => one === parameters.kind)
+  const numbers = numbersOf(weights)
+  if (setup === undefined || parameters.setup !== setup) throw new Refusal('it has another setup')
+  const isNoise = typeof noise === 'number' && noise >= 0 && noise < 1e9
+  const areCounts = isWhole(passes, 1, 1e6) && isWhole(part, 0, partsMax - 1)
+  if (
+    !kind ||
+    !numbers ||
+    !isNoise ||
+    !areCounts ||
+    !/^\d{1,3}(?:,\d{1,3}){0,3}$/.test(`${hidden}`)
+  )
+    throw new Refusal('the question is malformed')
+  return { kind, numbers, noise, passes, hidden: `${hidden}`, part, isAll: isAll === true }
+}
+
+export function setupOf(body: Uint8Array): Setup {
+  const fields = fieldsOf(body)
+  const { id, seed, columns, categorical, hasBudget } = fields
+  const { schema: given, parts, heldOutShare } = (fields.layout ?? {}) as Fields
+  const schema = readSchema(given)
+  const isLayout =
+    schema.ok &&
+    inputCount(schema.value) <= networkUnitsMax &&
+    isWhole(parts, 1, partsMax) &&
+    isShare(heldOutShare)
+  const isKnown = typeof id === 'string' && isWhole(seed, 0, 2 ** 32) && isNames(categorical)
+  if (
+    !isKnown ||
+    !isNames(columns) ||
+    columns.length < 2 ||
+    (fields.layout !== undefined && !isLayout)
+  )
+    throw new Refusal('the setup is malformed')
+  const layout = isLayout && { layout: { schema: schema.value, parts, heldOutShare } }
+  return { id, seed, columns, categorical, hasBudget: hasBudget === true, ...layout }
+}
+
+export function presenceOf(body: Uint8Array): Presence {
+  const { name, columns, run, pulse, progress, fault } = fieldsOf(body)
+  if (typeof name !== 'string' || typeof run !== 'string' || typeof pulse !== 'number')
+    throw new Refusal('the message is malformed')
+  if (!isNames(columns)) throw new Refusal(`a table can have up to ${columnsMax} columns`)
+  return {
+    ...{ name: name.slice(0, 64), columns, run, pulse },
+    progress: isShare(progress) ? progress : undefined,
+    fault: typeof fault === 'string' ? fault.slice(0, 500) : undefined,
+  }
+}
+
+/** Keeps only figures that can be shown. */
+export function siteReportOf(body: Uint8Array, name: string): SiteReport | undefined {
+  const fields = fieldsOf(body)
+  if (!isWhole(fields.rows, 0, 2 ** 53)) return undefined
+  const [together, alone] = [fields.together, fields.alone].map(qualityIn)
+  return { name, rows: fields.rows, ...(together && { together }), ...(alone && { alone }) }
+}
+
+function qualityIn(value: unknown): Quality | undefined {
+  const { rows, metrics } = (value ?? {}) as Fields
+  const known = ['accuracy', 'loss', 'r2', 'rmse', 'mae'].flatMap((name) => {
+    const metric = ((metrics ?? {}) as Fields)[name]
+    return Number.isFinite(metric) ? [[name, metric]] : []
+  })
+  return isWhole(rows, 1, 2 ** 53) ? { rows, metrics: Object.fromEntries(known) } : undefined
+}
+
+function isWhole(value: unknown, min: number, max: number): value is number {
+  return Number.isInteger(value) && Number(value) >= min && Number(value) <= max
+}
+
+function isShare(value: unknown): value is number {
+  return typeof value === 'number' && value >= 0 && value <= 1
+}
+
+function isNames(value: unknown): value is string[] {
+  return (
+    Array.isArray(value) &&
+    value.length <= columnsMax &&
+    value.every((one) => typeof one === 'string')
+  )
+}

@@ -1,0 +1,85 @@
+// All that a coordinator learns from the sites of a training on tables are sums: each site answers a
+// question with a vector of real numbers. So masks and noise work in the same way for every question.
+
+import { LearningError } from '../../errors.ts'
+import type { TableSchema } from '../schema.ts'
+
+/** What all sites are told before a question. */
+export interface Setup {
+  /** Differs between trainings. */
+  readonly id: string
+  readonly seed: number
+  /** The names of the input columns, and then that of the target. */
+  readonly columns: readonly string[]
+  /** Those that hold categories, even if they look like numbers. */
+  readonly categorical: readonly string[]
+  readonly hasBudget: boolean
+  /** Missing during the survey. */
+  readonly layout?: Layout
+}
+
+/** What the survey has found, and how each site divides its rows. */
+export interface Layout {
+  readonly schema: TableSchema
+  readonly parts: number
+  readonly heldOutShare: number
+}
+
+export const questionKinds = [
+  'counts',
+  'squares',
+  'magnitudes',
+  'offsets',
+  'distances',
+  'label-sizes',
+  'labels',
+  'gradients',
+  'scores',
+] as const
+
+export interface Question {
+  readonly kind: (typeof questionKinds)[number]
+  /** What they mean depends on the kind. */
+  readonly numbers: Float64Array
+  /** The deviation of the noise, divided by the most that one row can change. 0 without a budget. */
+  readonly noise?: number
+  /** How many questions of this kind each row is about to get. They are paid at once. */
+  readonly passes?: number
+  /** For gradients and scores: the hidden units of each network, with commas between them. */
+  readonly hidden?: string
+  /** For gradients: the part of the rows, and whether held-out ones count. */
+  readonly part?: number
+  readonly isAll?: boolean
+}
+
+/** Resolves with the sum of the vectors of all sites, which have `length` numbers. */
+export type Sum = (question: Question, length: number) => Promise<Float64Array>
+
+/** The words of a masked number. Sums of raw values need the range of a double. */
+export function widthOf({ kind }: Question): number {
+  return kind === 'gradients' ? 2 : kind === 'counts' || kind === 'squares' ? 16 : 4
+}
+
+/** The most numbers of a question or a vector. */
+export const vectorLengthMax = 2 ** 20
+export const columnsMax = 4_096
+export const partsMax = 4_096
+export const categoriesMax = 100
+export const classesMax = 500
+export const labelBytesMax = 254
+/** A target of whole numbers holds classes if it has at most so many different ones. */
+export const numberedClassesMax = 20
+
+/** A site cannot take part. Only `told` leaves it, since the message may quote a cell. */
+export class SiteError extends LearningError {
+  readonly told: string
+
+  constructor(told: string, message = told) {
+    super('LEARNING_DATASET_INVALID', message)
+    this.told = told
+  }
+}
+
+export function quoted(name: string): string {
+  return JSON.stringify(name.slice(0, 80))
+}

@@ -1,0 +1,51 @@
+// Reads the columns of a training from the table of a site, in the order of the setup.
+
+import type { Cell, Table } from '../table.ts'
+import { quoted, SiteError } from './questions.ts'
+
+export interface RowSource {
+  readonly table: Table
+  readonly signal?: AbortSignal | undefined
+  /** Called often while a site works, with the share of the table that has been read, if it reads. */
+  readonly onProgress?: ((share?: number) => void) | undefined
+}
+
+/** The last column is the target. Rows without one are passed over; it resolves with their number. */
+export async function eachRow(
+  { table, signal, onProgress }: RowSource,
+  columns: readonly string[],
+  take: (cells: readonly Cell[], line: number) => void,
+): Promise<number> {
+  const places = columns.map((name) => table.columns.indexOf(name))
+  const lacking = columns[places.indexOf(-1)]
+  if (lacking !== undefined) throw new SiteError(`its table has no column ${quoted(lacking)}`)
+  const cells: Cell[] = columns.map(() => null)
+  const target = places.at(-1)!
+  let unlabelled = 0
+  for await (const { rows, lines, progress } of table.batches({ signal })) {
+    for (let index = 0; index < rows.length; index += 1) {
+      const row = rows[index]!
+      if (row[target] === null) {
+        unlabelled += 1
+        continue
+      }
+      for (let at = 0; at < places.length; at += 1) cells[at] = row[places[at]!]!
+      take(cells, lines[index]!)
+    }
+    onProgress?.(progress)
+  }
+  return unlabelled
+}
+
+/** The coordinator learns the column, but neither the line nor the cell. */
+export function cellError(
+  table: Table,
+  { column, line, cell }: { readonly column: string; readonly line: number; readonly cell: Cell },
+  fault: string,
+): SiteError {
+  const place = `${table.name}, line ${line}, column ${quoted(column)}`
+  return new SiteError(
+    `a cell in its column ${quoted(column)} ${fault}`,
+    `${place}: ${quoted(`${cell}`)} ${fault}`,
+  )
+}

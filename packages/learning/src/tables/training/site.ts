@@ -1,0 +1,165 @@
+// One site of a training on tables: answers each question with its vector, and adds its share of the noise.
+
+import type { Random } from '@myelin/base'
+import { GaussianNoise } from '../../privacy/gaussian-noise.ts'
+import { SeededRandom } from '../../seeded-random.ts'
+import type { SiteReport } from '../table-report.ts'
+import { asked, Fit } from './fit.ts'
+import { magnitudesSensitivity } from './magnitudes.ts'
+import type { PassAccount } from './pass-account.ts'
+import { type Question, type Setup, SiteError } from './questions.ts'
+import { qualityOf } from './scores.ts'
+import { clipOf, SiteExamples } from './site-examples.ts'
+import type { RowSource } from './site-rows.ts'
+import { SiteSurvey } from './site-survey.ts'
+
+export interface SiteParts extends RowSource {
+  readonly random: Random
+  /** 16 bytes that only this site knows, and that stay the same for a training. */
+  readonly secretFor: (id: string) => Promise<Uint8Array>
+  /** Without it, the site leaves the budget to the coordinator. */
+  readonly account?: PassAccount | undefined
+  /** Gives the event loop a turn. */
+  readonly pause: () => Promise<unknown>
+  readonly onNote?: ((note: string) => void) | undefined
+}
+
+/** How the noise of a sum is shared. */
+export interface Sharing {
+  /** So many sites together add all of it. */
+  readonly quorum: number
+  /** The part of its variance on which this site can rely. */
+  readonly noiseShare: number
+}
+
+const aloneRounds = 10
+
+export class Site implements Disposable {
+  readonly #parts: SiteParts
+  readonly #noise: GaussianNoise
+  #setup: Setup | undefined
+  #survey: SiteSurvey | undefined
+  #examples: SiteExamples | undefined
+
+  constructor(parts: SiteParts) {
+    this.#parts = parts
+    this.#noise = new GaussianNoise(parts.random)
+  }
+
+  /** Reads the table. Calls of a site must not overlap. */
+  async setUp(setup: Setup): Promise<void> {
+    const { account, secretFor, onNote } = this.#parts
+    const { layout, hasBudget, id, seed } = setup
+    if (account !== undefined && !hasBudget)
+      throw new SiteError('it has a privacy budget, but the training was started without --epsilon')
+    this[Symbol.dispose]()
+    account?.forget()
+    if (layout === undefined) {
+      this.#survey = await SiteSurvey.read(this.#parts, setup)
+      const { unlabelled } = this.#survey
+      if (unlabelled > 0)
+        onNote?.(`rows that are left out, since they have no target: ${unlabelled}`)
+    } else {
+      const random = new SeededRandom(seed)
+      if (hasBudget) {
+        const [a = 0, b = 0, c = 0, d = 0] = new Uint32Array(
+          Uint8Array.from(await secretFor(id)).buffer,
+        )
+        random.setState(a, b, c, d || 1)
+      }
+      this.#examples = await SiteExamples.read(this.#parts, { ...setup, layout }, random)
+    }
+    this.#setup = setup
+  }
+
+  async answer(question: Question, { quorum, noiseShare }: Sharing): Promise<Float64Array> {
+    const { account } = this.#parts
+    const { kind, noise = 0, numbers } = question
+    if (this.#setup?.hasBudget !== true || kind === 'labels') return this.#exactly(question)
+    if (!(noise > 0)) throw new SiteError('a question lacks the noise of the budget')
+    if (kind === 'label-sizes' && this.#survey !== undefined) {
+      await account?.pay(question, noise)
+      return this.#survey.labelSizes(numbers, this.#blur(noise, numbers.length))
+    }
+    await account?.pay(question, noise * Math.sqrt(noiseShare))
+    const { vector, sensitivity } = await this.#bounded(question, this.#setup)
+    const deviation = (noise * sensitivity) / Math.sqrt(quorum)
+    return vector.map((value) => value + deviation * this.#noise.next())
+  }
+
+  /** Measures a model on the held-out rows, beside one that learns from this site alone, without noise. */
+  async report(name: string, model: Question): Promise<SiteReport> {
+    const [examples, setup] = [this.#examples, this.#setup]
+    if (examples === undefined || setup === undefined) throw outOfTurn()
+    const { layout, rows, heldOut } = examples
+    const measure = (question: Question) =>
+      qualityOf(examples.scores(question), layout.schema.target)
+    const together = measure(model)
+    if (together === undefined || heldOut === rows) return { name, rows }
+    const plan = { layout, rows, rounds: aloneRounds, seed: setup.seed, noise: 0 }
+    const fit = new Fit(plan, async (question) => {
+      await this.#parts.pause()
+      this.#parts.signal?.throwIfAborted()
+      this.#parts.onProgress?.()
+      return this.#exactly(question)
+    })
+    for (let round = 1; round <= aloneRounds; round += 1) await fit.round(round)
+    const alone = measure({ kind: 'scores', ...asked([(await fit.choose()).chosen]) })
+    return { name, rows, together, ...(alone && { alone }) }
+  }
+
+  [Symbol.dispose](): void {
+    this.#examples?.[Symbol.dispose]()
+    this.#setup = undefined
+    this.#survey = undefined
+    this.#examples = undefined
+  }
+
+  #exactly(question: Question): Float64Array {
+    const [survey, examples] = [this.#survey, this.#examples]
+    const { kind, numbers } = question
+    const answers: Partial<Record<Question['kind'], () => Float64Array | undefined>> = {
+      counts: () => survey?.counts(),
+      squares: () => survey?.squares(numbers),
+      'label-sizes': () => survey?.labelSizes(numbers),
+      labels: () => survey?.labels(numbers),
+      gradients: () => examples?.gradients(question),
+      scores: () => examples?.scores(question),
+    }
+    const vector = answers[kind]?.()
+    if (vector === undefined) throw outOfTurn()
+    return vector
+  }
+
+  /** A vector, and the most that one row can change it. The site computes both, so the coordinator cannot cheat. */
+  async #bounded(question: Question, { columns }: Setup) {
+    const [survey, examples] = [this.#survey, this.#examples]
+    const { kind, numbers, hidden, isAll } = question
+    if (survey !== undefined && kind === 'magnitudes')
+      return { vector: survey.magnitudes(), sensitivity: magnitudesSensitivity(columns.length) }
+    if (survey !== undefined && (kind === 'offsets' || kind === 'distances')) {
+      const vector = await survey.offsets(numbers, { isAbsolute: kind === 'distances' })
+      const ranged = numbers.filter((radius, at) => at % 2 === 1 && radius > 0).length
+      return { vector, sensitivity: Math.sqrt(ranged) }
+    }
+    if (examples === undefined || kind !== 'gradients' || hidden !== '0' || isAll) throw outOfTurn()
+    const sensitivity = clipOf(examples.layout)
+    const vector = examples.gradients(question, sensitivity)
+    // The number of rows is not paid for.
+    return { vector: vector.fill(0, -1), sensitivity }
+  }
+
+  /** A label of a single row passes with a chance below 1e-9, in all columns together. */
+  #blur(noise: number, columns: number): (count: number) => number {
+    const deviation = noise * Math.sqrt(columns)
+    const threshold = 1 + deviation * Math.sqrt(2 * Math.log(columns / 1e-8))
+    return (count) => {
+      const blurred = count + deviation * this.#noise.next()
+      return blurred > threshold ? Math.round(blurred) : 0
+    }
+  }
+}
+
+function outOfTurn(): SiteError {
+  return new SiteError('it cannot answer this question now')
+}

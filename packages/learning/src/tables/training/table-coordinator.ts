@@ -1,0 +1,251 @@
+// Coordinates a training on tables: the survey, the rounds with their checkpoints, and the report.
+
+import { base64Encode, describeError, hexEncode, type Store } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import { demand, LearningError } from '../../errors.ts'
+import { aggregationMembersMin, networkUnitsMax } from '../../limits.ts'
+import { noiseFor } from '../../privacy/ledger.ts'
+import { quorumOf } from '../../quorum.ts'
+import { TaskAccount } from '../../task-account.ts'
+import { inputCount } from '../schema.ts'
+import type { TableModel } from '../table-model.ts'
+import type { TableReport, TableRound } from '../table-report.ts'
+import { tableModelToFile } from '../use/model-file.ts'
+import { asked, type Candidate, divisionOf, Fit, type FitPlan, firstCandidates } from './fit.ts'
+import { surveyWithNoise } from './noisy-survey.ts'
+import { noiseDelta, PassAccount, tableDelta } from './pass-account.ts'
+import { encodeJson, fieldsOf, siteReportOf } from './protocol.ts'
+import { quoted, type Setup, type Sum } from './questions.ts'
+import { nameOf, type RosterParts, SiteRoster } from './site-roster.ts'
+import { surveyExactly, type TargetWishes, unusable } from './survey.ts'
+
+export interface TablePlan extends TargetWishes {
+  readonly target: string
+  readonly sites: number
+  readonly rounds: number
+  readonly seed: number
+  readonly ignore: readonly string[]
+  readonly categorical: readonly string[]
+  readonly isPrivate: boolean
+  readonly epsilon?: number | undefined
+}
+
+export interface TableCoordinatorOptions extends Omit<RosterParts, 'wanted' | 'isPrivate'> {
+  readonly plan: TablePlan
+  /** Keeps the checkpoint and the privacy account. */
+  readonly store: Store
+  /** With so many sites, it goes on after the survey. By default it needs all. */
+  readonly sitesMin?: number | undefined
+  /** How long the sites have to join. */
+  readonly gatherMs: number
+  /** Called before the sites are told, so that an end that they hear of is stored. */
+  readonly keep: (outcome: TableOutcome) => Promise<void>
+}
+
+export interface TableOutcome {
+  readonly model: TableModel
+  readonly report: TableReport
+}
+
+interface Checkpoint {
+  readonly version: 1
+  readonly setup: Setup
+  readonly fit: FitPlan
+  readonly candidates: readonly Candidate[]
+  /** The name of each site by its agent. */
+  sites: Readonly<Record<string, string>>
+  readonly rounds: TableRound[]
+  readonly notes: string[]
+}
+
+const checkpointPath = 'table.checkpoint'
+
+export async function runTableCoordinator(options: TableCoordinatorOptions): Promise<TableOutcome> {
+  const { sites: wanted, isPrivate, epsilon } = options.plan
+  demand(
+    !isPrivate || wanted >= aggregationMembersMin,
+    'LEARNING_OPTION_INVALID',
+    `--private needs --agents ${aggregationMembersMin} or more`,
+  )
+  using roster = new SiteRoster({ ...options, wanted, isPrivate })
+  const budget = epsilon === undefined ? undefined : { epsilon, delta: noiseDelta }
+  const account = budget && (await TaskAccount.open(budget, options.store))
+  const passes = account && new PassAccount(account)
+  const attendance: Attendance = { fewest: undefined }
+  const sum: Sum = async (question, length) => {
+    const pay = passes && (() => passes.pay(question, question.noise ?? 0))
+    const summed = await roster.sum(question, length, pay)
+    const agents = summed.sites.map(({ agent }) => agent)
+    attendance.fewest = attendance.fewest?.filter((agent) => agents.includes(agent)) ?? agents
+    return summed.sum
+  }
+  try {
+    const outcome = await train({ ...options, roster, sum, account, attendance })
+    await options.keep(outcome)
+    await roster.end(encodeJson({ model: base64Encode(tableModelToFile(outcome.model)) }))
+    return outcome
+  } catch (error) {
+    // Sites wait for a coordinator that was stopped, or that can go on.
+    const isFinal = error instanceof LearningError && error.kind !== 'recoverable'
+    if (isFinal) await roster.end(encodeJson({ reason: describeError(error) }))
+    throw error
+  }
+}
+
+interface Attendance {
+  /** The sites that were in every sum since this was last cleared. */
+  fewest: readonly AgentId[] | undefined
+}
+
+interface Parts extends TableCoordinatorOptions {
+  readonly attendance: Attendance
+  readonly roster: SiteRoster
+  readonly sum: Sum
+  readonly account: TaskAccount | undefined
+}
+
+async function train(parts: Parts): Promise<TableOutcome> {
+  const { plan, roster, store, sum, tell, account, attendance, sitesMin = plan.sites } = parts
+  const saved = await loadCheckpoint(store)
+  if (saved !== undefined) roster.settleFor(sitesMin)
+  await roster.gather(parts.gatherMs)
+  const state = saved ?? (await survey(parts))
+  const { rounds, notes } = state
+  const save = () => store.put(checkpointPath, encodeJson(state))
+  roster.settleFor(sitesMin)
+  const attended = (round: number, before: readonly string[] = []) => {
+    const present = new Set<string>(attendance.fewest)
+    attendance.fewest = undefined
+    if (present.size === plan.sites && [...present].some((agent) => !(agent in state.sites))) {
+      notes.push(`in round ${round}, a site was replaced or came back without its home`)
+      state.sites = namesOf(roster)
+    }
+    const away = Object.entries(state.sites).filter(([agent]) => !present.has(agent))
+    const missing = [
+      ...before,
+      ...away.map(([, name]) => name).filter((name) => !before.includes(name)),
+    ]
+    return { round, updates: plan.sites - missing.length, missing }
+  }
+  await save()
+  roster.setUp(state.setup)
+  const fit = new Fit(state.fit, sum, state.candidates)
+  const told = ({ missing, ...round }: TableRound) => {
+    const away = Object.entries(state.sites).filter(([, name]) => missing.includes(name))
+    const reasons = Object.fromEntries(away.map(([agent]) => [agent, 'it was away']))
+    const gaps = { updates: missing.length, measurements: missing.length, reasons }
+    tell({
+      kind: 'model-measured',
+      ...round,
+      bytes: 0,
+      messages: 0,
+      ...(missing.length > 0 && { missing: gaps }),
+    })
+  }
+  rounds.forEach(told)
+  for (let round = rounds.length + 1; round <= plan.rounds; round += 1) {
+    tell({ kind: 'round-started', round, rounds: plan.rounds })
+    try {
+      await fit.round(round)
+    } catch (error) {
+      if (account?.refused.reason !== error || round === 1) throw error
+      notes.push(`repeated steps have used the budget up, so the training ended in round ${round}`)
+      break
+    }
+    const { quality } = await fit.choose()
+    rounds.push({ ...attended(round), metrics: quality?.metrics ?? {} })
+    await save()
+    told(rounds.at(-1)!)
+  }
+  const { chosen, quality } = await fit.choose()
+  const answers = await roster.measure({ kind: 'scores', ...asked([chosen]) })
+  const sites = [...answers].flatMap(
+    ([{ presence }, body]) => siteReportOf(body, presence.name) ?? [],
+  )
+  const network = await fit.finish(chosen)
+  // The last fit counts as a part of the last round.
+  const last = rounds.at(-1)
+  if (last !== undefined && attendance.fewest !== undefined)
+    rounds[rounds.length - 1] = { ...last, ...attended(last.round, last.missing) }
+  const { schema } = state.fit.layout
+  const { epsilon, isPrivate } = plan
+  const privacy = epsilon !== undefined && { privacy: { epsilon, delta: tableDelta } }
+  const report = { schema, shape: network.shape, rounds, sites, isPrivate, notes }
+  return {
+    model: { schema, network, ...privacy },
+    report: { ...report, ...(quality && { quality }), ...privacy },
+  }
+}
+
+async function survey({ plan, roster, sum, random, account }: Parts): Promise<Checkpoint> {
+  const { target, seed, sites, epsilon, task, classes } = plan
+  const isNamed = task === 'classes' || classes !== undefined
+  const setup: Setup = {
+    ...{ id: hexEncode(random.fill(new Uint8Array(16))), seed, hasBudget: epsilon !== undefined },
+    columns: agreeOnColumns(plan, roster),
+    categorical: isNamed ? [...plan.categorical, target] : plan.categorical,
+  }
+  roster.setUp(setup)
+  // Gaussian noise composes exactly: the inverse squares add up (Dong, Roth and Su 2022).
+  const whole =
+    epsilon && 0.998 / noiseFor({ rate: 1, steps: 1 }, { epsilon, delta: noiseDelta }) ** 2
+  const spent = account?.uses.reduce((total, use) => total + use.steps / use.noise ** 2, 0) ?? 0
+  const free = (whole ?? 0) - spent
+  if (account !== undefined && free < whole! / 10)
+    throw unusable('earlier attempts have used the privacy budget up')
+  let left = 1
+  const take = (share: number) => {
+    left -= share
+    return 1 / Math.sqrt(share * free)
+  }
+  const excess = Math.sqrt(plan.isPrivate ? sites / quorumOf(sites) : sites)
+  const { schema, rows, notes } = await (setup.hasBudget
+    ? surveyWithNoise(sum, setup, plan, { take, excess })
+    : surveyExactly(sum, setup, plan))
+  if (inputCount(schema) > networkUnitsMax)
+    throw unusable(`the columns make over ${networkUnitsMax} inputs; leave some out with --ignore`)
+  if (!(rows >= 1)) throw unusable('the sites report no rows')
+  const layout = { schema, ...divisionOf(rows, setup.hasBudget) }
+  const fit = { layout, rows, rounds: plan.rounds, seed, noise: setup.hasBudget ? take(left) : 0 }
+  return {
+    ...{ version: 1, setup: { ...setup, layout }, fit, candidates: firstCandidates(fit) },
+    ...{ sites: namesOf(roster), rounds: [], notes: [...notes] },
+  }
+}
+
+function namesOf({ sites }: SiteRoster): Record<string, string> {
+  return Object.fromEntries(sites.map(({ agent, presence }) => [agent, presence.name]))
+}
+
+/** A column that one site lacks may be a misspelt one, so it is not left out in silence. */
+function agreeOnColumns(
+  { target, ignore, categorical }: TablePlan,
+  { sites }: SiteRoster,
+): string[] {
+  const all = new Set(sites.flatMap(({ presence }) => presence.columns))
+  const unknown = [target, ...ignore, ...categorical].find((name) => !all.has(name))
+  if (unknown !== undefined) {
+    const some = [...all].slice(0, 20).map(quoted).join(', ')
+    throw unusable(`no table has a column ${quoted(unknown)}; they have ${some}`)
+  }
+  const inputs = [...all].filter((name) => ![target, '', ...ignore].includes(name)).sort()
+  if (inputs.length === 0) throw unusable(`there is no column besides ${quoted(target)}`)
+  for (const site of sites) {
+    const lacking = [target, ...inputs].find((name) => !site.presence.columns.includes(name))
+    if (lacking === undefined) continue
+    const mend = lacking === target ? 'rename it there' : 'rename it there, or start with --ignore'
+    throw unusable(`${nameOf(site)} has no column ${quoted(lacking)}; ${mend}`)
+  }
+  return [...inputs, target]
+}
+
+async function loadCheckpoint(store: Store): Promise<Checkpoint | undefined> {
+  const bytes = await store.get(checkpointPath)
+  const fields = bytes && fieldsOf(bytes)
+  demand(
+    fields === undefined || fields.version === 1,
+    'LEARNING_OPTION_INVALID',
+    `${checkpointPath} is damaged, or of a newer version of Myelin`,
+  )
+  return fields as Checkpoint | undefined
+}
