@@ -182,6 +182,10 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'lab/trials/fedavg/main.ts',
       summary: 'compare federated averaging on MNIST with its paper',
     },
+    tables: {
+      file: 'lab/trials/tables/main.ts',
+      summary: 'compare trainings on five public tables with scikit-learn',
+    },
     mcp: {
       file: 'lab/trials/mcp/main.ts',
       summary: 'check the MCP server with the software of others',
