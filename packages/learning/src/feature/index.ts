@@ -11,6 +11,8 @@ const files: typeof trainingFiles = [
   'first.safetensors',
   'model.safetensors',
   'network.safetensors',
+  'table.checkpoint',
+  'report.json',
 ]
 const workers: typeof workersFolder = 'own-workers'
 const accounts = ['privacy-account.json', 'prediction-account.json', 'swarm-account-*.json']

@@ -13,4 +13,6 @@ export const trainingFiles = [
   'first.safetensors',
   'model.safetensors',
   'network.safetensors',
+  'table.checkpoint',
+  'report.json',
 ] as const

@@ -2,14 +2,34 @@
 // talk over encrypted sessions.
 
 import { resolve } from 'node:path'
-import { alignColumns, defineCommand, tellingStop, usageError } from '@myelin/command'
+import {
+  alignColumns,
+  type DefineCommand,
+  defineCommand,
+  tellingStop,
+  usageError,
+} from '@myelin/command'
+import type { TrainingHost } from '../host.ts'
 import { percentiles } from '../swarm/events.ts'
 import { discoveryOf, discoveryOption } from '../swarm/mesh-options.ts'
 import type { SwarmReport } from '../swarm/supervisor.ts'
 import { planOf, trainingOptions, trainingWords } from '../swarm/training-options.ts'
 import { type SwarmTransport, swarmTransports } from '../swarm/transports.ts'
+import { isOnTables, tableTrainingOptions } from '../tables/table-plan.ts'
 
-export const swarm = defineCommand({
+const define: DefineCommand<TrainingHost> = defineCommand
+
+/** They show what a training of digits withstands. */
+const digitsOnly = [
+  'transport',
+  'discovery',
+  'kill-worker',
+  'reverse-worker',
+  'restart-coordinator',
+  'kill-coordinator',
+] as const
+
+export const swarm = define({
   name: 'swarm',
   summary: 'Run a training swarm: federated learning in local processes.',
   details: [
@@ -17,6 +37,12 @@ export const swarm = defineCommand({
   ],
   options: {
     ...trainingOptions,
+    ...tableTrainingOptions,
+    report: {
+      kind: 'text',
+      value: 'FILE',
+      describes: 'File for the report of a training on a table, as a web page.',
+    },
     transport: {
       kind: 'text',
       value: 'NAME',
@@ -45,6 +71,7 @@ export const swarm = defineCommand({
   },
   examples: [
     'myelin swarm',
+    'myelin swarm --data table.csv --target price --save model.safetensors',
     'myelin swarm --agents 3 --transport ipc --kill-worker',
     'myelin swarm --private --kill-worker',
     'myelin swarm --model convolution --strategy fedbuff',
@@ -53,7 +80,16 @@ export const swarm = defineCommand({
     'myelin swarm --discovery mdns',
     'myelin swarm --data ./mnist --save digits.safetensors',
   ],
-  run: async ({ options, output, signal }) => {
+  run: async ({ host, options, output, signal }) => {
+    if (isOnTables(options)) {
+      const other = digitsOnly.find((name) => options[name])
+      if (other !== undefined)
+        throw usageError(`--${other} does not work with tables; leave it out`)
+      const { swarmOnTable } = await import('../tables/swarm-tables.ts')
+      await swarmOnTable(options, { host, output, signal })
+      return 0
+    }
+    if (options.report !== undefined) throw usageError('--report needs a table and --target')
     const transport = transportOf(options.transport)
     const discovery = discoveryOf(options.discovery)
     const data = options.data === undefined ? undefined : resolve(options.data)

@@ -4,10 +4,14 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { liveBlock, type Output, printable, usageError } from '@myelin/command'
+import { readTableOptions } from '../../tables/files/table-options.ts'
+import type { TableReport } from '../../tables/table-report.ts'
 import type { TrainingHost } from '../host.ts'
 import { workersFolder } from '../names.ts'
 import { Child, reasonOf } from '../swarm/child.ts'
 import { coordinateTraining, trainingOf } from '../swarm/coordinate-training.ts'
+import type { TableTrainingParts } from '../tables/coordinate-tables.ts'
+import { isOnTables, readingWords, tablePlanOf } from '../tables/table-plan.ts'
 import { coordinateModel } from './coordinate-model.ts'
 import { isOwnModel, type LearnOptionValues, modelPlanOf, trainingValues } from './learn-options.ts'
 import { gapNotes } from './round-gaps.ts'
@@ -36,6 +40,10 @@ export interface LastingTrainingOptions {
   readonly before: TrainingRecord | undefined
   readonly here: number | undefined
   readonly tokens: number | undefined
+  /** How long a training on tables waits for a site. */
+  readonly waitMs?: number | undefined
+  /** With how many sites it goes on. */
+  readonly sitesMin?: number | undefined
   readonly listen: readonly string[]
   readonly output: Output
   readonly signal: AbortSignal
@@ -56,9 +64,19 @@ export class LastingTraining {
   /** Checks the options before anything is written. */
   static async open(options: LastingTrainingOptions): Promise<LastingTraining> {
     const { given, before, home } = options
+    const tables = isOnTables(given) ? tablePlanOf(given) : undefined
     const hasModel = isOwnModel(given.model)
-    const digits = hasModel ? undefined : await trainingOf({ ...trainingValues(given, ''), home })
-    const plan = digits?.plan ?? modelPlanOf(given)
+    const digits =
+      hasModel || tables ? undefined : await trainingOf({ ...trainingValues(given, ''), home })
+    const plan =
+      digits?.plan ?? (tables ? { ...tables, workers: tables.sites } : modelPlanOf(given))
+    if (tables && options.here !== undefined)
+      throw usageError('--data makes this machine a site; leave out --here')
+    if (tables && given.data !== undefined)
+      await (await import('../../tables/files/open-table.ts')).openTable(
+        given.data,
+        readTableOptions(given),
+      )
     const now = Date.now()
     const listen = options.listen.length > 0 ? options.listen : (before?.listen ?? [])
     const record: TrainingRecord = {
@@ -70,7 +88,7 @@ export class LastingTraining {
       ...(before?.epsilon !== undefined && { epsilon: before.epsilon }),
     }
     if (before !== undefined) await recoverResults(home, record)
-    const here = options.here ?? (hasModel ? 0 : 1)
+    const here = options.here ?? (hasModel || (tables && given.data === undefined) ? 0 : 1)
     if (hasModel && here > 0)
       throw usageError('only your own programs can train your model; leave out --here')
     const others = before === undefined ? Math.max(0, plan.workers - here) : 0
@@ -85,8 +103,9 @@ export class LastingTraining {
   ) {
     this.#options = options
     this.#record = record
-    this.#here = here
-    this.#tokens = here + others
+    // A training on tables starts the site of this machine itself.
+    this.#here = options.given.target === undefined ? here : 0
+    this.#tokens = this.#here + others
     const isWatched = process.stderr.isTTY === true && !options.output.isJson
     if (isWatched) this.#block = liveBlock(process.stderr)
   }
@@ -100,8 +119,10 @@ export class LastingTraining {
     const parts = { host, say, signal, gatherMs, epsilonBefore: this.#record.epsilon }
     // biome-ignore lint/style/noRestrictedGlobals: a command runs on the clock of the system.
     const beat = setInterval(() => this.#save(), heartbeatMs)
+    let report: TableReport | undefined
     try {
-      if (isOwnModel(given.model)) {
+      if (given.target !== undefined) report = await this.#runTables(parts)
+      else if (isOwnModel(given.model)) {
         const plan = modelPlanOf(given)
         await coordinateModel({ ...coordinator, ...noMesh, model: given.model, plan }, parts)
       } else {
@@ -119,13 +140,39 @@ export class LastingTraining {
       this.#block?.end()
     }
     const { results, rounds } = this.#record
-    this.#options.output.record({ event: 'ended', rounds, results }, () =>
-      [
-        ...trainingLines(this.#record, home, this.#options.output.columns),
-        '',
-        'take the result with: myelin learn export FILE',
-      ].join('\n'),
+    const lines = report && (await import('../../tables/use/report-text.ts')).reportLines(report)
+    this.#options.output.record(
+      { event: 'ended', rounds, results, ...(report && { report }) },
+      () =>
+        [
+          ...(lines ?? trainingLines(this.#record, home, this.#options.output.columns)),
+          '',
+          'take the result with: myelin learn export FILE',
+        ].join('\n'),
     )
+  }
+
+  async #runTables(parts: Omit<TableTrainingParts, 'note'>): Promise<TableReport> {
+    const { given, home, waitMs, sitesMin } = this.#options
+    const { coordinateTables } = await import('../tables/coordinate-tables.ts')
+    const site = [`--data=${given.data}`, `--home=${join(home, workersFolder, '1')}`]
+    const own = given.data === undefined ? [] : [[...site, ...readingWords(given)]]
+    const { listen } = this.#record
+    const options = {
+      plan: tablePlanOf(given),
+      home,
+      listen,
+      own,
+      tokens: this.#tokens,
+      waitMs,
+      sitesMin,
+    }
+    const { report } = await coordinateTables(options, {
+      ...parts,
+      note: (text) => this.#note(text),
+    })
+    if (report.privacy !== undefined) this.#record.epsilon = report.privacy.epsilon
+    return report
   }
 
   #hear(line: TrainingLine): void {
@@ -152,11 +199,15 @@ export class LastingTraining {
       return
     }
     const isFirst = this.#seenTokens === this.#here + 1
+    const isTables = this.#options.given.target !== undefined
+    const isForPrograms = this.#record.plan === undefined && !isTables
     if (isFirst && !output.isJson) {
-      const what = this.#record.plan === undefined ? 'tokens for your programs' : 'further workers'
+      const what = isForPrograms ? 'tokens for your programs' : 'further workers'
       output.note(`${what}, each for one of them:`)
     }
-    const how = this.#record.plan === undefined ? token : `myelin learn join ${token}`
+    const how = isForPrograms
+      ? token
+      : `myelin learn join ${token}${isTables ? ' --data TABLE.csv' : ''}`
     output.record({ event: 'token', token }, () => how)
   }
 
@@ -184,6 +235,8 @@ export class LastingTraining {
     if (line.event === 'connected')
       this.#note(`${printable(line.name, 40)} has joined as ${line.agent}`)
     if (line.event !== 'swarm') return
+    if (line.swarm.kind === 'waiting' && this.#record.state === 'training')
+      this.#note(`waiting for workers: ${line.swarm.workers} of ${line.swarm.wanted} are here`)
     if (line.swarm.kind === 'round-finished' || line.swarm.kind === 'model-measured') {
       const { round, metrics, updates } = this.#record.results.at(-1) ?? { round: 0, updates: 0 }
       const name = mainMetric(this.#record)

@@ -10,11 +10,13 @@ import {
   trainingOptions,
   wholeNumber,
 } from '../swarm/training-options.ts'
+import { tableTrainingOptions } from '../tables/table-plan.ts'
 import { boundOptions, boundsOf } from './bound-options.ts'
 
 const { save: _save, 'two-servers': _twoServers, agents: _agents, ...shared } = trainingOptions
 
 export const learnOptions = {
+  ...tableTrainingOptions,
   agents: {
     kind: 'text',
     short: 'n',
@@ -35,7 +37,9 @@ type LearnSpecs = typeof learnOptions
 export type LearnOptionValues = {
   readonly [Name in keyof LearnSpecs]?: LearnSpecs[Name]['kind'] extends 'flag'
     ? boolean
-    : string | undefined
+    : LearnSpecs[Name] extends { readonly repeats: true }
+      ? readonly string[]
+      : string | undefined
 }
 
 export const agentsByDefault = '3'
@@ -43,7 +47,11 @@ export const agentsByDefault = '3'
 /** Only what was given, so that it can be stored and compared. */
 export function givenOptions(options: LearnOptionValues): LearnOptionValues {
   const given = Object.entries(options).filter(
-    ([name, value]) => name in learnOptions && value !== undefined && value !== false,
+    ([name, value]) =>
+      name in learnOptions &&
+      value !== undefined &&
+      value !== false &&
+      !(Array.isArray(value) && value.length === 0),
   )
   return Object.fromEntries(given)
 }

@@ -1,6 +1,6 @@
 // One process of a swarm. It runs this same program, and its output is read line by line.
 
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { ownProgram, printable } from '@myelin/command'
 import { type ProcessLine, parseProcessLine } from './events.ts'
@@ -30,7 +30,11 @@ export class Child {
 
   constructor({ words, input, onLine, onExit }: ChildOptions) {
     const own = ownProgram()
-    const child = spawn(own.program, [...own.words, ...words], { stdio: 'pipe', windowsHide: true })
+    const child = spawn(own.program, [...own.words, ...words], {
+      // A child can tell by the channel that this process was killed.
+      stdio: ['pipe', 'pipe', 'pipe', 'ipc'],
+      windowsHide: true,
+    }) as ChildProcessWithoutNullStreams
     this.#process = child
     this.pid = child.pid ?? 0
     let stderr = ''

@@ -50,12 +50,13 @@ export const trainingOptions = {
     kind: 'text',
     short: 'n',
     value: 'N',
-    describes: 'Number of workers. Each has a process and a part of the data (default 5).',
+    describes:
+      'Number of workers. Each has a process and a part of the data (default 5, or 3 for a table).',
   },
   rounds: {
     kind: 'text',
     value: 'N',
-    describes: 'Rounds of averaging (default 10, or 6 with --data).',
+    describes: 'Rounds of averaging (default 10, or 6 for MNIST).',
   },
   epochs: {
     kind: 'text',
@@ -74,8 +75,8 @@ export const trainingOptions = {
   },
   data: {
     kind: 'text',
-    value: 'DIR',
-    describes: 'Folder of MNIST IDX files, gzipped or not, instead of generated digits.',
+    value: 'PATH',
+    describes: 'A table for --target, or a folder of MNIST IDX files, instead of generated digits.',
   },
   model: {
     kind: 'text',

@@ -1,7 +1,7 @@
 // A worker of a training as one process: it joins the coordinator, trains and tells what happens line by line.
 
 import { text as readAll } from 'node:stream/consumers'
-import type { Result } from '@myelin/base'
+import type { Logger, Result } from '@myelin/base'
 import type { OptionSpecs, Output } from '@myelin/command'
 import { tellingStop, usageError } from '@myelin/command'
 import type { PeerInfo } from '@myelin/fabric'
@@ -26,8 +26,8 @@ export const workerOptions = {
   },
   data: {
     kind: 'text',
-    value: 'DIR',
-    describes: 'Folder of MNIST IDX files, if the coordinator trains on them.',
+    value: 'PATH',
+    describes: 'The data of this worker: a table (for learn join), or a folder of MNIST IDX files.',
   },
   'second-server': {
     kind: 'text',
@@ -74,16 +74,8 @@ export interface WorkerParts {
   readonly signal: AbortSignal
 }
 
-/** Works until the signal aborts. */
-export async function workOnTraining(
-  options: WorkerOptions,
-  { host, say, output, signal }: WorkerParts,
-): Promise<void> {
-  const token = (options.token === '-' ? await readAll(process.stdin) : options.token)?.trim()
-  const epsilon = positiveNumber('epsilon', options.epsilon)
-  const isToFind = options.discovery !== undefined
-  const isBack = !isToFind && !token && options.home !== undefined
-  if (!isToFind && !isBack && !token) throw usageError(`the join token is missing; ${tokenMend}`)
+/** Works on digits until the signal aborts. */
+export async function workOnTraining(options: WorkerOptions, parts: WorkerParts): Promise<void> {
   const [
     { fileStore, systemClock, systemRandom },
     { defaultPrivacy, runSwarmWorker },
@@ -100,6 +92,45 @@ export async function workOnTraining(
   const { 'second-server': second } = options
   const secondServer =
     second === undefined ? undefined : agentOf('second-server', parseAgentId(second))
+  await asWorker(options, parts, ({ agent, coordinator, logger, fellows, epsilon }) =>
+    runSwarmWorker({
+      ...{ agent, coordinator, logger, whole, secondServer, fellows },
+      ...{ clock: systemClock, random: systemRandom, signal: parts.signal },
+      privacy: {
+        agent,
+        signer: { publicKey: publicKeyOf(agent.id), sign: agent.security.sign },
+        isRequired: options.private || secondServer !== undefined,
+      },
+      budget: epsilon === undefined ? undefined : { epsilon, delta: defaultPrivacy.delta },
+      store: options.home === undefined ? undefined : fileStore(options.home),
+      tamper: options.reverse ? reversed : undefined,
+      backoff: { firstMs: 100, maxMs: 2_000 },
+      onEvent: (work) => parts.say({ event: 'work', work }),
+    }),
+  )
+}
+
+export interface JoinedWorker {
+  readonly agent: TrainingAgent
+  /** Returns another coordinator each time, if there are several. */
+  readonly coordinator: () => AgentId
+  readonly logger: Logger
+  readonly fellows: readonly AgentId[] | undefined
+  readonly epsilon: number | undefined
+}
+
+/** Starts the agent of a worker, joins its coordinators, and does the work. */
+export async function asWorker<Outcome>(
+  options: WorkerOptions,
+  { host, say, output, signal }: WorkerParts,
+  work: (worker: JoinedWorker) => Promise<Outcome>,
+): Promise<Outcome> {
+  const token = (options.token === '-' ? await readAll(process.stdin) : options.token)?.trim()
+  const epsilon = positiveNumber('epsilon', options.epsilon)
+  const isToFind = options.discovery !== undefined
+  const isBack = !isToFind && !token && options.home !== undefined
+  if (!isToFind && !isBack && !token) throw usageError(`the join token is missing; ${tokenMend}`)
+  const { parseAgentId } = await import('@myelin/identity')
   const fellows = options.fellow.map((text) => agentOf('fellow', parseAgentId(text)))
   const logger = await host.stderrLogger()
   const home = options.home === undefined ? {} : { home: options.home }
@@ -132,27 +163,8 @@ export async function workOnTraining(
     )
   else if (isBack) for (const one of joinedBefore(agent)) coordinators.add(one)
   else await joinAll(agent, token ?? '')
-  await runSwarmWorker({
-    agent,
-    coordinator: inTurn(coordinators),
-    clock: systemClock,
-    random: systemRandom,
-    logger,
-    signal,
-    whole,
-    privacy: {
-      agent,
-      signer: { publicKey: publicKeyOf(agent.id), sign: agent.security.sign },
-      isRequired: options.private || secondServer !== undefined,
-    },
-    secondServer,
-    fellows: fellows.length === 0 ? undefined : fellows,
-    budget: epsilon === undefined ? undefined : { epsilon, delta: defaultPrivacy.delta },
-    store: options.home === undefined ? undefined : fileStore(options.home),
-    tamper: options.reverse ? reversed : undefined,
-    backoff: { firstMs: 100, maxMs: 2_000 },
-    onEvent: (work) => say({ event: 'work', work }),
-  })
+  const known = fellows.length === 0 ? undefined : fellows
+  return await work({ agent, coordinator: inTurn(coordinators), logger, fellows: known, epsilon })
 }
 
 function agentOf(option: 'fellow' | 'second-server', agent: Result<AgentId, string>): AgentId {

@@ -1,10 +1,13 @@
 // myelin learn join: takes part in a training on this machine, until it ends.
 
+import { existsSync } from 'node:fs'
 import type { DefineCommand } from '@myelin/command'
-import { defineCommand, printableReason } from '@myelin/command'
+import { CliError, defineCommand, printableReason, usageError } from '@myelin/command'
+import { tableOptions } from '../../../tables/files/table-options.ts'
 import type { TrainingHost } from '../../host.ts'
 import type { WorkerLine } from '../../swarm/events.ts'
 import { workerOptions, workOnTraining } from '../../swarm/work-on-training.ts'
+import { isTablePath } from '../../tables/table-plan.ts'
 
 const define: DefineCommand<TrainingHost> = defineCommand
 
@@ -12,18 +15,35 @@ export const learnJoin = define({
   name: 'learn join',
   summary: 'Take part in federated learning with the data of this machine.',
   details: [
-    '"myelin learn start" prints the token. The data stays here, and only trained weights are sent. The command ends with the training.',
+    '"myelin learn start" prints the token. The data stays here, and only what the model learns from it is sent. The command ends with the training.',
     'With --home, the worker can go on after a restart without another token.',
     'Other users of this machine can see a token on the command line, so prefer - and the standard input.',
   ],
-  options: workerOptions,
+  options: {
+    ...workerOptions,
+    save: {
+      kind: 'text',
+      value: 'FILE',
+      describes:
+        'File for the model of a training on tables: FILE.onnx for ONNX, else safetensors.',
+    },
+    share: {
+      kind: 'text',
+      value: 'K/N',
+      describes: 'Use only every Nth row of the table, from row K on.',
+    },
+    ...tableOptions,
+  },
   operands: {
     token: {
       describes: 'The token, or - for the standard input. Not needed to come back with --home.',
       optional: true,
     },
   },
-  examples: ['myelin learn join myelin-join-AcP…', 'myelin learn join - --home ./worker < token'],
+  examples: [
+    'myelin learn join myelin-join-AcP… --data table.csv',
+    'myelin learn join - --home ./worker < token',
+  ],
   run: async ({ host, operands, options, output, signal }) => {
     const ended = new AbortController()
     let counted = 0
@@ -35,6 +55,18 @@ export const learnJoin = define({
     }
     const stop = AbortSignal.any([signal, ended.signal])
     const worker = { ...options, token: operands.token, reverse: false }
+    const { data, save, share } = options
+    if (isTablePath(data)) {
+      const { joinTables } = await import('../../tables/join-tables.ts')
+      await joinTables({ ...worker, data }, { host, say, output, signal })
+      return 0
+    }
+    if (data !== undefined && !existsSync(data))
+      throw new CliError(
+        'CLI_INPUT',
+        `there is no ${data}; name a table, or a folder of MNIST IDX files`,
+      )
+    if ((save ?? share) !== undefined) throw usageError('--save and --share need --data TABLE')
     await workOnTraining(worker, { host, say, output, signal: stop })
     if (!output.isJson) output.note(`${counted} updates of this worker have counted`)
     return 0

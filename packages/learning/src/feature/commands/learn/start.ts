@@ -1,7 +1,8 @@
 // myelin learn start: starts a training that lasts, or goes on with it.
 
+import { existsSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
-import { resolve } from 'node:path'
+import { join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { shellWord } from '@myelin/base'
 import type { DefineCommand } from '@myelin/command'
@@ -25,7 +26,7 @@ export const learnStart = define({
   name: 'learn start',
   summary: 'Start or resume federated learning that others can join.',
   details: [
-    'Trains on this machine, and prints a command for each further worker. Run these on other machines, and send them over a channel that you trust. The training begins when all workers are there, or after a minute.',
+    'Trains on this machine, and prints a command for each further worker. Run these on other machines, and send them over a channel that you trust. With --target, it trains on the tables of all workers. Otherwise it begins when all are there, or after a minute.',
     'The folder of the training keeps everything. Run the command again to go on after a stop. "myelin learn status" shows the training from another terminal, and "myelin learn export" takes the result away.',
     'By default, only agents on this machine can join. For others, add --listen /ip4/0.0.0.0/tcp/4001.',
   ],
@@ -43,6 +44,18 @@ export const learnStart = define({
       describes:
         'Number of further workers that can join (default: those that --agents asks for, and 0 after a restart).',
     },
+    wait: {
+      kind: 'text',
+      value: 'SECONDS',
+      describes:
+        'How long a training on tables waits for a site (default 600 to join, and 30 later).',
+    },
+    'min-agents': {
+      kind: 'text',
+      value: 'N',
+      describes:
+        'Let a training on tables go on with N sites if the others are lost (default: all).',
+    },
     listen: {
       kind: 'text',
       value: 'ADDRESS',
@@ -52,17 +65,24 @@ export const learnStart = define({
   },
   examples: [
     'myelin learn start',
+    'myelin learn start --target diagnosis --data patients.csv --private',
     'myelin learn start --agents 5 --private --listen /ip4/0.0.0.0/tcp/4001',
     'myelin learn start --model first.safetensors --rounds 5',
   ],
   run: async ({ host, options, output, signal }) => {
     const home = options.home ?? trainingHome
-    const before = await readRecordIfAny(home)
+    const stored = await readRecordIfAny(home)
     const given = givenOptions({
       ...options,
       ...(options.data !== undefined && { data: resolve(options.data) }),
       ...(isOwnModel(options.model) && { model: resolve(options.model) }),
     })
+    const before = stored && isToReplace(stored, given, home) ? undefined : stored
+    const wait = wholeNumber('wait', options.wait, 1, 604_800)
+    const { target, private: isPrivate } = before?.options ?? given
+    const sitesMin = wholeNumber('min-agents', options['min-agents'], isPrivate ? 3 : 1, 256)
+    if ((wait ?? sitesMin) !== undefined && target === undefined)
+      throw usageError('--wait and --min-agents need --target')
     if (before !== undefined) requireContinuable(before, given, home)
     const training = await LastingTraining.open({
       ...{ host, home, before, output, signal },
@@ -70,6 +90,8 @@ export const learnStart = define({
       here: wholeNumber('here', options.here, 0, 64),
       tokens: wholeNumber('tokens', options.tokens, 0, 1024),
       listen: options.listen,
+      sitesMin,
+      waitMs: wait && 1000 * wait,
     })
     if (!isOwnModel(given.model)) refuseBounds(given)
     await mkdir(home, { recursive: true, mode: 0o700 })
@@ -77,6 +99,18 @@ export const learnStart = define({
     return 0
   },
 })
+
+/** A training on tables that has stopped in its survey has nothing to go on with, so other options may mend it. */
+function isToReplace(
+  stored: TrainingRecord,
+  given: TrainingRecord['options'],
+  home: string,
+): boolean {
+  const hasNothing =
+    stored.options.target !== undefined && !existsSync(join(home, 'table.checkpoint'))
+  const isOther = given.target !== undefined && !isDeepStrictEqual(given, stored.options)
+  return hasNothing && isOther && stateOf(stored) === 'stopped'
+}
 
 function requireContinuable(
   before: TrainingRecord,

@@ -1,0 +1,123 @@
+// Coordinates a training on tables, and runs the sites of this machine as processes of their own.
+
+import { utf8Encode } from '@myelin/base'
+import { fileStore, memoryStore, systemClock, systemRandom } from '@myelin/base/system'
+import { CliError, printableReason, tellingStop } from '@myelin/command'
+import { LearningError } from '../../errors.ts'
+import type { SiteReport } from '../../tables/table-report.ts'
+import {
+  runTableCoordinator,
+  type TableOutcome,
+  type TablePlan,
+} from '../../tables/training/table-coordinator.ts'
+import { tableModelToFile } from '../../tables/use/model-file.ts'
+import type { TrainingHost } from '../host.ts'
+import type { TrainingLine } from '../learn/training-record.ts'
+import { Child, reasonOf } from '../swarm/child.ts'
+import { openCoordinator, whatStays } from '../swarm/coordinate-training.ts'
+import { lockTraining } from '../training-folder.ts'
+import type { SiteLine } from './join-tables.ts'
+
+export interface TableTrainingOptions {
+  readonly plan: TablePlan
+  readonly home: string | undefined
+  readonly listen: readonly string[]
+  /** The words after `learn join` for each site of this machine. */
+  readonly own: readonly (readonly string[])[]
+  /** The tokens for other sites. */
+  readonly tokens: number
+  readonly waitMs?: number | undefined
+  readonly sitesMin?: number | undefined
+}
+
+export interface TableTrainingParts {
+  readonly host: TrainingHost
+  readonly say: (line: TrainingLine) => void
+  readonly note: (text: string) => void
+  readonly signal: AbortSignal
+}
+
+/** People need some time to start their sites. A site that was there comes back sooner, or not at all. */
+const gatherMs = 600_000
+const patienceMs = 30_000
+const graceMs = 3_000
+
+/** The report also has the figures of the sites of this machine, which a private training does not send. */
+export async function coordinateTables(
+  { plan, home, listen, own, tokens, waitMs, sitesMin }: TableTrainingOptions,
+  { host, say, note, signal }: TableTrainingParts,
+): Promise<TableOutcome> {
+  using _lock = lockTraining(home)
+  const mesh = { discovery: undefined, bootstrap: [], 'mesh-key': undefined }
+  const coordinator = { ...mesh, home, listen, tokens: String(tokens) }
+  await using agent = await openCoordinator(coordinator, { host, members: plan.sites, say })
+  const store = home === undefined ? memoryStore() : fileStore(home)
+  const failure = new AbortController()
+  const reports: SiteReport[] = []
+  const sites: Child[] = []
+  let outcome: TableOutcome | undefined
+  const keep = async (kept: TableOutcome) => {
+    outcome = kept
+    await store.put('model.safetensors', tableModelToFile(kept.model))
+    await store.put('report.json', utf8Encode(JSON.stringify(kept.report)))
+  }
+  const stopSites = () => Promise.all(sites.map((site) => site.stop(graceMs)))
+  const endSites = async () => {
+    const timer = systemClock.setTimer(graceMs, stopSites)
+    await Promise.all(sites.map(({ exited }) => exited))
+    timer.cancel()
+  }
+  try {
+    for (const words of own) {
+      const fail = (message: string) =>
+        failure.abort(new CliError('CLI_INPUT', printableReason(message)))
+      const hear = (line: SiteLine | { readonly error: { readonly message: string } }) => {
+        if ('error' in line) fail(line.error.message)
+        else if (line.event === 'note') note(printableReason(line.text))
+        else if (line.event === 'ended' && line.report !== undefined) reports.push(line.report)
+      }
+      const site = new Child({
+        words: ['learn', 'join', '-', '--json', ...words],
+        input: await agent.invite({ roles: ['worker'] }),
+        onLine: (line) => hear(line as SiteLine),
+        onExit: ({ code, signal: name, stderr }) => {
+          if (outcome === undefined)
+            fail(`a site of this machine has ended: ${name ?? `code ${code}`}${reasonOf(stderr)}`)
+        },
+      })
+      sites.push(site)
+    }
+    const training = runTableCoordinator({
+      ...{ agent, plan, store, keep, sitesMin, clock: systemClock, random: systemRandom },
+      ...{ gatherMs: waitMs ?? gatherMs, patienceMs: waitMs ?? patienceMs },
+      signal: AbortSignal.any([signal, failure.signal]),
+      tell: (swarm) => say({ event: 'swarm', swarm }),
+    })
+    const { model, report } = await tellingStop(training, whatStays(home))
+    await endSites()
+    if (report.sites.length > 0) return { model, report }
+    reports.sort((a, b) => (a.name < b.name ? -1 : 1))
+    await keep({ model, report: { ...report, sites: reports } })
+    return outcome as TableOutcome
+  } catch (error) {
+    if (!(error instanceof LearningError) || error.kind !== 'recoverable') throw error
+    // A site of this machine also tells the line and the cell.
+    if (error.message.includes(' has left: ') && sites.length > 0)
+      await Promise.race(
+        [...sites.map(({ exited }) => exited), AbortSignal.timeout(graceMs)].map(whenOver),
+      )
+    failure.signal.throwIfAborted()
+    if (home === undefined) throw error
+    const mend =
+      'run this again to go on, with --tokens N for sites that have no --home, or with --min-agents N for fewer sites'
+    throw new LearningError(error.code, `${error.message}; ${mend}`, { kind: error.kind })
+  } finally {
+    await stopSites()
+  }
+}
+
+function whenOver(end: Promise<void> | AbortSignal): Promise<unknown> {
+  return end instanceof AbortSignal
+    ? new Promise((over) => end.addEventListener('abort', over))
+    : end
+}

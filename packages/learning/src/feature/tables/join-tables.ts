@@ -1,0 +1,102 @@
+// A site of a training on tables as one process.
+
+import { basename } from 'node:path'
+import { setImmediate as pause } from 'node:timers/promises'
+import { fileStore, systemClock, systemRandom } from '@myelin/base/system'
+import { CliError, type Output, printableReason, usageError } from '@myelin/command'
+import { publicKeyOf } from '@myelin/identity'
+import { openTable } from '../../tables/files/open-table.ts'
+import { readTableOptions, type TableOptionValues } from '../../tables/files/table-options.ts'
+import type { Table } from '../../tables/table.ts'
+import type { SiteReport } from '../../tables/table-report.ts'
+import { runTableWorker } from '../../tables/training/table-worker.ts'
+import { counted, qualitySentence } from '../../tables/use/report-facts.ts'
+import type { WorkerLine } from '../swarm/events.ts'
+import { asWorker, type WorkerOptions, type WorkerParts } from '../swarm/work-on-training.ts'
+import { modelSaver } from './model-saver.ts'
+
+export interface SiteOptions extends WorkerOptions, TableOptionValues {
+  readonly data: string
+  readonly save: string | undefined
+  readonly share: string | undefined
+}
+
+export type SiteLine =
+  | WorkerLine
+  | { readonly event: 'note'; readonly text: string }
+  | { readonly event: 'ended'; readonly report?: SiteReport; readonly model?: string }
+
+const patienceMs = 600_000
+
+export async function joinTables(options: SiteOptions, parts: WorkerParts): Promise<void> {
+  const { output } = parts
+  const signal = AbortSignal.any([parts.signal, parentGone()])
+  const { data, save, home } = options
+  if (options['second-server'] !== undefined)
+    throw usageError('--second-server does not work with tables; use --private')
+  // A token works once, so what can fail here comes before it is used.
+  const saveModel = await modelSaver(save, data)
+  const table = shareOf(await openTable(data, readTableOptions(options)), options.share)
+  const name = options.name ?? (basename(data).replace(/\..*$/, '').slice(0, 40) || 'site')
+  const note = (text: string) => tellNote(output, `${name}: ${text}`)
+  let shownShare = 0
+  const { model, report } = await asWorker({ ...options, name }, parts, (joined) =>
+    runTableWorker({
+      ...{ agent: joined.agent, coordinator: joined.coordinator(), fellows: joined.fellows },
+      ...{ table, name, signal, pause, patienceMs, clock: systemClock, random: systemRandom },
+      ...{ isPrivate: options.private, epsilon: joined.epsilon, onNote: note },
+      signer: { publicKey: publicKeyOf(joined.agent.id), sign: joined.agent.security.sign },
+      store: home === undefined ? undefined : fileStore(home),
+      onReading: (share) => {
+        const tenths = Math.floor(10 * share)
+        if (tenths !== shownShare && tenths < 10) note(`${10 * tenths} % of the table is read`)
+        shownShare = tenths
+      },
+    }),
+  )
+  await saveModel(model)
+  const line: SiteLine = { event: 'ended', ...(report && { report }), ...(save && { model: save }) }
+  output.record(line, () =>
+    [
+      `the training has ended${report ? `, with ${counted(report.rows, 'row')} from here` : ''}`,
+      ...(report?.together ? [`together  ${qualitySentence(report.together)}`] : []),
+      ...(report?.alone ? [`alone     ${qualitySentence(report.alone)}`] : []),
+      ...(save ? [`wrote ${save}`] : []),
+    ].join('\n'),
+  )
+}
+
+/** A site that its coordinator has started must free its home for the next start. */
+function parentGone(): AbortSignal {
+  const gone = new AbortController()
+  const end = () =>
+    gone.abort(new CliError('CLI_INPUT', 'the process that started this site has ended'))
+  if (process.send !== undefined && !process.connected) end()
+  process.once('disconnect', end)
+  process.channel?.unref()
+  return gone.signal
+}
+
+function tellNote(output: Output, text: string): void {
+  if (output.isJson) output.record({ event: 'note', text } satisfies SiteLine, () => '')
+  else output.note(printableReason(text))
+}
+
+/** Every Nth row, beginning with row K. */
+function shareOf(table: Table, share: string | undefined): Table {
+  if (share === undefined) return table
+  const [, first = 0, count = 0] = /^(\d{1,3})\/(\d{1,3})$/.exec(share)?.map(Number) ?? []
+  if (first < 1 || first > count) throw usageError('--share is K/N, such as 1/3')
+  return {
+    name: table.name,
+    columns: table.columns,
+    async *batches(options) {
+      let before = 0
+      for await (const { rows, lines, progress } of table.batches(options)) {
+        const isOwn = (_: unknown, at: number) => (before + at) % count === first - 1
+        yield { rows: rows.filter(isOwn), lines: lines.filter(isOwn), progress }
+        before += rows.length
+      }
+    },
+  }
+}

@@ -1,0 +1,47 @@
+// `myelin swarm` for a table: deals its rows to sites on this machine.
+
+import { utf8Encode } from '@myelin/base'
+import { writeFileAtomic } from '@myelin/base/system'
+import { type Output, usageError } from '@myelin/command'
+import { openTable } from '../../tables/files/open-table.ts'
+import { readTableOptions } from '../../tables/files/table-options.ts'
+import { reportPage } from '../../tables/use/report-page.ts'
+import { reportLines } from '../../tables/use/report-text.ts'
+import type { TrainingHost } from '../host.ts'
+import type { TrainingOptionValues } from '../swarm/training-options.ts'
+import { coordinateTables } from './coordinate-tables.ts'
+import { modelSaver, requireWritable } from './model-saver.ts'
+import { readingWords, type TableTrainingValues, tablePlanOf } from './table-plan.ts'
+
+export async function swarmOnTable(
+  options: TrainingOptionValues & TableTrainingValues & { readonly report: string | undefined },
+  parts: { readonly host: TrainingHost; readonly output: Output; readonly signal: AbortSignal },
+): Promise<void> {
+  const { output } = parts
+  const { data, save, report: page } = options
+  const plan = tablePlanOf(options)
+  if (data === undefined) throw usageError('name the table with --data FILE')
+  const saveModel = await modelSaver(save, data)
+  if (page !== undefined) await requireWritable(page, data)
+  await openTable(data, readTableOptions(options))
+  const own = Array.from({ length: plan.sites }, (_, at) => [
+    ...[`--data=${data}`, `--name=site-${at + 1}`, `--share=${at + 1}/${plan.sites}`],
+    ...readingWords(options),
+  ])
+  const note = (text: string) => void (output.isJson || output.note(text))
+  const { model, report } = await coordinateTables(
+    { plan, own, home: undefined, listen: [], tokens: 0 },
+    {
+      ...{ ...parts, note },
+      say: (line) => {
+        if (line.event === 'swarm' && line.swarm.kind === 'round-started')
+          note(`round ${line.swarm.round} of ${plan.rounds}`)
+      },
+    },
+  )
+  await saveModel(model)
+  if (page !== undefined) await writeFileAtomic(page, utf8Encode(reportPage(report)), 0o644)
+  const written = [save, page].flatMap((path) => (path === undefined ? [] : [`wrote ${path}`]))
+  const document = { ...report, agents: plan.sites, ...(save !== undefined && { network: save }) }
+  output.result(document, () => [...reportLines(report), ...written])
+}

@@ -1,0 +1,113 @@
+// The options of a training on tables, and the plan that follows from them.
+
+import { statSync } from 'node:fs'
+import { type OptionSpecs, usageError } from '@myelin/command'
+import { type TableOptionValues, tableOptions } from '../../tables/files/table-options.ts'
+import { keyOf } from '../../tables/schema.ts'
+import type { TablePlan } from '../../tables/training/table-coordinator.ts'
+import { positiveNumber } from '../swarm/privacy-options.ts'
+import { type TrainingOptionValues, wholeNumber } from '../swarm/training-options.ts'
+
+const tasks = ['classes', 'regression'] as const
+
+export const tableTrainingOptions = {
+  target: { kind: 'text', value: 'COLUMN', describes: 'Train on tables, to predict this column.' },
+  task: {
+    kind: 'text',
+    value: 'KIND',
+    values: tasks,
+    describes:
+      'classes or regression (default: classes for text, and for up to 20 different whole numbers).',
+  },
+  classes: {
+    kind: 'text',
+    value: 'LIST',
+    describes: 'The classes, with commas between them, if a budget is too small to find them.',
+  },
+  ignore: {
+    kind: 'text',
+    value: 'COLUMN',
+    repeats: true,
+    describes: 'A column not to learn from, such as an id.',
+  },
+  categorical: {
+    kind: 'text',
+    value: 'COLUMN',
+    repeats: true,
+    describes: 'A column of categories that look like numbers, such as postal codes.',
+  },
+  ...tableOptions,
+} as const satisfies OptionSpecs
+
+export interface TableTrainingValues extends TableOptionValues {
+  readonly target?: string | undefined
+  readonly task?: string | undefined
+  readonly classes?: string | undefined
+  readonly ignore?: readonly string[] | undefined
+  readonly categorical?: readonly string[] | undefined
+}
+
+type Values = TableTrainingValues & Partial<TrainingOptionValues>
+
+/** Tables choose their own model and steps. */
+const foreign = [
+  'epochs',
+  'examples',
+  'model',
+  'two-servers',
+  'average',
+  'strategy',
+  'compress',
+  'noise',
+  'noise-by',
+  'clip',
+] as const satisfies readonly (keyof Values)[]
+
+/** Whether `--data` names a table, and not a folder of digits. */
+export function isTablePath(path: string | undefined): path is string {
+  return path !== undefined && statSync(path, { throwIfNoEntry: false })?.isDirectory() === false
+}
+
+/** Throws if options of tables are given without a target. */
+export function isOnTables(given: Values): boolean {
+  if (given.target !== undefined) return true
+  const names = Object.keys(tableTrainingOptions) as (keyof TableTrainingValues)[]
+  if (!isTablePath(given.data) && !names.some((name) => given[name]?.length)) return false
+  throw usageError('name the column to predict with --target COLUMN')
+}
+
+export function tablePlanOf(given: Values): TablePlan {
+  const other = foreign.find((name) => given[name])
+  if (other !== undefined) throw usageError(`--${other} does not work with tables; leave it out`)
+  const task = tasks.find((name) => name === given.task)
+  if (given.task !== task) throw usageError('--task is classes or regression')
+  const nameOf = (text: string) => text.trim().normalize()
+  const target = nameOf(given.target ?? '')
+  const ignore = given.ignore?.map(nameOf) ?? []
+  if (target === '' || ignore.includes(target))
+    throw usageError('--target must name a column, and one that is not ignored')
+  const classes = given.classes?.split(',').map(nameOf)
+  if (
+    classes !== undefined &&
+    (classes.includes('') || new Set(classes.map(keyOf)).size < Math.max(2, classes.length))
+  )
+    throw usageError('--classes takes two or more different names, with commas between them')
+  if (classes !== undefined && task === 'regression')
+    throw usageError('a regression has no --classes')
+  const sites = wholeNumber('agents', given.agents, 1, 256) ?? 3
+  if (given.private === true && sites < 3) throw usageError('--private needs --agents 3 or more')
+  return {
+    ...{ target, task, classes, ignore, sites },
+    categorical: given.categorical?.map(nameOf) ?? [],
+    rounds: wholeNumber('rounds', given.rounds, 1, 1000) ?? 10,
+    seed: wholeNumber('seed', given.seed, 0, 2 ** 31) ?? 1,
+    isPrivate: given.private === true,
+    epsilon: positiveNumber('epsilon', given.epsilon),
+  }
+}
+
+/** How to read the table, as words for a process that joins. */
+export function readingWords(given: TableOptionValues): string[] {
+  const names = Object.keys(tableOptions) as (keyof TableOptionValues)[]
+  return names.flatMap((name) => [given[name] ?? []].flat().map((value) => `--${name}=${value}`))
+}
