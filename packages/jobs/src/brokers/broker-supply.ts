@@ -141,8 +141,11 @@ export class BrokerSupply implements Supply, Member {
       const [sentMs, untilMs] = [clock.monotonicMs(), clock.wallMs() + leaseMs]
       const card = { agent, queue, number, concurrency, running: this.#holds.size, untilMs }
       const begun = [...this.#lost.keys(), ...this.#runs].filter((run) => !this.#beginning.has(run))
-      await shifts.beat(shift, card, new Map(begun.map(({ name, fence }) => [name, fence])))
-      if (shift === this.shift) this.#renew(sentMs + leaseMs - clock.monotonicMs())
+      // Others find the jobs of a shift that has ended by its last card, so that must stay as it is.
+      if (shift !== this.shift || this.#isClosed) this.#hasNews = true
+      else await shifts.beat(shift, card, new Map(begun.map(({ name, fence }) => [name, fence])))
+      if (shift === this.shift && !this.#isClosed)
+        this.#renew(sentMs + leaseMs - clock.monotonicMs())
     } catch {
       this.#hasNews = true
     }
