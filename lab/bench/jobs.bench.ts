@@ -11,7 +11,7 @@ import {
   defineBench,
   median,
 } from './harness.ts'
-import { Crew, type Turn } from './jobs/crew.ts'
+import { Crew, type Place, type Turn } from './jobs/crew.ts'
 
 const rivals = { bullmq: 'BullMQ', jetStream: 'JetStream' } as const
 const peers = Object.values(rivals)
@@ -28,11 +28,14 @@ export const bench: Bench = defineBench({
 async function* contestsOf(options: BenchOptions): AsyncGenerator<Contest> {
   const { only = '', size = options.isQuick ? 2000 : 1_000_000 } = options
   const backlog = `${size.toLocaleString('en-US')} jobs waiting`
-  if (only === '' || !backlog.includes(only)) yield* running(options)
+  if (only === '' || !backlog.includes(only)) yield* running(options, ['submitter', 'third'])
   if (backlog.includes(only)) yield* waiting(backlog, size)
 }
 
-async function* running({ isQuick = false, note }: BenchOptions): AsyncGenerator<Contest> {
+export async function* running(
+  { isQuick = false, note }: BenchOptions,
+  places: readonly Place[],
+): AsyncGenerator<Contest> {
   await using open = new AsyncDisposableStack()
   const others: [string, Crew][] = []
   for (const [rival, name] of Object.entries(rivals))
@@ -41,9 +44,10 @@ async function* running({ isQuick = false, note }: BenchOptions): AsyncGenerator
     } catch (error) {
       note?.(`${name} is left out: ${describeError(error)}`)
     }
-  for (const queue of ['submitter', 'third'] as const) {
+  for (const queue of places) {
     await using crew = await Crew.myelin(queue)
-    const where = queue === 'third' ? ', queue in a third agent' : ''
+    const where =
+      queue === 'submitter' ? '' : `, queue in ${queue === 'third' ? 'a third agent' : queue}`
     const crews = [['myelin', crew] as const, ...others]
     const turnMs = isQuick ? 50 : 3000
     const many = `100 under way${where}`

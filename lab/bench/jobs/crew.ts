@@ -1,5 +1,7 @@
 // The processes that a job passes. All keep their files on the disk of the temporary folder.
 
+import { randomBytes } from 'node:crypto'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Child } from '../../child.ts'
 import { processorUsOf } from '../peers/processor-time.ts'
@@ -14,16 +16,25 @@ export interface Turn {
   readonly medianMs: number
 }
 
+/** Where the queue is: in the submitter, in a third agent, or in a broker. */
+export type Place = 'submitter' | 'third' | 'Redis' | 'NATS'
+
 export class Crew implements AsyncDisposable {
   submitter!: Child
   worker!: Child
   #keeper: Child | undefined
+  #jobs: Start['jobs']
   readonly #pids: number[] = []
   readonly #open = new AsyncDisposableStack()
 
-  /** The queue is in the submitter, or in a third agent. */
-  static myelin(queue: 'submitter' | 'third'): Promise<Crew> {
+  static myelin(queue: Place): Promise<Crew> {
     return Crew.#build(async (crew) => {
+      if (queue === 'Redis' || queue === 'NATS') {
+        const keyFile = join(temporaryFolder(), 'jobs.key')
+        writeFileSync(keyFile, randomBytes(32).toString('hex'), { mode: 0o600 })
+        const address = await crew.#broker(queue === 'Redis' ? startRedis : startJetStream)
+        crew.#jobs = { at: queue === 'Redis' ? address : `nats://${address}`, keyFile }
+      }
       if (queue === 'third') crew.#keeper = await crew.#agent()
       crew.submitter = await crew.#agent()
       crew.#keeper ??= crew.submitter
@@ -33,11 +44,7 @@ export class Crew implements AsyncDisposable {
 
   static rival(rival: Rival): Promise<Crew> {
     return Crew.#build(async (crew) => {
-      const { address, pid, stop } = await (rival === 'bullmq' ? startRedis : startJetStream)(
-        temporaryFolder(),
-      )
-      crew.#open.defer(stop)
-      crew.#pids.push(pid)
+      const address = await crew.#broker(rival === 'bullmq' ? startRedis : startJetStream)
       crew.worker = await crew.#party()
       crew.submitter = await crew.#party()
       await crew.worker.ask('rivalWork', { rival, address })
@@ -71,6 +78,13 @@ export class Crew implements AsyncDisposable {
     return this.#open.disposeAsync()
   }
 
+  async #broker(start: typeof startRedis): Promise<string> {
+    const { address, pid, stop } = await start(temporaryFolder())
+    this.#open.defer(stop)
+    this.#pids.push(pid)
+    return address
+  }
+
   async #agent(): Promise<Child> {
     const party = await this.#party()
     const token = await this.#keeper?.ask<string>('invite')
@@ -79,6 +93,7 @@ export class Crew implements AsyncDisposable {
       home: join(temporaryFolder(), 'home'),
       token,
       namesKeeper,
+      jobs: this.#jobs,
     } satisfies Start)
     return party
   }

@@ -14,6 +14,7 @@ export interface Start {
   readonly token?: string | undefined
   /** Whether calls name that agent with `at`. */
   readonly namesKeeper?: boolean
+  readonly jobs?: { readonly at: string; readonly keyFile: string } | undefined
 }
 
 export type Rival = keyof typeof rivals
@@ -59,8 +60,9 @@ async function repeat(
 
 serve({
   pid: () => process.pid,
-  async start({ home, token, namesKeeper }: Start) {
-    agent = await createAgent({ home, listen: token === undefined ? ['/ip4/127.0.0.1/tcp/0'] : [] })
+  async start({ home, token, namesKeeper, jobs }: Start) {
+    const listen = token === undefined ? ['/ip4/127.0.0.1/tcp/0'] : []
+    agent = await createAgent({ home, listen, ...(jobs && { jobs }) })
     const keeper = token === undefined ? undefined : await agent.join(token)
     at = namesKeeper ? keeper : undefined
     run = async (input) => await (await agent.jobs.submit('bench', input, { at })).result()
