@@ -1,6 +1,6 @@
 // Coordinates a training on tables, and runs the sites of this machine as processes of their own.
 
-import { utf8Encode } from '@myelin/base'
+import { type Store, sleep, utf8Encode } from '@myelin/base'
 import { fileStore, memoryStore, systemClock, systemRandom } from '@myelin/base/system'
 import { CliError, printableReason, tellingStop } from '@myelin/command'
 import { LearningError } from '../../errors.ts'
@@ -10,7 +10,8 @@ import {
   type TableOutcome,
   type TablePlan,
 } from '../../tables/training/table-coordinator.ts'
-import { tableModelToFile } from '../../tables/use/model-file.ts'
+import { tableModelFromFile, tableModelToFile } from '../../tables/use/model-file.ts'
+import { reportFromFile } from '../../tables/use/report-file.ts'
 import type { TrainingHost } from '../host.ts'
 import type { TrainingLine } from '../learn/training-record.ts'
 import { Child, reasonOf } from '../swarm/child.ts'
@@ -48,10 +49,12 @@ export async function coordinateTables(
   { host, say, note, signal }: TableTrainingParts,
 ): Promise<TableOutcome> {
   using _lock = lockTraining(home)
+  const store = home === undefined ? memoryStore() : fileStore(home)
+  const stored = await storedOutcome(store)
+  if (stored !== undefined) return stored
   const mesh = { discovery: undefined, bootstrap: [], 'mesh-key': undefined }
   const coordinator = { ...mesh, home, listen, tokens: String(tokens) }
   await using agent = await openCoordinator(coordinator, { host, members: plan.sites, say })
-  const store = home === undefined ? memoryStore() : fileStore(home)
   const failure = new AbortController()
   const reports: SiteReport[] = []
   const sites: Child[] = []
@@ -63,7 +66,8 @@ export async function coordinateTables(
   }
   const stopSites = () => Promise.all(sites.map((site) => site.stop(graceMs)))
   const endSites = async () => {
-    const timer = systemClock.setTimer(graceMs, stopSites)
+    // With a budget, they measure the model only now.
+    const timer = systemClock.setTimer(plan.epsilon === undefined ? graceMs : gatherMs, stopSites)
     await Promise.all(sites.map(({ exited }) => exited))
     timer.cancel()
   }
@@ -88,8 +92,17 @@ export async function coordinateTables(
       sites.push(site)
     }
     const training = runTableCoordinator({
-      ...{ agent, plan, store, keep, sitesMin, clock: systemClock, random: systemRandom },
-      ...{ gatherMs: waitMs ?? gatherMs, patienceMs: waitMs ?? patienceMs },
+      ...{
+        agent,
+        plan,
+        store,
+        keep,
+        sitesMin,
+        onNote: note,
+        clock: systemClock,
+        random: systemRandom,
+      },
+      ...{ gatherMs: waitMs ?? gatherMs, ownSites: own.length, patienceMs: waitMs ?? patienceMs },
       signal: AbortSignal.any([signal, failure.signal]),
       tell: (swarm) => say({ event: 'swarm', swarm }),
     })
@@ -103,9 +116,7 @@ export async function coordinateTables(
     if (!(error instanceof LearningError) || error.kind !== 'recoverable') throw error
     // A site of this machine also tells the line and the cell.
     if (error.message.includes(' has left: ') && sites.length > 0)
-      await Promise.race(
-        [...sites.map(({ exited }) => exited), AbortSignal.timeout(graceMs)].map(whenOver),
-      )
+      await Promise.race([...sites.map(({ exited }) => exited), sleep(systemClock, graceMs)])
     failure.signal.throwIfAborted()
     if (home === undefined) throw error
     const mend =
@@ -116,8 +127,10 @@ export async function coordinateTables(
   }
 }
 
-function whenOver(end: Promise<void> | AbortSignal): Promise<unknown> {
-  return end instanceof AbortSignal
-    ? new Promise((over) => end.addEventListener('abort', over))
-    : end
+/** A coordinator can be stopped between its result and its record. Its sites may have left by then. */
+async function storedOutcome(store: Store): Promise<TableOutcome | undefined> {
+  const [file, text] = [await store.get('model.safetensors'), await store.get('report.json')]
+  if (file === undefined || text === undefined) return undefined
+  const [model, report] = [tableModelFromFile(file), reportFromFile(text)]
+  return model.ok && report !== undefined ? { model: model.value, report } : undefined
 }

@@ -6,10 +6,11 @@ import { sha256 } from '@myelin/crypto'
 import { Refusal } from '@myelin/fabric'
 import { networkUnitsMax } from '../../limits.ts'
 import type { PrivateTask, SealedShares } from '../../secure-aggregation/messages.ts'
-import { inputCount } from '../schema.ts'
+import { inputCount, outputCount, type TableSchema } from '../schema.ts'
 import type { Quality, SiteReport } from '../table-report.ts'
 import { readSchema } from '../use/stored-schema.ts'
 import {
+  classesMax,
   columnsMax,
   partsMax,
   type Question,
@@ -114,10 +115,7 @@ export function setupOf(body: Uint8Array): Setup {
   const { schema: given, parts, heldOutShare } = (fields.layout ?? {}) as Fields
   const schema = readSchema(given)
   const isLayout =
-    schema.ok &&
-    inputCount(schema.value) <= networkUnitsMax &&
-    isWhole(parts, 1, partsMax) &&
-    isShare(heldOutShare)
+    schema.ok && isBounded(schema.value) && isWhole(parts, 1, partsMax) && isShare(heldOutShare)
   const isKnown = typeof id === 'string' && isWhole(seed, 0, 2 ** 32) && isNames(categorical)
   if (
     !isKnown ||
@@ -157,6 +155,10 @@ function qualityIn(value: unknown): Quality | undefined {
     return Number.isFinite(metric) ? [[name, metric]] : []
   })
   return isWhole(rows, 1, 2 ** 53) ? { rows, metrics: Object.fromEntries(known) } : undefined
+}
+
+function isBounded(schema: TableSchema): boolean {
+  return inputCount(schema) <= networkUnitsMax && outputCount(schema) <= classesMax
 }
 
 function isWhole(value: unknown, min: number, max: number): value is number {

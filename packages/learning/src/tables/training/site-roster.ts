@@ -81,13 +81,15 @@ export class SiteRoster implements Disposable {
     this.#sitesMin = sitesMin
   }
 
-  async gather(waitMs: number): Promise<void> {
+  /** The wait begins when `own` sites are there: the caller has started those, and watches them. */
+  async gather(waitMs: number, own: number): Promise<void> {
     const { clock, wanted, tell } = this.#parts
-    const untilMs = clock.monotonicMs() + waitMs
+    let untilMs = clock.monotonicMs() + waitMs
     for (let seen = -1; this.#sites.size < wanted; await sleep(clock, lookMs, this.#signal)) {
       const workers = this.#sites.size
       if (workers !== seen) tell({ kind: 'waiting', workers, wanted })
       seen = workers
+      if (workers < own) untilMs = clock.monotonicMs() + waitMs
       if (clock.monotonicMs() <= untilMs) continue
       if (workers >= this.#sitesMin) return
       throw failed(`only ${workers} of ${wanted} sites have joined in ${waitMs / 1000} s`)
@@ -137,7 +139,13 @@ export class SiteRoster implements Disposable {
     const { clock, wanted, tell } = this.#parts
     if (payload.action !== actions.here)
       throw new Refusal('this training is on tables; join it with --data TABLE.csv')
-    const presence = presenceOf(payload.body)
+    const told = presenceOf(payload.body)
+    // Sites are named after their files by default, and those often have the same name.
+    const isTaken = this.sites.some((other) => other.presence.name === told.name)
+    const name =
+      this.#sites.get(from)?.presence.name ??
+      (isTaken ? `${told.name}-${from.slice(-6)}` : told.name)
+    const presence = { ...told, name }
     const nowMs = clock.monotonicMs()
     if (!this.#sites.has(from) && this.#sites.size >= wanted)
       throw new Refusal(`this training has its ${wanted} sites already`)
@@ -146,7 +154,9 @@ export class SiteRoster implements Disposable {
     if (presence.pulse !== site.presence.pulse) site.movedMs = nowMs
     this.#sites.set(from, Object.assign(site, { presence, heardMs: nowMs }))
     const { fault, progress } = presence
-    if (fault !== undefined) this.#failure.abort(failed(`${nameOf(site)} has left: ${fault}`))
+    // If enough others stay, it is left out when it has been away for long enough.
+    if (fault !== undefined && this.#sites.size <= this.#sitesMin)
+      this.#failure.abort(failed(`${nameOf(site)} has left: ${fault}`))
     const status =
       progress === undefined ? { state: 'idle' as const } : { state: 'busy' as const, progress }
     tell({ kind: 'status', worker: from, status })

@@ -15,8 +15,8 @@ import { SiteSurvey } from './site-survey.ts'
 
 export interface SiteParts extends RowSource {
   readonly random: Random
-  /** 16 bytes that only this site knows, and that stay the same for a training. */
-  readonly secretFor: (id: string) => Promise<Uint8Array>
+  /** 16 bytes that only this site knows, and that belong to one setup: two that shared them would show where a row is. */
+  readonly secretFor: (setup: string) => Promise<Uint8Array>
   /** Without it, the site leaves the budget to the coordinator. */
   readonly account?: PassAccount | undefined
   /** Gives the event loop a turn. */
@@ -49,7 +49,7 @@ export class Site implements Disposable {
   /** Reads the table. Calls of a site must not overlap. */
   async setUp(setup: Setup): Promise<void> {
     const { account, secretFor, onNote } = this.#parts
-    const { layout, hasBudget, id, seed } = setup
+    const { layout, hasBudget, seed } = setup
     if (account !== undefined && !hasBudget)
       throw new SiteError('it has a privacy budget, but the training was started without --epsilon')
     this[Symbol.dispose]()
@@ -63,7 +63,7 @@ export class Site implements Disposable {
       const random = new SeededRandom(seed)
       if (hasBudget) {
         const [a = 0, b = 0, c = 0, d = 0] = new Uint32Array(
-          Uint8Array.from(await secretFor(id)).buffer,
+          Uint8Array.from(await secretFor(JSON.stringify(setup))).buffer,
         )
         random.setState(a, b, c, d || 1)
       }
@@ -149,10 +149,14 @@ export class Site implements Disposable {
     return { vector: vector.fill(0, -1), sensitivity }
   }
 
-  /** A label of a single row passes with a chance below 1e-9, in all columns together. */
+  /**
+   * A label of a single row passes with a chance below 1e-9, in all columns together. For a cheaper question the chance
+   * falls with its cost, so the budget also bounds the sum of all these chances.
+   */
   #blur(noise: number, columns: number): (count: number) => number {
     const deviation = noise * Math.sqrt(columns)
-    const threshold = 1 + deviation * Math.sqrt(2 * Math.log(columns / 1e-8))
+    const threshold =
+      1 + deviation * Math.sqrt(2 * Math.log((columns * Math.max(1, noise ** 2)) / 1e-8))
     return (count) => {
       const blurred = count + deviation * this.#noise.next()
       return blurred > threshold ? Math.round(blurred) : 0

@@ -38,6 +38,9 @@ export interface TableCoordinatorOptions extends Omit<RosterParts, 'wanted' | 'i
   readonly sitesMin?: number | undefined
   /** How long the sites have to join. */
   readonly gatherMs: number
+  /** How many of them the caller has started. */
+  readonly ownSites: number
+  readonly onNote: (note: string) => void
   /** Called before the sites are told, so that an end that they hear of is stored. */
   readonly keep: (outcome: TableOutcome) => Promise<void>
 }
@@ -82,7 +85,9 @@ export async function runTableCoordinator(options: TableCoordinatorOptions): Pro
   try {
     const outcome = await train({ ...options, roster, sum, account, attendance })
     await options.keep(outcome)
-    await roster.end(encodeJson({ model: base64Encode(tableModelToFile(outcome.model)) }))
+    const ending = encodeJson({ model: base64Encode(tableModelToFile(outcome.model)) })
+    for (const site of await roster.end(ending))
+      options.onNote(`${nameOf(site)} has not confirmed the model; give it the exported file`)
     return outcome
   } catch (error) {
     // Sites wait for a coordinator that was stopped, or that can go on.
@@ -108,7 +113,7 @@ async function train(parts: Parts): Promise<TableOutcome> {
   const { plan, roster, store, sum, tell, account, attendance, sitesMin = plan.sites } = parts
   const saved = await loadCheckpoint(store)
   if (saved !== undefined) roster.settleFor(sitesMin)
-  await roster.gather(parts.gatherMs)
+  await roster.gather(parts.gatherMs, parts.ownSites)
   const state = saved ?? (await survey(parts))
   const { rounds, notes } = state
   const save = () => store.put(checkpointPath, encodeJson(state))

@@ -86,6 +86,7 @@ class TableWorker implements Disposable {
   readonly #options: TableWorkerOptions
   readonly #resources = new DisposableStack()
   readonly #over = new AbortController()
+  readonly #disposed = new AbortController()
   readonly #signal: AbortSignal
   readonly #site: Site
   readonly #steps: MemberSteps
@@ -94,8 +95,10 @@ class TableWorker implements Disposable {
   /** Whether figures of this site alone may leave it. */
   #isOpen = false
   #hasBudget = false
+  /** Set if the site has worked since the last beat. */
+  #work: { readonly share: number | undefined } | undefined
   #report: SiteReport | undefined
-  #outcome: SiteOutcome | undefined
+  #model: TableModel | undefined
   #turn: Promise<unknown> = Promise.resolve()
 
   constructor(options: TableWorkerOptions, account: PassAccount | undefined) {
@@ -104,12 +107,18 @@ class TableWorker implements Disposable {
     this.#signal = AbortSignal.any([options.signal, this.#over.signal])
     const run = hexEncode(random.fill(new Uint8Array(8)))
     this.#presence = { name, columns: table.columns, run, pulse: 0 }
-    const secretFor = async (id: string) =>
-      sha256(await signer.sign('myelin table rows', utf8Encode(id))).subarray(0, 16)
-    const onProgress = (progress?: number) => {
-      this.#presence = { ...this.#presence, pulse: this.#presence.pulse + 1, progress }
+    const secretFor = async (setup: string) =>
+      sha256(await signer.sign('myelin table rows', utf8Encode(setup))).subarray(0, 16)
+    const onProgress = (share?: number) => {
+      this.#work = { share }
     }
-    const parts = { ...options, signal: this.#signal, account, secretFor, onProgress }
+    const parts = {
+      ...options,
+      signal: AbortSignal.any([options.signal, this.#disposed.signal]),
+      account,
+      secretFor,
+      onProgress,
+    }
     this.#site = this.#resources.use(new Site(parts))
     this.#steps = this.#resources.use(
       new MemberSteps({
@@ -123,12 +132,10 @@ class TableWorker implements Disposable {
   }
 
   async run(): Promise<SiteOutcome> {
-    const { clock, patienceMs, onReading } = this.#options
+    const { clock, patienceMs } = this.#options
     try {
       for (let heardMs = clock.monotonicMs(); ; await sleep(clock, beatMs, this.#signal)) {
-        const { progress } = this.#presence
-        if (progress !== undefined) onReading?.(progress)
-        const trouble = await this.#tell(this.#presence).then(
+        const trouble = await this.#tell(this.#beat()).then(
           () => undefined,
           (error: unknown) => error,
         )
@@ -147,7 +154,7 @@ class TableWorker implements Disposable {
     } catch (caught) {
       // The answer to the last request leaves first.
       await sleep(clock, 50)
-      if (this.#outcome !== undefined) return this.#outcome
+      if (this.#model !== undefined) return await this.#outcomeOf(this.#model)
       const error = this.#signal.aborted ? this.#signal.reason : caught
       const isOwn = error === this.#over.signal.reason && error?.code !== 'LEARNING_SWARM_FAILED'
       if (isOwn) await this.#tell({ ...this.#presence, fault: toldOf(error) }).catch(() => {})
@@ -156,8 +163,27 @@ class TableWorker implements Disposable {
   }
 
   [Symbol.dispose](): void {
+    this.#disposed.abort()
     this.#over.abort()
     this.#resources.dispose()
+  }
+
+  /** With a budget, the coordinator hears only whether the site works: more would tell the size of the table. */
+  #beat(): Presence {
+    const work = this.#work
+    this.#work = undefined
+    if (work === undefined) return this.#presence
+    if (work.share !== undefined) this.#options.onReading?.(work.share)
+    this.#presence = { ...this.#presence, pulse: this.#presence.pulse + 1 }
+    return this.#hasBudget ? this.#presence : { ...this.#presence, progress: work.share }
+  }
+
+  /** With a budget, the site measures only now. The coordinator could otherwise time that work, which has no noise. */
+  async #outcomeOf(model: TableModel): Promise<SiteOutcome> {
+    if (!this.#hasBudget || this.#setup === undefined) return { model, report: this.#report }
+    await this.#turn
+    const question = { kind: 'scores', numbers: Float64Array.from(model.network.weights) } as const
+    return { model, report: await this.#site.report(this.#options.name, question) }
   }
 
   #tell(presence: Presence): Promise<unknown> {
@@ -177,8 +203,6 @@ class TableWorker implements Disposable {
       if (error instanceof Refusal) throw error
       this.#over.abort(error)
       throw new Refusal(toldOf(error))
-    } finally {
-      this.#presence = { ...this.#presence, progress: undefined }
     }
   }
 
@@ -190,9 +214,9 @@ class TableWorker implements Disposable {
       if (this.#setup === digestOf(body)) return new Uint8Array()
       const setup = setupOf(body)
       this.#setup = undefined
+      this.#hasBudget = setup.hasBudget || this.#options.epsilon !== undefined
       await this.#site.setUp(setup)
       this.#setup = digestOf(body)
-      this.#hasBudget = setup.hasBudget
       return new Uint8Array()
     }
     const task = taskMessage.decode(body)
@@ -200,7 +224,7 @@ class TableWorker implements Disposable {
       throw new Refusal('unknown action; this site trains on tables')
     const question = questionOf(task.value, this.#setup)
     if (action === actions.measure) return await this.#measure(question)
-    if (this.#options.isPrivate)
+    if (this.#options.isPrivate || this.#options.fellows !== undefined)
       throw new SiteError(
         'it insists on secure aggregation, but the training was started without --private',
       )
@@ -220,8 +244,9 @@ class TableWorker implements Disposable {
   }
 
   async #measure(model: Question): Promise<Uint8Array> {
+    if (this.#hasBudget) return encodeJson({})
     this.#report = await this.#site.report(this.#options.name, model)
-    return encodeJson(this.#isOpen && !this.#hasBudget ? this.#report : {})
+    return encodeJson(this.#isOpen ? this.#report : {})
   }
 
   #end(body: Uint8Array): Uint8Array {
@@ -229,7 +254,7 @@ class TableWorker implements Disposable {
     const model = tableModelFromFile(
       base64Decode(typeof text === 'string' ? text : '') ?? new Uint8Array(),
     )
-    if (model.ok) this.#outcome = { model: model.value, report: this.#report }
+    if (model.ok) this.#model = model.value
     this.#over.abort(
       failed(`the training has failed: ${typeof reason === 'string' ? reason.slice(0, 500) : ''}`),
     )

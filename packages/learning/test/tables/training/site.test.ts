@@ -181,3 +181,14 @@ test('a site with a budget of its own pays for each pass, and stops when that is
   assert.deepEqual(account.uses, [{ rate: 1, steps: 2, noise: 6 }])
   await assert.rejects(ask(0), /would exceed the budget/)
 })
+
+test('with a budget, each setup has a secret of its own for dividing the rows', async () => {
+  const asked = new Set<string>()
+  const secretFor = async (setup: string) => {
+    asked.add(setup)
+    return new Uint8Array(16)
+  }
+  const site = siteOf(tableOfRows('t', usual), { secretFor })
+  for (const parts of [1, 2, 1]) await site.setUp({ ...withBudget, layout: { ...layout, parts } })
+  assert.equal(asked.size, 2)
+})

@@ -106,9 +106,9 @@ test('a private training ends with an error without one of its sites, and goes o
 
 test('a training waits for a lost site, and with --min-agents the report names it', async (t) => {
   const { run, start } = scene(t, { 'a.csv': flats(90), 'b.csv': flats(60) })
-  const first = start('learn start --target price --data a.csv --agents 2 --rounds 8')
+  const first = start('learn start --target price --data a.csv --agents 2 --rounds 30')
   const b = start(`${await joinLines(first, 1)} --data b.csv`)
-  await first.line(/^round 1 of 8/)
+  await first.line(/^round 1 of 30/)
   b.kill('SIGKILL')
   await first.line(/^waiting for workers: 1 of 2/)
   first.kill('SIGTERM')
@@ -142,6 +142,7 @@ test('a training with a budget learns, states it, and spends no more', async (t)
   )
   assert.equal(code, 0, stderr)
   assert.match(stdout, /ε = 3 /)
+  assert.match(stdout, /^a +6,?000 /m)
   const { uses } = JSON.parse(readFileSync(join(cwd, 'training', 'privacy-account.json'), 'utf8'))
   const total = uses.reduce(
     (sum: number, { steps, noise }: Record<'steps' | 'noise', number>) => sum + steps / noise ** 2,

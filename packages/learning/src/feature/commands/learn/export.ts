@@ -54,7 +54,7 @@ export const learnExport = defineCommand({
 
 function unlessTables(ending: TableEnding, write: Writer): Writer {
   return async (record, home) => {
-    if (Reflect.get(record.options, 'target') === undefined) return write(record, home)
+    if (record.options.target === undefined) return write(record, home)
     const { exportTableTraining } = await import('../../learn/table-exports.ts')
     return exportTableTraining(ending, record, home)
   }
