@@ -59,8 +59,8 @@ export async function joinTables(options: SiteOptions, parts: WorkerParts): Prom
   output.record(line, () =>
     [
       `the training has ended${report ? `, with ${counted(report.rows, 'row')} from here` : ''}`,
-      ...(report?.together ? [`together  ${qualitySentence(report.together)}`] : []),
-      ...(report?.alone ? [`alone     ${qualitySentence(report.alone)}`] : []),
+      ...(report?.together ? [`together  ${qualitySentence(report.together, 'this site')}`] : []),
+      ...(report?.alone ? [`alone     ${qualitySentence(report.alone, 'this site')}`] : []),
       ...(save ? [`wrote ${save}`] : []),
     ].join('\n'),
   )

@@ -8,9 +8,9 @@ import { numberedClassesMax, quoted, type Setup, type Sum } from './questions.ts
 import {
   categoryColumn,
   classesColumn,
+  classesIn,
   gatherLabels,
   type Survey,
-  spellingsOf,
   surveyOf,
   type TargetWishes,
   textTarget,
@@ -66,12 +66,15 @@ export async function surveyWithNoise(
   if (isText && wishes.task === 'regression') throw textTarget(name)
   const isNumbered = wishes.task !== 'regression' && tail[numberedClassesMax]! < clear
   const findClasses = async (): Promise<readonly string[]> => {
-    const wholes = [...tail.subarray(0, numberedClassesMax).entries()].filter(([, n]) => n > clear)
+    // A class without rows does no harm, so a weaker sign is enough.
+    const wholes = [...tail.subarray(0, numberedClassesMax).entries()].filter(
+      ([, n]) => n > 0.45 * clear,
+    )
     const labelNoise = isNumbered ? noise : take(0.15)
     const labels = isNumbered
       ? new Map(wholes.map(([whole, count]) => [`${whole}`, count / weight]))
       : (await gatherLabels(sum, [last], labelNoise)).get(last)!
-    if (labels.size >= 2 && totalOf(labels) >= 0.75 * rows) return spellingsOf(labels, Infinity)
+    if (labels.size >= 2 && totalOf(labels) >= 0.75 * rows) return classesIn(name, labels)
     const mend = 'name them with --classes, or start with --task regression'
     throw unusable(`the classes of ${quoted(name)} cannot be found within the budget; ${mend}`)
   }

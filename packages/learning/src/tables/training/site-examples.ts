@@ -20,6 +20,10 @@ export class SiteExamples implements Disposable {
   readonly layout: Layout
   rows = 0
   heldOut = 0
+  /** Rows whose target is not among the classes. Only a training with a budget leaves them out. */
+  unknown = 0
+  /** Changes with any cell that is used. */
+  checksum = 0
   readonly #store: RowStore
   readonly #inputs: Float32Array
   readonly #targets = new Float32Array(sliceRows)
@@ -43,6 +47,7 @@ export class SiteExamples implements Disposable {
     const names = columns.map(({ name }) => name)
     const coders = columns.map(coderOf)
     const codes = new Float32Array(columns.length)
+    const words = new Int32Array(codes.buffer)
     const last = columns.length - 1
     using failure = new DisposableStack()
     const examples = failure.use(new SiteExamples(layout))
@@ -56,8 +61,13 @@ export class SiteExamples implements Disposable {
         const fault = isUnknown ? 'is no class of this training' : 'is no number'
         if (!hasBudget) throw cellError(source.table, { column: names[at]!, line, cell }, fault)
         // A refusal would reveal the row.
-        if (at === last) return
+        if (at < last) continue
+        examples.unknown += 1
+        return
       }
+      for (const word of words)
+        examples.checksum =
+          (Math.imul(examples.checksum ^ word, 0x9e3779b1) + (examples.checksum >>> 15)) | 0
       const isHeldOut = random.unit() < heldOutShare
       examples.#store.add(2 * random.below(parts) + Number(isHeldOut), codes)
       examples.rows += 1

@@ -1,7 +1,7 @@
 // The sites of a training as the coordinator sees them. Each has rows that no other has, so every sum needs
 // all of them. A site that stays away ends the training with an error, unless the user lets fewer go on.
 
-import { type Clock, describeError, type Random, type Result, sleep } from '@myelin/base'
+import { type Clock, describeError, hexEncode, type Random, type Result, sleep } from '@myelin/base'
 import { type Agent, FabricError, type Received, Refusal } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { Coordination } from '@myelin/wire'
@@ -42,6 +42,8 @@ export interface KnownSite {
   movedMs: number
   /** The digest of the setup that it has. */
   setup?: string | undefined
+  /** Its answer to that, which changes with its rows. */
+  mark?: string
 }
 
 export interface Summed {
@@ -170,10 +172,11 @@ export class SiteRoster implements Disposable {
       const { body, digest } = this.#setup!
       const prepare = async (site: KnownSite) => {
         const { run } = site.presence
-        const isDone =
-          site.setup === digest || (await this.#ask(site, actions.setup, body)) !== undefined
-        if (isDone && run === site.presence.run) site.setup = digest
-        return isDone
+        if (site.setup === digest) return true
+        const mark = await this.#ask(site, actions.setup, body)
+        if (mark !== undefined) site.mark = hexEncode(mark.subarray(0, 16))
+        if (mark !== undefined && run === site.presence.run) site.setup = digest
+        return mark !== undefined
       }
       const { sites } = this
       const areReady = (await Promise.all(sites.map(prepare))).every(Boolean)

@@ -21,6 +21,8 @@ const distinctMax = 2_000
 /** A column of so few values holds categories, even if most are numbers, as in 0, 1, 2, 3+. */
 const fewValues = 12
 const numberMax = 1e30
+const withUnit = /^[^\p{L}\d]{0,3}\d[\d.,]* ?[^\d\s.,]{0,6}$/u
+const date = /^\d{1,4}[-./]\d{1,2}[-./]\d{1,4}(?:[ T]|$)/
 
 export const countsLength = 5
 export const labelSizesLength = 3
@@ -36,6 +38,15 @@ class Profile {
   isFull = false
   firstText: { readonly line: number; readonly cell: Cell } | undefined
   readonly values = new Map<Cell, number>()
+
+  /** Whether it has many different texts, nearly all of this form. */
+  isMostly(form: RegExp): boolean {
+    const texts = [...this.values.keys()].filter((cell) => typeof cell === 'string')
+    return (
+      texts.length > numberedClassesMax &&
+      texts.filter((text) => form.test(text)).length > 0.9 * texts.length
+    )
+  }
 
   add(cell: Cell, line: number): void {
     if (typeof cell === 'number') {
@@ -164,11 +175,14 @@ export class SiteSurvey {
     const target = this.#profiles.at(-1)!
     if (target.numbers + target.texts === 0)
       throw new SiteError(`no row of its table has a value for ${quoted(columns.at(-1)!)}`)
-    for (const [at, { firstText, numbers, texts, values }] of this.#profiles.entries()) {
+    for (const [at, profile] of this.#profiles.entries()) {
+      const { firstText, numbers, texts, values } = profile
       const column = columns[at]!
-      if (firstText === undefined || numbers <= texts || values.size <= fewValues) continue
-      if (categorical.includes(column)) continue
-      const fault = 'is a text among numbers; correct it, or start with --categorical or --ignore'
+      if (firstText === undefined || categorical.includes(column)) continue
+      const isAmongNumbers = numbers > texts && values.size > fewValues
+      if (!isAmongNumbers && !profile.isMostly(withUnit)) continue
+      const what = isAmongNumbers ? 'a text among numbers' : 'a number with a sign or unit'
+      const fault = `is ${what}; correct it, or start with --categorical or --ignore`
       throw cellError(this.#source.table, { column, ...firstText }, fault)
     }
   }
@@ -184,6 +198,9 @@ export class SiteSurvey {
       throw new SiteError(
         `its column ${name} holds numbers, but text at another site; correct one, or start with --categorical or --ignore`,
       )
+    // New rows have other dates. With a budget, the threshold alone decides.
+    const isPlain = !isTarget && blur === undefined && !categorical.includes(columns[index]!)
+    if (isPlain && profile.isMostly(date)) return new Map()
     // With a budget, one row could push another label out of a full list.
     if ((isFull && blur !== undefined) || (isTarget && values.size > classesMax))
       throw new SiteError(`its column ${name} has too many different values; leave it out`)

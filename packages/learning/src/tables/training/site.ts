@@ -46,8 +46,8 @@ export class Site implements Disposable {
     this.#noise = new GaussianNoise(parts.random)
   }
 
-  /** Reads the table. Calls of a site must not overlap. */
-  async setUp(setup: Setup): Promise<void> {
+  /** Reads the table. Resolves with a mark that tells only whether the rows are the same as before. Calls must not overlap. */
+  async setUp(setup: Setup): Promise<Uint8Array> {
     const { account, secretFor, onNote } = this.#parts
     const { layout, hasBudget, seed } = setup
     if (account !== undefined && !hasBudget)
@@ -68,8 +68,18 @@ export class Site implements Disposable {
         random.setState(a, b, c, d || 1)
       }
       this.#examples = await SiteExamples.read(this.#parts, { ...setup, layout }, random)
+      const { rows, unknown } = this.#examples
+      const lost = `${unknown} of its ${rows + unknown} rows have a target that the training does not know`
+      // A refusal tells the coordinator something, so a site that does not trust it only warns.
+      if (unknown > rows && account === undefined)
+        throw new SiteError(
+          'most of its rows have a target that the training does not know; check --classes and their spelling',
+          `${lost}; check --classes and their spelling`,
+        )
+      if (unknown > 0) onNote?.(`${lost}, and are left out`)
     }
     this.#setup = setup
+    return await secretFor(`rows ${this.#examples?.checksum} ${JSON.stringify(setup)}`)
   }
 
   async answer(question: Question, { quorum, noiseShare }: Sharing): Promise<Float64Array> {

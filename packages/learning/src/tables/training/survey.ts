@@ -62,7 +62,7 @@ export async function surveyExactly(sum: Sum, setup: Setup, wishes: TargetWishes
   const isFew = (classes?.size ?? Infinity) <= Math.min(numberedClassesMax, Math.max(2, rows / 4))
   const target: TargetColumn =
     last.isText || isFew
-      ? classesColumn(last.name, wishes.classes ?? spellingsOf(classes!, Infinity))
+      ? classesColumn(last.name, wishes.classes ?? classesIn(last.name, classes!))
       : { kind: 'number', name: last.name, mean: last.mean, scale: scaleOf(length - 1) }
   if (target.kind === 'number' && target.scale === 0)
     throw unusable(`all rows have the same value for ${quoted(last.name)}`)
@@ -86,6 +86,11 @@ export function surveyOf(
   const notes = found.flatMap((why, at) =>
     typeof why === 'string' ? [`the column ${quoted(columns[at]!)} is left out: ${why}`] : [],
   )
+  for (const column of inputs) {
+    const twins = column.kind === 'category' ? twinsIn(column.categories) : undefined
+    if (twins !== undefined)
+      notes.push(`in ${quoted(column.name)}, ${twins} count as different categories`)
+  }
   if (inputs.length === 0)
     throw unusable(['no column is left to learn from', ...notes.slice(0, 3)].join('; '))
   return { schema: { inputs, target }, rows, notes }
@@ -125,7 +130,7 @@ export async function gatherLabels(
 export function categoryColumn(name: string, labels: Labels, rows: number): InputColumn | string {
   const categories = spellingsOf(labels, categoriesMax)
   const covered = totalOf(labels)
-  if (covered < coveredShareMin * rows) return 'too few of its values are common'
+  if (covered < coveredShareMin * rows) return 'it holds dates, or too few of its values are common'
   if (categories.length === 1 && covered >= rows) return 'all rows have the same value'
   return { kind: 'category', name, categories }
 }
@@ -133,6 +138,24 @@ export function categoryColumn(name: string, labels: Labels, rows: number): Inpu
 export function classesColumn(name: string, classes: readonly string[]): TargetColumn {
   if (classes.length >= 2 && classes.length <= classesMax) return { kind: 'classes', name, classes }
   throw unusable(`${quoted(name)} must have 2 to ${classesMax} classes, and has ${classes.length}`)
+}
+
+export function classesIn(name: string, labels: Labels): string[] {
+  const classes = spellingsOf(labels, Infinity)
+  const twins = twinsIn(classes)
+  if (twins === undefined) return classes
+  throw unusable(`${quoted(name)} has both ${twins}; spell them alike, or name all with --classes`)
+}
+
+/** Two labels that may mean the same. */
+function twinsIn(labels: readonly string[]): string | undefined {
+  const senseOf = (label: string) =>
+    label
+      .toLowerCase()
+      .replace(/^true$/, '1')
+      .replace(/^false$/, '0')
+  const twins = [...Map.groupBy(labels, senseOf).values()].find(({ length }) => length > 1)
+  return twins?.slice(0, 2).map(quoted).join(' and ')
 }
 
 /** The most common labels, each in its most common spelling, and sorted. */

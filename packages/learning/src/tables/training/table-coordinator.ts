@@ -57,6 +57,8 @@ interface Checkpoint {
   readonly candidates: readonly Candidate[]
   /** The name of each site by its agent. */
   sites: Readonly<Record<string, string>>
+  /** The mark of each site's rows, by its agent. */
+  readonly marks: Record<string, string>
   readonly rounds: TableRound[]
   readonly notes: string[]
 }
@@ -125,6 +127,13 @@ async function train(parts: Parts): Promise<TableOutcome> {
       notes.push(`in round ${round}, a site was replaced or came back without its home`)
       state.sites = namesOf(roster)
     }
+    for (const { agent, mark = '', presence } of roster.sites.filter((one) =>
+      present.has(one.agent),
+    )) {
+      if ((state.marks[agent] ?? mark) !== mark)
+        notes.push(`in round ${round}, the site ${quoted(presence.name)} came back with other rows`)
+      state.marks[agent] = mark
+    }
     const away = Object.entries(state.sites).filter(([agent]) => !present.has(agent))
     const missing = [
       ...before,
@@ -137,7 +146,7 @@ async function train(parts: Parts): Promise<TableOutcome> {
   const fit = new Fit(state.fit, sum, state.candidates)
   const told = ({ missing, ...round }: TableRound) => {
     const away = Object.entries(state.sites).filter(([, name]) => missing.includes(name))
-    const reasons = Object.fromEntries(away.map(([agent]) => [agent, 'it was away']))
+    const reasons = Object.fromEntries(away.map(([agent]) => [agent, 'was away']))
     const gaps = { updates: missing.length, measurements: missing.length, reasons }
     tell({
       kind: 'model-measured',
@@ -214,7 +223,7 @@ async function survey({ plan, roster, sum, random, account }: Parts): Promise<Ch
   const fit = { layout, rows, rounds: plan.rounds, seed, noise: setup.hasBudget ? take(left) : 0 }
   return {
     ...{ version: 1, setup: { ...setup, layout }, fit, candidates: firstCandidates(fit) },
-    ...{ sites: namesOf(roster), rounds: [], notes: [...notes] },
+    ...{ sites: namesOf(roster), marks: {}, rounds: [], notes: [...notes] },
   }
 }
 

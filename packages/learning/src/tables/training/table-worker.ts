@@ -95,6 +95,7 @@ class TableWorker implements Disposable {
   /** Whether figures of this site alone may leave it. */
   #isOpen = false
   #hasBudget = false
+  #mark: Uint8Array = new Uint8Array()
   /** Set if the site has worked since the last beat. */
   #work: { readonly share: number | undefined } | undefined
   #report: SiteReport | undefined
@@ -132,13 +133,19 @@ class TableWorker implements Disposable {
   }
 
   async run(): Promise<SiteOutcome> {
-    const { clock, patienceMs } = this.#options
+    const { clock, patienceMs, onNote } = this.#options
+    let isAway = false
     try {
       for (let heardMs = clock.monotonicMs(); ; await sleep(clock, beatMs, this.#signal)) {
         const trouble = await this.#tell(this.#beat()).then(
           () => undefined,
           (error: unknown) => error,
         )
+        if (trouble !== undefined && !isAway)
+          onNote?.(
+            `waiting up to ${patienceMs / 1000} s for the coordinator; if the training has ended, it can export the model`,
+          )
+        isAway = trouble !== undefined
         if (trouble === undefined) heardMs = clock.monotonicMs()
         else if (trouble instanceof MyelinError && trouble.code === 'FABRIC_HANDLER_REFUSED')
           throw failed(
@@ -211,13 +218,13 @@ class TableWorker implements Disposable {
     const step = stepOf(action)
     if (step !== undefined) return await this.#steps.answer(step, body, from)
     if (action === actions.setup) {
-      if (this.#setup === digestOf(body)) return new Uint8Array()
+      if (this.#setup === digestOf(body)) return this.#mark
       const setup = setupOf(body)
       this.#setup = undefined
       this.#hasBudget = setup.hasBudget || this.#options.epsilon !== undefined
-      await this.#site.setUp(setup)
+      this.#mark = await this.#site.setUp(setup)
       this.#setup = digestOf(body)
-      return new Uint8Array()
+      return this.#mark
     }
     const task = taskMessage.decode(body)
     if (!task.ok || (action !== actions.sum && action !== actions.measure))

@@ -46,11 +46,11 @@ export function modelSentence({ schema, shape, rounds }: TableReport): string {
   return `${model} predicts "${printable(target.name)}" (${kind}) from ${counted(inputs.length, 'column')}, after ${counted(rounds.length, 'round')}.`
 }
 
-export function qualitySentence({ rows, metrics }: Quality): string {
+export function qualitySentence({ rows, metrics }: Quality, owner = 'all sites'): string {
   const figures = Object.entries(metrics).map(
     ([metric, value]) => `${metricName(metric)} ${metricText(metric, value)}`,
   )
-  return `On ${counted(rows, 'held-out row')} of all sites: ${figures.join(', ')}.`
+  return `On ${counted(rows, 'held-out row')} of ${owner}: ${figures.join(', ')}.`
 }
 
 /** The titles, and a row for each site. */

@@ -185,10 +185,39 @@ test('a site with a budget of its own pays for each pass, and stops when that is
 test('with a budget, each setup has a secret of its own for dividing the rows', async () => {
   const asked = new Set<string>()
   const secretFor = async (setup: string) => {
-    asked.add(setup)
+    if (!setup.startsWith('rows ')) asked.add(setup)
     return new Uint8Array(16)
   }
   const site = siteOf(tableOfRows('t', usual), { secretFor })
   for (const parts of [1, 2, 1]) await site.setUp({ ...withBudget, layout: { ...layout, parts } })
   assert.equal(asked.size, 2)
+})
+
+test('units and classes in two spellings are refused, and dates and doubtful categories are named', async () => {
+  const rowOf = (_: unknown, at: number) => ({
+    ...{ share: `${at}%`, day: `2024-03-${at % 30}`, smokes: ['True', 1, 0][at % 3] },
+    ...{ y: at % 2, state: ['sick', 'Sick', 'well'][at % 3] },
+  })
+  const survey = (...columns: string[]) => surveyed([madeUp('t', 90, rowOf)], setupOf(columns))
+  await assert.rejects(
+    survey('smokes', 'share'),
+    /column "share": "0%" is a number with a sign or unit/,
+  )
+  await assert.rejects(survey('smokes', 'state'), /has both "Sick" and "sick"/)
+  const { notes } = await survey('day', 'smokes', 'y')
+  assert.match(
+    notes.join('\n'),
+    /"day" is left out: it holds dates.*\n.*"1" and "True" count as different/,
+  )
+})
+
+test('a site whose classes the training does not know is not left out in silence', async () => {
+  const target = { kind: 'classes', name: 'kind', classes: ['Usual', 'secret'] } as const
+  const setup = { ...withBudget, layout: { ...layout, schema: { ...layout.schema, target } } }
+  const table = tableOfRows('t', [...usual, outlier])
+  await assert.rejects(siteOf(table).setUp(setup), /200 of its 201 rows have a target/)
+  const notes: string[] = []
+  const account = new PassAccount(await TaskAccount.open({ epsilon: 1, delta: noiseDelta }))
+  await siteOf(table, { account, onNote: (note) => notes.push(note) }).setUp(setup)
+  assert.match(notes.join(), /200 of its 201 rows/)
 })

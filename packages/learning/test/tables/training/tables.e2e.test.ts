@@ -92,6 +92,7 @@ test('a private training ends with an error without one of its sites, and goes o
   assert.equal(lacking.code, 1, lacking.stderr)
   assert.match(lacking.stderr, /only \d of 3 sites have joined/)
   assert.ok(!existsSync(join(cwd, 'training', 'model.safetensors')))
+  writeFileSync(join(cwd, 'c.csv'), flats(41, 2).join('\n'))
   start('learn join --data c.csv --home c')
   assert.equal(await start('learn start').exit, 0)
   assert.equal(await b.exit, 0)
@@ -101,6 +102,7 @@ test('a private training ends with an error without one of its sites, and goes o
     report.sites.map(({ name }: { name: string }) => name),
     ['a'],
   )
+  assert.match(report.notes.join(), /^in round \d, the site "c" came back with other rows$/)
   assert.ok(Math.abs((await predicted('b.safetensors')) - 200_000) < 6_000)
 })
 
