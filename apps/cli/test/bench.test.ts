@@ -216,6 +216,7 @@ test('the repository has its benches, and a part of micro runs', async () => {
     'fabric',
     'htx',
     'identity',
+    'job-brokers',
     'jobs',
     'learning',
     'local',

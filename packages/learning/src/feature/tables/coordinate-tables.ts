@@ -4,6 +4,7 @@ import { type Store, sleep, utf8Encode } from '@myelin/base'
 import { fileStore, memoryStore, systemClock, systemRandom } from '@myelin/base/system'
 import { CliError, printableReason, tellingStop } from '@myelin/command'
 import { LearningError } from '../../errors.ts'
+import type { ModelEvent } from '../../own-model/model-events.ts'
 import type { SiteReport } from '../../tables/table-report.ts'
 import {
   runTableCoordinator,
@@ -13,10 +14,9 @@ import {
 import { tableModelFromFile, tableModelToFile } from '../../tables/use/model-file.ts'
 import { reportFromFile } from '../../tables/use/report-file.ts'
 import type { TrainingHost } from '../host.ts'
-import type { TrainingLine } from '../learn/training-record.ts'
 import { Child, reasonOf } from '../swarm/child.ts'
 import { openCoordinator, whatStays } from '../swarm/coordinate-training.ts'
-import { lockTraining } from '../training-folder.ts'
+import type { CoordinatorLine } from '../swarm/events.ts'
 import type { SiteLine } from './join-tables.ts'
 
 export interface TableTrainingOptions {
@@ -33,7 +33,9 @@ export interface TableTrainingOptions {
 
 export interface TableTrainingParts {
   readonly host: TrainingHost
-  readonly say: (line: TrainingLine) => void
+  readonly say: (
+    line: CoordinatorLine | { readonly event: 'swarm'; readonly swarm: ModelEvent },
+  ) => void
   readonly note: (text: string) => void
   readonly signal: AbortSignal
 }
@@ -48,7 +50,7 @@ export async function coordinateTables(
   { plan, home, listen, own, tokens, waitMs, sitesMin }: TableTrainingOptions,
   { host, say, note, signal }: TableTrainingParts,
 ): Promise<TableOutcome> {
-  using _lock = lockTraining(home)
+  using _lock = (await import('../training-folder.ts')).lockTraining(home)
   const store = home === undefined ? memoryStore() : fileStore(home)
   const stored = await storedOutcome(store)
   if (stored !== undefined) return stored
