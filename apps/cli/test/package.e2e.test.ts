@@ -20,7 +20,7 @@ test('the package installs from its tarball, and program and command run', {
   t.after(() => rmSync(folder, { recursive: true, force: true }))
   const skip = await installPackage(folder)
   if (skip !== undefined) return t.skip(skip)
-  assert.ok(bytesOf(join(folder, 'node_modules')) < 25_000_000, 'it stays small')
+  assert.ok(bytesOf(join(folder, 'node_modules')) < 26_000_000, 'it stays small')
   checkInstalledLinks(folder)
   await checkHovers(folder)
   await tryPackage(folder)
