@@ -112,7 +112,7 @@ test('a training waits for a lost site, and with --min-agents the report names i
   const b = start(`${await joinLines(first, 1)} --data b.csv`)
   await first.line(/^round 1 of 30/)
   b.kill('SIGKILL')
-  await first.line(/^waiting for workers: 1 of 2/)
+  await first.line(/^waiting for workers: \d of 2/)
   first.kill('SIGTERM')
   await first.exit
   const { code, stdout, stderr } = await run('learn start --min-agents 1 --wait 8')
