@@ -121,6 +121,22 @@ test('a leader does not count a node that has lost its log', () => {
   assert.ok(sent.some(({ kind, to }) => kind === 'regained' && to === 'b'))
 })
 
+test('a late message from an earlier life of a node does not shut it out again', () => {
+  const raft = leaderOf(abc)
+  const from = { from: 'b', to: 'a', term: 2 } as const
+  raft.step({ ...from, kind: 'lost', life: 'old', index: 0 })
+  raft.step({ ...from, kind: 'lost', life: 'new', index: 0 })
+  settle(raft)
+  raft.step({ ...from, from: 'c', kind: 'append-answer', index: 8 })
+  raft.step({ ...from, kind: 'lost', life: 'new', index: 8 })
+  assert.ok(settle(raft).sent.some(({ kind }) => kind === 'regained'))
+  raft.step({ ...from, kind: 'lost', life: 'old', index: 0 })
+  raft.propose([{ kind: 'empty' }])
+  settle(raft)
+  raft.step({ ...from, kind: 'append-answer', index: 9 })
+  assert.equal(raft.log.committed, 9)
+})
+
 test('a new node begins with a snapshot from before it was added', () => {
   const raft = nodeOf('d', noMembers, { index: 0, term: 0 })
   const snapshot = { term: 1, index: 5, members: abc }

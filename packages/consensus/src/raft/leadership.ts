@@ -2,6 +2,7 @@
 // the members and hands over to another node.
 
 import { entryBytes } from './log.ts'
+import { livesKept } from './lost-log.ts'
 import {
   changeMembership,
   isJoint,
@@ -193,10 +194,14 @@ export class Leadership {
     const { log, send } = this.#parts
     // Nobody can have more of this term than its leader.
     if (index > log.last.index) return
+    const before = progress.regaining
+    // A late message of an earlier life would shut the node out again, and it would not notice.
+    if (before?.isDone === true && before.life !== life && before.earlier.includes(life)) return
     progress.isActive = true
     if (progress.regaining?.life !== life) {
       if (!this.#add([{ kind: 'empty' }])) return
-      progress.regaining = { life, entry: log.last.index, isDone: false }
+      const earlier = before === undefined ? [] : [...before.earlier, before.life].slice(-livesKept)
+      progress.regaining = { life, earlier, entry: log.last.index, isDone: false }
       progress.restart(index)
       this.#replication.sendToAll()
     } else if (index > progress.match && index >= progress.snapshotIndex) {

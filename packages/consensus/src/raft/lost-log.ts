@@ -34,9 +34,14 @@ export function lostAnswer(
   return { kind: 'lost', to, life, index: hint === undefined ? index : log.committed }
 }
 
+/** The most earlier lives of a node that a leader remembers. */
+export const livesKept = 16
+
 /** What a leader knows about a node that has lost its log. */
 export interface Regaining {
   readonly life: ReadId
+  /** Lives that the leader has heard of before. Once this one has the entry, they are known to be over. */
+  readonly earlier: readonly ReadId[]
   /** The entry that was made for it. */
   readonly entry: number
   /** It has everything up to the entry, so it counts. */
