@@ -2,9 +2,11 @@
 
 import asyncio
 import contextlib
+import signal
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
 
 from myelin import AgentGone
 from myelin._threads import Threads, waiting
@@ -19,6 +21,7 @@ class Shelf:
     def __init__(self):
         self.events = []
         self.reached = threading.Event()
+        self.left = threading.Event()
 
     async def add(self, a, b=0):
         return a + b
@@ -28,7 +31,17 @@ class Shelf:
 
     async def forever(self):
         self.reached.set()
-        await asyncio.Event().wait()
+        try:
+            await asyncio.Event().wait()
+        finally:
+            self.left.set()
+
+    async def interrupt(self):
+        # The caller has begun to wait by then.
+        await asyncio.sleep(0.05)
+        signal.pthread_kill(threading.get_ident(), signal.SIGINT)
+        await asyncio.sleep(PATIENCE)
+        self.events.append("slept")
 
     async def count(self):
         try:
@@ -78,6 +91,26 @@ class Twins(unittest.TestCase):
         with self.assertRaises(KeyboardInterrupt), self.shelf.held() as key:
             raise KeyboardInterrupt
         self.assertEqual((key, self.inner.events, self.shelf.add(1)), ("key", ["released"], 1))
+
+    def test_an_interrupt_ends_a_call_that_is_just_being_handed_over(self):
+        hand_over = asyncio.run_coroutine_threadsafe
+
+        def interrupted(*args):
+            hand_over(*args)
+            self.inner.reached.wait(PATIENCE)
+            raise KeyboardInterrupt
+
+        with mock.patch("asyncio.run_coroutine_threadsafe", interrupted):
+            self.assertRaises(KeyboardInterrupt, self.shelf.forever)
+        self.assertTrue(self.inner.left.wait(PATIENCE))
+
+    @unittest.skipUnless(hasattr(signal, "pthread_kill"), "signals cannot be sent to a thread")
+    def test_an_interrupt_that_another_thread_receives_ends_the_call(self):
+        self.addCleanup(
+            signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler)
+        )
+        self.assertRaises(KeyboardInterrupt, self.shelf.interrupt)
+        self.assertEqual(self.inner.events, [])
 
     def test_callbacks_of_both_kinds_may_call_back(self):
         async def inner(shelf):

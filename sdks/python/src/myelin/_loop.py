@@ -8,6 +8,7 @@ import sys
 import threading
 from collections.abc import Callable, Coroutine
 from concurrent.futures import CancelledError, Future
+from concurrent.futures import TimeoutError as FutureTimeout
 from typing import Any, TypeVar
 
 from . import _fork
@@ -18,6 +19,7 @@ Result = TypeVar("Result")
 
 # How long cancelled tasks may take to clean up when the loop stops.
 _CLEANUP_SECONDS = 1
+_SIGNAL_SECONDS = 0.25
 
 
 class NotRunning(AgentGone, RuntimeError):
@@ -76,14 +78,28 @@ class Loop:
             work.close()
             raise RuntimeError("a blocking call in the thread of the agent's event loop would never return")
         with waiting():
-            future = self.submit(work)
+            future = None
             try:
-                return future.result()
+                future = self.submit(work)
+                return _result_of(future)
             except CancelledError:
                 raise NotRunning() from None
             finally:
-                # An interrupt of the terminal ends the work as well.
-                future.cancel()
+                # An interrupt of the terminal ends the work as well, even while it is being handed over.
+                if future is None:
+                    self._cancel(work)
+                else:
+                    future.cancel()
+
+    def _cancel(self, work: Coroutine[Any, Any, Any]) -> None:
+        def cancel() -> None:
+            for task in asyncio.all_tasks():
+                if task.get_coro() is work:
+                    task.cancel()
+
+        with self._lock:
+            if self._running is not None:
+                self._running[0].call_soon_threadsafe(cancel)
 
     def stop(self, *, waits: bool = True) -> None:
         with self._lock:
@@ -99,6 +115,14 @@ class Loop:
         if self._running is not None:
             _fork.keep(self._running, self._calls)
             self._running, self._is_forked = None, True
+
+
+def _result_of(future: Future[Result]) -> Result:
+    """A wait does not notice a signal that comes just before it or to another thread, so it has pauses."""
+    while not future.done():
+        with contextlib.suppress(FutureTimeout):
+            future.exception(_SIGNAL_SECONDS)
+    return future.result()
 
 
 def _turn(loop: asyncio.AbstractEventLoop, calls: set[Future[Any]]) -> None:
