@@ -119,6 +119,8 @@ test('each tensor keeps its type and its precision in the mean', () => {
     new Map([
       ['count', tensor('I64', BigInt64Array.of(BigInt(3 * step), 2n ** 62n + 1n))],
       ['double', tensor('F64', Float64Array.of(1 + step * 2 ** -40, 0.1))],
+      ['single', tensor('F32', Float32Array.of(0.1, step * 2 ** 100))],
+      ['small', tensor('F32', Float32Array.of(0.1, step))],
       ['flag', tensor('BOOL', Uint8Array.of(step > 0 ? 1 : 0))],
       ['mask', tensor('F32', Float32Array.of(Number.NEGATIVE_INFINITY))],
       ['half', tensor('F16', Uint16Array.of(0x3c00 + step))],

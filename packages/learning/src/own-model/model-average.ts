@@ -4,10 +4,14 @@
 import { combineRobustly, type RobustRule } from '../robust/rules.ts'
 import type { ServerOptimiser } from '../sessions/server-optimiser.ts'
 import type { Tensor } from '../tensors/safetensors.ts'
+import { vectorMean } from '../vectors/vector-sum.ts'
 import { countOf, type Tensors } from './model.ts'
 import { isFloat, rangeOf, sizeOf, type Values, valuesOf, withValues } from './tensor-values.ts'
 
-/** The plain mean needs the memory of one model. A robust rule keeps all updates. */
+/** Updates are kept up to this size, since their mean is made several times as fast at once. */
+const keptBytesMax = 2 ** 28
+
+/** Beyond that size, the plain mean needs the memory of one model. A robust rule keeps all updates. */
 export class ModelAverage {
   readonly #model: Tensors
   readonly #rule: RobustRule | undefined
@@ -17,6 +21,8 @@ export class ModelAverage {
   readonly #vectors: Float64Array[] = []
   /** The integers of an update, which have digits that a float lacks. */
   readonly #integers = new Map<string, Tensor>()
+  readonly #kept: { readonly update: Tensors; readonly examples: number }[] = []
+  #bytes = 0
   #examples = 0
   updates = 0
 
@@ -32,10 +38,43 @@ export class ModelAverage {
     }
   }
 
-  /** Takes an update that was checked. */
+  /** Takes an update that was checked. Do not change it afterwards. */
   add(update: Tensors, examples: number): void {
-    this.#examples += examples
     this.updates += 1
+    this.#kept.push({ update, examples })
+    for (const { data } of update.values()) this.#bytes += data.length
+    if (this.#rule !== undefined || this.#bytes > keptBytesMax) this.#foldKept()
+  }
+
+  /** Call it once, after one update or more. */
+  finish(optimiser: ServerOptimiser | undefined): Tensors {
+    if (optimiser !== undefined || this.#kept.length < this.updates) {
+      this.#foldKept()
+      return this.#result(optimiser)
+    }
+    const means = new Map([...this.#model].map(([name, one]) => [name, this.#keptMean(name, one)]))
+    const others = (tensors: Tensors) => new Map([...tensors].filter(([name]) => !means.get(name)))
+    const rest = new ModelAverage(others(this.#model), undefined)
+    for (const { update, examples } of this.#kept) rest.#fold(others(update), examples)
+    for (const [name, tensor] of rest.#result(undefined)) means.set(name, tensor)
+    return means as Tensors
+  }
+
+  /** Undefined unless all values are finite floats of 32 bits. */
+  #keptMean(name: string, before: Tensor): Tensor | undefined {
+    const tensors = this.#kept.map(({ update }) => update.get(name)!)
+    if ([before, ...tensors].some(({ type }) => type !== 'F32')) return undefined
+    const shares = this.#kept.map(({ examples }) => examples)
+    const mean = vectorMean(tensors.map(valuesOf) as Float32Array[], shares)
+    return mean && { ...before, data: new Uint8Array(mean.buffer) }
+  }
+
+  #foldKept(): void {
+    for (const { update, examples } of this.#kept.splice(0)) this.#fold(update, examples)
+  }
+
+  #fold(update: Tensors, examples: number): void {
+    this.#examples += examples
     const [mean] = this.#vectors
     if (mean === undefined || this.#rule !== undefined) this.#vectors.push(this.#vectorOf(update))
     else
@@ -46,8 +85,7 @@ export class ModelAverage {
         this.#integers.set(name, { ...tensor, data: new Uint8Array(tensor.data) })
   }
 
-  /** Call it once, after one update or more. */
-  finish(optimiser: ServerOptimiser | undefined): Tensors {
+  #result(optimiser: ServerOptimiser | undefined): Tensors {
     const mean = this.#rule === undefined ? this.#vectors[0]! : this.#combined(this.#rule)
     const floats = (vector: Float64Array) => vector.subarray(0, this.#floats)
     const moved = optimiser?.step(floats(this.#vectorOf(this.#model)), floats(mean))
