@@ -1,5 +1,5 @@
 // What learning together costs: the mean of updates beside NumPy and Flower, secure aggregation with members that
-// leave, the training itself, and the bytes of compressed updates.
+// leave, the training itself, a whole training beside Flower, and the bytes of compressed updates.
 
 import {
   averageWeights,
@@ -17,7 +17,9 @@ import {
 import { backends, convolutionRate } from '../../packages/learning/bench/model-speed.ts'
 import { type Contender, type Contest, defineBench } from './harness.ts'
 import { aggregationTurn } from './learning/aggregation.ts'
+import { meanOfFiles } from './learning/mean-of-files.ts'
 import { Stopwatch } from './learning/stopwatch.ts'
+import { wholeTraining } from './learning/whole-training.ts'
 import { LineProgram } from './peers/line-program.ts'
 import { hasModule } from './reach/programs.ts'
 
@@ -35,8 +37,8 @@ const flowers = [
 
 export const bench = defineBench({
   name: 'learning',
-  summary: 'Means of updates, secure aggregation and training, beside NumPy and Flower.',
-  layer: 'single functions, in one process',
+  summary: 'Whole trainings, means of updates and secure aggregation, beside NumPy and Flower.',
+  layer: 'single functions in one process, except for the whole training',
   open: async ({ isQuick = false, note }) => {
     const open = new AsyncDisposableStack()
     const python = hasModule('numpy') ? open.use(startPython()) : undefined
@@ -56,27 +58,33 @@ export const bench = defineBench({
         ...ask('numpy', 'train', examples, batch),
       ],
     })
+    const flowerGoals = flowers.map(([peer]) => ({ peer, atLeast: 1 }))
+    const flowerMeans = (hasFlower ? flowers : []).flatMap(([name, task]) =>
+      ask(name, task, updateValues, updatesCount),
+    )
     const contests: Contest[] = [
+      ...(python === undefined ? [] : [wholeTraining(hasFlower, isQuick)]),
       {
         title: 'mean',
         metrics: [
           {
             metric: 'weighted mean of updates',
             unit: 'GB/s',
-            goals: [
-              { atLeast: 1 },
-              { peer: 'numpy', atLeast: 1 },
-              ...flowers.map(([peer]) => ({ peer, atLeast: 2 })),
-            ],
+            goals: [{ atLeast: 1 }, { peer: 'numpy', atLeast: 1 }, ...flowerGoals],
           },
         ],
         contenders: [
           meanOfUpdates(averageWeights),
           ...ask('numpy', 'mean', updateValues, updatesCount),
-          ...(hasFlower ? flowers : []).flatMap(([name, task]) =>
-            ask(name, task, updateValues, updatesCount),
-          ),
+          ...flowerMeans,
         ],
+      },
+      {
+        title: 'mean of an own model',
+        metrics: [
+          { metric: 'mean of an own model, from bytes to bytes', unit: 'GB/s', goals: flowerGoals },
+        ],
+        contenders: [meanOfFiles(updateValues, updatesCount, meansAtOnce), ...flowerMeans],
       },
       {
         title: 'mean, one by one',

@@ -1,0 +1,73 @@
+"""The data and the model that every contender trains: the network 2NN of the FedAvg paper, in NumPy."""
+
+import functools
+import itertools
+
+import numpy as np
+
+SIZES = [784, 200, 200, 10]
+WORKERS = 3
+_BATCH = 50
+_RATE = np.float32(0.05)
+
+Weights = list[np.ndarray]
+
+
+def first_weights() -> Weights:
+    """The matrix and the bias of each layer, in turn."""
+    random = np.random.default_rng(0)
+    return [
+        array
+        for pair in itertools.pairwise(SIZES)
+        for array in (random.standard_normal(pair, dtype=np.float32) * 0.05, np.zeros(pair[1], np.float32))
+    ]
+
+
+@functools.cache
+def _data(worker: int) -> tuple[np.ndarray, np.ndarray]:
+    """Noisy copies of ten patterns. Workers have 1,000, 2,000 and 3,000 of them."""
+    patterns = np.random.default_rng(0).random((SIZES[-1], SIZES[0]), dtype=np.float32)
+    random = np.random.default_rng(1 + worker)
+    labels = random.integers(0, SIZES[-1], 1000 * (1 + worker))
+    return patterns[labels] + random.random((len(labels), SIZES[0]), dtype=np.float32) - 1, labels
+
+
+def _forward(weights: Weights, images: np.ndarray) -> list[np.ndarray]:
+    values = [images]
+    for at in range(0, len(weights), 2):
+        output = values[-1] @ weights[at] + weights[at + 1]
+        values.append(np.tanh(output) if at + 2 < len(weights) else output)
+    return values
+
+
+def train(given: Weights, worker: int) -> tuple[Weights, int]:
+    """One pass of plain SGD. Returns the new weights and the number of examples."""
+    weights = [array.copy() for array in given]
+    images, labels = _data(worker)
+    for start in range(0, len(labels), _BATCH):
+        *inputs, output = _forward(weights, images[start : start + _BATCH])
+        scores = np.exp(output - output.max(axis=1, keepdims=True))
+        delta = scores / scores.sum(axis=1, keepdims=True)
+        delta[np.arange(len(delta)), labels[start : start + _BATCH]] -= 1
+        delta /= len(delta)
+        for layer, given_input in reversed(list(enumerate(inputs))):
+            below = (delta @ weights[2 * layer].T) * (1 - given_input**2) if layer > 0 else delta
+            weights[2 * layer] -= _RATE * (given_input.T @ delta)
+            weights[2 * layer + 1] -= _RATE * delta.sum(axis=0)
+            delta = below
+    return weights, len(labels)
+
+
+def evaluate(weights: Weights, worker: int) -> tuple[float, int]:
+    images, labels = _data(worker)
+    return float((_forward(weights, images)[-1].argmax(axis=1) == labels).mean()), len(labels)
+
+
+def expected(rounds: int) -> Weights:
+    """FedAvg without any framework."""
+    weights = first_weights()
+    for _ in range(rounds):
+        updates, examples = zip(*(train(weights, worker) for worker in range(WORKERS)), strict=True)
+        layers = zip(*updates, strict=True)
+        weights = [np.average(arrays, axis=0, weights=examples).astype(np.float32) for arrays in layers]
+    return weights
