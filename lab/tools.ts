@@ -186,6 +186,14 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'lab/trials/tables/main.ts',
       summary: 'compare trainings on five public tables with scikit-learn',
     },
+    'table-rows': {
+      file: 'lab/trials/tables/rows.ts',
+      summary: 'train on ten million rows, and measure memory and time',
+    },
+    resnet: {
+      file: 'lab/trials/resnet/main.ts',
+      summary: 'train a ResNet-18 from Python, and compare its mean with PyTorch',
+    },
     mcp: {
       file: 'lab/trials/mcp/main.ts',
       summary: 'check the MCP server with the software of others',

@@ -3,12 +3,11 @@
 import asyncio
 import sys
 
-import task
-from processes import Processes
-
 import myelin
+import task
 from myelin.swarm import Measurement, Task, Update, work
 from myelin.training import Training
+from processes import Processes
 
 
 def _named(weights: task.Weights) -> dict:

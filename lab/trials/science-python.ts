@@ -1,0 +1,20 @@
+// A Python with the large libraries that trials of learning compare with. It is installed on first use.
+
+import { execFileSync } from 'node:child_process'
+import { existsSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { toolsFolder } from '@myelin/testkit'
+
+/** Returns the path of an interpreter that has these packages of conda-forge. */
+export function pythonWith(name: string, packages: readonly string[]): string {
+  const folder = join(toolsFolder(), `python-${name}`)
+  const mark = join(folder, 'complete')
+  if (!existsSync(mark)) {
+    console.log(`installing ${packages.join(', ')} with micromamba; this takes some minutes`)
+    rmSync(folder, { recursive: true, force: true })
+    const words = ['create', '-q', '-y', '-p', folder, '-c', 'conda-forge', 'python=3.11']
+    execFileSync('micromamba', [...words, ...packages], { stdio: ['ignore', 'ignore', 'inherit'] })
+    writeFileSync(mark, '')
+  }
+  return join(folder, 'bin', 'python')
+}
