@@ -2,6 +2,7 @@
 
 import { statSync } from 'node:fs'
 import { type OptionSpecs, usageError } from '@myelin/command'
+import { aggregationMembersMin } from '../../limits.ts'
 import { type TableOptionValues, tableOptions } from '../../tables/files/table-options.ts'
 import { keyOf } from '../../tables/schema.ts'
 import type { TablePlan } from '../../tables/training/table-coordinator.ts'
@@ -95,7 +96,8 @@ export function tablePlanOf(given: Values): TablePlan {
   if (classes !== undefined && task === 'regression')
     throw usageError('a regression has no --classes')
   const sites = wholeNumber('agents', given.agents, 1, 256) ?? 3
-  if (given.private === true && sites < 3) throw usageError('--private needs --agents 3 or more')
+  if (given.private === true && sites < aggregationMembersMin)
+    throw usageError(`--private needs --agents ${aggregationMembersMin} or more`)
   return {
     ...{ target, task, classes, ignore, sites },
     categorical: given.categorical?.map(nameOf) ?? [],

@@ -2,9 +2,10 @@
 // sums of values that are cut to that range give its scaling. A site names a category only if its noisy
 // count there is far above what one row could cause.
 
+import { shown } from '../files/refusal.ts'
 import type { InputColumn, TargetColumn } from '../schema.ts'
 import * as histogram from './magnitudes.ts'
-import { numberedClassesMax, quoted, type Setup, type Sum } from './questions.ts'
+import { numberedClassesMax, type Setup, type Sum } from './questions.ts'
 import {
   categoryColumn,
   classesColumn,
@@ -76,11 +77,11 @@ export async function surveyWithNoise(
       : (await gatherLabels(sum, [last], labelNoise)).get(last)!
     if (labels.size >= 2 && totalOf(labels) >= 0.75 * rows) return classesIn(name, labels)
     const mend = 'name them with --classes, or start with --task regression'
-    throw unusable(`the classes of ${quoted(name)} cannot be found within the budget; ${mend}`)
+    throw unusable(`the classes of ${shown(name)} cannot be found within the budget; ${mend}`)
   }
   const classes = wishes.classes ?? (isText || isNumbered ? await findClasses() : undefined)
   if (classes !== undefined) found[last]!.radius = 0
-  else if (found[last]!.radius === 0) throw unusable(`${quoted(name)}: ${tooRare}`)
+  else if (found[last]!.radius === 0) throw unusable(`${shown(name)}: ${tooRare}`)
   const scaling = await findScaling(sum, found, { take, excess })
   const texts = found.flatMap((column, at) => (column.isText && at < last ? [at] : []))
   const labels = await gatherLabels(sum, texts, texts.length === 0 ? 0 : take(0.15))
@@ -95,7 +96,7 @@ export async function surveyWithNoise(
       : classesColumn(name, classes)
   const survey = surveyOf(columns, inputs, target, rows)
   if (classes === undefined) return survey
-  const listed = classes.slice(0, numberedClassesMax).map(quoted).join(', ')
+  const listed = classes.slice(0, numberedClassesMax).map(shown).join(', ')
   const note = `rows of other classes than ${listed} are left out, if there are any; --classes names rare ones`
   return { ...survey, notes: [...survey.notes, note] }
 }

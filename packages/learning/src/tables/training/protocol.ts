@@ -1,14 +1,14 @@
 // The messages of a training on tables: `coordination` requests with these actions. Both sides check all
 // that they get.
 
-import { hexEncode, parseBoundedJson, utf8Decode, utf8Encode } from '@myelin/base'
+import { hexEncode, utf8Decode, utf8Encode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import { Refusal } from '@myelin/fabric'
 import { networkUnitsMax } from '../../limits.ts'
 import type { PrivateTask, SealedShares } from '../../secure-aggregation/messages.ts'
 import { inputCount, outputCount, type TableSchema } from '../schema.ts'
 import type { Quality, SiteReport } from '../table-report.ts'
-import { readSchema } from '../use/stored-schema.ts'
+import { areTexts, fieldsOf, parseJson, readSchema } from '../use/stored-schema.ts'
 import {
   classesMax,
   columnsMax,
@@ -27,7 +27,7 @@ export const actions = {
   sum: 'table-sum',
   /** The chosen model before its last fit. The answer is a `SiteReport`, if that may leave the site. */
   measure: 'table-measure',
-  /** An `Ending`. */
+  /** Has `model`, the file of the model in base 64, or the `reason` why there is none. */
   end: 'table-end',
 } as const
 
@@ -44,22 +44,14 @@ export interface Presence {
   readonly fault?: string | undefined
 }
 
-/** The file of the model in base 64, or why there is none. */
-export interface Ending {
-  readonly model?: string
-  readonly reason?: string
-}
-
 export type Task = Omit<PrivateTask, keyof SealedShares>
-type Fields = Readonly<Record<string, unknown>>
 
 export function encodeJson(value: unknown): Uint8Array {
   return utf8Encode(JSON.stringify(value))
 }
 
-export function fieldsOf(body: Uint8Array): Fields {
-  const parsed = parseBoundedJson(utf8Decode(body) ?? '')
-  return parsed.ok && typeof parsed.value === 'object' ? { ...parsed.value } : {}
+export function fieldsIn(body: Uint8Array): Readonly<Record<string, unknown>> {
+  return fieldsOf(parseJson(utf8Decode(body)))
 }
 
 export function digestOf(setup: Uint8Array): string {
@@ -110,9 +102,9 @@ export function questionOf({ parameters, weights }: Task, setup: string | undefi
 }
 
 export function setupOf(body: Uint8Array): Setup {
-  const fields = fieldsOf(body)
+  const fields = fieldsIn(body)
   const { id, seed, columns, categorical, hasBudget } = fields
-  const { schema: given, parts, heldOutShare } = (fields.layout ?? {}) as Fields
+  const { schema: given, parts, heldOutShare } = fieldsOf(fields.layout)
   const schema = readSchema(given)
   const isLayout =
     schema.ok && isBounded(schema.value) && isWhole(parts, 1, partsMax) && isShare(heldOutShare)
@@ -129,7 +121,7 @@ export function setupOf(body: Uint8Array): Setup {
 }
 
 export function presenceOf(body: Uint8Array): Presence {
-  const { name, columns, run, pulse, progress, fault } = fieldsOf(body)
+  const { name, columns, run, pulse, progress, fault } = fieldsIn(body)
   if (typeof name !== 'string' || typeof run !== 'string' || typeof pulse !== 'number')
     throw new Refusal('the message is malformed')
   if (!isNames(columns)) throw new Refusal(`a table can have up to ${columnsMax} columns`)
@@ -142,16 +134,16 @@ export function presenceOf(body: Uint8Array): Presence {
 
 /** Keeps only figures that can be shown. */
 export function siteReportOf(body: Uint8Array, name: string): SiteReport | undefined {
-  const fields = fieldsOf(body)
+  const fields = fieldsIn(body)
   if (!isWhole(fields.rows, 0, 2 ** 53)) return undefined
   const [together, alone] = [fields.together, fields.alone].map(qualityIn)
   return { name, rows: fields.rows, ...(together && { together }), ...(alone && { alone }) }
 }
 
 function qualityIn(value: unknown): Quality | undefined {
-  const { rows, metrics } = (value ?? {}) as Fields
+  const { rows, metrics } = fieldsOf(value)
   const known = ['accuracy', 'loss', 'r2', 'rmse', 'mae'].flatMap((name) => {
-    const metric = ((metrics ?? {}) as Fields)[name]
+    const metric = fieldsOf(metrics)[name]
     return Number.isFinite(metric) ? [[name, metric]] : []
   })
   return isWhole(rows, 1, 2 ** 53) ? { rows, metrics: Object.fromEntries(known) } : undefined
@@ -169,10 +161,6 @@ function isShare(value: unknown): value is number {
   return typeof value === 'number' && value >= 0 && value <= 1
 }
 
-function isNames(value: unknown): value is string[] {
-  return (
-    Array.isArray(value) &&
-    value.length <= columnsMax &&
-    value.every((one) => typeof one === 'string')
-  )
+function isNames(value: unknown): value is readonly string[] {
+  return areTexts(value) && value.length <= columnsMax
 }

@@ -79,7 +79,3 @@ export class SiteError extends LearningError {
     this.told = told
   }
 }
-
-export function quoted(name: string): string {
-  return JSON.stringify(name.slice(0, 80))
-}

@@ -11,6 +11,7 @@ import { Aggregation } from '../../secure-aggregation/aggregation.ts'
 import { collectSum } from '../../secure-aggregation/collect-sum.ts'
 import { fromFixedPoint } from '../../secure-aggregation/fixed-point.ts'
 import { aggregationActions, commonPart, taskMessage } from '../../secure-aggregation/messages.ts'
+import { shown } from '../files/refusal.ts'
 import {
   actions,
   digestOf,
@@ -21,7 +22,7 @@ import {
   type Task,
   taskOf,
 } from './protocol.ts'
-import { type Question, quoted, type Setup, widthOf } from './questions.ts'
+import { type Question, type Setup, widthOf } from './questions.ts'
 
 export interface RosterParts {
   readonly agent: Agent
@@ -292,7 +293,7 @@ function plainBody(task: Task): Uint8Array {
 }
 
 export function nameOf({ presence, agent }: KnownSite): string {
-  return `the site ${quoted(presence.name)} (…${agent.slice(-6)})`
+  return `the site ${shown(presence.name)} (…${agent.slice(-6)})`
 }
 
 function failed(message: string): LearningError {

@@ -1,7 +1,8 @@
 // Reads the columns of a training from the table of a site, in the order of the setup.
 
+import { shown } from '../files/refusal.ts'
 import type { Cell, Table } from '../table.ts'
-import { quoted, SiteError } from './questions.ts'
+import { SiteError } from './questions.ts'
 
 export interface RowSource {
   readonly table: Table
@@ -18,7 +19,7 @@ export async function eachRow(
 ): Promise<number> {
   const places = columns.map((name) => table.columns.indexOf(name))
   const lacking = columns[places.indexOf(-1)]
-  if (lacking !== undefined) throw new SiteError(`its table has no column ${quoted(lacking)}`)
+  if (lacking !== undefined) throw new SiteError(`its table has no column ${shown(lacking)}`)
   const cells: Cell[] = columns.map(() => null)
   const target = places.at(-1)!
   let unlabelled = 0
@@ -43,9 +44,9 @@ export function cellError(
   { column, line, cell }: { readonly column: string; readonly line: number; readonly cell: Cell },
   fault: string,
 ): SiteError {
-  const place = `${table.name}, line ${line}, column ${quoted(column)}`
+  const place = `${table.name}, line ${line}, column ${shown(column)}`
   return new SiteError(
-    `a cell in its column ${quoted(column)} ${fault}`,
-    `${place}: ${quoted(`${cell}`)} ${fault}`,
+    `a cell in its column ${shown(column)} ${fault}`,
+    `${place}: ${shown(`${cell}`)} ${fault}`,
   )
 }

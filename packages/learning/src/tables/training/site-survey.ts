@@ -1,6 +1,7 @@
 // A site's answers about its columns. One reading of the table gives nearly all of them.
 
 import { utf8Length } from '@myelin/base'
+import { shown } from '../files/refusal.ts'
 import { labelOf } from '../schema.ts'
 import type { Cell } from '../table.ts'
 import { unionLength, writeUnion } from './label-union.ts'
@@ -10,7 +11,6 @@ import {
   classesMax,
   labelBytesMax,
   numberedClassesMax,
-  quoted,
   type Setup,
   SiteError,
   vectorLengthMax,
@@ -174,7 +174,7 @@ export class SiteSurvey {
     const { columns, categorical } = this.#setup
     const target = this.#profiles.at(-1)!
     if (target.numbers + target.texts === 0)
-      throw new SiteError(`no row of its table has a value for ${quoted(columns.at(-1)!)}`)
+      throw new SiteError(`no row of its table has a value for ${shown(columns.at(-1)!)}`)
     for (const [at, profile] of this.#profiles.entries()) {
       const { firstText, numbers, texts, values } = profile
       const column = columns[at]!
@@ -192,7 +192,7 @@ export class SiteSurvey {
     const profile = this.#profiles[index]
     if (profile === undefined) throw new SiteError('the question names no column')
     const { values, texts, isFull } = profile
-    const name = quoted(columns[index]!)
+    const name = shown(columns[index]!)
     const isTarget = index === columns.length - 1
     if (texts === 0 && values.size > numberedClassesMax && !categorical.includes(columns[index]!))
       throw new SiteError(

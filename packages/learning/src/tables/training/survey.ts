@@ -2,13 +2,13 @@
 // from sums over all sites.
 
 import { LearningError } from '../../errors.ts'
+import { shown } from '../files/refusal.ts'
 import { type InputColumn, keyOf, type TableSchema, type TargetColumn } from '../schema.ts'
 import { readUnion, unionLength } from './label-union.ts'
 import {
   categoriesMax,
   classesMax,
   numberedClassesMax,
-  quoted,
   type Setup,
   type Sum,
   vectorLengthMax,
@@ -65,7 +65,7 @@ export async function surveyExactly(sum: Sum, setup: Setup, wishes: TargetWishes
       ? classesColumn(last.name, wishes.classes ?? classesIn(last.name, classes!))
       : { kind: 'number', name: last.name, mean: last.mean, scale: scaleOf(length - 1) }
   if (target.kind === 'number' && target.scale === 0)
-    throw unusable(`all rows have the same value for ${quoted(last.name)}`)
+    throw unusable(`all rows have the same value for ${shown(last.name)}`)
   const inputs = found.slice(0, -1).map(({ name, isText, empty, numbers, mean }, at) => {
     if (isText) return categoryColumn(name, labels.get(at)!, rows)
     const scale = scaleOf(at)
@@ -84,12 +84,12 @@ export function surveyOf(
 ): Survey {
   const inputs = found.filter((column) => typeof column !== 'string')
   const notes = found.flatMap((why, at) =>
-    typeof why === 'string' ? [`the column ${quoted(columns[at]!)} is left out: ${why}`] : [],
+    typeof why === 'string' ? [`the column ${shown(columns[at]!)} is left out: ${why}`] : [],
   )
   for (const column of inputs) {
     const twins = column.kind === 'category' ? twinsIn(column.categories) : undefined
     if (twins !== undefined)
-      notes.push(`in ${quoted(column.name)}, ${twins} count as different categories`)
+      notes.push(`in ${shown(column.name)}, ${twins} count as different categories`)
   }
   if (inputs.length === 0)
     throw unusable(['no column is left to learn from', ...notes.slice(0, 3)].join('; '))
@@ -137,14 +137,14 @@ export function categoryColumn(name: string, labels: Labels, rows: number): Inpu
 
 export function classesColumn(name: string, classes: readonly string[]): TargetColumn {
   if (classes.length >= 2 && classes.length <= classesMax) return { kind: 'classes', name, classes }
-  throw unusable(`${quoted(name)} must have 2 to ${classesMax} classes, and has ${classes.length}`)
+  throw unusable(`${shown(name)} must have 2 to ${classesMax} classes, and has ${classes.length}`)
 }
 
 export function classesIn(name: string, labels: Labels): string[] {
   const classes = spellingsOf(labels, Infinity)
   const twins = twinsIn(classes)
   if (twins === undefined) return classes
-  throw unusable(`${quoted(name)} has both ${twins}; spell them alike, or name all with --classes`)
+  throw unusable(`${shown(name)} has both ${twins}; spell them alike, or name all with --classes`)
 }
 
 /** Two labels that may mean the same. */
@@ -155,7 +155,7 @@ function twinsIn(labels: readonly string[]): string | undefined {
       .replace(/^true$/, '1')
       .replace(/^false$/, '0')
   const twins = [...Map.groupBy(labels, senseOf).values()].find(({ length }) => length > 1)
-  return twins?.slice(0, 2).map(quoted).join(' and ')
+  return twins?.slice(0, 2).map(shown).join(' and ')
 }
 
 /** The most common labels, each in its most common spelling, and sorted. */
@@ -171,7 +171,7 @@ export function totalOf(labels: Labels): number {
 }
 
 export function textTarget(name: string): LearningError {
-  return unusable(`${quoted(name)} holds text, so it cannot be a regression`)
+  return unusable(`${shown(name)} holds text, so it cannot be a regression`)
 }
 
 export function unusable(message: string): LearningError {

@@ -2,22 +2,24 @@
 
 import { base64Encode, describeError, hexEncode, type Store } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { demand, LearningError } from '../../errors.ts'
-import { aggregationMembersMin, networkUnitsMax } from '../../limits.ts'
+import { LearningError } from '../../errors.ts'
+import { networkUnitsMax } from '../../limits.ts'
 import { noiseFor } from '../../privacy/ledger.ts'
 import { quorumOf } from '../../quorum.ts'
 import { TaskAccount } from '../../task-account.ts'
+import { shown } from '../files/refusal.ts'
 import { inputCount } from '../schema.ts'
 import type { TableModel } from '../table-model.ts'
 import type { TableReport, TableRound } from '../table-report.ts'
 import { tableModelToFile } from '../use/model-file.ts'
-import { asked, type Candidate, divisionOf, Fit, type FitPlan, firstCandidates } from './fit.ts'
+import { asked, divisionOf, Fit, firstCandidates } from './fit.ts'
 import { surveyWithNoise } from './noisy-survey.ts'
 import { noiseDelta, PassAccount, tableDelta } from './pass-account.ts'
-import { encodeJson, fieldsOf, siteReportOf } from './protocol.ts'
-import { quoted, type Setup, type Sum } from './questions.ts'
+import { encodeJson, siteReportOf } from './protocol.ts'
+import type { Setup, Sum } from './questions.ts'
 import { nameOf, type RosterParts, SiteRoster } from './site-roster.ts'
 import { surveyExactly, type TargetWishes, unusable } from './survey.ts'
+import { type Checkpoint, loadCheckpoint, saveCheckpoint } from './table-checkpoint.ts'
 
 export interface TablePlan extends TargetWishes {
   readonly target: string
@@ -50,28 +52,8 @@ export interface TableOutcome {
   readonly report: TableReport
 }
 
-interface Checkpoint {
-  readonly version: 1
-  readonly setup: Setup
-  readonly fit: FitPlan
-  readonly candidates: readonly Candidate[]
-  /** The name of each site by its agent. */
-  sites: Readonly<Record<string, string>>
-  /** The mark of each site's rows, by its agent. */
-  readonly marks: Record<string, string>
-  readonly rounds: TableRound[]
-  readonly notes: string[]
-}
-
-const checkpointPath = 'table.checkpoint'
-
 export async function runTableCoordinator(options: TableCoordinatorOptions): Promise<TableOutcome> {
   const { sites: wanted, isPrivate, epsilon } = options.plan
-  demand(
-    !isPrivate || wanted >= aggregationMembersMin,
-    'LEARNING_OPTION_INVALID',
-    `--private needs --agents ${aggregationMembersMin} or more`,
-  )
   using roster = new SiteRoster({ ...options, wanted, isPrivate })
   const budget = epsilon === undefined ? undefined : { epsilon, delta: noiseDelta }
   const account = budget && (await TaskAccount.open(budget, options.store))
@@ -118,7 +100,7 @@ async function train(parts: Parts): Promise<TableOutcome> {
   await roster.gather(parts.gatherMs, parts.ownSites)
   const state = saved ?? (await survey(parts))
   const { rounds, notes } = state
-  const save = () => store.put(checkpointPath, encodeJson(state))
+  const save = () => saveCheckpoint(store, state)
   roster.settleFor(sitesMin)
   const attended = (round: number, before: readonly string[] = []) => {
     const present = new Set<string>(attendance.fewest)
@@ -131,7 +113,7 @@ async function train(parts: Parts): Promise<TableOutcome> {
       present.has(one.agent),
     )) {
       if ((state.marks[agent] ?? mark) !== mark)
-        notes.push(`in round ${round}, the site ${quoted(presence.name)} came back with other rows`)
+        notes.push(`in round ${round}, the site ${shown(presence.name)} came back with other rows`)
       state.marks[agent] = mark
     }
     const away = Object.entries(state.sites).filter(([agent]) => !present.has(agent))
@@ -222,7 +204,7 @@ async function survey({ plan, roster, sum, random, account }: Parts): Promise<Ch
   const layout = { schema, ...divisionOf(rows, setup.hasBudget) }
   const fit = { layout, rows, rounds: plan.rounds, seed, noise: setup.hasBudget ? take(left) : 0 }
   return {
-    ...{ version: 1, setup: { ...setup, layout }, fit, candidates: firstCandidates(fit) },
+    ...{ setup: { ...setup, layout }, fit, candidates: firstCandidates(fit) },
     ...{ sites: namesOf(roster), marks: {}, rounds: [], notes: [...notes] },
   }
 }
@@ -239,27 +221,16 @@ function agreeOnColumns(
   const all = new Set(sites.flatMap(({ presence }) => presence.columns))
   const unknown = [target, ...ignore, ...categorical].find((name) => !all.has(name))
   if (unknown !== undefined) {
-    const some = [...all].slice(0, 20).map(quoted).join(', ')
-    throw unusable(`no table has a column ${quoted(unknown)}; they have ${some}`)
+    const some = [...all].slice(0, 20).map(shown).join(', ')
+    throw unusable(`no table has a column ${shown(unknown)}; they have ${some}`)
   }
   const inputs = [...all].filter((name) => ![target, '', ...ignore].includes(name)).sort()
-  if (inputs.length === 0) throw unusable(`there is no column besides ${quoted(target)}`)
+  if (inputs.length === 0) throw unusable(`there is no column besides ${shown(target)}`)
   for (const site of sites) {
     const lacking = [target, ...inputs].find((name) => !site.presence.columns.includes(name))
     if (lacking === undefined) continue
     const mend = lacking === target ? 'rename it there' : 'rename it there, or start with --ignore'
-    throw unusable(`${nameOf(site)} has no column ${quoted(lacking)}; ${mend}`)
+    throw unusable(`${nameOf(site)} has no column ${shown(lacking)}; ${mend}`)
   }
   return [...inputs, target]
-}
-
-async function loadCheckpoint(store: Store): Promise<Checkpoint | undefined> {
-  const bytes = await store.get(checkpointPath)
-  const fields = bytes && fieldsOf(bytes)
-  demand(
-    fields === undefined || fields.version === 1,
-    'LEARNING_OPTION_INVALID',
-    `${checkpointPath} is damaged, or of a newer version of Myelin`,
-  )
-  return fields as Checkpoint | undefined
 }

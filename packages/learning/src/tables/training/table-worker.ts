@@ -36,7 +36,7 @@ import {
   bytesOfNumbers,
   digestOf,
   encodeJson,
-  fieldsOf,
+  fieldsIn,
   type Presence,
   questionOf,
   setupOf,
@@ -257,7 +257,7 @@ class TableWorker implements Disposable {
   }
 
   #end(body: Uint8Array): Uint8Array {
-    const { model: text, reason = 'its model cannot be read' } = fieldsOf(body)
+    const { model: text, reason = 'its model cannot be read' } = fieldsIn(body)
     const model = tableModelFromFile(
       base64Decode(typeof text === 'string' ? text : '') ?? new Uint8Array(),
     )

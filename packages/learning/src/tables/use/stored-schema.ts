@@ -1,6 +1,6 @@
 // Checks the parts that the file of a model and that of a report have in common. Both may come from others.
 
-import { err, ok, type Result } from '@myelin/base'
+import { err, ok, parseBoundedJson, type Result } from '@myelin/base'
 import type { PrivacyBudget } from '../../privacy/ledger.ts'
 import { type InputColumn, keyOf, type TableSchema, type TargetColumn } from '../schema.ts'
 
@@ -11,11 +11,8 @@ export function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
 
 /** Returns undefined for anything but JSON. */
 export function parseJson(text: string | undefined): unknown {
-  try {
-    return JSON.parse(text ?? '')
-  } catch {
-    return undefined
-  }
+  const parsed = parseBoundedJson(text ?? '')
+  return parsed.ok ? parsed.value : undefined
 }
 
 export function isBudget(value: unknown): value is PrivacyBudget {

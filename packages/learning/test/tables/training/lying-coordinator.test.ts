@@ -12,7 +12,7 @@ import {
   actions,
   digestOf,
   encodeJson,
-  fieldsOf,
+  fieldsIn,
   taskOf,
 } from '../../../src/tables/training/protocol.ts'
 import type { Question, Setup } from '../../../src/tables/training/questions.ts'
@@ -35,7 +35,7 @@ async function siteWith(t: TestContext, options: Partial<TableWorkerOptions>) {
   const stop = new AbortController()
   const heard: Readonly<Record<string, unknown>>[] = []
   liar.handle('coordination', ({ payload }) => {
-    heard.push(fieldsOf(payload.body))
+    heard.push(fieldsIn(payload.body))
     return payload
   })
   const working = { steps: 0 }
@@ -85,7 +85,7 @@ test('a site with a budget does no work without noise that its coordinator could
     setupOf(['x', 'y'], { hasBudget: true, layout }),
     scores,
   )
-  assert.deepEqual([fieldsOf(body), working.steps], [{}, 0])
+  assert.deepEqual([fieldsIn(body), working.steps], [{}, 0])
   await eventually(() => heard.at(-1)?.pulse === 1)
   assert.ok(heard.every(({ progress }) => progress === undefined))
 })

@@ -57,9 +57,15 @@ test('a table gives the same model however it was saved, and the model predicts'
   const rows = flats(300)
   const german = rows.map((row) => row.map((cell) => cell.replace('.', ',')).join(';'))
   const excel = Buffer.from(['Wohnungen;;', ';;', ...german, ''].join('\r\n'), 'latin1')
-  const { cwd, run, predicted } = scene(t, { 'plain.csv': rows, 'excel.csv': excel })
-  for (const name of ['plain', 'excel']) {
-    const words = `--data ${name}.csv --target price --agents 2 --rounds 3 --save ${name}.safetensors`
+  const noted = rows.map(
+    (row, at) => `${row},${at === 0 ? 'note' : '"two\r\nlines, ""quoted"" too"'}`,
+  )
+  const marked = Buffer.from(`\ufeff${noted.join('\n\n')}`)
+  const files = { 'plain.csv': rows, 'excel.csv': excel, 'marked.csv': marked }
+  const { cwd, run, predicted } = scene(t, files)
+  for (const name of ['plain', 'excel', 'marked']) {
+    const ignored = name === 'marked' ? ' --ignore note' : ''
+    const words = `--data ${name}.csv${ignored} --target price --agents 2 --rounds 3 --save ${name}.safetensors`
     const { code, stdout, stderr } = await run(`swarm ${words} --json`)
     assert.equal(code, 0, stdout + stderr)
     const { sites, quality } = JSON.parse(stdout)
@@ -69,10 +75,10 @@ test('a table gives the same model however it was saved, and the model predicts'
     )
     assert.ok(quality.metrics.r2 > 0.99, stdout)
   }
-  const [plain, saved] = ['plain', 'excel'].map((name) =>
+  const [plain, ...saved] = ['plain', 'excel', 'marked'].map((name) =>
     readFileSync(join(cwd, `${name}.safetensors`)),
   )
-  assert.deepEqual(saved, plain)
+  assert.deepEqual(saved, [plain, plain])
   assert.ok(Math.abs((await predicted('plain.safetensors')) - 200_000) < 4_000)
 })
 
@@ -92,6 +98,11 @@ test('a private training ends with an error without one of its sites, and goes o
   assert.equal(lacking.code, 1, lacking.stderr)
   assert.match(lacking.stderr, /only \d of 3 sites have joined/)
   assert.ok(!existsSync(join(cwd, 'training', 'model.safetensors')))
+  const path = join(cwd, 'training', 'table.checkpoint')
+  const kept = readFileSync(path, 'utf8')
+  writeFileSync(path, kept.replace('"seed":1', '"seed":2'))
+  assert.match((await run('learn start')).stderr, /table\.checkpoint is damaged/)
+  writeFileSync(path, kept)
   writeFileSync(join(cwd, 'c.csv'), flats(41, 2).join('\n'))
   start('learn join --data c.csv --home c')
   assert.equal(await start('learn start').exit, 0)
