@@ -3,7 +3,7 @@
 import { basename } from 'node:path'
 import { setImmediate as pause } from 'node:timers/promises'
 import { fileStore, systemClock, systemRandom } from '@myelin/base/system'
-import { CliError, type Output, printableReason, usageError } from '@myelin/command'
+import { type Output, printableReason, usageError } from '@myelin/command'
 import { publicKeyOf } from '@myelin/identity'
 import { openTable } from '../../tables/files/open-table.ts'
 import { readTableOptions, type TableOptionValues } from '../../tables/files/table-options.ts'
@@ -29,8 +29,7 @@ export type SiteLine =
 const patienceMs = 600_000
 
 export async function joinTables(options: SiteOptions, parts: WorkerParts): Promise<void> {
-  const { output } = parts
-  const signal = AbortSignal.any([parts.signal, parentGone()])
+  const { output, signal } = parts
   const { data, save, home } = options
   if (options['second-server'] !== undefined)
     throw usageError('--second-server does not work with tables; use --private')
@@ -64,17 +63,6 @@ export async function joinTables(options: SiteOptions, parts: WorkerParts): Prom
       ...(save ? [`wrote ${save}`] : []),
     ].join('\n'),
   )
-}
-
-/** A site that its coordinator has started must free its home for the next start. */
-function parentGone(): AbortSignal {
-  const gone = new AbortController()
-  const end = () =>
-    gone.abort(new CliError('CLI_INPUT', 'the process that started this site has ended'))
-  if (process.send !== undefined && !process.connected) end()
-  process.once('disconnect', end)
-  process.channel?.unref()
-  return gone.signal
 }
 
 function tellNote(output: Output, text: string): void {

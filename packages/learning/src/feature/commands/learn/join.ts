@@ -6,6 +6,7 @@ import { CliError, defineCommand, printableReason, usageError } from '@myelin/co
 import { tableOptions } from '../../../tables/files/table-options.ts'
 import type { TrainingHost } from '../../host.ts'
 import type { WorkerLine } from '../../swarm/events.ts'
+import { orParentGone } from '../../swarm/parent.ts'
 import { workerOptions, workOnTraining } from '../../swarm/work-on-training.ts'
 import { isTablePath } from '../../tables/table-plan.ts'
 
@@ -58,7 +59,7 @@ export const learnJoin = define({
     const { data, save, share } = options
     if (isTablePath(data)) {
       const { joinTables } = await import('../../tables/join-tables.ts')
-      await joinTables({ ...worker, data }, { host, say, output, signal })
+      await joinTables({ ...worker, data }, { host, say, output, signal: orParentGone(signal) })
       return 0
     }
     if (data !== undefined && !existsSync(data))

@@ -8,6 +8,7 @@ import { coordinateTraining } from '../../swarm/coordinate-training.ts'
 import { standbyOptions } from '../../swarm/coordinators.ts'
 import type { CoordinatorLine } from '../../swarm/events.ts'
 import { swarmMeshOptions } from '../../swarm/mesh-options.ts'
+import { orParentGone } from '../../swarm/parent.ts'
 import { trainingOptions } from '../../swarm/training-options.ts'
 
 const define: DefineCommand<TrainingHost> = defineCommand
@@ -51,7 +52,7 @@ export const swarmCoordinate = define({
     'myelin swarm coordinate --agents 3 --standbys 2',
   ],
   run: async ({ host, options, output, signal }) => {
-    await coordinateTraining(options, { host, say: speaker(output), signal })
+    await coordinateTraining(options, { host, say: speaker(output), signal: orParentGone(signal) })
     return 0
   },
 })

@@ -4,6 +4,7 @@ import { text as readAll } from 'node:stream/consumers'
 import type { DefineCommand } from '@myelin/command'
 import { defineCommand, usageError } from '@myelin/command'
 import type { TrainingHost } from '../../host.ts'
+import { orParentGone } from '../../swarm/parent.ts'
 
 const define: DefineCommand<TrainingHost> = defineCommand
 
@@ -41,7 +42,7 @@ export const swarmSecondServer = define({
     await using agent = await host.createAgent({ name: 'second-server', ...home, logger })
     const coordinator = await agent.join(token.trim(), { roles: ['coordinator'] })
     await runSecondServer({
-      ...{ agent, coordinator, logger, signal },
+      ...{ agent, coordinator, logger, signal: orParentGone(signal) },
       signer: { publicKey: identity.publicKeyOf(agent.id), sign: agent.security.sign },
       clock: system.systemClock,
       random: system.systemRandom,

@@ -4,6 +4,7 @@ import type { DefineCommand } from '@myelin/command'
 import { defineCommand, printableReason } from '@myelin/command'
 import type { TrainingHost } from '../../host.ts'
 import type { WorkerLine } from '../../swarm/events.ts'
+import { orParentGone } from '../../swarm/parent.ts'
 import { workerOptions, workOnTraining } from '../../swarm/work-on-training.ts'
 
 const define: DefineCommand<TrainingHost> = defineCommand
@@ -30,7 +31,7 @@ export const swarmWork = define({
   examples: ['myelin swarm work --token -', 'myelin swarm work --discovery mdns'],
   run: async ({ host, options, output, signal }) => {
     const say = (line: WorkerLine) => output.record(line, () => printableReason(lineText(line)))
-    await workOnTraining(options, { host, say, output, signal })
+    await workOnTraining(options, { host, say, output, signal: orParentGone(signal) })
     return 0
   },
 })
