@@ -38,11 +38,16 @@ export function combineRobustly<Values extends Vector = Float32Array>(
   demand(areEqual, 'LEARNING_WEIGHTS_INVALID', 'pass one update or more, of the same length')
   const isPossible = Number.isInteger(outliers) && outliers >= 0
   demand(
-    isPossible && (outliers === 0 || outliers <= outliersMost(rule, vectors.length)),
+    isPossible && vectors.length >= updatesMin(rule, outliers),
     'LEARNING_OPTION_INVALID',
     `${rule} cannot withstand ${outliers} outliers among ${vectors.length} updates`,
   )
   return combine[rule](vectors, outliers) as Values
+}
+
+/** The fewest updates among which a rule withstands so many outliers. */
+export function updatesMin(rule: RobustRule, outliers: number): number {
+  return outliers === 0 ? 1 : 2 * outliers + (rule.endsWith('krum') ? 3 : 1)
 }
 
 /** The most outliers that a rule withstands. Krum needs n >= 2f + 3. */
@@ -90,7 +95,7 @@ const weiszfeldSteps = 32
 const distanceMin = 1e-8
 
 function geometricMedian(vectors: readonly Vector[]): Vector {
-  const median = meanOfMiddle(vectors, 0)
+  const median = firstGuess(vectors)
   for (let step = 0; step < weiszfeldSteps; step += 1) {
     const pulls = vectors.map((vector) => 1 / Math.max(distanceMin, distance(vector, median)))
     const total = pulls.reduce((sum, pull) => sum + pull, 0)
@@ -102,6 +107,18 @@ function geometricMedian(vectors: readonly Vector[]): Vector {
     median.set(next)
   }
   return median
+}
+
+/**
+ * The mean, but no further from the middle values than half of the updates are. From a mean that one huge
+ * update has carried off, the steps would not lead back.
+ */
+function firstGuess(vectors: readonly Vector[]): Vector {
+  const mean = meanOfMiddle(vectors, 0)
+  const middle = combine.median(vectors, 0)
+  const distances = Float64Array.from(vectors, (vector) => distance(vector, middle)).sort()
+  const share = distances[Math.floor(vectors.length / 2)]! / distance(mean, middle)
+  return share < 1 ? middle.map((one, at) => one + share * (mean[at]! - one)) : mean
 }
 
 function distance(a: Vector, b: Vector): number {

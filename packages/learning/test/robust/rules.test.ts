@@ -52,6 +52,17 @@ test('whatever a third of the updates says, the result stays near the others', (
   )
 })
 
+test('the largest float in one update carries no rule away', () => {
+  const vectors = [floats(1, 2), floats(2, 1), floats(1, 1), floats(2, 2), floats(3e38, -3e38)]
+  for (const rule of robustRules) {
+    const combined = combineRobustly(rule, vectors, 1)
+    assert.ok(
+      combined.every((value) => value > 0.5 && value < 2.5),
+      `${rule}: ${combined}`,
+    )
+  }
+})
+
 test('a rule refuses more outliers than it can withstand', () => {
   const vectors = [floats(1), floats(2), floats(3), floats(4)]
   assert.throws(() => combineRobustly('krum', vectors, 1), { code: 'LEARNING_OPTION_INVALID' })
