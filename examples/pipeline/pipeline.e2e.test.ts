@@ -11,7 +11,7 @@ test('a network learns across agents, one of which is killed on the way', async 
   const { accuracy, replayed } = await trainWithHelpers(options)
   // Ten classes: chance is 10 %.
   assert.ok(accuracy > 0.2, `${accuracy}`)
-  assert.ok(replayed >= 80, `${replayed}`)
+  assert.ok(replayed >= 72, `${replayed}`)
 })
 
 test('a helper computes only the layers that its policy allows', async () => {

@@ -115,7 +115,7 @@ export {
   trainPipeline,
 } from './pipeline/pipeline.ts'
 export { RemoteStage, type RemoteStageOptions, type Stage } from './pipeline/remote-stage.ts'
-export { serveStages } from './pipeline/stage-server.ts'
+export { type ServeStagesOptions, serveStages } from './pipeline/stage-server.ts'
 export {
   firstNetwork,
   type NoiseSource,

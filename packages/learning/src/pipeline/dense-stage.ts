@@ -5,6 +5,7 @@
 // parts are back, so all of them have seen the same weights, and the same parts always give the same weights.
 
 import { err, ok, type Result } from '@myelin/base'
+import { demand } from '../errors.ts'
 import type { Layer } from '../layer.ts'
 import {
   backwardLayer,
@@ -19,6 +20,8 @@ import { networkParametersMax, networkUnitsMax, stageRowsMax } from '../limits.t
 
 /** Why a stage cannot use what it was sent. */
 export type StageFault =
+  | 'batch_unfinished'
+  | 'batch_has_more_parts'
   | 'gradient_length_invalid'
   | 'gradient_without_forward'
   | 'layer_size_invalid'
@@ -42,6 +45,20 @@ interface Part {
   readonly rows: number
   readonly values: Float64Array
   gradients?: Float64Array
+}
+
+/** Throws unless a stage can learn with these options. */
+export function checkStageOptions({ learningRate, parts }: StageOptions): void {
+  const rate = `the learning rate is ${learningRate}; use a number from 0`
+  demand(Number.isFinite(learningRate) && learningRate >= 0, 'LEARNING_OPTION_INVALID', rate)
+  const count = `parts is ${parts}; use a whole number from 1`
+  demand(Number.isInteger(parts) && parts >= 1, 'LEARNING_OPTION_INVALID', count)
+}
+
+/** Says what a fault means for the owner of the data. */
+export function describeStageFault(fault: StageFault, { parts }: StageOptions): string {
+  if (!fault.startsWith('batch_')) return fault
+  return `${fault}; this stage takes batches of ${parts} parts. Use the same parts everywhere, and new stages after a failed training`
 }
 
 /** Computes and trains one layer. */
@@ -75,9 +92,14 @@ export class DenseStage {
     return ok(new DenseStage(options, layer, parameters))
   }
 
-  get weights(): StageWeights {
+  /** Returns a copy of the weights. Within a batch, they would lack what its parts have brought. */
+  weights(): Result<StageWeights, StageFault> {
+    if (this.#parts.length > 0) return err('batch_unfinished')
     const { biasAt } = this.#layer
-    return { weights: this.#parameters.slice(0, biasAt), biases: this.#parameters.slice(biasAt) }
+    return ok({
+      weights: this.#parameters.slice(0, biasAt),
+      biases: this.#parameters.slice(biasAt),
+    })
   }
 
   /** Returns the outputs for some examples, one row each. */
@@ -85,7 +107,8 @@ export class DenseStage {
     const { inputs, outputs } = this.#layer
     const rows = values.length / inputs
     const waiting = this.#parts.reduce((sum, part) => sum + part.rows, 0)
-    const hasRoom = this.#parts.length < this.#options.parts && waiting + rows <= stageRowsMax
+    if (this.#parts.length >= this.#options.parts) return err('batch_has_more_parts')
+    const hasRoom = waiting + rows <= stageRowsMax
     if (!Number.isInteger(rows) || rows < 1 || !hasRoom) return err('rows_invalid')
     if (!values.every(Number.isFinite)) return err('values_not_finite')
     const part = { rows, values: Float64Array.from(values) }

@@ -3,20 +3,28 @@
 
 import type { Result } from '@myelin/base'
 import { LearningError } from '../errors.ts'
-import { DenseStage, type StageOptions, type StageWeights } from './dense-stage.ts'
+import {
+  checkStageOptions,
+  DenseStage,
+  describeStageFault,
+  type StageFault,
+  type StageOptions,
+  type StageWeights,
+} from './dense-stage.ts'
 import type { Stage } from './remote-stage.ts'
 
 /** Returns a layer that is computed in this process. */
 export function localStage(weights: StageWeights, options: StageOptions): Stage {
+  checkStageOptions(options)
+  const taken = <Value>(result: Result<Value, StageFault>): Value => {
+    if (result.ok) return result.value
+    const why = describeStageFault(result.fault, options)
+    throw new LearningError('LEARNING_OPTION_INVALID', `a stage refuses the data: ${why}`)
+  }
   const stage = taken(DenseStage.from(weights, options))
   return {
     forward: async (values) => taken(stage.forward(values)),
     backward: async (gradients) => taken(stage.backward(gradients)),
-    weights: async () => stage.weights,
+    weights: async () => taken(stage.weights()),
   }
-}
-
-function taken<Value>(result: Result<Value, string>): Value {
-  if (result.ok) return result.value
-  throw new LearningError('LEARNING_OPTION_INVALID', `a stage refuses the data: ${result.fault}`)
 }

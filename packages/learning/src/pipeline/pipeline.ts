@@ -22,7 +22,8 @@ export interface PipelineOptions {
   readonly random: SeededRandom
   /** After so many batches, the weights are fetched, from which a lost stage is restored; 16 by default. */
   readonly batchesPerSync?: number
-  readonly onBatch?: (batch: { readonly number: number; readonly loss: number }) => void
+  /** Called after each batch and awaited, so that it can save the network with `joinWeights`. */
+  readonly onBatch?: (batch: { readonly number: number; readonly loss: number }) => unknown
 }
 
 const batchesPerSyncDefault = 16
@@ -54,12 +55,19 @@ export async function joinWeights(shape: NetworkShape, stages: readonly Stage[])
 export async function trainPipeline(options: PipelineOptions): Promise<void> {
   const { stages, data, epochs, batchSize, parts, random, onBatch } = options
   const { batchesPerSync = batchesPerSyncDefault } = options
-  const isDivisible = Number.isInteger(batchSize / parts) && batchSize <= data.count
+  const isDivisible =
+    Number.isInteger(batchSize / parts) &&
+    batchSize >= parts &&
+    parts >= 1 &&
+    batchSize <= data.count
   demand(
     isDivisible && stages.length > 0,
     'LEARNING_OPTION_INVALID',
     `a batch of ${batchSize} cannot have ${parts} equal parts of ${data.count} examples`,
   )
+  demand(epochs >= 0, 'LEARNING_OPTION_INVALID', `epochs is ${epochs}; use a number from 0`)
+  const sync = (): Promise<StageWeights[]> => Promise.all(stages.map((stage) => stage.weights()))
+  checkFit(await sync(), data)
   const order = Uint32Array.from({ length: data.count }, (_, index) => index)
   let number = 0
   for (let epoch = 0; epoch < epochs; epoch += 1) {
@@ -67,21 +75,40 @@ export async function trainPipeline(options: PipelineOptions): Promise<void> {
     for (let start = 0; start + batchSize <= order.length; start += batchSize) {
       const loss = await trainBatch(options, order.subarray(start, start + batchSize))
       number += 1
-      onBatch?.({ number, loss })
-      if (number % batchesPerSync === 0) await Promise.all(stages.map((stage) => stage.weights()))
+      // A stage that expects more parts is still in its first batch, and refuses this.
+      if (number === 1) await sync()
+      await onBatch?.({ number, loss })
+      if (number % batchesPerSync === 0) await sync()
     }
   }
+}
+
+/** Layers that do not fit together could take half a row for a whole one, and learn nonsense. */
+function checkFit(layers: readonly StageWeights[], { images, labels, count }: Dataset): void {
+  let width = images.length / count
+  for (const [at, { weights, biases }] of layers.entries()) {
+    const inputs = weights.length / biases.length
+    const mend = `stage ${at} takes ${inputs} inputs and gets ${width}; pass all layers, in their order`
+    demand(inputs === width, 'LEARNING_SHAPE_INVALID', mend)
+    width = biases.length
+  }
+  const label = labels.find((one) => one >= width)
+  const mend = `the last stage has ${width} outputs, too few for the label ${label}`
+  demand(label === undefined, 'LEARNING_SHAPE_INVALID', mend)
 }
 
 async function trainBatch(options: PipelineOptions, batch: Uint32Array): Promise<number> {
   const { stages, parts } = options
   const rows = batch.length / parts
   // A stage answers in the order in which it is asked, so all parts go the same way in the same order.
-  const losses = Array.from({ length: parts }, async (_, part) => {
+  const forwarded = Array.from({ length: parts }, async (_, part) => {
     const examples = batch.subarray(part * rows, (part + 1) * rows)
     let values = pixels(options.data, examples)
     for (const stage of stages) values = await stage.forward(values)
-    const { loss, gradients } = lossOf(options.data, examples, values, batch.length)
+    return lossOf(options.data, examples, values, batch.length)
+  })
+  // No part goes back before all have arrived, so a stage that expects fewer parts refuses, and takes no early step.
+  const losses = (await Promise.all(forwarded)).map(async ({ loss, gradients }) => {
     let below = gradients
     for (const stage of stages.toReversed()) below = await stage.backward(below)
     return loss

@@ -5,7 +5,7 @@
 import { describeError } from '@myelin/base'
 import { type Agent, FabricError, type PeerTarget } from '@myelin/fabric'
 import type { BackwardData, ForwardData, WeightSync } from '@myelin/wire'
-import { LearningError } from '../errors.ts'
+import { demand, LearningError } from '../errors.ts'
 import type { StageWeights } from './dense-stage.ts'
 
 /** A layer, wherever it is. */
@@ -45,10 +45,16 @@ const timeoutMsDefault = 10_000
 const none = new Float32Array(0)
 /** Without these rights, other servers would refuse the message too. */
 const finalCodes = new Set(['FABRIC_FORBIDDEN', 'FABRIC_INCAPABLE'])
+/**
+ * A server keeps one layer of each number for an agent. This has the stage that has last put its weights there, since
+ * an earlier one would train them unawares.
+ */
+const holders = new WeakMap<object, Map<string, symbol>>()
 
 /** Has a layer computed by the first of several agents that is there. */
 export class RemoteStage implements Stage {
   readonly #options: RemoteStageOptions
+  readonly #mark = Symbol()
   #known: StageWeights
   /** What was sent since the weights were known, in this order. */
   #sent: Sent[] = []
@@ -58,6 +64,8 @@ export class RemoteStage implements Stage {
   #failure: unknown
 
   constructor(options: RemoteStageOptions) {
+    const mend = `layer ${options.layer} has no servers; name at least one`
+    demand(options.servers.length > 0, 'LEARNING_OPTION_INVALID', mend)
     this.#options = options
     this.#known = options.weights
   }
@@ -76,8 +84,9 @@ export class RemoteStage implements Stage {
     const question = { layer: this.#options.layer, weights: none, biases: none }
     const { weights, biases } = (await this.#send('weight-sync', question)) as WeightSync
     this.#known = { weights, biases }
-    this.#sent = []
-    return this.#known
+    // What was sent while the question was under way is not in these weights.
+    this.#sent = this.#sent.slice(this.#sent.findIndex(({ payload }) => payload === question) + 1)
+    return { weights: weights.slice(), biases: biases.slice() }
   }
 
   #send(type: Sent['type'], payload: StageMessage): Promise<StageMessage> {
@@ -97,10 +106,19 @@ export class RemoteStage implements Stage {
   async #ask(type: string, payload: StageMessage): Promise<StageMessage> {
     const { agent, servers, signal, timeoutMs = timeoutMsDefault } = this.#options
     const server = servers[this.#turn] as PeerTarget
+    if (holders.get(agent)?.get(this.#place()) !== this.#mark) {
+      const message =
+        'another stage of this agent has taken the layer; give it another number or server'
+      throw new LearningError('LEARNING_SWARM_FAILED', message)
+    }
     const answer = await agent.request(server, type, payload, { signal, timeoutMs })
     if (answer.type === type && this.#fits(payload, answer.payload as StageMessage))
       return answer.payload as StageMessage
     throw new LearningError('LEARNING_SWARM_FAILED', `the answer to ${type} does not fit the layer`)
+  }
+
+  #place(): string {
+    return `${this.#options.servers[this.#turn]} ${this.#options.layer}`
   }
 
   /** A server that answers with other sizes, or with no numbers, counts as lost. */
@@ -122,7 +140,8 @@ export class RemoteStage implements Stage {
   /** Gives a server the known weights, and all that was sent since. */
   #open(): void {
     const turn = this.#turn
-    const { layer, onReplaced } = this.#options
+    const { agent, layer, onReplaced } = this.#options
+    holders.set(agent, (holders.get(agent) ?? new Map()).set(this.#place(), this.#mark))
     this.#state = 'opening'
     const opened = () => {
       this.#state = 'open'
@@ -144,7 +163,7 @@ export class RemoteStage implements Stage {
       this.#open()
       return
     }
-    const message = `no agent can compute layer ${layer}: ${describeError(error)}`
+    const message = `no agent can compute layer ${layer}, and the last was ${servers[turn]}: ${describeError(error)}`
     this.#failure = new LearningError('LEARNING_SWARM_FAILED', message, { cause: error })
     for (const { answer } of this.#sent) answer.reject(this.#failure)
   }

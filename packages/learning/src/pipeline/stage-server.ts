@@ -4,18 +4,47 @@
 
 import type { Result } from '@myelin/base'
 import { type Agent, type Received, Refusal, reply } from '@myelin/fabric'
+import { parseAgentId } from '@myelin/identity'
 import type { BackwardData, ForwardData, WeightSync } from '@myelin/wire'
+import { demand } from '../errors.ts'
 import { stagesServedMax } from '../limits.ts'
-import { DenseStage, type StageOptions } from './dense-stage.ts'
+import {
+  checkStageOptions,
+  DenseStage,
+  describeStageFault,
+  type StageFault,
+  type StageOptions,
+} from './dense-stage.ts'
+
+const none = new Float32Array(0)
+
+/** Options of `serveStages`. */
+export interface ServeStagesOptions extends StageOptions {
+  /** The ids of the agents that may have layers computed. By default, all whose roles permit it may. */
+  readonly owners?: readonly string[]
+}
 
 /** Serves layers until it is disposed. Each peer has its own, which are lost when the agent ends. */
-export function serveStages(agent: Pick<Agent, 'handle'>, options: StageOptions): Disposable {
+export function serveStages(agent: Pick<Agent, 'handle'>, options: ServeStagesOptions): Disposable {
+  checkStageOptions(options)
+  const { owners } = options
+  const areIds =
+    owners === undefined || (Array.isArray(owners) && owners.every((one) => parseAgentId(one).ok))
+  demand(areIds, 'LEARNING_OPTION_INVALID', 'owners must be a list of agent ids')
+  const taken = <Value>(result: Result<Value, StageFault>): Value => {
+    if (result.ok) return result.value
+    throw new Refusal(`the layer data cannot be used: ${describeStageFault(result.fault, options)}`)
+  }
   const stages = new Map<string, DenseStage>()
-  const keyOf = (from: string, layer: number) => `${from} ${layer}`
+  const keyOf = (from: string, layer: number): string => {
+    if (owners?.includes(from) === false)
+      throw new Refusal('this agent computes layers only for its owners')
+    return `${from} ${layer}`
+  }
   const stageOf = (from: string, layer: number): DenseStage => {
     const stage = stages.get(keyOf(from, layer))
     if (stage === undefined)
-      throw new Refusal(`layer ${layer} has no weights here; send weight-sync`)
+      throw new Refusal(`layer ${layer} has no weights here, as after a restart; send weight-sync`)
     return stage
   }
   const handlers = new DisposableStack()
@@ -23,7 +52,7 @@ export function serveStages(agent: Pick<Agent, 'handle'>, options: StageOptions)
     agent.handle('weight-sync', ({ payload, from }: Received<WeightSync>) => {
       const { layer, weights, biases } = payload
       if (weights.length === 0)
-        return reply('weight-sync', { layer, ...stageOf(from, layer).weights })
+        return reply('weight-sync', { layer, ...taken(stageOf(from, layer).weights()) })
       const key = keyOf(from, layer)
       if (!stages.has(key) && stages.size >= stagesServedMax)
         throw new Refusal('this agent has no room for more layers')
@@ -45,11 +74,4 @@ export function serveStages(agent: Pick<Agent, 'handle'>, options: StageOptions)
     }),
   )
   return handlers
-}
-
-const none = new Float32Array(0)
-
-function taken<Value>(result: Result<Value, string>): Value {
-  if (result.ok) return result.value
-  throw new Refusal(`the layer data cannot be used: ${result.fault}`)
 }
