@@ -63,6 +63,14 @@ export {
   weightsFromBytes,
   weightsToBytes,
 } from './federated.ts'
+export {
+  type GossipGap,
+  type GossipOptions,
+  type GossipOutcome,
+  trainByGossip,
+} from './gossip/gossip-training.ts'
+export type { GossipAbsence } from './gossip/member-calls.ts'
+export type { GossipTerms } from './gossip/terms.ts'
 export { type IdxFault, parseIdxImages, parseIdxLabels } from './idx.ts'
 export {
   aggregationMembersMax,

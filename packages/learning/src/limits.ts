@@ -96,6 +96,16 @@ export const stagesServedMax = 64
 /** The most examples of a batch that a stage keeps. */
 export const stageRowsMax = 4_096
 
+/** The most members of a training by gossip. Each has a session with all others, and a pool holds 50 by default. */
+export const gossipMembersMax = 50
+/** How long an exchange of models waits for its last members, and how long it may take in all. */
+export const gossipWaitMsDefault = 30_000
+export const gossipTimeoutMsDefault = 600_000
+/** The pauses between calls to a member that is not ready. */
+export const gossipRetry = { firstMs: 25, maxMs: 1_000 } as const
+/** The closing exchanges shrink the differences between honest members to this share. */
+export const gossipSpreadShare = 0.01
+
 /** With two servers, the second one gives no sum of fewer uploads than this. */
 export const uploadsMin = 3
 /** The most uploads of one round with two servers. */

@@ -100,6 +100,7 @@ test('the package exports these values and no others', () => {
     'swarmModel',
     'testDigits',
     'train',
+    'trainByGossip',
     'trainPipeline',
     'trainSteps',
     'updateWeightRmsMax',
