@@ -2235,8 +2235,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     feature:
       'Gossip robust aggregation, split learning, FL receipts (features of the origin behind the document)',
     criterion: 'trimmed mean/Krum resist f byzantine; receipts verify',
-    status: 'planned',
-    lacks: 'Robust rules run at one coordinator. There is no aggregation by gossip.',
+    status: 'done',
   },
   R297: {
     document: '004',
