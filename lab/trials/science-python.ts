@@ -5,16 +5,22 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { toolsFolder } from '@myelin/testkit'
 
-/** Returns the path of an interpreter that has these packages of conda-forge. */
-export function pythonWith(name: string, packages: readonly string[]): string {
+/** Returns the path of an interpreter that has these packages of conda-forge, and `wheels` of PyPI. */
+export function pythonWith(
+  name: string,
+  packages: readonly string[],
+  wheels: readonly string[] = [],
+): string {
   const folder = join(toolsFolder(), `python-${name}`)
+  const python = join(folder, 'bin', 'python')
   const mark = join(folder, 'complete')
   if (!existsSync(mark)) {
     console.log(`installing ${packages.join(', ')} with micromamba; this takes some minutes`)
     rmSync(folder, { recursive: true, force: true })
-    const words = ['create', '-q', '-y', '-p', folder, '-c', 'conda-forge', 'python=3.11']
+    const words = ['create', '-q', '-y', '-p', folder, '-c', 'conda-forge', 'python=3.11', 'pip']
     execFileSync('micromamba', [...words, ...packages], { stdio: ['ignore', 'ignore', 'inherit'] })
+    if (wheels.length > 0) execFileSync(python, ['-m', 'pip', 'install', '--quiet', ...wheels])
     writeFileSync(mark, '')
   }
-  return join(folder, 'bin', 'python')
+  return python
 }

@@ -6,11 +6,13 @@ import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { environment } from '../../../sdks/compliance/environment.ts'
+import { bundlePrograms } from '../../../scripts/bundle.ts'
 import type { Contender, Contest } from '../harness.ts'
 
 const trainingMsMax = 900_000
 const runtime = 'Flower, deployment runtime'
+/** The command as the package has it. Its sources take longer to start. */
+let bundled: Promise<string> | undefined
 
 /** Without `hasFlower`, or with `isQuick`, the slow runtime of Flower is left out. */
 export function wholeTraining(hasFlower: boolean, isQuick: boolean): Contest {
@@ -39,6 +41,7 @@ export function wholeTraining(hasFlower: boolean, isQuick: boolean): Contest {
 }
 
 async function secondsOf(program: string, rounds: number): Promise<number> {
+  bundled ??= bundlePrograms({})
   await using folder = await mkdtempDisposable(join(tmpdir(), 'myelin-training-'))
   const words = [join(import.meta.dirname, 'whole/main.py'), program, `${rounds}`, folder.path]
   const { stdout } = await promisify(execFile)('python3', words, {
@@ -46,7 +49,7 @@ async function secondsOf(program: string, rounds: number): Promise<number> {
     maxBuffer: 1 << 26,
     env: {
       ...process.env,
-      ...environment,
+      MYELIN_COMMAND: `${process.execPath} ${join(await bundled, 'main.mjs')}`,
       PYTHONPATH: join(import.meta.dirname, '../../../sdks/python/src'),
       PYTHONDONTWRITEBYTECODE: '1',
       XDG_DATA_HOME: folder.path,
