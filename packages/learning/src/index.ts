@@ -221,8 +221,10 @@ export {
   type FLConfig,
   type FLSession,
   type FLStatus,
+  type SessionProgress,
 } from './sessions/federated-session.ts'
 export {
+  type OptimiserMemory,
   ServerOptimiser,
   type ServerOptimiserOptions,
   type Strategy,

@@ -37,5 +37,6 @@ export function deviceFault(
   if (!(isCharging || battery >= limits.batteryMin)) return 'battery_low'
   if (!(memoryBytes >= limits.memoryBytesMin)) return 'memory_short'
   if (isMetered) return 'connection_metered'
-  return (2 * bytes) / bandwidth <= limits.transferSecMax ? undefined : 'connection_slow'
+  const isFast = bandwidth > 0 && (2 * bytes) / bandwidth <= limits.transferSecMax
+  return isFast ? undefined : 'connection_slow'
 }

@@ -19,6 +19,8 @@ export interface FederatedRoundOptions {
   readonly deadlineMs: number
   /** The most examples that one participant may claim. */
   readonly examplesMax?: number
+  /** The highest root mean square that the weights of an update may have. */
+  readonly rmsMax?: number
   /** What the participants that are still busy have begun with (`fedbuff`). */
   readonly busy?: ReadonlyMap<string, RoundBeginning>
   /** The round is over when so many updates have come, instead of all. */
@@ -52,6 +54,7 @@ export type RoundFault =
 /** Collects the updates of one round. */
 export class FederatedRound {
   readonly options: FederatedRoundOptions
+  readonly #participants: Set<string>
   readonly #waiting: Set<string>
   readonly #average: ReturnType<typeof weightAverage>
   readonly #refusals = new Map<RoundFault, number>()
@@ -59,9 +62,10 @@ export class FederatedRound {
   constructor(options: FederatedRoundOptions) {
     this.options = options
     this.#waiting = new Set(options.participants)
-    const { examplesMax } = options
-    const bounds = { length: options.weights.length, ...(examplesMax && { examplesMax }) }
-    this.#average = weightAverage(bounds)
+    this.#participants = new Set(options.participants)
+    const { examplesMax, rmsMax } = options
+    const bounds = { ...(examplesMax && { examplesMax }), ...(rmsMax && { rmsMax }) }
+    this.#average = weightAverage({ length: options.weights.length, ...bounds })
   }
 
   /** The participants that have sent nothing usable yet. */
@@ -71,8 +75,14 @@ export class FederatedRound {
 
   /** The participants that need the weights of this round. Others are still busy with earlier ones. */
   get invited(): readonly string[] {
-    const { participants, busy } = this.options
-    return participants.filter((id) => busy?.has(id) !== true)
+    return [...this.#participants].filter((id) => this.options.busy?.has(id) !== true)
+  }
+
+  /** Adds a participant to the running round. One that takes part already gets no second turn. */
+  admit(participant: string): void {
+    if (this.#participants.has(participant)) return
+    this.#participants.add(participant)
+    this.#waiting.add(participant)
   }
 
   /** How many updates were refused for each reason. */
@@ -97,8 +107,8 @@ export class FederatedRound {
   }
 
   #judge(participant: string, update: RoundUpdate, nowMs: number): RoundFault | undefined {
-    const { round, participants, deadlineMs, weights, busy, variates } = this.options
-    if (!participants.includes(participant)) return 'participant_unknown'
+    const { round, deadlineMs, weights, busy, variates } = this.options
+    if (!this.#participants.has(participant)) return 'participant_unknown'
     const began = busy?.get(participant) ?? { round, weights }
     if (update.round !== began.round) return 'update_round_wrong'
     if (nowMs > deadlineMs) return 'update_too_late'

@@ -11,7 +11,7 @@ import {
   type FederatedRoundOptions,
   type RoundBeginning,
 } from './federated-round.ts'
-import { ServerOptimiser, type Strategy } from './server-optimiser.ts'
+import { type OptimiserMemory, ServerOptimiser, type Strategy } from './server-optimiser.ts'
 import { staleRoundsMax } from './staleness.ts'
 
 /** How a session trains. */
@@ -19,6 +19,10 @@ export interface FLConfig {
   readonly strategy: Strategy
   /** What a device needs to take part. */
   readonly limits: DeviceLimits
+  /** The most examples that one participant may claim. */
+  readonly examplesMax?: number
+  /** The highest root mean square that the weights of an update may have. */
+  readonly rmsMax?: number
 }
 
 /**
@@ -50,6 +54,15 @@ export interface FLSession {
 export interface Candidate {
   readonly id: string
   readonly device: DeviceState
+}
+
+/** What a session has reached between two rounds. It lacks what `scaffold` and `fedbuff` remember. */
+export interface SessionProgress extends OptimiserMemory {
+  readonly weights: Float32Array
+  readonly rounds: number
+  readonly hasConverged: boolean
+  /** How often each device was chosen. */
+  readonly turns: ReadonlyMap<string, number>
 }
 
 /** Runs a session. */
@@ -101,6 +114,22 @@ export class FederatedSession {
     return this.#declined
   }
 
+  /** What `resume` needs after a restart. It is valid until the next round begins. */
+  get progress(): SessionProgress {
+    const reached = { weights: this.#weights, rounds: this.#rounds, turns: this.#turns }
+    return { ...reached, ...this.#optimiser.memory, hasConverged: this.#status === 'converged' }
+  }
+
+  /** Goes on where an earlier run has stopped. Call it before the first round. */
+  resume(progress: SessionProgress): void {
+    this.#weights = progress.weights
+    this.#rounds = progress.rounds
+    this.#optimiser.memory = progress
+    for (const [id, turns] of progress.turns) this.#turns.set(id, turns)
+    if (progress.hasConverged) this.#status = 'converged'
+    else if (this.#rounds >= this.#terms.maxRounds) this.#status = 'finished'
+  }
+
   /** Begins a round with the devices that can afford it; undefined if these are too few. */
   begin(candidates: readonly Candidate[], nowMs: number): FederatedRound | undefined {
     const { config, targetParticipants, minParticipants, roundTimeoutSec } = this.#terms
@@ -131,6 +160,8 @@ export class FederatedSession {
       participants: [...busy, ...invited],
       minParticipants,
       deadlineMs: nowMs + roundTimeoutSec * 1000,
+      ...(config.examplesMax && { examplesMax: config.examplesMax }),
+      ...(config.rmsMax && { rmsMax: config.rmsMax }),
       ...this.#furtherTerms(candidates.length),
     })
     return this.#open

@@ -62,6 +62,12 @@ export interface ServerOptimiserOptions {
   readonly rate?: number
 }
 
+/** What an optimiser remembers of earlier rounds. Both are empty before the first one. */
+export interface OptimiserMemory {
+  readonly velocity: Float64Array
+  readonly squares: Float64Array
+}
+
 /** Moves the global weights after each round. */
 export class ServerOptimiser {
   readonly #strategy: Strategy
@@ -73,6 +79,16 @@ export class ServerOptimiser {
     demand(rate > 0, 'LEARNING_OPTION_INVALID', `the rate is ${rate}; use a number above 0`)
     this.#strategy = strategy
     this.#rates = { ...rates[strategy], rate }
+  }
+
+  /** What the optimiser remembers. The getter lends its arrays, and the setter copies them. */
+  get memory(): OptimiserMemory {
+    return { velocity: this.#velocity, squares: this.#squares }
+  }
+
+  set memory({ velocity, squares }: OptimiserMemory) {
+    this.#velocity = velocity.slice()
+    this.#squares = squares.slice()
   }
 
   /** Returns the next global weights, in new memory. `mean` is that of the updated weights. */
