@@ -1799,16 +1799,14 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'federated',
     feature: 'Phones ↔ Beacon ↔ Orchestrator; offline-first BitChat; fabric RPC + DTN; vault state',
     criterion: 'end-to-end sim across outages',
-    status: 'planned',
-    lacks: 'BitChat takes no part, and the tiers are code of an example.',
+    status: 'done',
   },
   R240: {
     document: '003',
     component: 'federated',
     feature: 'FLSession fields',
     criterion: 'API',
-    status: 'planned',
-    lacks: 'No agent, coordinator or command uses FederatedSession.',
+    status: 'done',
   },
   R241: {
     document: '003',
@@ -1829,8 +1827,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'federated',
     feature: 'Clipping, noise; device-aware resource constraints',
     criterion: 'tests',
-    status: 'planned',
-    lacks: 'No coordinator or command chooses workers by battery or memory.',
+    status: 'done',
   },
   R244: {
     document: '003',

@@ -109,6 +109,7 @@ const marks: Readonly<Record<string, EntryMark>> = {
     'ciphers, Noise and post-quantum keys ([introduction](../../packages/crypto/README.md))',
   ),
   'myelin/crypto/vrf': internal('a verifiable random function'),
+  'myelin/devices': experimental('[training on devices](../guides/training-on-devices.md)'),
   'myelin/dtn': internal('the codecs of Bundle Protocol 7 and BitChat'),
   'myelin/groups/protocol': internal('the protocol core of groups'),
   'myelin/mesh': internal('the protocol cores of membership and discovery'),

@@ -1,0 +1,76 @@
+// A device in a session. With `clip`, no update leaves it that moves the weights further than that, and `noise` is added to
+// the clipped change (the Gaussian mechanism, as in McMahan et al. 2018, "Learning Differentially Private Recurrent Language
+// Models", but on the device).
+
+import { demand } from '../errors.ts'
+import { checkUpdate, type WeightUpdate } from '../federated.ts'
+import { GaussianNoise } from '../privacy/gaussian-noise.ts'
+import { ChangeClip } from '../robust/change-clip.ts'
+import { Channel, type SessionAgent } from './channel.ts'
+import { isDownward } from './messages.ts'
+import {
+  Participant,
+  type ParticipantOptions,
+  resultOf,
+  type SessionResult,
+  type Work,
+} from './participant.ts'
+
+/** Options of `joinSession`. */
+export interface JoinSessionOptions extends ParticipantOptions {
+  /** Trains on a copy of the weights. `signal` aborts when another task or the end has come. */
+  readonly train: (
+    weights: Float32Array,
+    task: { readonly round: number; readonly signal: AbortSignal },
+  ) => WeightUpdate | Promise<WeightUpdate>
+  /** The largest Euclidean norm of the change that the device sends. */
+  readonly clip?: number
+  /** The standard deviation of the noise on each weight, as a multiple of `clip`. */
+  readonly noise?: number
+}
+
+/**
+ * Takes part in a session as a device, and resolves to its result. Throws what `train` or `device` throws, and
+ * `LEARNING_SWARM_FAILED` if the session fails, refuses the device or stays silent.
+ */
+export async function joinSession(
+  agent: SessionAgent,
+  options: JoinSessionOptions,
+): Promise<SessionResult> {
+  using channel = new Channel(agent, options)
+  const participant = new Participant(channel, options, workOf(options, channel))
+  channel.listen((from, message) =>
+    isDownward(message) ? participant.take(from, message) : undefined,
+  )
+  const end = await participant.run().catch(async (error: unknown) => {
+    await participant.leave()
+    throw error
+  })
+  return resultOf(end)
+}
+
+function workOf({ train, clip, noise = 0 }: JoinSessionOptions, { random }: Channel): Work {
+  demand(typeof train === 'function', 'LEARNING_OPTION_INVALID', 'train must be a function')
+  demand(
+    clip === undefined ? noise === 0 : clip > 0 && noise >= 0 && Number.isFinite(clip * noise),
+    'LEARNING_OPTION_INVALID',
+    'clip must be a finite number above 0, and noise one of at least 0; noise needs clip',
+  )
+  const normal = new GaussianNoise(random)
+  return async (before, { round }, signal) => {
+    const update = await train(before.slice(), { round, signal })
+    demand(
+      update?.weights instanceof Float32Array,
+      'LEARNING_WEIGHTS_INVALID',
+      'train must return { weights, examples }, with the weights as a Float32Array',
+    )
+    const bounds = { length: before.length, examplesMax: Infinity, rmsMax: Infinity }
+    // A change with a NaN has no norm, and would leave unclipped.
+    const checked = checkUpdate({ ...update, weights: update.weights.slice() }, bounds)
+    if (!checked.ok || clip === undefined) return checked
+    const change = update.weights.map((weight, at) => weight - before[at]!)
+    new ChangeClip({ norm: clip }).apply(change)
+    const weights = change.map((one, at) => before[at]! + one + noise * clip * normal.next())
+    return checkUpdate({ weights, examples: update.examples }, bounds)
+  }
+}
