@@ -1,12 +1,11 @@
 // A night in which two beacons train with three phones each, on a simulated clock and network. Phones pass by their beacon now
 // and then, and the orchestrator loses its connection for hours. The same seed gives the same night.
 
-import { FederatedSession } from '@myelin/learning'
+import { joinSession, runBeacon, runSession } from '@myelin/learning/devices'
 import type { CreateAgentOptions, NodeAgent } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
-import { comeAndGo, hourMs, openOn, trustEachOther } from './outages.ts'
-import { beaconOptions, guestOptions } from './phones.ts'
-import { learnMean, orchestrate, speakForPhones, trainAsPhone } from './tiers.ts'
+import { comeAndGo, hourMs, openOn, timeOf, trustEachOther } from './outages.ts'
+import { beaconOptions, guestOptions, learnMean } from './phones.ts'
 
 const patienceMs = 2_000 * hourMs
 const limits = { batteryMin: 0.3, memoryBytesMin: 2 ** 20, transferSecMax: 60 }
@@ -20,7 +19,10 @@ const quarters = {
 export async function night(seed: number, tell: (line: string) => void = () => {}) {
   const simulation = new Simulation({ seed, link: { delayMs: 20, jitterMs: 10 } })
   const open = (options: CreateAgentOptions) => openOn(simulation, options)
-  const clockOf = ({ name }: NodeAgent) => simulation.host(name).ports.clock
+  const roleOf = (agent: NodeAgent) => ({
+    ...{ sessionId: 'night', patienceSec: patienceMs / 1000 },
+    ...timeOf(simulation, agent),
+  })
   const live = async () => {
     const beacons: NodeAgent[] = []
     for (const quarter of Object.keys(quarters))
@@ -28,18 +30,8 @@ export async function night(seed: number, tell: (line: string) => void = () => {
     const doors = beacons.map(({ addresses }) => addresses[0] ?? '')
     const orchestrator = await open({ name: 'orchestrator', relay: { use: doors } })
     const phones: NodeAgent[] = []
-    for (const [at, beacon] of beacons.entries()) {
-      const near: NodeAgent[] = []
-      for (const [i, seen] of Object.values(quarters)[at]!.entries()) {
-        const phone = await open(guestOptions(`phone-${at + 1}-${i + 1}`, doors[at] ?? ''))
-        const battery = i === 2 ? 0.1 : 0.9
-        const device = { battery, isCharging: false, memoryBytes: 2 ** 30, bandwidth: 2 ** 16 }
-        trainAsPhone(phone, { learn: learnMean(seen), limits, device: () => device })
-        near.push(phone)
-      }
-      speakForPhones(beacon, { phones: near.map(({ id }) => id), clock: clockOf(beacon) })
-      phones.push(...near)
-    }
+    for (const [at, door] of doors.entries())
+      for (const i of [1, 2, 3]) phones.push(await open(guestOptions(`phone-${at + 1}-${i}`, door)))
     await trustEachOther([...beacons, orchestrator, ...phones])
     for (const [at, beacon] of beacons.entries()) {
       await orchestrator.connect(beacon.id)
@@ -54,21 +46,30 @@ export async function night(seed: number, tell: (line: string) => void = () => {
         comeAndGo(simulation, { name: phone.name, beacon: beacon.name, tell, awayMs: hourMs / 2 })
       }
     }
-    const session = new FederatedSession(
-      {
-        sessionId: 'night',
-        config: { strategy: 'fedavg', limits },
-        ...{ targetParticipants: 2, minParticipants: 1, maxRounds: 2 },
-        ...{ roundTimeoutSec: (20 * hourMs) / 1000, convergenceThreshold: 0.001 },
-      },
-      new Float32Array(1),
+    const speaking = beacons.map((beacon) =>
+      runBeacon(beacon, { ...roleOf(beacon), coordinator: orchestrator.id, minParticipants: 2 }),
     )
-    const ids = beacons.map(({ id }) => id)
-    await orchestrate(orchestrator, session, { beacons: ids, clock: clockOf(orchestrator) })
+    const training = Object.values(quarters)
+      .flat()
+      .map((seen, at) => {
+        const phone = phones[at]!
+        const battery = at % 3 === 2 ? 0.1 : 0.9
+        const device = { battery, isCharging: false, memoryBytes: 2 ** 30, bandwidth: 2 ** 16 }
+        const coordinator = beacons[Math.floor(at / 3)]!.id
+        const train = learnMean(seen)
+        return joinSession(phone, { ...roleOf(phone), coordinator, train, device: () => device })
+      })
+    const { status, weights } = await runSession(orchestrator, {
+      ...{ ...roleOf(orchestrator), weights: new Float32Array(1), config: { limits } },
+      ...{ targetParticipants: 2, minParticipants: 2, maxRounds: 2 },
+      ...{ roundTimeoutSec: (40 * hourMs) / 1000, convergenceThreshold: 0.001 },
+    })
+    const [onPhones] = await Promise.all([Promise.all(training), ...speaking])
     const hours = Math.round(simulation.nowMs / hourMs)
     const agents = [...beacons, orchestrator, ...phones]
     await Promise.all(agents.map((agent) => agent.close({ drainMs: 0 })))
-    return { weight: session.weights[0] ?? 0, status: session.session.status, hours }
+    const known = onPhones.map((result) => result.weights[0])
+    return { weight: weights[0] ?? 0, status, hours, known }
   }
   return await simulation.complete(live(), patienceMs, 'the night')
 }

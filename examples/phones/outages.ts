@@ -17,6 +17,12 @@ export function openOn(simulation: Simulation, options: CreateAgentOptions): Pro
   })
 }
 
+/** What a role in a session needs to run on the simulated clock. */
+export function timeOf(simulation: Simulation, { name }: NodeAgent) {
+  const { clock, random } = simulation.host(name).ports
+  return { clock, random }
+}
+
 /** Who comes and goes, and by which beacon. */
 export interface Passage {
   readonly name: string

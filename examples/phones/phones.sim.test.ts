@@ -17,12 +17,14 @@ test('phones and an orchestrator that never meet train one model, each round by 
 })
 
 test('beacons train with their phones, and an orchestrator with the beacons, across outages', async () => {
-  const { weight, status } = await night(1)
+  verifies('R239')
+  const { weight, status, known } = await night(1)
   assert.equal(status, 'finished')
   // In the north two phones have seen 1, 3 and 2, in the south two have seen 2, 3, 4 and 4. Two rounds go
   // three quarters of the way to the mean. The phones with an empty battery have seen 100.
   const mean = (1 + 3 + 2 + 2 + 3 + 4 + 4) / 7
   assert.ok(Math.abs(weight - 0.75 * mean) < 1e-6, `${weight}`)
+  assert.deepEqual(known, Array(6).fill(weight))
 })
 
 test('a phone that only ever meets a courier trains along, and learns how the training ended', async () => {

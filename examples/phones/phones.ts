@@ -3,6 +3,7 @@
 
 import type { Agent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
+import type { WeightUpdate } from '@myelin/learning'
 import type { CreateAgentOptions } from '@myelin/node'
 
 /** Keeps mail for all that it trusts. */
@@ -51,6 +52,15 @@ export function workAsPhone(agent: Agent, seen: number): Disposable {
       data: bytesOf(weight + (seen - weight) / 2),
     } as const
     await agent.send(from, 'neural-update', update, { receipt: 'none' })
+  })
+}
+
+/** Training for a session: moves the weights half of the way to the mean of what a phone has seen. */
+export function learnMean(seen: readonly number[]): (weights: Float32Array) => WeightUpdate {
+  const mean = seen.reduce((sum, one) => sum + one, 0) / seen.length
+  return (weights) => ({
+    weights: weights.map((weight) => weight + (mean - weight) / 2),
+    examples: seen.length,
   })
 }
 

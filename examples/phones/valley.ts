@@ -3,22 +3,19 @@
 // everyone has a copy of. All of this happens on a simulated clock and network; the same seed gives the same days.
 
 import { sleep } from '@myelin/base'
-import { FederatedSession } from '@myelin/learning'
+import { joinSession, runBeacon, runSession } from '@myelin/learning/devices'
 import type { CreateAgentOptions, NodeAgent } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
-import { clockOf, hourMs, minuteMs, openOn, trustEachOther } from './outages.ts'
-import { learnMean, orchestrate, speakForPhones, trainAsPhone } from './tiers.ts'
+import { clockOf, hourMs, minuteMs, openOn, timeOf, trustEachOther } from './outages.ts'
+import { learnMean } from './phones.ts'
 
 const patienceMs = 2_000 * hourMs
-const limits = { batteryMin: 0.3, memoryBytesMin: 2 ** 20, transferSecMax: 60 }
-const device = { battery: 0.9, isCharging: false, memoryBytes: 2 ** 30, bandwidth: 2 ** 16 }
 const visitMs = 20 * minuteMs
 
 /** What is known of a training everywhere, sooner or later. */
-export interface TrainingState {
+interface TrainingState {
   readonly status: string
   readonly rounds: number
-  readonly weight: number
 }
 
 export async function valley(seed: number, tell: (line: string) => void = () => {}) {
@@ -85,24 +82,27 @@ async function train({ simulation, orchestrator, beacon, courier, phone, tell }:
   }
   void walk()
 
-  trainAsPhone(courier, { learn: learnMean([2]), limits, device: () => device })
-  trainAsPhone(phone, { learn: learnMean([4]), limits, device: () => device })
-  speakForPhones(beacon, { phones: [courier.id, phone.id], clock: clock(beacon) })
-  const session = new FederatedSession(
-    {
-      sessionId: 'valley',
-      config: { strategy: 'fedavg', limits },
+  const roleOf = (agent: NodeAgent) => ({
+    ...{ sessionId: 'valley', patienceSec: patienceMs / 1000 },
+    ...timeOf(simulation, agent),
+  })
+  const [{ weights }] = await Promise.all([
+    joinSession(phone, { ...roleOf(phone), coordinator: beacon.id, train: learnMean([4]) }),
+    joinSession(courier, { ...roleOf(courier), coordinator: beacon.id, train: learnMean([2]) }),
+    runBeacon(beacon, { ...roleOf(beacon), coordinator: orchestrator.id, minParticipants: 2 }),
+    runSession(orchestrator, {
+      ...{ ...roleOf(orchestrator), weights: new Float32Array(1), vault: shared },
       ...{ targetParticipants: 1, minParticipants: 1, maxRounds: 2 },
-      ...{ roundTimeoutSec: (60 * hourMs) / 1000, convergenceThreshold: 0 },
-    },
-    new Float32Array(1),
-  )
-  await orchestrate(orchestrator, session, { beacons: [beacon.id], clock: clock(orchestrator) })
-  const { status } = session.session
-  await shared.set('state', { status, rounds: session.rounds, weight: session.weights[0] ?? 0 })
-  while (copy.get('state') === undefined) await sleep(clock(phone), minuteMs)
+      roundTimeoutSec: (100 * hourMs) / 1000,
+    }),
+  ])
+  const state = () =>
+    copy.lack === undefined
+      ? (copy.get('valley') as unknown as TrainingState | undefined)
+      : undefined
+  while (state()?.status !== 'finished') await sleep(clock(phone), minuteMs)
   isOver = true
-  const seen = copy.get('state') as unknown as TrainingState
+  const seen = { ...state()!, weight: weights[0] }
   await Promise.all([orchestrator, beacon, courier, phone].map((one) => one.close({ drainMs: 0 })))
   return { ...seen, hours: Math.round(simulation.nowMs / hourMs) }
 }

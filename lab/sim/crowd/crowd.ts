@@ -7,17 +7,16 @@ import {
   createNetwork,
   type Dataset,
   evaluate,
-  FederatedSession,
   generateDigits,
   networkFromWeights,
   SeededRandom,
   train,
 } from '@myelin/learning'
+import { joinSession, runBeacon, runSession } from '@myelin/learning/devices'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
-import { comeAndGo, hourMs, minuteMs, openOn } from '../../../examples/phones/outages.ts'
+import { comeAndGo, hourMs, minuteMs, openOn, timeOf } from '../../../examples/phones/outages.ts'
 import { beaconOptions, guestOptions } from '../../../examples/phones/phones.ts'
-import { orchestrate, speakForPhones, trainAsPhone } from '../../../examples/phones/tiers.ts'
 import { must, resultOf, type Scenario } from '../scenario.ts'
 
 export interface CrowdOptions {
@@ -49,8 +48,9 @@ export async function crowd(options: CrowdOptions) {
 class Crowd {
   readonly simulation: Simulation
   readonly #options: CrowdOptions
-  /** The phones near each beacon, which change. */
-  readonly #near: NodeAgent['id'][][] = []
+  /** Ends the part that each running agent has in the session. */
+  readonly #stops = new Map<string, () => void>()
+  #orchestrator = ''
   readonly #beacons: NodeAgent[] = []
   /** The agents that run at the moment, by name. */
   readonly #awake = new Map<string, NodeAgent>()
@@ -68,15 +68,14 @@ class Crowd {
   async live() {
     const { simulation } = this
     const { phones, beacons, rounds, tell } = this.#options
-    for (let at = 0; at < beacons; at += 1) {
-      this.#near.push([])
-      await this.#openBeacon(at)
-    }
+    for (let at = 0; at < beacons; at += 1) await this.#openBeacon(at)
     const doors = this.#beacons.map(({ addresses }) => addresses[0] ?? '')
     const orchestrator = await openOn(simulation, { name: 'orchestrator', relay: { use: doors } })
     this.#awake.set('orchestrator', orchestrator)
+    this.#orchestrator = orchestrator.id
     for (const [at, beacon] of this.#beacons.entries()) {
       await this.#acquaint(orchestrator, beacon)
+      this.#speakForPhones(beacon)
       comeAndGo(simulation, {
         ...{ name: 'orchestrator', beacon: nameOf(at), awayMs: hourMs / 2 },
         tell: () => {},
@@ -86,64 +85,74 @@ class Crowd {
     tell?.(`${phones} phones have met their ${beacons} beacons`)
     this.#scheduleChurn()
     simulation.schedule(hourMs, () => void this.#crashBeacon(orchestrator))
-    const session = new FederatedSession(
-      {
-        sessionId: 'crowd',
-        config: { strategy: 'fedavg', limits },
-        ...{ targetParticipants: beacons, minParticipants: 1, maxRounds: rounds },
-        ...{ roundTimeoutSec: roundMs / 1000, convergenceThreshold: 0 },
-      },
-      createNetwork(shape, new SeededRandom(1)).weights,
-    )
+    const { weights } = createNetwork(shape, new SeededRandom(1))
     const accuracyOf = (weights: Float32Array) =>
       evaluate(networkFromWeights(shape, weights), test).accuracy
-    const before = accuracyOf(session.weights)
-    const ids = this.#beacons.map(({ id }) => id)
-    const { clock } = simulation.host('orchestrator').ports
-    await orchestrate(orchestrator, session, { beacons: ids, clock })
+    const before = accuracyOf(weights)
+    const session = await runSession(orchestrator, {
+      ...{ ...this.#roleOf(orchestrator), weights, config: { limits } },
+      ...{ targetParticipants: beacons, minParticipants: 1, maxRounds: rounds },
+      ...{ roundTimeoutSec: roundMs / 1000, attemptsMax: 10 },
+    })
     const accuracy = accuracyOf(session.weights)
     const hours = simulation.nowMs / hourMs
     this.#isOver = true
+    for (const stop of this.#stops.values()) stop()
     await Promise.all([...this.#awake.values()].map((agent) => agent.close({ drainMs: 0 })))
-    const { status } = session.session
+    const { status } = session
     const counts = { updates: this.#updates, broken: this.#broken, crashes: this.#crashes }
     return { accuracy, before, status, rounds: session.rounds, hours, ...counts }
   }
 
   async #openBeacon(at: number): Promise<NodeAgent> {
     const beacon = await openOn(this.simulation, { ...beaconOptions, name: nameOf(at) })
-    const { clock } = this.simulation.host(nameOf(at)).ports
-    speakForPhones(beacon, { phones: this.#near[at]!, clock })
     this.#beacons[at] = beacon
     this.#awake.set(beacon.name, beacon)
     return beacon
+  }
+
+  #roleOf(agent: NodeAgent) {
+    const stop = new AbortController()
+    this.#stops.set(agent.name, () => stop.abort())
+    const terms = { sessionId: 'crowd', patienceSec: patienceMs / 1000, signal: stop.signal }
+    return { ...terms, ...timeOf(this.simulation, agent) }
+  }
+
+  #speakForPhones(beacon: NodeAgent): void {
+    const { store } = this.simulation.host(beacon.name).ports
+    const options = { ...this.#roleOf(beacon), coordinator: this.#orchestrator, store }
+    runBeacon(beacon, options).catch(() => {})
   }
 
   async #openPhone(at: number): Promise<void> {
     const number = this.#phones
     this.#phones += 1
     const name = `phone-${number}`
-    const phone = await this.#wake(name, at, number)
+    const phone = await this.#wake(name, at)
     await this.#acquaint(phone, this.#beacons[at]!)
-    this.#near[at]!.push(phone.id)
+    this.#train(phone, at, number)
     void this.#sleepAndWake(name, at, number)
   }
 
-  async #wake(name: string, at: number, number: number): Promise<NodeAgent> {
+  async #wake(name: string, at: number): Promise<NodeAgent> {
     const door = this.#beacons[at]!.addresses[0] ?? ''
     // Without an address of its own, so that the beacon does not call it while it sleeps.
     const { ports } = this.simulation.host(name)
     const session = { timestampWindowMs: minuteMs }
     const phone = await createAgent({ ...guestOptions(name, door), ...ports, session })
     this.#awake.set(name, phone)
-    trainAsPhone(phone, {
-      ...{ limits, device: () => device },
-      learn: (weights) => {
+    return phone
+  }
+
+  /** A phone that falls asleep does not leave: its agent closes under it. */
+  #train(phone: NodeAgent, at: number, number: number): void {
+    joinSession(phone, {
+      ...{ ...this.#roleOf(phone), coordinator: this.#beacons[at]!.id, device: () => device },
+      train: (weights) => {
         this.#updates += 1
         return learnDigits(weights, number)
       },
-    })
-    return phone
+    }).catch(() => {})
   }
 
   /** A phone that breaks does not wake up again, since its clock stands still. */
@@ -152,10 +161,11 @@ class Crowd {
     const { clock } = this.simulation.host(name).ports
     while (!this.#isOver) {
       await this.#awake.get(name)?.close({ drainMs: 0 })
+      this.#stops.get(name)?.()
       this.#awake.delete(name)
       await sleep(clock, random.exponential(awayMs))
       if (this.#isOver) return
-      await this.#wake(name, at, number)
+      this.#train(await this.#wake(name, at), at, number)
       await sleep(clock, visitMs + random.exponential(visitMs))
     }
   }
@@ -197,16 +207,18 @@ class Crowd {
 
   /** Its clock stands still from now on, so nothing may wait for it. */
   #crash(name: string): void {
+    this.#stops.delete(name)
     this.#awake.delete(name)
     this.simulation.host(name).crash()
   }
 
-  /** It loses the round that it has begun, and is back an hour later. */
+  /** It is back an hour later, and begins its round again. */
   async #crashBeacon(orchestrator: NodeAgent): Promise<void> {
     this.#crashes += 1
     this.#crash(nameOf(0))
     await new Promise<void>((resolve) => void this.simulation.schedule(hourMs, resolve))
     const beacon = await this.#openBeacon(0)
+    this.#speakForPhones(beacon)
     this.#options.tell?.('the beacon that had crashed is back')
     must(orchestrator.id !== beacon.id, 'two agents have one key', this.simulation)
   }
