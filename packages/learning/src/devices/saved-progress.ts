@@ -1,43 +1,42 @@
-// What a coordinator stores after each round, as one value: the SHA-256 of the rest, and the progress as MessagePack.
+// What a coordinator stores after each round, as one value:
+//
+//   SHA-256 of the rest(32) · version(1) · rounds(u53) · converged(1) · strategy · weights (f32 LE)
+//   · velocity · squares (each a count(u32) and f64s) · {agent id · turns(u53)} to the end
+//
+// Strategy, weights and agent ids begin with their length (u32).
 
-import { concatBytes, hexEncode, type Store } from '@myelin/base'
+import {
+  ByteReader,
+  ByteWriter,
+  concatBytes,
+  hexEncode,
+  type Store,
+  utf8Encode,
+} from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
-import { checks, schemaType } from '@myelin/wire'
 import { demand } from '../errors.ts'
 import { weightsFromBytes, weightsToBytes } from '../federated.ts'
 import type { FederatedSession } from '../sessions/federated-session.ts'
-import { membersMax } from './limits.ts'
 
-interface Saved {
-  readonly strategy: string
-  readonly rounds: number
-  readonly hasConverged: boolean
-  readonly weights: Uint8Array
-  readonly velocity: Uint8Array
-  readonly squares: Uint8Array
-  readonly turns: Record<string, number>
-}
-
+const version = 1
 const digestBytes = 32
-const { bytes, count, flag, mapOf, text } = checks
-const saved = schemaType<Saved>({
-  name: 'session-progress',
-  schema: {
-    ...{ strategy: text(32), rounds: count, hasConverged: flag },
-    ...{ weights: bytes(), velocity: bytes(), squares: bytes() },
-    turns: mapOf(count, 16 * membersMax, 64),
-  },
-})
 
-export async function saveProgress(store: Store, { session, progress }: FederatedSession) {
+export async function saveProgress(
+  store: Store,
+  { session, progress }: FederatedSession,
+): Promise<void> {
   const { strategy } = session.config
+  const writer = new ByteWriter().u8(version).u53(progress.rounds).u8(Number(progress.hasConverged))
+  const put = (bytes: Uint8Array) => writer.u32(bytes.length).put(bytes)
+  put(utf8Encode(strategy))
+  put(weightsToBytes(progress.weights))
   // FedAvg remembers nothing that a later round reads.
-  const kept = (values: Float64Array) => encodeDoubles(strategy === 'fedavg' ? [] : values)
-  const body = saved.encode({
-    ...{ strategy, rounds: progress.rounds, hasConverged: progress.hasConverged },
-    ...{ weights: weightsToBytes(progress.weights), turns: Object.fromEntries(progress.turns) },
-    ...{ velocity: kept(progress.velocity), squares: kept(progress.squares) },
-  })
+  for (const values of strategy === 'fedavg' ? [[], []] : [progress.velocity, progress.squares]) {
+    writer.u32(values.length)
+    for (const value of values) writer.f64(value)
+  }
+  for (const [id, turns] of progress.turns) put(utf8Encode(id)).u53(turns)
+  const body = writer.view()
   await store.put(keyOf(session.sessionId), concatBytes(sha256(body), body))
 }
 
@@ -47,35 +46,31 @@ export async function loadProgress(store: Store, session: FederatedSession): Pro
   const file = await store.get(keyOf(sessionId))
   if (file === undefined) return
   const body = file.subarray(digestBytes)
+  const reader = new ByteReader(body)
   const isWhole = hexEncode(sha256(body)) === hexEncode(file.subarray(0, digestBytes))
-  const read = isWhole ? saved.decode(body) : undefined
   const what = `the stored ${keyOf(sessionId)}`
   const mend = 'or choose another sessionId'
-  demand(read?.ok === true, 'LEARNING_OPTION_INVALID', `${what} is damaged; restore it, ${mend}`)
-  const { strategy, rounds, hasConverged, velocity, squares, turns } = read.value
-  const weights = weightsFromBytes(read.value.weights, session.weights.length)
+  demand(
+    isWhole && reader.u8() === version,
+    'LEARNING_OPTION_INVALID',
+    `${what} is damaged or from a later version; restore it, ${mend}`,
+  )
+  const text = () => new TextDecoder().decode(reader.take(reader.u32()))
+  const doubles = () => new Float64Array(reader.u32()).map(() => reader.f64())
+  const [rounds, hasConverged, strategy] = [reader.u53(), reader.u8() === 1, text()]
+  const bytes = reader.take(reader.u32())
+  const weights = weightsFromBytes(bytes, session.weights.length)
   demand(
     weights.ok && strategy === config.strategy,
     'LEARNING_OPTION_INVALID',
-    `${what} has ${read.value.weights.length / 4} weights and the strategy ${strategy}; pass the same, ${mend}`,
+    `${what} has ${bytes.length / 4} weights and the strategy ${strategy}; pass the same, ${mend}`,
   )
-  session.resume({
-    ...{ weights: weights.value, rounds, hasConverged, turns: new Map(Object.entries(turns)) },
-    ...{ velocity: decodeDoubles(velocity), squares: decodeDoubles(squares) },
-  })
+  const [velocity, squares] = [doubles(), doubles()]
+  const turns = new Map<string, number>()
+  while (reader.isValid && !reader.isComplete) turns.set(text(), reader.u53())
+  session.resume({ weights: weights.value, rounds, hasConverged, velocity, squares, turns })
 }
 
 function keyOf(sessionId: string): string {
   return `${sessionId}/progress`
-}
-
-function encodeDoubles(values: ArrayLike<number>): Uint8Array {
-  const view = new DataView(new ArrayBuffer(8 * values.length))
-  for (let at = 0; at < values.length; at += 1) view.setFloat64(8 * at, values[at]!, true)
-  return new Uint8Array(view.buffer)
-}
-
-function decodeDoubles({ buffer, byteOffset, length }: Uint8Array): Float64Array {
-  const view = new DataView(buffer, byteOffset, length)
-  return new Float64Array(length >>> 3).map((_, at) => view.getFloat64(8 * at, true))
 }
