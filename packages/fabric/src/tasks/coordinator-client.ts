@@ -18,6 +18,9 @@ import type { PeerTarget } from '../connections/address-book.ts'
 import { FabricError } from '../errors.ts'
 import { taskWaitMs } from '../limits.ts'
 
+/** How a coordinator refuses a worker for good. Other refusals pass, such as that of a coordinator that stands by. */
+export const notAccepted = 'this coordinator does not accept this worker'
+
 /** A worker's connection to a coordinator. */
 export interface CoordinatorClient {
   /** The agent that distributes the tasks. */
@@ -81,7 +84,7 @@ export interface WorkLoopOptions {
 
 /**
  * Works until the signal aborts: connects, registers and takes tasks. After a failure it waits and
- * connects again.
+ * connects again. Rejects with `FABRIC_HANDLER_REFUSED` if the coordinator does not accept this worker.
  */
 export async function workLoop(options: WorkLoopOptions): Promise<void> {
   const { agent, clock, random, logger, signal } = options
@@ -97,6 +100,8 @@ export async function workLoop(options: WorkLoopOptions): Promise<void> {
       }
     } catch (error) {
       if (signal.aborted) return
+      const isRefused = error instanceof FabricError && error.code === 'FABRIC_HANDLER_REFUSED'
+      if (isRefused && error.message.includes(notAccepted)) throw error
       failures += 1
       const delayMs = backoffMs(failures, random, options.backoff)
       logger.log('info', 'coordinator-lost', {

@@ -13,6 +13,7 @@ import type { Agent } from '../agent.ts'
 import { Refusal } from '../errors.ts'
 import { taskWaitMs, workerMetadataBytesMax, workersMax } from '../limits.ts'
 import { type Received, reply } from '../messages/message.ts'
+import { notAccepted } from './coordinator-client.ts'
 import { type BoardCounts, type ReportVerdict, TaskBoard } from './task-board.ts'
 
 /** A registered worker. */
@@ -38,8 +39,8 @@ export interface CoordinatorOptions {
   readonly logger: Logger
   /** How long a worker's request waits for a task before the worker is told to ask again, in ms. */
   readonly taskWaitMs?: number
-  /** Decides which workers may register. By default all may. */
-  readonly mayRegister?: (worker: AgentId, metadata: Uint8Array) => boolean
+  /** Decides which workers may register. By default all may. A text refuses the worker with that reason. */
+  readonly mayRegister?: (worker: AgentId, metadata: Uint8Array) => boolean | string
   /** Decides whether a worker that asks may get a task now. By default all may. */
   readonly mayTake?: (worker: AgentId) => boolean
   /**
@@ -214,8 +215,9 @@ export class Coordinator implements Disposable {
   }
 
   #register(worker: AgentId, metadata: Uint8Array): void {
-    if (this.#options.mayRegister?.(worker, metadata) === false)
-      throw new Refusal('this coordinator does not accept this worker')
+    const verdict = this.#options.mayRegister?.(worker, metadata) ?? true
+    if (verdict === false) throw new Refusal(notAccepted)
+    if (typeof verdict === 'string') throw new Refusal(`${notAccepted}: ${verdict}`)
     if (metadata.length > workerMetadataBytesMax)
       throw new Refusal(`the metadata is too long; send at most ${workerMetadataBytesMax} bytes`)
     if (!this.#workers.has(worker) && this.#workers.size >= workersMax)
