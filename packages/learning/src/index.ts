@@ -111,9 +111,12 @@ export type {
   ModelEvent,
   ModelOutcome,
   ModelPlan,
+  ModelPrivacy,
   ModelRound,
   RoundGaps,
 } from './own-model/model-events.ts'
+export { type ModelTask, type ModelWorkerOptions, runModelWorker } from './own-model/model-work.ts'
+export type { WorkerDemands } from './own-model/update-guard.ts'
 export type { StageOptions, StageWeights } from './pipeline/dense-stage.ts'
 export { localStage } from './pipeline/local-stage.ts'
 export {

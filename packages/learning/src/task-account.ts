@@ -49,6 +49,11 @@ export class TaskAccount {
     return this.#inTurn(() => use)
   }
 
+  /** What has been spent so far, as ε. */
+  get spent(): number {
+    return this.#ledger.spent
+  }
+
   get uses(): readonly PrivacyUse[] {
     return this.#ledger.uses
   }

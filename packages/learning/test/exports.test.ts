@@ -83,6 +83,7 @@ test('the package exports these values and no others', () => {
     'robustRules',
     'roundCost',
     'runModelCoordinator',
+    'runModelWorker',
     'runReplicatedCoordinator',
     'runSecondServer',
     'runSwarmCoordinator',

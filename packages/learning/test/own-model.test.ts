@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { silentLogger, utf8Decode } from '@myelin/base'
+import { type Clock, silentLogger, utf8Decode } from '@myelin/base'
 import { memoryStore, systemClock } from '@myelin/base/system'
 import {
   type ModelEvent,
@@ -9,9 +9,12 @@ import {
   modelToFile,
   runModelCoordinator,
 } from '@myelin/learning'
+import { eventually, VirtualClock } from '@myelin/testkit'
 import { modelPlanOf } from '../src/feature/learn/learn-options.ts'
-import { gapSummary } from '../src/feature/learn/round-gaps.ts'
+import { withModelPrivacy } from '../src/feature/learn/model-privacy.ts'
+import { gapNotes, gapSummary } from '../src/feature/learn/round-gaps.ts'
 import { enter, type TrainingRecord } from '../src/feature/learn/training-record.ts'
+import { trainingLines } from '../src/feature/learn/training-view.ts'
 import { ModelAverage } from '../src/own-model/model-average.ts'
 import { valuesOf, withValues } from '../src/own-model/tensor-values.ts'
 import { encodeSafetensors, type Tensor, type TensorType } from '../src/tensors/safetensors.ts'
@@ -24,11 +27,11 @@ function tensor(type: TensorType, cells: ArrayBufferView & { length: number }): 
 }
 
 /** A coordinator, and workers that answer each task with the same weight. */
-function begin(plan: ModelPlan, gatherMs = 30_000) {
+function begin(plan: ModelPlan, gatherMs = 30_000, clock: Clock = systemClock) {
   const workers = new ScriptedWorkers()
   const events: ModelEvent[] = []
   const outcome = runModelCoordinator({
-    ...{ clock: systemClock, logger: silentLogger, signal: new AbortController().signal },
+    ...{ clock, logger: silentLogger, signal: new AbortController().signal },
     ...{ agent: workers.agent, store: memoryStore(), model: first, plan, gatherMs },
     onEvent: (event) => void events.push(event),
   })
@@ -75,6 +78,30 @@ test('a refused worker is told why, and each round that lacks it says so', async
   for (const swarm of events) enter(record, { event: 'swarm', swarm })
   const summary = /^2 rounds lack .*\nround 2 lacks 2 updates and 2 measurements: b was refused/
   assert.match(gapSummary(record).join('\n'), summary)
+  const workers = ['a', 'b'].map((name) => ({ name, agent: name, state: 'away', updates: 0 }))
+  const ended = { ...record, workers, state: 'ended', options: {} } as TrainingRecord
+  assert.match(trainingLines(ended, 'home').join('\n'), /^a +a +done .*\nb +b +away /m)
+})
+
+test('the user hears that a round waits for its only worker', async () => {
+  const clock = new VirtualClock()
+  const { workers, events } = begin({ workers: 1, rounds: 1 }, 30_000, clock)
+  await workers.register('quiet')
+  const record = { workers: [] } as unknown as TrainingRecord
+  const notes = () => events.flatMap((swarm) => gapNotes(record, { event: 'swarm', swarm }))
+  await eventually(async () => {
+    await clock.advance(100_000)
+    return notes().length > 0
+  })
+  assert.match(notes()[0]!, /^quiet has had its task for \d+ min; the round waits for it$/)
+})
+
+test('the command refuses privacy that it could not give', async () => {
+  const planOf = (given: object) => withModelPrivacy(modelPlanOf(given), given)
+  await assert.rejects(planOf({ private: true, agents: '2' }), /at least three workers/)
+  await assert.rejects(planOf({ private: true, average: 'median' }), /--average needs single/)
+  await assert.rejects(planOf({ clip: '2' }), /--clip needs --epsilon/)
+  await assert.rejects(planOf({ epsilon: '8', 'noise-by': 'tree' }), /leave out --noise-by/)
 })
 
 test('the task of a lost worker goes to no other one, and the round ends without it', async () => {

@@ -3,15 +3,16 @@
 // the second one, every worker measures the new weights. The coordinator needs neither data nor a model.
 
 import { sleep } from '@myelin/base'
-import { LearningError } from '../errors.ts'
+import { demand, LearningError } from '../errors.ts'
 import { dismissWorkers } from '../farewell.ts'
+import { aggregationMembersMin } from '../limits.ts'
 import { ServerOptimiser } from '../sessions/server-optimiser.ts'
-import { MetricMeans } from './metric-means.ts'
 import { modelOf, type Tensors, tensorsOf } from './model.ts'
-import { ModelAverage } from './model-average.ts'
+import { ModelBudget } from './model-budget.ts'
 import { loadModel, saveModel } from './model-checkpoint.ts'
 import type { ModelCoordinatorOptions, ModelOutcome, ModelRound } from './model-events.ts'
 import type { ModelStep } from './model-step.ts'
+import { ModelSteps } from './model-steps.ts'
 import { ModelWorkers } from './model-workers.ts'
 
 const gatherStepMs = 50
@@ -21,12 +22,21 @@ const firstWorkerFactor = 60
 /** The answer to a refused worker needs a moment to leave. */
 const lastAnswerMs = 200
 const reasonsShownMax = 3
+/** How often a private round begins before the training gives up. */
+const attemptsMax = 3
 
 /**
  * Trains your own model to the end of the plan. The workers are programs, such as those that call
  * `myelin.swarm.work` in Python. Rejects with `LEARNING_SWARM_FAILED` if a round has no usable update, or no worker.
  */
 export async function runModelCoordinator(options: ModelCoordinatorOptions): Promise<ModelOutcome> {
+  const { isPrivate, workers, rule, examplesMax, weightMax } = options.plan
+  const isMaskable = workers >= aggregationMembersMin && !(rule ?? examplesMax ?? weightMax)
+  demand(
+    isPrivate !== true || (isMaskable && options.random !== undefined),
+    'LEARNING_OPTION_INVALID',
+    'a private training needs "random" and three workers, and can have neither a rule nor bounds',
+  )
   using training = new ModelTraining(options)
   return await training.run()
 }
@@ -34,9 +44,10 @@ export async function runModelCoordinator(options: ModelCoordinatorOptions): Pro
 class ModelTraining implements Disposable {
   readonly #options: ModelCoordinatorOptions
   readonly #workers: ModelWorkers
-  readonly #means = new MetricMeans()
+  readonly #steps: ModelSteps
   readonly #optimiser: ServerOptimiser | undefined
   readonly #gatherMs: number
+  #budget: ModelBudget | undefined
   #model: Tensors
   #rounds: readonly ModelRound[] = []
 
@@ -47,6 +58,7 @@ class ModelTraining implements Disposable {
     this.#model = tensorsOf(model)
     this.#optimiser = plan.strategy && new ServerOptimiser({ strategy: plan.strategy })
     this.#workers = new ModelWorkers({ ...options, gatherMs }, this.#model)
+    this.#steps = new ModelSteps(this.#workers, plan)
   }
 
   async run(): Promise<ModelOutcome> {
@@ -74,6 +86,10 @@ class ModelTraining implements Disposable {
     return this.#rounds.at(-1)?.round ?? 0
   }
 
+  get #workersMin(): number {
+    return this.#options.plan.isPrivate === true ? aggregationMembersMin : 1
+  }
+
   async #train(): Promise<void> {
     const { plan, store, signal, logger, onEvent } = this.#options
     const saved = await loadModel(store, this.#model, logger)
@@ -84,11 +100,12 @@ class ModelTraining implements Disposable {
       // The process may have ended before the last results were heard.
       for (const round of saved.rounds) onEvent?.({ kind: 'model-measured', ...round })
     }
+    this.#budget = plan.privacy && (await ModelBudget.open(plan.privacy, store, this.#done))
     if (this.#done < plan.rounds) await this.#gather(plan.workers, firstWorkerFactor)
     if (saved === undefined) await this.#finish(0, this.#traffic())
     while (this.#done < plan.rounds) {
       signal.throwIfAborted()
-      await this.#runRound(this.#done + 1)
+      if (!(await this.#runRound(this.#done + 1))) return
     }
   }
 
@@ -96,7 +113,8 @@ class ModelTraining implements Disposable {
   async #gather(wanted: number, patience: number): Promise<void> {
     const { clock, signal, onEvent } = this.#options
     const { roster } = this.#workers
-    let [seen, most, untilMs] = [-1, 0, clock.monotonicMs() + patience * this.#gatherMs]
+    const least = this.#workersMin
+    let [seen, most, untilMs] = [-1, least - 1, clock.monotonicMs() + patience * this.#gatherMs]
     for (;;) {
       const workers = roster.present.length
       if (workers >= wanted) return
@@ -105,9 +123,9 @@ class ModelTraining implements Disposable {
       seen = workers
       const reasons = roster.members.flatMap(({ absence }) => absence ?? [])
       const haveStopped = reasons.length > 0 && reasons.every(({ kind }) => kind === 'stopped')
-      if (workers === 0 && (haveStopped || clock.monotonicMs() >= untilMs))
+      if (workers < least && (haveStopped || clock.monotonicMs() >= untilMs))
         throw failure(
-          'no worker is there',
+          workers === 0 ? 'no worker is there' : 'a private round needs three workers',
           reasons.map(({ reason }) => reason),
         )
       if (clock.monotonicMs() >= untilMs) return
@@ -115,31 +133,46 @@ class ModelTraining implements Disposable {
     }
   }
 
-  async #runRound(round: number): Promise<void> {
+  /** Resolves to false if the privacy budget does not cover the round. */
+  async #runRound(round: number): Promise<boolean> {
     const { plan, onEvent } = this.#options
-    await this.#gather(1, 1)
+    const budget = this.#budget
     const before = this.#traffic()
-    onEvent?.({ kind: 'round-started', round, rounds: plan.rounds })
-    const average = new ModelAverage(this.#model, plan.rule)
-    const trained = await this.#workers.step(round, this.#model, average)
-    if (average.updates === 0)
-      throw failure(`round ${round} gave no usable update`, [...trained.reasons.values()])
-    this.#model = average.finish(this.#optimiser)
-    await this.#finish(round, before, trained)
+    for (let attempt = 1; ; attempt += 1) {
+      await this.#gather(this.#workersMin, 1)
+      if (budget !== undefined && !(await budget.pay())) {
+        const mend = 'the privacy budget covers no round; use more noise or a larger epsilon'
+        demand(round > 1, 'LEARNING_OPTION_INVALID', mend)
+        onEvent?.({ kind: 'budget-spent', round: round - 1, epsilon: budget.spent })
+        return false
+      }
+      const spent = budget && { epsilon: budget.spent }
+      onEvent?.({ kind: 'round-started', round, rounds: plan.rounds, ...spent })
+      const { step, average } = await this.#steps.train(round, this.#model, budget)
+      if (average.ok) {
+        this.#model = average.value.finish(this.#optimiser)
+        await this.#finish(round, before, step)
+        return true
+      }
+      if (plan.isPrivate !== true || attempt === attemptsMax)
+        throw failure(`round ${round} ${average.fault}`, [...step.reasons.values()])
+      onEvent?.({ kind: 'round-repeated', round, reason: average.fault })
+    }
   }
 
   /** Has the weights measured, and stores them. Round 0 has not trained. */
   async #finish(round: number, before: Traffic, trained?: ModelStep): Promise<void> {
     const lack = ({ counted }: ModelStep) => Math.max(0, this.#workers.roster.size - counted.size)
     const updates = trained === undefined ? 0 : lack(trained)
-    const measured = await this.#workers.step(round, this.#model, this.#means)
-    const reasons = Object.fromEntries([...measured.reasons, ...(trained?.reasons ?? [])])
-    const missing = { updates, measurements: lack(measured), reasons }
+    const { step: measured, metrics } = await this.#steps.measure(round, this.#model)
+    const reasons = Object.fromEntries([...(measured?.reasons ?? []), ...(trained?.reasons ?? [])])
+    const missing = { updates, measurements: measured === undefined ? 0 : lack(measured), reasons }
     const after = this.#traffic()
     const result: ModelRound = {
-      ...{ round, updates: trained?.counted.size ?? 0, metrics: this.#means.finish() },
+      ...{ round, updates: trained?.counted.size ?? 0, metrics },
       ...{ bytes: after.bytes - before.bytes, messages: after.messages - before.messages },
       ...(missing.updates + missing.measurements > 0 && { missing }),
+      ...(this.#budget && { epsilon: this.#budget.spent }),
     }
     this.#rounds = [...this.#rounds, result]
     await saveModel(this.#options.store, this.#model, this.#rounds)

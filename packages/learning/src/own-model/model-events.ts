@@ -1,6 +1,6 @@
 // What a training of your own model needs, reports and gives.
 
-import type { Clock, Logger, Store } from '@myelin/base'
+import type { Clock, Logger, Random, Store } from '@myelin/base'
 import type { Agent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { RobustRule } from '../robust/rules.ts'
@@ -25,6 +25,20 @@ export interface ModelPlan {
   readonly examplesMax?: number
   /** An update with a larger weight is refused. By default there is no bound. */
   readonly weightMax?: number
+  /** Whether the coordinator learns only sums over three workers or more. It excludes `rule` and both bounds. */
+  readonly isPrivate?: boolean
+  /** With a budget, all workers weigh the same, integers stay as they are, and nothing is measured. */
+  readonly privacy?: ModelPrivacy
+}
+
+/** (ε, 1e-5)-differential privacy for all data of a worker. */
+export interface ModelPrivacy {
+  /** The budget of the whole training. */
+  readonly epsilon: number
+  /** The norm at which a worker cuts its change off. */
+  readonly clip: number
+  /** The standard deviation of the noise, divided by twice `clip`. `noiseFor` gives the least, with a `rate` of 1. */
+  readonly noise: number
 }
 
 /** What a round lacks. */
@@ -50,12 +64,16 @@ export interface ModelRound {
   readonly messages: number
   /** Only in a round that lacks a worker. */
   readonly missing?: RoundGaps
+  /** What has been spent of the budget, if there is one. */
+  readonly epsilon?: number
 }
 
 /** What the coordinator reports to `onEvent`. */
 export type ModelEvent =
   | Exclude<SwarmEvent, { readonly kind: 'round-finished' }>
   | ({ readonly kind: 'model-measured' } & ModelRound)
+  /** A round still waits for this worker. */
+  | { readonly kind: 'worker-silent'; readonly worker: AgentId; readonly seconds: number }
 
 /** The result of a training. */
 export interface ModelOutcome {
@@ -71,6 +89,8 @@ export interface ModelCoordinatorOptions {
   readonly agent: Agent
   readonly clock: Clock
   readonly logger: Logger
+  /** Names each secure aggregation. A private training needs it. */
+  readonly random?: Random
   /** Keeps the checkpoints, from which a training with the same tensors goes on. */
   readonly store: Store
   readonly plan: ModelPlan

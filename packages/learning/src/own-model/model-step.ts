@@ -6,11 +6,14 @@ import type { Coordinator } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { modelDeadlineMsMax, modelMessageBytesMax } from '../limits.ts'
 import type { TaskParameters } from '../task.ts'
+import type { WholeTask } from './hiding.ts'
 import type { Member, ModelRoster, StepKind } from './model-roster.ts'
 
 const lookMs = 250
 /** How long the others wait for a worker whose connection is lost. */
 const returnMsMax = 10_000
+/** The user hears of a silent worker after this time at the latest, and again whenever the silence has doubled. */
+const silentMsMax = 300_000
 
 export interface ModelStepParts {
   readonly coordinator: Coordinator
@@ -24,6 +27,7 @@ export interface ModelStepParts {
   readonly parameters: TaskParameters | undefined
   /** How long to wait if all workers are lost. */
   readonly gatherMs: number
+  readonly onSilence: (worker: AgentId, seconds: number) => void
 }
 
 interface Turn {
@@ -31,6 +35,8 @@ interface Turn {
   readonly taskId: string
   readonly startedMs: number
   seenMs: number
+  /** After how long its silence is told next. */
+  silentMs: number
   isOver: boolean
 }
 
@@ -46,6 +52,12 @@ export class ModelStep {
     this.#parts = parts
   }
 
+  /** What the tasks of all workers have in common. */
+  get task(): WholeTask {
+    const { kind, round, parameters = {}, file } = this.#parts
+    return { kind, round, parameters, body: file }
+  }
+
   /** Gives a worker its task, also one that comes while the step is under way. */
   include(member: Member): void {
     if (this.#turns.has(member.agent)) return
@@ -57,6 +69,7 @@ export class ModelStep {
       taskId,
       startedMs: nowMs,
       seenMs: nowMs,
+      silentMs: Math.min(silentMsMax, member.deadlinesMs[kind]),
       isOver: false,
     })
     const shard = { shardIndex: roster.members.indexOf(member), shardCount: roster.size }
@@ -116,7 +129,12 @@ export class ModelStep {
     turn.seenMs = nowMs
     // While no worker has answered, none is late: the task is long.
     const deadlineMs = this.counted.size === 0 ? modelDeadlineMsMax : member.deadlinesMs[kind]
-    if (nowMs - startedMs < deadlineMs) return
+    if (nowMs - startedMs < deadlineMs) {
+      if (nowMs - startedMs < turn.silentMs) return
+      turn.silentMs = 2 * (nowMs - startedMs)
+      this.#parts.onSilence(member.agent, Math.round((nowMs - startedMs) / 1000))
+      return
+    }
     member.took(kind, nowMs - startedMs)
     const reason = `has not answered within ${Math.round(deadlineMs / 1000)} s`
     member.absence = { kind: 'late', reason }

@@ -12,6 +12,9 @@ const ownModel = 'own'
 /** How updates of such a model are encoded. */
 const modelEncoding = 'safetensors'
 
+/** What every update of such a model says about itself. */
+export const ownUpdate = { model: ownModel, kind: 'weights', encoding: modelEncoding } as const
+
 export interface UpdateRefusal {
   readonly reason: string
   /** What the worker and the user are told. */
@@ -19,9 +22,12 @@ export interface UpdateRefusal {
 }
 
 export function readUpdate(
-  { model: name, kind, encoding, data, examples }: NeuralUpdate,
+  { model: name, kind, encoding, data, examples }: Omit<NeuralUpdate, 'round' | 'shapes'>,
   model: Tensors,
-  { examplesMax = Number.MAX_SAFE_INTEGER, weightMax = Number.POSITIVE_INFINITY }: ModelPlan,
+  {
+    examplesMax = Number.MAX_SAFE_INTEGER,
+    weightMax = Number.POSITIVE_INFINITY,
+  }: Partial<ModelPlan>,
 ): { readonly tensors: Tensors } | UpdateRefusal {
   if (name !== ownModel || kind !== 'weights' || encoding !== modelEncoding) {
     const reason = 'the update is of another kind or for another model'

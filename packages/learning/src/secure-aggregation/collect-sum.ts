@@ -31,8 +31,10 @@ export interface SumQuestion {
 
 export interface SumParts {
   /** Resolves to whether the answer was taken. Otherwise the member has dropped out. */
-  readonly ask: (member: AgentId, question: SumQuestion) => Promise<boolean>
+  readonly ask: (member: AgentId, question: SumQuestion) => Promise<boolean> | boolean
   readonly taskFor: (member: AgentId) => Omit<PrivateTask, keyof SealedShares>
+  /** The key with which a member signs, if not that of its agent. It is asked for after the member's first answer. */
+  readonly keyOf?: (member: AgentId) => Uint8Array
   /** Called before the tasks leave. From then on, the sum may become known. */
   readonly onTasks?: () => void
 }
@@ -49,7 +51,7 @@ export interface CollectedSum {
 export async function collectSum(
   aggregation: Aggregation,
   workers: readonly AgentId[],
-  { ask, taskFor, onTasks }: SumParts,
+  { ask, taskFor, onTasks, keyOf = publicKeyOf }: SumParts,
 ): Promise<Result<CollectedSum, string>> {
   const askAll = async (
     step: AggregationStep,
@@ -66,12 +68,12 @@ export async function collectSum(
     'terms',
     workers,
     () => termsMessage.encode(aggregation.terms),
-    (worker, body) => aggregation.takeKeys(publicKeyOf(worker), body),
+    (worker, body) => aggregation.takeKeys(keyOf(worker), body),
   )
   if (keyed.length < aggregationMembersMin) return err('members_too_few')
   const roster = aggregation.closeRoster()
   if (!roster.ok) return roster
-  const numbers = new Map(keyed.map((one) => [one, aggregation.numberOf(publicKeyOf(one))]))
+  const numbers = new Map(keyed.map((one) => [one, aggregation.numberOf(keyOf(one))]))
   const numberOf = (worker: AgentId) => numbers.get(worker) as number
   const sharing = await askAll(
     'roster',

@@ -118,9 +118,9 @@ test('what cannot work is refused with the command to type instead', async () =>
     ['join --home ./new', 2, /this worker has not joined a training yet/],
     ['start --home new --model model.safetensors', 1, /is not a usable model/],
     [
-      'start --home new --model model.safetensors --private',
+      'start --home new --model model.safetensors --private --average median',
       2,
-      /--private does not work with your own model/,
+      /--average needs single updates, which --private hides/,
     ],
     ['start --home new --agents 2 --private', 2, /--private needs --agents 3 or more/],
   ]

@@ -32,10 +32,8 @@ export async function coordinateModel(
   options: ModelTrainingOptions,
   { host, say, signal }: ModelTrainingParts,
 ): Promise<void> {
-  const [{ fileStore, systemClock, writeFileAtomic }, { runModelCoordinator }] = await Promise.all([
-    import('@myelin/base/system'),
-    import('../../index.ts'),
-  ])
+  const [{ fileStore, systemClock, systemRandom, writeFileAtomic }, { runModelCoordinator }] =
+    await Promise.all([import('@myelin/base/system'), import('../../index.ts')])
   const { home, plan } = options
   // The folder has a copy of the first weights, because their file may be gone at a restart.
   const copy = join(home, firstName)
@@ -47,7 +45,7 @@ export async function coordinateModel(
   await using agent = await openCoordinator(options, { host, members: plan.workers, say })
   if (!existsSync(copy)) await writeFileAtomic(copy, file)
   const training = runModelCoordinator({
-    ...{ agent, plan, model, signal, clock: systemClock },
+    ...{ agent, plan, model, signal, clock: systemClock, random: systemRandom },
     logger: await host.stderrLogger(),
     store: fileStore(home),
     onEvent: (swarm) => say({ event: 'swarm', swarm }),

@@ -14,6 +14,7 @@ import type { TableTrainingParts } from '../tables/coordinate-tables.ts'
 import { isOnTables, readingWords, tablePlanOf } from '../tables/table-plan.ts'
 import { coordinateModel } from './coordinate-model.ts'
 import { isOwnModel, type LearnOptionValues, modelPlanOf, trainingValues } from './learn-options.ts'
+import { withModelPrivacy } from './model-privacy.ts'
 import { gapNotes } from './round-gaps.ts'
 import {
   enter,
@@ -69,7 +70,10 @@ export class LastingTraining {
     const digits =
       hasModel || tables ? undefined : await trainingOf({ ...trainingValues(given, ''), home })
     const plan =
-      digits?.plan ?? (tables ? { ...tables, workers: tables.sites } : modelPlanOf(given))
+      digits?.plan ??
+      (tables
+        ? { ...tables, workers: tables.sites }
+        : await withModelPrivacy(modelPlanOf(given), given))
     if (tables && options.here !== undefined)
       throw usageError('--data makes this machine a site; leave out --here')
     if (tables && given.data !== undefined)
@@ -123,7 +127,7 @@ export class LastingTraining {
     try {
       if (given.target !== undefined) report = await this.#runTables(parts)
       else if (isOwnModel(given.model)) {
-        const plan = modelPlanOf(given)
+        const plan = await withModelPrivacy(modelPlanOf(given), given)
         await coordinateModel({ ...coordinator, ...noMesh, model: given.model, plan }, parts)
       } else {
         const training = trainingValues(given, join(home, networkName))
@@ -134,7 +138,8 @@ export class LastingTraining {
       clearInterval(beat)
       if (this.#record.state !== 'ended') this.#record.state = 'stopped'
       await Promise.all(this.#workers.map((worker) => worker.stop(graceMs)))
-      for (const worker of this.#record.workers) worker.state = 'away'
+      for (const worker of this.#record.workers)
+        if (worker.state !== 'sent away') worker.state = 'away'
       this.#save()
       await this.#writing
       this.#block?.end()

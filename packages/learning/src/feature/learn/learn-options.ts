@@ -69,9 +69,6 @@ export function trainingValues(given: LearnOptionValues, save: string): Training
 
 /** Options that the workers of your own model cannot follow, because the coordinator does not know the model. */
 const foreign = [
-  'private',
-  'epsilon',
-  'noise',
   'compress',
   'data',
   'examples',

@@ -8,8 +8,19 @@ const reasonLengthMax = 300
 
 /** What to say at once about a line of the coordinator. */
 export function gapNotes(record: TrainingRecord, line: TrainingLine): string[] {
-  if (line.event !== 'swarm' || line.swarm.kind !== 'model-measured') return []
-  const { round, missing } = line.swarm
+  if (line.event !== 'swarm') return []
+  const { swarm } = line
+  if (swarm.kind === 'worker-silent') {
+    const name = record.workers.find(({ agent }) => agent === swarm.worker)?.name ?? swarm.worker
+    const minutes = Math.round(swarm.seconds / 60)
+    return [`${printable(name, 60)} has had its task for ${minutes} min; the round waits for it`]
+  }
+  if (swarm.kind === 'round-repeated')
+    return [printable(`round ${swarm.round} begins again: ${swarm.reason}`, reasonLengthMax)]
+  if (swarm.kind === 'budget-spent')
+    return ['the training ends early, since another round would exceed its privacy budget']
+  if (swarm.kind !== 'model-measured') return []
+  const { round, missing } = swarm
   return missing === undefined ? [] : [gapText(record, round, missing)]
 }
 

@@ -149,7 +149,9 @@ export function enter(record: TrainingRecord, line: TrainingLine): boolean {
 
 function enterEvent(record: TrainingRecord, event: SwarmEvent | ModelEvent): boolean {
   const worker = 'worker' in event ? record.workers.find((one) => one.agent === event.worker) : null
-  if ('epsilon' in event && event.epsilon !== undefined) record.epsilon = event.epsilon
+  if ('epsilon' in event && event.epsilon !== undefined)
+    // After a restart, earlier rounds are reported again.
+    record.epsilon = Math.max(record.epsilon ?? 0, event.epsilon)
   switch (event.kind) {
     case 'round-started':
       record.state = 'training'

@@ -35,11 +35,13 @@ export function trainingLines(
 ): string[] {
   const { results, workers } = record
   const metric = mainMetric(record)
+  const lacking = results.at(-1)?.missing?.reasons ?? {}
   const rows = workers.map(({ name, agent, state, progress, updates }) => {
     const full = Math.round(progress * barCells)
     const bar = `${'█'.repeat(full)}${'·'.repeat(barCells - full)}`
     const now = state === 'busy' ? bar : state
-    const shown = stateOf(record) === 'ended' && state === 'away' ? 'done' : now
+    const isDone = stateOf(record) === 'ended' && state === 'away' && !Object.hasOwn(lacking, agent)
+    const shown = isDone ? 'done' : now
     // In a private training, the coordinator learns only how many there are.
     const counted = record.options.private === true ? '-' : String(updates)
     return [printable(name, 24), shortenIds(agent), shown, counted]

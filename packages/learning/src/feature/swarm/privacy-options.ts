@@ -14,7 +14,7 @@ export const privacyOptions = {
     kind: 'text',
     value: 'E',
     describes:
-      'Add noise, so that little can be learned about any one example: (E, 1e-5)-differential privacy, such as 8.',
+      'Add noise, so that little can be learned about any one example: (E, 1e-5)-differential privacy, such as 8. For your own model, it hides all data of a worker.',
   },
   noise: {
     kind: 'text',
@@ -33,7 +33,7 @@ export const privacyOptions = {
     kind: 'text',
     value: 'N',
     describes:
-      'The most that one example may count, as the norm of its gradient (default 1); adaptive to follow the gradients.',
+      "The most that one example may count, as the norm of its gradient (default 1); adaptive to follow the gradients. For your own model, the norm of a worker's change.",
   },
 } as const satisfies OptionSpecs
 

@@ -1,0 +1,30 @@
+// myelin learn guard: masks and noises the results of a worker in another language, which starts it.
+
+import type { DefineCommand } from '@myelin/command'
+import { defineCommand } from '@myelin/command'
+import type { TrainingHost } from '../../host.ts'
+import { workerOptions } from '../../swarm/work-on-training.ts'
+
+const define: DefineCommand<TrainingHost> = defineCommand
+const { home, private: isPrivate, fellow } = workerOptions
+
+export const learnGuard = define({
+  name: 'learn guard',
+  summary: 'Mask and noise the updates of a worker in Python, which starts this itself.',
+  details: ['It talks only on its standard input and output, and ends with its input.'],
+  options: {
+    home,
+    private: isPrivate,
+    epsilon: {
+      kind: 'text',
+      value: 'E',
+      describes: 'Refuse a task with which more could be learned about the data of this worker.',
+    },
+    fellow,
+  },
+  examples: ['myelin learn guard --private'],
+  run: async ({ host, options, signal }) => {
+    await (await import('../../guard/guard-process.ts')).serveGuard(options, host, signal)
+    return 0
+  },
+})

@@ -1,0 +1,125 @@
+// The guard of a worker as a process. Each call and each answer is a frame: the lengths of a header and of a body as
+// little-endian 32-bit numbers, the header as JSON, and the body. The first frame names the agent that signs.
+
+import { emptyBytes, MyelinError, utf8Decode, utf8Encode } from '@myelin/base'
+import { fileStore, systemRandom } from '@myelin/base/system'
+import { usageError } from '@myelin/command'
+import { type AgentId, parseAgentId, publicKeyOf } from '@myelin/identity'
+import type { WholeTask } from '../../own-model/hiding.ts'
+import { UpdateGuard } from '../../own-model/update-guard.ts'
+import type { TrainingHost } from '../host.ts'
+import { positiveNumber } from '../swarm/privacy-options.ts'
+import type { WorkerOptions } from '../swarm/work-on-training.ts'
+import { lockTraining } from '../training-folder.ts'
+
+const headerBytesMax = 2 ** 20
+
+type Call =
+  | ({ readonly call: 'begin' } & Omit<WholeTask, 'body'>)
+  | { readonly call: 'update'; readonly examples: number }
+  | {
+      readonly call: 'measure'
+      readonly examples: number
+      readonly metrics: Record<string, number>
+    }
+  | { readonly call: 'answer'; readonly kind: string; readonly coordinator: AgentId }
+
+type GuardOptions = Pick<WorkerOptions, 'home' | 'private' | 'epsilon' | 'fellow'>
+
+export async function serveGuard(options: GuardOptions, host: TrainingHost, signal: AbortSignal) {
+  const { home } = options
+  const input = new Input(process.stdin)
+  signal.addEventListener('abort', () => process.stdin.destroy(), { once: true })
+  try {
+    const fellows = options.fellow.length === 0 ? undefined : options.fellow.map(fellowOf)
+    const epsilon = positiveNumber('epsilon', options.epsilon)
+    using _lock = lockTraining(home)
+    const logger = await host.stderrLogger()
+    await using agent = await host.createAgent({ name: 'guard', logger, ...(home && { home }) })
+    using guard = await UpdateGuard.open({
+      ...{ fellows, epsilon, isPrivate: options.private, random: systemRandom },
+      signer: { publicKey: publicKeyOf(agent.id), sign: agent.security.sign },
+      store: home === undefined ? undefined : fileStore(home),
+      onNote: (note) => write({ note }),
+    })
+    write({ agent: agent.id })
+    for (let frame = await input.frame(); frame !== undefined; frame = await input.frame()) {
+      const { body, ...header } = await answer(guard, frame.call, frame.body)
+      write(header, body)
+    }
+  } catch (error) {
+    if (signal.aborted) return
+    if (!(error instanceof MyelinError)) throw error
+    // The program raises it. Only the pipe to it shows that the guard has failed.
+    write({ error: { code: error.code, message: error.message } })
+    await input.frame().catch(() => {})
+  }
+}
+
+async function answer(guard: UpdateGuard, call: Call, body: Uint8Array) {
+  switch (call.call) {
+    case 'begin':
+      guard.begin({ ...call, body })
+      return { body: emptyBytes }
+    case 'update':
+      return await guard.update(body, call.examples)
+    case 'measure':
+      return guard.measure(call.metrics, call.examples)
+    case 'answer':
+      return await guard.answer(call.kind, body, call.coordinator)
+    default:
+      throw usageError('this call is unknown; use a Python package of the same version')
+  }
+}
+
+function fellowOf(text: string): AgentId {
+  const agent = parseAgentId(text)
+  if (agent.ok) return agent.value
+  throw usageError(`the fellow ${JSON.stringify(text.slice(0, 80))} is not an agent id`)
+}
+
+function write(header: object, body: Uint8Array = emptyBytes): void {
+  const text = utf8Encode(JSON.stringify(header))
+  const lengths = Buffer.alloc(8)
+  lengths.writeUInt32LE(text.length, 0)
+  lengths.writeUInt32LE(body.length, 4)
+  process.stdout.write(Buffer.concat([lengths, text]))
+  process.stdout.write(body)
+}
+
+class Input {
+  readonly #chunks: AsyncIterator<Uint8Array>
+  #rest: Uint8Array = emptyBytes
+
+  constructor(stream: AsyncIterable<Uint8Array>) {
+    this.#chunks = stream[Symbol.asyncIterator]()
+  }
+
+  /** Resolves to undefined at the end. */
+  async frame(): Promise<{ readonly call: Call; readonly body: Uint8Array } | undefined> {
+    const lengths = await this.#read(8)
+    if (lengths === undefined) return undefined
+    const view = new DataView(lengths.buffer)
+    if (view.getUint32(0, true) > headerBytesMax)
+      throw usageError('the input is no frame; let myelin.swarm.work start this command')
+    const header = await this.#read(view.getUint32(0, true))
+    const body = await this.#read(view.getUint32(4, true))
+    return header && body && { call: JSON.parse(utf8Decode(header) ?? ''), body }
+  }
+
+  async #read(length: number): Promise<Uint8Array | undefined> {
+    const bytes = new Uint8Array(length)
+    for (let at = 0; at < length; ) {
+      if (this.#rest.length === 0) {
+        const next = await this.#chunks.next()
+        if (next.done === true) return undefined
+        this.#rest = next.value
+      }
+      const part = this.#rest.subarray(0, length - at)
+      bytes.set(part, at)
+      at += part.length
+      this.#rest = this.#rest.subarray(part.length)
+    }
+    return bytes
+  }
+}
