@@ -9,15 +9,15 @@ import myelin
 try:
     import numpy as np
 
-    from myelin.swarm import Update, work
+    from myelin.swarm import Measurement, Update, work
     from myelin.training import Training
 except ImportError:
     np = None
 
 
-async def worker(token, train):
+async def worker(token, train, **options):
     async with myelin.Agent(name="worker") as agent:
-        await asyncio.wait_for(work(agent, token, train), 120)
+        await asyncio.wait_for(work(agent, token, train, **options), 120)
 
 
 def add_one(task):
@@ -65,6 +65,41 @@ class OwnModel(unittest.IsolatedAsyncioTestCase):
         self.assertEqual((last.updates, last.missing, last.unmeasured), (1, 1, 1))
         self.assertEqual(list(last.reasons.values()), ["has failed: KeyError"])
         self.assertEqual(training.weights()["w"].tolist(), [1])
+
+    async def test_a_private_training_gives_the_weighted_mean(self):
+        first = {"count": np.array(0), "half": np.zeros(2, "f2"), "w": np.zeros(3, "f4")}
+
+        def site(token, step, rows):
+            def train(task):
+                return Update({name: value + step for name, value in task.tensors.items()}, rows)
+
+            return worker(
+                token, train, evaluate=lambda _: Measurement(rows, {"loss": step}), private=step == 1
+            )
+
+        async with Training(first, workers=3, rounds=1, private=True) as training:
+            await asyncio.gather(*map(site, training.tokens, (1, 2, 8), (4, 2, 2)))
+            last = [result async for result in training][-1]
+        self.assertEqual((last.updates, last.metrics), (3, {"loss": 3}))
+        for name, value in training.weights().items():
+            np.testing.assert_array_equal(value, first[name] + 3, strict=True)
+
+    async def test_a_budget_adds_noise_and_a_worker_keeps_to_its_own_demands(self):
+        account = self.enterContext(tempfile.TemporaryDirectory())
+        first = {"count": np.array(0), "w": np.zeros(4000, "f4")}
+        async with Training(first, workers=2, rounds=2, epsilon=8, noise=2, clip=0.5) as training:
+            strict = worker(training.tokens[0], add_one, private=True)
+            thrifty = worker(training.tokens[1], add_one, epsilon=2.5, account=account)
+            ends = await asyncio.gather(strict, thrifty, return_exceptions=True)
+            rounds = []
+            with self.assertRaisesRegex(myelin.MyelinError, "round 2 .*exceed the budget of this worker"):
+                async for result in training:
+                    rounds.append(result)
+        self.assertIn("insists on secure aggregation", str(ends[0]))
+        self.assertIn("exceed the budget of this worker", str(ends[1]))
+        self.assertAlmostEqual(rounds[-1].epsilon, 2, delta=0.1)
+        self.assertAlmostEqual(training.weights()["w"].std(), 2, delta=0.2)
+        self.assertEqual(training.weights()["count"], 0)
 
 
 if __name__ == "__main__":

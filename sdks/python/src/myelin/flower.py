@@ -6,10 +6,12 @@ or in a program::
 
     await myelin.flower.join(app, token, {"learning-rate": 0.01})
 
-What follows the token is both the run configuration and the configuration of each message. https://flower.ai"""
+What follows the token is both the run configuration and the configuration of each message, except for
+``--private``, ``--epsilon=E``, ``--fellow=ID`` and ``--account=DIR``. https://flower.ai"""
 
 from __future__ import annotations
 
+import argparse
 import asyncio
 import contextlib
 import importlib
@@ -29,12 +31,18 @@ _EXAMPLES = "num-examples"
 
 
 async def join(
-    app: ClientApp, token: str, config: Mapping[str, Any] | None = None, *, name: str = "flower"
+    app: ClientApp,
+    token: str,
+    config: Mapping[str, Any] | None = None,
+    *,
+    name: str = "flower",
+    **options: Any,
 ) -> None:
-    """Joins the coordinator that has issued the token, and works until the training ends."""
+    """Joins the coordinator that has issued the token, and works until the training ends. ``options`` are
+    those of :func:`myelin.swarm.work`, such as ``private=True``."""
     client = _Client(app, config or {})
     async with Agent(name=name) as agent:
-        await work(agent, token, client.train, evaluate=client.evaluate)
+        await work(agent, token, client.train, evaluate=client.evaluate, **options)
 
 
 class _Client:
@@ -112,14 +120,21 @@ def _value(text: str) -> Any:
 
 
 def main() -> None:
+    parser = argparse.ArgumentParser("python -m myelin.flower MODULE:APP TOKEN", allow_abbrev=False)
+    parser.add_argument("--private", action="store_true")
+    parser.add_argument("--epsilon", type=float)
+    parser.add_argument("--fellow", action="append", default=[], dest="fellows")
+    parser.add_argument("--account")
+    parser.add_argument("words", nargs="*", metavar="NAME=VALUE")
+    options = vars(parser.parse_intermixed_args())
     try:
-        place, token, *pairs = sys.argv[1:]
+        place, token, *pairs = options.pop("words")
         module, name = place.split(":")
         config = {key: _value(text) for key, text in (pair.split("=", 1) for pair in pairs)}
     except ValueError:
         sys.exit("usage: python -m myelin.flower MODULE:APP TOKEN [NAME=VALUE ...]")
     sys.path.insert(0, "")
-    asyncio.run(join(getattr(importlib.import_module(module), name), token, config))
+    asyncio.run(join(getattr(importlib.import_module(module), name), token, config, **options))
 
 
 if __name__ == "__main__":

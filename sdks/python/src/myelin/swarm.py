@@ -14,12 +14,14 @@ import contextlib
 import inspect
 import logging
 import math
+import os
 import time
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from . import _pieces, tensors
+from ._guard import Guard, GuardError
 from .digits import read_idx, shard
 from .errors import AgentGone, MyelinError
 from .privacy import Privacy
@@ -43,8 +45,8 @@ _MODEL = "digits-mlp"
 # The names of a model that only the workers know, and of the form of its weights.
 _OWN_MODEL = "own"
 _ENCODING = "safetensors"
-# Tells the coordinator that this worker knows pieces, and stops when it is refused.
-_REGISTRATION = {"action": "register", "body": bytes([2])}
+# Tells the coordinator that this worker knows pieces, masks and noise, and stops when it is refused.
+_REGISTRATION = {"action": "register", "body": bytes([3])}
 
 
 @dataclass(frozen=True)
@@ -120,6 +122,10 @@ async def work(
     hides_examples: bool = False,
     on_verdict: Callable[[str], None] = log.info,
     patience: float = 3600,
+    private: bool = False,
+    epsilon: float | None = None,
+    fellows: Sequence[str] = (),
+    account: str | os.PathLike[str] | None = None,
 ) -> None:
     """Joins the coordinator that has issued the token, and works until the training ends or this is
     cancelled. ``train`` and ``evaluate`` run in a thread unless they are coroutine functions.
@@ -128,9 +134,25 @@ async def work(
     coordinator is away for ``patience`` seconds.
 
     With ``hides_examples``, you say that ``train`` does what ``Task.privacy`` asks for. Without it, a
-    training with a privacy budget is refused."""
-    coordinator = (await agent.join(token, roles=["coordinator"]))["agent"]
-    worker = _Worker(agent, coordinator, train, evaluate, hides_examples)
+    training of ``myelin swarm`` with a privacy budget is refused.
+
+    The updates of a model of your own are masked and noised as the training asks. To rely less on the
+    coordinator, demand secure aggregation with ``private``, a budget for all data of this worker with
+    ``epsilon``, and sums among workers that you trust with ``fellows``. The folder ``account`` keeps what
+    was spent, and the id by which others name this worker as their fellow, which is logged."""
+    guard = Guard(private, epsilon, fellows, account)
+    try:
+        await guard.prepare()
+        coordinator = (await agent.join(token, roles=["coordinator"]))["agent"]
+        await _serve(
+            _Worker(agent, coordinator, train, evaluate, hides_examples, guard), on_verdict, patience
+        )
+    finally:
+        await guard.close()
+
+
+async def _serve(worker: _Worker, on_verdict: Callable[[str], None], patience: float) -> None:
+    agent, coordinator = worker.agent, worker.coordinator
     failures, away_since = 0, 0.0
     while True:
         try:
@@ -145,7 +167,8 @@ async def work(
                 failures = 0
                 if verdict is None:
                     return
-                on_verdict(verdict)
+                if verdict:
+                    on_verdict(verdict)
         except AgentGone:
             raise
         except MyelinError as error:
@@ -176,12 +199,14 @@ class _Worker:
     train: Train
     evaluate: Evaluate | None
     hides_examples: bool
+    guard: Guard
 
     async def register(self) -> None:
         try:
             await self.agent.request(self.coordinator, "coordination", _REGISTRATION)
         except MyelinError as error:
-            if error.code != "FABRIC_HANDLER_REFUSED" or "try again later" in error.message:
+            is_passing = "try again later" in error.message or "standing by" in error.message
+            if error.code != "FABRIC_HANDLER_REFUSED" or is_passing:
                 raise
             raise MyelinError(error.code, error.message, "usage") from error
 
@@ -196,12 +221,20 @@ class _Worker:
         except Exception as error:
             if not isinstance(error, MyelinError) or error.kind != "recoverable":
                 # The round need not wait. The text of the error stays here, since it may quote the data.
-                status = {"state": "failed", "task_id": assignment["task_id"], "detail": type(error).__name__}
+                detail = error.message[:200] if isinstance(error, GuardError) else type(error).__name__
+                status = {"state": "failed", "task_id": assignment["task_id"], "detail": detail}
                 with contextlib.suppress(MyelinError):
                     await self._tell(status)
             raise
 
     async def _do(self, assignment: dict[str, Any]) -> str:
+        kind = assignment["kind"]
+        if kind.startswith("aggregation-"):
+            step = await self.guard.call(
+                "answer", assignment["body"], kind=kind, coordinator=self.coordinator
+            )
+            await self._release(*step)
+            return ""
         size = assignment["parameters"].get("modelBytes")
         body = assignment["body"] if size is None else await _pieces.fetch(self.agent, self.coordinator, size)
         if body is None:
@@ -213,8 +246,11 @@ class _Worker:
                 "LEARNING_TASK_INVALID", f"a task cannot be read: {error!r}", "recoverable"
             ) from error
         self._require_able(task)
-        if assignment["kind"] == "evaluate":
-            return await self._measure(task)
+        is_guarded = self.guard.covers(task.parameters)
+        if is_guarded:
+            await self.guard.call("begin", body, kind=kind, round=task.round, parameters=task.parameters)
+        if kind == "evaluate":
+            return await self._measure(task, is_guarded)
         await self._tell({"state": "busy", "task_id": task.id, "progress": 0.0})
         update = await _call(self.train, task)
         message: dict[str, Any] = {
@@ -222,11 +258,16 @@ class _Worker:
             "round": task.round,
             "kind": "weights",
             "examples": int(update.examples),
+            **_write(update, task),
         }
+        if is_guarded:
+            action, data = await self.guard.call("update", message["data"], examples=message["examples"])
+            if action != "update":
+                return await self._release(action, data)
+            message |= {"data": data, "examples": 1}
         # A loss says something about the examples.
-        if update.loss is not None and task.privacy is None and math.isfinite(update.loss):
+        elif update.loss is not None and task.privacy is None and math.isfinite(update.loss):
             message["loss"] = float(update.loss)
-        message |= _write(update, task)
         rest = await _pieces.send_ahead(self.agent, self.coordinator, message["data"])
         if rest is None:
             return "too-late"
@@ -235,6 +276,15 @@ class _Worker:
         if answer.value["action"] == "rejected" and answer.value["body"]:
             reason = f"the update of round {task.round} was refused: {_text(answer.value['body'])}"
             raise MyelinError("LEARNING_WEIGHTS_INVALID", reason, "usage")
+        return str(answer.value["action"])
+
+    async def _release(self, action: str, body: bytes) -> str:
+        """Sends what the guard has made."""
+        rest = await _pieces.send_ahead(self.agent, self.coordinator, body)
+        if rest is None:
+            return "too-late"
+        message = {"action": action, "body": rest}
+        answer = await self.agent.request(self.coordinator, "coordination", message, timeout=_pieces.SECONDS)
         return str(answer.value["action"])
 
     def _require_able(self, task: Task) -> None:
@@ -253,11 +303,16 @@ class _Worker:
         if reason is not None:
             raise MyelinError("LEARNING_TASK_INVALID", reason, "usage")
 
-    async def _measure(self, task: Task) -> str:
+    async def _measure(self, task: Task, is_guarded: bool) -> str:
         # A measurement has no noise, so there is none where examples are hidden.
         evaluate = self.evaluate if task.privacy is None else None
         found = Measurement(1, {}) if evaluate is None else await _call(evaluate, task)
         metrics = {name: float(value) for name, value in found.metrics.items() if math.isfinite(value)}
+        if is_guarded:
+            metrics.pop("examples", None)
+            held = await self.guard.call("measure", metrics=metrics, examples=float(found.examples))
+            await self._release(*held)
+            return "measured"
         metrics["examples"] = float(found.examples)
         await self._tell({"state": "done", "task_id": task.id, "progress": 1.0, "metrics": metrics})
         return "measured"

@@ -48,6 +48,8 @@ class Round:
     """How many workers have given no measurement."""
     reasons: dict[str, str] = field(default_factory=dict)
     """Why, by the id of the agent, for each of them that has ever joined."""
+    epsilon: float | None = None
+    """What has been spent of the privacy budget, if there is one."""
 
 
 class Training:
@@ -55,7 +57,7 @@ class Training:
 
     ``weights`` are NumPy arrays or PyTorch tensors by name. With ``home``, the training is kept in that
     folder, and goes on from there after a stop; it then gives the earlier rounds first. ``options`` are those
-    of the command, such as ``average="median"`` or ``epochs=3``.
+    of the command, such as ``average="median"``, ``private=True`` or ``epsilon=8``.
 
     An error of the training is raised as :class:`MyelinError` by the loop over its rounds, or else at the end
     of the block."""
@@ -186,7 +188,7 @@ class Training:
             self.tokens.append(line["token"])
         elif event.get("kind") == "model-measured":
             gaps = event.get("missing", {"updates": 0, "measurements": 0, "reasons": {}})
-            lacks = gaps["updates"], gaps["measurements"], gaps["reasons"]
+            lacks = gaps["updates"], gaps["measurements"], gaps["reasons"], event.get("epsilon")
             self._rounds.append(Round(event["round"], event["updates"], event["metrics"], *lacks))
         self._news.set()
 
