@@ -255,3 +255,27 @@ test('a worker that joins while a round is under way counts in it', async (t) =>
   const { model, rounds } = await outcome
   assert.deepEqual([model.weights[0], rounds[1]?.updates], [3, 2])
 })
+
+test('a round that loses one of three begins again with the next worker', slow, async (t) => {
+  const { outcome, work, events } = await begin(t, { workers: 3, rounds: 1, isPrivate: true })
+  let left = 7
+  const others = [1, 2].map((step) => work(adding(step)))
+  await work(adding(10), (_, { action }) => action === 'answer' && left-- === 0)
+  await eventually(() => events.some(({ kind }) => kind === 'round-repeated'))
+  await Promise.all([...others, work(adding(6))])
+  assert.equal((await outcome).model.weights[0], 3)
+})
+
+test('a worker with fellows joins no sum of strangers', slow, async (t) => {
+  const { work } = await begin(t, { workers: 3, rounds: 1, isPrivate: true })
+  const [told] = await Promise.all(
+    [[], undefined, undefined].map((fellows) => work({ ...adding(1), fellows })),
+  )
+  assert.match(told!, /not among the fellows/)
+})
+
+test('a worker gives up on a coordinator that stays away', slow, async (t) => {
+  const { work } = await begin(t, { workers: 1, rounds: 1 })
+  const told = await work({ ...adding(1), coordinator: 'unknown', patienceMs: 1 })
+  assert.match(told, /has been away/)
+})

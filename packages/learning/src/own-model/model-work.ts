@@ -22,6 +22,7 @@ import { ModelLine } from './model-line.ts'
 import { ownUpdate } from './model-update.ts'
 import { type Release, UpdateGuard, type WorkerDemands } from './update-guard.ts'
 
+const patienceMsDefault = 3_600_000
 const toldCodes: readonly string[] = ['LEARNING_TASK_INVALID', 'LEARNING_WEIGHTS_INVALID']
 
 /** What a worker is asked to train or to measure. */
@@ -45,6 +46,8 @@ export interface ModelWorkerOptions extends WorkerDemands {
   readonly logger: Logger
   /** Stops the worker when it aborts. */
   readonly signal: AbortSignal
+  /** How long the coordinator may be away, in ms. The default is an hour. */
+  readonly patienceMs?: number
   /** Returns the trained weights, and the number of examples, which is their weight in the mean. */
   readonly train: (
     task: ModelTask,
@@ -58,15 +61,21 @@ export interface ModelWorkerOptions extends WorkerDemands {
 
 /**
  * Works for a coordinator of your own model until the training ends or the signal aborts, with masks and noise where
- * the training has them. Rejects if the training fails, an update or a task is refused, or a function of yours throws.
+ * the training has them. Rejects if the training fails, an update or a task is refused, a function of yours throws,
+ * or the coordinator stays away.
  */
 export async function runModelWorker(options: ModelWorkerOptions): Promise<void> {
   const onNote = (note: string) => options.logger.log('warn', 'update-not-finite', { note })
   using guard = await UpdateGuard.open({ ...options, onNote })
   const over = new AbortController()
   let failure: { readonly error: unknown } | undefined
+  const giveUp = (error: unknown) => {
+    failure = { error }
+    over.abort()
+  }
   await workLoop({
     ...options,
+    agent: impatient(options, giveUp),
     signal: AbortSignal.any([options.signal, over.signal]),
     metadata: Uint8Array.of(hidingVersion),
     work: async (task, { coordinator }) => {
@@ -75,17 +84,39 @@ export async function runModelWorker(options: ModelWorkerOptions): Promise<void>
         await new Turn(task, coordinator, guard, options).run()
       } catch (error) {
         if (error instanceof MyelinError && error.kind === 'recoverable') throw error
-        failure = { error }
         // The text of another error stays here, since it may quote the data.
         const isOurs = error instanceof LearningError && toldCodes.includes(error.code)
         const detail = isOurs ? error.message.slice(0, 200) : undefined
         const status = { state: 'failed', taskId: task.taskId, ...(detail && { detail }) } as const
         await options.agent.send(coordinator, 'status-update', status).catch(() => {})
-        over.abort()
+        giveUp(error)
       }
     },
   })
   if (failure !== undefined) throw failure.error
+}
+
+/** The loop connects after each failure, so the coordinator is away from then until its next answer. */
+function impatient(
+  { agent, clock, patienceMs = patienceMsDefault }: ModelWorkerOptions,
+  giveUp: (error: LearningError) => void,
+): WorkerAgent {
+  let awaySinceMs: number | undefined
+  return {
+    send: agent.send.bind(agent),
+    connect: (target, how) => {
+      awaySinceMs ??= clock.monotonicMs()
+      const message = `the coordinator has been away for ${patienceMs / 1000} s`
+      if (clock.monotonicMs() - awaySinceMs > patienceMs)
+        giveUp(new LearningError('LEARNING_SWARM_FAILED', message))
+      return agent.connect(target, how)
+    },
+    request: async (...all) => {
+      const answer = await agent.request(...all)
+      awaySinceMs = undefined
+      return answer
+    },
+  }
 }
 
 /** The work on one task. */
