@@ -199,7 +199,7 @@ class _Worker:
     train: Train
     evaluate: Evaluate | None
     hides_examples: bool
-    guard: Guard
+    guard: Guard = field(default_factory=Guard)
 
     async def register(self) -> None:
         try:
