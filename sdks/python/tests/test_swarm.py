@@ -7,9 +7,11 @@ import subprocess
 import tempfile
 import unittest
 from pathlib import Path
+from types import SimpleNamespace
 
 import myelin
 from myelin import _runtime
+from myelin._swarm_worker import Worker
 
 try:
     import numpy as np
@@ -37,21 +39,21 @@ class Swarm(unittest.IsolatedAsyncioTestCase):
         return folder
 
     def test_tasks_for_workers_in_typescript_are_refused(self):
-        worker = swarm._Worker(None, "", None, None, hides_examples=True)
+        worker = Worker(None, "", None, None, hides_examples=True)
         for name in ("upload", "sumNoise", "hasCorrection"):
             task = swarm.Task("", 0, (), np.zeros(0), (0, 1), {name: 1})
             with self.assertRaisesRegex(myelin.MyelinError, "only TypeScript workers"):
                 worker._require_able(task)
 
     def test_a_task_whose_noise_would_hide_nothing_is_refused(self):
-        worker = swarm._Worker(None, "", None, None, hides_examples=True)
+        worker = Worker(None, "", None, None, hides_examples=True)
         for clip, noise in ((1, None), (None, 1), (1, 0), (1, -1), (1e-45, 1), (1e300, 1), ("1", 1)):
             task = swarm.Task("", 0, (), np.zeros(0), (0, 1), {"clip": clip, "noise": noise})
             with self.assertRaisesRegex(myelin.MyelinError, "would not hide"):
                 worker._require_able(task)
 
     async def test_a_task_that_cannot_be_read_does_not_end_the_worker(self):
-        worker = swarm._Worker(None, "", None, None, hides_examples=False)
+        worker = Worker(None, "", None, None, hides_examples=False)
         shard = {"shardIndex": 0, "shardCount": 1}
         for parameters in (
             {},
@@ -112,6 +114,42 @@ class Swarm(unittest.IsolatedAsyncioTestCase):
         self.assertEqual(verdicts[0], "accepted")
         accuracies = [line["swarm"]["accuracy"] for line in found if "accuracy" in line.get("swarm", {})]
         self.assertGreater(max(accuracies), 0.8)
+
+
+class Refusing:
+    """An agent whose coordinator refuses the first registrations, and then ends the training."""
+
+    def __init__(self, reasons):
+        self.reasons, self.asked = iter(reasons), []
+
+    async def join(self, token, roles):
+        return {"agent": "coordinator"}
+
+    async def request(self, to, type, payload, timeout=None):
+        self.asked.append(payload["action"])
+        if (reason := next(self.reasons, None)) is not None:
+            raise myelin.MyelinError("FABRIC_HANDLER_REFUSED", reason, "recoverable")
+        return SimpleNamespace(type="task-assignment", value={"kind": "end"})
+
+
+@unittest.skipIf(np is None, "NumPy is not installed")
+class Standby(unittest.IsolatedAsyncioTestCase):
+    reason = "this coordinator is standing by; ask the next one"
+
+    async def test_a_worker_waits_until_a_standby_takes_over(self):
+        agent = Refusing([self.reason])
+        await swarm.work(agent, "", None)
+        self.assertEqual(agent.asked, ["register", "register", "request-task"])
+
+    async def test_the_wait_for_a_standby_ends_with_the_patience(self):
+        with self.assertRaisesRegex(myelin.MyelinError, "has been away .* standing by"):
+            await swarm.work(Refusing([self.reason]), "", None, patience=0)
+
+    async def test_another_refusal_ends_the_worker_at_once(self):
+        agent = Refusing(["upgrade this worker"])
+        with self.assertRaisesRegex(myelin.MyelinError, "upgrade"):
+            await swarm.work(agent, "", None)
+        self.assertEqual(agent.asked, ["register"])
 
 
 if __name__ == "__main__":

@@ -1,0 +1,120 @@
+"""The tasks of a training and their results, and the form that they have in messages."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Mapping
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any
+
+from . import tensors
+from .digits import shard
+from .privacy import Privacy
+
+if TYPE_CHECKING:
+    import numpy as np
+
+_MODEL = "digits-mlp"
+# The names of a model that only the workers know, and of the form of its weights.
+_OWN_MODEL = "own"
+_ENCODING = "safetensors"
+
+
+@dataclass(frozen=True)
+class Task:
+    """What the coordinator asks for: to train these weights on a part of the data."""
+
+    id: str
+    round: int
+    weights: np.ndarray
+    """All parameters as 32-bit floats: for each layer a matrix with a row for each input, then the biases."""
+    shape: tuple[int, ...]
+    """The number of units in each layer, such as ``(784, 200, 10)``. Empty for a model of your own."""
+    shard: tuple[int, int]
+    """Which part of the data this worker trains on: its index and the number of parts."""
+    parameters: dict[str, Any]
+    """``epochs``, ``batchSize``, ``learningRate``, ``momentum``, ``seed`` and more."""
+    tensors: dict[str, np.ndarray] = field(default_factory=dict)
+    """The weights of a model of your own by their names. They share the memory of the message."""
+
+    @property
+    def privacy(self) -> Privacy | None:
+        """How this task hides its examples. None if it does not."""
+        clip, noise = self.parameters.get("clip"), self.parameters.get("noise")
+        return None if clip is None or noise is None else Privacy(clip, noise)
+
+    def layers(self) -> list[tuple[np.ndarray, np.ndarray]]:
+        """The matrix and the biases of each layer, which share the memory of ``weights``."""
+        layers, at = [], 0
+        for inputs, outputs in zip(self.shape, self.shape[1:], strict=False):
+            end = at + inputs * outputs
+            layers.append((self.weights[at:end].reshape(inputs, outputs), self.weights[end : end + outputs]))
+            at = end + outputs
+        return layers
+
+    def examples(self) -> np.ndarray:
+        """The numbers of the examples in the files of ``--data`` that this task is about. A training that
+        hides examples counts on it that no other worker has them."""
+        if self.parameters.get("classesPerShard"):
+            raise ValueError("this training splits its data by label, which only TypeScript workers can do")
+        return shard(self.parameters["examples"], *self.shard, self.parameters["dataSeed"])
+
+
+@dataclass(frozen=True)
+class Update:
+    """The result of a task."""
+
+    weights: np.ndarray | Mapping[str, Any]
+    """For a model of your own, NumPy arrays or PyTorch tensors by the names that the task has."""
+    examples: int
+    """The number of examples that it was trained with, which is its weight in the average."""
+    loss: float | None = None
+
+
+@dataclass(frozen=True)
+class Measurement:
+    """How good the weights of a task are on data that this worker does not train on."""
+
+    examples: int
+    metrics: Mapping[str, float]
+    """Such as ``{"loss": 0.3, "accuracy": 0.9}``."""
+
+
+Train = Callable[[Task], "Update | Awaitable[Update]"]
+Evaluate = Callable[[Task], "Measurement | Awaitable[Measurement]"]
+
+
+def read_task(assignment: dict[str, Any]) -> Task:
+    import numpy as np
+
+    parameters, body = assignment["parameters"], assignment["body"]
+    shape = tuple(int(units) for units in parameters["shape"].split("-")) if "shape" in parameters else ()
+    named = {} if shape else tensors.unpack(body)
+    return Task(
+        id=assignment["task_id"],
+        round=assignment["round"],
+        weights=np.frombuffer(body, "<f4").copy() if shape else np.empty(0, "<f4"),
+        shape=shape,
+        shard=(int(parameters["shardIndex"]), int(parameters["shardCount"])),
+        parameters=parameters,
+        tensors=named,
+    )
+
+
+def _without_aliases(weights: Mapping[str, Any], task: Task) -> dict[str, Any]:
+    """A file has tied weights under one name, and ``state_dict()`` under each of theirs."""
+
+    def identity(tensor: Any) -> Any:
+        return (tensor.data_ptr(), tensor.shape) if hasattr(tensor, "data_ptr") else id(tensor)
+
+    known = {identity(tensor) for name, tensor in weights.items() if name in task.tensors}
+    return {name: one for name, one in weights.items() if name in task.tensors or identity(one) not in known}
+
+
+def write_update(update: Update, task: Task) -> dict[str, Any]:
+    import numpy as np
+
+    if isinstance(update.weights, Mapping):
+        data = tensors.pack(_without_aliases(dict(update.weights), task))
+        return {"model": _OWN_MODEL, "encoding": _ENCODING, "shapes": [], "data": data}
+    weights = np.ascontiguousarray(update.weights, "<f4").reshape(-1)
+    return {"model": _MODEL, "shapes": [[weights.size]], "data": weights.tobytes()}
