@@ -8,10 +8,12 @@ import { publicKeyOf } from '@myelin/identity'
 import { modelToFile } from '@myelin/learning'
 import { createAgent } from '@myelin/node'
 import { digestOf, encodeSubject } from '../src/own-model/hiding.ts'
+import { valuesOf } from '../src/own-model/tensor-values.ts'
 import { UpdateGuard } from '../src/own-model/update-guard.ts'
 import { Aggregation } from '../src/secure-aggregation/aggregation.ts'
 import { collectSum } from '../src/secure-aggregation/collect-sum.ts'
 import { aggregationActions, commonPart } from '../src/secure-aggregation/messages.ts'
+import { decodeSafetensors, encodeSafetensors } from '../src/tensors/safetensors.ts'
 
 function taskOf(weight: number) {
   const body = modelToFile({ shapes: new Map([['w', [1]]]), weights: Float32Array.of(weight) })
@@ -66,4 +68,34 @@ test('a task with half a budget, or a measurement with one, is refused', async (
     assert.throws(() => guard.begin({ ...taskOf(0), parameters }), /would not hide/)
   const parameters = { updateClip: 1, updateNoise: 1 }
   assert.throws(() => guard.begin({ ...taskOf(0), parameters, kind: 'evaluate' }), /no noise/)
+})
+
+/** A guard with a budget that has begun a task on these weights, and what it tells its own user. */
+async function noisy(body: Uint8Array) {
+  const notes: string[] = []
+  const signer = { publicKey: new Uint8Array(32), sign: () => assert.fail('signed') }
+  const onNote = (note: string) => void notes.push(note)
+  const guard = await UpdateGuard.open({ signer, random: systemRandom, epsilon: 8, onNote })
+  guard.begin({ kind: 'train', round: 1, parameters: { updateClip: 1, updateNoise: 2 }, body })
+  return { guard, notes }
+}
+
+test('under a budget, the error for an update of another shape names nothing of it', async () => {
+  const updates = [new Map([['w', [137]]]), new Map(Object.entries({ w: [1], measles: [136] }))]
+  for (const shapes of updates) {
+    const { guard, notes } = await noisy(taskOf(0).body)
+    const file = modelToFile({ shapes, weights: new Float32Array(137) })
+    await assert.rejects(guard.update(file, 1), { message: /^(?!.*(137|measles)).*refused/ })
+    assert.match(notes.join(), /137|measles/)
+  }
+})
+
+test('weights of 64 bits do not show the last digits of the noise', async () => {
+  const body = encodeSafetensors({ w: { type: 'F64', shape: [50], data: new Uint8Array(400) } })
+  const { guard } = await noisy(body)
+  const sent = decodeSafetensors((await guard.update(body, 1)).body)
+  assert.ok(sent.ok)
+  const values = Array.from(valuesOf(sent.value.get('w')!))
+  assert.ok(values.some((value) => value !== 0))
+  assert.ok(values.every((value) => Number.isInteger(value * 2 ** 14)))
 })

@@ -2,6 +2,7 @@
 // have the same weights have the same order.
 
 import { LearningError } from '../errors.ts'
+import type { GaussianNoise } from '../privacy/gaussian-noise.ts'
 import { fixedPointMax, fromFixedPoint, toFixedPoint } from '../secure-aggregation/fixed-point.ts'
 import type { Tensor } from '../tensors/safetensors.ts'
 import { changeWidth } from './hiding.ts'
@@ -10,6 +11,8 @@ import { isFloat, rangeOf, sizeOf, valuesOf } from './tensor-values.ts'
 
 /** The mean of values within a range leaves it only by its rounding. */
 const roundingShare = 1e-6
+/** The binary digits of a noisy value below its deviation. */
+const noiseBits = 16
 
 /** The vector has one more place, for the weight of the update in the mean. A value that stays, even an infinity, is 0. */
 export function changeOf(update: Tensors, model: Tensors): Float64Array {
@@ -36,9 +39,22 @@ export function clipChange(change: Float64Array, model: Tensors, clip: number): 
   return isUsable
 }
 
-export function addNoise(change: Float64Array, model: Tensors, noise: () => number): void {
-  for (const { tensor, part } of partsOf(change, model))
-    if (isFloat(tensor.type)) for (let at = 0; at < part.length; at += 1) part[at]! += noise()
+/**
+ * The result is rounded to a grid far coarser than the noise's own digits. Not every float can be drawn as noise, so
+ * the last digits of a sum would tell which changes are possible (Mironov 2012).
+ */
+export function addNoise(
+  change: Float64Array,
+  model: Tensors,
+  deviation: number,
+  normal: GaussianNoise,
+): void {
+  const step = 2 ** (Math.floor(Math.log2(deviation)) - noiseBits)
+  for (const { tensor, part } of partsOf(change, model)) {
+    if (!isFloat(tensor.type)) continue
+    for (let at = 0; at < part.length; at += 1)
+      part[at] = step * Math.round((part[at]! + deviation * normal.next()) / step)
+  }
 }
 
 /** The change times its examples, and then these. Overwrites `change`. Throws for a value that would wrap around. */

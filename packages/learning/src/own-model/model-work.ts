@@ -65,7 +65,7 @@ export interface ModelWorkerOptions extends WorkerDemands {
  * or the coordinator stays away.
  */
 export async function runModelWorker(options: ModelWorkerOptions): Promise<void> {
-  const onNote = (note: string) => options.logger.log('warn', 'update-not-finite', { note })
+  const onNote = (note: string) => options.logger.log('warn', 'update-unusable', { note })
   using guard = await UpdateGuard.open({ ...options, onNote })
   const over = new AbortController()
   let failure: { readonly error: unknown } | undefined

@@ -132,8 +132,7 @@ export class UpdateGuard implements Disposable {
       if (noisy === undefined) return
       await this.#account?.spend({ rate: 1, steps: 1, noise: noisy.noise * Math.sqrt(noiseShare) })
       const deviation = (2 * noisy.clip * noisy.noise) / Math.sqrt(quorum)
-      const normal = new GaussianNoise(this.#parts.random)
-      addNoise(change, model, () => deviation * normal.next())
+      addNoise(change, model, deviation, new GaussianNoise(this.#parts.random))
     }
     if (digest === undefined) {
       await blur(1, 1)
@@ -216,7 +215,11 @@ export class UpdateGuard implements Disposable {
   #clipped(file: Uint8Array, model: Tensors, clip: number): Float64Array {
     const update = decodeSafetensors(file)
     const difference = update.ok ? differenceOf(update.value, model) : update.fault
-    if (!update.ok || difference !== undefined) throw unusable(difference)
+    if (!update.ok || difference !== undefined) {
+      // Names and shapes can come from the data, such as its classes.
+      this.#parts.onNote(`the update does not fit the model: ${difference}`)
+      throw unusable('its tensors are not those of the model; see the log of the worker')
+    }
     const change = changeOf(update.value, model)
     if (!clipChange(change, model, clip))
       this.#parts.onNote('the update is not finite, so only noise is sent; lower the learning rate')
