@@ -6,8 +6,8 @@ import { weightsFromBytes, weightsToBytes } from '../federated.ts'
 import { type DeviceLimits, type DeviceState, deviceFault } from '../sessions/device.ts'
 import type { FederatedRound } from '../sessions/federated-round.ts'
 import type { Channel } from './channel.ts'
-import { repeatsMax } from './limits.ts'
 import type { Downward, LeftOutReason, Upward } from './messages.ts'
+import { Repeats } from './repeats.ts'
 
 export interface AttemptTerms {
   readonly round: number
@@ -31,7 +31,8 @@ export class Attempt {
   readonly #channel: Channel
   readonly #terms: AttemptTerms
   readonly #bytes: Uint8Array
-  readonly #repeats = new Map<AgentId, number>()
+  readonly #asks = new Repeats()
+  readonly #notices = new Repeats()
   /** The participants that have a task, and have not answered it. */
   readonly #busy = new Set<AgentId>()
   #round: FederatedRound | undefined
@@ -54,9 +55,7 @@ export class Attempt {
 
   /** Asks a member for what it still owes, which it may have forgotten in a restart. */
   ask(agent: AgentId): void {
-    const repeats = this.#repeats.get(agent) ?? 0
-    if (repeats > repeatsMax) return
-    this.#repeats.set(agent, repeats + 1)
+    if (!this.#asks.allows(agent)) return
     const { round, roundMs, deadlineMs, openRound } = this.#terms
     const isCalling = this.#round === openRound
     if (isCalling && this.leftOut.get(agent) === 'participant_left') this.leftOut.delete(agent)
@@ -117,7 +116,8 @@ export class Attempt {
       this.#busy.delete(from)
       this.counted.push(from)
     } else if (this.#busy.has(from)) this.leaveOut(from, fault)
-    else notify(this.#channel, from, { ...this.#terms, reason: fault })
+    else if (this.#notices.allows(from))
+      notify(this.#channel, from, { ...this.#terms, reason: fault })
   }
 
   #count(from: AgentId, update: Extract<Answer, { kind: 'update' }>): LeftOutReason | undefined {

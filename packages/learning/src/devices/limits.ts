@@ -8,7 +8,7 @@ const hourMs = 3_600_000
 export const membersMax = 10_000
 /** A member that has been silent at so many calls in a row is still called, but not waited for. */
 export const missedCallsMax = 3
-/** How often a member that joins again gets the same call or task again. */
+/** How often a member gets a call, a task, a notice or the end again because it asks again. */
 export const repeatsMax = 4
 /** How often a round is tried, unless the caller says otherwise. */
 export const defaultAttemptsMax = 3

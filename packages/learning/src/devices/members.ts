@@ -10,6 +10,7 @@ import { Attempt, type AttemptTerms, notify } from './attempt.ts'
 import type { Channel } from './channel.ts'
 import { defaultExamplesMax, lastingMs, membersMax, missedCallsMax, reportShare } from './limits.ts'
 import type { End, LeftOutReason, Upward } from './messages.ts'
+import { Repeats } from './repeats.ts'
 
 /** What a coordinator and a beacon both take. */
 export interface GatheringOptions {
@@ -42,6 +43,9 @@ export class Members {
   readonly #untold = new Set<AgentId>()
   /** The members to which the end cannot be sent. */
   readonly #lost = new Set<AgentId>()
+  readonly #ends = new Repeats()
+  /** The notices about late answers since the last call. */
+  #notices = new Repeats()
   #attempt: Attempt | undefined
   #lastNumber = 0
   #roundMs = 0
@@ -78,7 +82,7 @@ export class Members {
       if (this.#end !== undefined) this.#tellEnd(from, this.#end)
       else attempt?.ask(from)
     } else if (message.attempt === attempt?.number) attempt.take(from, message)
-    else if (message.kind !== 'decline') {
+    else if (message.kind !== 'decline' && this.#notices.allows(from)) {
       const reason = message.kind === 'state' ? 'report_too_late' : 'update_too_late'
       notify(this.#channel, from, { round: message.round, roundMs: this.#roundMs, reason })
     }
@@ -98,6 +102,7 @@ export class Members {
     this.#lastNumber = Math.max(this.#lastNumber + 1, Math.floor(this.#channel.clock.wallMs()))
     const attempt = new Attempt(this.#channel, this.#lastNumber, terms)
     this.#attempt = attempt
+    this.#notices = new Repeats()
     this.#roundMs = terms.roundMs
     for (const agent of this.#missed.keys()) attempt.ask(agent)
     return attempt
@@ -139,6 +144,7 @@ export class Members {
   }
 
   #tellEnd(agent: AgentId, end: End): void {
+    if (!this.#ends.allows(agent)) return
     this.#untold.add(agent)
     const ttlMs = Math.max(lastingMs, end.roundMs)
     void this.#channel
