@@ -259,4 +259,6 @@ export interface Agent extends AsyncDisposable {
    * `drainMs` to finish, and then ends all sessions.
    */
   close(options?: { readonly drainMs?: number }): Promise<void>
+  /** Aborts with `FABRIC_CLOSED` when the agent closes. */
+  readonly closeSignal: AbortSignal
 }

@@ -88,6 +88,7 @@ export class Fabric implements Agent {
   readonly #messenger: Messenger
   readonly #gateOfAbsent: FabricParts['gateOfAbsent']
   readonly #closing = new AbortController()
+  readonly closeSignal: AbortSignal = this.#closing.signal
   #closed: Promise<void> | undefined
 
   constructor(parts: FabricParts) {

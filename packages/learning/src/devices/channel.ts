@@ -48,7 +48,10 @@ export interface SessionRoleOptions {
 }
 
 /** What a session needs of an agent. It takes the agent's handler for `coordination`. */
-export type SessionAgent = Pick<Agent, 'id' | 'handle' | 'peers' | 'request' | 'send'>
+export type SessionAgent = Pick<
+  Agent,
+  'id' | 'handle' | 'peers' | 'request' | 'send' | 'closeSignal'
+>
 
 interface Posting {
   readonly ttlMs?: number
@@ -60,7 +63,7 @@ export class Channel implements Disposable {
   readonly sessionId: string
   readonly clock: Clock
   readonly random: Random
-  /** Aborts when the role is stopped, has failed or is over. */
+  /** Aborts when the role is stopped, has failed or is over, or its agent closes. */
   readonly signal: AbortSignal
   readonly #onEvent: SessionRoleOptions['onEvent']
   readonly #stop = new AbortController()
@@ -80,7 +83,11 @@ export class Channel implements Disposable {
     this.clock = clock
     this.random = random
     this.#onEvent = options.onEvent
-    this.signal = AbortSignal.any([this.#stop.signal, ...(signal ? [signal] : [])])
+    this.signal = AbortSignal.any([
+      this.#stop.signal,
+      agent.closeSignal,
+      ...(signal ? [signal] : []),
+    ])
     this.signal.addEventListener('abort', () => this.wake())
   }
 

@@ -36,13 +36,13 @@ export async function exchange(
   absent: ReadonlySet<AgentId>,
 ): Promise<Exchanged> {
   const { agent, plan, shelf, clock, waitMs } = own
-  own.signal?.throwIfAborted()
+  own.signal.throwIfAborted()
   const others = plan.members.filter((member) => member !== agent.id)
   const models = new Map<AgentId, FetchedModel>()
   const missing = new Map<AgentId, GossipAbsence>(others.map((member) => [member, 'late']))
   const awaited = new Set(others)
   const stop = new AbortController()
-  const signal = AbortSignal.any([stop.signal, ...(own.signal === undefined ? [] : [own.signal])])
+  const signal = AbortSignal.any([stop.signal, own.signal])
   const endIn = (ms: number): Timer => clock.setTimer(ms, () => stop.abort(), { keepsAlive: true })
   const deadline = endIn(own.timeoutMs)
   let grace: Timer | undefined
@@ -74,7 +74,7 @@ export async function exchange(
   await Promise.all(others.map(follow))
   shelf.onHeard = undefined
   for (const timer of [deadline, grace, hurry]) timer?.cancel()
-  own.signal?.throwIfAborted()
+  own.signal.throwIfAborted()
   if (missing.size > plan.liars) throw failure(own, step, missing)
   return { models, missing }
 }

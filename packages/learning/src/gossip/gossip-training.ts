@@ -48,10 +48,11 @@ export interface GossipOptions extends GossipTerms {
  * `LEARNING_SWARM_FAILED`, and their ids, if more than `liars` members are missing.
  */
 export async function trainByGossip(
-  agent: Pick<Agent, 'id' | 'connect' | 'request' | 'handle'>,
+  agent: Pick<Agent, 'id' | 'connect' | 'request' | 'handle' | 'closeSignal'>,
   options: GossipOptions,
 ): Promise<GossipOutcome> {
-  const { waitMs = gossipWaitMsDefault, clock = systemClock, signal } = options
+  const { waitMs = gossipWaitMsDefault, clock = systemClock } = options
+  const signal = AbortSignal.any([agent.closeSignal, ...(options.signal ? [options.signal] : [])])
   const { timeoutMs = Math.max(gossipTimeoutMsDefault, waitMs) } = options
   const plan = planGossip(options, agent.id)
   for (const [name, ms] of Object.entries({ waitMs, timeoutMs })) {

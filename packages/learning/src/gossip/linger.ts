@@ -11,7 +11,7 @@ export async function linger(own: Membership): Promise<void> {
   const { agent, plan, shelf, clock } = own
   const others = plan.members.filter((member) => member !== agent.id)
   const stop = new AbortController()
-  const signal = AbortSignal.any([stop.signal, ...(own.signal === undefined ? [] : [own.signal])])
+  const signal = AbortSignal.any([stop.signal, own.signal])
   const deadline = clock.setTimer(own.timeoutMs, () => stop.abort(), { keepsAlive: true })
   shelf.finish()
   await Promise.all(others.map((member) => awaitMember(own, member, signal)))

@@ -25,7 +25,7 @@ export interface Membership {
   readonly clock: Clock
   readonly waitMs: number
   readonly timeoutMs: number
-  readonly signal: AbortSignal | undefined
+  readonly signal: AbortSignal
 }
 
 /** The model of a member, and the exchange that it is said to be of. */

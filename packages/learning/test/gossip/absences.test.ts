@@ -150,3 +150,11 @@ test(
     for (const model of await Promise.all(trainings)) assertNear(model, [7.875, -7.875], 0)
   },
 )
+
+test('closing an agent ends its part in a training', async () => {
+  await using group = await startMembers(2)
+  const [agent, { members }] = [group.agents[0]!, group]
+  const terms = { members, liars: 0, rounds: 1, weights, train, ...patient }
+  const ended = assert.rejects(trainByGossip(agent, terms), { code: 'FABRIC_CLOSED' })
+  await Promise.all([agent.close(), ended])
+})

@@ -138,6 +138,8 @@ export interface OwnMembers extends AsyncDisposable {
   health(): Promise<HealthReport>
   /** Stops listening, waits up to `drainMs` for handlers, and closes all sessions. */
   close(options?: { readonly drainMs?: number }): Promise<void>
+  /** Aborts with `FABRIC_CLOSED` when the agent closes. */
+  readonly closeSignal: AbortSignal
 
   readonly mail: AgentMail
   readonly topics: AgentTopics

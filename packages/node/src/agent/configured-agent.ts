@@ -252,6 +252,10 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
     return this.#closing
   }
 
+  get closeSignal(): AbortSignal {
+    return this.fabric.closeSignal
+  }
+
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
   }
