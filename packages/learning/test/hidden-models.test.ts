@@ -279,3 +279,22 @@ test('a worker gives up on a coordinator that stays away', slow, async (t) => {
   const told = await work({ ...adding(1), coordinator: 'unknown', patienceMs: 1 })
   assert.match(told, /has been away/)
 })
+
+test(
+  'tied tensors stay equal under noise, and those that only begin equal do not',
+  slow,
+  async (t) => {
+    const zeros = ['F32', new Float32Array(9)] as const
+    const first = modelWith({ a: zeros, b: zeros, copy: zeros, short: ['F32', [0]] })
+    const plan = { workers: 1, rounds: 1, privacy: { epsilon: 8, clip: 1, noise: 1 } }
+    const { outcome, work } = await begin(t, { ...plan, ties: [['a', 'b']] }, first)
+    await work(adding(1))
+    const { model } = await outcome
+    assert.deepEqual(valuesIn(model, 'a'), valuesIn(model, 'b'))
+    assert.notDeepEqual(valuesIn(model, 'a'), valuesIn(model, 'copy'))
+    for (const ties of [[['a', 'short']], [['none', 'a']], [['a', 'a']], ['a'] as never]) {
+      const refused = await begin(t, { ...plan, ties }, first)
+      await assert.rejects(refused.outcome, { code: 'LEARNING_OPTION_INVALID' })
+    }
+  },
+)

@@ -101,6 +101,28 @@ class OwnModel(unittest.IsolatedAsyncioTestCase):
         self.assertAlmostEqual(training.weights()["w"].std(), 2, delta=0.2)
         self.assertEqual(training.weights()["count"], 0)
 
+    async def test_noise_does_not_part_tied_weights(self):
+        class Tensor(np.ndarray):
+            """Has what a tensor of PyTorch says about its memory."""
+
+            device = "cpu"
+
+            def data_ptr(self):
+                return self.ctypes.data
+
+            def stride(self):
+                return self.strides
+
+        shared, alike = np.zeros(9, "f4").view(Tensor), np.zeros(9, "f4").view(Tensor)
+        first = {"embedding": shared, "head": shared[:], "alike": alike}
+        async with Training(first, workers=1, rounds=1, epsilon=8) as training:
+            await worker(training.tokens[0], add_one)
+            async for _ in training:
+                pass
+        weights = training.weights()
+        self.assertEqual(weights["embedding"].tolist(), weights["head"].tolist())
+        self.assertNotEqual(weights["embedding"].tolist(), weights["alike"].tolist())
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -13,6 +13,7 @@ import { loadModel, saveModel } from './model-checkpoint.ts'
 import type { ModelCoordinatorOptions, ModelOutcome, ModelRound } from './model-events.ts'
 import type { ModelStep } from './model-step.ts'
 import { ModelSteps } from './model-steps.ts'
+import { checkTies, withTies } from './model-ties.ts'
 import { ModelWorkers } from './model-workers.ts'
 
 const gatherStepMs = 50
@@ -56,6 +57,7 @@ class ModelTraining implements Disposable {
     this.#options = options
     this.#gatherMs = gatherMs
     this.#model = tensorsOf(model)
+    checkTies(plan.ties ?? [], this.#model)
     this.#optimiser = plan.strategy && new ServerOptimiser({ strategy: plan.strategy })
     this.#workers = new ModelWorkers({ ...options, gatherMs }, this.#model)
     this.#steps = new ModelSteps(this.#workers, plan)
@@ -150,7 +152,8 @@ class ModelTraining implements Disposable {
       onEvent?.({ kind: 'round-started', round, rounds: plan.rounds, ...spent })
       const { step, average } = await this.#steps.train(round, this.#model, budget)
       if (average.ok) {
-        this.#model = average.value.finish(this.#optimiser)
+        const mean = average.value.finish(this.#optimiser)
+        this.#model = plan.privacy && plan.ties ? withTies(mean, plan.ties) : mean
         await this.#finish(round, before, step)
         return true
       }

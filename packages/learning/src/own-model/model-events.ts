@@ -29,6 +29,8 @@ export interface ModelPlan {
   readonly isPrivate?: boolean
   /** With a budget, all workers weigh the same, integers stay as they are, and nothing is measured. */
   readonly privacy?: ModelPrivacy
+  /** Lists of names that are one weight. They get their mean after each round with `privacy`, whose noise would part them. */
+  readonly ties?: readonly (readonly string[])[]
 }
 
 /** (ε, 1e-5)-differential privacy for all data of a worker. */

@@ -73,7 +73,7 @@ class Training:
         **options: str | float | bool | None,
     ) -> None:
         self.tokens: list[str] = []
-        packed = tensors.pack(weights)
+        packed = tensors.pack(weights, _ties(weights))
         self._shapes = _shapes(packed)
         # NumPy knows bfloat16 only through another package, whose type the caller then has.
         self._types = {name: one.dtype for name, one in weights.items() if hasattr(one, "astype")}
@@ -205,6 +205,17 @@ class Training:
                 self._result = self._checkpoint()
         finally:
             self._scratch.cleanup()
+
+
+def _ties(weights: Mapping[str, Any]) -> dict[str, str]:
+    """The metadata that names the PyTorch tensors which are one weight, so that noise does not part them."""
+    names: dict[object, list[str]] = {}
+    for name, one in weights.items():
+        if hasattr(one, "data_ptr"):
+            place = (one.device, one.data_ptr(), one.dtype, tuple(one.shape), one.stride())
+            names.setdefault(place, []).append(name)
+    ties = [tied for tied in names.values() if len(tied) > 1]
+    return {"myelin.ties": json.dumps(ties)} if ties else {}
 
 
 def _shapes(file: bytes | bytearray) -> dict[str, tuple[int, ...]]:

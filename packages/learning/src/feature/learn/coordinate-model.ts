@@ -34,13 +34,14 @@ export async function coordinateModel(
 ): Promise<void> {
   const [{ fileStore, systemClock, systemRandom, writeFileAtomic }, { runModelCoordinator }] =
     await Promise.all([import('@myelin/base/system'), import('../../index.ts')])
-  const { home, plan } = options
+  const { home } = options
   // The folder has a copy of the first weights, because their file may be gone at a restart.
   const copy = join(home, firstName)
   const file = await readFile(existsSync(copy) ? copy : options.model).catch((cause: Error) => {
     throw new CliError('CLI_INPUT', `cannot read ${options.model}: ${cause.message}`, { cause })
   })
   const model = await readModel(options.model, file)
+  const plan = await withStatedTies(options.plan, options.model, file)
   using _lock = (await import('../training-folder.ts')).lockTraining(home)
   await using agent = await openCoordinator(options, { host, members: plan.workers, say })
   if (!existsSync(copy)) await writeFileAtomic(copy, file)
@@ -51,6 +52,18 @@ export async function coordinateModel(
     onEvent: (swarm) => say({ event: 'swarm', swarm }),
   })
   await tellingStop(training, whatStays(home))
+}
+
+/** The file names its tied tensors in its metadata, so they outlast a restart with its copy. */
+async function withStatedTies(plan: ModelPlan, path: string, file: Uint8Array): Promise<ModelPlan> {
+  const { safetensorsMetadata } = await import('../../tensors/safetensors.ts')
+  const ties = safetensorsMetadata(file)['myelin.ties']
+  try {
+    return ties === undefined ? plan : { ...plan, ties: JSON.parse(ties) }
+  } catch (cause) {
+    const message = `"myelin.ties" in the metadata of ${path} is not JSON; write it as [["a", "b"]]`
+    throw new CliError('CLI_INPUT', message, { cause })
+  }
 }
 
 async function readModel(path: string, bytes: Uint8Array) {
