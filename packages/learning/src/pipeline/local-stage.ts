@@ -23,6 +23,7 @@ export function localStage(weights: StageWeights, options: StageOptions): Stage 
   }
   const stage = taken(DenseStage.from(weights, options))
   return {
+    learningRate: options.learningRate,
     forward: async (values) => taken(stage.forward(values)),
     backward: async (gradients) => taken(stage.backward(gradients)),
     weights: async () => taken(stage.weights()),

@@ -18,6 +18,8 @@ export interface PipelineOptions {
   readonly batchSize: number
   /** The number of parts of each batch, as the stages expect it. */
   readonly parts: number
+  /** The rate that all stages must have. By default, it is that of the first. */
+  readonly learningRate?: number
   /** Shuffles the examples. */
   readonly random: SeededRandom
   /** After so many batches, the weights are fetched, from which a lost stage is restored; 16 by default. */
@@ -68,6 +70,7 @@ export async function trainPipeline(options: PipelineOptions): Promise<void> {
   demand(epochs >= 0, 'LEARNING_OPTION_INVALID', `epochs is ${epochs}; use a number from 0`)
   const sync = (): Promise<StageWeights[]> => Promise.all(stages.map((stage) => stage.weights()))
   checkFit(await sync(), data)
+  checkRates(options)
   const order = Uint32Array.from({ length: data.count }, (_, index) => index)
   let number = 0
   for (let epoch = 0; epoch < epochs; epoch += 1) {
@@ -80,6 +83,18 @@ export async function trainPipeline(options: PipelineOptions): Promise<void> {
       await onBatch?.({ number, loss })
       if (number % batchesPerSync === 0) await sync()
     }
+  }
+}
+
+/** A rate travels as a 32-bit float. */
+function checkRates({ stages, learningRate }: PipelineOptions): void {
+  let wanted = learningRate
+  const shown = (rate: number) => Number(rate.toPrecision(7))
+  for (const [at, { learningRate: rate }] of stages.entries()) {
+    if (rate === undefined) continue
+    wanted ??= rate
+    const mend = `stage ${at} has the learning rate ${shown(rate)} instead of ${shown(wanted)}; use the same everywhere`
+    demand(Math.fround(rate) === Math.fround(wanted), 'LEARNING_OPTION_INVALID', mend)
   }
 }
 

@@ -10,6 +10,8 @@ import type { StageWeights } from './dense-stage.ts'
 
 /** A layer, wherever it is. */
 export interface Stage {
+  /** The rate at which it learns, if that is known. A server tells it with its first answer. */
+  readonly learningRate?: number | undefined
   /** Returns the outputs for some examples. */
   forward(values: Float32Array): Promise<Float32Array>
   /** Takes the gradient for the outputs of the oldest part, and returns that for its inputs. */
@@ -62,12 +64,18 @@ export class RemoteStage implements Stage {
   #turn = 0
   #state: 'idle' | 'opening' | 'open' = 'idle'
   #failure: unknown
+  #learningRate: number | undefined
 
   constructor(options: RemoteStageOptions) {
     const mend = `layer ${options.layer} has no servers; name at least one`
     demand(options.servers.length > 0, 'LEARNING_OPTION_INVALID', mend)
     this.#options = options
     this.#known = options.weights
+  }
+
+  /** The rate of the servers, once one has told it. */
+  get learningRate(): number | undefined {
+    return this.#learningRate
   }
 
   async forward(values: Float32Array): Promise<Float32Array> {
@@ -143,7 +151,13 @@ export class RemoteStage implements Stage {
     const { agent, layer, onReplaced } = this.#options
     holders.set(agent, (holders.get(agent) ?? new Map()).set(this.#place(), this.#mark))
     this.#state = 'opening'
-    const opened = () => {
+    const opened = (answer: StageMessage) => {
+      const rate = (answer as Partial<WeightSync>).biases?.[0] ?? this.#learningRate
+      this.#learningRate ??= rate
+      if (!Object.is(rate, this.#learningRate)) {
+        const message = 'it has another learning rate than the server before it'
+        return this.#lost(turn, new LearningError('LEARNING_OPTION_INVALID', message))
+      }
       this.#state = 'open'
       if (turn > 0) onReplaced?.({ layer, replayed: this.#sent.length })
       for (const sent of this.#sent) this.#transmit(sent)

@@ -1,6 +1,7 @@
 // Lets an agent compute layers for others. The messages are those of layer data: `weight-sync` gives it a
 // layer, or asks for the weights if it has none in it; `forward-data` and `backward-data` pass examples and
 // gradients. Which of them a peer may send depends on its capabilities, and they can be limited to layers.
+// The answer to a new layer has the learning rate as its only bias. Servers of version 0.1 leave it out.
 
 import type { Result } from '@myelin/base'
 import { type Agent, type Received, Refusal, reply } from '@myelin/fabric'
@@ -57,7 +58,11 @@ export function serveStages(agent: Pick<Agent, 'handle'>, options: ServeStagesOp
       if (!stages.has(key) && stages.size >= stagesServedMax)
         throw new Refusal('this agent has no room for more layers')
       stages.set(key, taken(DenseStage.from({ weights, biases }, options)))
-      return reply('weight-sync', { layer, weights: none, biases: none })
+      return reply('weight-sync', {
+        layer,
+        weights: none,
+        biases: Float32Array.of(options.learningRate),
+      })
     }),
   )
   handlers.use(

@@ -131,3 +131,20 @@ test('layers that do not fit each other or the labels, and impossible rates, are
     /learning rate is NaN/,
   )
 })
+
+test('a server with another learning rate is refused, also as a spare', async () => {
+  await using server = await startServer()
+  await using other = await startServer()
+  await using owner = await startOwner(server, other)
+  const serving = serveStages(server, rates)
+  serveStages(other, { ...rates, learningRate: 0.2 })
+  await assert.rejects(
+    epoch(stagesOf(owner, [other])),
+    /stage 1 has the learning rate 0.2 instead of 0.1/,
+  )
+  const onBatch = () => serving[Symbol.dispose]()
+  await assert.rejects(
+    epoch(stagesOf(owner, [server, other]), { onBatch }),
+    /another learning rate/,
+  )
+})
