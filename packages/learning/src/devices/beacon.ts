@@ -4,8 +4,9 @@
 
 import { err, ok } from '@myelin/base'
 import { demand } from '../errors.ts'
+import { checkOptionNames } from '../option-names.ts'
 import { FederatedRound } from '../sessions/federated-round.ts'
-import { Channel, type SessionAgent } from './channel.ts'
+import { Channel, roleOptionNames, type SessionAgent } from './channel.ts'
 import type { GatheredResult } from './coordinator.ts'
 import { beaconShare, roundMsMax, taskShareMin } from './limits.ts'
 import { type GatheringOptions, Members, updateBounds } from './members.ts'
@@ -30,6 +31,10 @@ export async function runBeacon(
   agent: SessionAgent,
   options: RunBeaconOptions,
 ): Promise<GatheredResult> {
+  checkOptionNames('runBeacon', options, [
+    ...roleOptionNames,
+    ...['device', 'admits', 'minParticipants', 'examplesMax', 'rmsMax'],
+  ])
   using channel = new Channel(agent, options)
   const members = new Members(channel, options)
   const participant = new Participant(channel, options, gathering(channel, members, options))

@@ -19,6 +19,8 @@ import {
 export type SessionEvent =
   /** A device or a beacon has joined this agent. */
   | { readonly kind: 'joined'; readonly agent: AgentId }
+  /** The coordinator goes on after this round from its store, and not from the given weights. */
+  | { readonly kind: 'resumed'; readonly round: number }
   /** An agent does not count in a round. It is this one, or one that has joined it. */
   | {
       readonly kind: 'left-out'
@@ -46,6 +48,18 @@ export interface SessionRoleOptions {
   readonly clock?: Clock
   readonly random?: Random
 }
+
+/** The options that no role refuses, so that a program can have one object for all its roles. */
+export const roleOptionNames = [
+  'sessionId',
+  'onEvent',
+  'signal',
+  'clock',
+  'random',
+  'coordinator',
+  'store',
+  'patienceSec',
+]
 
 /** What a session needs of an agent. It takes the agent's handler for `coordination`. */
 export type SessionAgent = Pick<

@@ -6,10 +6,11 @@ import type { AgentId } from '@myelin/identity'
 import { demand, LearningError } from '../errors.ts'
 import { weightsToBytes } from '../federated.ts'
 import { networkParametersMax } from '../limits.ts'
+import { checkOptionNames } from '../option-names.ts'
 import { FederatedSession, type FLConfig, type FLSession } from '../sessions/federated-session.ts'
 import { strategies } from '../sessions/server-optimiser.ts'
 import type { Attempt } from './attempt.ts'
-import { Channel, type SessionAgent, type SessionRoleOptions } from './channel.ts'
+import { Channel, roleOptionNames, type SessionAgent, type SessionRoleOptions } from './channel.ts'
 import { defaultAttemptsMax, failureLengthMax, reportShare, roundMsMax } from './limits.ts'
 import { type GatheringOptions, Members, updateBounds } from './members.ts'
 import { isDownward } from './messages.ts'
@@ -41,6 +42,8 @@ export interface RunSessionOptions
 export interface GatheredResult extends SessionResult {
   /** The members that have not confirmed the result. Mail brings it to them while the agent runs. */
   readonly untold: readonly AgentId[]
+  /** The rounds that the coordinator has found in its store, if any. It has then not used the given weights. */
+  readonly resumedAfter?: number
 }
 
 /** These keep something for each participant, which a beacon cannot pass on. */
@@ -58,6 +61,8 @@ export async function runSession(
   using channel = new Channel(agent, options)
   const members = new Members(channel, options)
   if (options.store !== undefined) await loadProgress(options.store, session)
+  const resumedAfter = session.rounds
+  if (resumedAfter > 0) channel.report({ kind: 'resumed', round: resumedAfter })
   await members.load()
   channel.listen((from, message) => (isDownward(message) ? undefined : members.take(from, message)))
   const run = { session, channel, members, options }
@@ -85,7 +90,7 @@ export async function runSession(
     roundMs,
     weights: weightsToBytes(weights),
   })
-  return { status, rounds, weights, untold }
+  return { status, rounds, weights, untold, ...(resumedAfter > 0 && { resumedAfter }) }
 }
 
 interface Run {
@@ -96,8 +101,19 @@ interface Run {
 }
 
 function sessionOf(options: RunSessionOptions): FederatedSession {
+  checkOptionNames('runSession', options, [
+    ...roleOptionNames,
+    ...['weights', 'config', 'targetParticipants', 'minParticipants', 'maxRounds'],
+    ...['roundTimeoutSec', 'convergenceThreshold', 'attemptsMax', 'vault', 'admits'],
+  ])
   const { sessionId, targetParticipants, minParticipants, maxRounds, roundTimeoutSec } = options
   const { weights, config = {}, convergenceThreshold = 0, attemptsMax = 1 } = options
+  checkOptionNames('config', config, ['strategy', 'limits', 'examplesMax', 'rmsMax'])
+  checkOptionNames('config.limits', config.limits ?? {}, [
+    'batteryMin',
+    'memoryBytesMin',
+    'transferSecMax',
+  ])
   const { strategy = 'fedavg' } = config
   const { batteryMin = 0, memoryBytesMin = 0, transferSecMax = Infinity } = config.limits ?? {}
   const check = (isRight: boolean, mend: string) => demand(isRight, 'LEARNING_OPTION_INVALID', mend)

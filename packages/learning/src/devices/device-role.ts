@@ -4,9 +4,11 @@
 
 import { demand } from '../errors.ts'
 import { checkUpdate, type WeightUpdate } from '../federated.ts'
+import { checkOptionNames } from '../option-names.ts'
 import { GaussianNoise } from '../privacy/gaussian-noise.ts'
 import { ChangeClip } from '../robust/change-clip.ts'
-import { Channel, type SessionAgent } from './channel.ts'
+import type { DeviceState } from '../sessions/device.ts'
+import { Channel, roleOptionNames, type SessionAgent } from './channel.ts'
 import { isDownward } from './messages.ts'
 import {
   Participant,
@@ -15,6 +17,9 @@ import {
   type SessionResult,
   type Work,
 } from './participant.ts'
+
+/** A device that says nothing about itself meets no limit. */
+const unreported: DeviceState = { battery: 0, isCharging: false, memoryBytes: 0, bandwidth: 1 }
 
 /** Options of `joinSession`. */
 export interface JoinSessionOptions extends ParticipantOptions {
@@ -37,8 +42,13 @@ export async function joinSession(
   agent: SessionAgent,
   options: JoinSessionOptions,
 ): Promise<SessionResult> {
+  checkOptionNames('joinSession', options, [
+    ...roleOptionNames,
+    ...['device', 'train', 'clip', 'noise'],
+  ])
+  const { device = () => unreported } = options
   using channel = new Channel(agent, options)
-  const participant = new Participant(channel, options, workOf(options, channel))
+  const participant = new Participant(channel, { ...options, device }, workOf(options, channel))
   channel.listen((from, message) =>
     isDownward(message) ? participant.take(from, message) : undefined,
   )

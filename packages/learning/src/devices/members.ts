@@ -46,6 +46,8 @@ export class Members {
   readonly #ends = new Repeats()
   /** The notices about late answers since the last call. */
   #notices = new Repeats()
+  /** The notices from above that were passed on since then. */
+  #passedOn = new Repeats()
   #attempt: Attempt | undefined
   #lastNumber = 0
   #roundMs = 0
@@ -103,6 +105,7 @@ export class Members {
     const attempt = new Attempt(this.#channel, this.#lastNumber, terms)
     this.#attempt = attempt
     this.#notices = new Repeats()
+    this.#passedOn = new Repeats()
     this.#roundMs = terms.roundMs
     for (const agent of this.#missed.keys()) attempt.ask(agent)
     return attempt
@@ -129,7 +132,8 @@ export class Members {
   }
 
   notifyAll(notice: { round: number; roundMs: number; reason: LeftOutReason }): void {
-    for (const agent of this.#missed.keys()) notify(this.#channel, agent, notice)
+    for (const agent of this.#missed.keys())
+      if (this.#passedOn.allows(agent)) notify(this.#channel, agent, notice)
   }
 
   /** Sends the end to all, and waits a while for them. Resolves to those that have not confirmed it. */

@@ -23,7 +23,7 @@ export interface SessionResult {
 export interface ParticipantOptions extends SessionRoleOptions {
   /** The agent id of the coordinator, or of the beacon that speaks for this agent. */
   readonly coordinator: string
-  /** Says how the device is. It is asked before each round. By default, the device can afford anything. */
+  /** Says how the device is. It is asked before each round. Without it, a device meets no limit, and a beacon all. */
   readonly device?: () => DeviceState | Promise<DeviceState>
   /** After how long a silence to give up. The default is ten round timeouts, and at least an hour. */
   readonly patienceSec?: number

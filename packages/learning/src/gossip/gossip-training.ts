@@ -8,6 +8,7 @@ import type { Agent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { demand } from '../errors.ts'
 import { gossipTimeoutMsDefault, gossipWaitMsDefault, modelDeadlineMsMax } from '../limits.ts'
+import { checkOptionNames } from '../option-names.ts'
 import { combineRobustly, updatesMin } from '../robust/rules.ts'
 import { type Exchanged, exchange } from './exchange.ts'
 import { linger } from './linger.ts'
@@ -51,6 +52,10 @@ export async function trainByGossip(
   agent: Pick<Agent, 'id' | 'connect' | 'request' | 'handle' | 'closeSignal'>,
   options: GossipOptions,
 ): Promise<GossipOutcome> {
+  checkOptionNames('trainByGossip', options, [
+    ...['members', 'liars', 'rounds', 'weights', 'rule', 'name'],
+    ...['train', 'onRound', 'waitMs', 'timeoutMs', 'signal', 'clock'],
+  ])
   const { waitMs = gossipWaitMsDefault, clock = systemClock } = options
   const signal = AbortSignal.any([agent.closeSignal, ...(options.signal ? [options.signal] : [])])
   const { timeoutMs = Math.max(gossipTimeoutMsDefault, waitMs) } = options

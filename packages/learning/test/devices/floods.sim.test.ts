@@ -4,7 +4,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { joinSession, runBeacon, runSession } from '@myelin/learning/devices'
 import { repeatsMax } from '../../src/devices/limits.ts'
-import { decodeMessage, encodeMessage, type Upward } from '../../src/devices/messages.ts'
+import {
+  type Downward,
+  decodeMessage,
+  encodeMessage,
+  type Upward,
+} from '../../src/devices/messages.ts'
 import { adding, Scene, terms } from './scene.ts'
 
 test('a member cannot make the coordinator send notices or the result without bound', () =>
@@ -58,4 +63,33 @@ test('closing an agent ends its role', () =>
     ].map((one) => assert.rejects(one, { code: 'FABRIC_CLOSED' }))
     await joined.promise
     await Promise.all([...[hub, beacon, phone].map((agent) => agent.close()), ...roles])
+  }))
+
+test('a coordinator cannot make a beacon pass on notices without bound', () =>
+  Scene.play(async (scene) => {
+    const liar = await scene.agent('liar')
+    const beacon = await scene.agent('beacon', liar)
+    const phone = await scene.agent('phone', beacon)
+    liar.handle('coordination', ({ payload }) => payload)
+    const joined = Promise.withResolvers<void>()
+    const roles = [
+      runBeacon(beacon, { ...scene.role(beacon, liar), onEvent: () => joined.resolve() }),
+      joinSession(phone, { ...scene.role(phone, beacon), train: adding(1) }),
+    ]
+    await joined.promise
+    const say = (message: Downward, id: number) =>
+      liar.request(
+        beacon.id,
+        'coordination',
+        encodeMessage({ ...message, sessionId: 'test', id: `${id}` }),
+      )
+    const roundMs = 60_000
+    for (let round = 1; round <= 20; round += 1)
+      await say({ kind: 'notice', round, roundMs, reason: 'not_chosen' }, round)
+    await say(
+      { kind: 'end', status: 'finished', rounds: 1, roundMs, weights: new Uint8Array(8) },
+      0,
+    )
+    await Promise.all(roles)
+    assert.equal(scene.told(phone).length, 1 + repeatsMax)
   }))

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { memoryStore } from '@myelin/base/system'
-import { ServerOptimiser, weightsToBytes } from '@myelin/learning'
+import { ServerOptimiser, trainByGossip, weightsToBytes } from '@myelin/learning'
 import { joinSession, runBeacon, runSession } from '@myelin/learning/devices'
 import type { NodeAgent } from '@myelin/node'
 import { verifies } from '@myelin/testkit'
@@ -240,4 +240,36 @@ test('options that cannot work are refused at once', () =>
     const options = { ...scene.role(phone, hub), train: adding(1) }
     for (const wrong of [{ noise: 1 }, { clip: 0 }, { coordinator: 'hub' }, { patienceSec: 0 }])
       await assert.rejects(joinSession(phone, { ...options, ...wrong }), { code })
+  }))
+
+test('an option that is misspelt or misplaced is refused by its name', () =>
+  Scene.play(async (scene) => {
+    const hub = await scene.agent('hub')
+    const run = (wrong: object) => runSession(hub, { ...scene.role(hub), ...terms, ...wrong })
+    await assert.rejects(run({ limits: {} }), /runSession has no option "limits"/)
+    await assert.rejects(run({ config: { batteryMin: 1 } }), /config has no option "batteryMin"/)
+    await assert.rejects(run({ config: { limits: { batterymin: 1 } } }), /no option "batterymin"/)
+    const options = { ...scene.role(hub), train: adding(1), Clip: 1 }
+    await assert.rejects(joinSession(hub, options), /joinSession has no option "Clip"/)
+    await assert.rejects(runBeacon(hub, options), /runBeacon has no option "train"/)
+    await assert.rejects(trainByGossip(hub, { liar: 1 } as never), /no option "liar"/)
+  }))
+
+test('a device that reports nothing meets no limit, and a second run says that its result was stored', () =>
+  Scene.play(async (scene) => {
+    const hub = await scene.agent('hub')
+    const [silent, able] = [await scene.agent('silent', hub), await scene.agent('able', hub)]
+    const options = {
+      ...{ ...scene.role(hub), ...terms, minParticipants: 1, store: memoryStore() },
+      config: { limits: { batteryMin: 0.3 } },
+    }
+    const [result] = await Promise.all([
+      runSession(hub, options),
+      joinSession(silent, { ...scene.role(silent, hub), train: adding(9) }),
+      joinSession(able, { ...scene.role(able, hub), train: adding(1), device: () => charged }),
+    ])
+    assert.deepEqual([result.weights[0], result.resumedAfter], [1, undefined])
+    assert.deepEqual(scene.told(silent), ['1 battery_low'])
+    const again = await runSession(hub, { ...options, weights: Float32Array.of(7, 7) })
+    assert.deepEqual([again.weights[0], again.resumedAfter], [1, 1])
   }))
