@@ -77,7 +77,9 @@ export class TaskAccount {
     if (ledger.uses.length >= accountKindsMax)
       throw refusal(`the account of this worker is full: it has ${accountKindsMax} kinds of tasks`)
     if (!ledger.spend(use).ok) {
-      const state = `${ledger.spent.toFixed(2)} of ${ledger.budget.epsilon} is spent`
+      // Beyond the budget, the ledger does not follow what an owner has stated.
+      const spent = ledger.spent > ledger.budget.epsilon ? 'all' : ledger.spent.toFixed(2)
+      const state = `${spent} of ${ledger.budget.epsilon} is spent`
       throw refusal(`the task would exceed the budget of this worker: ${state}`)
     }
     if (this.#store !== undefined) await saveUses(this.#store, ledger.uses)

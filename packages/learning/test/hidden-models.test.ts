@@ -298,3 +298,36 @@ test(
     }
   },
 )
+
+for (const isPrivate of [false, true])
+  test(
+    `a round names the metric that is NaN at a worker, ${isPrivate ? 'with' : 'without'} masks`,
+    slow,
+    async (t) => {
+      const { outcome, work } = await begin(t, { workers: 3, rounds: 1, isPrivate })
+      const site = (loss: number) =>
+        work({ ...adding(1), evaluate: () => ({ metrics: { loss, accuracy: 1 }, examples: 1 }) })
+      await Promise.all([1, 1, Number.NaN].map(site))
+      const { missing, metrics } = (await outcome).rounds[1]!
+      assert.deepEqual([missing?.updates, missing?.measurements, metrics.accuracy], [0, 1, 1])
+      assert.match(
+        Object.values(missing!.reasons).join(),
+        /^has no usable value for loss \([^)]*\)$/,
+      )
+    },
+  )
+
+test('noise leaves no variance negative', slow, async (t) => {
+  const model = modelWith({ 'bn.running_var': ['F32', new Float32Array(64).fill(1)] })
+  const privacy = { epsilon: 8, clip: 1, noise: 10 }
+  const { outcome, work } = await begin(t, { workers: 1, rounds: 1, privacy }, model)
+  await work(adding(0))
+  assert.ok((await outcome).model.weights.every((value) => value > 0))
+})
+
+test('a worker that cannot afford a sum among strangers is told about fellows', slow, async (t) => {
+  const privacy = { epsilon: 2, clip: 1, noise: 3.6 }
+  const { work } = await begin(t, { workers: 3, rounds: 1, isPrivate: true, privacy })
+  const ends = await Promise.all([1, 2, 3].map((step) => work({ ...adding(step), epsilon: 1.2 })))
+  assert.match(ends.join(), /exceed the budget.*name the other workers in "fellows"/)
+})

@@ -16,7 +16,9 @@ import { gapNotes, gapSummary } from '../src/feature/learn/round-gaps.ts'
 import { enter, type TrainingRecord } from '../src/feature/learn/training-record.ts'
 import { trainingLines } from '../src/feature/learn/training-view.ts'
 import { ModelAverage } from '../src/own-model/model-average.ts'
+import { withUsableVariances } from '../src/own-model/model-statistics.ts'
 import { valuesOf, withValues } from '../src/own-model/tensor-values.ts'
+import { ServerOptimiser } from '../src/sessions/server-optimiser.ts'
 import { encodeSafetensors, type Tensor, type TensorType } from '../src/tensors/safetensors.ts'
 import { ScriptedWorkers } from './scripted-workers.ts'
 
@@ -76,7 +78,7 @@ test('a refused worker is told why, and each round that lacks it says so', async
   assert.equal((await outcome).rounds[2]?.missing?.updates, 2)
   const record = { workers: [], results: [] } as unknown as TrainingRecord
   for (const swarm of events) enter(record, { event: 'swarm', swarm })
-  const summary = /^2 rounds lack .*\nround 2 lacks 2 updates and 2 measurements: b was refused/
+  const summary = /^3 rounds lack .*\nround 2 lacks 2 updates and 2 measurements: b was refused/
   assert.match(gapSummary(record).join('\n'), summary)
   const workers = ['a', 'b'].map((name) => ({ name, agent: name, state: 'away', updates: 0 }))
   const ended = { ...record, workers, state: 'ended', options: {} } as TrainingRecord
@@ -177,4 +179,46 @@ test('floats of 16 bits are read and rounded as the platform does it', () => {
   const brain = valuesOf(tensor('BF16', cells))
   assert.deepEqual(brain, new Float32Array(Uint32Array.from(cells, (cell) => cell << 16).buffer))
   assert.deepEqual(withValues(tensor('BF16', cells), brain), tensor('BF16', cells))
+})
+
+test('a strategy leaves statistics at their mean, and takes no variance of another name below zero', () => {
+  const names = ['bn.running_var', 'bn/moving_mean:0', '3', 'signed']
+  const modelOf = (value: number) =>
+    new Map(
+      names.map((name) => [
+        name,
+        tensor('F64', Float64Array.of(value, name === 'signed' ? -1 : 1)),
+      ]),
+    )
+  const average = new ModelAverage(modelOf(1), undefined)
+  average.add(modelOf(0.125), 1)
+  const next = average.finish(new ServerOptimiser({ strategy: 'diloco' }))
+  const values = [...next.values()].map((one) => valuesOf(one)[0]!)
+  assert.deepEqual(values.slice(0, 3), [0.125, 0.125, 0.125])
+  assert.ok(values[3]! < 0)
+  const rising = new ModelAverage(modelOf(1), undefined)
+  rising.add(modelOf(2), 1)
+  const risen = rising.finish(new ServerOptimiser({ strategy: 'diloco' }))
+  assert.deepEqual(
+    [...risen.values()].map((one) => valuesOf(one)[0]! > 2),
+    [false, false, true, true],
+  )
+})
+
+test('a variance that noise takes below zero keeps its value', () => {
+  const modelOf = (...values: number[]) =>
+    new Map(
+      ['1.running_var', '1.running_mean'].map((name) => [
+        name,
+        tensor('F32', Float32Array.from(values)),
+      ]),
+    )
+  const next = withUsableVariances(modelOf(-3, 2), modelOf(1, 1))
+  assert.deepEqual(
+    [...next.values()].map((one) => Array.from(valuesOf(one))),
+    [
+      [1, 2],
+      [-3, 2],
+    ],
+  )
 })

@@ -55,9 +55,25 @@ export function decodeSubject(subject: Uint8Array) {
   return { digest: subject.subarray(0, digestBytes), names }
 }
 
-/** The body of `held`: the names of the metrics that a worker has, or nothing if it has no examples. */
-export function encodeNames(names: readonly string[] | undefined): Uint8Array {
-  return utf8Encode(names === undefined ? '' : JSON.stringify(names))
+/** The body of `held`: the names of the metrics that a worker has, or nothing if it has no examples. Each `unusable` one is in a list of its own. */
+export function encodeNames(
+  names: readonly string[] | undefined,
+  unusable: readonly string[] = [],
+): Uint8Array {
+  const marked = unusable.map((name) => [name])
+  return utf8Encode(names === undefined ? '' : JSON.stringify([...names, ...marked]))
+}
+
+export function decodeUnusable(body: Uint8Array): readonly string[] {
+  try {
+    const names: unknown[] = JSON.parse(utf8Decode(body) ?? '')
+    return names
+      .filter(Array.isArray)
+      .flat()
+      .filter((name) => typeof name === 'string')
+  } catch {
+    return []
+  }
 }
 
 export function decodeNames(body: Uint8Array): readonly string[] | undefined {

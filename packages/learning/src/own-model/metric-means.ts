@@ -11,17 +11,25 @@ export class MetricMeans {
   readonly #added = new Map<AgentId, number>()
   readonly #sums = new Map<string, { readonly sum: number; readonly examples: number }>()
 
-  /** Counts a measurement by its `examples`. */
-  add(worker: AgentId, { examples = 1, ...metrics }: Readonly<Record<string, number>>): void {
-    if (!(examples >= 1 && examples <= Number.MAX_SAFE_INTEGER)) return
+  /** Counts a measurement by its `examples`. Returns the names that do not count, or undefined if it has no examples. */
+  add(
+    worker: AgentId,
+    { examples = 1, ...metrics }: Readonly<Record<string, number>>,
+  ): string[] | undefined {
+    if (!(examples >= 1 && examples <= Number.MAX_SAFE_INTEGER)) return undefined
+    const unusable: string[] = []
     for (const [name, value] of Object.entries(metrics)) {
-      if (!isMetric(value) || !this.#admits(worker, name)) continue
+      if (!isMetric(value) || !this.#admits(worker, name)) {
+        unusable.push(name)
+        continue
+      }
       const before = this.#sums.get(name) ?? { sum: 0, examples: 0 }
       this.#sums.set(name, {
         sum: before.sum + examples * value,
         examples: before.examples + examples,
       })
     }
+    return unusable
   }
 
   /** Ends a round. */

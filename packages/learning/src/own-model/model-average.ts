@@ -6,6 +6,7 @@ import type { ServerOptimiser } from '../sessions/server-optimiser.ts'
 import type { Tensor } from '../tensors/safetensors.ts'
 import { vectorMean } from '../vectors/vector-sum.ts'
 import { countOf, type Tensors } from './model.ts'
+import { isStatistic } from './model-statistics.ts'
 import { isFloat, rangeOf, sizeOf, type Values, valuesOf, withValues } from './tensor-values.ts'
 
 /** Updates are kept up to this size, since their mean is made several times as fast at once. */
@@ -92,7 +93,7 @@ export class ModelAverage {
     return new Map(
       [...this.#model].map(([name, before]) => {
         const values = this.#part(mean, name)
-        if (moved !== undefined && isFloat(before.type))
+        if (moved !== undefined && isFloat(before.type) && !isStatistic(name))
           takeWhatFits(values, this.#part(moved, name), before)
         return [name, withValues(this.#integers.get(name) ?? before, values)]
       }),
@@ -138,9 +139,14 @@ function moveTowards(mean: Float64Array, values: Values, share: number): void {
   }
 }
 
-/** Where the step of a strategy overflows, the mean stays. */
-function takeWhatFits(mean: Float64Array, moved: Float64Array, { type }: Tensor): void {
-  const [, most] = rangeOf(type)
+/**
+ * Where the step of a strategy overflows, the mean stays. So it does where the step would bring the first negative value
+ * into a tensor, which may be a variance under any name.
+ */
+function takeWhatFits(mean: Float64Array, moved: Float64Array, before: Tensor): void {
+  const [, most] = rangeOf(before.type)
+  const old = valuesOf(before)
+  const least = mean.every((value, at) => value >= 0 && old[at]! >= 0) ? 0 : -most
   for (let at = 0; at < mean.length; at += 1)
-    if (Math.abs(moved[at]!) <= most) mean[at] = moved[at]!
+    if (moved[at]! >= least && moved[at]! <= most) mean[at] = moved[at]!
 }

@@ -11,6 +11,7 @@ import { modelOf, type Tensors, tensorsOf } from './model.ts'
 import { ModelBudget } from './model-budget.ts'
 import { loadModel, saveModel } from './model-checkpoint.ts'
 import type { ModelCoordinatorOptions, ModelOutcome, ModelRound } from './model-events.ts'
+import { withUsableVariances } from './model-statistics.ts'
 import type { ModelStep } from './model-step.ts'
 import { ModelSteps } from './model-steps.ts'
 import { checkTies, withTies } from './model-ties.ts'
@@ -153,7 +154,9 @@ class ModelTraining implements Disposable {
       const { step, average } = await this.#steps.train(round, this.#model, budget)
       if (average.ok) {
         const mean = average.value.finish(this.#optimiser)
-        this.#model = plan.privacy && plan.ties ? withTies(mean, plan.ties) : mean
+        this.#model = plan.privacy
+          ? withTies(withUsableVariances(mean, this.#model), plan.ties ?? [])
+          : mean
         await this.#finish(round, before, step)
         return true
       }
@@ -165,7 +168,11 @@ class ModelTraining implements Disposable {
 
   /** Has the weights measured, and stores them. Round 0 has not trained. */
   async #finish(round: number, before: Traffic, trained?: ModelStep): Promise<void> {
-    const lack = ({ counted }: ModelStep) => Math.max(0, this.#workers.roster.size - counted.size)
+    const lack = ({ counted, partial }: ModelStep) =>
+      Math.max(
+        0,
+        this.#workers.roster.size - [...counted].filter((one) => !partial.has(one)).length,
+      )
     const updates = trained === undefined ? 0 : lack(trained)
     const { step: measured, metrics } = await this.#steps.measure(round, this.#model)
     const reasons = Object.fromEntries([...(measured?.reasons ?? []), ...(trained?.reasons ?? [])])

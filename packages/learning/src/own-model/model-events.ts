@@ -47,7 +47,7 @@ export interface ModelPrivacy {
 export interface RoundGaps {
   /** How many workers have given no update. */
   readonly updates: number
-  /** How many workers have given no measurement. */
+  /** How many workers have given no measurement, or one that lacks a metric. */
   readonly measurements: number
   /** Why, for each of them that has ever joined. */
   readonly reasons: Readonly<Record<AgentId, string>>

@@ -10,6 +10,7 @@ import type { WholeTask } from './hiding.ts'
 import type { Member, ModelRoster, StepKind } from './model-roster.ts'
 
 const lookMs = 250
+const namesLengthMax = 200
 /** How long the others wait for a worker whose connection is lost. */
 const returnMsMax = 10_000
 /** The user hears of a silent worker after this time at the latest, and again whenever the silence has doubled. */
@@ -45,7 +46,9 @@ export class ModelStep {
   readonly #turns = new Map<AgentId, Turn>()
   /** The workers whose result counts. */
   readonly counted = new Set<AgentId>()
-  /** Why the others have none. */
+  /** Those whose measurement lacks a metric. */
+  readonly partial = new Set<AgentId>()
+  /** Why the others have no result, or no whole one. */
   readonly reasons = new Map<AgentId, string>()
 
   constructor(parts: ModelStepParts) {
@@ -101,6 +104,17 @@ export class ModelStep {
       this.reasons.set(worker, reason)
       coordinator.giveUp(turn.taskId)
     }
+  }
+
+  /** Notes the metrics that a worker has no usable number for, if any. Its other ones count. */
+  lacks(worker: AgentId, metrics: readonly string[]): void {
+    if (metrics.length === 0) return
+    const names = metrics.join(', ').slice(0, namesLengthMax).replace(/\p{C}/gu, ' ')
+    this.partial.add(worker)
+    this.reasons.set(
+      worker,
+      `has no usable value for ${names} (NaN, too large, or too many metrics)`,
+    )
   }
 
   async run(): Promise<void> {

@@ -164,7 +164,11 @@ class Turn {
     const finite = Object.entries({ ...metrics, examples }).filter(([, one]) =>
       Number.isFinite(one),
     )
-    const status = { taskId: this.#task.taskId, metrics: Object.fromEntries(finite) }
+    const unusable = Object.keys(metrics).filter((name) => !Number.isFinite(metrics[name]))
+    const status = {
+      ...{ taskId: this.#task.taskId, metrics: Object.fromEntries(finite) },
+      ...(unusable.length > 0 && { detail: unusable.join(', ').slice(0, 200).toWellFormed() }),
+    }
     await agent.send(this.#coordinator, 'status-update', { ...status, state: 'done' })
   }
 

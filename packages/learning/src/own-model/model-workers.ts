@@ -8,7 +8,14 @@ import type { Coordination, NeuralUpdate, StatusUpdate } from '@myelin/wire'
 import { modelMessageBytesMax } from '../limits.ts'
 import { updateAnswer } from '../refused-workers.ts'
 import { encodeSafetensors } from '../tensors/safetensors.ts'
-import { decodeNames, digestOf, hidingActions, hidingVersion, parametersOf } from './hiding.ts'
+import {
+  decodeNames,
+  decodeUnusable,
+  digestOf,
+  hidingActions,
+  hidingVersion,
+  parametersOf,
+} from './hiding.ts'
 import { HeldResults, MaskedSum } from './masked-sum.ts'
 import { MetricMeans } from './metric-means.ts'
 import { countOf, type Tensors } from './model.ts'
@@ -165,6 +172,7 @@ export class ModelWorkers implements Disposable {
       return { action: 'too-late', body: emptyBytes }
     const names = decodeNames(body)
     open.results.add(names ?? [])
+    if (open.results.kind === 'evaluate') open.step.lacks(worker, decodeUnusable(body))
     open.step.end(worker, names === undefined ? 'has no examples' : undefined)
     return { action: 'accepted', body: emptyBytes }
   }
@@ -197,18 +205,20 @@ export class ModelWorkers implements Disposable {
   }
 
   #takeStatus({ payload, from }: Received<StatusUpdate>): void {
-    const { state, taskId = '', detail = 'see its output', metrics = {} } = payload
+    const { state, taskId = '', detail, metrics = {} } = payload
     const open = this.#open
     if (!this.coordinator.has(from)) return
     this.#options.onEvent?.({ kind: 'status', worker: from, status: payload })
     if (open?.step.awaits(from, taskId) !== true && this.#sum?.taskOf(from) !== taskId) return
     if (state === 'failed') {
-      const shown = detail.slice(0, detailLengthMax).replace(/\p{C}/gu, ' ')
+      const shown = (detail ?? 'see its output').slice(0, detailLengthMax).replace(/\p{C}/gu, ' ')
       this.#remove(from, taskId, `has failed: ${shown}`)
     }
     if (state !== 'done' || !(open?.results instanceof MetricMeans)) return
-    open.results.add(from, metrics)
-    open.step.end(from)
+    const unusable = open.results.add(from, metrics)
+    // No message can carry NaN, so the worker names such metrics in the detail.
+    open.step.lacks(from, [...(detail ? [detail] : []), ...(unusable ?? [])])
+    open.step.end(from, unusable === undefined ? 'has no examples' : undefined)
   }
 
   #remove(worker: AgentId, taskId: string, reason: string): void {

@@ -130,7 +130,7 @@ export class UpdateGuard implements Disposable {
     const change = noisy ? this.#clipped(file, model, noisy.clip) : checked(file, model, claimed)
     const blur = async (quorum: number, noiseShare: number) => {
       if (noisy === undefined) return
-      await this.#account?.spend({ rate: 1, steps: 1, noise: noisy.noise * Math.sqrt(noiseShare) })
+      await this.#pay(noisy.noise, noiseShare)
       const deviation = (2 * noisy.clip * noisy.noise) / Math.sqrt(quorum)
       addNoise(change, model, deviation, new GaussianNoise(this.#parts.random))
     }
@@ -170,7 +170,8 @@ export class UpdateGuard implements Disposable {
       return mask(toFixedPoint(vector, metricWidth), metricWidth)
     }
     this.#held = digest && { digest, masked }
-    return { action: 'held', body: encodeNames([...own.keys()]) }
+    const unusable = Object.keys(metrics).filter((name) => !own.has(name))
+    return { action: 'held', body: encodeNames([...own.keys()], unusable) }
   }
 
   /** Answers a task that is a step of a secure aggregation. */
@@ -194,6 +195,18 @@ export class UpdateGuard implements Disposable {
     this.#steps[Symbol.dispose]()
     this.#begun = undefined
     this.#held = undefined
+  }
+
+  async #pay(noise: number, share: number): Promise<void> {
+    try {
+      await this.#account?.spend({ rate: 1, steps: 1, noise: noise * Math.sqrt(share) })
+    } catch (error) {
+      const isOverBudget = error instanceof LearningError && error.code === 'LEARNING_TASK_INVALID'
+      if (!isOverBudget || share >= 1) throw error
+      throw refused(
+        `${error.message}; it counts only on its own noise and that of its fellows, so name the other workers in "fellows"`,
+      )
+    }
   }
 
   #take(kind: string): Begun {

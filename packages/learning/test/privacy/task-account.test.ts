@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { utf8Decode, utf8Encode } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
+import { markRestored, stateSpent } from '../../src/privacy/restored-account.ts'
 import { sumCost } from '../../src/privacy/summed-gradients.ts'
 import type { TrainingTask } from '../../src/task.ts'
 import { TaskAccount } from '../../src/task-account.ts'
@@ -99,4 +100,13 @@ test('an account of version 1 goes on, and its shared noise counts as the smalle
 test('a worker with a budget does not let the coordinator choose its examples by their labels', async () => {
   const byLabel = { ...task, source: 'idx' as const, classesPerShard: 2 }
   await assert.rejects((await TaskAccount.open(budget)).enter(byLabel, examples), /by their labels/)
+})
+
+test('a stated total beyond the budget is not reported as a smaller figure', async () => {
+  const store = memoryStore()
+  await (await TaskAccount.open(budget, store)).enter(task, examples)
+  await markRestored(store, 'privacy-account.json')
+  await stateSpent(store, 'privacy-account.json', 20)
+  const account = await TaskAccount.open(budget, store)
+  await assert.rejects(account.enter(task, examples), /all of 1.2 is spent/)
 })

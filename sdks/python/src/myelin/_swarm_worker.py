@@ -147,13 +147,16 @@ class Worker:
         evaluate = self.evaluate if task.privacy is None else None
         found = Measurement(1, {}) if evaluate is None else await _call(evaluate, task)
         metrics = {name: float(value) for name, value in found.metrics.items() if math.isfinite(value)}
+        unusable = [name for name in found.metrics if name not in metrics]
         if is_guarded:
             metrics.pop("examples", None)
-            held = await self.guard.call("measure", metrics=metrics, examples=float(found.examples))
+            named = metrics | dict.fromkeys(unusable)
+            held = await self.guard.call("measure", metrics=named, examples=float(found.examples))
             await self._release(*held)
             return "measured"
         metrics["examples"] = float(found.examples)
-        await self._tell({"state": "done", "task_id": task.id, "progress": 1.0, "metrics": metrics})
+        status = {"state": "done", "task_id": task.id, "progress": 1.0, "metrics": metrics}
+        await self._tell({**status, "detail": ", ".join(unusable)[:200]} if unusable else status)
         return "measured"
 
     async def _tell(self, status: dict[str, Any]) -> None:
