@@ -88,10 +88,10 @@ class Flower(unittest.IsolatedAsyncioTestCase):
 
     async def test_an_app_may_return_doubles_in_a_list_and_need_not_evaluate(self):
         import numpy as np
-        from flwr.app import ArrayRecord, Message, RecordDict
+        from flwr.app import ArrayRecord, Message, MetricRecord, RecordDict
         from flwr.clientapp import ClientApp
 
-        from myelin import flower
+        from myelin import MyelinError, flower
         from myelin.training import Training
 
         app = ClientApp()
@@ -99,8 +99,18 @@ class Flower(unittest.IsolatedAsyncioTestCase):
         @app.train()
         def train(message, _context):
             (slope,) = message.content["arrays"].to_numpy_ndarrays()
-            return Message(RecordDict({"arrays": ArrayRecord([slope + np.ones(1)])}), reply_to=message)
+            content = {"arrays": ArrayRecord([slope + np.ones(1)]), "metrics": MetricRecord({key: 1})}
+            return Message(RecordDict(content), reply_to=message)
 
+        home = self.enterContext(tempfile.TemporaryDirectory())
+        key = "num_examples"
+        async with Training({"slope": np.zeros(1, "f4")}, workers=1, rounds=2) as training:
+            with self.assertRaisesRegex(MyelinError, 'no "num-examples"'):
+                await asyncio.wait_for(flower.join(app, training.tokens[0], home=home), 120)
+            with self.assertRaisesRegex(MyelinError, "no usable update"):
+                _ = [result async for result in training]
+        self.assertTrue(os.listdir(home))
+        key = "num-examples"
         async with Training({"slope": np.zeros(1, "f4")}, workers=1, rounds=2) as training:
             await asyncio.wait_for(flower.join(app, training.tokens[0]), 120)
         slope = training.weights()["slope"]

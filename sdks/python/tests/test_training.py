@@ -1,8 +1,11 @@
 """``Training`` and ``work`` away from the happy path."""
 
 import asyncio
+import os
+import sys
 import tempfile
 import unittest
+from pathlib import Path
 
 import myelin
 
@@ -115,6 +118,7 @@ class OwnModel(unittest.IsolatedAsyncioTestCase):
 
         shared, alike = np.zeros(9, "f4").view(Tensor), np.zeros(9, "f4").view(Tensor)
         first = {"embedding": shared, "head": shared[:], "alike": alike}
+        first |= dict.fromkeys(["array", "same"], np.zeros(9, "f4"))
         async with Training(first, workers=1, rounds=1, epsilon=8) as training:
             await worker(training.tokens[0], add_one)
             async for _ in training:
@@ -122,6 +126,48 @@ class OwnModel(unittest.IsolatedAsyncioTestCase):
         weights = training.weights()
         self.assertEqual(weights["embedding"].tolist(), weights["head"].tolist())
         self.assertNotEqual(weights["embedding"].tolist(), weights["alike"].tolist())
+        self.assertEqual(weights["array"].tolist(), weights["same"].tolist())
+
+    async def test_a_round_names_a_metric_that_is_nan_and_a_used_token_gets_advice(self):
+        async with Training({"w": np.zeros(1)}, workers=1, rounds=1) as training:
+            async with myelin.Agent() as first:
+                await first.join(training.tokens[0], roles=["coordinator"])
+                with self.assertRaisesRegex(myelin.MyelinError, r"Agent\(home="):
+                    await worker(training.tokens[0], add_one)
+                found = Measurement(1, {"loss": float("nan"), "accuracy": 1})
+                await work(first, training.tokens[0], add_one, evaluate=lambda _: found)
+            last = [result async for result in training][-1]
+        self.assertEqual((last.unmeasured, last.metrics), (1, {"accuracy": 1}))
+        self.assertIn("no usable value for loss", str(last.reasons))
+
+    async def test_a_training_ends_with_its_killed_program_and_says_what_differs_at_the_next_start(self):
+        home = self.enterContext(tempfile.TemporaryDirectory())
+        source = f"""
+import asyncio, numpy
+from myelin.training import Training
+async def main():
+    async with Training({{"w": numpy.zeros(1)}}, workers=1, epsilon=8, home={home!r}):
+        print(flush=True)
+        await asyncio.Event().wait()
+asyncio.run(main())
+"""
+        folder = str(Path(myelin.__file__).parent.parent)
+        paths = os.pathsep.join([folder, os.environ.get("PYTHONPATH", "")])
+        pipes = {"stdout": asyncio.subprocess.PIPE, "stderr": asyncio.subprocess.PIPE}
+        program = await asyncio.create_subprocess_exec(
+            sys.executable, "-c", source, env={**os.environ, "PYTHONPATH": paths}, **pipes
+        )
+        await program.stdout.readline()
+        program.kill()
+        # The command has the same standard error, which closes when both have ended.
+        await asyncio.wait_for(program.communicate(), 120)
+        with (
+            self.assertLogs("myelin", "WARNING") as logs,
+            self.assertRaisesRegex(myelin.MyelinError, "--epsilon was 8 and is now left out"),
+        ):
+            async with Training({"w": np.ones(1)}, workers=1, home=home):
+                pass
+        self.assertIn("goes on from its stored weights", logs.output[0])
 
 
 if __name__ == "__main__":

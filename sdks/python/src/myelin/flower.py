@@ -7,7 +7,8 @@ or in a program::
     await myelin.flower.join(app, token, {"learning-rate": 0.01})
 
 What follows the token is both the run configuration and the configuration of each message, except for
-``--private``, ``--epsilon=E``, ``--fellow=ID`` and ``--account=DIR``. https://flower.ai"""
+``--home=DIR``, ``--private``, ``--epsilon=E``, ``--fellow=ID`` and ``--account=DIR``.
+https://flower.ai"""
 
 from __future__ import annotations
 
@@ -16,11 +17,13 @@ import asyncio
 import contextlib
 import importlib
 import json
+import os
 import sys
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from .agent import Agent
+from .errors import MyelinError
 from .swarm import Measurement, Task, Update, work
 
 if TYPE_CHECKING:
@@ -36,12 +39,14 @@ async def join(
     config: Mapping[str, Any] | None = None,
     *,
     name: str = "flower",
+    home: str | os.PathLike[str] | None = None,
     **options: Any,
 ) -> None:
     """Joins the coordinator that has issued the token, and works until the training ends. ``options`` are
-    those of :func:`myelin.swarm.work`, such as ``private=True``."""
+    those of :func:`myelin.swarm.work`, such as ``private=True``. With a ``home``, the worker can start
+    again with the same token."""
     client = _Client(app, config or {})
-    async with Agent(name=name) as agent:
+    async with Agent(home, name=name) as agent:
         await work(agent, token, client.train, evaluate=client.evaluate, **options)
 
 
@@ -107,7 +112,10 @@ def _identify() -> None:
 
 def _metrics_of(content: Any) -> tuple[dict[str, float], int]:
     metrics = {name: value for record in content.metric_records.values() for name, value in record.items()}
-    examples = int(metrics.pop(_EXAMPLES, 1))
+    if _EXAMPLES not in metrics:
+        message = f'the reply of the app has no "{_EXAMPLES}", which is its weight; add it to a MetricRecord'
+        raise MyelinError("LEARNING_WEIGHTS_INVALID", message, "usage")
+    examples = int(metrics.pop(_EXAMPLES))
     return {name: float(value) for name, value in metrics.items() if not isinstance(value, list)}, examples
 
 
@@ -121,6 +129,7 @@ def _value(text: str) -> Any:
 
 def main() -> None:
     parser = argparse.ArgumentParser("python -m myelin.flower MODULE:APP TOKEN", allow_abbrev=False)
+    parser.add_argument("--home")
     parser.add_argument("--private", action="store_true")
     parser.add_argument("--epsilon", type=float)
     parser.add_argument("--fellow", action="append", default=[], dest="fellows")

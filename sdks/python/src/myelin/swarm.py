@@ -2,7 +2,7 @@
 
 ::
 
-    async with myelin.Agent(name="worker") as agent:
+    async with myelin.Agent(home="worker-home") as agent:
         await myelin.swarm.work(agent, token, train)
 
 ``train`` gets a :class:`Task` with the weights of the round, and returns an :class:`Update`."""
@@ -64,10 +64,23 @@ async def work(
     guard = Guard(private, epsilon, fellows, account)
     try:
         await guard.prepare()
-        coordinator = (await agent.join(token, roles=["coordinator"]))["agent"]
+        coordinator = await _join(agent, token)
         await _serve(Worker(agent, coordinator, train, evaluate, hides_examples, guard), on_verdict, patience)
     finally:
         await guard.close()
+
+
+async def _join(agent: Agent, token: str) -> str:
+    try:
+        return str((await agent.join(token, roles=["coordinator"]))["agent"])
+    except MyelinError as error:
+        if "SESSION_TOKEN_UNKNOWN" not in str(error):
+            raise
+        mend = (
+            "a token belongs to the first agent that uses it, so a worker that may start again needs "
+            "Agent(home=FOLDER), or --home for Flower; for a new token, start the training again"
+        )
+        raise MyelinError(error.code, f"{error.message}; {mend}", error.kind) from error
 
 
 async def _serve(worker: Worker, on_verdict: Callable[[str], None], patience: float) -> None:

@@ -15,6 +15,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
+import logging
 import tempfile
 from collections.abc import AsyncIterator, Mapping
 from dataclasses import dataclass, field
@@ -26,6 +27,8 @@ from .errors import MyelinError
 
 if TYPE_CHECKING:
     import numpy as np
+
+log = logging.getLogger("myelin")
 
 _MODEL = "model.safetensors"
 _FIRST = "first.safetensors"
@@ -45,7 +48,7 @@ class Round:
     missing: int = 0
     """How many workers have given no update."""
     unmeasured: int = 0
-    """How many workers have given no measurement."""
+    """How many workers have given no measurement, or one with a metric such as NaN."""
     reasons: dict[str, str] = field(default_factory=dict)
     """Why, by the id of the agent, for each of them that has ever joined."""
     epsilon: float | None = None
@@ -96,6 +99,7 @@ class Training:
             self._process = await asyncio.create_subprocess_exec(
                 *_runtime.command(),
                 *self._words(),
+                stdin=asyncio.subprocess.PIPE,
                 stdout=asyncio.subprocess.PIPE,
                 env=_runtime.environment(),
                 limit=_LINE_BYTES_MAX,
@@ -135,7 +139,8 @@ class Training:
         return path.read_bytes() if path.exists() else None
 
     def _words(self) -> list[str]:
-        words = ["learn", "start", "--json", "--home", str(self._home), "--model", self._model()]
+        words = ["learn", "start", "--json", "--attached"]
+        words += ["--home", str(self._home), "--model", self._model()]
         for name, value in self._options.items():
             if value is not None and value is not False:
                 words += [f"--{name.replace('_', '-')}", *([] if value is True else [str(value)])]
@@ -149,6 +154,12 @@ class Training:
         if _shapes(copy.read_bytes()) != self._shapes:
             message = f"the training in {self._home} has other tensors; name another folder as home"
             raise MyelinError("CLI_HOME", message, "usage")
+        if copy.read_bytes() != self._first.read_bytes():
+            log.warning(
+                "the training in %s goes on from its stored weights, not from the given ones; "
+                "to begin with these, name another folder as home",
+                self._home,
+            )
         try:
             return str(json.loads((self._home / "training.json").read_bytes())["options"]["model"])
         except (OSError, KeyError, ValueError):
@@ -208,12 +219,14 @@ class Training:
 
 
 def _ties(weights: Mapping[str, Any]) -> dict[str, str]:
-    """The metadata that names the PyTorch tensors which are one weight, so that noise does not part them."""
+    """The metadata that names the tensors which are one weight, so that noise does not part them."""
     names: dict[object, list[str]] = {}
     for name, one in weights.items():
         if hasattr(one, "data_ptr"):
             place = (one.device, one.data_ptr(), one.dtype, tuple(one.shape), one.stride())
             names.setdefault(place, []).append(name)
+        elif getattr(one, "ndim", 0) > 0 and hasattr(one, "ctypes"):
+            names.setdefault((one.ctypes.data, one.dtype, one.shape, one.strides), []).append(name)
     ties = [tied for tied in names.values() if len(tied) > 1]
     return {"myelin.ties": json.dumps(ties)} if ties else {}
 

@@ -1,13 +1,14 @@
 // The guard of a worker as a process. Each call and each answer is a frame: the lengths of a header and of a body as
 // little-endian 32-bit numbers, the header as JSON, and the body. The first frame names the agent that signs.
 
-import { emptyBytes, MyelinError, utf8Decode, utf8Encode } from '@myelin/base'
+import { emptyBytes, type Logger, MyelinError, utf8Decode, utf8Encode } from '@myelin/base'
 import { fileStore, systemRandom } from '@myelin/base/system'
 import { usageError } from '@myelin/command'
 import { type AgentId, parseAgentId, publicKeyOf } from '@myelin/identity'
 import type { WholeTask } from '../../own-model/hiding.ts'
 import { UpdateGuard } from '../../own-model/update-guard.ts'
 import type { TrainingHost } from '../host.ts'
+import { orProgramGone } from '../swarm/parent.ts'
 import { positiveNumber } from '../swarm/privacy-options.ts'
 import type { WorkerOptions } from '../swarm/work-on-training.ts'
 import { lockTraining } from '../training-folder.ts'
@@ -26,7 +27,9 @@ type Call =
 
 type GuardOptions = Pick<WorkerOptions, 'home' | 'private' | 'epsilon' | 'fellow'>
 
-export async function serveGuard(options: GuardOptions, host: TrainingHost, signal: AbortSignal) {
+export async function serveGuard(options: GuardOptions, host: TrainingHost, stop: AbortSignal) {
+  using program = orProgramGone(stop)
+  const { signal } = program
   const { home } = options
   const input = new Input(process.stdin)
   signal.addEventListener('abort', () => process.stdin.destroy(), { once: true })
@@ -34,7 +37,7 @@ export async function serveGuard(options: GuardOptions, host: TrainingHost, sign
     const fellows = options.fellow.length === 0 ? undefined : options.fellow.map(fellowOf)
     const epsilon = positiveNumber('epsilon', options.epsilon)
     using _lock = lockTraining(home)
-    const logger = await host.stderrLogger()
+    const logger = sharingHome(await host.stderrLogger())
     await using agent = await host.createAgent({ name: 'guard', logger, ...(home && { home }) })
     using guard = await UpdateGuard.open({
       ...{ fellows, epsilon, isPrivate: options.private, random: systemRandom },
@@ -69,6 +72,16 @@ async function answer(guard: UpdateGuard, call: Call, body: Uint8Array) {
       return await guard.answer(call.kind, body, call.coordinator)
     default:
       throw usageError('this call is unknown; use a Python package of the same version')
+  }
+}
+
+/** The account may lie in the home of the worker's agent. The guard only signs with that identity. */
+function sharingHome(logger: Logger): Logger {
+  return {
+    child: (fields) => sharingHome(logger.child(fields)),
+    log: (level, event, fields) => {
+      if (event !== 'home-in-use') logger.log(level, event, fields)
+    },
   }
 }
 

@@ -25,12 +25,13 @@ export interface ModelTrainingOptions extends CoordinatorOptions {
 interface ModelTrainingParts {
   readonly host: TrainingHost
   readonly say: (line: TrainingLine) => void
+  readonly note: (text: string) => void
   readonly signal: AbortSignal
 }
 
 export async function coordinateModel(
   options: ModelTrainingOptions,
-  { host, say, signal }: ModelTrainingParts,
+  { host, say, note, signal }: ModelTrainingParts,
 ): Promise<void> {
   const [{ fileStore, systemClock, systemRandom, writeFileAtomic }, { runModelCoordinator }] =
     await Promise.all([import('@myelin/base/system'), import('../../index.ts')])
@@ -40,6 +41,11 @@ export async function coordinateModel(
   const file = await readFile(existsSync(copy) ? copy : options.model).catch((cause: Error) => {
     throw new CliError('CLI_INPUT', `cannot read ${options.model}: ${cause.message}`, { cause })
   })
+  const named = existsSync(copy) ? await readFile(options.model).catch(() => file) : file
+  if (!named.equals(file))
+    note(
+      `${options.model} has changed, but the training goes on from its stored weights; to begin anew, name another folder with --home`,
+    )
   const model = await readModel(options.model, file)
   const plan = await withStatedTies(options.plan, options.model, file)
   using _lock = (await import('../training-folder.ts')).lockTraining(home)

@@ -128,7 +128,11 @@ export class LastingTraining {
       if (given.target !== undefined) report = await this.#runTables(parts)
       else if (isOwnModel(given.model)) {
         const plan = await withModelPrivacy(modelPlanOf(given), given)
-        await coordinateModel({ ...coordinator, ...noMesh, model: given.model, plan }, parts)
+        const note = (text: string) => this.#note(text)
+        await coordinateModel(
+          { ...coordinator, ...noMesh, model: given.model, plan },
+          { ...parts, note },
+        )
       } else {
         const training = trainingValues(given, join(home, networkName))
         await coordinateTraining({ ...training, ...coordinator, ...noMesh, ...alone }, parts)

@@ -18,6 +18,7 @@ import {
   trainingHome,
   trainingHomeOption,
 } from '../../learn/training-record.ts'
+import { orProgramGone } from '../../swarm/parent.ts'
 import { wholeNumber } from '../../swarm/training-options.ts'
 
 const define: DefineCommand<TrainingHost> = defineCommand
@@ -56,6 +57,10 @@ export const learnStart = define({
       describes:
         'Let a training on tables go on with N sites if the others are lost (default: all).',
     },
+    attached: {
+      kind: 'flag',
+      describes: 'Stop when the standard input closes, or the program that started this ends.',
+    },
     listen: {
       kind: 'text',
       value: 'ADDRESS',
@@ -69,7 +74,10 @@ export const learnStart = define({
     'myelin learn start --agents 5 --private --listen /ip4/0.0.0.0/tcp/4001',
     'myelin learn start --model first.safetensors --rounds 5',
   ],
-  run: async ({ host, options, output, signal }) => {
+  run: async ({ host, options, output, signal: stop }) => {
+    using program = options.attached ? orProgramGone(stop) : undefined
+    if (options.attached) process.stdin.resume()
+    const signal = program?.signal ?? stop
     const home = options.home ?? trainingHome
     const stored = await readRecordIfAny(home)
     const given = givenOptions({
@@ -126,10 +134,22 @@ function requireContinuable(
   if (state !== 'stopped')
     throw new CliError(
       'CLI_HOME',
-      `the training in ${folder} is running; see "myelin learn status --home ${shellWord(folder)}"`,
+      `the training in ${folder} is running as process ${before.processId}; stop that, or see "myelin learn status --home ${shellWord(folder)}"`,
     )
   if (Object.keys(given).length > 0 && !isDeepStrictEqual(given, before.options)) {
-    const mend = 'leave them out to go on with it, or name another folder with --home'
-    throw usageError(`the training in ${folder} has other options; ${mend}`)
+    const mend = 'give the same or none to go on with it, or name another folder with --home'
+    const which = differences(before.options, given).join(', ')
+    throw usageError(`the training in ${folder} has other options (${which}); ${mend}`)
   }
+}
+
+function differences(
+  before: TrainingRecord['options'],
+  given: TrainingRecord['options'],
+): string[] {
+  const shown = (value: unknown) =>
+    value === undefined ? 'left out' : value === true ? 'set' : value
+  return (Object.keys({ ...before, ...given }) as (keyof typeof given)[])
+    .filter((name) => !isDeepStrictEqual(before[name], given[name]))
+    .map((name) => `--${name} was ${shown(before[name])} and is now ${shown(given[name])}`)
 }
