@@ -75,12 +75,12 @@ async function answer(guard: UpdateGuard, call: Call, body: Uint8Array) {
   }
 }
 
-/** The account may lie in the home of the worker's agent. The guard only signs with that identity. */
+/** The account may lie in the home of the worker's agent. The guard only signs with that identity, and needs no mail. */
 function sharingHome(logger: Logger): Logger {
   return {
     child: (fields) => sharingHome(logger.child(fields)),
     log: (level, event, fields) => {
-      if (event !== 'home-in-use') logger.log(level, event, fields)
+      if (event !== 'home-in-use' && event !== 'mailbox-failed') logger.log(level, event, fields)
     },
   }
 }
