@@ -126,6 +126,11 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       nodeFlags: quiet,
       needsOwnNetwork: true,
     },
+    servers: {
+      file: 'lab/faults/servers/main.ts',
+      summary: 'kill, freeze, fill and empty each kind of server that Myelin talks to',
+      nodeFlags: quiet,
+    },
     'backup-size': {
       file: 'lab/faults/backup-size/main.ts',
       summary: 'measure memory and delays while a large agent is backed up',

@@ -27,9 +27,10 @@ const host = '127.0.0.1'
 /** What one direction of a connection holds before its sender has to wait. */
 const heldBytesMax = 4 * 1024 * 1024
 
+/** A function gives a quality that changes while connections are open. */
 export async function proxyTo(
   port: number,
-  quality: WireQuality = {},
+  quality: WireQuality | (() => WireQuality) = {},
   listenPort = 0,
 ): Promise<Proxy> {
   const open = new Set<readonly Socket[]>()
@@ -65,9 +66,15 @@ function breakOff(ends: readonly Socket[]): void {
   for (const end of ends) end.resetAndDestroy()
 }
 
-function forward(from: Socket, to: Socket, quality: WireQuality): void {
-  const { delayMs = 0, jitterMs = 0, bytesPerSecond = Number.POSITIVE_INFINITY } = quality
-  if (delayMs + jitterMs === 0 && bytesPerSecond === Number.POSITIVE_INFINITY) {
+function forward(from: Socket, to: Socket, quality: WireQuality | (() => WireQuality)): void {
+  const current = () => {
+    const now = typeof quality === 'function' ? quality() : quality
+    const { delayMs = 0, jitterMs = 0, bytesPerSecond = Number.POSITIVE_INFINITY } = now
+    return { delayMs, jitterMs, bytesPerSecond }
+  }
+  const first = current()
+  const isPerfect = first.delayMs + first.jitterMs + 1 / first.bytesPerSecond === 0
+  if (isPerfect && typeof quality !== 'function') {
     from.pipe(to)
     return
   }
@@ -77,6 +84,7 @@ function forward(from: Socket, to: Socket, quality: WireQuality): void {
   // Timers of different lengths may fire out of turn, so each delivers what is due next, not what it was set for.
   const due: (() => void)[] = []
   const later = (bytes: number, deliver: () => void) => {
+    const { delayMs, jitterMs, bytesPerSecond } = current()
     const nowMs = performance.now()
     freeMs = Math.max(freeMs, nowMs) + (1000 * bytes) / bytesPerSecond
     lastMs = Math.max(lastMs, freeMs + delayMs + jitterMs * Math.random())

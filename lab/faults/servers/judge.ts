@@ -1,0 +1,102 @@
+// Plays one cell: work before, during and after the trouble, and the same demands for every row.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { describeError } from '@myelin/base'
+import { eventually, patientMs } from '@myelin/testkit'
+import type { Cell } from './cell.ts'
+import type { Scene } from './row.ts'
+
+/** A trouble lasts at least this long, and until Myelin has named its cause. */
+const troubleMsMin = 8000
+const namingMsMax = 60_000
+const recoveryMsMax = 60_000
+const callEveryMs = 1000
+const piecesAround = 3
+
+export interface Verdict {
+  readonly outcome: 'goes on' | 'says why' | 'says what is lost' | 'FAILS'
+  /** What Myelin said, or why the cell fails. */
+  readonly words: string
+}
+
+export async function judge(cell: Cell, scene: Scene): Promise<Verdict> {
+  const { trouble, named } = scene
+  const work = new Work(cell, scene)
+  const saying = (pattern: RegExp) =>
+    [...cell.said].find((line) => named.test(line) && pattern.test(line))
+  await work.confirm('before')
+  cell.said.clear()
+
+  cell.note('the trouble begins')
+  await trouble.begin()
+  const beganMs = performance.now()
+  const lastsMs = () => performance.now() - beganMs
+  const isUnnamed = () => trouble.cause !== undefined && saying(trouble.cause) === undefined
+  while (lastsMs() < troubleMsMin || (isUnnamed() && lastsMs() < patientMs(namingMsMax))) {
+    void work.attempt('during')
+    await Promise.all([sleep(callEveryMs), cell.faults()])
+  }
+  if (!(await trouble.isReal())) return fails('the trouble did not happen')
+  if (isUnnamed()) return fails(`nothing names the server and ${trouble.cause}`)
+  const cause = trouble.cause && saying(trouble.cause)
+  await trouble.end()
+  cell.note('the trouble has ended')
+
+  await work.confirm('after')
+  await within('the calls to end', () => work.pending === 0)
+  let missing: readonly string[] = []
+  const loss = () => trouble.loss && saying(trouble.loss)
+  await within('confirmed work', async () => {
+    await cell.faults()
+    missing = await scene.missing(work.confirmed)
+    return missing.length === 0 || (loss() && !missing.some((id) => id.startsWith('after')))
+  }).catch((error: unknown) => {
+    throw new Error(`${describeError(error)}: ${missing.join(', ')}`)
+  })
+  await within('health without a fault', async () => (await cell.faults()).length === 0)
+  if (missing.length > 0) return { outcome: 'says what is lost', words: loss() ?? '' }
+  if (cause !== undefined) return { outcome: 'says why', words: cause }
+  return { outcome: 'goes on', words: '' }
+}
+
+export function fails(words: string): Verdict {
+  return { outcome: 'FAILS', words }
+}
+
+class Work {
+  readonly confirmed: string[] = []
+  pending = 0
+  #count = 0
+  readonly #cell: Cell
+  readonly #scene: Scene
+
+  constructor(cell: Cell, scene: Scene) {
+    this.#cell = cell
+    this.#scene = scene
+  }
+
+  async attempt(phase: string): Promise<boolean> {
+    const id = `${phase}-${++this.#count}`
+    this.pending += 1
+    try {
+      await this.#scene.work(id)
+      this.confirmed.push(id)
+      this.#cell.note(`${id} is confirmed`)
+      return true
+    } catch (error) {
+      this.#cell.hear(`error: ${describeError(error)}`)
+      return false
+    } finally {
+      this.pending -= 1
+    }
+  }
+
+  async confirm(phase: string): Promise<void> {
+    for (let i = 0; i < piecesAround; i += 1)
+      await within(`work ${phase} the trouble`, () => this.attempt(phase))
+  }
+}
+
+function within(what: string, look: () => unknown): Promise<unknown> {
+  return eventually(look, { what, withinMs: recoveryMsMax, everyMs: 500 })
+}
