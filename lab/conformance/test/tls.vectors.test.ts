@@ -32,7 +32,7 @@ test('JA4 is that of its authors for each ClientHello, over TCP and QUIC', { ski
 
 test('keys, proofs and records are those of RFC 8448', { skip: withoutTraces }, () => {
   verifies('R118')
-  assert.deepEqual(countsOf(tls13Rfc8448), { passed: 29, skipped: 21 })
+  assert.deepEqual(countsOf(tls13Rfc8448), { passed: 43, skipped: 7 })
 })
 
 test('a trace fails if the client has another key', { skip: withoutTraces }, (t) => {

@@ -97,7 +97,6 @@ const faults: readonly (readonly [string, Changes, TlsFailure['alert']])[] = [
   ['a suite of TLS 1.2', { hello: edited(67, 0xc0) }, 'illegal_parameter'],
   ['a suite that does not exist', { hello: edited(68, 0x44) }, 'illegal_parameter'],
   ['compression', { hello: edited(69, 1) }, 'illegal_parameter'],
-  ['an older version', { hello: edited(77, 3) }, 'protocol_version'],
   [
     'a key of low order',
     { hello: (body) => serverHello(sessionIdOf(body), new Uint8Array(32)) },
@@ -133,7 +132,7 @@ const faults: readonly (readonly [string, Changes, TlsFailure['alert']])[] = [
     'illegal_parameter',
   ],
   ['extensions that are cut off', { extensions: () => Uint8Array.of(0, 4, 0) }, 'decode_error'],
-  ['no certificate', { certificate: () => new Uint8Array(4) }, 'bad_certificate'],
+  ['no certificate', { certificate: () => new Uint8Array(4) }, 'decode_error'],
   [
     'a certificate that is none',
     { certificate: () => certificateBody(new Uint8Array(99)) },
@@ -165,7 +164,7 @@ const faults: readonly (readonly [string, Changes, TlsFailure['alert']])[] = [
     'bad_certificate',
   ],
   ['a signature that is wrong', { proof: flipped }, 'decrypt_error'],
-  ['a signature of another kind', { proof: edited(0, 8) }, 'decrypt_error'],
+  ['a signature of another kind', { proof: edited(0, 8) }, 'illegal_parameter'],
   ['a handshake that was changed', { finished: flipped }, 'decrypt_error'],
   ['a Finished that is cut off', { finished: shorter }, 'decrypt_error'],
   ['messages out of order', { types: { extensions: 15 } }, 'unexpected_message'],
@@ -190,7 +189,7 @@ test('an alert tells the server what is wrong', { skip }, () => {
   const { client, hello, written } = connect()
   const changes = { hello: edited(77, 3) }
   client.receive(new ScriptedServer(credentials, changes).answer(hello))
-  assert.deepEqual(written.at(-1), Uint8Array.of(21, 3, 3, 0, 2, 2, 70))
+  assert.deepEqual(written.at(-1), Uint8Array.of(21, 3, 3, 0, 2, 2, 47))
 })
 
 /** A connection that is open, and its server. */
@@ -265,11 +264,6 @@ const after: readonly (readonly [
     'a ticket that is cut off',
     (server) => server.say(22, Uint8Array.of(4, 0, 0, 1, 0)),
     'decode_error',
-  ],
-  [
-    'a wish that does not exist',
-    (server) => server.say(22, Uint8Array.of(24, 0, 0, 1, 2)),
-    'unexpected_message',
   ],
   [
     'a message that is too long',
@@ -402,7 +396,7 @@ test('newer ECH configurations count only from a server that has proved itself',
     return [ends[0]?.alert, ends[0]?.echConfigs]
   }
   assert.deepEqual(failureWith({}), ['ech_required', echList()])
-  assert.deepEqual(failureWith({ proof: edited(0, 8) }), ['decrypt_error', undefined])
+  assert.deepEqual(failureWith({ proof: flipped }), ['decrypt_error', undefined])
 })
 
 test('an ECH configuration needs a host name and a real key', () => {

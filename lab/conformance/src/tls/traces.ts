@@ -1,6 +1,7 @@
 // The handshakes of RFC 8448, as their client sees them: each key, each proof of the server, and each record that
 // the client sends.
 
+import { createECDH } from 'node:crypto'
 import { concatBytes, emptyBytes } from '@myelin/base'
 import { X25519KeyPair } from '@myelin/crypto'
 import {
@@ -18,6 +19,7 @@ import {
   keyOfCertificate,
   RecordKey,
   RecordReader,
+  readServerShare,
   sealRecords,
 } from '@myelin/htx/tls'
 import { all, expectBytes, failed, hex, type Verdict } from '../crypto-vectors.ts'
@@ -30,11 +32,14 @@ const [alert, handshake, data] = [21, 22, 23]
 const disguise = /^140303000101/
 const finishedBytes = 36
 const bindersBytes = 35
+const messageHash = 254
+const secp256r1 = 0x17
 
-/** `first` is the trace whose ticket a resumed one uses. */
-export function checkTrace(trace: Trace, first: Trace): Verdict {
-  const psk = trace.Client_EarlyAppData === undefined ? undefined : ticketKeyOf(first)
-  const shaken = shake(trace, psk)
+/** A resumed trace uses the ticket of one of the `others`, or else the session that it has stored. */
+export function checkTrace(trace: Trace, others: readonly Trace[]): Verdict {
+  const isResumed = trace.SessionTicket !== undefined && trace.Record_NewSessionTicket === undefined
+  const psk = isResumed ? resumedKeyOf(trace, others) : undefined
+  const shaken = shake(trace, trace.PskSecret === undefined ? psk : bytesOf(trace.PskSecret))
   const { hello, before, schedule, secrets, flight } = shaken
   const read = decodeClientHello(hello)
   const proven = digest('sha256', ...before, flight.subarray(0, -finishedBytes))
@@ -47,10 +52,10 @@ export function checkTrace(trace: Trace, first: Trace): Verdict {
       flight.subarray(-32),
     ),
     checkProof(trace, before, flight),
-    // The resumed trace goes on with early data, which this client never sends.
-    psk === undefined
-      ? checkSent(trace, shaken)
-      : expectBytes('binder', new KeySchedule('sha256', psk).binder(bound), hello.subarray(-32)),
+    psk === undefined ||
+      expectBytes('binder', new KeySchedule('sha256', psk).binder(bound), hello.subarray(-32)),
+    // This client never sends early data, so its next records would be others.
+    trace.Client_EarlyAppData !== undefined || checkSent(trace, shaken),
   )
 }
 
@@ -79,26 +84,41 @@ function checkSent(trace: Trace, shaken: ReturnType<typeof shake>): Verdict {
 }
 
 function shake(trace: Trace, psk?: Uint8Array) {
-  const hello = bytesOf(trace.Record_ClientHello_1).subarray(5)
+  const message = (name: string) => bytesOf(trace[name]).subarray(5)
+  const first = message('Record_ClientHello_1')
   const serverHello = bytesOf(trace.Message_ServerHello)
-  const share = decodeServerHello(serverHello.subarray(4))?.extensions.get(51)?.subarray(4)
-  // The key is the last thing that the client draws.
-  using pair = X25519KeyPair.fromSecret(bytesOf(trace.Client_RNG_Pool).slice(-32))
-  const before = [hello, serverHello]
+  const isRetried = trace.Record_HelloRetryRequest !== undefined
+  const hello = isRetried ? message('Record_ClientHello_2') : first
+  // §4.4.1: after a retry, a message with its hash stands for the first ClientHello.
+  const standIn = concatBytes(Uint8Array.of(messageHash, 0, 0, 32), digest('sha256', first))
+  const retry = isRetried ? [standIn, message('Record_HelloRetryRequest')] : []
+  const before = [...retry, hello, serverHello]
   const schedule = new KeySchedule('sha256', psk)
-  const secrets = schedule.handshake(
-    pair.agree(share ?? emptyBytes) ?? emptyBytes,
-    digest('sha256', ...before),
-  )
+  const secrets = schedule.handshake(agree(trace, serverHello), digest('sha256', ...before))
   const flight = opened(secrets.server, trace.Record_ServerHandshakeMessages)
   const application = schedule.application(digest('sha256', ...before, flight))
   return { hello, before, schedule, secrets, flight, application }
 }
 
+function agree(trace: Trace, serverHello: Uint8Array): Uint8Array {
+  const extensions = decodeServerHello(serverHello.subarray(4))?.extensions
+  const chosen = readServerShare(extensions ?? new Map(), false)
+  if (!chosen.ok) throw new Error(`the ServerHello is refused: ${chosen.fault}`)
+  // The key is the last thing that the client draws.
+  const secret = bytesOf(trace.Client_RNG_Pool).slice(-32)
+  if (chosen.value.group === secp256r1) {
+    const curve = createECDH('prime256v1')
+    curve.setPrivateKey(secret)
+    return new Uint8Array(curve.computeSecret(chosen.value.share))
+  }
+  using pair = X25519KeyPair.fromSecret(secret)
+  return pair.agree(chosen.value.share) ?? emptyBytes
+}
+
 /** The signature covers the certificate and all before it. A server with a bare key shows no certificate. */
 function checkProof(trace: Trace, before: readonly Uint8Array[], flight: Uint8Array): Verdict {
   const message = bytesOf(trace.Message_Server_CertificateVerify)
-  if (message.length === 0 || trace.section?.startsWith('RawPublicKey')) return true
+  if (message.length === 0 || trace.section?.includes('RawPublicKey')) return true
   const [certificate] =
     decodeServerCertificate(bytesOf(trace.Message_Server_Certificate).subarray(4))?.chain ?? []
   const key = certificate && keyOfCertificate(certificate)
@@ -113,6 +133,15 @@ function checkProof(trace: Trace, before: readonly Uint8Array[], flight: Uint8Ar
     !isProofOf(key, { ...proof, scheme: 0x0401 }, hash) ||
       failed('the signature counts for another algorithm'),
   )
+}
+
+function resumedKeyOf(trace: Trace, others: readonly Trace[]): Uint8Array {
+  const issuer = others.find(
+    (other) => other.Record_NewSessionTicket && other.SessionTicket === trace.SessionTicket,
+  )
+  if (issuer !== undefined) return ticketKeyOf(issuer)
+  // Botan stores a session in DER, where the key is the first string of 32 bytes.
+  return bytesOf(/^(?:..)*?0420(.{64})/.exec(trace.Client_SessionData ?? '')?.[1])
 }
 
 function ticketKeyOf(trace: Trace): Uint8Array {

@@ -2,29 +2,22 @@
 // is to be sent and the keys for it come out. Each message decides which ones may follow it.
 
 import type { KeyObject } from 'node:crypto'
-import { concatBytes, emptyBytes, err, latin1Decode, ok, type Result } from '@myelin/base'
+import { concatBytes, emptyBytes, err, ok, type Result } from '@myelin/base'
 import { equalConstantTime, wipe } from '@myelin/crypto'
 import { type CipherSuite, RecordKey } from './cipher-suites.ts'
 import { ClientOffer } from './client-offer.ts'
 import type { TlsFault } from './faults.ts'
 import type { HandshakeConfig } from './handshake-config.ts'
-import { protocolsOf } from './hello/amend-hello.ts'
-import { isGrease } from './hello/grease.ts'
+import { isOffered, schemesOf } from './hello/amend-hello.ts'
 import { KeySchedule, type TrafficSecrets } from './key-schedule.ts'
 import { expandCertificate } from './messages/compressed-certificate.ts'
 import { encodeMessage, type HandshakeMessage } from './messages/handshake-messages.ts'
 import type { HelloExtension } from './messages/handshake-types.ts'
 import { extensionTypes, handshakeTypes } from './messages/handshake-types.ts'
-import {
-  decodeCertificate,
-  decodeCertificateRequest,
-  decodeCertificateVerify,
-  decodeEncryptedExtensions,
-  decodeProtocol,
-  decodeServerHello,
-} from './messages/server-messages.ts'
+import { decodeCertificateVerify, decodeServerHello } from './messages/server-messages.ts'
 import { readChoice } from './server-choice.ts'
-import { isProofOf, keyOfCertificate } from './server-proof.ts'
+import { checkRequest, readChain, readParameters } from './server-flight.ts'
+import { isHandshakeScheme, isProofOf, keyOfCertificate } from './server-proof.ts'
 
 interface StepKeys {
   readonly read: RecordKey
@@ -130,22 +123,12 @@ export class ClientHandshake implements Disposable {
   }
 
   #extensions({ body, whole }: HandshakeMessage): Outcome {
-    const extensions = decodeEncryptedExtensions(body)
-    if (extensions === undefined) return malformed()
-    const offered = new Set(this.#offer.hello.extensions.map(({ type }) => type))
-    if (![...extensions.keys()].every((type) => offered.has(type) && !isGrease(type)))
-      return err('extension_not_offered')
-    const chosen = extensions.get(extensionTypes.protocols)
-    const protocol = chosen && decodeProtocol(chosen)
-    this.protocol = protocol && latin1Decode(protocol)
-    if (chosen !== undefined && !protocolsOf(this.#offer.hello).includes(this.protocol ?? ''))
-      return err('choice_not_offered')
-    this.echConfigs = extensions.get(extensionTypes.encryptedClientHello)
-    for (const type of [
-      extensionTypes.applicationSettings,
-      extensionTypes.earlyApplicationSettings,
-    ])
-      if (extensions.has(type)) this.#settings = settingsMessage({ type, body: emptyBytes })
+    const parameters = readParameters(this.#offer.hello, body)
+    if (!parameters.ok) return parameters
+    const { protocol, settingsType: type, echConfigs } = parameters.value
+    this.protocol = protocol
+    this.echConfigs = echConfigs
+    if (type !== undefined) this.#settings = settingsMessage({ type, body: emptyBytes })
     this.#offer.transcript.add(whole)
     if (this.isResumed) this.#expect(handshakeTypes.finished, (message) => this.#finished(message))
     else this.#expectCertificate({ mayAsk: true })
@@ -155,15 +138,17 @@ export class ClientHandshake implements Disposable {
   #expectCertificate({ mayAsk }: { readonly mayAsk: boolean }): void {
     this.#expected = {
       [handshakeTypes.certificate]: ({ body, whole }) => this.#certificate(body, whole),
-      [handshakeTypes.compressedCertificate]: ({ body, whole }) =>
-        this.#certificate(expandCertificate(body), whole),
+      ...(isOffered(this.#offer.hello, extensionTypes.compressCertificate) && {
+        [handshakeTypes.compressedCertificate]: ({ body, whole }) =>
+          this.#certificate(expandCertificate(body), whole),
+      }),
       ...(mayAsk && {
         [handshakeTypes.certificateRequest]: ({ body, whole }) => {
-          const context = decodeCertificateRequest(body)
-          if (context === undefined) return malformed()
+          const fault = checkRequest(body)
+          if (fault !== undefined) return err(fault)
           this.#offer.transcript.add(whole)
-          const none = concatBytes(Uint8Array.of(context.length), context, new Uint8Array(3))
-          this.#reply = encodeMessage(handshakeTypes.certificate, none)
+          // An empty context, and an empty list.
+          this.#reply = encodeMessage(handshakeTypes.certificate, new Uint8Array(4))
           this.#expectCertificate({ mayAsk: false })
           return ok({})
         },
@@ -172,10 +157,12 @@ export class ClientHandshake implements Disposable {
   }
 
   #certificate(body: Uint8Array | undefined, whole: Uint8Array): Outcome {
-    const shown = body && decodeCertificate(body)
-    const key = shown && keyOfCertificate(shown.chain[0] as Uint8Array)
-    if (shown === undefined || key === undefined) return err('certificate_malformed')
-    this.refusal = this.#config.verifyServer({ ...shown, host: this.#offer.shownHost })
+    if (body === undefined) return err('certificate_malformed')
+    const shown = readChain(this.#offer.hello, body)
+    if (!shown.ok) return shown
+    const key = keyOfCertificate(shown.value.chain[0] as Uint8Array)
+    if (key === undefined) return err('certificate_malformed')
+    this.refusal = this.#config.verifyServer({ ...shown.value, host: this.#offer.shownHost })
     if (this.refusal !== undefined) return err('certificate_refused')
     this.#serverKey = key
     this.#offer.transcript.add(whole)
@@ -186,6 +173,8 @@ export class ClientHandshake implements Disposable {
   #proof({ body, whole }: HandshakeMessage): Outcome {
     const proof = decodeCertificateVerify(body)
     if (proof === undefined) return malformed()
+    if (!isHandshakeScheme(proof.scheme) || !schemesOf(this.#offer.hello).includes(proof.scheme))
+      return err('choice_not_offered')
     if (!isProofOf(this.#serverKey as KeyObject, proof, this.#offer.transcript.hash()))
       return err('proof_invalid')
     this.#offer.transcript.add(whole)

@@ -27,6 +27,16 @@ export const tlsFaults = {
     alert: 'unsupported_extension',
     reason: 'the server answered an extension that was not offered',
   },
+  extension_misplaced: {
+    alert: 'illegal_parameter',
+    reason: 'an extension is in a message where it must not be',
+  },
+  extension_missing: { alert: 'missing_extension', reason: 'a message lacks an extension' },
+  field_invalid: { alert: 'illegal_parameter', reason: 'a field has a value that is not allowed' },
+  downgrade: {
+    alert: 'illegal_parameter',
+    reason: 'the server speaks TLS 1.3, but the offer of it was removed on its way',
+  },
   share_missing: { alert: 'missing_extension', reason: 'the server has sent no key' },
   share_invalid: { alert: 'illegal_parameter', reason: 'the key of the server is not valid' },
   retry_repeated: {

@@ -27,6 +27,7 @@ export {
 } from './hello/client-hello.ts'
 export { type Fingerprint, type FingerprintOptions, fingerprintOf } from './hello/fingerprint.ts'
 export { isGrease } from './hello/grease.ts'
+export { checkClientHello, checkHelloExtension } from './hello/hello-rules.ts'
 export { isLike } from './hello/likeness.ts'
 export {
   type ChromeVersion,
@@ -39,6 +40,7 @@ export { decodeTemplate, encodeTemplate, type TemplateFileFault } from './hello/
 export { type TemplateFault, templateOf } from './hello/template-maker.ts'
 export { webSocketTemplate } from './hello/websocket-template.ts'
 export { digest, expandLabel, KeySchedule } from './key-schedule.ts'
+export { decodeProtocols } from './messages/extension-bodies.ts'
 export type { HelloExtension } from './messages/handshake-types.ts'
 export {
   decodeCertificate as decodeServerCertificate,

@@ -66,7 +66,7 @@ function open(key: RecordKey, header: Uint8Array, sealed: Uint8Array): Result<Tl
   // The type follows the content, and zeros may follow the type (§5.4).
   let end = plain.length - 1
   while (end >= 0 && plain[end] === 0) end -= 1
-  if (end < 0) return err('record_out_of_order')
+  if (end < 0 || plain[end] === recordTypes.changeCipherSpec) return err('record_out_of_order')
   if (end > recordPlainBytesMax) return err('record_too_long')
   return ok({ type: plain[end] as number, content: plain.subarray(0, end) })
 }

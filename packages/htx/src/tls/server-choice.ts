@@ -1,23 +1,30 @@
 // Checks that a server has chosen among what the ClientHello offers (RFC 8446 §4.1.3, §4.1.4).
 
-import { ByteReader, emptyBytes, equalBytes, err, hexDecode, ok, type Result } from '@myelin/base'
+import {
+  ByteReader,
+  emptyBytes,
+  equalBytes,
+  err,
+  hexDecode,
+  hexEncode,
+  ok,
+  type Result,
+} from '@myelin/base'
 import { type CipherSuite, cipherSuites } from './cipher-suites.ts'
 import type { TlsFault } from './faults.ts'
-import { type ClientHello, readNumbers } from './hello/client-hello.ts'
-import { extensionTypes } from './messages/handshake-types.ts'
+import { isOffered } from './hello/amend-hello.ts'
+import type { ClientHello } from './hello/client-hello.ts'
+import { readNumbers } from './messages/extension-bodies.ts'
+import { checkExtensions } from './messages/extension-rules.ts'
+import { extensionTypes, tls12, tls13 } from './messages/handshake-types.ts'
 import type { ServerHello } from './messages/server-messages.ts'
 
 /** SHA-256 of "HelloRetryRequest", instead of random bytes. */
 const retryRandom = hexDecode(
   'cf21ad74e59a6111be1d8c021e65b891c2a211167abb8c5e079e09e2c8a8339c',
 ) as Uint8Array
-const tls13 = 0x0304
-const { supportedVersions, keyShare, preSharedKey, encryptedClientHello } = extensionTypes
-/** The extensions that each answer may have (§4.2, RFC 9849 §7.2.1). */
-const allowedTypes: Readonly<Record<'hello' | 'retry', readonly number[]>> = {
-  hello: [supportedVersions, keyShare, preSharedKey],
-  retry: [supportedVersions, keyShare, extensionTypes.cookie, encryptedClientHello],
-}
+/** "DOWNGRD" and 0 or 1 end the random bytes of a server that could have spoken TLS 1.3. */
+const downgradeSign = /444f574e4752440[01]$/
 
 export interface ServerChoice {
   readonly suite: CipherSuite
@@ -39,21 +46,21 @@ export function readChoice(
 ): Result<ServerChoice, TlsFault> {
   const { extensions } = answer
   const isRetry = equalBytes(answer.random, retryRandom)
-  const version = numberIn(extensions.get(extensionTypes.supportedVersions))
-  if (version !== tls13) return err('version')
+  const versionBody = extensions.get(extensionTypes.supportedVersions)
+  if (versionBody === undefined)
+    return err(downgradeSign.test(hexEncode(answer.random)) ? 'downgrade' : 'version')
+  const version = numberIn(versionBody)
+  if (version !== tls13)
+    return err(version === undefined ? 'message_malformed' : 'choice_not_offered')
   const suite = offered.suites.includes(answer.suite) ? cipherSuites.get(answer.suite) : undefined
   const isSame = equalBytes(answer.sessionId, offered.sessionId) && answer.compression === 0
-  if (suite === undefined || answer.version !== offered.version || !isSame)
-    return err('choice_not_offered')
-  const wanted = new Set(offered.extensions.map(({ type }) => type))
-  if (hasTicket) wanted.add(extensionTypes.preSharedKey)
+  if (suite === undefined || answer.version !== tls12 || !isSame) return err('choice_not_offered')
   // A cookie needs no offer.
-  for (const type of extensions.keys())
-    if (!wanted.has(type) && !(isRetry && type === extensionTypes.cookie))
-      return err('extension_not_offered')
-  const allowed = allowedTypes[isRetry ? 'retry' : 'hello']
-  if (![...extensions.keys()].every((type) => allowed.includes(type)))
-    return err('choice_not_offered')
+  const isWanted = (type: number) =>
+    isOffered(offered, type) ||
+    (hasTicket && type === extensionTypes.preSharedKey) ||
+    (isRetry && type === extensionTypes.cookie)
+  if (![...extensions.keys()].every(isWanted)) return err('extension_not_offered')
   const share = readServerShare(extensions, isRetry)
   return share.ok ? ok({ ...share.value, suite, isRetry }) : share
 }
@@ -63,6 +70,8 @@ export function readServerShare(
   extensions: ReadonlyMap<number, Uint8Array>,
   isRetry: boolean,
 ): Result<Omit<ServerChoice, 'suite' | 'isRetry'>, TlsFault> {
+  const fault = checkExtensions(isRetry ? 'retry' : 'hello', extensions)
+  if (fault !== undefined) return err(fault)
   const [shareBody, psk, cookieBody] = [
     extensions.get(extensionTypes.keyShare),
     extensions.get(extensionTypes.preSharedKey),
@@ -71,9 +80,7 @@ export function readServerShare(
   const reader = new ByteReader(shareBody ?? emptyBytes)
   const group = shareBody === undefined ? undefined : reader.u16()
   const share = isRetry || shareBody === undefined ? emptyBytes : reader.bytes16()
-  const cookies = new ByteReader(cookieBody ?? Uint8Array.of(0, 0))
-  const cookie = cookies.bytes16()
-  if (!reader.isComplete || !cookies.isComplete) return err('message_malformed')
+  const cookie = cookieBody?.subarray(2) ?? emptyBytes
   // There was one ticket, with the number 0.
   if (psk !== undefined && numberIn(psk) !== 0) return err('choice_not_offered')
   if (!isRetry && group === undefined) return err('share_missing')

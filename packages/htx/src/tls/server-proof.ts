@@ -29,6 +29,10 @@ const purpose = concatBytes(
   Uint8Array.of(0),
 )
 
+export function isHandshakeScheme(scheme: number): boolean {
+  return schemes.has(scheme)
+}
+
 /** Returns undefined if the certificate cannot be read. */
 export function keyOfCertificate(der: Uint8Array): KeyObject | undefined {
   try {

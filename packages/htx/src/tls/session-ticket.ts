@@ -21,7 +21,7 @@ export interface SessionTicket {
 }
 
 export function sessionTicket(
-  { ticket, ageAdd, lifetimeMs }: NewTicket,
+  { ticket, ageAdd, lifetimeMs }: Pick<NewTicket, 'ticket' | 'ageAdd' | 'lifetimeMs'>,
   { hash, key, nowMs }: { hash: TlsHash; key: Uint8Array; nowMs: number },
 ): SessionTicket {
   const expiresMs = nowMs + lifetimeMs

@@ -10,6 +10,7 @@ import { type TlsFault, tlsFaults } from './faults.ts'
 import type { HandshakeConfig } from './handshake-config.ts'
 import { expandLabel, hashBytes } from './key-schedule.ts'
 import { idleRecordsMax, recordsPerKeyMax, ticketBytesMax } from './limits.ts'
+import { checkExtensions } from './messages/extension-rules.ts'
 import {
   encodeMessage,
   type HandshakeMessage,
@@ -138,8 +139,9 @@ export class TlsClient implements Disposable {
       return ok(undefined)
     }
     if (type === recordTypes.alert) return this.#takeAlert(content)
-    if (type === recordTypes.changeCipherSpec && !this.#handshake.isDone && content[0] === 1)
-      return this.#idleRecord()
+    const isDisguise =
+      type === recordTypes.changeCipherSpec && content.length === 1 && content[0] === 1
+    if (isDisguise && !this.#handshake.isDone && this.#messages.isBetween) return this.#idleRecord()
     if (type !== recordTypes.handshake || content.length === 0) return err('record_out_of_order')
     this.#messages.push(content)
     return this.#takeMessages()
@@ -162,7 +164,7 @@ export class TlsClient implements Disposable {
       }
       const step = this.#handshake.take(message.value)
       if (!step.ok) return step
-      if (step.value.keys !== undefined && !this.#messages.isBetween)
+      if ((step.value.keys !== undefined || step.value.isPlain) && !this.#messages.isBetween)
         return err('record_between_keys')
       this.#perform(step.value)
     }
@@ -192,9 +194,10 @@ export class TlsClient implements Disposable {
   /** Messages after the handshake (§4.6). */
   #takeLater({ type, body }: HandshakeMessage): Result<void, TlsFault> {
     if (type === handshakeTypes.newSessionTicket) return this.#takeTicket(body)
-    const [wish = 2] = body
-    if (type !== handshakeTypes.keyUpdate || body.length !== 1 || wish > 1)
-      return err('message_out_of_order')
+    if (type !== handshakeTypes.keyUpdate) return err('message_out_of_order')
+    const [wish = 0] = body
+    if (body.length !== 1) return err('message_malformed')
+    if (wish > 1) return err('field_invalid')
     if (!this.#messages.isBetween) return err('record_between_keys')
     this.#records.key = this.#records.key?.successor()
     if (wish === 1 && !this.#isClosed) this.updateKey()
@@ -204,6 +207,8 @@ export class TlsClient implements Disposable {
   #takeTicket(body: Uint8Array): Result<void, TlsFault> {
     const found = decodeNewTicket(body)
     if (found === undefined || this.#resumption === undefined) return err('message_malformed')
+    const fault = checkExtensions('ticket', found.extensions)
+    if (fault !== undefined) return err(fault)
     const { hash, secret } = this.#resumption
     const key = expandLabel(hash, secret, 'resumption', hashBytes[hash], found.nonce)
     if (found.lifetimeMs > 0 && found.ticket.length <= ticketBytesMax)

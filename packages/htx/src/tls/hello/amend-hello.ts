@@ -1,9 +1,11 @@
 // What is read from a ClientHello that was made from a template, and what changes in it before it is sent.
 
-import { ByteReader, ByteWriter, emptyBytes, latin1Decode } from '@myelin/base'
+import { ByteWriter, emptyBytes, latin1Decode } from '@myelin/base'
+import { decodeNumbers, decodeProtocols } from '../messages/extension-bodies.ts'
 import type { HelloExtension } from '../messages/handshake-types.ts'
 import { extensionTypes } from '../messages/handshake-types.ts'
-import { type ClientHello, encodeClientHello, readNumbers } from './client-hello.ts'
+import { type ClientHello, encodeClientHello } from './client-hello.ts'
+import { isGrease } from './grease.ts'
 
 const padding = { fromBytes: 256, toBytes: 512 } as const
 const extensionHeaderBytes = 4
@@ -45,15 +47,20 @@ export function encodeShare(group: number, publicKey: Uint8Array): HelloExtensio
 }
 
 export function groupsOf(hello: ClientHello): readonly number[] {
-  return readNumbers(bodyOf(hello, extensionTypes.supportedGroups).subarray(2)) ?? []
+  return decodeNumbers(bodyOf(hello, extensionTypes.supportedGroups)) ?? []
+}
+
+export function schemesOf(hello: ClientHello): readonly number[] {
+  return decodeNumbers(bodyOf(hello, extensionTypes.signatureAlgorithms)) ?? []
 }
 
 export function protocolsOf(hello: ClientHello): readonly string[] {
-  const reader = new ByteReader(bodyOf(hello, extensionTypes.protocols).subarray(2))
-  const protocols: string[] = []
-  while (reader.isValid && reader.remaining > 0)
-    protocols.push(latin1Decode(reader.take(reader.u8())))
-  return protocols
+  return decodeProtocols(bodyOf(hello, extensionTypes.protocols))?.map(latin1Decode) ?? []
+}
+
+/** GREASE is sent, but not offered: a server must not answer it (RFC 8701 §3.1). */
+export function isOffered(hello: ClientHello, type: number): boolean {
+  return !isGrease(type) && hello.extensions.some((extension) => extension.type === type)
 }
 
 function bodyOf(hello: ClientHello, type: number): Uint8Array {

@@ -2,6 +2,7 @@
 // encodes to the same bytes.
 
 import { ByteReader, ByteWriter, err, ok, type Result } from '@myelin/base'
+import { readNumbers } from '../messages/extension-bodies.ts'
 import type { HelloExtension } from '../messages/handshake-types.ts'
 import { handshakeTypes } from '../messages/handshake-types.ts'
 
@@ -37,7 +38,7 @@ export function decodeClientHello(bytes: Uint8Array): Result<ClientHello, HelloF
   const extensions: HelloExtension[] = []
   while (list.isValid && list.remaining > 0)
     extensions.push({ type: list.u16(), body: list.bytes16() })
-  if (!reader.isValid || !body.isComplete || !list.isValid || suites === undefined)
+  if (!reader.isValid || !body.isComplete || !list.isComplete || suites === undefined)
     return err('hello_malformed')
   return ok({ version, random, sessionId, suites, compressions, extensions })
 }
@@ -57,14 +58,6 @@ export function encodeClientHello(hello: ClientHello): Uint8Array {
     .u16(content.length & 0xffff)
     .put(content)
     .finish()
-}
-
-/** Returns undefined if a number is cut off. */
-export function readNumbers(bytes: Uint8Array): number[] | undefined {
-  const reader = new ByteReader(bytes)
-  const numbers: number[] = []
-  while (reader.remaining > 1) numbers.push(reader.u16())
-  return reader.isComplete ? numbers : undefined
 }
 
 function joinRecords(bytes: Uint8Array): Uint8Array {

@@ -3,8 +3,9 @@
 
 import { createHash } from 'node:crypto'
 import { ByteReader, hexEncode, latin1Decode } from '@myelin/base'
+import { readNumbers } from '../messages/extension-bodies.ts'
 import { extensionTypes } from '../messages/handshake-types.ts'
-import { type ClientHello, readNumbers } from './client-hello.ts'
+import type { ClientHello } from './client-hello.ts'
 import { isGrease } from './grease.ts'
 
 export interface Fingerprint {

@@ -3,9 +3,10 @@
 
 import { ByteReader, err, hexEncode, ok, type Result } from '@myelin/base'
 import { KeyShares } from '../key-shares.ts'
+import { readNumbers } from '../messages/extension-bodies.ts'
 import type { HelloExtension } from '../messages/handshake-types.ts'
 import { extensionTypes } from '../messages/handshake-types.ts'
-import { type ClientHello, readNumbers } from './client-hello.ts'
+import type { ClientHello } from './client-hello.ts'
 import { isGrease } from './grease.ts'
 import { passingExtensions } from './likeness.ts'
 import type { ChromeVersion, HelloTemplate } from './template.ts'

@@ -3,8 +3,9 @@
 
 import { ByteReader } from '@myelin/base'
 import { chainMax, ticketMsMax } from '../limits.ts'
+import { decodeProtocols } from './extension-bodies.ts'
 import type { HelloExtension } from './handshake-types.ts'
-import { extensionTypes } from './handshake-types.ts'
+import { extensionTypes, sessionIdBytesMax } from './handshake-types.ts'
 
 export interface ServerHello {
   readonly version: number
@@ -24,6 +25,7 @@ export function decodeServerHello(body: Uint8Array): ServerHello | undefined {
   // A server of TLS 1.2 may send none.
   const extensions = reader.remaining === 0 ? new Map() : readExtensions(reader.bytes16())
   if (!reader.isComplete || extensions === undefined) return undefined
+  if (sessionId.length > sessionIdBytesMax) return undefined
   return { version, random, sessionId, suite, compression, extensions }
 }
 
@@ -47,10 +49,8 @@ export function decodeEncryptedExtensions(body: Uint8Array): Map<number, Uint8Ar
 
 /** The one protocol that the server has chosen (RFC 7301 §3.1). */
 export function decodeProtocol(body: Uint8Array): Uint8Array | undefined {
-  const reader = new ByteReader(body)
-  const list = new ByteReader(reader.bytes16())
-  const protocol = list.take(list.u8())
-  return reader.isComplete && list.isComplete && protocol.length > 0 ? protocol : undefined
+  const protocols = decodeProtocols(body)
+  return protocols?.length === 1 ? protocols[0] : undefined
 }
 
 export interface CertificateMessage {
@@ -60,32 +60,46 @@ export interface CertificateMessage {
   readonly ocsp: Uint8Array | undefined
 }
 
-const statusRequest = 5
 const ocspStatus = 1
 
 export function decodeCertificate(body: Uint8Array): CertificateMessage | undefined {
+  const entries = decodeCertificateEntries(body)
+  return entries && certificateMessageOf(entries)
+}
+
+export interface CertificateEntry {
+  readonly der: Uint8Array
+  readonly extensions: ReadonlyMap<number, Uint8Array>
+}
+
+/** Returns undefined if the chain is longer than this client accepts. */
+export function certificateMessageOf(
+  entries: readonly CertificateEntry[],
+): CertificateMessage | undefined {
+  if (entries.length > chainMax) return undefined
+  const status = entries[0]?.extensions.get(extensionTypes.statusRequest)
+  return { chain: entries.map(({ der }) => der), ocsp: status && decodeStapledAnswer(status) }
+}
+
+export function decodeCertificateEntries(body: Uint8Array): CertificateEntry[] | undefined {
   const reader = new ByteReader(body)
   // A server's message answers no request.
   if (reader.u8() !== 0) return undefined
   const list = new ByteReader(take24(reader))
-  const chain: Uint8Array[] = []
-  let ocsp: Uint8Array | undefined
-  while (list.isValid && list.remaining > 0 && chain.length <= chainMax) {
-    chain.push(take24(list))
-    const extensions = readExtensions(list.bytes16())
-    if (extensions === undefined) return undefined
-    if (chain.length === 1) ocsp = ocspIn(extensions.get(statusRequest))
+  const entries: CertificateEntry[] = []
+  while (list.isValid && list.remaining > 0) {
+    const [der, extensions] = [take24(list), readExtensions(list.bytes16())]
+    if (der.length === 0 || extensions === undefined) return undefined
+    entries.push({ der, extensions })
   }
-  const isWhole = reader.isComplete && list.isComplete && chain.length > 0
-  return isWhole && chain.length <= chainMax ? { chain, ocsp } : undefined
+  return reader.isComplete && list.isComplete && entries.length > 0 ? entries : undefined
 }
 
-function ocspIn(body: Uint8Array | undefined): Uint8Array | undefined {
-  if (body === undefined) return undefined
+export function decodeStapledAnswer(body: Uint8Array): Uint8Array | undefined {
   const reader = new ByteReader(body)
   const isOcsp = reader.u8() === ocspStatus
   const response = take24(reader)
-  return isOcsp && reader.isComplete ? response : undefined
+  return isOcsp && reader.isComplete && response.length > 0 ? response : undefined
 }
 
 export interface CertificateProof {
@@ -99,13 +113,16 @@ export function decodeCertificateVerify(body: Uint8Array): CertificateProof | un
   return reader.isComplete ? proof : undefined
 }
 
-/** Returns the context that the answer repeats. */
-export function decodeCertificateRequest(body: Uint8Array): Uint8Array | undefined {
+export interface CertificateRequest {
+  readonly context: Uint8Array
+  readonly extensions: ReadonlyMap<number, Uint8Array>
+}
+
+export function decodeCertificateRequest(body: Uint8Array): CertificateRequest | undefined {
   const reader = new ByteReader(body)
   const context = reader.take(reader.u8())
   const extensions = readExtensions(reader.bytes16())
-  const isWhole = reader.isComplete && extensions?.has(extensionTypes.signatureAlgorithms)
-  return isWhole ? context : undefined
+  return reader.isComplete && extensions !== undefined ? { context, extensions } : undefined
 }
 
 export interface NewTicket {
@@ -113,6 +130,7 @@ export interface NewTicket {
   readonly ageAdd: number
   readonly nonce: Uint8Array
   readonly ticket: Uint8Array
+  readonly extensions: ReadonlyMap<number, Uint8Array>
 }
 
 export function decodeNewTicket(body: Uint8Array): NewTicket | undefined {
@@ -123,7 +141,7 @@ export function decodeNewTicket(body: Uint8Array): NewTicket | undefined {
   const ticket = reader.bytes16()
   const extensions = readExtensions(reader.bytes16())
   const isWhole = reader.isComplete && ticket.length > 0 && extensions !== undefined
-  return isWhole ? { lifetimeMs, ageAdd, nonce, ticket } : undefined
+  return isWhole ? { lifetimeMs, ageAdd, nonce, ticket, extensions } : undefined
 }
 
 export function take24(reader: ByteReader): Uint8Array {
