@@ -1,6 +1,6 @@
 // C2SP x509-limbo: chains that validators have got wrong, each with the verdict that it should get.
 
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import {
   CertificateVerifier,
@@ -9,7 +9,9 @@ import {
   isForServer,
   type PemLabel,
   type Rulebook,
+  readPublicSuffixes,
   type ServerName,
+  type ServerNameOptions,
 } from '@myelin/identity/x509'
 import { failed, judge, readJson, skipped, type Verdict } from './crypto-vectors.ts'
 import type { Suite } from './suite.ts'
@@ -21,6 +23,7 @@ interface PeerName {
 
 interface Testcase {
   readonly id: string
+  readonly description: string
   readonly features: readonly string[]
   readonly validation_kind: 'SERVER' | 'CLIENT'
   readonly trusted_certs: readonly string[]
@@ -48,13 +51,8 @@ const documents: readonly (readonly [begin: string, rules: Rulebook])[] = [
   ['webpki::', 'browser'],
 ]
 
-/** What is left out, by the begin of the case's name, with the rule that is not applied. */
-const leftOut: ReadonlyMap<string, string> = new Map([
-  [
-    'webpki::san::public-suffix-private-namespace-wildcard-san',
-    'Baseline Requirements §3.2.2.6, public suffixes: not applied, see docs/reference/certificate-rules.md',
-  ],
-])
+/** Where Debian and Fedora keep the list. */
+export const publicSuffixesPath = '/usr/share/publicsuffix/public_suffix_list.dat'
 
 export const x509Limbo: Suite = {
   name: 'x509-limbo',
@@ -62,14 +60,21 @@ export const x509Limbo: Suite = {
   *run(directory) {
     const path = join(directory, file)
     if (!existsSync(path)) return
+    const isPublicSuffix = existsSync(publicSuffixesPath)
+      ? readPublicSuffixes(readFileSync(publicSuffixesPath, 'utf8'))
+      : undefined
     for (const testcase of readJson<{ testcases: readonly Testcase[] }>(path).testcases)
-      yield judge(file, testcase.id, () => check(testcase))
+      yield judge(file, testcase.id, () => check(testcase, { isPublicSuffix }))
   },
 }
 
-function check(testcase: Testcase): Verdict {
-  for (const [begin, reason] of leftOut) if (testcase.id.startsWith(begin)) return skipped(reason)
-  const fault = faultOf(testcase)
+function check(testcase: Testcase, suffixes: ServerNameOptions): Verdict {
+  const fault = faultOf(testcase, suffixes)
+  const needsList = testcase.features.includes('pedantic-public-suffix-wildcard')
+  if (fault === undefined && needsList && suffixes.isPublicSuffix === undefined)
+    return skipped(
+      `no list of public suffixes in ${publicSuffixesPath}, see docs/reference/certificate-rules.md`,
+    )
   const isExpected = (fault === undefined) === (testcase.expected_result === 'SUCCESS')
   return (
     isExpected || failed(fault === undefined ? 'accepted, must be refused' : `refused: ${fault}`)
@@ -77,17 +82,18 @@ function check(testcase: Testcase): Verdict {
 }
 
 /** Why the product refuses the chain; undefined where it accepts it. */
-function faultOf(testcase: Testcase): string | undefined {
+function faultOf(testcase: Testcase, suffixes: ServerNameOptions): string | undefined {
   const { id, crls, max_chain_depth: depth, expected_peer_name: name } = testcase
   const nowMs = Date.parse(testcase.validation_time ?? timeOfOthers)
   // An anchor that cannot be read is no anchor.
   const anchors = testcase.trusted_certs.flatMap(certificatesOf).filter(isCertificate)
+  const rules = rulebookOf(testcase)
   const verifier = new CertificateVerifier({
     clock: { wallMs: () => nowMs },
     anchors,
     policy: {
       profile: 'plain',
-      rules: documents.findLast(([begin]) => id.startsWith(begin))?.[1] ?? 'usual',
+      rules,
       needsListedCommonName: id.startsWith('webpki::cn::'),
       ...(depth === null ? {} : { intermediatesMax: depth }),
     },
@@ -100,9 +106,17 @@ function faultOf(testcase: Testcase): string | undefined {
   if (!verified.ok) return verified.fault
   const names = [...(name === null ? [] : [name]), ...(testcase.expected_peer_names ?? [])]
   const { leaf } = verified.value
-  return names.every((expected) => isForServer(leaf, serverName(expected)))
+  return names.every((expected) =>
+    isForServer(leaf, serverName(expected), rules === 'browser' ? suffixes : {}),
+  )
     ? undefined
     : 'another name'
+}
+
+/** A case about lists that rests on a rule of the CA/Browser Forum says so in its description. */
+function rulebookOf({ id, description }: Testcase): Rulebook {
+  if (id.startsWith('crl::') && /^CABF /m.test(description)) return 'browser'
+  return documents.findLast(([begin]) => id.startsWith(begin))?.[1] ?? 'usual'
 }
 
 const kinds = { DNS: 'dns', IP: 'ip', RFC822: 'email' } as const

@@ -10,6 +10,7 @@ import {
   type RevocationMode,
 } from '@myelin/identity/x509'
 import { failed, judge, readJson, type Verdict } from './crypto-vectors.ts'
+import { policiesOf } from './policy-model.ts'
 import type { CaseOutcome, Suite } from './suite.ts'
 
 interface PathCase {
@@ -43,28 +44,8 @@ function compare(fault: string | undefined, isValid: boolean): Verdict {
 
 const nistTime = Date.UTC(2018, 3, 1, 9, 30, 33)
 
-/**
- * The tests of policies have a verdict for each set of policies that one may ask for. NIST gives the policies that hold
- * for the whole path; those are the only ones that a path can be asked for.
- */
-const nistPolicies: ReadonlyMap<string, readonly number[]> = new Map([
-  ['test34', [1]],
-  ['test35', []],
-  ['test37', []],
-  ['test38', []],
-  ['test40', []],
-  ['test41', []],
-  ['test43', []],
-  ['test44', []],
-  ['test46', [1]],
-  ['test47', []],
-  ['test49', [1, 2]],
-  ['test50', [1, 2, 3]],
-  ['test52', [3]],
-  ['test53', [1, 2, 3]],
-])
-/** In these an authority asks for a policy by itself. */
-const nistExplicit: ReadonlySet<string> = new Set(['test46', 'test47'])
+/** No certificate names it. */
+const otherPolicy = '2.999.1'
 
 export const nistPkits: Suite = {
   name: 'x509-nist-pkits',
@@ -74,31 +55,24 @@ export const nistPkits: Suite = {
     if (!existsSync(expectedPath)) return
     const expected = readJson<Readonly<Record<string, string>>>(expectedPath)
     for (const [name, status] of Object.entries(expected)) {
-      const path = nistCase(directory, name)
-      const policies = nistPolicies.get(name)
-      yield judge(name, name, () =>
-        policies === undefined
-          ? compare(faultOf(path), status === 'Verified')
-          : checkPolicies(path, policies, nistExplicit.has(name)),
-      )
+      yield judge(name, name, () => {
+        const path = nistCase(directory, name)
+        return status === 'Verified' ? checkPolicies(path) : compare(faultOf(path), false)
+      })
     }
   },
 }
 
-function checkPolicies(
-  path: PathCase,
-  held: readonly number[],
-  isAlwaysExplicit: boolean,
-): Verdict {
-  for (const wanted of [undefined, 1, 2, 3]) {
+/** A path that is valid but for its policies has a verdict for each policy that one may ask for. */
+function checkPolicies(path: PathCase): Verdict {
+  const model = policiesOf(path.leaf, path.others)
+  if (model === undefined) return compare(faultOf(path), true)
+  for (const wanted of [undefined, otherPolicy, ...model.named]) {
     for (const isExplicit of [false, true]) {
-      const policies = wanted === undefined ? undefined : [`2.16.840.1.101.3.1.48.${wanted}`]
-      const isHeld = wanted === undefined ? held.length > 0 : held.includes(wanted)
-      const policy = { ...path.policy, policies, isExplicit }
-      const verdict = compare(
-        faultOf({ ...path, policy }),
-        isHeld || !(isExplicit || isAlwaysExplicit),
-      )
+      const policies = wanted === undefined ? undefined : [wanted]
+      const fault = faultOf({ ...path, policy: { ...path.policy, policies, isExplicit } })
+      if (fault !== undefined && fault !== 'certificate_policy') return compare(fault, true)
+      const verdict = compare(fault, model.isValid(wanted, isExplicit))
       if (verdict !== true) return verdict
     }
   }

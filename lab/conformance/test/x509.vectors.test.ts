@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict'
+import { existsSync } from 'node:fs'
 import { test } from 'node:test'
 import { sharedPath, skipWithout, verifies } from '@myelin/testkit'
 import { collect, tally } from '../src/report.ts'
 import { suites } from '../src/suites.ts'
+import { publicSuffixesPath } from '../src/x509-limbo.ts'
 
 async function run(name: string) {
   const suite = await suites.get(name)?.()
@@ -12,11 +14,12 @@ async function run(name: string) {
   return { passed: count('passed'), skipped: count('skipped') }
 }
 
-test('157 chains of x509-limbo get its verdict; one needs the list of public suffixes', {
+test('the 158 chains of x509-limbo get its verdict; one needs a list of public suffixes', {
   skip: skipWithout('vectors/x509-limbo'),
 }, async () => {
   verifies('R176')
-  assert.deepEqual(await run('x509-limbo'), { passed: 157, skipped: 1 })
+  const skipped = existsSync(publicSuffixesPath) ? 0 : 1
+  assert.deepEqual(await run('x509-limbo'), { passed: 158 - skipped, skipped })
 })
 
 test('the 51 paths of NIST get its verdict, under every set of policies that one can ask for', {

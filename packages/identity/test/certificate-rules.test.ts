@@ -152,7 +152,18 @@ test('an authority says what its key is for, where it is asked to the letter (§
   const silent = { extensions: [constraints] }
   const verdicts = ['verified', 'issuance_key_usage', 'issuance_key_usage']
   await expect({ region: silent }, ...verdicts)
-  await expect({ root: silent }, ...verdicts)
+  await expect({ root: silent }, 'verified', 'verified', 'issuance_key_usage')
+})
+
+test('browsers take distribution points that are URIs and nothing else (BR §7.1.2.11.2)', async () => {
+  const pointing = (...names: AltName[]) => {
+    const point = der.sequence(der.explicit(0, der.explicit(0, ...names.map(generalName))))
+    const points = extension(extensionOids.crlDistributionPoints, der.sequence(point), false)
+    return leaf(altNames(host), server, signs, points)
+  }
+  const uri: AltName = ['uri', 'http://example.org/list.crl']
+  await expect(pointing(uri), 'verified')
+  await expect(pointing(uri, host), 'verified', 'verified', 'browser_distribution_point')
 })
 
 test('a certificate names the key of its issuer as that one does, where it is asked to the letter', async () => {

@@ -91,7 +91,13 @@ export {
   spiffeUri,
 } from './certificate/network-name.ts'
 export type { Rulebook } from './certificate/rulebook.ts'
-export { hostName, isForServer, type ServerName } from './certificate/server-name.ts'
+export {
+  hostName,
+  isForServer,
+  readPublicSuffixes,
+  type ServerName,
+  type ServerNameOptions,
+} from './certificate/server-name.ts'
 export {
   checkPublicKey,
   checkSignature,

@@ -19,10 +19,20 @@ export interface ServerName {
 const label = '[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?'
 const hostForm = new RegExp(`^(?=.{1,253}$)${label}(?:\\.${label})*$`, 'i')
 
+/** What `isForServer` may know besides the name. */
+export interface ServerNameOptions {
+  /**
+   * Whether anyone can register names directly below a domain, such as `co.uk`. A wildcard there
+   * stands for no host (Baseline Requirements §3.2.2.6). By default only top-level domains count.
+   */
+  readonly isPublicSuffix?: ((domain: string) => boolean) | undefined
+}
+
 /** Whether the certificate is valid for the name. */
 export function isForServer(
   { subjectAltNames = [] }: Certificate,
   { kind, value }: ServerName,
+  { isPublicSuffix }: ServerNameOptions = {},
 ): boolean {
   const names = subjectAltNames.filter((name) => name.kind === kind)
   if (kind === 'ip') {
@@ -30,8 +40,25 @@ export function isForServer(
     if (address === undefined) return false
     return names.some((name) => name.kind === 'ip' && equalBytes(name.value, address))
   }
-  const isMatch = kind === 'dns' ? isHostMatch : isMailboxMatch
-  return names.some((name) => typeof name.value === 'string' && isMatch(name.value, value))
+  const isMatch = (given: string) =>
+    kind === 'dns' ? isHostMatch(given, value, isPublicSuffix) : isMailboxMatch(given, value)
+  return names.some((name) => typeof name.value === 'string' && isMatch(name.value))
+}
+
+/** Returns `isPublicSuffix` for a text in the format of the Public Suffix List (publicsuffix.org). */
+export function readPublicSuffixes(list: string): (domain: string) => boolean {
+  const rules = new Set<string>()
+  for (const [, mark = '', name = ''] of list.matchAll(/^(!|\*\.)?([^\s/]+)/gm)) {
+    // The list is in Unicode, and certificates have A-labels.
+    const url = `http://${name}`
+    if (URL.canParse(url)) rules.add(mark + new URL(url).hostname)
+  }
+  return (given) => {
+    const domain = given.toLowerCase()
+    const dot = domain.indexOf('.')
+    if (rules.has(`!${domain}`)) return false
+    return dot < 0 || rules.has(domain) || rules.has(`*${domain.slice(dot)}`)
+  }
 }
 
 /** Returns a host name or address in the form that certificates use. */
@@ -41,13 +68,17 @@ export function hostName(host: string): GeneralName {
 }
 
 /** `*.example.org` stands for exactly one label (§6.3). */
-function isHostMatch(pattern: string, host: string): boolean {
+function isHostMatch(
+  pattern: string,
+  host: string,
+  isPublicSuffix?: (domain: string) => boolean,
+): boolean {
   if (!hostForm.test(host)) return false
   const [wanted, given] = [host.toLowerCase(), pattern.toLowerCase()]
   if (!given.startsWith('*.')) return hostForm.test(given) && given === wanted
   const base = given.slice(2)
   // A pattern for a whole top-level domain is never accepted.
-  if (!hostForm.test(base) || !base.includes('.')) return false
+  if (!hostForm.test(base) || !base.includes('.') || isPublicSuffix?.(base)) return false
   return wanted.slice(wanted.indexOf('.') + 1) === base && wanted.includes('.')
 }
 

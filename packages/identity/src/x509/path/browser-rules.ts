@@ -20,6 +20,8 @@ export type BrowserRuleFault =
   | 'browser_names'
   /** A root names its issuer by more than the key, or names another key. */
   | 'browser_key_identifier'
+  /** A distribution point has more or other than URIs. */
+  | 'browser_distribution_point'
   /** The key is neither RSA nor ECDSA. */
   | 'browser_key'
   /** The common name does not exactly match one of the alternative names. */
@@ -31,6 +33,7 @@ export function checkBrowserRules(path: readonly Certificate[]): BrowserRuleFaul
   if (!path.every(({ keyAlgorithm }) => keyOids.has(keyAlgorithm.oid))) return 'browser_key'
   if (anchor.extendedKeyUsage !== undefined || !hasServerPurpose(leaf)) return 'browser_purpose'
   if (!hasRootKeyId(anchor)) return 'browser_key_identifier'
+  if (!path.slice(0, -1).every(hasPlainPoints)) return 'browser_distribution_point'
   return hasServerNames(leaf) ? undefined : 'browser_names'
 }
 
@@ -59,6 +62,17 @@ function hasRootKeyId(anchor: Certificate): boolean {
   const { keyId, issuer, serialNumber } = authorityKeyId
   const isOwn = keyId !== undefined && subjectKeyId !== undefined && equalBytes(keyId, subjectKeyId)
   return isOwn && issuer === undefined && serialNumber === undefined
+}
+
+/** §7.1.2.11.2. */
+function hasPlainPoints({ crlDistributionPoints = [] }: Certificate): boolean {
+  return crlDistributionPoints.every(
+    ({ name, reasons, crlIssuer }) =>
+      name?.kind === 'full' &&
+      name.names.every(({ kind }) => kind === 'uri') &&
+      reasons === undefined &&
+      crlIssuer === undefined,
+  )
 }
 
 /** §7.1.2.7.12. */

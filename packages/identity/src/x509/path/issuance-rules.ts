@@ -60,7 +60,10 @@ export function checkIssuance(
   const isAuthority = certificate.basicConstraints?.isAuthority === true
   const isSigner = certificate.keyUsage?.includes('keyCertSign') === true
   if (!hasRightCriticality(certificate, isAuthority)) return 'issuance_criticality'
-  if (rulebook !== 'usual' && !hasRightUsage(certificate)) return 'issuance_key_usage'
+  // RFC 5280 asks nothing of an anchor's key usage unless it has one (§6.1.1 d, §6.3.3 f).
+  const isSilentAnchor = isAnchor && isAuthority && certificate.keyUsage === undefined
+  const needsUsage = rulebook === 'browser' || (rulebook === 'rfc5280' && !isSilentAnchor)
+  if (needsUsage && !hasRightUsage(certificate)) return 'issuance_key_usage'
   if (rulebook === 'rfc5280') {
     const fault = checkToTheLetter(certificate, isAnchor)
     if (fault !== undefined) return fault
