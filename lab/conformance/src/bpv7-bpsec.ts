@@ -20,6 +20,7 @@ import {
   sealTarget,
   securityContexts,
 } from '@myelin/dtn'
+import { withStandardBlocks } from './bpv7-drafts.ts'
 import {
   all,
   expectBytes,
@@ -66,7 +67,15 @@ export const bpv7Bpsec: Suite = {
 
 function checkBundle(bytes: Uint8Array): Verdict {
   const decoded = decodeBundle(bytes)
-  if (!decoded.ok) return failed(`refused: ${decoded.fault}`)
+  if (!decoded.ok) {
+    // All but the form of its blocks is checked before a bundle of a draft is skipped.
+    const standard = withStandardBlocks(bytes)
+    if (standard === undefined) return failed(`refused: ${decoded.fault}`)
+    return all(
+      checkBundle(standard),
+      skipped('its blocks break RFC 9171 §4.1 or §4.3.2, see docs/reference/bundle-formats.md'),
+    )
+  }
   const extensions = readExtensions(decoded.value)
   if (typeof extensions === 'string') return failed(`extensions refused: ${extensions}`)
   return expectBytes('encoding', encodeBundle(decoded.value), bytes)

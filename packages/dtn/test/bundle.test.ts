@@ -100,6 +100,19 @@ test('endpoints have one form', () => {
   for (const [endpoint, node] of nodes) assert.equal(nodeOf(endpoint), node)
 })
 
+test('an id in the form of the drafts is read and passed on as it came, but never made', () => {
+  const read = (rest: string) => readEndpoint(new CborReader(encodeCbor([1, rest])))
+  assert.equal(read('n2/inbox'), 'dtn:n2/inbox')
+  for (const rest of ['', 'none', '/n2', 'n 2']) assert.equal(read(rest), undefined, rest)
+  const writer = new ByteWriter()
+  writeEndpoint(writer, 'dtn:n2/inbox')
+  assert.deepEqual(writer.finish(), encodeCbor([1, 'n2/inbox']))
+  assert.equal(plainEndpoint('dtn:n2/inbox'), 'dtn://n2/inbox')
+  assert.deepEqual([nodeOf('dtn:n2/inbox'), nodeOf('dtn:n')], ['dtn://n2/', 'dtn://n/'])
+  const destination = 'dtn:n2/inbox'
+  assert.throws(() => createBundle({ ...options, destination }), { code: 'DTN_BUNDLE' })
+})
+
 test('both forms of an ipn endpoint are read, mean the same, and are written as they came', () => {
   // RFC 9758 has these for ipn:977000.100.1: two numbers as programs before it write them, and three.
   const forms = [

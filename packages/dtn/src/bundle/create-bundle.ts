@@ -2,7 +2,7 @@
 
 import { type Block, blockTypes, type CrcType, crcTypes, payloadNumber } from './block.ts'
 import type { Bundle } from './bundle.ts'
-import { type Endpoint, nobody } from './endpoint.ts'
+import { type Endpoint, nobody, requireEndpoint } from './endpoint.ts'
 import { type Extensions, withExtensions } from './extension-blocks.ts'
 import { bundleFlags, type CreationTimestamp } from './primary-block.ts'
 
@@ -30,6 +30,7 @@ export function createBundle(options: BundleOptions): Bundle {
   const { source, destination, created, lifetimeMs, payload } = options
   // §4.3.1: without an integrity block, the primary block has a checksum.
   const { reportTo = nobody, crc = crcTypes.crc32c, extensions = {} } = options
+  for (const endpoint of [source, destination, reportTo]) requireEndpoint(endpoint)
   const flags = (options.flags ?? 0) | (source === nobody ? bundleFlags.wholeOnly : 0)
   const primary = { flags, crc, destination, source, reportTo, created, lifetimeMs }
   const block: Block = {

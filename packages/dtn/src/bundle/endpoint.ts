@@ -26,6 +26,8 @@ const schemes = { dtn: 1, ipn: 2 } as const
  * name.
  */
 const dtnForm = /^\/\/[!-.0-~]+(?:\/[!-~]*)?$/
+/** Drafts of the RFC had no slashes before the name, and programs of that time write `dtn:node/demux`. */
+const draftForm = /^[!-.0-~]+(?:\/[!-~]*)?$/
 const ipnForm = /^(?:(0|[1-9]\d{0,9})\.)?(0|[1-9]\d{0,19})\.(0|[1-9]\d{0,19})$/
 const u32Max = 2n ** 32n - 1n
 const u64Max = 2n ** 64n - 1n
@@ -36,6 +38,25 @@ export function isEndpoint(text: string): text is Endpoint {
   const rest = text.slice(4)
   if (text.startsWith('dtn:')) return rest.length <= endpointBytesMax && dtnForm.test(rest)
   return text.startsWith('ipn:') && numbersOf(rest) !== undefined
+}
+
+/** The id of its node, with three more slashes, has to be within the bound too. */
+function isOfDraft(endpoint: string): boolean {
+  if (!endpoint.startsWith('dtn:') || endpoint === nobody) return false
+  const rest = endpoint.slice(4)
+  return rest.length + 3 <= endpointBytesMax && draftForm.test(rest)
+}
+
+/** Returns an id that was read in the form of the drafts in that of the RFC, and any other as it is. */
+export function standardEndpoint(endpoint: Endpoint): Endpoint {
+  return isOfDraft(endpoint) ? `dtn://${endpoint.slice(4)}` : endpoint
+}
+
+/** Throws `DTN_BUNDLE` if `isEndpoint` refuses the id. */
+export function requireEndpoint(endpoint: Endpoint): void {
+  if (isEndpoint(endpoint)) return
+  const text = 'an endpoint must have the form dtn://node/demux, ipn:node.service or dtn:none'
+  throw new DtnError('DTN_BUNDLE', text, { kind: 'usage' })
 }
 
 /** Returns the allocator (0 if there is none) with the node as one number, and the service. */
@@ -49,7 +70,7 @@ function numbersOf(rest: string): readonly [node: bigint, service: bigint] | und
 
 /** Returns one text for each endpoint, so that equal endpoints can be compared. */
 export function plainEndpoint(endpoint: Endpoint): Endpoint {
-  if (!endpoint.startsWith('ipn:')) return endpoint
+  if (!endpoint.startsWith('ipn:')) return standardEndpoint(endpoint)
   const numbers = numbersOf(endpoint.slice(4))
   return numbers === undefined ? endpoint : `ipn:${numbers[0]}.${numbers[1]}`
 }
@@ -68,8 +89,9 @@ export function nodeOf(endpoint: Endpoint): Endpoint {
     const plain = plainEndpoint(endpoint)
     return `${plain.slice(0, plain.indexOf('.'))}.0` as Endpoint
   }
-  const end = endpoint.indexOf('/', 6)
-  return `${end < 0 ? endpoint : endpoint.slice(0, end)}/` as Endpoint
+  const standard = standardEndpoint(endpoint)
+  const end = standard.indexOf('/', 6)
+  return `${end < 0 ? standard : standard.slice(0, end)}/` as Endpoint
 }
 
 /** Returns undefined for a malformed id. The reader may or may not have a fault then. */
@@ -86,15 +108,12 @@ export function readEndpoint(reader: CborReader): Endpoint | undefined {
   if (scheme !== schemes.dtn) return undefined
   if (reader.peekMajor() === majorTypes.uint) return reader.uint() === 0 ? nobody : undefined
   const rest = reader.text(endpointBytesMax)
-  return dtnForm.test(rest) ? `dtn:${rest}` : undefined
+  return dtnForm.test(rest) || isOfDraft(`dtn:${rest}`) ? `dtn:${rest}` : undefined
 }
 
-/** Throws `DTN_BUNDLE` if `isEndpoint` refuses the id. */
+/** Throws `DTN_BUNDLE` for an id that `readEndpoint` would refuse. */
 export function writeEndpoint(writer: ByteWriter, endpoint: Endpoint): void {
-  if (!isEndpoint(endpoint)) {
-    const text = 'an endpoint must have the form dtn://node/demux, ipn:node.service or dtn:none'
-    throw new DtnError('DTN_BUNDLE', text, { kind: 'usage' })
-  }
+  requireEndpoint(standardEndpoint(endpoint))
   writeArray(writer, 2)
   const rest = endpoint.slice(4)
   if (endpoint.startsWith('ipn:')) {

@@ -3,7 +3,7 @@
 // comes, and their rate is limited.
 
 import { type Clock, TokenBucket } from '@myelin/base'
-import { type Endpoint, nobody, nodeOf } from '../bundle/endpoint.ts'
+import { type Endpoint, nobody, nodeOf, standardEndpoint } from '../bundle/endpoint.ts'
 import { bundleFlags, dtnEpochMs } from '../bundle/primary-block.ts'
 import { encodeStatusReport, type ReportEvent, type ReportReason } from '../bundle/status-report.ts'
 import { reportsPerSecondMax } from '../limits.ts'
@@ -51,6 +51,6 @@ export class Reports {
       created,
       fragment: fragment && { offset: fragment.offset, bytes: payloadBytes },
     })
-    return { to: reportTo, payload }
+    return { to: standardEndpoint(reportTo), payload }
   }
 }
