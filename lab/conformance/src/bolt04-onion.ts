@@ -1,6 +1,6 @@
 // Onions and blinded routes of Lightning (BOLT 4), made and opened at each node.
 
-import { existsSync } from 'node:fs'
+import { globSync } from 'node:fs'
 import { join } from 'node:path'
 import { concatBytes, emptyBytes } from '@myelin/base'
 import {
@@ -13,6 +13,7 @@ import {
   openLightningOnion,
   withLength,
 } from '@myelin/privacy/sphinx'
+import { returnedFailure } from './bolt04-failure.ts'
 import { all, expectBytes, failed, hex, judge, readJson, type Verdict } from './crypto-vectors.ts'
 import type { CaseOutcome, Suite } from './suite.ts'
 
@@ -20,20 +21,26 @@ import type { CaseOutcome, Suite } from './suite.ts'
 const records = { sealed: 10, pathKey: 12, messageSealed: 4 } as const
 const onionBytes = 1366
 
-const files: Readonly<Record<string, (file: string, path: string) => Iterable<CaseOutcome>>> = {
-  'onion-test.json': plainOnion,
-  'route-blinding-test.json': blindedRoutes,
-  'blinded-payment-onion-test.json': blindedPayment,
-  'blinded-onion-message-onion-test.json': blindedMessage,
+/** Each kind of file, by a field that the kinds before it do not have. */
+const kinds: Readonly<Record<string, (file: string, path: string) => Iterable<CaseOutcome>>> = {
+  errorpacket: returnedFailure,
+  onionmessage: blindedMessage,
+  unblind: blindedRoutes,
+  decrypt: blindedPayment,
+  decode: plainOnion,
 }
 
 export const bolt04Onion: Suite = {
   name: 'bolt04-onion',
-  describes: 'onions with payloads of any length, and blinded routes',
+  describes: 'onions with payloads of any length, their failures, and blinded routes',
   *run(directory) {
-    for (const [file, run] of Object.entries(files)) {
+    for (const file of globSync('*.json', { cwd: directory }).sort()) {
       const path = join(directory, file)
-      if (existsSync(path)) yield* run(file, path)
+      const fields = readJson<object>(path)
+      const run = Object.entries(kinds).find(([field]) => field in fields)?.[1]
+      if (run !== undefined) yield* run(file, path)
+      else if ('generate' in fields)
+        yield judge(file, 'all', () => failed('an unknown kind of file'))
     }
   },
 }

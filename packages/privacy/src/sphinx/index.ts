@@ -26,6 +26,12 @@ export {
   sphinxHeaderBytes,
 } from './katzenpost.ts'
 export {
+  createLightningFailure,
+  type LightningFailure,
+  openLightningFailure,
+  passLightningFailure,
+} from './lightning-failure.ts'
+export {
   createLightningOnion,
   type LightningFault,
   type LightningHop,

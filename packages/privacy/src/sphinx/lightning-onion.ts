@@ -90,7 +90,11 @@ export function openLightningOnion(
   return ok({ payload, onion: concatBytes(Uint8Array.of(0), nextKey, rest, nextMac) })
 }
 
-function shareSecrets(path: readonly LightningHop[], secret: Uint8Array): Uint8Array[] | undefined {
+/** The secret that the sender shares with each node. */
+export function shareSecrets(
+  path: readonly Pick<LightningHop, 'publicKey'>[],
+  secret: Uint8Array,
+): Uint8Array[] | undefined {
   const secrets: Uint8Array[] = []
   let own = secret
   for (const { publicKey } of path) {
@@ -122,7 +126,7 @@ export function keyOf(purpose: string, secret: Uint8Array): Uint8Array {
   return hmac('sha256', utf8Encode(purpose), secret)
 }
 
-function stream(key: Uint8Array, length: number): Uint8Array {
+export function stream(key: Uint8Array, length: number): Uint8Array {
   return chacha20(key, new Uint8Array(12), new Uint8Array(length))
 }
 
