@@ -38,11 +38,18 @@ function check(one: Case): Verdict {
   const isValue =
     one.diagnostic === undefined
       ? isDeepStrictEqual(asJson(value), one.decoded)
-      : diagnose(value) === one.diagnostic
+      : diagnose(value) === withoutEncoding(one.diagnostic)
   return all(
     isValue || failed(`decodes to ${diagnose(value)}`),
     !one.roundtrip || expectBytes('encoding', encodeCbor(value), bytes),
   )
+}
+
+/** The notation also tells how a value was written: in chunks, or with which length (§8.1). */
+function withoutEncoding(diagnostic: string): string {
+  return diagnostic
+    .replace(/\(_ ([^()]*)\)/g, (_, chunks: string) => chunks.replace(/', h'|", "/g, ''))
+    .replace(/([[{])_ /g, '$1')
 }
 
 function asJson(value: CborValue): unknown {
@@ -59,7 +66,8 @@ function diagnose(value: CborValue): string {
   if (value instanceof Uint8Array) return `h'${hexEncode(value)}'`
   if (value instanceof CborSimple) return `simple(${value.value})`
   if (value instanceof CborTag) return `${value.tag}(${diagnose(value.value)})`
-  if (value instanceof CborFloat) return value.value.toFixed(1)
+  if (value instanceof CborFloat)
+    return Number.isInteger(value.value) ? value.value.toFixed(1) : String(value.value)
   if (typeof value === 'string') return JSON.stringify(value)
   if (Array.isArray(value)) return `[${value.map(diagnose).join(', ')}]`
   if (value instanceof Map) {

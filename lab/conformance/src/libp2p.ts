@@ -19,6 +19,9 @@ interface CertificateCase {
 
 const files = { keys: 'keys.json', certificates: 'tls-certs.json' } as const
 const message = new TextEncoder().encode('libp2p')
+const keyTypes = { rsa: 0, ed25519: 1, secp256k1: 2 } as const
+/** What SEC 1 §C.4 puts around a private key of secp256k1. */
+const sec1 = { head: hex('302e0201010420'), curve: hex('a00706052b8104000a') }
 
 export const libp2p: Suite = {
   name: 'libp2p',
@@ -41,19 +44,23 @@ export const libp2p: Suite = {
 
 /** A public key is read; what a private one signs is genuine to the public one beside it. */
 function checkKey(name: string, keys: Readonly<Record<string, string>>): Verdict {
-  const key = decodePeerKey(hex(keys[name.replace('private', 'public')] ?? ''))
+  const key = decodePeerKey(hex(keys[name.replace('private', 'public')]?.toLowerCase() ?? ''))
   if (!key.ok) return failed(`refused: ${key.fault}`)
   if (!name.includes('private')) return true
-  const signature = signWith(hex(keys[name] ?? ''))
+  const signature = signWith(hex(keys[name]?.toLowerCase() ?? ''))
   return key.value.verify(message, signature) || failed('its signature is refused')
 }
 
-/** Agents have no private keys of these forms, so this is the suite's own: seed, PKCS#1 or SEC 1, behind the key type. */
+/** Agents have no private keys of these forms, so this is the suite's own: seed, PKCS#1, SEC 1 or a bare number, behind the key type. */
 function signWith(encoded: Uint8Array): Uint8Array {
   const data = encoded.subarray(encoded.length < 0x80 + 4 ? 4 : 5)
-  if (encoded[1] === 1) return Ed25519KeyPair.fromSeed(data.subarray(0, 32)).sign(message)
-  const type = encoded[1] === 0 ? 'pkcs1' : 'sec1'
-  return sign('sha256', message, createPrivateKey({ key: Buffer.from(data), format: 'der', type }))
+  if (encoded[1] === keyTypes.ed25519)
+    return Ed25519KeyPair.fromSeed(data.subarray(0, 32)).sign(message)
+  const type = encoded[1] === keyTypes.rsa ? 'pkcs1' : 'sec1'
+  const key = Buffer.concat(
+    encoded[1] === keyTypes.secp256k1 ? [sec1.head, data, sec1.curve] : [data],
+  )
+  return sign('sha256', message, createPrivateKey({ key, format: 'der', type }))
 }
 
 function checkCertificate({ certificate_der_hex: text, peerId }: CertificateCase): Verdict {

@@ -12,12 +12,15 @@ import type { CaseOutcome, Suite } from './suite.ts'
 /** Settings of etcd that Myelin does not have, with the reason. */
 const missingSettings: Readonly<Record<string, string>> = {
   'disable-conf-change-validation':
-    'leaders always check changes of members: without that, two majorities could decide separately',
+    'leaders always check changes of members: without that, two majorities could decide separately, see docs/decisions/0029-raft.md',
 }
+
+const stayingLeader = 'a leader that is removed always steps down, see docs/decisions/0029-raft.md'
 
 /** Where the output may differ: what is replaced on both sides before they are compared, and why that is equivalent. */
 const equivalents: readonly (readonly [RegExp, string, string])[] = [
   [/^(INFO|DEBUG|WARN|ERROR) .*$/gm, '', 'log lines are for people'],
+  [/^<empty majority quorum>/gm, '', 'the drawing of a quorum without voters'],
   [/^ok$/gm, '', 'a command without output'],
   [/EntryConfChange\b/g, 'EntryConfChangeV2', 'there is one form of entry for changes of members'],
   [
@@ -83,17 +86,33 @@ function* runCluster(file: string, commands: readonly Command[]): Generator<Case
     yield judge(file, nameOf(command), () => {
       if (missing !== undefined) return skipped(missingSettings[missing] ?? missing)
       if (command.name === 'log-level') isQuiet = command.plain[0] === 'none'
+      if (cluster.hasLostLeader) return skipped(stayingLeader)
       const lines = cluster.run(command)
+      if (cluster.hasLostLeader) {
+        // Up to the point at which the leader steps down, the output has to be the same.
+        const before = compare(beforeStepDown(lines), command.expected, { isStart: true })
+        return before === true || isQuiet ? skipped(stayingLeader) : before
+      }
       const isSilent = isQuiet || command.named.get('log-level')?.[0] === 'none'
       return isSilent || compare(lines, command.expected)
     })
   }
 }
 
-function compare(actual: readonly string[], expected: readonly string[]): Verdict {
+/** Leaves out the turn in which a node says that it leads no more, with its two lines of heading. */
+function beforeStepDown(lines: readonly string[]): readonly string[] {
+  const at = lines.lastIndexOf('Lead:0 State:StateFollower')
+  return at < 0 ? lines : lines.slice(0, Math.max(0, at - 2))
+}
+
+function compare(
+  actual: readonly string[],
+  expected: readonly string[],
+  { isStart = false } = {},
+): Verdict {
   const [ours, theirs] = [normalize(actual), normalize(expected)]
   const at = ours.findIndex((line, i) => line !== theirs[i])
-  if (at < 0 && ours.length === theirs.length) return true
+  if (at < 0 && (isStart || ours.length === theirs.length)) return true
   const place = at < 0 ? ours.length : at
   return failed(`"${ours[place] ?? ''}" in place of "${theirs[place] ?? ''}"`)
 }

@@ -20,10 +20,17 @@ export class ScriptedCluster {
   readonly #nodes: ScriptedNode[] = []
   /** Election timeouts that the script asks for, by node. */
   readonly #timeouts: ReadonlyMap<string, number>
+  /** The nodes without etcd's setting `step-down-on-removal`. */
+  readonly #staying: ScriptedNode[] = []
   #onTheWay: Delivery[] = []
 
   constructor(timeouts: ReadonlyMap<string, number>) {
     this.#timeouts = timeouts
+  }
+
+  /** Whether a leader has stepped down that the script wants to go on after its removal. */
+  get hasLostLeader(): boolean {
+    return this.#staying.some(({ hasSteppedDown }) => hasSteppedDown)
   }
 
   run(command: Command): readonly string[] {
@@ -63,7 +70,12 @@ export class ScriptedCluster {
       case 'report-unreachable':
         return quietly(() => node().raft.unreachable(second))
       case 'compact':
-        return quietly(() => node().raft.log.compact(node().snapshot))
+        node().raft.log.compact(node().snapshot, node().snapshot.index - Number(second))
+        return describeLog(node())
+      case 'transfer-leadership': {
+        const [from = '', to = ''] = [named.get('from')?.[0], named.get('to')?.[0]]
+        return quietly(() => this.#node(from).raft.transfer(to))
+      }
       case 'send-snapshot':
         return this.#sendSnapshot(node(), second)
       case 'status':
@@ -77,8 +89,12 @@ export class ScriptedCluster {
         })
       case 'raft-log':
         return describeLog(node())
-      default:
+      case 'log-level':
+      case 'set-randomized-election-timeout':
+      case '_breakpoint':
         return []
+      default:
+        throw new Error(`the command ${name} is unknown`)
     }
   }
 
@@ -114,7 +130,9 @@ export class ScriptedCluster {
         patience: timeout / electionTicks - 1,
       }
       const step = (message: Message) => this.#node(message.to).raft.step(message)
-      this.#nodes.push(new ScriptedNode(id, setup, step))
+      const node = new ScriptedNode(id, setup, step)
+      this.#nodes.push(node)
+      if (!isSet('step-down-on-removal')) this.#staying.push(node)
     }
     return []
   }
@@ -236,11 +254,10 @@ function describeProgress(progress: Progress, isOwn: boolean): string {
   return parts.join(' ')
 }
 
-function describeLog({ raft: { log } }: ScriptedNode): readonly string[] {
-  const { firstIndex, last } = log
-  if (last.index < firstIndex)
-    return [`log is empty: first index=${firstIndex}, last index=${last.index}`]
-  return log.slice(firstIndex, last.index).map(describeEntry)
+function describeLog({ raft, written }: ScriptedNode): readonly string[] {
+  const first = raft.log.firstIndex
+  if (written.length > 0) return written.map(describeEntry)
+  return [`log is empty: first index=${first}, last index=${first - 1}`]
 }
 
 function quietly(act: () => void): readonly string[] {

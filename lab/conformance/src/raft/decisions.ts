@@ -86,7 +86,8 @@ const changeKinds: Readonly<Record<string, MemberChange['kind']>> = {
 }
 
 export function parseChanges(text: string): readonly MemberChange[] {
-  return [...text.matchAll(/([vlru])(\d+)/g)].map(([, letter = '', node = '']) => ({
+  // In etcd the number 0 stands for no node, and a change of it is ignored. Myelin's ids are texts.
+  return [...text.matchAll(/([vlru])([1-9]\d*)/g)].map(([, letter = '', node = '']) => ({
     kind: changeKinds[letter] as MemberChange['kind'],
     node,
   }))

@@ -19,18 +19,23 @@ export function parseScript(text: string): readonly Command[] {
   const commands: Command[] = []
   for (let at = 0; at < lines.length; at += 1) {
     const start = lines[at] as string
-    if (start === '' || start.startsWith('#')) continue
+    if (start.trim() === '' || start.startsWith('#')) continue
     const divider = lines.indexOf('----', at)
     if (divider < 0) break
-    const blank = lines.indexOf('', divider)
-    const end = blank < 0 ? lines.length : blank
+    // Output with empty lines in it stands between two pairs of dividers.
+    const isFenced = lines[divider + 1] === '----'
+    const from = divider + (isFenced ? 2 : 1)
+    const found = isFenced
+      ? lines.findIndex((line, i) => i >= from && line === '----' && lines[i + 1] === '----')
+      : lines.indexOf('', divider)
+    const end = found < 0 ? lines.length : found
     commands.push({
       line: at + 1,
       ...parseArguments(start),
       input: lines.slice(at + 1, divider),
-      expected: lines.slice(divider + 1, end),
+      expected: lines.slice(from, end),
     })
-    at = end
+    at = isFenced ? end + 1 : end
   }
   return commands
 }

@@ -60,8 +60,12 @@ export class ScriptedNode {
   #state: string
   /** What the node had to write last. */
   #hardState: HardState | undefined
+  /** The entries on the disk, which may be behind those of the core. */
+  #written: readonly Entry[] = []
   readonly appendWork: Work[] = []
   readonly applyWork: Work[] = []
+  /** Whether it has given up the lead because it is no voter any more. */
+  hasSteppedDown = false
 
   constructor(id: string, setup: NodeSetup, step: (message: Message) => void) {
     const { voters, learners, index, options, isAsync, patience } = setup
@@ -96,6 +100,11 @@ export class ScriptedNode {
     return this.raft.log.snapshot
   }
 
+  /** What the disk has after the last snapshot. */
+  get written(): readonly Entry[] {
+    return this.#written.filter(({ index }) => index >= this.raft.log.firstIndex)
+  }
+
   /** Does what the core asks for. Returns what that was, and what is on its way to others. */
   handleReady(): { lines: string[]; sent: Delivery[] } {
     const { raft } = this
@@ -116,6 +125,7 @@ export class ScriptedNode {
     const head = `Ready MustSync=${ready.mustSync}:`
     const lines = parts.length === 0 ? ['<empty Ready>'] : [head, ...parts]
     if (!this.#isAsync) {
+      this.#write(ready)
       this.#apply(ready.committed)
       raft.saved(ready)
       const index = ready.committed.at(-1)?.index ?? ready.snapshot?.index
@@ -145,7 +155,7 @@ export class ScriptedNode {
       const deliver = one === last ? () => this.raft.saved(ready) : () => {}
       return one.isLocal ? { ...one, deliver } : one
     })
-    this.appendWork.push({ lines, answers: work, run: () => {} })
+    this.appendWork.push({ lines, answers: work, run: () => this.#write(ready) })
     return withAnswers(lines, answers)
   }
 
@@ -164,10 +174,17 @@ export class ScriptedNode {
     return { to: this.id, type, lines, isLocal: true, deliver }
   }
 
+  #write({ snapshot, entries }: Ready): void {
+    const from = snapshot === undefined ? (entries[0]?.index ?? Number.POSITIVE_INFINITY) : 0
+    this.#written = [...this.#written.filter(({ index }) => index < from), ...entries]
+  }
+
   #apply(entries: readonly Entry[]): void {
     const { raft } = this
     for (const { term, index, content } of entries) {
+      const wasLeader = raft.role === 'leader'
       if (content.kind === 'members') raft.changeMembers(content.change)
+      this.hasSteppedDown ||= wasLeader && raft.role !== 'leader'
       raft.log.snapshot = { term, index, members: raft.members }
     }
   }
