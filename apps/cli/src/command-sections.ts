@@ -33,7 +33,7 @@ export const commandSections: readonly CommandSection[] = [
   ),
   section('experimental', 'Coding agents', 'connect, team, dashboard, mcp, lease'),
   section('experimental', 'Jobs and pools of workers', 'job, work, anycast, services'),
-  section('experimental', 'Other languages and protocols', 'door, a2a, bridge'),
+  section('experimental', 'Other languages and protocols', 'door, a2a, bridge, install'),
   section('experimental', 'Groups and shared state', 'group, vault, cluster, claim'),
   section('experimental', 'Security', 'ca, enrol, keys, policy, audit, compliance, sbom'),
   section('experimental', 'Networks', 'topology, firewall, bundle'),

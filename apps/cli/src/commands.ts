@@ -85,6 +85,7 @@ const own: Readonly<Record<string, CommandEntry['load']>> = {
   'audit export': async () => (await import('./commands/audit/export.ts')).auditExport,
   'audit witness': async () => (await import('./commands/audit/witness.ts')).auditWitness,
   'audit forget': async () => (await import('./commands/audit/forget.ts')).auditForget,
+  install: async () => (await import('./commands/install.ts')).install,
   sbom: async () => (await import('./commands/sbom.ts')).sbom,
   version: async () => (await import('./commands/version.ts')).version,
   'config check': async () => (await import('./commands/config/check.ts')).configCheck,

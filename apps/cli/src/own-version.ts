@@ -7,6 +7,7 @@ import { findPackageJSON } from 'node:module'
 interface Manifest {
   readonly version: string
   readonly bundleDependencies?: readonly string[]
+  readonly peerDependencies?: Readonly<Record<string, string>>
 }
 
 /** The version of this command. */
@@ -19,7 +20,10 @@ export function isBundled(name: string): boolean {
   return ownManifest().bundleDependencies?.includes(name) ?? false
 }
 
-function ownManifest(): Manifest {
-  const path = findPackageJSON(import.meta.url) ?? 'package.json'
-  return JSON.parse(readFileSync(path, 'utf8')) as Manifest
+export function ownManifestPath(): string {
+  return findPackageJSON(import.meta.url) ?? 'package.json'
+}
+
+export function ownManifest(): Manifest {
+  return JSON.parse(readFileSync(ownManifestPath(), 'utf8')) as Manifest
 }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, utimesSync } from 'node:fs'
+import { chmodSync, mkdtempSync, readdirSync, rmSync, utimesSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -10,7 +10,7 @@ import type { Finding } from '../src/doctor/finding.ts'
 import { judgeClock, judgeNode } from '../src/doctor/machine.ts'
 import { judgeMulticast } from '../src/doctor/multicast.ts'
 import { judgeFirewall, judgePort, judgeReach, placeOf } from '../src/doctor/network.ts'
-import { judgePackages, optionalPackages } from '../src/doctor/packages.ts'
+import { judgePackages } from '../src/doctor/packages.ts'
 import { listenFault } from '../src/doctor/probes.ts'
 import { judgeQuic } from '../src/doctor/quic.ts'
 
@@ -108,7 +108,7 @@ test('an optional package is a fault only where the configuration uses it', () =
   )
   const [finding, ...others] = load({ listen: ['/ip4/0.0.0.0/udp/0/quic-v1'] })
   assert.deepEqual([finding?.state, others], ['fault', []])
-  assert.match(finding?.mend ?? '', /^npm install @chainsafe\/libp2p-quic@\d/)
+  assert.match(finding?.mend ?? '', /^myelin install quic/)
 })
 
 test('what speaks QUIC is named, with the reasons why nothing better does', () => {
@@ -122,22 +122,7 @@ test('what speaks QUIC is named, with the reasons why nothing better does', () =
   assert.match(byPackage.says, /@chainsafe\/libp2p-quic.*not post-quantum.*too old/)
   const none = judgeQuic({ reasons }, false)
   assert.equal(none.state, 'warning')
-  assert.match(none.mend ?? '', /npm install @chainsafe\/libp2p-quic@\d/)
-})
-
-test('the packages to install are those that the packages of Myelin name', () => {
-  const packages = join(import.meta.dirname, '../../../packages')
-  const named = new Set(
-    readdirSync(packages).flatMap((name) => {
-      const text = readFileSync(join(packages, name, 'package.json'), 'utf8')
-      const { peerDependencies = {} } = JSON.parse(text) as {
-        peerDependencies?: Record<string, string>
-      }
-      return Object.entries(peerDependencies).map(([one, version]) => `${one}@${version}`)
-    }),
-  )
-  for (const one of optionalPackages.flatMap(({ install }) => install))
-    assert.ok(named.has(one), one)
+  assert.match(none.mend ?? '', /myelin install quic/)
 })
 
 interface Report {

@@ -12,6 +12,7 @@ export async function loadOptional<Module>(
   } catch (cause) {
     const isMissing = (cause as NodeJS.ErrnoException).code === 'ERR_MODULE_NOT_FOUND'
     if (!isMissing) throw cause
-    throw bridgeError(`this bridge needs a package; install it with: npm install ${name}`, cause)
+    const part = name === 'mqtt' ? name : 'nats'
+    throw bridgeError(`this bridge needs the package ${name}; run: myelin install ${part}`, cause)
   }
 }

@@ -29,13 +29,12 @@ export class EngineError extends MyelinError<EngineErrorCode> {}
  */
 export async function loadClient<Client>(
   load: () => Promise<Client>,
-  packages: readonly string[],
+  part: 'nats' | 'redis',
 ): Promise<Client> {
   try {
     return await load()
   } catch (cause) {
-    const names = packages.join(' ')
-    const message = `this engine needs ${names}; run npm install ${names}`
+    const message = `this engine needs a client library; run: myelin install ${part}`
     throw new EngineError('ENGINE_PACKAGE', message, { cause, kind: 'usage' })
   }
 }

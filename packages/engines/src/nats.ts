@@ -39,13 +39,12 @@ export interface NatsOptions {
  * `ENGINE_UNREACHABLE`.
  */
 export async function nats(options: NatsOptions): Promise<MailEngine> {
-  const names = ['@nats-io/transport-node@3.4.0', '@nats-io/jetstream@3.4.0']
   const client = await loadClient(
     async () => ({
       ...(await import('@nats-io/transport-node')),
       ...(await import('@nats-io/jetstream')),
     }),
-    names,
+    'nats',
   )
   const { url, user, password, replicas = 1 } = options
   let connection: NatsConnection | undefined

@@ -56,10 +56,7 @@ export class RedisConnection implements Disposable {
 
   /** Connects to the server. Throws `ENGINE_PACKAGE` or `ENGINE_UNREACHABLE`. */
   static async open(options: ConnectionOptions): Promise<RedisConnection> {
-    const { createClient, ErrorReply } = await loadClient(
-      () => import('@redis/client'),
-      ['@redis/client@6.3.1'],
-    )
+    const { createClient, ErrorReply } = await loadClient(() => import('@redis/client'), 'redis')
     const { url, user, password, logger, clock, tls, retryMsMax: maxMs = 5_000 } = options
     const client = createClient({
       url,

@@ -51,7 +51,6 @@ action connect appliesTo {
 `
 
 const packageName = '@cedar-policy/cedar-wasm'
-const packageVersion = '4.13.0'
 let engines = 0
 
 export type LoadCedar = () => Promise<typeof Cedar>
@@ -81,8 +80,8 @@ async function loaded(load: LoadCedar): Promise<typeof Cedar> {
   try {
     return await load()
   } catch (cause) {
-    const mend = `run npm install ${packageName}@${packageVersion}, or leave out the Cedar policies`
-    const message = `Cedar policies need the package ${packageName} ${packageVersion}; ${mend}`
+    const mend = 'leave them out, or run: myelin install cedar'
+    const message = `Cedar policies need the package ${packageName}; ${mend}`
     throw new GuardError('GUARD_ENGINE', message, { cause, kind: 'usage' })
   }
 }

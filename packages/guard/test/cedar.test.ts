@@ -52,7 +52,7 @@ test('policies that mean nothing are refused when the engine is made, with what 
 
 test('without its package Cedar says which command installs it', async () => {
   const missing = () => Promise.reject(new Error('not found'))
-  const message = /run npm install @cedar-policy\/cedar-wasm@4\.13\.0/
+  const message = /run: myelin install cedar/
   await assert.rejects(cedarEngine('', missing), { code: 'GUARD_ENGINE', message })
 })
 

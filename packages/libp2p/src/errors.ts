@@ -49,12 +49,12 @@ export const libp2pPackages: readonly string[] = [
  */
 export async function loadLibp2p<Module>(
   load: () => Promise<Module>,
-  names: readonly string[] = libp2pPackages,
+  part: 'libp2p' | 'quic' | 'upnp' = 'libp2p',
 ): Promise<Module> {
   try {
     return await load()
   } catch (cause) {
-    const message = `libp2p is not installed; run npm install ${names.join(' ')}`
+    const message = `packages of libp2p are not installed; run: myelin install ${part}`
     throw new Libp2pError('LIBP2P_PACKAGE', message, { cause, kind: 'usage' })
   }
 }

@@ -114,16 +114,12 @@ async function transportsOf(config: P2PConfig, parts: SwarmParts) {
     return circuitRelayTransport()(components)
   })
   if (!config.listenAddresses.some((address) => address.includes('/quic-v1'))) return all
-  const names = ['@chainsafe/libp2p-quic@2.1.1']
-  const { quic } = await loadLibp2p(() => import('@chainsafe/libp2p-quic'), names)
+  const { quic } = await loadLibp2p(() => import('@chainsafe/libp2p-quic'), 'quic')
   return [...all, quic()]
 }
 
 async function loadUpnp() {
-  const { uPnPNAT } = await loadLibp2p(
-    () => import('@libp2p/upnp-nat'),
-    ['@libp2p/upnp-nat@4.0.28'],
-  )
+  const { uPnPNAT } = await loadLibp2p(() => import('@libp2p/upnp-nat'), 'upnp')
   // Otherwise the port is announced only after several other nodes have tried it, which a small
   // swarm does not have.
   return uPnPNAT({ autoConfirmAddress: true })

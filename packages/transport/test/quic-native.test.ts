@@ -26,7 +26,7 @@ test('where the package is missing the error names the command that installs it'
   }
   await assert.rejects(loadQuic(missing), (error) => {
     assert.ok(isCode('TRANSPORT_UNAVAILABLE')(error))
-    assert.match(String(error), /npm install @chainsafe\/libp2p-quic@2\.1\.1/)
+    assert.match(String(error), /myelin install quic/)
     return true
   })
 })

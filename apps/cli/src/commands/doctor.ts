@@ -16,7 +16,7 @@ import { judgeNat } from '../doctor/nat.ts'
 import { judgeFirewall, judgePort, judgeReach, type Place, placeOf } from '../doctor/network.ts'
 import { listenFault, outputOf } from '../doctor/probes.ts'
 import type { CliHost } from '../host.ts'
-import { isBundled } from '../own-version.ts'
+import { isInstalled, quicPackage } from '../install/optional-parts.ts'
 
 const define: DefineCommand<CliHost> = defineCommand
 
@@ -30,7 +30,7 @@ export const doctor = define({
   options: agentOptions,
   examples: ['myelin doctor', 'myelin doctor --home ./alice --json'],
   run: async ({ host, options, environment, output }) => {
-    const { judgePackages, quicPackage } = await import('../doctor/packages.ts')
+    const { judgePackages } = await import('../doctor/packages.ts')
     const { examineQuic } = await import('../doctor/quic.ts')
     const { settings, finding } = await settingsOf({ options, environment })
     const home = settings && (await examineHome(settings))
@@ -131,16 +131,6 @@ async function isSynchronized(): Promise<boolean | undefined> {
   const shown = await outputOf('timedatectl', ['show', '--property=NTPSynchronized', '--value'])
   if (!('text' in shown)) return undefined
   return { yes: true, no: false }[shown.text.trim()]
-}
-
-function isInstalled(name: string): boolean {
-  if (isBundled(name)) return true
-  try {
-    import.meta.resolve(name)
-    return true
-  } catch {
-    return false
-  }
 }
 
 function hostsOf(): string[] {

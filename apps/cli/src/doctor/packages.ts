@@ -1,43 +1,38 @@
 // Checks the optional packages: which are installed, and which of them the configuration needs.
 
-import { libp2pPackages } from '@myelin/libp2p'
 import type { Configuration } from '@myelin/node'
+import { optionalParts, type PartName } from '../install/optional-parts.ts'
 import type { Finding } from './finding.ts'
 
 interface OptionalPackage {
   readonly feature: string
-  /** The packages with the versions that this build is tested with. */
-  readonly install: readonly string[]
+  readonly part: PartName
   isNeeded(configuration: Configuration): boolean
 }
 
 const engine = (pattern: RegExp) => (configuration: Configuration) =>
   pattern.test(configuration.relay.engine ?? '')
 
-export const quicPackage = '@chainsafe/libp2p-quic'
-/** The package with its version, as npm installs it. */
-export const quicInstall = `${quicPackage}@2.1.1`
-
-export const optionalPackages: readonly OptionalPackage[] = [
+const optionalPackages: readonly OptionalPackage[] = [
   {
     feature: 'QUIC',
-    install: [quicInstall],
+    part: 'quic',
     isNeeded: ({ listen, peers }) => [...listen, ...peers].some((one) => one.includes('/quic')),
   },
   {
     feature: 'libp2p',
-    install: libp2pPackages,
+    part: 'libp2p',
     isNeeded: ({ libp2p, discovery }) => libp2p.isOn || discovery.use.includes('dht'),
   },
   {
     feature: 'NATS',
-    install: ['@nats-io/transport-node@3.4.0', '@nats-io/jetstream@3.4.0'],
+    part: 'nats',
     isNeeded: engine(/^(?:nats|tls):/),
   },
-  { feature: 'Redis', install: ['@redis/client@6.3.1'], isNeeded: engine(/^rediss?:/) },
+  { feature: 'Redis', part: 'redis', isNeeded: engine(/^rediss?:/) },
   {
     feature: 'Cedar',
-    install: ['@cedar-policy/cedar-wasm@4.13.0'],
+    part: 'cedar',
     isNeeded: ({ access }) => access.cedarFile !== undefined,
   },
 ]
@@ -47,14 +42,11 @@ export function judgePackages(
   configuration: Configuration | undefined,
   isThere: (name: string) => boolean,
 ): Finding[] {
-  const missing = optionalPackages.filter(
-    ({ install }) =>
-      !install.every((written) => isThere(written.slice(0, written.lastIndexOf('@')))),
-  )
+  const missing = optionalPackages.filter(({ part }) => !optionalParts[part].every(isThere))
   const needed = missing.filter((one) => configuration !== undefined && one.isNeeded(configuration))
-  const faults = needed.map(({ feature, install }): Finding => {
+  const faults = needed.map(({ feature, part }): Finding => {
     const says = `the configuration uses ${feature}, which is not installed`
-    return { about: 'packages', state: 'fault', says, mend: `npm install ${install.join(' ')}` }
+    return { about: 'packages', state: 'fault', says, mend: `myelin install ${part}` }
   })
   if (faults.length > 0) return faults
   const names = missing.map(({ feature }) => feature).join(', ')

@@ -2,8 +2,8 @@
 
 import type { Configuration } from '@myelin/node'
 import { findQuicOpenssl, type QuicOpensslFound } from '@myelin/transport'
+import { quicPackage } from '../install/optional-parts.ts'
 import type { Finding } from './finding.ts'
-import { quicInstall, quicPackage } from './packages.ts'
 
 const about = 'QUIC'
 
@@ -32,6 +32,6 @@ export function judgeQuic(found: QuicOpensslFound, hasPackage: boolean): Finding
     const says = `the package ${quicPackage}, whose own encryption is not post-quantum: ${reasons}`
     return { about, state: 'ok', says }
   }
-  const mend = `install OpenSSL 3.5.10 or newer, or run: npm install ${quicInstall}`
+  const mend = 'install OpenSSL 3.5.10 or newer, or run: myelin install quic'
   return { about, state: 'warning', says: `not available: ${reasons}`, mend }
 }

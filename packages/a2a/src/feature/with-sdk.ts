@@ -9,7 +9,7 @@ export async function withSdk<Module>(load: () => Promise<Module>): Promise<Modu
   } catch (cause) {
     const { code, message = '' } = cause as NodeJS.ErrnoException
     if (code !== 'ERR_MODULE_NOT_FOUND' || !message.includes('@a2a-js')) throw cause
-    const mend = 'this command needs a package; install it with: npm install @a2a-js/sdk@1.3.0'
+    const mend = 'this command needs the package @a2a-js/sdk; run: myelin install a2a'
     throw new CliError('CLI_INPUT', mend, { cause })
   }
 }

@@ -62,7 +62,7 @@ export class NatsLink implements AsyncDisposable {
   /** It does not connect yet. Throws `ENGINE_PACKAGE`. */
   static async load(address: StoreAddress, parts: LinkParts): Promise<NatsLink> {
     const load = () => import('@nats-io/transport-node')
-    return new NatsLink(await loadClient(load, ['@nats-io/transport-node@3.4.0']), address, parts)
+    return new NatsLink(await loadClient(load, 'nats'), address, parts)
   }
 
   /** What a new stream should have. */

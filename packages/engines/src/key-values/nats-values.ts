@@ -13,7 +13,7 @@ import { checkKey, isRevision } from './trouble.ts'
 /** Throws `ENGINE_PACKAGE` if the client is missing. It connects with the first question. */
 export async function natsValues(address: StoreAddress, clock: Clock): Promise<KeyValues> {
   const load = () => import('@nats-io/transport-node')
-  const client = await loadClient(load, ['@nats-io/transport-node@3.4.0'])
+  const client = await loadClient(load, 'nats')
   return new NatsValues(new NatsBucket(client, address, clock))
 }
 

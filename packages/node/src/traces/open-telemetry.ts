@@ -96,7 +96,6 @@ function tracerOf(
 const traceparent = /^00-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})$/
 
 function missing(cause?: unknown): NodeError {
-  const names = [apiName, ...sdkNames].join(' ')
-  const message = `traces need optional packages; run npm install ${names}, or remove traces.url`
+  const message = 'traces need optional packages; remove traces.url, or run: myelin install traces'
   return new NodeError('NODE_CONFIGURATION', message, { cause, kind: 'usage' })
 }

@@ -62,7 +62,6 @@ export interface QuicIdentity {
 }
 
 const packageName = '@chainsafe/libp2p-quic'
-const packageVersion = '2.1.1'
 
 /** Loads the package. Throws `TRANSPORT_UNAVAILABLE` with the command that installs it. */
 export async function loadQuic(
@@ -75,7 +74,7 @@ export async function loadQuic(
       assert(typeof native[name] === 'function', `${packageName} has no ${name}`)
     return native
   } catch (cause) {
-    const message = `QUIC needs OpenSSL 3.5.10 or newer, or the package ${packageName} ${packageVersion}; run npm install ${packageName}@${packageVersion}, or use another transport`
+    const message = `QUIC needs OpenSSL 3.5.10 or newer, or the package ${packageName}; use another transport, or run: myelin install quic`
     throw new TransportError('TRANSPORT_UNAVAILABLE', message, { cause, kind: 'usage' })
   }
 }

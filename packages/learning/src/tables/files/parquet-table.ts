@@ -41,7 +41,7 @@ export async function openParquetTable(
   const { name, size } = stored
   const parquet = await load().catch((cause: NodeJS.ErrnoException) => {
     if (cause.code !== 'ERR_MODULE_NOT_FOUND') throw cause
-    const mend = 'Save the table as CSV, or install it with: npm install hyparquet'
+    const mend = 'Save the table as CSV, or run: myelin install parquet'
     throw refusal(stored, `Parquet needs a package. ${mend}`, cause)
   })
   const fail = (cause: unknown): never => {

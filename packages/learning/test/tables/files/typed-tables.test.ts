@@ -46,7 +46,7 @@ test('a Parquet file that is cut off is refused', async () => {
 test('without its package, Parquet is refused with the command that installs it', async () => {
   const absent = Object.assign(new Error('absent'), { code: 'ERR_MODULE_NOT_FOUND' })
   const opened = openParquetTable(await TableFile.at(parquet), {}, () => Promise.reject(absent))
-  await assert.rejects(opened, /npm install hyparquet/)
+  await assert.rejects(opened, /myelin install parquet/)
 })
 
 test('a value that is no cell is refused with its row and column', () => {
