@@ -233,6 +233,10 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'scripts/dependencies.ts',
       summary: 'check the licences and known weaknesses of dependencies',
     },
+    'lint-package': {
+      file: 'scripts/lint-package.ts',
+      summary: 'check the manifest and the types of the package with publint and attw',
+    },
     'test-servers': {
       file: 'scripts/test-servers.ts',
       summary: 'run the tests against other versions of brokers and key servers',

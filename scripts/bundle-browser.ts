@@ -87,8 +87,8 @@ const stubbing: Plugin = {
 
 export interface BrowserBundle {
   readonly code: string
-  /** The folders of the packages of others that are in it. */
-  readonly packages: readonly string[]
+  /** The paths of the modules that went into it. */
+  readonly modules: readonly string[]
 }
 
 /** Writes the module to `file`. */
@@ -112,8 +112,5 @@ export async function bundleBrowser(
   const { output } = await build.write({ file, minify: true, banner, comments })
   const [{ code, imports, moduleIds }] = output
   assert.deepEqual(imports, [], 'a page cannot import modules of Node.js')
-  const folders = moduleIds.flatMap(
-    (path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? [],
-  )
-  return { code, packages: [...new Set(folders)] }
+  return { code, modules: moduleIds }
 }

@@ -3,7 +3,7 @@
 // package.json for each of them.
 
 import assert from 'node:assert/strict'
-import { cpSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, relative, resolve, sep } from 'node:path'
 import { type OutputChunk, type OutputOptions, type Plugin, rolldown } from 'rolldown'
 import { bundleBrowser } from './bundle-browser.ts'
@@ -52,16 +52,13 @@ export function isContained(name: string): boolean {
 
 /**
  * The command and all that the package exports: `.` as `node.mjs`, `./identity/x509` as `identity-x509.mjs`. Other dependencies
- * stay outside, for npm to update, but for those of web pages, which load one module.
+ * stay outside, for npm to update, but for those of web pages, which load one module. Resolves to the paths of the modules
+ * that went into it.
  */
-export async function bundlePackage(folder: string): Promise<void> {
-  await bundleEntries(folder)
-  const { packages } = await bundleBrowser(join(folder, 'browser.mjs'))
-  const licenses = join(folder, 'licenses')
-  mkdirSync(licenses, { recursive: true })
-  for (const path of packages)
-    for (const license of globSync('LICENSE*', { cwd: path }))
-      cpSync(join(path, license), join(licenses, `${basename(path)}.txt`))
+export async function bundlePackage(folder: string): Promise<readonly string[]> {
+  const chunks = await bundleEntries(folder)
+  const { modules } = await bundleBrowser(join(folder, 'browser.mjs'))
+  return [...chunks.values(), modules].flat()
 }
 
 /** The modules of the package for Node.js. */

@@ -12,9 +12,11 @@ import { outlineOf } from './api/outline.ts'
 import { StabilityTags } from './api/tags.ts'
 import { bundlePackage, isContained } from './bundle.ts'
 import { layManual, withInstalledPaths } from './docs/packed-manual.ts'
+import { layBundled } from './release/bundled.ts'
 
 interface Manifest {
   readonly name: string
+  readonly version: string
   readonly exports: Readonly<Record<string, { readonly default: string; readonly types: string }>>
   readonly imports?: Readonly<Record<string, { readonly default: string }>>
   readonly dependencies?: Readonly<Record<string, string>>
@@ -40,7 +42,7 @@ async function layPackage(): Promise<void> {
   const workspaces = folders.map(readManifest)
   checkDependencies(own, workspaces)
   const places = new Map(folders.flatMap((folder) => placesOf(folder)))
-  await bundlePackage(target)
+  layBundled(target, await bundlePackage(target), own.version)
   const tags = new StabilityTags(outlineOf(root))
   assert.deepEqual(tags.lacking(), [], 'scripts/api/stability.ts marks members that are not there')
   // By the sources: what was built of one that is gone stays in `dist`. Nobody imports the command.
@@ -66,17 +68,12 @@ function layManifest(workspaces: readonly Manifest[]): void {
   const text = readFileSync('package.json', 'utf8').replaceAll('./dist/package/', './')
   const manifest = JSON.parse(text, (key, value) => (isForUsers(key) ? value : undefined))
   const peers = workspaces.flatMap((one) => Object.entries(one.peerDependencies ?? {}))
-  manifest.peerDependencies = Object.fromEntries(peers.map(([name, one]) => [name, `^${one}`]))
+  for (const [name, version] of peers) manifest.peerDependencies[name] = `^${version}`
   manifest.peerDependenciesMeta = Object.fromEntries(
-    peers.map(([name]) => [name, { optional: true }]),
+    Object.keys(manifest.peerDependencies).map((name) => [name, { optional: true }]),
   )
   writeFileSync(join(target, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
   copyFileSync('LICENSE', join(target, 'LICENSE'))
-  mkdirSync(join(target, 'licenses'), { recursive: true })
-  for (const path of globSync(
-    'node_modules/{@modelcontextprotocol/{core,server},@opentelemetry/api,zod}/LICENSE',
-  ))
-    copyFileSync(path, join(target, 'licenses', `${basename(dirname(path))}.txt`))
 }
 
 /** By the names of others and by its own, where the modules of a workspace lie in the package. */
@@ -128,12 +125,16 @@ async function layEntry(): Promise<void> {
   writeFileSync(join(target, 'index.d.ts'), `export * from './node/index.js'\n`)
 }
 
-/** The package needs what its workspaces need, in the same versions. */
+/** The package needs what its workspaces need, from the same versions on. */
 function checkDependencies(own: Manifest, workspaces: readonly Manifest[]): void {
   const needed = workspaces.flatMap((one) => Object.entries(one.dependencies ?? {}))
   const isNeeded = (name: string) => !name.startsWith('@myelin/') && !isContained(name)
   for (const [name, version] of needed.filter(([one]) => isNeeded(one)))
-    assert.equal(own.dependencies?.[name], version, `package.json: dependencies: ${name}`)
+    assert.equal(
+      own.dependencies?.[name]?.replace(/^[~^]/, ''),
+      version,
+      `package.json: dependencies: ${name}`,
+    )
 }
 
 function readManifest(folder: string): Manifest {

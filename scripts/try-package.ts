@@ -8,7 +8,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { runTool } from '@myelin/testkit'
-import { installNode, installPackage, packageEnvironment } from '../apps/cli/test/package-folder.ts'
+import {
+  installBeside,
+  installNode,
+  installPackage,
+  packageEnvironment,
+} from '../apps/cli/test/package-folder.ts'
 import { tryPackage } from '../apps/cli/test/package-trial.ts'
 
 const root = resolve(import.meta.dirname, '..')
@@ -33,6 +38,7 @@ for (const [form, install] of Object.entries(forms)) {
     const fault = await install(folder)
     assert.equal(fault, undefined, `${form}: ${fault}`)
     console.log(`${form}: installed in ${((performance.now() - startedMs) / 1000).toFixed(0)} s`)
+    await installBeside(folder, '@types/node')
     for (const node of [older, process.execPath]) {
       await tryPackage(folder, node)
       const { stdout } = await runTool(node, ['--version'])

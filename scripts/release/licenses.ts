@@ -42,7 +42,7 @@ export function licensesOf(modules: readonly string[]): string {
 }
 
 /** By folder. A package may be there in several versions. */
-function manifestsOf(modules: readonly string[]): ReadonlyMap<string, Manifest> {
+export function manifestsOf(modules: readonly string[]): ReadonlyMap<string, Manifest> {
   const found = new Map<string, Manifest>()
   for (const module of modules.filter((one) => one.includes('node_modules'))) {
     const folder = packageFolder(module)

@@ -51,7 +51,7 @@ export function buildsFor(file: string): readonly string[] {
 }
 
 /** The script behind a program of node_modules/.bin, which Windows would start only through a shell. */
-function programOf(name: string, program: string): string {
+export function programOf(name: string, program: string): string {
   const manifest = createRequire(import.meta.url).resolve(`${name}/package.json`)
   return join(dirname(manifest), JSON.parse(readFileSync(manifest, 'utf8')).bin[program])
 }

@@ -46,6 +46,12 @@ export async function installPackage(
   return undefined
 }
 
+export async function installBeside(folder: string, name: string): Promise<void> {
+  const options = { cwd: folder, environment: packageEnvironment }
+  const { code, stderr } = await runTool('npm', ['install', ...quickly, name], options)
+  assert.equal(code, 0, stderr)
+}
+
 /** Puts the tarball into the folder and resolves to its path: the one that PACKED_PACKAGE names, or else a new one. */
 export async function packedPackage(folder: string): Promise<string> {
   const packed = process.env.PACKED_PACKAGE

@@ -1,12 +1,12 @@
 // Myelin as others get it: the tarball, installed into an empty folder, used by a program and by its command.
 
 import assert from 'node:assert/strict'
-import { existsSync, globSync, mkdtempSync, rmSync, statSync } from 'node:fs'
+import { existsSync, globSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { test } from 'node:test'
 import { patientMs, runTool } from '@myelin/testkit'
-import { installNode, installPackage, packageEnvironment } from './package-folder.ts'
+import { installBeside, installNode, installPackage, packageEnvironment } from './package-folder.ts'
 import { checkHovers, checkInstalledLinks } from './package-texts.ts'
 import { tryPackage } from './package-trial.ts'
 
@@ -14,13 +14,16 @@ const root = resolve(import.meta.dirname, '../../..')
 
 test('the package installs from its tarball, and program and command run', {
   tags: ['slow'],
-  timeout: patientMs(120_000),
+  timeout: patientMs(180_000),
 }, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'myelin-package-'))
   t.after(() => rmSync(folder, { recursive: true, force: true }))
   const skip = await installPackage(folder)
   if (skip !== undefined) return t.skip(skip)
-  assert.ok(bytesOf(join(folder, 'node_modules')) < 26_000_000, 'it stays small')
+  assert.ok(bytesOf(join(folder, 'node_modules')) <= 25_000_000, 'it stays small')
+  await checkBill(folder)
+  await checkOptionalPart(folder)
+  await installBeside(folder, '@types/node')
   checkInstalledLinks(folder)
   await checkHovers(folder)
   await tryPackage(folder)
@@ -38,6 +41,35 @@ test('npm runs the command of a checkout in the folder where it was called', asy
   assert.equal(code, 0, stderr)
   assert.ok(existsSync(join(folder, 'myelin.toml')))
 })
+
+async function myelin(cwd: string, folder: string, ...words: string[]) {
+  const environment = { ...packageEnvironment, npm_config_prefer_offline: 'true' }
+  return await runTool(join(folder, 'node_modules/.bin/myelin'), words, { cwd, environment })
+}
+
+async function checkBill(folder: string): Promise<void> {
+  const { stdout, stderr } = await myelin(folder, folder, 'sbom')
+  const listed = JSON.parse(stdout).packages.map(
+    (one: Record<string, string>) => `${one.name} ${one.versionInfo}`,
+  )
+  // The MCP server brings it inside its own files.
+  assert.match(listed.join('\n'), /^ajv 8\./m)
+  assert.match(listed.join('\n'), /^@noble\/post-quantum \d/m)
+  for (const inside of ['zod', '@modelcontextprotocol/server']) {
+    const place = join('node_modules', inside)
+    const { name, version } = JSON.parse(readFileSync(join(root, place, 'package.json'), 'utf8'))
+    assert.ok(listed.includes(`${name} ${version}`), `${name} ${version} ${stderr}`)
+  }
+}
+
+/** The command runs in another folder than its project. */
+async function checkOptionalPart(folder: string): Promise<void> {
+  const run = (...words: string[]) => myelin(tmpdir(), folder, ...words)
+  assert.match((await run('install')).stdout, /^parquet +missing$/m)
+  const installed = await run('install', 'parquet')
+  assert.equal(installed.code, 0, installed.stderr)
+  assert.match((await run('install')).stdout, /^parquet +installed$/m)
+}
 
 function bytesOf(folder: string): number {
   const files = globSync('**/*', { cwd: folder })

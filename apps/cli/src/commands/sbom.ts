@@ -15,7 +15,7 @@ export const sbom = defineCommand({
   name: 'sbom',
   summary: 'Print the software bill of materials of an npm project, in SPDX 2.3.',
   details: [
-    'Lists the project, its workspaces and all packages that it needs at run time, with versions, declared licences and digests. The data comes from the lock file, without network access. Packages that are only needed for development are left out.',
+    'Lists the project, its workspaces and all packages that it needs at run time, with versions, declared licences and digests. The data comes from the lock file, without network access. The packages whose code is inside Myelin are added. Packages that are only needed for development are left out.',
   ],
   operands: {
     folder: { optional: true, describes: 'Folder of the project (default: the current folder).' },
@@ -23,7 +23,9 @@ export const sbom = defineCommand({
   examples: ['myelin sbom > sbom.spdx.json', 'myelin sbom ../agents'],
   run: async ({ operands: { folder = '.' }, output }) => {
     const { billOfMaterials } = await import('../sbom/bill-of-materials.ts')
-    const document = billOfMaterials(await readLock(folder), {
+    const { withBundled } = await import('../sbom/bundled.ts')
+    const lock = withBundled(await readLock(folder), folder, (text) => output.note(text))
+    const document = billOfMaterials(lock, {
       created: new Date(),
       id: randomUUID(),
       name: basename(resolve(folder)),

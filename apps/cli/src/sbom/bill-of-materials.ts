@@ -17,13 +17,18 @@ export interface LockedPackage {
   readonly dependencies?: Readonly<Record<string, string>>
   readonly optionalDependencies?: Readonly<Record<string, string>>
   readonly peerDependencies?: Readonly<Record<string, string>>
+  /** Not a field of npm: the packages whose code is inside this one. */
+  readonly contains?: readonly LockedPackage[] | undefined
 }
+
+/** In the package of Myelin: its `version`, and the `packages` that it contains. */
+export const bundledFile = 'bundled.json'
 
 export type Lock = Readonly<Record<string, LockedPackage>>
 
 const isOwn = (path: string) => !path.includes('node_modules/')
 /** The name is the last folder, with its scope. npm writes a name only if it differs. */
-const nameOf = (path: string) => /(?:@[^/]+\/)?[^/]*$/.exec(path)?.[0] ?? ''
+export const nameOf = (path: string): string => /(?:@[^/]+\/)?[^/]*$/.exec(path)?.[0] ?? ''
 
 /** Where a package finds a dependency: in its own folder, or in a folder that contains it. */
 function resolveFrom(lock: Lock, from: string, name: string): string | undefined {
@@ -85,6 +90,14 @@ export function billOfMaterials(lock: Lock, { created, id, name, tool }: BillOpt
   })
   const root = `${lock['']?.name ?? name}-${lock['']?.version ?? '0'}`
   const licenses = new DeclaredLicenses()
+  const contained = paths.flatMap((path) =>
+    (lock[path]?.contains ?? []).map((one, at) => ({ path, one, id: `${idOf(path)}-${at}` })),
+  )
+  const entry = (SPDXID: string, one: LockedPackage, nameByPath?: string) => ({
+    SPDXID,
+    ...materialOf(one, nameByPath ?? '', nameByPath === undefined),
+    licenseDeclared: licenses.declare(one.license),
+  })
   return {
     spdxVersion: 'SPDX-2.3',
     dataLicense: 'CC0-1.0',
@@ -95,23 +108,23 @@ export function billOfMaterials(lock: Lock, { created, id, name, tool }: BillOpt
       created: created.toISOString().replace(/\.\d+/, ''),
       creators: [`Tool: ${tool}`],
     },
-    packages: paths.map((path) => ({
-      SPDXID: idOf(path),
-      ...materialOf(lock[path] ?? {}, nameOf(path) || name),
-      licenseDeclared: licenses.declare(lock[path]?.license),
-    })),
+    packages: [
+      ...paths.map((path) => entry(idOf(path), lock[path] ?? {}, nameOf(path) || name)),
+      ...contained.map((inner) => entry(inner.id, inner.one)),
+    ],
     relationships: [
       relation('SPDXRef-DOCUMENT', 'DESCRIBES', idOf('')),
       ...paths
         .filter((path) => isOwn(path) && path !== '')
         .map((path) => relation(idOf(''), 'CONTAINS', idOf(path))),
       ...edges.map(({ from, to }) => relation(idOf(from), 'DEPENDS_ON', idOf(to))),
+      ...contained.map((inner) => relation(idOf(inner.path), 'CONTAINS', inner.id)),
     ],
     ...licenses.others,
   }
 }
 
-function materialOf(one: LockedPackage, nameByPath: string): object {
+function materialOf(one: LockedPackage, nameByPath: string, isContained: boolean): object {
   const { name = nameByPath, version = '', integrity = '' } = one
   const checksums = integrity.split(' ').flatMap((digest) => {
     const [algorithm = '', value = ''] = digest.split(/-(.*)/)
@@ -127,9 +140,9 @@ function materialOf(one: LockedPackage, nameByPath: string): object {
     filesAnalyzed: false,
     licenseConcluded: 'NOASSERTION',
     copyrightText: 'NOASSERTION',
-    // Only packages from a registry have a digest.
-    ...(checksums.length > 0 && {
-      checksums,
+    ...(checksums.length > 0 && { checksums }),
+    // Others without a digest are not from a registry.
+    ...((checksums.length > 0 || isContained) && {
       externalRefs: [
         {
           referenceCategory: 'PACKAGE-MANAGER',

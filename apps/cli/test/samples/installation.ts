@@ -93,7 +93,7 @@ export class Installation implements AsyncDisposable {
     execFileSync('tar', ['-xzf', tarball, '-C', own, '--strip-components=1'])
     const manifest = JSON.parse(fs.readFileSync(join(own, 'package.json'), 'utf8')) as Manifest
     const names = { ...manifest.dependencies, ...(hasOptional && manifest.peerDependencies) }
-    for (const name of Object.keys(names))
+    for (const name of new Set([...Object.keys(names), '@types/node']))
       link(join(root, 'node_modules', name), join(modules, name))
     fs.chmodSync(join(own, manifest.bin.myelin), 0o755)
     link(join(own, manifest.bin.myelin), join(modules, '.bin/myelin'))

@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict'
+import { globSync, mkdirSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { test } from 'node:test'
+import { optionalParts } from '../src/install/optional-parts.ts'
+import { addCommandFor } from '../src/install/package-manager.ts'
+import { withBundled } from '../src/sbom/bundled.ts'
+
+const root = resolve(import.meta.dirname, '../../..')
+
+test('the optional parts have every optional package, and no other', () => {
+  const peers = globSync(join(root, 'packages/*/package.json')).flatMap((path) =>
+    Object.keys(JSON.parse(readFileSync(path, 'utf8')).peerDependencies ?? {}),
+  )
+  assert.deepEqual(new Set(Object.values(optionalParts).flat()), new Set(peers))
+})
+
+test('a part goes where this copy of Myelin finds it, by the package manager of that place', () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-install-'))
+  const project = (name: string, ...files: string[]) => {
+    mkdirSync(join(folder.path, name), { recursive: true })
+    for (const file of files) writeFileSync(join(folder.path, name, file), '')
+    return join(folder.path, name)
+  }
+  const own = 'node_modules/myelin/package.json'
+  const npm = project('with npm', 'package.json')
+  assert.deepEqual(addCommandFor(join(npm, own)), { cwd: npm, words: ['npm', 'install'] })
+  const pnpm = project('pnpm', 'package.json', 'pnpm-lock.yaml')
+  assert.deepEqual(addCommandFor(join(pnpm, 'node_modules/.pnpm/myelin@0.2.0', own)), {
+    cwd: pnpm,
+    words: ['pnpm', 'add'],
+  })
+  const { words } = addCommandFor(join(project('usr/lib'), own))
+  assert.deepEqual(words, ['npm', 'install', '--global', '--prefix', join(folder.path, 'usr')])
+  assert.throws(() => addCommandFor(join(folder.path, '_npx/1', own)), /cache of npx/)
+})
+
+test('a bill of materials says so when it lacks what is inside a copy of Myelin', () => {
+  const warnings: string[] = []
+  withBundled({ 'node_modules/myelin': { version: '0.1.0' } }, root, (text) => warnings.push(text))
+  assert.match(warnings.join(), /^the packages inside myelin 0\.1\.0 are left out/)
+})
