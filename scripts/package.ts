@@ -27,6 +27,7 @@ const root = resolve(import.meta.dirname, '..')
 const target = join(root, 'dist', 'package')
 /** Types of Node's modules and of `using`, which a program's own settings may leave out. */
 const typeHeader = '/// <reference types="node" />\n/// <reference lib="esnext.disposable" />\n'
+const relativeImport = /\b(?:from |import |import\()['"](\.[^'"]+)\.[jt]s['"]/gm
 
 await layPackage()
 
@@ -45,12 +46,15 @@ async function layPackage(): Promise<void> {
   layBundled(target, await bundlePackage(target), own.version)
   const tags = new StabilityTags(outlineOf(root))
   assert.deepEqual(tags.lacking(), [], 'scripts/api/stability.ts marks members that are not there')
-  // By the sources: what was built of one that is gone stays in `dist`. Nobody imports the command.
-  for (const folder of folders.filter((one) => one.startsWith('packages')))
-    for (const source of globSync('**/*.ts', { cwd: join(folder, 'src') })) {
-      const path = source.replace(/ts$/, 'd.ts')
-      layTypes(join(folder, 'dist', path), posix.join(basename(folder), path), { places, tags })
-    }
+  // Only the declarations that an entry point leads to: each file takes a block of the disk.
+  const reached = new Set(['node/index.d.ts'])
+  for (const [name, { types }] of Object.entries(own.exports))
+    if (name !== '.') reached.add(types.replace('./dist/package/', ''))
+  for (const path of reached) {
+    const text = layTypes(join('packages', path.replace('/', '/dist/')), path, { places, tags })
+    for (const [, name] of text.replace(/\/\*\*[\s\S]*?\*\//g, '').matchAll(relativeImport))
+      reached.add(posix.join(posix.dirname(path), `${name}.d.ts`))
+  }
   await layEntry()
   for (const { types } of Object.values(own.exports))
     writeFileSync(types, typeHeader + readFileSync(types, 'utf8'))
@@ -92,7 +96,7 @@ function layTypes(
   from: string,
   to: string,
   { places, tags }: { readonly places: ReadonlyMap<string, string>; readonly tags: StabilityTags },
-): void {
+): string {
   const [workspace] = to.split('/')
   const relativePath = (name: string) => {
     const place = places.get(name.startsWith('#') ? `@myelin/${workspace}${name}` : name)
@@ -109,6 +113,7 @@ function layTypes(
     .replace(/^import .* from '(?![.]|node:)/gm, '// @ts-ignore\n$&')
   mkdirSync(join(target, dirname(to)), { recursive: true })
   writeFileSync(join(target, to), text)
+  return text
 }
 
 /** What `import 'myelin'` loads: the check of the runtime comes first, as on an old Node the other modules do not link. */
