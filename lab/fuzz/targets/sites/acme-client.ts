@@ -7,8 +7,12 @@ import { type Clock, silentLogger } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
 import type { FuzzTarget } from '@myelin/testkit'
 import type { TlsIdentity } from '@myelin/transport'
-import { keepSiteCertificate } from '../../../../packages/htx/src/feature/acme/site-certificate.ts'
+import {
+  type CertificateTrouble,
+  SiteCertificate,
+} from '../../../../packages/htx/src/feature/acme/site-certificate.ts'
 import { orderMsMax } from '../../../../packages/htx/src/feature/limits.ts'
+import { certificateFile } from '../../../../packages/htx/src/feature/names.ts'
 import { boundsWith } from '../bounds.ts'
 import { Choices, choiceSamples } from '../choices.ts'
 import { AcmeAuthority, acmeOrigin } from './acme-authority.ts'
@@ -24,31 +28,34 @@ export const acmeClientTarget: FuzzTarget = {
     const [authority, store] = [new AcmeAuthority(choices), memoryStore()]
     const closing = new AbortController()
     try {
-      const current = await keepSiteCertificate({
+      const site = await SiteCertificate.open({
         ...{ name: siteName, acme: `${acmeOrigin}/directory`, acmeEmail: undefined, store },
         ...{ host: '127.0.0.1', acmePort: 0, authorities: () => [], secret: new Uint8Array(32) },
         ...{ clock: hurriedClock(), random: choices.random, logger: silentLogger },
         exchange: (request) => authority.answer(request),
         signal: closing.signal,
-      }).catch((error) => refused(error, choices))
-      if (current === undefined) assert.deepEqual(await store.list(''), [], 'a failure is stored')
-      else checkIdentity(current())
-      return current?.().cert.length
+      })
+      await site.look()
+      const { identity, trouble } = site
+      if (identity === undefined) {
+        checkTrouble(trouble, choices)
+        assert.equal(await store.get(certificateFile), undefined, 'a failure is stored')
+      } else checkIdentity(identity)
+      return identity?.cert.length
     } finally {
       closing.abort()
     }
   },
 }
 
-function refused(error: Error & { code?: string }, { isHonest }: Choices): undefined {
-  const { code, cause, message } = error
+function checkTrouble(trouble: CertificateTrouble | undefined, { isHonest }: Choices): void {
+  assert.ok(trouble !== undefined, 'no certificate, and no reason')
+  const { cause, says } = trouble
   const isSlip = [TypeError, RangeError, SyntaxError, assert.AssertionError].some(
     (kind) => cause instanceof kind,
   )
-  if (isSlip) throw cause
-  if (code !== 'NODE_CERTIFICATE' || isHonest) throw error
-  assert.match(message, /^\P{C}{1,1000}$/u, 'the error is no short line')
-  return undefined
+  if (isSlip || isHonest) throw cause
+  assert.match(says, /^\P{C}{1,1000}$/u, 'the reason is no short line')
 }
 
 function checkIdentity(identity: TlsIdentity): void {
@@ -75,7 +82,7 @@ function hurriedClock(): Clock {
       else if (delayMs < orderMsMax) {
         passedMs += delayMs
         queueMicrotask(passedMs >= (limit?.atMs ?? 0) ? (limit?.end ?? callback) : callback)
-      } else assert.equal(delayMs, 3_600_000, 'a pause beyond the limit of an order')
+      } else assert.fail('a pause beyond the limit of an order')
       return { cancel: () => {} }
     },
   }

@@ -7,6 +7,7 @@ import { type AllDuties, type FeatureHost, NodeError, type ValueOf } from '@myel
 import { openHomeKey } from '@myelin/identity'
 import { lockBeside } from '@myelin/storage'
 import type { StreamTransport, TlsIdentity, TlsTransportOptions } from '@myelin/transport'
+import type { SiteCertificate } from './acme/site-certificate.ts'
 import { forgetCaller } from './duties.ts'
 import { heldHealth, siteHealth } from './htx-health.ts'
 import { type AgentHtx, HtxKeys } from './htx-keys.ts'
@@ -62,7 +63,8 @@ export async function openHtx(host: HtxHost): Promise<OpenHtx & AllDuties> {
       ? undefined
       : await (await import('./client/browser-template.ts')).readTemplate(templateFile)
   const closing = new AbortController()
-  const certify = certifier(host, keys, closing.signal)
+  const acme = certifier(host, keys, closing.signal)
+  const certify = acme?.certify
   let chain: (() => TlsIdentity['cert'] | undefined) | undefined
   const load = async () => {
     const { HtxTransport } = await import('./htx-transport.ts')
@@ -86,7 +88,7 @@ export async function openHtx(host: HtxHost): Promise<OpenHtx & AllDuties> {
     health: () => [
       ...siteHealth({
         ...{ listeners: keys.listeners.size, keys: keys.valid.length, certificate: chain?.() },
-        ...{ isAcme: certify !== undefined, nowMs: clock.wallMs() },
+        ...{ acme: acme?.facts(), nowMs: clock.wallMs() },
       }),
       ...heldHealth(heldNames()),
     ],
@@ -140,12 +142,15 @@ function certifier(agent: HtxHost, keys: HtxKeys, signal: AbortSignal) {
       ...{ name, acme, acmeEmail, acmePort, host, authorities },
     })
   }
-  let kept: Promise<() => TlsIdentity> | undefined
-  return (host: string) => {
+  let kept: Promise<SiteCertificate> | undefined
+  let certificate: SiteCertificate | undefined
+  const certify = async (host: string) => {
     kept ??= keep(host).catch((error) => {
       kept = undefined
       throw error
     })
-    return kept
+    certificate = await kept
+    return () => certificate?.identity
   }
+  return { certify, facts: () => certificate && { name, trouble: certificate.trouble } }
 }

@@ -2,6 +2,7 @@
 
 import { X509Certificate } from 'node:crypto'
 import type { HealthLine } from '@myelin/feature'
+import type { CertificateTrouble } from './acme/site-certificate.ts'
 
 const dayMs = 86_400_000
 const warningMs = 14 * dayMs
@@ -11,17 +12,19 @@ export interface SiteFacts {
   readonly keys: number
   /** The chain that visitors get, in PEM. Undefined behind a proxy, which has its own. */
   readonly certificate: string | Uint8Array | undefined
-  /** Whether the agent renews it by itself. */
-  readonly isAcme: boolean
+  /** Undefined unless the agent gets it by itself. */
+  readonly acme:
+    | { readonly name: string; readonly trouble: CertificateTrouble | undefined }
+    | undefined
   readonly nowMs: number
 }
 
 export function siteHealth(facts: SiteFacts): readonly HealthLine[] {
-  const { listeners, keys, certificate } = facts
+  const { listeners, keys, certificate, acme } = facts
   if (listeners === 0) return []
   const says = `the agent listens behind a web site; ticket keys: ${keys}`
   const site = { check: 'site', state: 'ok', says, figures: { ticket_keys: keys } } as const
-  if (certificate === undefined) return [site]
+  if (certificate === undefined) return acme === undefined ? [site] : [site, missingHealth(acme)]
   return [site, certificateHealth(new X509Certificate(certificate), facts)]
 }
 
@@ -34,20 +37,27 @@ export function heldHealth(held: readonly string[]): readonly HealthLine[] {
   return [{ check: 'keys', state: 'warning', says, mend, figures: { held_keys: held.length } }]
 }
 
-function certificateHealth(certificate: X509Certificate, { isAcme, nowMs }: SiteFacts): HealthLine {
+function missingHealth({ name, trouble }: NonNullable<SiteFacts['acme']>): HealthLine {
+  const why = trouble?.says ?? 'the authority has not finished the first order'
+  const says = `the site takes no calls, because there is no certificate for ${name}: ${why}`
+  const mend = trouble?.mend ?? 'wait; an order takes at most two minutes'
+  return { check: 'site-certificate', state: 'fault', says, mend }
+}
+
+function certificateHealth(certificate: X509Certificate, { acme, nowMs }: SiteFacts): HealthLine {
   const { validFromDate: from, validToDate: until } = certificate
   const leftMs = until.getTime() - nowMs
   const figures = { remaining_seconds: Math.floor(leftMs / 1000) }
   const line = { check: 'site-certificate', figures }
   const time = `${until.toISOString().slice(0, 16).replace('T', ' ')} UTC`
-  // A renewal is due when a third of the life is left, so less than a quarter means that it fails.
+  // A renewal is due when a third of the life is left, or earlier, so less than a quarter means that it is late.
   const quarterMs = (until.getTime() - from.getTime()) / 4
-  if (leftMs > (isAcme ? Math.min(warningMs, quarterMs) : warningMs))
+  const trouble = acme?.trouble
+  if (trouble === undefined && leftMs > (acme ? Math.min(warningMs, quarterMs) : warningMs))
     return { ...line, state: 'ok', says: `the certificate of the site is valid until ${time}` }
-  const mend = isAcme
-    ? 'check that htx.name leads to this machine and that htx.acmePort is open; the log event site-certificate-failed has the cause'
+  const mend = acme
+    ? (trouble?.mend ?? 'wait; the agent renews it at the time that the authority suggests')
     : 'replace the files tls.certificateFile and tls.keyFile, or set htx.acme'
-  if (leftMs <= 0)
-    return { ...line, state: 'fault', says: `the certificate of the site expired at ${time}`, mend }
-  return { ...line, state: 'warning', says: `the certificate of the site expires at ${time}`, mend }
+  const says = `the certificate of the site ${leftMs <= 0 ? 'expired' : 'expires'} at ${time}${trouble ? `, and its renewal fails: ${trouble.says}` : ''}`
+  return { ...line, state: leftMs <= 0 ? 'fault' : 'warning', says, mend }
 }

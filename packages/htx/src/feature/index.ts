@@ -4,7 +4,14 @@ import { type Feature, forwardTo } from '@myelin/feature'
 import type { StreamTransport } from '@myelin/transport'
 import type { HtxCore, OpenHtx } from './agent-htx.ts'
 import type { AgentHtx } from './htx-keys.ts'
-import { certificateFile, keysFile, recordType, restoredFile, secretFile } from './names.ts'
+import {
+  certificateFile,
+  keysFile,
+  recordType,
+  restoredFile,
+  scheduleFile,
+  secretFile,
+} from './names.ts'
 import type { HtxMethods } from './protocol.ts'
 import { htxSettings } from './settings.ts'
 
@@ -28,7 +35,7 @@ export const htx: Feature<OpenHtx, { readonly htx: typeof htxSettings }, Shape> 
   name: 'htx',
   settings: { htx: htxSettings },
   messageTypes: [recordType],
-  stores: [secretFile, keysFile, certificateFile, restoredFile].map((path) => ({
+  stores: [secretFile, keysFile, certificateFile, scheduleFile, restoredFile].map((path) => ({
     path,
     writers: 'own lock',
     save: 'copy',

@@ -39,6 +39,12 @@ export const keysMax = 256
 export const orderMsMax = 120_000
 /** The longest pause that an authority can ask for within an order, in ms. */
 export const orderPauseMsMax = 30_000
+/** The longest time for which an authority can refuse orders, in ms. Let's Encrypt counts by the week. */
+export const refusalMsMax: number = 7 * 86_400_000
+/** One request to an authority, in ms. */
+export const acmeRequestMsMax = 30_000
+/** How long the start of an agent waits for a first certificate, in ms. The order goes on after it. */
+export const firstCertificateMsMax = 10_000
 /** One answer of an authority, in characters. */
 export const acmeAnswerLengthMax: number = 2 ** 18
 /** What errors repeat of the words of an authority, in characters. */
@@ -47,6 +53,7 @@ export const acmeDetailLengthMax = 300
 export const certificateSkewMsMax = 86_400_000
 
 assert(orderPauseMsMax < orderMsMax, 'an order must be able to ask again after a pause')
+assert(acmeRequestMsMax < orderMsMax, 'a silent authority must be named as silent')
 assert(windowBytes < agentWindowBytes, 'HTX must stop a sender before HTTP/2 does')
 assert(
   windowBytes < unreadBytesMax,

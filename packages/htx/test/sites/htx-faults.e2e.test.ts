@@ -98,6 +98,6 @@ test('the words and pauses of an authority are bounded', () => {
   const headers = ['2', 'Thu, 01 Jan 1970 00:00:05 GMT', '9'.repeat(400), 'soon']
   assert.deepEqual(
     headers.map((one) => readPauseMs(one, 0)),
-    [2000, 5000, 30_000, 0],
+    [2000, 5000, 7 * 86_400_000, 0],
   )
 })

@@ -48,9 +48,9 @@ export interface TlsOptions extends HandshakeOptions {
   /**
    * Returns the current key and chain, instead of `key` and `cert`. It is called in each handshake,
    * so a renewed certificate needs no restart. Return the same object as long as nothing has
-   * changed.
+   * changed. While it returns undefined, a listener fails every handshake.
    */
-  readonly identity?: () => TlsIdentity
+  readonly identity?: () => TlsIdentity | undefined
   /**
    * The authorities that sign peers' certificates, in PEM. By default they are those of Node.js.
    */

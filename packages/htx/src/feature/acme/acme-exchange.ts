@@ -3,7 +3,7 @@
 import { once } from 'node:events'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { request } from 'node:https'
-import { acmeAnswerLengthMax } from '../limits.ts'
+import { acmeAnswerLengthMax, acmeRequestMsMax } from '../limits.ts'
 
 export interface AcmeRequest {
   readonly url: string
@@ -22,9 +22,10 @@ export type AcmeExchange = (request: AcmeRequest) => Promise<AcmeAnswer>
 
 /** `authorities` are those that sign the certificate of the authority's server, in PEM. */
 export function httpsExchange(authorities: readonly string[]): AcmeExchange {
-  return async ({ url, method, body, signal }) => {
+  const exchange: AcmeExchange = async ({ url, method, body, signal }) => {
     const headers = {
-      'user-agent': 'acme',
+      // RFC 8555 §6.1 asks for the client and its library. The name of Myelin would give the site away.
+      'user-agent': `acme node/${process.versions.node}`,
       ...(body && { 'content-type': 'application/jose+json' }),
     }
     const asked = request(url, { method, headers, signal, ca: [...authorities], agent: false })
@@ -42,5 +43,15 @@ export function httpsExchange(authorities: readonly string[]): AcmeExchange {
         throw new Error('an answer of the authority is too long')
     }
     return { status: answer.statusCode ?? 0, headers: answer.headers, text }
+  }
+  return async (asked) => {
+    const late = AbortSignal.timeout(acmeRequestMsMax)
+    try {
+      return await exchange({ ...asked, signal: AbortSignal.any([asked.signal, late]) })
+    } catch (error) {
+      asked.signal.throwIfAborted()
+      if (!late.aborted) throw error
+      throw new Error(`the authority did not answer within ${acmeRequestMsMax / 1000} s`)
+    }
   }
 }

@@ -1,8 +1,8 @@
-// What is used of the documents and headers of an ACME authority (RFC 8555 §6.7, §7.1). A member of another type
+// What is used of the documents and headers of an ACME authority (RFC 8555 §6.7, §7.1, RFC 9773). A member of another type
 // than the standard gives it counts as missing.
 
 import { parseBoundedJson } from '@myelin/base'
-import { acmeDetailLengthMax, orderPauseMsMax } from '../limits.ts'
+import { acmeDetailLengthMax, refusalMsMax } from '../limits.ts'
 
 export interface Problem {
   readonly type: string | undefined
@@ -10,11 +10,19 @@ export interface Problem {
   readonly detail: string | undefined
 }
 
-/** A directory, an order or an authorization. */
+/** When the authority wants a certificate renewed, in Unix time (RFC 9773 §4.2). */
+export interface RenewalWindow {
+  readonly startMs: number
+  readonly endMs: number
+}
+
+/** A directory, an order, an authorization or renewal information. */
 export interface Resource {
   readonly newNonce: string | undefined
   readonly newAccount: string | undefined
   readonly newOrder: string | undefined
+  readonly renewalInfo: string | undefined
+  readonly window: RenewalWindow | undefined
   /** One short line, like `detail`. */
   readonly status: string | undefined
   readonly authorizations: readonly string[]
@@ -41,6 +49,8 @@ export function readResource(text: string): Resource {
     newNonce: textOf(found.newNonce),
     newAccount: textOf(found.newAccount),
     newOrder: textOf(found.newOrder),
+    renewalInfo: textOf(found.renewalInfo),
+    window: windowOf(found.suggestedWindow),
     status: lineOf(found.status),
     authorizations: listOf(found.authorizations).flatMap((one) => textOf(one) ?? []),
     finalize: textOf(found.finalize),
@@ -56,11 +66,28 @@ export function readProblem(text: string): Problem {
   return { type: textOf(type), detail: lineOf(detail) }
 }
 
-/** `Retry-After` is a number of seconds or a date (RFC 9110 §10.2.3). */
-export function readPauseMs(header: string | undefined, nowMs: number): number {
+/**
+ * `Retry-After` is a number of seconds or a date (RFC 9110 §10.2.3). A date counts from `sent`, the header
+ * `Date`, because the clock of this machine may differ from the authority's.
+ */
+export function readPauseMs(header: string | undefined, nowMs: number, sent?: string): number {
   if (header === undefined) return 0
-  const ms = /^\d+$/.test(header) ? 1000 * Number(header) : Date.parse(header) - nowMs
-  return ms > 0 ? Math.min(ms, orderPauseMsMax) : 0
+  const fromMs = httpDateMs(sent ?? '') || nowMs
+  const ms = /^\d+$/.test(header) ? 1000 * Number(header) : httpDateMs(header) - fromMs
+  return ms > 0 ? Math.min(ms, refusalMsMax) : 0
+}
+
+/** The oldest of the three forms names no zone, and means GMT too (RFC 9110 §5.6.7). */
+function httpDateMs(text: string): number {
+  if (!/^[A-Z][a-z]{2}/.test(text)) return Number.NaN
+  return Date.parse(text.endsWith('GMT') ? text : `${text} GMT`)
+}
+
+function windowOf(value: unknown): RenewalWindow | undefined {
+  const { start, end } = membersOf(value)
+  const msOf = (time: unknown) => Date.parse(/^\d{4}-.*/.exec(textOf(time) ?? '')?.[0] ?? '')
+  const [startMs, endMs] = [msOf(start), msOf(end)]
+  return startMs < endMs ? { startMs, endMs } : undefined
 }
 
 /** Returns words of the authority without line ends and terminal codes, and shortened. */

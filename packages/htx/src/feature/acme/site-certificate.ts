@@ -1,177 +1,230 @@
-// The certificate of a site, from an authority that speaks ACME. It is renewed after two thirds of its life, and
-// used from the next handshake on.
-//
-// The keys of the account and of each certificate are derived from a secret of the home, so the file with the
-// certificate contains none.
+// The certificate of a site, from an authority that speaks ACME. A new one is used from the next handshake on.
+// No failure stops the agent: it is told as trouble, and tried again when the schedule allows.
 
-import { createECDH, createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
-import { once } from 'node:events'
-import { createServer } from 'node:http'
-import { createSecureContext } from 'node:tls'
 import {
-  type Clock,
   describeError,
-  hexEncode,
   type Logger,
-  type Random,
   type Store,
   type Timer,
   utf8Decode,
   utf8Encode,
 } from '@myelin/base'
-import { hkdf } from '@myelin/crypto'
-import { NodeError } from '@myelin/feature'
-import { MemoryKey } from '@myelin/identity'
-import { der, encodeCertificateRequest, extension } from '@myelin/identity/x509'
 import type { TlsIdentity } from '@myelin/transport'
-import { certificateSkewMsMax, orderMsMax } from '../limits.ts'
-import { certificateFile } from '../names.ts'
-import { AcmeClient } from './acme-client.ts'
-import { type AcmeExchange, httpsExchange } from './acme-exchange.ts'
+import { firstCertificateMsMax } from '../limits.ts'
+import { certificateFile, scheduleFile } from '../names.ts'
+import { lineOf } from './acme-resource.ts'
+import { type HeldCertificate, heldOf, type StoredCertificate } from './held-certificate.ts'
+import {
+  adviceMs,
+  afterAdvice,
+  afterFailure,
+  afterIssue,
+  atTime,
+  decodeSchedule,
+  encodeSchedule,
+  type Failure,
+  type Moment,
+  renewalMs,
+  type Schedule,
+  type Subject,
+} from './schedule.ts'
+import { askAdvice, orderCertificate, type SiteAuthorityParts } from './site-authority.ts'
 
-export interface SiteCertificateParts {
-  readonly name: string
-  /** The address of the authority's directory, or `letsencrypt`. */
-  readonly acme: string
-  readonly acmeEmail: string | undefined
-  /** Where the authority asks for the proof. */
-  readonly host: string
-  readonly acmePort: number
-  readonly authorities: () => readonly string[]
-  /** Asks the authority; over HTTPS by default. */
-  readonly exchange?: AcmeExchange | undefined
-  readonly secret: Uint8Array
+export interface SiteCertificateParts extends SiteAuthorityParts {
   readonly store: Pick<Store, 'get' | 'put'>
-  readonly clock: Clock
-  readonly random: Random
   readonly logger: Logger
-  /** Ends the renewals. */
-  readonly signal: AbortSignal
 }
 
-interface Stored {
-  readonly acme: string
-  /** From which its key is derived. */
-  readonly salt: string
-  readonly chain: string
+/** Why there is no new certificate. */
+export interface CertificateTrouble {
+  readonly says: string
+  readonly mend: string
+  /** Undefined if it was before this start. */
+  readonly cause?: unknown
 }
 
-interface Held {
-  readonly identity: TlsIdentity
-  readonly renewMs: number
-}
+/** Timers stand still while a machine sleeps, so it looks at the clock at least this often. */
+const lookMsMax = 3_600_000
+const lookMsMin = 1000
+const storeAgainMs = 60_000
 
-const letsEncrypt = 'https://acme-v02.api.letsencrypt.org/directory'
-/** How often it looks whether the renewal is due, and tries again after a failure. */
-const lookMs = 3_600_000
-
-/** Resolves to a function that returns the current certificate. Throws `NODE_CERTIFICATE` if there is none. */
-export async function keepSiteCertificate(parts: SiteCertificateParts): Promise<() => TlsIdentity> {
-  const { clock, logger, signal, name } = parts
-  let held = (await readStored(parts)) ?? (await order(parts))
+/** Renews until the signal ends it. Without a stored certificate, it gives the first order a moment. */
+export async function keepSiteCertificate(parts: SiteCertificateParts): Promise<SiteCertificate> {
+  const { clock, signal } = parts
+  const site = await SiteCertificate.open(parts)
   let timer: Timer | undefined
   const look = async () => {
-    try {
-      if (clock.wallMs() >= held.renewMs) held = await order(parts)
-    } catch (error) {
-      if (!signal.aborted)
-        logger.log('warn', 'site-certificate-failed', { name, reason: describeError(error) })
-    }
-    if (!signal.aborted) timer = clock.setTimer(lookMs, () => void look())
+    const pauseMs = await site.look()
+    if (!signal.aborted) timer = clock.setTimer(pauseMs, () => void look())
   }
   signal.addEventListener('abort', () => timer?.cancel())
-  void look()
-  return () => held.identity
+  const first = look()
+  if (site.identity !== undefined) return site
+  const late = Promise.withResolvers<void>()
+  const patience = clock.setTimer(firstCertificateMsMax, late.resolve)
+  await Promise.race([first, late.promise])
+  patience.cancel()
+  return site
 }
 
-async function readStored(parts: SiteCertificateParts): Promise<Held | undefined> {
-  const bytes = await parts.store.get(certificateFile)
+export class SiteCertificate {
+  readonly #parts: SiteCertificateParts
+  #held: HeldCertificate | undefined
+  #schedule: Schedule
+  #cause: unknown
+  /** Why the certificate is not in the home. */
+  #unstored: string | undefined
+
+  private constructor(
+    parts: SiteCertificateParts,
+    held: HeldCertificate | undefined,
+    schedule: Schedule,
+  ) {
+    this.#parts = parts
+    this.#held = held
+    this.#schedule = schedule
+  }
+
+  static async open(parts: SiteCertificateParts): Promise<SiteCertificate> {
+    const read = async (path: string) =>
+      utf8Decode((await parts.store.get(path)) ?? new Uint8Array()) ?? ''
+    const held = usable(await read(certificateFile), parts)
+    const schedule = decodeSchedule(await read(scheduleFile), subjectOf(parts))
+    const site = new SiteCertificate(parts, held, schedule)
+    if (parts.clock.wallMs() < schedule.orderMs) site.#report()
+    return site
+  }
+
+  get identity(): TlsIdentity | undefined {
+    return this.#held?.identity
+  }
+
+  get trouble(): CertificateTrouble | undefined {
+    const { failure, orderMs } = this.#schedule
+    if (this.#unstored !== undefined) {
+      const says = `the new one is in use, but cannot be stored (${this.#unstored})`
+      return { says, mend: 'check the space and the permissions of the home' }
+    }
+    if (failure === undefined) return undefined
+    const time = `${new Date(orderMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`
+    const says = `${failure.reason}; the next attempt is at ${time}`
+    return { says, mend: mendOf(failure, this.#parts), cause: this.#cause }
+  }
+
+  /** Does what is due, and resolves to the ms until the next look. Never rejects. One call at a time. */
+  async look(): Promise<number> {
+    const { clock, signal } = this.#parts
+    const isSetBack = clock.wallMs() < this.#schedule.atMs
+    this.#schedule = atTime(this.#schedule, clock.wallMs())
+    if (isSetBack) await this.#remember(this.#schedule)
+    if (this.#unstored !== undefined) await this.#store()
+    if (clock.wallMs() >= this.#adviceMs()) await this.#askAdvice()
+    if (clock.wallMs() >= this.#orderMs() && !signal.aborted) await this.#order()
+    const pauseMs = Math.min(this.#adviceMs(), this.#orderMs()) - clock.wallMs()
+    return Math.min(Math.max(pauseMs, lookMsMin), this.#unstored ? storeAgainMs : lookMsMax)
+  }
+
+  #orderMs(): number {
+    const [held, schedule] = [this.#held, this.#schedule]
+    return Math.max(schedule.orderMs, held === undefined ? 0 : renewalMs(schedule, held))
+  }
+
+  /** RFC 9773 §4.3 forbids questions about an expired certificate. */
+  #adviceMs(): number {
+    const held = this.#held
+    const isValid = held !== undefined && this.#parts.clock.wallMs() < held.untilMs
+    return isValid ? adviceMs(this.#schedule, held) : Number.POSITIVE_INFINITY
+  }
+
+  async #askAdvice(): Promise<void> {
+    const id = this.#held?.id as string
+    const advice = await askAdvice(this.#parts, id)
+    this.#schedule = afterAdvice(this.#schedule, { ...advice, id }, this.#moment())
+    await this.#remember(this.#schedule)
+  }
+
+  async #order(): Promise<void> {
+    const { name, logger, signal } = this.#parts
+    const untilMs = this.#held?.untilMs ?? 0
+    // An agent that crashes in each order must slow down too, so the attempt counts before it begins.
+    const reason = 'the agent stopped during an order'
+    const stopped = { kind: 'outage', waitMs: 0, reason, untilMs } as const
+    await this.#remember(afterFailure(this.#schedule, stopped, this.#moment()))
+    const outcome = await orderCertificate(this.#parts, this.#held?.id)
+    if (signal.aborted) return
+    if ('identity' in outcome) {
+      this.#held = outcome
+      this.#schedule = afterIssue(this.#schedule, outcome, this.#moment())
+      logger.log('info', 'site-certificate-issued', { name })
+      await this.#store()
+    } else {
+      const failed = {
+        ...outcome,
+        untilMs,
+        reason: lineOf(describeError(outcome.cause)) || 'no reason',
+      }
+      this.#cause = outcome.cause
+      this.#schedule = afterFailure(this.#schedule, failed, this.#moment())
+    }
+    await this.#remember(this.#schedule)
+    this.#report()
+  }
+
+  async #store(): Promise<void> {
+    const bytes = utf8Encode(JSON.stringify(this.#held?.stored))
+    this.#unstored = await this.#parts.store
+      .put(certificateFile, bytes)
+      .then(() => undefined, describeError)
+  }
+
+  /** A full disk must not stop renewals, so the schedule then lasts only as long as the process. */
+  async #remember(schedule: Schedule): Promise<void> {
+    const { store, clock, logger, name, signal } = this.#parts
+    if (signal.aborted) return
+    const text = encodeSchedule({ ...schedule, atMs: clock.wallMs() }, subjectOf(this.#parts))
+    await store.put(scheduleFile, utf8Encode(text)).catch((error) => {
+      const reason = `${scheduleFile} cannot be written: ${describeError(error)}`
+      logger.log('warn', 'site-certificate-failed', { name, reason })
+    })
+  }
+
+  #report(): void {
+    const { trouble } = this
+    const { logger, name } = this.#parts
+    if (trouble)
+      logger.log('warn', 'site-certificate-failed', {
+        name,
+        reason: trouble.says,
+        mend: trouble.mend,
+      })
+  }
+
+  #moment(): Moment {
+    return { nowMs: this.#parts.clock.wallMs(), random: this.#parts.random }
+  }
+}
+
+function usable(text: string, parts: SiteCertificateParts): HeldCertificate | undefined {
   try {
-    const stored: Stored | undefined = bytes && JSON.parse(utf8Decode(bytes) ?? '')
-    return stored?.acme === parts.acme ? heldOf(stored, parts) : undefined
+    const stored: StoredCertificate = JSON.parse(text)
+    return stored.acme === parts.acme ? heldOf(stored, parts) : undefined
   } catch {
-    // It has expired, is for another name or is damaged, and a new one takes its place.
+    // It is missing, has expired, is for another name or is damaged, and a new one takes its place.
     return undefined
   }
 }
 
-async function order(parts: SiteCertificateParts): Promise<Held> {
-  const { name, acme, clock, secret, store } = parts
-  const salt = hexEncode(parts.random.fill(new Uint8Array(16)))
-  using key = MemoryKey.fromPkcs8(keyOf(secret, salt).export({ type: 'pkcs8', format: 'der' }))
-  const names = extension.subjectAltNames([{ kind: 'dns', value: name }], { isSubjectEmpty: true })
-  const request = await encodeCertificateRequest(
-    { subject: der.sequence(), extensions: [names] },
-    key,
-  )
-  const late = new AbortController()
-  const timer = clock.setTimer(orderMsMax, () =>
-    late.abort(new Error('the authority did not finish in time')),
-  )
-  const client = new AcmeClient({
-    ...{ directory: acme === 'letsencrypt' ? letsEncrypt : acme, email: parts.acmeEmail, clock },
-    accountKey: keyOf(secret, 'account'),
-    exchange: parts.exchange ?? httpsExchange(parts.authorities()),
-    signal: AbortSignal.any([parts.signal, late.signal]),
-  })
-  try {
-    const chain = await client.order({
-      name,
-      request,
-      publish: (at, text) => publish(parts, at, text),
-    })
-    const held = heldOf({ acme, salt, chain }, parts)
-    await store.put(certificateFile, utf8Encode(JSON.stringify({ acme, salt, chain })))
-    parts.logger.log('info', 'site-certificate-issued', { name })
-    return held
-  } catch (cause) {
-    const mend = `check htx.acme, that ${name} leads to this machine, and that port ${parts.acmePort} is free and open`
-    const message = `no certificate for ${name} (${describeError(cause)}); ${mend}`
-    throw new NodeError('NODE_CERTIFICATE', message, { kind: 'recoverable', cause })
-  } finally {
-    timer.cancel()
+function subjectOf({ acme, name, host, acmePort, acmeEmail }: SiteCertificateParts): Subject {
+  return { acme, name, settings: [host, acmePort, acmeEmail].join(' ') }
+}
+
+function mendOf({ kind }: Failure, { name, acmePort }: SiteCertificateParts): string {
+  const sooner = `to try sooner, delete ${scheduleFile} in the home and restart the agent`
+  const mends: Record<Failure['kind'], string> = {
+    wait: 'wait; the authority has named that time',
+    outage: `check htx.acme, and that this machine reaches and trusts that authority; ${sooner}`,
+    proof: `check that ${name} leads to this machine, and that port ${acmePort} is free and open; ${sooner}`,
+    refusal: `check htx.name and htx.acmeEmail against what the authority says; ${sooner}`,
   }
-}
-
-/** Throws unless the certificate is of use. */
-function heldOf({ salt, chain }: Stored, { secret, name, clock }: SiteCertificateParts): Held {
-  const certificate = new X509Certificate(chain)
-  const key = keyOf(secret, salt)
-  const [fromMs, untilMs] = [certificate.validFromDate.getTime(), certificate.validToDate.getTime()]
-  const nowMs = clock.wallMs()
-  const isValid = fromMs <= nowMs + certificateSkewMsMax && nowMs < untilMs
-  if (!certificate.checkHost(name) || !certificate.checkPrivateKey(key) || !isValid)
-    throw new Error('the certificate has another name or key, or is not valid at this time')
-  const identity = { cert: chain, key: key.export({ type: 'pkcs8', format: 'pem' }) }
-  // This reads the rest of the chain too, which would otherwise fail with each visitor.
-  createSecureContext(identity)
-  return { identity, renewMs: fromMs + ((untilMs - fromMs) * 2) / 3 }
-}
-
-/** The port is open only while the authority asks. */
-async function publish(
-  { host, acmePort }: SiteCertificateParts,
-  at: string,
-  text: string,
-): Promise<Disposable> {
-  const server = createServer(({ url }, answer) =>
-    url === at ? answer.end(text) : answer.writeHead(404).end(),
-  )
-  await once(server.listen(acmePort, host), 'listening')
-  // A visitor that cannot be accepted, for lack of file descriptors, is no reason to stop.
-  server.on('error', () => {})
-  return { [Symbol.dispose]: () => server.close().closeAllConnections() }
-}
-
-/** A key of P-256. Fewer than one in four billion numbers are too large for it, and then this throws. */
-function keyOf(secret: Uint8Array, salt: string): KeyObject {
-  const curve = createECDH('prime256v1')
-  const scalar = Buffer.from(
-    hkdf('sha256', secret, utf8Encode(salt), utf8Encode('htx acme key'), 32),
-  )
-  curve.setPrivateKey(scalar)
-  const point = curve.getPublicKey()
-  const [x, y] = [point.toString('base64url', 1, 33), point.toString('base64url', 33)]
-  const key = { kty: 'EC', crv: 'P-256', d: scalar.toString('base64url'), x, y }
-  return createPrivateKey({ format: 'jwk', key })
+  return mends[kind]
 }

@@ -32,8 +32,8 @@ import { webSite } from './web-site.ts'
 export interface SiteListenerParts {
   /** The certificate of the site, and the limits of its listener. */
   readonly tls: TlsTransportOptions
-  /** Gets a certificate instead. `host` is the address on which the site listens. */
-  readonly certify?: ((host: string) => Promise<() => TlsIdentity>) | undefined
+  /** Gets a certificate instead. `host` is the address on which the site listens. Until there is one, every handshake fails. */
+  readonly certify?: ((host: string) => Promise<() => TlsIdentity | undefined>) | undefined
   /** Gets a function that returns the chain which visitors see at the time. */
   readonly showsCertificate?: (chain: () => TlsIdentity['cert'] | undefined) => void
   /** A folder with the files of the site, or the http address of its server. */
@@ -109,7 +109,9 @@ export class SiteListeners {
     })
     opened.use(listener)
     if (way !== 'ws')
-      this.#parts.showsCertificate?.(() => (identity ?? tls.identity)?.().cert ?? tls.cert)
+      this.#parts.showsCertificate?.(() =>
+        identity ? identity()?.cert : (tls.identity?.()?.cert ?? tls.cert),
+      )
     return () => listener.addresses
   }
 
