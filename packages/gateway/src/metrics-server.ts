@@ -1,5 +1,5 @@
 // Serves metrics over HTTP in the OpenMetrics format, for Prometheus and similar programs. It
-// answers `GET /metrics` and nothing else, and the metrics contain no secrets. There is neither TLS
+// answers `GET /metrics` and two probes, and the answers contain no secrets. There is neither TLS
 // nor a password, so use it on loopback or on a network of your own. A web page cannot read the
 // metrics, because only requests that address the server by one of its own names are answered.
 
@@ -24,6 +24,14 @@ export interface MetricsServerOptions {
   readonly metrics: Metrics
   /** Awaited before each answer, for metrics that take time to read. */
   readonly renew?: () => Promise<unknown>
+  /** The health report, from which `/readyz` answers. Without it there is no such path. */
+  readonly health?: () => Promise<{
+    readonly lines: readonly {
+      readonly about: string
+      readonly check?: string
+      readonly state: string
+    }[]
+  }>
   /** The IP address to listen on; 127.0.0.1 by default. */
   readonly host?: string
   /** The port to listen on; 0 picks a free one. */
@@ -75,12 +83,23 @@ const misdirected =
 async function answer(
   { method, url }: IncomingMessage,
   response: ServerResponse,
-  { metrics, renew }: MetricsServerOptions,
+  { metrics, renew, health }: MetricsServerOptions,
 ): Promise<void> {
-  if (url?.split('?', 1)[0] !== '/metrics') {
+  const [path, query] = (url ?? '').split('?', 2)
+  if (path !== '/metrics' && path !== '/livez' && (path !== '/readyz' || health === undefined)) {
     response.writeHead(404).end()
   } else if (method !== 'GET' && method !== 'HEAD') {
     response.writeHead(405, { allow: 'GET, HEAD' }).end()
+  } else if (path !== '/metrics') {
+    // A restart mends a process that does not answer, and none of the faults of the report.
+    const { lines = [] } = (path === '/readyz' ? await health?.() : undefined) ?? {}
+    const excluded = new URLSearchParams(query).getAll('exclude')
+    // What a line says may name peers and files, so only its labels are shown, as in the metrics.
+    const faults = lines
+      .filter(({ state, about }) => state === 'fault' && !excluded.includes(about))
+      .map(({ about, check = about }) => `fault: ${about} ${check}\n`)
+    const headers = { 'content-type': 'text/plain', 'cache-control': 'no-store' }
+    response.writeHead(faults.length === 0 ? 200 : 503, headers).end(faults.join('') || 'ok\n')
   } else {
     // Older values are better than none.
     await renew?.().catch(() => {})

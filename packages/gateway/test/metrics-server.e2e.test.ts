@@ -70,3 +70,21 @@ test('metrics that cannot be collected fail one request, which is logged', async
   assert.equal((await fetch(served.url)).status, 500)
   assert.ok(events.includes('metrics-request-failed'))
 })
+
+test('a fault makes an agent unready, and leaves it alive', async () => {
+  const lines = [
+    { about: 'peers', state: 'warning' },
+    { about: 'cluster', check: 'quorum', state: 'fault', says: 'bob is away' },
+  ]
+  const health = async () => ({ lines })
+  await using served = await serveMetrics({ metrics: new Metrics(), health, port: 0 })
+  const ask = async (path: string) => {
+    const answer = await fetch(new URL(path, served.url))
+    return `${answer.status} ${await answer.text()}`
+  }
+  assert.equal(await ask('/readyz'), '503 fault: cluster quorum\n')
+  assert.equal(await ask('/livez'), '200 ok\n')
+  assert.equal(await ask('/readyz?exclude=cluster'), '200 ok\n')
+  lines.pop()
+  assert.equal(await ask('/readyz'), '200 ok\n')
+})

@@ -18,7 +18,16 @@ export async function openMetrics(
   const names = [hostname(), ...configuration.metrics.names]
   if (port === 0) return undefined
   try {
-    const served = await serveMetrics({ metrics, renew, host, port, names, allow, logger })
+    const served = await serveMetrics({
+      metrics,
+      renew,
+      health: renew,
+      host,
+      port,
+      names,
+      allow,
+      logger,
+    })
     const isLocal = host.startsWith('127.') || host === '::1'
     logger.log(isLocal ? 'info' : 'warn', 'metrics-served', { url: served.url, isLocal })
     return served
