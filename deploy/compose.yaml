@@ -12,7 +12,7 @@ x-agent: &agent
   security_opt: ["no-new-privileges:true"]
   deploy: { resources: { limits: { memory: 1g } } }
   healthcheck:
-    test: [CMD, node, -e, "fetch('http://127.0.0.1:9464/metrics').then(({ ok }) => process.exit(ok ? 0 : 1), () => process.exit(1))"]
+    test: [CMD, node, -e, "fetch('http://127.0.0.1:9464/livez').then(({ ok }) => process.exit(ok ? 0 : 1), () => process.exit(1))"]
     interval: 30s
 
 x-agent-environment: &agent-environment

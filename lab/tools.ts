@@ -108,6 +108,10 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
     },
   },
   Faults: {
+    kubernetes: {
+      file: 'lab/faults/kubernetes/main.ts',
+      summary: 'give the manifests of deploy/ to a real API server of Kubernetes',
+    },
     crash: {
       file: 'lab/faults/crash/main.ts',
       summary: 'kill a store while it writes, and check what it confirmed',

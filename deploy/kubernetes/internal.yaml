@@ -41,6 +41,8 @@ metadata: { name: agent, namespace: myelin-internal }
 spec:
   replicas: 2
   serviceName: agent
+  # An agent that is not ready must not keep the others from starting.
+  podManagementPolicy: Parallel
   selector: { matchLabels: { app: agent } }
   template:
     metadata: { labels: { app: agent } }
@@ -51,7 +53,46 @@ spec:
         runAsNonRoot: true
         runAsUser: 1000
         fsGroup: 1000
+        # Otherwise the kubelet opens every key to the group at each mount.
+        fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
+      initContainers:
+        # Creates the agent once, and enrols it with each new token.
+        - name: prepare
+          image: myelin:0.2.0
+          workingDir: /var/lib/myelin
+          command:
+            - sh
+            - -ec
+            - |
+              umask 077
+              if [ ! -d home ]; then
+                rm -rf new-home new-home.toml
+                myelin init --name "$MYELIN_NAME" --home new-home --config new-home.toml
+                rm new-home.toml
+                mv new-home home
+              fi
+              # Some storage drivers apply fsGroup themselves, whatever the policy says.
+              chmod -R go-rwx home
+              token="/run/secrets/tokens/$MYELIN_NAME"
+              if [ -s "$token" ] && ! sha256sum --check --status enrolled 2>/dev/null; then
+                if myelin enrol - --home home < "$token"; then sha256sum "$token" > enrolled; fi
+              fi
+              if [ ! -e enrolled ]; then
+                echo "not enrolled; put a new token for $MYELIN_NAME into the Secret tokens" >&2
+                exit 1
+              fi
+          env:
+            - { name: MYELIN_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+          terminationMessagePolicy: FallbackToLogsOnError
+          resources: { requests: { cpu: 500m, memory: 256Mi }, limits: { memory: 1Gi } }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: home, mountPath: /var/lib/myelin }
+            - { name: tokens, mountPath: /run/secrets/tokens, readOnly: true }
       containers:
         - name: agent
           image: myelin:0.2.0
@@ -65,14 +106,19 @@ spec:
             - { name: MYELIN_METRICS__HOST, value: 0.0.0.0 }
             - { name: MYELIN_METRICS__PORT, value: "9464" }
           ports: [{ containerPort: 8080 }, { containerPort: 8443 }, { containerPort: 9464 }]
-          readinessProbe: { tcpSocket: { port: 8080 } }
-          livenessProbe: { httpGet: { path: /metrics, port: 9464 }, periodSeconds: 30 }
+          # A fault in the health report makes the pod unready. Only a process that does not answer is restarted.
+          startupProbe: { httpGet: { path: /livez, port: 9464 }, periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 60 }
+          readinessProbe: { httpGet: { path: /readyz, port: 9464 }, timeoutSeconds: 5 }
+          livenessProbe: { httpGet: { path: /livez, port: 9464 }, periodSeconds: 30, timeoutSeconds: 10 }
           resources: { requests: { cpu: 500m, memory: 256Mi }, limits: { memory: 1Gi } }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
           volumeMounts: [{ name: home, mountPath: /var/lib/myelin }]
+      volumes:
+        # One key for each pod; see README.md. 288 is mode 0440.
+        - { name: tokens, secret: { secretName: tokens, defaultMode: 288, optional: true } }
   volumeClaimTemplates:
     - metadata: { name: home }
       spec:
