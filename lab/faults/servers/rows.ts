@@ -1,5 +1,6 @@
 // The rows of the table, in its order.
 
+import { pebbleRow } from './pebble.ts'
 import { redisJobs } from './redis.ts'
 import type { Row } from './row.ts'
 
@@ -8,4 +9,5 @@ export const rows: readonly Row[] = [
   redisJobs,
   // Bridges.
   // Certificates.
+  pebbleRow,
 ]
