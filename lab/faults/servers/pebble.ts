@@ -8,7 +8,7 @@ import { createServer, request } from 'node:https'
 import { join } from 'node:path'
 import { connect } from 'node:tls'
 import { eventually } from '@myelin/testkit'
-import { pebbleSetup, startNameServer } from '../../../packages/htx/test/agents/pebble.ts'
+import { pebbleSetup, startNameServer } from '../../../packages/htx/test/agents/pebble-setup.ts'
 import type { Cell } from './cell.ts'
 import { type Certificate, certificateOf } from './certificates.ts'
 import { empty, frozen, killed, renewed, slow } from './common-troubles.ts'
@@ -24,7 +24,8 @@ const waitSeconds = 12
 export const pebbleRow: Row = {
   server: 'pebble',
   use: 'certificates',
-  version: ['pebble', '-version'],
+  // Pebble 2.4 has no flag for its version. This prints nothing that looks like one.
+  version: ['pebble', '-config', '/dev/null'],
   open: async (cell) => {
     const certificate = certificateOf(cell)
     const server = await startPebble(cell, certificate)
