@@ -43,6 +43,8 @@ export const orderPauseMsMax = 30_000
 export const refusalMsMax: number = 7 * 86_400_000
 /** One request to an authority, in ms. */
 export const acmeRequestMsMax = 30_000
+/** One question for renewal information, in ms. An order that is due waits for it. */
+export const adviceMsMax = 10_000
 /** How long the start of an agent waits for a first certificate, in ms. The order goes on after it. */
 export const firstCertificateMsMax = 10_000
 /** One answer of an authority, in characters. */

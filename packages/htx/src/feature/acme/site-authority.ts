@@ -5,7 +5,7 @@ import { createServer } from 'node:http'
 import { hexEncode, type Random } from '@myelin/base'
 import { MemoryKey } from '@myelin/identity'
 import { der, encodeCertificateRequest, extension } from '@myelin/identity/x509'
-import { orderMsMax } from '../limits.ts'
+import { adviceMsMax, orderMsMax } from '../limits.ts'
 import { AcmeClient, AcmeOutage, AcmeRefusal, type RenewalAdvice } from './acme-client.ts'
 import { type AcmeExchange, httpsExchange } from './acme-exchange.ts'
 import { type HeldCertificate, type Holder, heldOf, keyOf } from './held-certificate.ts'
@@ -40,7 +40,7 @@ export async function orderCertificate(
   replaces: string | undefined,
 ): Promise<HeldCertificate | FailedOrder> {
   const { name, acme, secret } = parts
-  using call = callOf(parts)
+  using call = callOf(parts, orderMsMax)
   try {
     const salt = hexEncode(parts.random.fill(new Uint8Array(16)))
     using key = MemoryKey.fromPkcs8(keyOf(secret, salt).export({ type: 'pkcs8', format: 'der' }))
@@ -64,7 +64,7 @@ export async function orderCertificate(
 
 /** Never rejects, because the lifetime of a certificate tells well enough when to renew it. */
 export async function askAdvice(parts: SiteAuthorityParts, id: string): Promise<RenewalAdvice> {
-  using call = callOf(parts)
+  using call = callOf(parts, adviceMsMax)
   return await call.client.advice(id).catch((cause) => ({
     window: undefined,
     waitMs: cause instanceof AcmeRefusal ? cause.waitMs : 0,
@@ -77,10 +77,10 @@ function kindOf(cause: unknown, stage: AcmeClient['stage']): FailedOrder['kind']
   return stage === 'proving' ? 'proof' : 'refusal'
 }
 
-function callOf(parts: SiteAuthorityParts): Disposable & { readonly client: AcmeClient } {
+function callOf(parts: SiteAuthorityParts, msMax: number): Disposable & { client: AcmeClient } {
   const { acme, clock, secret } = parts
   const late = new AbortController()
-  const timer = clock.setTimer(orderMsMax, () =>
+  const timer = clock.setTimer(msMax, () =>
     late.abort(new Error('the authority did not finish in time')),
   )
   const client = new AcmeClient({
