@@ -29,7 +29,7 @@ export const pebbleRow: Row = {
   open: async (cell) => {
     const certificate = certificateOf(cell)
     const server = await startPebble(cell, certificate)
-    const refusal = await startFront(cell, certificate)
+    const refusal = await startFront(certificate)
     const troubles: Record<TroubleName, Trouble> = {
       killed: killed(server),
       frozen: frozen(server),
@@ -93,14 +93,14 @@ async function startPebble(cell: Cell, certificate: Certificate): Promise<Server
 }
 
 /** Resolves to a function that makes the trouble of one refusal. */
-async function startFront(cell: Cell, { certificateFile, keyFile }: Certificate) {
+async function startFront({ certificateFile, keyFile }: Certificate) {
   let refusal: { status: number; type: string; detail: string } | undefined
-  let [refused, quietUntilMs] = [0, 0]
+  let [refused, quietUntilMs, isImpatient] = [0, 0, false]
   const identity = { cert: readFileSync(certificateFile), key: readFileSync(keyFile) }
   const front = createServer(identity, (asked, answer) => {
     const { url: path, method, headers } = asked
     const isOrder = path === '/order-plz'
-    if (isOrder && Date.now() < quietUntilMs) cell.untruths.push('an order before Retry-After')
+    if (isOrder && Date.now() < quietUntilMs) isImpatient = true
     if (refusal === undefined || (refusal.status === 429 && !isOrder)) {
       const far = { host: '127.0.0.1', port: ports.port, path, method, headers, agent: false }
       const passed = request(far, (got) =>
@@ -111,7 +111,7 @@ async function startFront(cell: Cell, { certificateFile, keyFile }: Certificate)
     }
     refused += 1
     if (isOrder) quietUntilMs = refusal.status === 429 ? Date.now() + 1000 * waitSeconds : 0
-    const wait = refusal.status === 429 && { 'retry-after': waitSeconds }
+    const wait = refusal.status === 429 && { 'retry-after': `${waitSeconds}` }
     answer.writeHead(refusal.status, { 'content-type': 'application/problem+json', ...wait })
     answer.end(JSON.stringify(refusal))
   })
@@ -121,7 +121,10 @@ async function startFront(cell: Cell, { certificateFile, keyFile }: Certificate)
       refusal = { status, type: `urn:ietf:params:acme:error:${type}`, detail }
     },
     isReal: () => refused > 0,
-    end: () => {
+    end: async () => {
+      // An order before the end of Retry-After fails the cell.
+      await eventually(() => Date.now() >= quietUntilMs - 500 || isImpatient)
+      if (isImpatient) throw new Error('an order came before the end of Retry-After')
       refusal = undefined
     },
     cause: new RegExp(detail),
