@@ -41,6 +41,8 @@ export interface LetterLine {
   readonly subject: string
   readonly sentMs: number
   readonly thread: string
+  /** The id of the letter that this one answers. */
+  readonly replyTo?: string
   readonly isQuestion: boolean
 }
 

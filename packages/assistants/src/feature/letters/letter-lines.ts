@@ -12,7 +12,7 @@ import type { WrittenLetter } from '../storage/stored-letter.ts'
 export const noteLengthMax = 300
 
 export function letterLine(directory: Directory, letter: Letter, cursor: number): LetterLine {
-  const { id, from, subject, text, choices, thread, sentMs } = letter
+  const { id, from, subject, text, choices, thread, replyTo, sentMs } = letter
   const { otherOwner } = directory.viewOf(from)
   return {
     id,
@@ -23,6 +23,7 @@ export function letterLine(directory: Directory, letter: Letter, cursor: number)
     subject: firstLine(subject ?? text),
     sentMs,
     thread,
+    ...(replyTo === undefined ? {} : { replyTo }),
     isQuestion: choices !== undefined,
   }
 }
