@@ -43,9 +43,11 @@ export async function serveAgents(options: AgentsServerOptions): Promise<A2aHttp
   const { host = '127.0.0.1', port, names, logger } = options
   const tls = options.tls && { ...options.tls, rejectUnauthorized: false }
   let agents: ReadonlyMap<string, A2aService> = new Map()
+  // The cards are made and signed at each start.
+  const served = { ...options, modifiedMs: Math.floor(options.clock.wallMs() / 1000) * 1000 }
   const answer: HttpHandler = async (request, response, address) => {
     const fault = visitorFault(request, { address, names })
-    if (fault === undefined) await serve(request, response, agents, options)
+    if (fault === undefined) await serve(request, response, agents, served)
     else writeJson(response, fault.status, problem(fault.status, fault.message))
   }
   await using open = new AsyncDisposableStack()
@@ -60,7 +62,7 @@ async function serve(
   request: IncomingMessage,
   response: ServerResponse,
   agents: ReadonlyMap<string, A2aService>,
-  { callerOf, clock, keys }: AgentsServerOptions,
+  { callerOf, clock, keys, modifiedMs }: AgentsServerOptions & { readonly modifiedMs: number },
 ): Promise<void> {
   const url = URL.parse(request.url ?? '/', 'http://localhost')
   if (url === null) return writeJson(response, 400, problem(400, 'the path is malformed'))
@@ -71,7 +73,7 @@ async function serve(
   const path = named === undefined || name === '' ? url.pathname : rest
   if (service === undefined) return writeJson(response, 404, problem(404, 'there is no such agent'))
   if (path === cardPath && (request.method === 'GET' || request.method === 'HEAD'))
-    return writeCard(request, response, service.card)
+    return writeCard(request, response, service.card, modifiedMs)
   const caller = callerOf(request)
   if (caller === undefined) {
     response.setHeader('www-authenticate', 'Bearer')
@@ -88,13 +90,25 @@ async function serve(
 }
 
 /** Clients may keep the card for a while and ask whether it has changed (§8.6). */
-function writeCard(request: IncomingMessage, response: ServerResponse, card: AgentCard): void {
+function writeCard(
+  request: IncomingMessage,
+  response: ServerResponse,
+  card: AgentCard,
+  modifiedMs: number,
+): void {
   const json = AgentCard.toJSON(card)
   const digest = createHash('sha256').update(JSON.stringify(json)).digest('base64url')
   const tag = `"${digest.slice(0, 22)}"`
   response.setHeader('etag', tag)
   response.setHeader('cache-control', 'public, max-age=300')
-  if (headerOf(request, 'if-none-match') === tag) response.writeHead(304).end()
+  response.setHeader('last-modified', new Date(modifiedMs).toUTCString())
+  const tags = headerOf(request, 'if-none-match')
+  // RFC 9110 §13.1.3: the date counts only without tags.
+  const isKnown =
+    tags === ''
+      ? Date.parse(headerOf(request, 'if-modified-since')) >= modifiedMs
+      : tags.split(',').some((one) => ['*', tag, `W/${tag}`].includes(one.trim()))
+  if (isKnown) response.writeHead(304).end()
   else writeJson(response, 200, json)
 }
 

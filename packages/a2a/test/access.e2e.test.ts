@@ -50,6 +50,14 @@ test('the card says how to reach the agent, and clients can keep it', async () =
   assert.match(response.headers.get('cache-control') ?? '', /max-age=\d+/)
   const etag = response.headers.get('etag') ?? ''
   assert.equal((await cardOf(open.url, { 'if-none-match': etag })).status, 304)
+  const modified = response.headers.get('last-modified') ?? ''
+  const earlier = new Date(Date.parse(modified) - 1000).toUTCString()
+  const statusOf = async (since: string, more = {}) =>
+    (await cardOf(open.url, { 'if-modified-since': since, ...more })).status
+  assert.equal(await statusOf(modified), 304)
+  assert.equal(await statusOf(earlier), 200)
+  assert.equal(await statusOf('yesterday'), 200)
+  assert.equal(await statusOf(modified, { 'if-none-match': '"other"' }), 200)
 })
 
 test('the card is signed without its signatures, and with a known key only', async () => {
