@@ -31,6 +31,7 @@ export {
   /** @deprecated Use `LetterWorkersParts`. */
   type LetterWorkersParts as LetterOfficeParts,
 } from './letter-worker.ts'
+export { textOf, textPart } from './part-text.ts'
 export { RemoteAgent, type RemoteAgentOptions, type RemoteAnswer } from './remote-agent.ts'
 export { type A2aServerOptions, type OfferedAgent, serveA2a } from './server.ts'
 export { sessionBinding } from './session-binding.ts'
@@ -47,7 +48,5 @@ export {
   /** @deprecated Use `TaskHandle`. */
   TaskHandle as TaskHand,
   Turn,
-  textOf,
-  textPart,
 } from './turn.ts'
 export type { HookRules } from './webhooks/webhook-address.ts'

@@ -66,6 +66,18 @@ function checkPart(part: unknown, name: string): void {
   for (const value of [text, raw, url])
     if (value !== undefined && typeof value !== 'string')
       throw new RequestMalformedError(`${name}: text, raw and url must be strings`)
+  // The decoder of the SDK would drop these, or parts of them.
+  if (data === null) throw new RequestMalformedError(`${name}.data must not be null`)
+  if (typeof raw === 'string' && !isBase64(raw))
+    throw new RequestMalformedError(`${name}.raw must be base64`)
+  if (typeof text === 'string' && !text.isWellFormed())
+    throw new RequestMalformedError(`${name}.text has half of a surrogate pair`)
+}
+
+/** Both alphabets count, with or without padding and line breaks. */
+function isBase64(written: string): boolean {
+  const digits = written.replace(/[\r\n]/g, '').replace(/={1,2}$/, '')
+  return !/[^\w+/-]/.test(digits) && digits.length % 4 !== 1
 }
 
 /** Returns the message of a request if the agent of this card can take it. */

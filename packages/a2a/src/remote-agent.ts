@@ -6,6 +6,7 @@ import { randomUUID } from 'node:crypto'
 import {
   type AgentCard,
   type Message,
+  type Part,
   Role,
   type Task,
   TaskState,
@@ -18,12 +19,12 @@ import {
   JsonRpcTransportFactory,
   RestTransportFactory,
 } from '@a2a-js/sdk/client'
-import { type Clock, describeError, isJsonTooDeep, sleep } from '@myelin/base'
+import { type Clock, describeError, isJsonTooDeep, sleep, utf8Decode } from '@myelin/base'
 import { readHttpBody } from '@myelin/base/http'
 import { GatewayError } from '@myelin/gateway'
 import { answerBytesMax, remoteLookMs, remoteTaskMs } from './limits.ts'
+import { fileText, joinChunks, textOf, textPart } from './part-text.ts'
 import { isInterrupted, isTerminal } from './tasks/task-events.ts'
-import { textOf, textPart } from './turn.ts'
 
 export interface RemoteAgentOptions {
   /** The address of the agent, without the path of its card. */
@@ -35,7 +36,10 @@ export interface RemoteAgentOptions {
 }
 
 export interface RemoteAnswer {
+  /** All of the answer. A file that is no text is in it as a `data:` URL. */
   readonly text: string
+  /** The file itself, if the answer is one file that is no text, and nothing else. */
+  readonly bytes?: Uint8Array
   /**
    * Name them in the next message to continue. `taskId` is empty if the agent needs nothing more.
    */
@@ -104,7 +108,7 @@ export class RemoteAgent {
     try {
       const answer = await this.#client.sendMessage(request, options)
       if ('messageId' in answer)
-        return { text: textOf(answer.parts), contextId: answer.contextId, taskId: '' }
+        return { ...contentOf(answer.parts), contextId: answer.contextId, taskId: '' }
       const finished = await this.#finished(answer, signal).catch((cause: unknown) => {
         // The task would go on, although its result is not wanted any more.
         const cancel = { tenant: '', id: answer.id, metadata: undefined }
@@ -127,6 +131,7 @@ export class RemoteAgent {
       await sleep(this.#clock, remoteLookMs, signal)
       const options = signal === undefined ? {} : { signal }
       task = await this.#client.getTask({ tenant: '', id: task.id }, options)
+      if (task.id !== begun.id) throw remoteError('it has answered with another task')
     }
     return task
   }
@@ -137,22 +142,40 @@ async function limited(response: Response): Promise<Response> {
   if (response.body === null) return response
   const bytes = await readHttpBody(response.body, answerBytesMax)
   if (bytes === undefined) throw remoteError('its answer is too long')
-  const text = new TextDecoder().decode(bytes)
+  // Only the page of an error may have another charset.
+  const text = response.ok ? utf8Decode(bytes) : new TextDecoder().decode(bytes)
+  if (text === undefined) throw remoteError('its answer is not UTF-8')
   if (isJsonTooDeep(text)) throw remoteError('its answer is nested too deeply')
   return new Response(text, response)
 }
 
 function resultOf({ id, contextId, status, artifacts }: Task): RemoteAnswer {
-  const said = textOf(status?.message?.parts ?? [])
-  const made = artifacts.map(({ parts }) => textOf(parts)).join('\n')
-  if (status?.state === TaskState.TASK_STATE_COMPLETED)
-    return { text: made || said, contextId, taskId: '' }
+  const told = status?.message?.parts ?? []
+  const made = artifacts.flatMap(joinChunks)
+  // Beside artifacts, the last message only comments on the state.
+  if (status?.state === TaskState.TASK_STATE_COMPLETED) {
+    const isMade = made.some(({ content }) => content?.value !== '')
+    return { ...contentOf(isMade ? made : told), contextId, taskId: '' }
+  }
   if (status?.state === TaskState.TASK_STATE_INPUT_REQUIRED)
-    return { text: said || made, contextId, taskId: id }
+    return { ...contentOf([...made, ...told]), contextId, taskId: id }
+  const said = textOf(told)
   const state = taskStateToJSON(status?.state ?? 0)
     .replace('TASK_STATE_', '')
     .toLowerCase()
   throw remoteError(`its task is ${state}${said === '' ? '' : `: ${said.slice(0, 500)}`}`)
+}
+
+/** A file that is all of the answer needs no frame. */
+function contentOf(parts: readonly Part[]): Pick<RemoteAnswer, 'text' | 'bytes'> {
+  if (parts.some(({ content }) => content === undefined))
+    throw remoteError('a part of its answer has none of text, raw, url and data')
+  const [first] = parts
+  if (parts.length > 1 || first?.content?.$case !== 'raw') return { text: textOf(parts) }
+  const text = fileText(first)
+  return text === undefined
+    ? { text: textOf(parts), bytes: new Uint8Array(first.content.value) }
+    : { text }
 }
 
 function remoteError(problem: string, cause?: unknown): GatewayError {

@@ -57,7 +57,8 @@ export async function serveA2a(options: A2aServerOptions): Promise<A2aHttpServer
   const { sessions } = options
   await using open = new AsyncDisposableStack()
   const pathOf = (name: string) => home && join(home, name)
-  const book = new TaskBook(open.use(new TaskDatabase(pathOf('a2a.sqlite'), logger)), clock)
+  const database = open.use(new TaskDatabase(pathOf('a2a.sqlite'), logger))
+  const book = open.use(new TaskBook(database, clock))
   const key = CardKey.open(pathOf('a2a-card-key.pem'))
   const rules = { resolve: resolveHost, allowed: [], ...options.hooks }
   const hooks = open.use(new PushHooks({ book, logger, rules, post: postHook }))

@@ -182,8 +182,10 @@ export class A2aService {
         timestamp: book.stamp,
       }
       const value = { taskId: id, contextId: task.contextId, status, metadata: undefined }
-      const canceled = book.add(this.owner(call), id, { $case: 'statusUpdate', value })
-      if (canceled !== undefined) return canceled
+      book.add(this.owner(call), id, { $case: 'statusUpdate', value })
+      // The worker may have ended the task itself, in this way or another.
+      const ended = book.get(id)?.task
+      if (ended?.status?.state === status.state) return ended
     }
     throw new TaskNotCancelableError(`the task ${id} has ended`)
   }
@@ -221,6 +223,7 @@ export class A2aService {
     const hook = request.configuration?.taskPushNotificationConfig
     if (hook !== undefined) await this.hooks?.check(hook)
     const before = given.taskId === '' ? undefined : this.#continue(given, call)
+    this.#parts.worker.check?.(given, before)
     const message = {
       ...given,
       taskId: before?.id ?? randomUUID(),

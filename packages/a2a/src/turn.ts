@@ -3,12 +3,17 @@
 
 import { randomUUID } from 'node:crypto'
 import { type Artifact, type Message, type Part, Role, type Task, TaskState } from '@a2a-js/sdk'
-import { indentedCharactersMax } from './limits.ts'
+import { textOf, textPart } from './part-text.ts'
 import type { TaskBook } from './tasks/task-book.ts'
 import type { TaskOwner } from './tasks/task-database.ts'
 
 /** An agent that A2A clients can write to. */
 export interface A2aWorker {
+  /**
+   * Throws an error of A2A to refuse a message before anything is stored. `task` is the one that the
+   * message continues.
+   */
+  check?(message: Message, task: Task | undefined): void
   /** Rejects if the message cannot be handled; the task fails then. */
   receive(turn: Turn): Promise<void>
   /** Takes up the work on a task after a restart. Without this, the task fails. */
@@ -101,7 +106,7 @@ export class Turn extends TaskHandle {
     this.#isBegun = this.task !== undefined
   }
 
-  /** The text parts of the message. */
+  /** All parts of the message as one text. `message.parts` has them as they came. */
   get text(): string {
     return textOf(this.message.parts)
   }
@@ -131,28 +136,6 @@ export class Turn extends TaskHandle {
     this.begin()
     super.add(event)
   }
-}
-
-export function textPart(value: string): Part {
-  const content = { $case: 'text', value } as const
-  return { content, metadata: undefined, filename: '', mediaType: 'text/plain' }
-}
-
-/** The text of parts, with a line for each part that is not text. */
-export function textOf(parts: readonly Part[]): string {
-  return parts
-    .map(({ content, filename }) => {
-      if (content?.$case === 'text') return content.value
-      if (content?.$case === 'data') return dataText(content.value)
-      if (content?.$case === 'url') return content.value
-      return `[file ${filename || 'without a name'}, ${content?.value.length ?? 0} bytes]`
-    })
-    .join('\n')
-}
-
-function dataText(value: unknown): string {
-  const compact = JSON.stringify(value) ?? ''
-  return compact.length > indentedCharactersMax ? compact : JSON.stringify(value, undefined, 2)
 }
 
 function agentMessage(task: { id: string; contextId: string }, parts: readonly Part[]): Message {

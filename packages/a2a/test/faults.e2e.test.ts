@@ -9,8 +9,8 @@ import { jsonDepthMax, type Logger, silentLogger } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
 import { saveFolder } from '@myelin/node'
 import { requestBytesMax, taskBytesMax } from '../src/limits.ts'
+import { textOf } from '../src/part-text.ts'
 import { linesOf } from '../src/session-binding.ts'
-import { textOf } from '../src/turn.ts'
 import { card, clientsOf, type Json, message, openWorld, type TestClient } from './a2a-world.ts'
 
 const nested = (depth: number, inner = '1') => `${'['.repeat(depth)}${inner}${']'.repeat(depth)}`

@@ -10,7 +10,15 @@ import type { Assistant, LetterDraft, LetterLine, LetterState } from '@myelin/as
 import { silentLogger } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
 import { eventually } from '@myelin/testkit'
-import { card, clientsOf, type Json, meets, message, openWorld } from './a2a-world.ts'
+import {
+  card,
+  clientsOf,
+  type Json,
+  meets,
+  message,
+  openWorld,
+  type TestClient,
+} from './a2a-world.ts'
 
 /** Keeps what was written, and hands over the answers of the test once. */
 class TestDesk {
@@ -22,23 +30,29 @@ class TestDesk {
   #waiting: LetterLine[] = []
   #news = Promise.withResolvers<void>()
 
-  answer(text: string): void {
-    const last = this.written.at(-1)
+  /** Answers the last letter by default, and none for null. */
+  answer(
+    text: string,
+    asked: { id: string; thread: string } | null = this.written.at(-1) ?? null,
+    from = 'reviewer@laptop',
+  ): string {
     const id = `answer-${this.#texts.size}`
+    const thread = asked?.thread ?? id
     this.#texts.set(id, text)
-    this.#threads.set(id, last?.thread ?? '')
-    const line = { from: 'reviewer@laptop', isHuman: false, subject: text, sentMs: 0, cursor: 0 }
-    this.#waiting.push({ ...line, id, thread: last?.thread ?? '', isQuestion: false })
+    this.#threads.set(id, thread)
+    const line = { from, isHuman: false, subject: text, sentMs: 0, cursor: 0, isQuestion: false }
+    this.#waiting.push({ ...line, id, thread, ...(asked && { replyTo: asked.id }) })
     this.#news.resolve()
+    return id
   }
 
   readonly desk = {
     send: async (draft: LetterDraft) => {
-      const id = `letter-${this.written.length}`
+      const id = draft.id ?? ''
       const thread = this.#threads.get(draft.replyTo ?? '') ?? id
       this.written.push({ ...draft, id, thread })
       const note = this.state === 'stored' ? {} : { note: 'the person there has to agree' }
-      return { id, to: draft.to, state: this.state, ...note }
+      return { id, to: `${draft.to}@laptop`, state: this.state, ...note }
     },
     wait: async ({ signal }: { signal?: AbortSignal }) => {
       const stopped = new Promise<never>((_resolve, reject) =>
@@ -76,8 +90,8 @@ test('a message becomes a letter, and the answer the result', async () => {
   const desk = new TestDesk()
   await using workers = await openOffice(desk)
   for (const { call } of workers.clients) {
-    const asked = call('SendMessage', message('Please review a.ts'))
     const count = desk.written.length
+    const asked = call('SendMessage', message('Please review a.ts'))
     await eventually(() => desk.written.length > count)
     assert.deepEqual(desk.written.at(-1)?.to, 'reviewer')
     assert.equal(desk.written.at(-1)?.text, 'Please review a.ts')
@@ -89,6 +103,94 @@ test('a message becomes a letter, and the answer the result', async () => {
     await call('SendMessage', { ...message('Thanks', { contextId: task.contextId }), ...later })
     await eventually(() => desk.written.at(-1)?.text === 'Thanks')
     assert.equal(desk.written.at(-1)?.replyTo, desk.done.at(-1))
+  }
+})
+
+/** Opens a task, and waits for its letter. */
+async function ask(desk: TestDesk, client: TestClient, text: string, more = {}) {
+  const { task } = (await client.call('SendMessage', { ...message(text, more), ...later })).result
+  await eventually(() => desk.written.some((one) => one.text === text))
+  return { id: task.id as string, letter: desk.written.find((one) => one.text === text) ?? null }
+}
+
+async function resultOf(client: TestClient, id: string): Promise<string | undefined> {
+  return (await client.call('GetTask', { id })).result.artifacts?.[0].parts[0].text
+}
+
+test('tasks of one context get their own answers, also after a restart', async () => {
+  await using opened = new AsyncDisposableStack()
+  const home = mkdtempSync(join(tmpdir(), 'myelin-a2a-'))
+  opened.defer(() => rmSync(home, { recursive: true }))
+  const desk = new TestDesk()
+  const asked = []
+  {
+    await using workers = await openOffice(desk, home)
+    const [client] = workers.clients as [TestClient]
+    await ask(desk, client, 'Hello', { contextId: 'c' })
+    desk.answer('Ready.')
+    await eventually(() => desk.done.length === 1)
+    for (const name of ['a', 'b', 'c'])
+      asked.push(await ask(desk, client, name, { contextId: 'c' }))
+  }
+  for (const at of [1, 0, 2]) desk.answer(`for ${at}`, asked[at]?.letter)
+  await using workers = await openOffice(desk, home)
+  await eventually(() => desk.done.length === 4)
+  const results = asked.map(({ id }) => resultOf(workers.clients[0] as TestClient, id))
+  assert.deepEqual(await Promise.all(results), ['for 0', 'for 1', 'for 2'])
+})
+
+test('the author of an answer that reaches no task is told so', async () => {
+  const desk = new TestDesk()
+  await using workers = await openOffice(desk)
+  const [client] = workers.clients as [TestClient]
+  const open = await ask(desk, client, 'open', { contextId: 'c' })
+  const cancelled = await ask(desk, client, 'cancelled', { contextId: 'c' })
+  const ended = await ask(desk, client, 'ended', { contextId: 'c' })
+  await client.call('CancelTask', { id: cancelled.id })
+  const first = desk.answer('Yes.', ended.letter)
+  desk.answer('No.', ended.letter)
+  desk.answer('No.', cancelled.letter)
+  desk.answer('No.', null)
+  desk.answer('No.', open.letter, 'reviewer@elsewhere')
+  await eventually(() => desk.written.length === 7)
+  const notices = desk.written.slice(3)
+  assert.deepEqual(
+    notices.map(({ to, text }) => `${to}: ${/client: ([^.]*)/.exec(text)?.[1]}`),
+    [
+      'reviewer@laptop: its task has ended',
+      'reviewer@laptop: its task was cancelled',
+      'reviewer@laptop: it answers no letter of a task',
+      'reviewer@elsewhere: the task was given to another assistant',
+    ],
+  )
+  desk.answer('Sorry.', notices[0])
+  const last = desk.answer('Right.', open.letter)
+  await eventually(() => desk.done.length === 2)
+  assert.deepEqual([desk.done, desk.written.length], [[first, last], 7])
+  const results = [open, cancelled, ended].map(({ id }) => resultOf(client, id))
+  assert.deepEqual(await Promise.all(results), ['Right.', undefined, 'Yes.'])
+})
+
+test('a text file arrives in the letter, and what cannot is refused', async () => {
+  const desk = new TestDesk()
+  await using workers = await openOffice(desk)
+  for (const { call } of workers.clients) {
+    const send = (part: object) =>
+      call('SendMessage', { ...message('', { parts: [part] }), ...later })
+    const raw = Buffer.from('café', 'latin1').toString('base64')
+    const count = desk.written.length
+    assert.equal((await send({ raw })).reason, 'CONTENT_TYPE_NOT_SUPPORTED')
+    for (const part of [
+      { text: 'x'.repeat(200_000) },
+      { raw: 'no base64!' },
+      { data: null },
+      { text: '\ud83d' },
+    ])
+      assert.match((await send(part)).message ?? '', /at most|base64|null|surrogate/)
+    await send({ raw, filename: 'a.txt', mediaType: 'text/plain; charset=iso-8859-1' })
+    await eventually(() => desk.written.length > count)
+    const texts = desk.written.slice(count).map(({ text }) => text)
+    assert.deepEqual(texts, ['[file a.txt, 4 bytes]\ncafé\n[end of file]'])
   }
 })
 

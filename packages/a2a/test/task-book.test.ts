@@ -2,6 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Task, TaskState } from '@a2a-js/sdk'
 import { VirtualClock } from '@myelin/testkit'
+import { taskEventsMax } from '../src/limits.ts'
+import { textPart } from '../src/part-text.ts'
 import { TaskBook } from '../src/tasks/task-book.ts'
 import { TaskDatabase } from '../src/tasks/task-database.ts'
 import { TaskHandle } from '../src/turn.ts'
@@ -36,6 +38,15 @@ test('a task that has ended is kept for a month, and an open one for ever', asyn
   assert.equal(book.get('ended'), undefined)
   assert.deepEqual(database.events('ended', 0, 9), [])
   assert.ok(book.get('open') && book.get('later'))
+})
+
+test('a task without room for a chunk fails', { tags: ['slow'] }, () => {
+  using database = new TaskDatabase(undefined)
+  const task = begin(new TaskBook(database, new VirtualClock()), 'a')
+  for (let count = 0; count < taskEventsMax; count += 1)
+    task.artifact({ artifactId: 'one', parts: [textPart(`${count}`)] })
+  task.complete()
+  assert.equal(task.task?.status?.state, TaskState.TASK_STATE_FAILED)
 })
 
 test('a task can be rebuilt as it was after any event', () => {

@@ -3,8 +3,9 @@
 import { base64urlDecode, base64urlEncode, emptyBytes, utf8Decode, utf8Encode } from '@myelin/base'
 import { bearerSecurity } from '../agent-card.ts'
 import type { LetterWorkers } from '../letter-worker.ts'
+import { textPart } from '../part-text.ts'
 import type { OfferedAgent } from '../server.ts'
-import { type A2aWorker, textPart } from '../turn.ts'
+import type { A2aWorker } from '../turn.ts'
 import type { Control } from './a2a-command.ts'
 
 /** A task can take a while. */

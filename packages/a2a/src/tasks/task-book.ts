@@ -1,7 +1,9 @@
 // Keeps tasks and tells those who follow them. Followers read from the database, each at its own
 // pace, so a slow one holds no events in memory, and one that was away misses none.
 
-import type { Task } from '@a2a-js/sdk'
+import { randomUUID } from 'node:crypto'
+import { setMaxListeners } from 'node:events'
+import { Message, type Task, TaskState } from '@a2a-js/sdk'
 import type { Clock } from '@myelin/base'
 import { endedTaskMs, eventsAtOnce, forgetMs, taskEventsMax } from '../limits.ts'
 import type { StoredEvent, StoredTask, TaskDatabase, TaskOwner } from './task-database.ts'
@@ -16,17 +18,25 @@ import {
 /** Hears of each event after it has been stored. */
 export type TaskWatcher = (task: Task, stored: StoredEvent) => void
 
-export class TaskBook {
+export class TaskBook implements Disposable {
   readonly database: TaskDatabase
   readonly clock: Clock
   readonly #waiting = new Map<string, Set<() => void>>()
   readonly #watchers = new Set<TaskWatcher>()
+  readonly #closing = new AbortController()
   #forgotMs = 0
 
   constructor(database: TaskDatabase, clock: Clock) {
     this.database = database
     this.clock = clock
+    // Each task that follows a job listens.
+    setMaxListeners(0, this.#closing.signal)
     this.#forget()
+  }
+
+  /** Aborts when the server ends. */
+  get closing(): AbortSignal {
+    return this.#closing.signal
   }
 
   get stamp(): string {
@@ -43,13 +53,17 @@ export class TaskBook {
 
   /**
    * Stores an event. Returns undefined if the task or the server has ended; then nothing changes.
+   * A task that has no room for the event fails, so that it cannot complete with a part missing.
    */
   add(owner: TaskOwner, id: string, event: TaskEvent): Task | undefined {
     if (!this.database.isOpen) return undefined
     const before = this.database.get(id)
     if (isTerminal(before?.task.status?.state)) return undefined
     const isLast = event.$case === 'statusUpdate' && isTerminal(event.value.status?.state)
-    if (before !== undefined && before.last >= taskEventsMax && !isLast) return undefined
+    if (before !== undefined && before.last >= taskEventsMax && !isLast) {
+      this.add(owner, id, this.#overflowOf(before.task))
+      return undefined
+    }
     if (before === undefined && this.clock.wallMs() - this.#forgotMs > forgetMs) this.#forget()
     const task = applyEvent(before?.task, event)
     const number = this.database.put(owner, task, event)
@@ -102,6 +116,18 @@ export class TaskBook {
       }
     }
     return task
+  }
+
+  [Symbol.dispose](): void {
+    this.#closing.abort(new Error('the server ends'))
+  }
+
+  #overflowOf({ id: taskId, contextId }: Task): TaskEvent {
+    const parts = [{ text: `the task has more than ${taskEventsMax} events; send larger chunks` }]
+    const said = { messageId: randomUUID(), taskId, contextId, role: 'ROLE_AGENT', parts }
+    const message = Message.fromJSON(said)
+    const status = { state: TaskState.TASK_STATE_FAILED, message, timestamp: this.stamp }
+    return { $case: 'statusUpdate', value: { taskId, contextId, status, metadata: undefined } }
   }
 
   #forget(): void {

@@ -221,11 +221,16 @@ export class TaskDatabase implements Disposable {
     return this.#all(query, ...states, pattern).map(({ id }) => id as string)
   }
 
-  /** Those who have tasks in one of these states. */
-  owners(states: readonly number[]): TaskOwner[] {
-    const marks = states.map(() => '?').join()
-    const query = `SELECT DISTINCT owner FROM task WHERE state IN (${marks})`
-    return this.#all(query, ...states).map(({ owner }) => owner as string)
+  /** The tasks of a context that are in one of these states. */
+  inContext(owner: TaskOwner, context: string, states: readonly number[]): string[] {
+    const query = `SELECT id FROM task WHERE owner = ? AND context = ? AND state IN (${states.join()})`
+    return this.#all(query, owner, context).map(({ id }) => id as string)
+  }
+
+  /** Those who have a task with a mark whose name begins with this word. */
+  owners(word: string): TaskOwner[] {
+    const query = 'SELECT DISTINCT owner FROM mark JOIN task ON id = mark.task WHERE name GLOB ?'
+    return this.#all(query, `${word} *`).map(({ owner }) => owner as string)
   }
 
   /** Deletes tasks in these states that have not changed since a time in ISO 8601. */
