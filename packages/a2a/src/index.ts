@@ -23,6 +23,7 @@ export type {
   /** @deprecated Use `A2aHttpServer`. */
   A2aHttpServer as HttpDoor,
 } from './http-server.ts'
+export { type JobWorkerOptions, jobWorker, type ServedJobs } from './job-worker.ts'
 export {
   LetterWorkers,
   /** @deprecated Use `LetterWorkers`. */

@@ -51,5 +51,12 @@ export const remoteLookMs = 1000
 export const remoteTaskMs = 3_600_000
 /** Conversations with an agent elsewhere that are remembered. */
 export const conversationsMax = 1000
+/** How long the parts of a job are gathered for one update, in ms, and how that grows with their size. */
+export const gatherMsMin = 20
+export const gatherBytesPerMs = 4 * kib
+/** How often a queue that cannot be reached is tried, in ms. */
+export const jobRetryMs = 1000
+/** Calls and streams on one connection to the running agent, which follows at most 16 streams. */
+export const callsPerConnectionMax = 12
 
 assert(taskBytesMax > requestBytesMax, 'a task that began with the longest message can go on')

@@ -1,10 +1,18 @@
 // What the commands of A2A need of the program that runs them.
 
 import type { AgentConnection, AgentHost, AssistantMethods } from '@myelin/assistants/client'
-import { type DefineCommand, defineCommand, type ServiceHost } from '@myelin/command'
+import {
+  type CommandHost,
+  type DefineCommand,
+  defineCommand,
+  type ServiceHost,
+} from '@myelin/command'
 import type { forwardRequests } from '../forward-requests.ts'
 
-export interface A2aHost extends AgentHost, ServiceHost<Parameters<typeof forwardRequests>[0]> {
+export interface A2aHost
+  extends AgentHost,
+    Pick<CommandHost, 'openDaemon'>,
+    ServiceHost<Parameters<typeof forwardRequests>[0]> {
   version(): Promise<string>
   isAgentHome(home: string): Promise<boolean>
 }

@@ -11,6 +11,7 @@ import { LetterWorkers } from '../letter-worker.ts'
 import { serveA2a } from '../server.ts'
 import type { A2aHost, ServerMethods } from './a2a-command.ts'
 import { a2aHome } from './a2a-home.ts'
+import { AgentQueues, type QueueMethods } from './agent-queues.ts'
 import { CallerTokens } from './caller-tokens.ts'
 import { ClientAssistants } from './client-assistants.ts'
 import { offeredAgents } from './offered-agents.ts'
@@ -21,6 +22,7 @@ export interface A2aServerRequest {
   readonly url: string | undefined
   readonly assistants: readonly string[]
   readonly peer: readonly string[]
+  readonly queue: readonly string[]
   readonly type: string | undefined
   readonly cert: string | undefined
   readonly key: string | undefined
@@ -56,9 +58,27 @@ export async function openA2aServer(
   const workers = open.use(
     new LetterWorkers({ desk: (name) => clients.assistant(name), clock, logger }),
   )
+  const { queue: queues } = request
+  const jobs = open.use(
+    new AgentQueues(async () => {
+      await (await connect())[Symbol.asyncDispose]()
+      return await program.openDaemon<QueueMethods>({ home, config: [], set: [] })
+    }),
+  )
+  for (const queue of queues) await jobs.check(queue)
   const isGuarded = !isLocal || tokens.areNeeded
   const version = await program.version()
-  const agents = offeredAgents({ assistants, peers, type, workers, connect, isGuarded, version })
+  const agents = offeredAgents({
+    assistants,
+    peers,
+    queues,
+    jobs,
+    type,
+    workers,
+    connect,
+    isGuarded,
+    version,
+  })
   const server = open.use(
     await serveA2a({
       host,

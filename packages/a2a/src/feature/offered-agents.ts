@@ -1,9 +1,13 @@
-// What `myelin a2a serve` offers: assistants of this machine, and peers that answer requests.
+// What `myelin a2a serve` offers: assistants of this machine, peers that answer requests, and
+// queues of jobs.
 
+import { UnsupportedOperationError } from '@a2a-js/sdk/errors'
 import { base64urlDecode, base64urlEncode, emptyBytes, utf8Decode, utf8Encode } from '@myelin/base'
+import { usageError } from '@myelin/command'
 import { bearerSecurity } from '../agent-card.ts'
+import { jobWorker, type ServedJobs } from '../job-worker.ts'
 import type { LetterWorkers } from '../letter-worker.ts'
-import { textPart } from '../part-text.ts'
+import { bytesPart, requireReadable, textPart } from '../part-text.ts'
 import type { OfferedAgent } from '../server.ts'
 import type { A2aWorker } from '../turn.ts'
 import type { Control } from './a2a-command.ts'
@@ -11,9 +15,21 @@ import type { Control } from './a2a-command.ts'
 /** A task can take a while. */
 const answerMs = 3_600_000
 
+const talking = {
+  skills: [{ id: 'talk', name: 'Talk', description: 'Takes a text and answers with one.' }],
+  inputModes: ['text/*', 'application/json'],
+}
+const working = {
+  skills: [{ id: 'job', name: 'Job', description: 'Runs a job, and streams its output.' }],
+  inputModes: ['text/plain', 'application/json', '*/*'],
+  outputModes: ['text/plain', 'application/json', 'application/octet-stream'],
+}
+
 export interface Offer {
   readonly assistants: readonly string[]
   readonly peers: readonly string[]
+  readonly queues: readonly string[]
+  readonly jobs: ServedJobs
   /** The type of the requests to peers. */
   readonly type: string
   readonly workers: LetterWorkers
@@ -26,27 +42,38 @@ export interface Offer {
 
 /** The first agent is at the root, too. */
 export function offeredAgents(offer: Offer): readonly OfferedAgent[] {
-  const { assistants, peers, workers, isGuarded, version } = offer
+  const { assistants, peers, queues, workers, isGuarded, version } = offer
   const named = [
     ...assistants.map((name) => ({
       name,
       description: `The assistant ${name}. What you write to it arrives as a letter.`,
       worker: workers.worker(name),
+      abilities: talking,
     })),
     ...peers.map((name) => ({
       name,
       description: `The agent ${name}. It answers requests.`,
       worker: peerWorker(name, offer),
+      abilities: talking,
+    })),
+    ...queues.map((queue) => ({
+      // A slash would end the name in paths, and in the owners of tasks.
+      name: queue.replaceAll('/', ':'),
+      description: `The queue ${queue}. Each message becomes a job.`,
+      worker: jobWorker(offer.jobs, queue),
+      abilities: working,
     })),
   ]
-  const agents = named.map(({ name, description, worker }) => ({
+  for (const { name } of named.slice(named.length - queues.length))
+    if (named.filter((one) => one.name === name).length > 1)
+      throw usageError(`"${name}" is offered twice; each agent needs a name of its own`)
+  const agents = named.map(({ name, description, worker, abilities }) => ({
     path: name,
     card: {
       name,
       description,
       version,
-      skills: [{ id: 'talk', name: 'Talk', description: `Takes a text and answers with one.` }],
-      inputModes: ['text/*', 'application/json'],
+      ...abilities,
       capabilities: { pushNotifications: true },
       security: isGuarded ? bearerSecurity : undefined,
     },
@@ -58,6 +85,12 @@ export function offeredAgents(offer: Offer): readonly OfferedAgent[] {
 /** Sends each message to a handler of the peer, whose answer ends the task. */
 function peerWorker(to: string, { type, connect }: Offer): A2aWorker {
   return {
+    check: ({ parts }, task) => {
+      // The answer to either message would end the task.
+      if (task !== undefined)
+        throw new UnsupportedOperationError('a request has one message; begin another task')
+      requireReadable(parts)
+    },
     receive: async (turn) => {
       turn.begin()
       await using control = await connect()
@@ -67,9 +100,7 @@ function peerWorker(to: string, { type, connect }: Offer): A2aWorker {
       const answer = await control.call('request', request)
       const bytes = base64urlDecode(answer.payload) ?? emptyBytes
       const text = utf8Decode(bytes)
-      const file = { $case: 'raw', value: Buffer.from(bytes) } as const
-      const part =
-        text === undefined ? { ...textPart(''), content: file, mediaType: '' } : textPart(text)
+      const part = text === undefined ? bytesPart(bytes) : textPart(text)
       turn.artifact({ name: 'answer', parts: [part] })
       turn.complete()
     },

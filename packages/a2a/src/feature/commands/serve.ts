@@ -1,4 +1,4 @@
-// myelin a2a serve: offers assistants and peers to programs that speak A2A.
+// myelin a2a serve: offers assistants, peers and jobs to programs that speak A2A.
 
 import { once } from 'node:events'
 import { numberOption, usageError } from '@myelin/command'
@@ -8,7 +8,7 @@ import { withSdk } from '../with-sdk.ts'
 export const a2aServe = defineA2a({
   name: 'a2a serve',
   isService: true,
-  summary: 'Offer assistants and peers to programs that speak A2A.',
+  summary: 'Offer assistants, peers and jobs to programs that speak A2A.',
   details: [
     'Each ASSISTANT gets an agent card at /NAME/.well-known/agent-card.json, and the first one at the root, too. A message to it becomes a letter, and the answer the result of the task. "human" is the person who owns the machine.',
     'On loopback, everyone on this machine may call, until you give out a token with "myelin a2a token". On other addresses, clients always need a token or a certificate, and the server needs TLS: its own, or that of a proxy at --url.',
@@ -27,6 +27,12 @@ export const a2aServe = defineA2a({
       value: 'NAME',
       repeats: true,
       describes: 'Also offer this peer: its handler gets the messages as requests.',
+    },
+    queue: {
+      kind: 'text',
+      value: 'QUEUE',
+      repeats: true,
+      describes: 'Also offer this queue: each message becomes a job, whose parts stream.',
     },
     type: {
       kind: 'text',
@@ -59,11 +65,14 @@ export const a2aServe = defineA2a({
     'myelin a2a serve reviewer',
     'myelin a2a serve human --port 4100',
     'myelin a2a serve --peer bob --type data',
+    'myelin a2a serve --queue shout',
   ],
   run: async ({ options, operands, environment, host, output, signal }) => {
     const { assistant: assistants } = operands
-    if (assistants.length + options.peer.length === 0)
-      throw usageError('name an assistant or a peer; usage: myelin a2a serve ASSISTANT… [options]')
+    if (assistants.length + options.peer.length + options.queue.length === 0)
+      throw usageError(
+        'name an assistant or a peer, or a --queue; usage: myelin a2a serve ASSISTANT… [options]',
+      )
     const port = numberOption('port', options.port, { min: 0, max: 65_535 }) ?? 4100
     const { openA2aServer } = await withSdk(() => import('../a2a-server.ts'))
     const request = { ...options, port, assistants, environment, output }

@@ -1,0 +1,130 @@
+// The jobs of the running agent, over its control socket. Calls share connections, which are opened
+// again when the agent was restarted.
+
+import { describeError, MyelinError } from '@myelin/base'
+import type { AgentCalls } from '@myelin/command'
+import { GatewayError } from '@myelin/gateway'
+import type { OutputEvent } from '../job-output.ts'
+import type { ServedJob, ServedJobs } from '../job-worker.ts'
+import { callsPerConnectionMax } from '../limits.ts'
+
+type AboutJob = { readonly id: string }
+
+export interface QueueMethods {
+  'job-submit': {
+    params: { readonly queue: string; readonly input: unknown; readonly idempotencyKey: string }
+    result: AboutJob
+  }
+  'job-list': { params: { readonly queue: string; readonly limit: number }; result: object }
+  'job-status': { params: AboutJob; result: object }
+  'job-cancel': { params: AboutJob; result: { readonly state: string } }
+  'job-result': { params: AboutJob; result: { readonly value: unknown } }
+  'job-events': {
+    params: AboutJob & { readonly after: string | undefined }
+    result: AsyncIterable<{ readonly events: readonly OutputEvent[] }>
+  }
+}
+
+type Calls = AgentCalls<QueueMethods>
+
+interface Connection {
+  readonly opening: Promise<Calls>
+  users: number
+}
+
+export class AgentQueues implements ServedJobs, AsyncDisposable {
+  readonly #connect: () => Promise<Calls>
+  readonly #connections = new Set<Connection>()
+
+  constructor(connect: () => Promise<Calls>) {
+    this.#connect = connect
+  }
+
+  /** Rejects for a name that no queue can have. */
+  async check(queue: string): Promise<void> {
+    await this.#use((calls) => calls.call('job-list', { queue, limit: 1 })).catch((error) => {
+      if (!(error instanceof MyelinError) || error.code !== 'JOB_UNREACHABLE') throw error
+    })
+  }
+
+  async submit(
+    queue: string,
+    input: unknown,
+    { idempotencyKey }: { readonly idempotencyKey: string },
+  ): Promise<ServedJob> {
+    const order = { queue, input, idempotencyKey }
+    return this.#job((await this.#use((calls) => calls.call('job-submit', order))).id)
+  }
+
+  async get(id: string): Promise<ServedJob> {
+    await this.#use((calls) => calls.call('job-status', { id }))
+    return this.#job(id)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const connection of this.#connections) await this.#close(connection)
+  }
+
+  #job(id: string): ServedJob {
+    return {
+      id,
+      events: (options) => this.#events(id, options),
+      result: async ({ signal }) =>
+        (await this.#use((calls) => calls.call('job-result', { id }, signal))).value,
+      cancel: async () =>
+        (await this.#use((calls) => calls.call('job-cancel', { id }))).state === 'cancelled',
+    }
+  }
+
+  async *#events(id: string, { after, signal }: Parameters<ServedJob['events']>[0]) {
+    const connection = this.#take()
+    try {
+      const calls = await connection.opening
+      for await (const { events } of await calls.follow('job-events', { id, after }, signal))
+        yield* events
+    } catch (error) {
+      if (isGone(error)) await this.#close(connection)
+      throw error
+    } finally {
+      connection.users -= 1
+    }
+  }
+
+  async #use<Value>(work: (calls: Calls) => Promise<Value>): Promise<Value> {
+    const connection = this.#take()
+    try {
+      return await work(await connection.opening)
+    } catch (error) {
+      if (isGone(error)) await this.#close(connection)
+      throw error
+    } finally {
+      connection.users -= 1
+    }
+  }
+
+  #take(): Connection {
+    const free = this.#connections.values().find(({ users }) => users < callsPerConnectionMax)
+    const connection = free ?? { opening: this.#connect().catch(absent), users: 0 }
+    if (free === undefined) connection.opening.catch(() => this.#connections.delete(connection))
+    this.#connections.add(connection)
+    connection.users += 1
+    return connection
+  }
+
+  async #close(connection: Connection): Promise<void> {
+    if (!this.#connections.delete(connection)) return
+    await (await connection.opening.catch(() => undefined))?.[Symbol.asyncDispose]()
+  }
+}
+
+/** An agent that stops or starts can refuse a connection in many ways, and its jobs go on. */
+function absent(cause: unknown): never {
+  const message = `the jobs of the agent cannot be reached: ${describeError(cause)}`
+  throw new GatewayError('GATEWAY_TASKS', message, { cause, kind: 'recoverable' })
+}
+
+function isGone(error: unknown): boolean {
+  return (
+    error instanceof MyelinError && error.code === 'NODE_CONTROL' && error.kind === 'recoverable'
+  )
+}
