@@ -88,6 +88,7 @@ const fromPython: readonly (Server & { readonly module?: string })[] = [
     module: 'a2a.client',
     for: 'A2A as the SDK for Python speaks it',
   },
+  { package: 'uvicorn', program: 'python3', module: 'uvicorn', for: 'an A2A server in Python' },
   { package: 'cwt', program: 'python3', module: 'cwt', for: 'receipts' },
   { package: 'aioquic', program: 'python3', module: 'aioquic', for: 'QUIC as others speak it' },
   { package: 'bumble', program: 'python3', module: 'bumble', for: 'Bluetooth controllers' },
