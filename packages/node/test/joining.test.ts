@@ -97,6 +97,13 @@ test('roles that are not understood let no member in', async () => {
   assert.deepEqual(host.trust.list(), [])
 })
 
+test('a program that asks for the default role by a wrong name still gets it', async () => {
+  await using bob = await listening('bob')
+  await using host = await listening('host')
+  await bob.join(await host.invite({ role: 'member' } as never))
+  assert.deepEqual(host.trust.get(bob.id)?.roles, ['member'])
+})
+
 test('another unknown option of a token is named in a warning', async () => {
   await using host = await listening('host')
   const warned = once(process, 'warning')

@@ -119,7 +119,7 @@ export async function join(
 
 /**
  * Roles that are not understood would leave a `member`, who may do everything. Other stray options
- * have always been passed over, so they only warn.
+ * have always been passed over, so they only warn. So does `role: 'member'`, which gets no more than it asks for.
  */
 function checkOptions(call: string, options: JoinOptions, known: readonly string[]): void {
   const isObject = typeof options === 'object' && !Array.isArray(options)
@@ -127,7 +127,9 @@ function checkOptions(call: string, options: JoinOptions, known: readonly string
     .filter(([name, value]) => value !== undefined && !known.includes(name))
     .map(([name]) => name)
   const isList = isObject && (options.roles === undefined || Array.isArray(options.roles))
-  if (!isList || strays.some((name) => /^role/i.test(name))) {
+  const { role } = Object(options) as { readonly role?: unknown }
+  const isHarmless = (name: string) => name === 'role' && role === 'member'
+  if (!isList || strays.some((name) => /^role/i.test(name) && !isHarmless(name))) {
     const message = `${call} takes roles as a list in its options, such as { roles: ['worker'] }`
     throw new NodeError('NODE_JOIN', message, { kind: 'usage' })
   }
