@@ -6,7 +6,7 @@ import { type Agent, Refusal } from '@myelin/fabric'
 import { GatewayError } from '@myelin/gateway'
 import { type AgentId, readAgentId } from '@myelin/identity'
 import { featureTypeProblem, isFeatureType } from '@myelin/wire'
-import { answerMs, crossingMax, passingTypesMax } from './limits.ts'
+import { answerMs, crossingMax, heldMax, passingTypesMax } from './limits.ts'
 
 /** What a bridge uses of its agent. */
 export type BridgeAgent = Pick<
@@ -34,6 +34,14 @@ export interface Arrival extends Author {
 /** Hands a message over to the other side. A request needs an answer. */
 export type HandOver = (arrival: Arrival) => Promise<Uint8Array | undefined>
 
+interface CrossingMail {
+  isConnected(to: string): boolean
+  /** Whether earlier mail has not reached the peer yet. */
+  waitsFor(to: string): boolean
+  /** Resolves when the mail is on disk. */
+  send(to: string, type: string, value: unknown): Promise<unknown>
+}
+
 export interface CrossingOptions {
   readonly agent: BridgeAgent
   /** The message types that cross the bridge to the other side. */
@@ -45,12 +53,16 @@ export interface CrossingOptions {
   readonly nameOf: (agent: AgentId) => string
   /** The peer that you have given a name. It comes before peers that give themselves that name. */
   readonly peerOf?: ((name: string) => AgentId | undefined) | undefined
+  /** Takes the messages of a broker for peers that are away. Without it, they are held back. */
+  readonly mail?: CrossingMail | undefined
 }
 
 export class Crossing {
   readonly #options: CrossingOptions
   /** The types that programs have made up, the one that was used last at the end. */
   readonly #passing = new Set<string>()
+  /** Those who wait for one of the `crossingMax` places, in their order. */
+  readonly #turns = new Set<() => void>()
   #underway = 0
 
   constructor(options: CrossingOptions) {
@@ -62,11 +74,34 @@ export class Crossing {
   }
 
   /** Resolves when the peer has handled the message. Rejects if a role forbids it. */
-  async send(to: string, type: string, payload: Uint8Array): Promise<void> {
-    const value = this.#decode(type, payload)
+  async send(
+    to: string,
+    type: string,
+    payload: Uint8Array,
+    limits: { readonly ttlMs?: number; readonly signal?: AbortSignal } = {},
+  ): Promise<void> {
     const { agent } = this.#options
-    const limits = { delivery: 'at-least-once', ttlMs: answerMs } as const
-    await this.#counted(() => agent.send(this.#target(to), type, value, limits))
+    const options = { delivery: 'at-least-once', ttlMs: answerMs, ...limits } as const
+    await this.#counted(() =>
+      agent.send(this.#target(to), type, this.#decode(type, payload), options),
+    )
+  }
+
+  /** Resolves when the message is stored as mail, or with false if the bridge has no `mail`. */
+  async store(to: string, type: string, payload: Uint8Array): Promise<boolean> {
+    const { mail } = this.#options
+    if (mail === undefined) return false
+    await this.#counted(() => mail.send(this.#target(to), type, this.#decode(type, payload)))
+    return true
+  }
+
+  /** Without `mail`, every peer counts as connected. */
+  isConnected(to: string): boolean {
+    return this.#options.mail?.isConnected(this.#target(to)) ?? true
+  }
+
+  hasMailFor(to: string): boolean {
+    return this.#options.mail?.waitsFor(this.#target(to)) ?? false
   }
 
   /** `signal` cancels the request at its handler. */
@@ -76,10 +111,10 @@ export class Crossing {
     payload: Uint8Array,
     signal?: AbortSignal,
   ): Promise<Uint8Array> {
-    const value = this.#decode(type, payload)
     const { agent } = this.#options
+    const options = { timeoutMs: answerMs, signal }
     const answer = await this.#counted(() =>
-      agent.request(this.#target(to), type, value, { timeoutMs: answerMs, signal }),
+      agent.request(this.#target(to), type, this.#decode(type, payload), options),
     )
     return this.#encode(answer.type, answer.payload)
   }
@@ -139,12 +174,20 @@ export class Crossing {
   }
 
   async #counted<Value>(work: () => Promise<Value>): Promise<Value> {
-    if (this.#underway >= crossingMax) throw bridgeError('too many messages are on their way')
-    this.#underway += 1
+    if (this.#turns.size >= 2 * heldMax) throw bridgeError('too many messages are on their way')
+    const turn = Promise.withResolvers<void>()
+    if (this.#underway < crossingMax) {
+      this.#underway += 1
+      turn.resolve()
+    } else this.#turns.add(turn.resolve)
+    // Everyone waits here, so that none overtakes one whose turn has just come.
+    await turn.promise
     try {
       return await work()
     } finally {
-      this.#underway -= 1
+      const [next] = this.#turns
+      if (next === undefined) this.#underway -= 1
+      else if (this.#turns.delete(next)) next()
     }
   }
 

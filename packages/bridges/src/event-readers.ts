@@ -1,72 +1,144 @@
-// HTTP clients that read server-sent events. Those who send wait until the readers have caught up, and a
-// reader that stands still loses its stream.
+// HTTP clients that read server-sent events. Senders wait for the readers that are reading. One that stands
+// still holds up no other: its events are kept for a while, and then it loses its stream.
 
 import type { ServerResponse } from 'node:http'
 import type { Clock, Timer } from '@myelin/base'
+import type { BridgeState } from './bridge-state.ts'
 import { bridgeError } from './crossing.ts'
-import { readerStallMs, readersMax, streamBeatMs } from './limits.ts'
+import * as limits from './limits.ts'
 
 export class EventReaders implements Disposable {
   readonly #clock: Clock
-  readonly #readers = new Map<ServerResponse, string>()
-  /** Readers that have no room. The promise says whether they have read what was written. */
-  readonly #full = new Map<ServerResponse, Promise<boolean>>()
+  readonly #state: BridgeState
+  readonly #readers = new Set<Reader>()
   #beat: Timer | undefined
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, state: BridgeState) {
     this.#clock = clock
+    this.#state = state
+  }
+
+  get size(): number {
+    return this.#readers.size
   }
 
   /** Begins a stream for the events of a kind. */
   add(kind: string, response: ServerResponse): void {
-    if (this.#readers.size >= readersMax)
-      throw bridgeError(`at most ${readersMax} programs can read events at once`)
-    this.#readers.set(response, kind)
-    response.once('close', () => this.#readers.delete(response))
+    if (this.#readers.size >= limits.readersMax)
+      throw bridgeError(`at most ${limits.readersMax} programs can read events at once`)
+    const reader = new Reader(kind, response, this.#clock, this.#state)
+    this.#readers.add(reader)
+    response.once('close', () => this.#readers.delete(reader))
     response.writeHead(200, {
       'content-type': 'text/event-stream',
       'cache-control': 'no-cache, no-transform',
       'x-accel-buffering': 'no',
     })
     response.write(':\n\n')
-    this.#beat ??= this.#clock.setTimer(streamBeatMs, () => this.#keep())
+    this.#beat ??= this.#clock.setTimer(limits.streamBeatMs, () => this.#keep())
   }
 
-  /** Resolves when each reader has room for more. Rejects if none has taken the event. */
+  /** Resolves when the event is written to the connection of a reader. Rejects if all have gone before. */
   async tell(kind: string, event: object): Promise<void> {
-    const readers = [...this.#readers].filter(([, one]) => one === kind)
-    const text = `data: ${JSON.stringify(event)}\n\n`
-    const taken = await Promise.all(
-      readers.map(([response]) => response.write(text) || this.#roomIn(response)),
-    )
-    if (!taken.includes(true)) throw bridgeError('no program reads the messages of this bridge')
+    const writes = this.#write(kind, event, true)
+    await Promise.all(writes.map(({ waited }) => waited))
+    await Promise.any(writes.map(({ written }) => written)).catch(() => {
+      throw bridgeError('no program reads the messages of this bridge')
+    })
+  }
+
+  /** For an event that nothing confirms. */
+  async offer(kind: string, event: object): Promise<void> {
+    await Promise.all(this.#write(kind, event, false).map(({ waited }) => waited))
   }
 
   [Symbol.dispose](): void {
     this.#beat?.cancel()
-    for (const response of this.#readers.keys()) response.end()
+    for (const { response } of this.#readers) response.end()
     this.#readers.clear()
   }
 
-  #roomIn(response: ServerResponse): Promise<boolean> {
-    const known = this.#full.get(response)
-    if (known !== undefined) return known
-    const { promise, resolve } = Promise.withResolvers<boolean>()
-    const timer = this.#clock.setTimer(readerStallMs, () => response.destroy())
-    const end = () => {
-      timer.cancel()
-      response.off('drain', end).off('close', end)
-      this.#full.delete(response)
-      resolve(response.socket?.destroyed === false)
-    }
-    response.on('drain', end).on('close', end)
-    this.#full.set(response, promise)
-    return promise
+  #write(kind: string, event: object, needsOne: boolean): Write[] {
+    const readers = [...this.#readers].filter((one) => one.kind === kind)
+    const bytes = Buffer.from(`data: ${JSON.stringify(event)}\n\n`)
+    // While senders wait for a reader, they limit how far it falls behind.
+    if (!needsOne || readers.some((one) => !one.isLagging))
+      for (const reader of readers) reader.cutIfFarBehind()
+    return readers.map((reader) => reader.write(bytes))
   }
 
   #keep(): void {
     this.#beat = undefined
-    for (const response of this.#readers.keys()) response.write(':\n\n')
-    if (this.#readers.size > 0) this.#beat = this.#clock.setTimer(streamBeatMs, () => this.#keep())
+    for (const { response } of this.#readers) response.write(':\n\n')
+    if (this.#readers.size > 0)
+      this.#beat = this.#clock.setTimer(limits.streamBeatMs, () => this.#keep())
+  }
+}
+
+interface Write {
+  /** Rejects if the stream ends first. */
+  readonly written: Promise<void>
+  /** Resolves when `written` is settled, or the reader lags. */
+  readonly waited: Promise<void>
+}
+
+class Reader {
+  readonly kind: string
+  readonly response: ServerResponse
+  /** From a pause in its reading until it has caught up. */
+  isLagging = false
+  readonly #clock: Clock
+  readonly #state: BridgeState
+  readonly #pending = new Set<{ release(): void; fail(): void }>()
+  #timer: Timer | undefined
+
+  constructor(kind: string, response: ServerResponse, clock: Clock, state: BridgeState) {
+    this.kind = kind
+    this.response = response
+    this.#clock = clock
+    this.#state = state
+    response.once('close', () => {
+      this.#timer?.cancel()
+      for (const { fail } of this.#pending) fail()
+    })
+  }
+
+  write(bytes: Uint8Array): Write {
+    const [written, waited] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+    written.promise.then(waited.resolve, () => waited.resolve())
+    if (this.isLagging) waited.resolve()
+    const pending = { release: waited.resolve, fail: written.reject }
+    this.#pending.add(pending)
+    if (this.#pending.size === 1) this.#watch()
+    this.response.write(bytes, (error) => {
+      this.#pending.delete(pending)
+      if (error || this.response.socket?.destroyed !== false) return written.reject(error)
+      written.resolve()
+      this.#watch()
+    })
+    return { written: written.promise, waited: waited.promise }
+  }
+
+  cutIfFarBehind(): void {
+    if (this.isLagging && this.response.writableLength > limits.readerBehindBytesMax) this.#cut()
+  }
+
+  #watch(): void {
+    this.#timer?.cancel()
+    if (this.#pending.size === 0) this.isLagging = false
+    else this.#timer = this.#clock.setTimer(limits.readerLagMs, () => this.#lag())
+  }
+
+  #lag(): void {
+    this.isLagging = true
+    for (const { release } of this.#pending) release()
+    this.#timer = this.#clock.setTimer(limits.readerStallMs - limits.readerLagMs, () => this.#cut())
+  }
+
+  #cut(): void {
+    if (this.response.destroyed) return
+    this.response.destroy()
+    const says = 'a program that had stopped reading events has lost its stream'
+    this.#state.lose('readers-cut', 'bridge-reader-cut', says, 'let it read on, and connect again')
   }
 }

@@ -20,6 +20,8 @@ import {
   withDeadline,
 } from '@myelin/base'
 import { type HttpHandler, readHttpBody, serveHttp, visitorFault } from '@myelin/base/http'
+import type { HealthLine } from '@myelin/feature'
+import { BridgeState } from './bridge-state.ts'
 import { type Arrival, bridgeError, type Crossing } from './crossing.ts'
 import { EventReaders } from './event-readers.ts'
 import { answerMs, bodyBytesMax, httpConnectionsMax, httpRequestMs } from './limits.ts'
@@ -39,6 +41,8 @@ export interface HttpBridgeOptions {
 
 export interface HttpBridge extends AsyncDisposable {
   readonly url: string
+  /** Its readers, and whether one has lost its stream. */
+  health(): readonly HealthLine[]
 }
 
 /** Those who wait for answers, by the last part of their address. */
@@ -79,7 +83,8 @@ export async function httpBridge(options: HttpBridgeOptions): Promise<HttpBridge
     logger = silentLogger,
   } = options
   await using open = new AsyncDisposableStack()
-  const readers = open.use(new EventReaders(clock))
+  const state = new BridgeState(clock, logger)
+  const readers = open.use(new EventReaders(clock, state))
   const answers: Answers = new Map()
   open.use(crossing.receive((arrival) => tellReaders(arrival, { readers, answers, clock })))
   const routes = routesOf(crossing, readers, answers)
@@ -94,7 +99,14 @@ export async function httpBridge(options: HttpBridgeOptions): Promise<HttpBridge
     await serveHttp({ host, port, ...limits, logger, name: 'bridge' }, answer),
   )
   const all = open.move()
-  return { url, [Symbol.asyncDispose]: () => all.disposeAsync() }
+  const health = (): HealthLine[] => {
+    const says = `serves ${url}; programs that read events: ${readers.size}`
+    return [
+      { check: 'http', state: 'ok', says, figures: { readers: readers.size } },
+      ...state.health(),
+    ]
+  }
+  return { url, health, [Symbol.asyncDispose]: () => all.disposeAsync() }
 }
 
 /** Passes a message of a peer on to all readers. A request waits for the first answer. */
@@ -170,7 +182,7 @@ function routesOf(
       const topic = rest.join('/')
       const key = randomUUID()
       const subscription = crossing.subscribe(topic, (name, payload, { from, agent }) =>
-        readers.tell(key, { topic: name, from, agent, ...written(payload) }),
+        readers.offer(key, { topic: name, from, agent, ...written(payload) }),
       )
       response.once('close', () => subscription[Symbol.dispose]())
       readers.add(key, response)

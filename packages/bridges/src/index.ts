@@ -13,7 +13,9 @@
  * console.log(bridge.url) // prints: http://127.0.0.1:…
  * ```
  */
-export { type Bus, type BusBridgeOptions, type BusMessage, bridgeBus } from './bus-bridge.ts'
+export type { BrokerOptions } from './broker-link.ts'
+export type { Bus, BusMessage } from './bus.ts'
+export { type BusBridgeOptions, bridgeBus } from './bus-bridge.ts'
 export {
   type Arrival,
   type Author,
@@ -24,4 +26,4 @@ export {
 } from './crossing.ts'
 export { type HttpBridge, type HttpBridgeOptions, httpBridge } from './http-bridge.ts'
 export { mqttBus } from './mqtt-bus.ts'
-export { type BrokerOptions, natsBus } from './nats-bus.ts'
+export { natsBus } from './nats-bus.ts'

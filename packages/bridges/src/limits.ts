@@ -2,18 +2,63 @@
 
 import { assert, mib } from '@myelin/base'
 
-/** Messages of a server that are on their way to peers. Further ones are refused. */
+/** Messages of programs that are on their way to peers. Further ones wait for their turn. */
 export const crossingMax = 256
-/** Messages that an MQTT broker has not confirmed. MQTT has numbers for 65,535 of them. */
+/** Messages of programs that a bridge holds, and their bytes. */
+export const heldMax = 16_384
+export const heldBytesMax = 64 * mib
+/** Messages that go to one peer together, and their bytes. */
+export const batchMax = 64
+export const batchBytesMax = 8 * mib
+/** How long an absent peer may hold up its messages before they are stored as mail, in ms. */
+export const awayMs = 5000
+/** The same for a peer that is connected and finishes none. */
+export const stuckMs = 300_000
+/** How long messages wait for a name that no peer has, in ms, and how many such names are remembered. */
+export const unknownMs = 30_000
+export const unknownNamesMax = 1024
+/** How long messages wait that can be neither delivered nor stored, in ms. */
+export const holdMsMax = 3_600_000
+/** The pause between two attempts to reach a peer, in ms. */
+export const peerRetryMs = 250
+/** How long a broker keeps the session of a bridge, and how long mail is tried, in ms. */
+export const keptMs = 7 * 86_400_000
+/** The same for the session of a client without a stable id, which no restart finds again. */
+export const passingSessionMs = 3_600_000
+/** Messages that an MQTT broker may send before the bridge has acknowledged one. */
+export const receiveMax = 256
+/** How long messages of a resumed session wait for the first call of `listen`, in ms. */
+export const listenMs = 10_000
+
+/** Messages that wait for a broker's confirmation, and their bytes. Further senders get an error. */
 export const unconfirmedMax = 32_768
+export const unconfirmedBytesMax = 64 * mib
+/** Those of them that have been sent, unless the broker allows fewer. */
+export const sentMax = 1024
+/** Connections that may end while a message is the only unconfirmed one. Then it is taken for the cause. */
+export const strikesMax = 2
+/** How long a broker may take to accept a connection, in ms. */
+export const connectMs = 10_000
+/** How often a quiet broker is asked for a sign of life, in ms. */
+export const pingMs = 10_000
+/** The pauses between attempts to connect or subscribe. */
+export const brokerBackoff = { firstMs: 250, maxMs: 3000, jitter: 0.5 } as const
+/** How long health warns after a message was lost or refused, in ms. */
+export const lossShownMs = 600_000
+/** How often the log repeats that messages are lost for the same reason, in ms. */
+export const lossLoggedMs = 10_000
+
 /** How long a request may take, in ms. */
 export const answerMs = 60_000
 /** The body of an HTTP request. */
 export const bodyBytesMax = 16 * mib
 /** Streams of messages that HTTP clients read. */
 export const readersMax = 64
-/** How long a reader may take nothing before it loses its stream, in ms. Senders wait that long. */
+/** How long a reader may take nothing before senders stop waiting for it, in ms. */
+export const readerLagMs = 1000
+/** How long it may take nothing, in ms, and how far it may fall behind, before it loses its stream. */
 export const readerStallMs = 30_000
+export const readerBehindBytesMax = 16 * mib
 /** Types that programs have made up and that stay registered. Further ones replace the oldest. */
 export const passingTypesMax = 512
 /** Characters of an error that is passed on to a broker. */
@@ -25,3 +70,6 @@ export const httpRequestMs = 30_000
 export const httpConnectionsMax = 256
 
 assert(passingTypesMax > crossingMax, 'all messages that are on their way can have their type')
+assert(batchMax < crossingMax, 'one peer leaves room for the others')
+assert(receiveMax < heldMax, 'what a broker may send can be held')
+assert(awayMs < unknownMs && stuckMs < holdMsMax, 'mail is tried before a message is given up')

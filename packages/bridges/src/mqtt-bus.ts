@@ -1,20 +1,16 @@
-// MQTT 5 as a bus. Requests use its response topics (MQTT 5.0 §4.10).
+// MQTT 5 as a bus, in a session that outlasts its connections. Requests use response topics (MQTT 5.0 §4.10).
 
 import { randomUUID } from 'node:crypto'
-import {
-  type Clock,
-  describeError,
-  type Logger,
-  redactUrls,
-  silentLogger,
-  withDeadline,
-} from '@myelin/base'
+import { type Clock, withDeadline } from '@myelin/base'
+import type { HealthLine } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
-import type { IClientPublishOptions, IPublishPacket, MqttClient } from 'mqtt'
-import type { Bus, BusMessage } from './bus-bridge.ts'
+import type { IClientPublishOptions, IPublishPacket } from 'mqtt'
+import { BrokerLink, type BrokerOptions, decodePart } from './broker-link.ts'
+import type { Bus, BusMessage } from './bus.ts'
 import { bridgeError } from './crossing.ts'
-import { answerMs, crossingMax, unconfirmedMax } from './limits.ts'
-import { type BrokerOptions, decodePart, logBrokerFault } from './nats-bus.ts'
+import { answerMs, crossingMax, keptMs, listenMs, passingSessionMs, receiveMax } from './limits.ts'
+import { dialMqtt, type MqttConnection, type MqttDial } from './mqtt-connection.ts'
+import { MqttInbox } from './mqtt-inbox.ts'
 import { loadOptional } from './optional-package.ts'
 
 const errorProperty = 'error'
@@ -23,24 +19,16 @@ const agentProperty = 'agent'
 /** A topic under which a client may publish (MQTT 5.0 §4.7). */
 const publishable = /^(?!\$)[^+#\p{Cc}\p{Noncharacter_Code_Point}]+$/u
 
+interface MqttOptions extends BrokerOptions {
+  readonly clock: Clock
+  /** With the same id, a restarted bridge gets what the broker has kept for it. Random by default. */
+  readonly clientId?: string | undefined
+}
+
 /** Throws `GATEWAY_BRIDGE` if the package is missing or the broker does not answer. */
-export async function mqttBus(options: BrokerOptions & { readonly clock: Clock }): Promise<Bus> {
-  const { url, user, password, clock, logger = silentLogger } = options
-  const { connectAsync } = await loadOptional(() => import('mqtt'), 'mqtt')
-  const client = await connectAsync(
-    url,
-    {
-      protocolVersion: 5,
-      clientId: `myelin-${randomUUID()}`,
-      ...(user !== undefined && { username: user }),
-      ...(password !== undefined && { password }),
-    },
-    false,
-  ).catch((cause: unknown) => {
-    throw bridgeError(`the MQTT broker does not answer: ${redactUrls(describeError(cause))}`, cause)
-  })
-  const bus = new MqttBus(client, clock, logger)
-  await bus.open()
+export async function mqttBus(options: MqttOptions): Promise<Bus> {
+  const bus = new MqttBus(options)
+  await bus.open(await loadOptional(() => import('mqtt'), 'mqtt'))
   return bus
 }
 
@@ -52,46 +40,58 @@ interface Waiting {
 }
 
 class MqttBus implements Bus {
-  readonly #client: MqttClient
-  readonly #clock: Clock
-  readonly #logger: Logger
-  readonly #listeners = new Map<string, (message: BusMessage) => void>()
+  readonly #options: MqttOptions
+  readonly #link: BrokerLink<MqttConnection>
+  readonly #inbox = new MqttInbox((packet) => this.#take(packet))
+  readonly #listeners = new Map<string, (message: BusMessage) => unknown>()
+  /** A resumed session delivers before there is a listener. */
+  readonly #listening = Promise.withResolvers<void>()
   /** Requests by the last part of their response topics. */
   readonly #waiting = new Map<string, Waiting>()
-  readonly #answers = `myelin-answers/${randomUUID()}`
-  /** Whether the broker has accepted the present connection. */
-  #isAccepted = true
-  #unconfirmed = 0
-  /** The numbers of the messages that were unconfirmed when the last connection ended. */
-  #suspects = new Set<number>()
+  readonly #clientId: string
+  readonly #answers: string
+  #hasSession = false
 
-  constructor(client: MqttClient, clock: Clock, logger: Logger) {
-    this.#client = client
-    this.#clock = clock
-    this.#logger = logger
-    client.on('message', (topic, payload, packet) => {
-      try {
-        this.#take(topic, payload, packet)
-      } catch (error) {
-        logBrokerFault(logger, error)
-      }
-    })
-    // The client connects again by itself.
-    client.on('error', (error) => this.#isAccepted && logBrokerFault(logger, error))
-    client.on('packetreceive', ({ cmd }) => {
-      if (cmd === 'connack') this.#isAccepted = true
-    })
-    client.on('close', () => this.#closed())
+  constructor(options: MqttOptions) {
+    this.#options = options
+    this.#link = new BrokerLink('MQTT broker', options, options.clock)
+    this.#clientId = options.clientId ?? `myelin-${randomUUID()}`
+    this.#answers = `myelin-answers/${encodeURIComponent(this.#clientId)}/`
   }
 
-  async open(): Promise<void> {
-    await this.#client.subscribeAsync(`${this.#answers}/+`, { qos: 1 })
+  async open(mqtt: MqttDial['mqtt']): Promise<void> {
+    const { url, user, password, clientId, clock } = this.#options
+    const sessionExpiryInterval = (clientId === undefined ? passingSessionMs : keptMs) / 1000
+    await this.#link.open((signal) =>
+      dialMqtt({
+        ...{ mqtt, url, signal },
+        options: {
+          clientId: this.#clientId,
+          clean: false,
+          properties: { sessionExpiryInterval, receiveMaximum: receiveMax },
+          ...(user !== undefined && { username: user }),
+          ...(password !== undefined && { password }),
+        },
+        begin: (isResumed, acknowledge) => this.#begin(isResumed, acknowledge),
+        receive: (packet, readOn) => {
+          if (packet.qos > 0) return this.#inbox.receive(packet, readOn)
+          this.#take(packet).catch(() => {})
+          readOn()
+        },
+        // With QoS 1, an answer would queue behind messages whose handlers may be waiting for it.
+        qosOf: (filter) => (filter.startsWith(this.#answers) ? 0 : 1),
+      }),
+    )
+    clock.setTimer(listenMs, this.#listening.resolve)
+    // Only requests of peers need it. A refusal is logged, and shown as health.
+    this.#link.subscribe(`${this.#answers}+`).catch(() => {})
   }
 
-  async listen(path: readonly string[], take: (message: BusMessage) => void): Promise<void> {
+  async listen(path: readonly string[], take: (message: BusMessage) => unknown): Promise<void> {
     const prefix = `${topicOf(path)}/`
     this.#listeners.set(prefix, take)
-    await this.#client.subscribeAsync(`${prefix}#`, { qos: 1 })
+    this.#listening.resolve()
+    await this.#link.subscribe(`${prefix}#`)
   }
 
   async publish(path: readonly string[], payload: Uint8Array, author?: AgentId): Promise<void> {
@@ -106,78 +106,86 @@ class MqttBus implements Bus {
     if (this.#waiting.size >= crossingMax) throw bridgeError('too many requests wait for an answer')
     const id = randomUUID()
     const { promise, ...waiting } = Promise.withResolvers<Uint8Array>()
-    promise.catch(() => {})
+    const over = new AbortController()
     this.#waiting.set(id, waiting)
     try {
-      const responseTopic = `${this.#answers}/${id}`
-      await this.#send(topicOf(path), payload, { responseTopic, ...naming(author) })
-      const bounds = { clock: this.#clock, timeoutMs: answerMs, what: 'the answer' }
-      return await withDeadline(promise, bounds)
+      const properties = { responseTopic: `${this.#answers}${id}`, ...naming(author) }
+      this.#send(topicOf(path), payload, properties, over.signal).catch(waiting.reject)
+      const { clock } = this.#options
+      return await withDeadline(promise, { clock, timeoutMs: answerMs, what: 'the answer' })
     } finally {
+      over.abort()
       this.#waiting.delete(id)
     }
   }
 
+  health(): readonly HealthLine[] {
+    const lines = this.#link.health()
+    if (this.#inbox.size < receiveMax) return lines
+    const says = `peers are behind, so further messages wait at ${this.#link.name}, which drops them when its queue is full`
+    const mend = 'check that its queue is long enough; in Mosquitto, that is max_queued_messages'
+    return [...lines, { check: 'backlog', state: 'warning', says, mend }]
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#client.endAsync(true)
+    await this.#link[Symbol.asyncDispose]()
+    for (const { reject } of this.#waiting.values()) reject(bridgeError('the bridge is closing'))
   }
 
-  /** Resolves when the broker has confirmed the message. */
-  async #send(topic: string, payload: Uint8Array, properties: Properties): Promise<void> {
-    // The client keeps unconfirmed messages in memory, also while the broker is away.
-    if (this.#unconfirmed >= unconfirmedMax)
-      throw bridgeError('too many messages wait for the broker')
-    this.#unconfirmed += 1
-    try {
-      await this.#client.publishAsync(topic, Buffer.from(payload), { qos: 1, properties })
-    } catch (cause) {
-      throw bridgeError('the broker has not taken the message', cause)
-    } finally {
-      this.#unconfirmed -= 1
-    }
+  #begin(isResumed: boolean, acknowledge: (number: number) => void): void {
+    this.#inbox.begin(isResumed, acknowledge)
+    if (this.#hasSession && !isResumed)
+      this.#link.state.lose(
+        'sessions-lost',
+        'bridge-session-lost',
+        `${this.#link.name} has lost the session of the bridge, with any messages that waited there`,
+        'let the broker store sessions; in Mosquitto, set: persistence true',
+      )
+    this.#hasSession = true
   }
 
-  /**
-   * A broker ends the connection on which it gets a message that it does not accept, such as one that
-   * is too long. The client would send it again on each new connection, so it gets one more attempt.
-   */
-  #closed(): void {
-    if (!this.#isAccepted) return
-    this.#isAccepted = false
-    const unconfirmed = Object.keys(this.#client.outgoing).map(Number)
-    const failed = unconfirmed.filter((number) => this.#suspects.has(number))
-    this.#suspects = new Set(unconfirmed)
-    for (const number of failed) this.#client.removeOutgoingMessage(number)
+  #send(topic: string, payload: Uint8Array, properties: Properties, signal?: AbortSignal) {
+    const bytes = Buffer.from(payload)
+    const send = ({ client }: MqttConnection) =>
+      client.publishAsync(topic, bytes, { qos: 1, properties })
+    return this.#link.send(bytes.length, send, signal)
   }
 
-  #take(topic: string, payload: Uint8Array, packet: IPublishPacket): void {
-    if (topic.startsWith(`${this.#answers}/`)) {
-      const waiting = this.#waiting.get(topic.slice(this.#answers.length + 1))
+  async #take(packet: IPublishPacket): Promise<void> {
+    const { topic } = packet
+    if (topic.startsWith(this.#answers)) {
+      const waiting = this.#waiting.get(topic.slice(this.#answers.length))
       const problem = packet.properties?.userProperties?.[errorProperty]
-      if (problem === undefined) waiting?.resolve(payload)
+      if (problem === undefined) waiting?.resolve(packet.payload as Buffer)
       else waiting?.reject(bridgeError(String(problem)))
       return
     }
-    // A retained message is old; it would be sent to the peer at each start.
     if (packet.retain) return
-    for (const [prefix, take] of this.#listeners)
-      if (topic.startsWith(prefix)) take(this.#read(topic, payload, packet))
+    await this.#listening.promise
+    const takers = [...this.#listeners].filter(([prefix]) => `${topic}/`.startsWith(prefix))
+    if (takers.length === 0)
+      this.#link.state.lose(
+        'unexpected',
+        'bridge-refused',
+        `a message for ${topic} was given up: the bridge does not listen there`,
+        'give each bridge a client id of its own',
+      )
+    await Promise.all(takers.map(([, take]) => take(this.#read(packet))))
   }
 
-  #read(topic: string, payload: Uint8Array, { properties }: IPublishPacket): BusMessage {
+  #read({ topic, payload, properties, qos }: IPublishPacket): BusMessage {
     const path = topic.split('/').map(decodePart)
+    const message = { path, payload: payload as Buffer, isKept: qos > 0 }
     const { responseTopic, correlationData } = properties ?? {}
-    if (typeof responseTopic !== 'string' || !publishable.test(responseTopic))
-      return { path, payload }
+    if (typeof responseTopic !== 'string' || !publishable.test(responseTopic)) return message
     const answer: BusMessage['answer'] = (result) => {
       const isAnswer = 'payload' in result
-      const sent = isAnswer ? result.payload : Buffer.from(result.error)
-      this.#send(responseTopic, sent, {
+      return this.#send(responseTopic, isAnswer ? result.payload : Buffer.from(result.error), {
         ...(correlationData && { correlationData }),
         ...(!isAnswer && { userProperties: { [errorProperty]: result.error } }),
-      }).catch((error: unknown) => logBrokerFault(this.#logger, error))
+      })
     }
-    return { path, payload, answer, answerPath: responseTopic.split('/').map(decodePart) }
+    return { ...message, answer, answerPath: responseTopic.split('/').map(decodePart) }
   }
 }
 

@@ -1,11 +1,15 @@
 // NATS as a bus. Parts of a subject are percent-encoded where they contain what NATS reserves.
 
-import { describeError, type Logger, redactUrls, silentLogger } from '@myelin/base'
+import { describeError } from '@myelin/base'
+import { systemClock } from '@myelin/base/system'
+import type { HealthLine } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
-import type { Msg, MsgHdrs, NatsConnection } from '@nats-io/transport-node'
-import type { Bus, BusMessage } from './bus-bridge.ts'
+import type { Msg, MsgHdrs } from '@nats-io/transport-node'
+import { BrokerLink, type BrokerOptions, decodePart } from './broker-link.ts'
+import type { Bus, BusMessage } from './bus.ts'
 import { bridgeError } from './crossing.ts'
 import { answerMs } from './limits.ts'
+import { type NatsClient, NatsServerConnection } from './nats-connection.ts'
 import { loadOptional } from './optional-package.ts'
 
 /** The headers with which services of NATS report errors. */
@@ -13,67 +17,57 @@ const errorHeader = 'Nats-Service-Error'
 /** The header with the id of the peer that has written a message. */
 const agentHeader = 'Myelin-Agent'
 
-export interface BrokerOptions {
-  readonly url: string
-  readonly user?: string | undefined
-  readonly password?: string | undefined
-  /** Hears of faults of the connection. */
-  readonly logger?: Logger | undefined
-}
-
 /** Throws `GATEWAY_BRIDGE` if the package is missing or the server does not answer. */
 export async function natsBus(options: BrokerOptions): Promise<Bus> {
-  const { url, user, password, logger = silentLogger } = options
   const name = '@nats-io/transport-node'
-  const client = await loadOptional(() => import('@nats-io/transport-node'), name)
-  const { protocol, hostname } = new URL(url)
-  const connection = await client
-    .connect({
-      servers: url,
-      // By itself, the client uses TLS only if the server offers it.
-      ...(protocol === 'tls:' && { tls: { host: hostname } as object }),
-      ...(user !== undefined && { user }),
-      ...(password !== undefined && { pass: password }),
-      maxReconnectAttempts: -1,
-    })
-    .catch((cause: unknown) => {
-      throw bridgeError(`NATS does not answer: ${redactUrls(describeError(cause))}`, cause)
-    })
-  void connection.closed().then((error) => error && logBrokerFault(logger, error))
-  return new NatsBus(connection, () => client.headers(), logger)
-}
-
-export function logBrokerFault(logger: Logger, error: unknown): void {
-  logger.log('warn', 'bridge-broker-failed', { error: redactUrls(describeError(error)) })
+  const bus = new NatsBus(
+    await loadOptional(() => import('@nats-io/transport-node'), name),
+    options,
+  )
+  await bus.open(options)
+  return bus
 }
 
 class NatsBus implements Bus {
-  readonly #connection: NatsConnection
-  readonly #headers: () => MsgHdrs
-  readonly #logger: Logger
+  readonly #nats: NatsClient
+  readonly #link: BrokerLink<NatsServerConnection>
+  readonly #listeners = new Map<string, (message: BusMessage) => unknown>()
 
-  constructor(connection: NatsConnection, headers: () => MsgHdrs, logger: Logger) {
-    this.#logger = logger
-    this.#connection = connection
-    this.#headers = headers
+  constructor(nats: NatsClient, options: BrokerOptions) {
+    this.#nats = nats
+    this.#link = new BrokerLink('NATS server', options, systemClock)
   }
 
-  async listen(path: readonly string[], take: (message: BusMessage) => void): Promise<void> {
-    const callback = (error: Error | null, message: Msg) => {
-      try {
-        if (error !== null) throw error
-        take(this.#read(message))
-      } catch (fault) {
-        logBrokerFault(this.#logger, fault)
+  async open({ url, user, password }: BrokerOptions): Promise<void> {
+    const { protocol, hostname } = new URL(url)
+    let last: NatsServerConnection | undefined
+    await this.#link.open(async () => {
+      const options = {
+        // The other servers of its cluster take over if this one is away.
+        servers: [url, ...(last?.others ?? [])],
+        noRandomize: true,
+        // By itself, the client uses TLS only if the server offers it.
+        ...(protocol === 'tls:' && { tls: { host: hostname } as object }),
+        ...(user !== undefined && { user }),
+        ...(password !== undefined && { pass: password }),
       }
-    }
-    this.#connection.subscribe(`${subjectOf(path)}.>`, { callback })
-    await this.#connection.flush()
+      const next = await NatsServerConnection.dial(this.#nats, options, (address, message) =>
+        this.#take(address, message).catch(() => {}),
+      )
+      if (last !== undefined) this.#reportGap(await last.closed)
+      last = next
+      return next
+    })
+  }
+
+  async listen(path: readonly string[], take: (message: BusMessage) => unknown): Promise<void> {
+    const address = `${subjectOf(path)}.>`
+    this.#listeners.set(address, take)
+    await this.#link.subscribe(address)
   }
 
   async publish(path: readonly string[], payload: Uint8Array, author?: AgentId): Promise<void> {
-    this.#connection.publish(subjectOf(path), payload, this.#naming(author))
-    await this.#connection.flush()
+    await this.#send(subjectOf(path), payload, this.#naming(author))
   }
 
   async request(
@@ -81,40 +75,67 @@ class NatsBus implements Bus {
     payload: Uint8Array,
     author?: AgentId,
   ): Promise<Uint8Array> {
-    const answer = await this.#connection
-      .request(subjectOf(path), payload, { timeout: answerMs, ...this.#naming(author) })
+    const { connection } = this.#link
+    if (connection === undefined) throw bridgeError('the bridge has no connection to NATS')
+    const headers = this.#naming(author)
+    const answer = await connection.client
+      .request(subjectOf(path), payload, { timeout: answerMs, ...(headers && { headers }) })
       .catch((cause: unknown) => {
-        throw bridgeError('no program behind the bridge answers', cause)
+        throw bridgeError(`no program behind the bridge answers: ${describeError(cause)}`, cause)
       })
     const problem = answer.headers?.get(errorHeader) ?? ''
     if (problem !== '') throw bridgeError(problem)
     return answer.data
   }
 
+  health(): readonly HealthLine[] {
+    return this.#link.health()
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#connection.close()
+    await this.#link[Symbol.asyncDispose]()
   }
 
-  #naming(author: AgentId | undefined): { headers?: MsgHdrs } {
-    if (author === undefined) return {}
-    const headers = this.#headers()
+  /** A server also ends the connection of a slow consumer, and cannot always say so on it. */
+  #reportGap(reason: string): void {
+    this.#link.state.lose(
+      'gaps',
+      'bridge-messages-missed',
+      `what programs published while the bridge was cut off from ${this.#link.name} is lost (${reason})`,
+      'if the server kept running, look for "Slow Consumer" in its log; send requests where a loss matters',
+    )
+  }
+
+  #send(subject: string, payload: Uint8Array, headers?: MsgHdrs): Promise<void> {
+    return this.#link.send(payload.length, (one) => one.publish(subject, payload, headers))
+  }
+
+  #naming(author: AgentId | undefined): MsgHdrs | undefined {
+    if (author === undefined) return undefined
+    const headers = this.#nats.headers()
     headers.set(agentHeader, author)
-    return { headers }
+    return headers
   }
 
-  #read(message: Msg): BusMessage {
-    const path = message.subject.split('.').map(decodePart)
-    const reply = message.reply?.split('.') ?? ['']
+  async #take(address: string, message: Msg): Promise<void> {
+    await this.#listeners.get(address)?.(this.#read(message))
+  }
+
+  #read({ subject, data, reply = '' }: Msg): BusMessage {
+    const path = subject.split('.').map(decodePart)
+    // A copy, because a view would keep all that was read with it in memory.
+    const payload = new Uint8Array(data)
+    const replyParts = reply.split('.')
     // Nothing can be published under a wildcard or an empty part.
-    if (reply.some((part) => ['', '*', '>'].includes(part))) return { path, payload: message.data }
+    if (replyParts.some((part) => ['', '*', '>'].includes(part))) return { path, payload }
     const answer: BusMessage['answer'] = (result) => {
-      if ('payload' in result) return void message.respond(result.payload)
-      const headers = this.#headers()
+      if ('payload' in result) return this.#send(reply, result.payload)
+      const headers = this.#nats.headers()
       headers.set(errorHeader, result.error.replace(/[\r\n]+/g, ' '))
       headers.set(`${errorHeader}-Code`, '500')
-      message.respond(undefined, { headers })
+      return this.#send(reply, new Uint8Array(), headers)
     }
-    return { path, payload: message.data, answer, answerPath: reply.map(decodePart) }
+    return { path, payload, answer, answerPath: replyParts.map(decodePart) }
   }
 }
 
@@ -123,13 +144,4 @@ function subjectOf(path: readonly string[]): string {
   return path
     .map((part) => encodeURIComponent(part).replace(/[.*]/g, (c) => (c === '.' ? '%2E' : '%2A')))
     .join('.')
-}
-
-/** A part that is not encoded correctly stands for itself. */
-export function decodePart(part: string): string {
-  try {
-    return decodeURIComponent(part)
-  } catch {
-    return part
-  }
 }

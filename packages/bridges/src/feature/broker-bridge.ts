@@ -2,9 +2,10 @@
 
 import type { OptionSpecs, ServiceContext } from '@myelin/command'
 import { usageError } from '@myelin/command'
-import type { Bus } from '../bus-bridge.ts'
-import type { BrokerOptions } from '../nats-bus.ts'
+import type { BrokerOptions } from '../broker-link.ts'
+import type { Bus } from '../bus.ts'
 import { type BridgeHost, bridgeOptions } from './bridge-command.ts'
+import { runningBridges } from './index.ts'
 
 export const brokerOptions = {
   user: { kind: 'text', value: 'NAME', describes: 'User name for the broker.' },
@@ -35,7 +36,7 @@ interface Broker {
   readonly url: string
   /** The schemes that the address may have. */
   readonly schemes: readonly string[]
-  connect(options: BrokerOptions): Promise<Bus>
+  connect(options: BrokerOptions & { readonly clientId: string }): Promise<Bus>
 }
 
 /** The password comes from the environment, where other users cannot read it. */
@@ -53,18 +54,21 @@ export async function runBrokerBridge(context: Context, { url, schemes, connect 
     const logger = await context.host.warningLogger(output)
     const { crossingOf } = await import('./bridge-agent.ts')
     const crossing = crossingOf(agent, options.type)
+    const { prefix = 'myelin', topic: topics } = options
     const bus = await connect({
       url,
+      // A session holds subscriptions, so another prefix needs another one.
+      clientId: `${prefix}-${agent.id}`,
       user: options.user,
       password: environment[passwordVariable],
       logger,
     })
-    const { prefix, topic: topics } = options
     const bridge = await bridgeBus({ bus, crossing, logger, prefix, topics })
+    runningBridges.set(agent.id, bridge)
     const place = {
       event: 'bridge',
       url: `${parsed.protocol}//${parsed.host}`,
-      prefix: prefix ?? 'myelin',
+      prefix,
     }
     output.record(place, () => `bridge to ${place.url}, below ${place.prefix}`)
     return bridge

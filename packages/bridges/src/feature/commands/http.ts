@@ -3,6 +3,7 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import { numberOption, usageError } from '@myelin/command'
 import { bridgeOptions, defineBridge } from '../bridge-command.ts'
+import { runningBridges } from '../index.ts'
 
 const tokenVariable = 'BRIDGE_TOKEN'
 
@@ -41,6 +42,7 @@ export const bridgeHttp = defineBridge({
         token === '' || isSameToken(headers.authorization, token)
       const logger = await context.host.warningLogger(output)
       const bridge = await httpBridge({ crossing, clock, host, port, admits, logger })
+      runningBridges.set(agent.id, bridge)
       output.record({ event: 'bridge', url: bridge.url }, () => `bridge at ${bridge.url}`)
       return bridge
     })

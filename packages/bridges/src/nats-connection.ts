@@ -1,0 +1,93 @@
+// One connection to a NATS server. Core NATS confirms nothing, but answers in order: when a ping has its
+// answer, the server has dealt with all that came before, and has named what it refuses.
+
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { describeError } from '@myelin/base'
+import type { ConnectionOptions, Msg, MsgHdrs, NatsConnection } from '@nats-io/transport-node'
+import type { BrokerConnection } from './broker-link.ts'
+import { connectMs, pingMs, sentMax } from './limits.ts'
+
+export type NatsClient = typeof import('@nats-io/transport-node')
+
+export class NatsServerConnection implements BrokerConnection {
+  readonly window = sentMax
+  readonly closed: Promise<string>
+  readonly client: NatsConnection
+  /** The servers of its cluster. */
+  others: readonly string[]
+  readonly #take: (address: string, message: Msg) => void
+  readonly #unconfirmed = new Set<{ readonly subject: string; refusal?: Error }>()
+  #reason: string | undefined
+
+  static async dial(
+    nats: NatsClient,
+    options: ConnectionOptions,
+    take: (address: string, message: Msg) => void,
+  ): Promise<NatsServerConnection> {
+    const watch = { timeout: connectMs, pingInterval: pingMs / 2, maxPingOut: 2 }
+    const client = await nats.connect({ ...options, ...watch, reconnect: false })
+    return new NatsServerConnection(nats, client, take)
+  }
+
+  private constructor(
+    nats: NatsClient,
+    client: NatsConnection,
+    take: (address: string, message: Msg) => void,
+  ) {
+    this.client = client
+    this.others = client.info?.connect_urls ?? []
+    this.#take = take
+    this.closed = Promise.all([client.closed(), this.#watch(nats)]).then(
+      ([error]) => this.#reason ?? (error ? describeError(error) : 'it has closed the connection'),
+    )
+  }
+
+  get isOpen(): boolean {
+    return !this.client.isClosed()
+  }
+
+  async subscribe(address: string, revoked: (error: unknown) => void): Promise<void> {
+    let refusal: Error | undefined
+    let isAccepted = false
+    const callback = (error: Error | null, message: Msg) => {
+      if (error === null) this.#take(address, message)
+      else if (isAccepted) revoked(error)
+      else refusal = error
+    }
+    this.client.subscribe(address, { callback })
+    await this.#roundTrip()
+    if (refusal !== undefined) throw refusal
+    isAccepted = true
+  }
+
+  /** Resolves when the server has passed the message on to those who subscribe at present. */
+  async publish(subject: string, payload: Uint8Array, headers?: MsgHdrs): Promise<void> {
+    this.client.publish(subject, payload, headers && { headers })
+    const sent: { subject: string; refusal?: Error } = { subject }
+    this.#unconfirmed.add(sent)
+    await this.#roundTrip().finally(() => this.#unconfirmed.delete(sent))
+    if (sent.refusal !== undefined) throw sent.refusal
+  }
+
+  async close(): Promise<void> {
+    await this.client.close()
+  }
+
+  /** The client reports errors and its own end a little later than the answer to the ping. */
+  async #roundTrip(): Promise<void> {
+    await this.client.flush().finally(nextTurn)
+  }
+
+  async #watch({ PermissionViolationError }: NatsClient): Promise<void> {
+    for await (const status of this.client.status()) {
+      if (status.type === 'staleConnection') this.#reason = 'it does not answer in time'
+      if (status.type === 'update') this.others = this.client.info?.connect_urls ?? []
+      if (status.type !== 'error') continue
+      const { error } = status
+      if (!(error instanceof PermissionViolationError)) this.#reason = describeError(error)
+      else if (error.operation === 'publish')
+        for (const sent of this.#unconfirmed)
+          if (sent.subject === error.subject) sent.refusal = error
+    }
+  }
+}
