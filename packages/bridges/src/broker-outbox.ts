@@ -1,6 +1,5 @@
 // Messages on their way to a broker. They leave in order, and are sent again until it confirms or refuses them.
 
-import { bridgeError } from './crossing.ts'
 import { strikesMax, unconfirmedBytesMax, unconfirmedMax } from './limits.ts'
 
 export interface Outlet {
@@ -37,7 +36,7 @@ export class BrokerOutbox<Connection extends Outlet> {
   ): Promise<void> {
     if (this.#closed !== undefined) throw this.#closed
     if (this.size >= unconfirmedMax || this.#bytes + bytes > unconfirmedBytesMax)
-      throw bridgeError('too many messages wait for it')
+      throw new Error('too many messages wait for it')
     const { promise, resolve, reject } = Promise.withResolvers<void>()
     const settle = (error?: unknown) => {
       if (!this.#waiting.delete(message) && !this.#sent.delete(message)) return
@@ -70,12 +69,12 @@ export class BrokerOutbox<Connection extends Outlet> {
     for (const message of sent) {
       message.isSuspect = true
       if (sent.length === 1 && ++message.strikes > strikesMax)
-        message.settle(bridgeError(`each attempt ends the connection: ${reason}`))
+        message.settle(new Error(`each attempt ends the connection: ${reason}`))
     }
   }
 
   close(): void {
-    this.#closed = bridgeError('the bridge is closing')
+    this.#closed = new Error('the bridge is closing')
     for (const message of [...this.#sent, ...this.#waiting]) message.settle(this.#closed)
   }
 

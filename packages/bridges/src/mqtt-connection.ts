@@ -3,7 +3,6 @@
 import { describeError } from '@myelin/base'
 import type { IClientOptions, IConnackPacket, IPublishPacket, MqttClient } from 'mqtt'
 import type { BrokerConnection } from './broker-link.ts'
-import { bridgeError } from './crossing.ts'
 import { connectMs, pingMs, sentMax } from './limits.ts'
 
 export interface MqttConnection extends BrokerConnection {
@@ -75,7 +74,7 @@ export async function dialMqtt(dial: MqttDial): Promise<MqttConnection> {
       .once('connect', resolve),
   )
   const answer = await Promise.race([accepted, closed])
-  if (typeof answer === 'string') throw bridgeError(answer)
+  if (typeof answer === 'string') throw new Error(answer)
   return {
     client,
     closed,

@@ -18,6 +18,8 @@ export class NatsServerConnection implements BrokerConnection {
   readonly #take: (address: string, message: Msg) => void
   readonly #unconfirmed = new Set<{ readonly subject: string; refusal?: Error }>()
   #reason: string | undefined
+  /** The last complaint of too many subscriptions. It does not say which one it refuses. */
+  #excess: Error | undefined
 
   static async dial(
     nats: NatsClient,
@@ -54,9 +56,14 @@ export class NatsServerConnection implements BrokerConnection {
       else if (isAccepted) revoked(error)
       else refusal = error
     }
-    this.client.subscribe(address, { callback })
+    const before = this.#excess
+    const subscription = this.client.subscribe(address, { callback })
     await this.#roundTrip()
-    if (refusal !== undefined) throw refusal
+    if (this.#excess !== before) refusal ??= this.#excess
+    if (refusal !== undefined) {
+      subscription.unsubscribe()
+      throw refusal
+    }
     isAccepted = true
   }
 
@@ -84,7 +91,8 @@ export class NatsServerConnection implements BrokerConnection {
       if (status.type === 'update') this.others = this.client.info?.connect_urls ?? []
       if (status.type !== 'error') continue
       const { error } = status
-      if (!(error instanceof PermissionViolationError)) this.#reason = describeError(error)
+      if (/maximum subscriptions/i.test(error.message)) this.#excess = error
+      else if (!(error instanceof PermissionViolationError)) this.#reason = describeError(error)
       else if (error.operation === 'publish')
         for (const sent of this.#unconfirmed)
           if (sent.subject === error.subject) sent.refusal = error

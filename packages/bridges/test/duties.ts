@@ -5,7 +5,7 @@ export const uses: readonly Use[] = [
     title: 'Bridges',
     feature: 'bridges',
     duties: withoutDuties(
-      'A bridge is a process of its own that uses the running agent, and stores nothing.',
+      'A bridge is an agent of its own, whose health shows its connection. It stores nothing but mail.',
     ),
   },
 ]

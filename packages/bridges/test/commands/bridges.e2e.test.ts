@@ -138,6 +138,13 @@ test('programs at an MQTT broker send, ask and hear', {
     const failed = at('mine')
     await client.publishAsync('myelin/to/nobody/data', 'x', { properties })
     assert.match(await failed, /nobody/)
+    assert.match((await myelin('sensors', 'status', '--json')).stdout, /connected to the MQTT broker/)
+    bridge.kill('SIGKILL')
+    await bridge.exit
+    const kept = at('mine')
+    await client.publishAsync('myelin/to/stranger/data', 'x', { qos: 1, properties })
+    opened.push(startMyelin(['bridge', 'mqtt', address, ...homeOf('sensors')]))
+    assert.match(await kept, /stranger/, 'a restarted bridge answers what has waited at the broker')
   } finally {
     await client.endAsync(true)
   }
