@@ -143,6 +143,11 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'lab/faults/letters.ts',
       summary: 'kill agents and assistants while they write to each other',
     },
+    'mqtt-burst': {
+      file: 'lab/faults/mqtt-burst.ts',
+      summary: 'send through the MQTT bridge to a slow peer, during ten outages',
+      nodeFlags: quiet,
+    },
     soak: {
       file: 'lab/faults/soak/main.ts',
       summary: 'run two agents for a long time over a link that is cut',
