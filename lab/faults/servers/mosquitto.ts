@@ -27,7 +27,9 @@ async function open(cell: Cell): Promise<Scene> {
   const certificate = certificateOf(cell)
   const [file, passwords] = [join(cell.folder, 'mosquitto.conf'), join(cell.folder, 'passwords')]
   const admit = (password: string) => {
-    writeFileSync(passwords, `device:${login.password}\n${login.user}:${password}\n`, { mode: 0o600 })
+    writeFileSync(passwords, `device:${login.password}\n${login.user}:${password}\n`, {
+      mode: 0o600,
+    })
     execFileSync('mosquitto_passwd', ['-U', passwords])
   }
   admit(login.password)

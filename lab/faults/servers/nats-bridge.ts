@@ -48,7 +48,10 @@ async function open(cell: Cell): Promise<Scene> {
   const troubles: Record<TroubleName, Trouble> = {
     killed: killed(server),
     frozen: frozen(server),
-    refusing: changed({ authorization: { ...login, password: 'other' } }, /authorization violation/i),
+    refusing: changed(
+      { authorization: { ...login, password: 'other' } },
+      /authorization violation/i,
+    ),
     full: changed({ max_subscriptions: 1 }, /maximum subscriptions exceeded/i),
     slow: slow(server),
     empty: empty(server),

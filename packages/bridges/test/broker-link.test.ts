@@ -39,7 +39,9 @@ test('a link keeps trying, tells each change once, subscribes again and sends wh
   broker.end('it has closed the connection')
   const sent = ['one', 'two'].map((text) => link.send(1, async () => broker.got.push(text)))
   await pass(30)
-  assert.deepEqual(troubles(), ['no connection to the MQTT broker at localhost:1883: Not authorized'])
+  assert.deepEqual(troubles(), [
+    'no connection to the MQTT broker at localhost:1883: Not authorized',
+  ])
   broker.refusal = ''
   await pass(5)
   await Promise.all(sent)

@@ -22,7 +22,9 @@ function openIntake() {
     send: async (to, type, _payload, { signal } = {}) => {
       if (faults[to] !== undefined) throw new FabricError(faults[to], faults[to])
       if (to === 'away')
-        await new Promise((_, reject) => signal?.addEventListener('abort', () => reject(signal.reason)))
+        await new Promise((_, reject) =>
+          signal?.addEventListener('abort', () => reject(signal.reason)),
+        )
       world.done.push(`handled ${type}`)
     },
     store: async (to, type) => {
@@ -38,9 +40,13 @@ function openIntake() {
   const take = (to: string, type: string, more: Partial<BusMessage> = {}) =>
     intake
       .take({ path: ['myelin', 'to', to, type], payload: new Uint8Array(), isKept: true, ...more })
-      .then(() => world.released.push(type), () => {})
+      .then(
+        () => world.released.push(type),
+        () => {},
+      )
   const pass = (seconds: number) => clock.advance(seconds * 1000)
-  const warnings = () => intake.health().flatMap(({ state, says }) => (state === 'ok' ? [] : [says]))
+  const warnings = () =>
+    intake.health().flatMap(({ state, says }) => (state === 'ok' ? [] : [says]))
   return { intake, world, take, pass, warnings: () => warnings().join('\n') }
 }
 

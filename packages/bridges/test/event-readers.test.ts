@@ -13,7 +13,9 @@ function response(isReading: boolean): ServerResponse {
   return Object.assign(stream, { socket: stream, writeHead: () => {} }) as never
 }
 
-test('a reader that stands still holds up no other, and loses its stream when it is far behind', { tags: ['slow'] }, async () => {
+test('a reader that stands still holds up no other, and loses its stream when it is far behind', {
+  tags: ['slow'],
+}, async () => {
   const clock = new VirtualClock()
   const state = new BridgeState(clock, silentLogger)
   using readers = new EventReaders(clock, state)

@@ -14,7 +14,10 @@ function openInbox() {
   })
   const connect = (isResumed: boolean) => inbox.begin(isResumed, (one) => acknowledged.push(one))
   const receive = (messageId: number, dup = false, payload = Buffer.from('x'), readOn = () => {}) =>
-    inbox.receive({ cmd: 'publish', qos: 1, retain: false, topic: 't', messageId, dup, payload }, readOn)
+    inbox.receive(
+      { cmd: 'publish', qos: 1, retain: false, topic: 't', messageId, dup, payload },
+      readOn,
+    )
   connect(false)
   return { taken, acknowledged, connect, receive }
 }

@@ -155,6 +155,22 @@ test('an answer that a broker does not take is logged, and the bridge goes on', 
   await eventually(() => events.includes('bridge-answer-failed'))
 })
 
+test('a message of a broker for a peer without a handler waits as mail', async () => {
+  await using world = await openWorld()
+  const takers: ((message: BusMessage) => unknown)[] = []
+  const bus: Bus = {
+    publish: async () => {},
+    request: async (_path, payload) => payload,
+    listen: async (_path, take) => void takers.push(take),
+    [Symbol.asyncDispose]: async () => {},
+  }
+  world.opened.use(await bridgeBus({ bus, crossing: world.crossing, logger }))
+  await takers[0]?.({ path: ['myelin', 'to', 'bob', 'json'], payload: bytes('7') })
+  const got: unknown[] = []
+  world.bob.handle('json', ({ payload }) => void got.push(payload))
+  await eventually(() => got.includes(7))
+})
+
 test('programs at an MQTT broker can neither speak for a peer nor cut off the bridge', {
   tags: ['slow'],
   skip: skipWithoutTool('mosquitto'),

@@ -138,7 +138,10 @@ test('programs at an MQTT broker send, ask and hear', {
     const failed = at('mine')
     await client.publishAsync('myelin/to/nobody/data', 'x', { properties })
     assert.match(await failed, /nobody/)
-    assert.match((await myelin('sensors', 'status', '--json')).stdout, /connected to the MQTT broker/)
+    assert.match(
+      (await myelin('sensors', 'status', '--json')).stdout,
+      /connected to the MQTT broker/,
+    )
     bridge.kill('SIGKILL')
     await bridge.exit
     const kept = at('mine')
