@@ -39,8 +39,9 @@ export class MqttInbox {
 
   /** Takes a message with QoS 1. Calls `readOn` when there is room for another. */
   receive(packet: IPublishPacket, readOn: () => void): void {
-    if (!packet.dup) this.#earlier.clear()
     const known = this.#earlier.get(packet.messageId)
+    // New messages come after all that are sent again. A restarted broker may not mark those.
+    if (known === undefined && !packet.dup) this.#earlier.clear()
     this.#earlier.delete(packet.messageId)
     this.#unacknowledged.add(known && isSame(known.packet, packet) ? known : this.#hold(packet))
     this.#readOn = readOn

@@ -1,6 +1,7 @@
 // Messages of a broker on their way to peers: one lane for each peer, in order. A message is safe when the
 // peer has handled it, or when it is stored as mail, which happens if the peer is away or has no handler.
 
+import { setMaxListeners } from 'node:events'
 import { type Clock, describeError, MyelinError, sleep } from '@myelin/base'
 import type { BridgeState } from './bridge-state.ts'
 import type { Crossing } from './crossing.ts'
@@ -93,8 +94,8 @@ export class PeerLanes implements Disposable {
   async #deliver(lane: Lane, batch: readonly Item[]): Promise<void> {
     const { to } = lane
     const stop = new AbortController()
-    // Each message listens to the signal, so each gets one of its own.
-    const options = () => ({ signal: AbortSignal.any([stop.signal]), ttlMs: limits.holdMsMax })
+    setMaxListeners(2 * limits.batchMax, stop.signal)
+    const options = { signal: stop.signal, ttlMs: limits.holdMsMax }
     const beganMs = this.#clock.monotonicMs()
     const watch = () => {
       const stillMs = this.#clock.monotonicMs() - Math.max(beganMs, lane.movedMs)
@@ -106,7 +107,7 @@ export class PeerLanes implements Disposable {
     let timer = this.#clock.setTimer(limits.awayMs, watch)
     const sending = batch.map(async (item) => {
       try {
-        await this.#peers.send(to, item.type, item.payload, options())
+        await this.#peers.send(to, item.type, item.payload, options)
         this.#unknown.delete(to)
         this.#end(lane, item)
       } catch (error) {
