@@ -5,7 +5,7 @@ import { usageError } from '@myelin/command'
 import type { BrokerOptions } from '../broker-link.ts'
 import type { Bus } from '../bus.ts'
 import { type BridgeHost, bridgeOptions } from './bridge-command.ts'
-import { runningBridges } from './index.ts'
+import { runningBridges } from './running-bridges.ts'
 
 export const brokerOptions = {
   user: { kind: 'text', value: 'NAME', describes: 'User name for the broker.' },

@@ -1,10 +1,7 @@
 // Bridges as a feature. Each runs an agent of its own, so the feature has only commands and their health.
 
-import type { Feature, HealthLine } from '@myelin/feature'
+import type { Feature } from '@myelin/feature'
 import type { BridgeHost } from './bridge-command.ts'
-
-/** The bridges that commands run in this process, by the id of their agent. */
-export const runningBridges = new Map<string, { health(): readonly HealthLine[] }>()
 
 export const bridges: Feature<
   object,
@@ -13,8 +10,8 @@ export const bridges: Feature<
 > = {
   name: 'bridges',
   attach: ({ fabric }) => ({
-    health: async () => runningBridges.get(fabric.id)?.health() ?? [],
-    close: () => runningBridges.delete(fabric.id),
+    health: async () =>
+      (await import('./running-bridges.ts')).runningBridges.get(fabric.id)?.health() ?? [],
   }),
   commandGroups: { bridge: 'Bridges to HTTP, MQTT and NATS' },
   commands: {

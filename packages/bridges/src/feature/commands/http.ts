@@ -3,7 +3,7 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import { numberOption, usageError } from '@myelin/command'
 import { bridgeOptions, defineBridge } from '../bridge-command.ts'
-import { runningBridges } from '../index.ts'
+import { runningBridges } from '../running-bridges.ts'
 
 const tokenVariable = 'BRIDGE_TOKEN'
 
