@@ -46,7 +46,8 @@ process.on('exit', () => {
 })
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(130))
 
-const samples: { share: number; live: number; resident: number }[] = []
+const samples: { live: number; resident: number }[] = []
+const restingMib: number[] = []
 const [devicePort, bridgePort, peerPort] = [await freePort(), await freePort(), await freePort()]
 let broker = await startBroker()
 const link = await proxyTo(bridgePort)
@@ -87,20 +88,20 @@ for (const [index, [name, play]] of outages.entries()) {
   )
   await play()
 }
-while (counts.arrived < total) await sleep(100)
+await measureAtRest(total)
 finish()
 
 function finish(): never {
-  const [middle, end] = [liveMib(0.2, 0.4), liveMib(0.8, 1)]
+  const [middle = Number.NaN, end = Number.NaN] = restingMib
   const peakMib = Math.max(...samples.map(({ resident }) => resident))
   const seconds = Math.round((performance.now() - beganMs) / 1000)
   const lost = total - counts.arrived
   console.log(`${counts.arrived} of ${total} arrived in ${seconds} s: ${lost} lost`)
   console.log(`${counts.repeated} repeated, ${counts.overtaking} before an earlier one`)
   console.log(
-    `the bridge keeps ${middle} MiB early, ${end} at the end; resident at most ${peakMib}`,
+    `at rest the bridge keeps ${middle} MiB midway, ${end} at the end; resident at most ${peakMib}`,
   )
-  process.exit(lost === 0 && Math.abs(end - middle) <= growthMibMax ? 0 : 1)
+  process.exit(lost === 0 && end - middle <= growthMibMax ? 0 : 1)
 }
 
 async function publishAll(): Promise<void> {
@@ -109,6 +110,7 @@ async function publishAll(): Promise<void> {
   device.on('error', () => {})
   // Mosquitto accepts 20 unconfirmed messages.
   for (let first = 0; first < total; first += 20) {
+    if (first >= total * 0.45 && restingMib.length === 0) await measureAtRest(first)
     while (first - counts.arrived > aheadMax) await sleep(10)
     const numbers = Array.from({ length: Math.min(20, total - first) }, (_, at) => first + at)
     const texts = numbers.map((number) => `${number}`.padEnd(messageBytes))
@@ -175,7 +177,6 @@ async function startBridge(): Promise<ChildProcess> {
       said += text
       for (const [, live, resident] of `${text}`.matchAll(/^memory (\d+) (\d+)/gm))
         samples.push({
-          share: counts.arrived / total,
           live: Number(live),
           resident: Number(resident),
         })
@@ -211,8 +212,10 @@ function own(child: ChildProcess): ChildProcess {
   return child.once('exit', () => children.delete(child))
 }
 
-/** The least, because what the bridge holds for a while is no growth. */
-function liveMib(from: number, to: number): number {
-  const within = samples.filter(({ share }) => share >= from && share <= to)
-  return Math.min(...within.map(({ live }) => live))
+/** What the bridge holds for a while is no growth, so it is measured when all that was sent has arrived. */
+async function measureAtRest(sent: number): Promise<void> {
+  while (counts.arrived < sent) await sleep(100)
+  const known = samples.length
+  while (samples.length < known + 2) await sleep(100)
+  restingMib.push(samples.at(-1)?.live ?? Number.NaN)
 }
