@@ -92,6 +92,10 @@ test("one trace leads from a person's answer to what the assistant elsewhere doe
   const known = new Set(ours.map(({ spanId }) => spanId))
   for (const { parentSpanId } of ours.filter((span) => span !== root))
     assert.ok(known.has(parentSpanId ?? ''))
+  for (const { name, attributes } of ours.filter(({ name }) => !name.startsWith('tools'))) {
+    const value = JSON.stringify({ stringValue: name.split(' ')[0] })
+    assert.ok(attributes.includes(`"messaging.operation.name","value":${value}`), name)
+  }
   assert.doesNotMatch(JSON.stringify(spans), /4711/)
 })
 

@@ -75,6 +75,7 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
       (await import('../traces/open-telemetry.ts')).openTracer({
         url: configuration.traces.url,
         name: agent.fabric.name,
+        clock,
         logger,
       }),
     record: () => state.record.current(),

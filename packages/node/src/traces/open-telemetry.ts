@@ -2,9 +2,10 @@
 // registers an SDK, or the setting `traces.url` names a collector and the agent registers one. Spans
 // carry ids, names and states, and no payloads.
 
-import { describeError, type Logger, noTracer, type Tracer } from '@myelin/base'
+import { type Clock, describeError, type Logger, noTracer, type Tracer } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
 import type { Context, SpanKind, TraceAPI } from '@opentelemetry/api'
+import { SpanQueue } from './span-queue.ts'
 
 const apiName = '@opentelemetry/api'
 const sdkNames = ['@opentelemetry/sdk-trace', '@opentelemetry/exporter-trace-otlp-http'] as const
@@ -14,6 +15,7 @@ export interface TracesParts {
   readonly url: string | undefined
   /** The name of the agent, which collectors show. */
   readonly name: string
+  readonly clock: Clock
   readonly logger: Logger
 }
 
@@ -22,25 +24,22 @@ export interface OpenedTracer extends AsyncDisposable {
 }
 
 /** Throws `NODE_CONFIGURATION` if there is a URL but the packages are missing. */
-export async function openTracer({ url, name, logger }: TracesParts): Promise<OpenedTracer> {
+export async function openTracer(parts: TracesParts): Promise<OpenedTracer> {
+  const { url } = parts
   const api = await import(apiName).catch(() => undefined)
   if (api === undefined) {
     if (url !== undefined) throw missing()
     return { tracer: noTracer, [Symbol.asyncDispose]: async () => {} }
   }
-  const provider = url === undefined ? undefined : await openProvider(url, name)
+  const provider = url === undefined ? undefined : await openProvider(url, parts)
   const source = provider ?? (api as { readonly trace: TraceAPI }).trace
   return {
     tracer: tracerOf(api as typeof import('@opentelemetry/api'), source),
-    [Symbol.asyncDispose]: async () => {
-      await provider?.shutdown().catch((error: unknown) => {
-        logger.log('warn', 'traces-lost', { reason: describeError(error) })
-      })
-    },
+    [Symbol.asyncDispose]: async () => await provider?.shutdown(),
   }
 }
 
-async function openProvider(url: string, name: string) {
+async function openProvider(url: string, { name, clock, logger }: TracesParts) {
   const [sdk, exporter, resources] = await Promise.all([
     import(sdkNames[0]),
     import(sdkNames[1]),
@@ -48,11 +47,12 @@ async function openProvider(url: string, name: string) {
   ]).catch((cause: unknown) => {
     throw missing(cause)
   })
-  const { BatchSpanProcessor, TracerProvider } = sdk as typeof import('@opentelemetry/sdk-trace')
+  const { TracerProvider } = sdk as typeof import('@opentelemetry/sdk-trace')
   const { OTLPTraceExporter } = exporter as typeof import('@opentelemetry/exporter-trace-otlp-http')
+  const queue = { exporter: new OTLPTraceExporter({ url }), collector: new URL(url).host }
   return new TracerProvider({
     resource: resources.resourceFromAttributes({ 'service.name': name }),
-    spanProcessors: [new BatchSpanProcessor({ exporter: new OTLPTraceExporter({ url }) })],
+    spanProcessors: [new SpanQueue({ ...queue, clock, logger })],
   })
 }
 
@@ -75,7 +75,8 @@ function tracerOf(
   }
   return {
     begin: (name, { kind, parent, attributes = {} }) => {
-      const options = { kind: kinds[kind] as SpanKind, attributes }
+      const all = { ...operationFacts(name, attributes), ...attributes }
+      const options = { kind: kinds[kind] as SpanKind, attributes: all }
       const span = source.getTracer('myelin').startSpan(name, options, contextOf(parent))
       const context = span.spanContext()
       const isRecorded = api.isSpanContextValid(context) && span.isRecording()
@@ -90,6 +91,14 @@ function tracerOf(
       }
     },
   }
+}
+
+/** The conventions for messaging ask for the operation, with which they let a span's name begin. */
+function operationFacts(name: string, attributes: object): Record<string, string> {
+  if (!('messaging.system' in attributes)) return {}
+  const [operation = ''] = name.split(' ', 1)
+  const type = operation === 'deliver' ? 'send' : operation
+  return { 'messaging.operation.name': operation, 'messaging.operation.type': type }
 }
 
 /** W3C Trace Context §3.2: version, trace id, parent id and flags. */
