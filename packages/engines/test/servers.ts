@@ -19,6 +19,8 @@ export interface Server extends AsyncDisposable {
   kill(): Promise<void>
   /** With more arguments than the last time, where some are given. */
   start(more?: readonly string[]): Promise<void>
+  /** Deletes its data, while it does not run. */
+  wipe(): void
   /** SIGSTOP: it answers nothing, and its connections stay open. */
   freeze(): void
   thaw(): void
@@ -74,6 +76,7 @@ function certificate(folder: string, name: string): string {
 }
 
 const certificateName = 'cert.pem'
+const dataNames = ['jetstream', 'etcd', 'appendonlydir', 'appendonly.aof']
 
 export async function redisServer(settings: readonly string[] = synced): Promise<Server> {
   return await server('redis-server', 'redis', (folder, port) => {
@@ -112,6 +115,9 @@ async function server(
     folder,
     kill,
     start,
+    wipe: () => {
+      for (const name of dataNames) rmSync(join(folder, name), { recursive: true, force: true })
+    },
     freeze: () => void child?.kill('SIGSTOP'),
     thaw: () => void child?.kill('SIGCONT'),
     [Symbol.asyncDispose]: async () => {

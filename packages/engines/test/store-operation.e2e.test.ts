@@ -175,3 +175,21 @@ test('each server of NATS has to prove its own IP address', nats, async () => {
   assert.ok(await eventually(() => put(right)))
   await assert.rejects(put(wrong), { code: 'CONSENSUS_REFUSED', message: /not in the cert's list/ })
 })
+
+test('an etcd that comes back empty is not asked with a token of before', etcd, async () => {
+  await using server = await etcdServer(undefined, ['--bcrypt-cost', '4'])
+  await etcdctl(server, 'user', 'add', 'root:right')
+  await etcdctl(server, 'user', 'grant-role', 'root', 'root')
+  // The token names a place in the log, which the empty server must not reach by itself.
+  for (let i = 0; i < 3; i += 1) await etcdctl(server, 'put', 'other', `${i}`)
+  await etcdctl(server, 'auth', 'enable')
+  const file = join(server.folder, 'password')
+  writeFileSync(file, 'right')
+  const url = `${server.url.replace('//', '//root@')}?password-file=${file}`
+  await using values = await openKeyValues({ url, clock })
+  await eventually(() => values.put('a', one).catch(() => false))
+  await server.kill()
+  server.wipe()
+  await server.start()
+  await eventually(() => values.put('b', one).catch(() => false))
+})

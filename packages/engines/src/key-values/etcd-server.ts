@@ -68,6 +68,7 @@ export class EtcdServer implements Disposable {
   readonly #agent: HttpAgent
   #login: Login | undefined
   #hasAnswered = false
+  #heardMs = Number.NEGATIVE_INFINITY
 
   constructor(host: string, parts: EtcdServerParts) {
     const { scheme, ca, cert, key } = parts.address
@@ -123,10 +124,19 @@ export class EtcdServer implements Disposable {
   async #loggedIn<Answer>(
     send: (token: string | undefined) => Promise<{ answer: Answer } | { fault: EtcdFault }>,
   ): Promise<Answer> {
-    const { address, place } = this.#parts
+    const { address, place, clock } = this.#parts
     for (let count = 1; ; count += 1) {
       const login = address.user === undefined ? undefined : this.#logIn()
-      const sent = await send(await login?.token)
+      const token = await login?.token
+      const sentMs = clock.monotonicMs()
+      const sent = await send(token).catch((error: unknown) => {
+        // A server that has lost its log leaves requests with an older token unanswered.
+        const isSilent = clock.monotonicMs() - Math.max(sentMs, this.#heardMs) >= busyPatienceMs
+        const isDown = error instanceof Trouble && error.kind === 'down'
+        if ((isSilent || isDown) && this.#login === login) this.#login = undefined
+        throw error
+      })
+      this.#heardMs = clock.monotonicMs()
       if ('answer' in sent) return sent.answer
       if (login === undefined || !needsLogin(sent.fault) || count === loginsMax)
         throw errorOfFault(place, sent.fault)
