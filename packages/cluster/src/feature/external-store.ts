@@ -1,16 +1,8 @@
 // The store of a cluster that keeps everything in a store that others run, such as etcd. Its members
 // need no sessions with each other.
 
-import {
-  type Clock,
-  hexEncode,
-  type Logger,
-  type Random,
-  sleep,
-  utf8Decode,
-  utf8Encode,
-} from '@myelin/base'
-import { type KeyValues, membershipOf, SharedStore, type StoreEvent } from '@myelin/consensus'
+import { type Clock, hexEncode, type Logger, type Random, sleep, utf8Encode } from '@myelin/base'
+import { membershipOf, SharedStore, type StoreEvent } from '@myelin/consensus'
 import { openKeyValues } from '@myelin/engines'
 import type { ClusterKind } from '@myelin/engines/replicas'
 import { NodeError } from '@myelin/feature'
@@ -19,6 +11,7 @@ import { clusterFault } from '../cluster-members.ts'
 import type { ClusterStore } from '../cluster-store.ts'
 import { silenceMs } from '../limits.ts'
 import { ExternalChanges } from '../watch/external-changes.ts'
+import { idKey, idOf, KnownValues } from './known-values.ts'
 
 export interface ExternalStoreParts {
   readonly agent: { readonly id: AgentId }
@@ -28,9 +21,6 @@ export interface ExternalStoreParts {
   changed(event: StoreEvent): void
   isWatched(): boolean
 }
-
-/** Holds a random name of the data, by which an agent knows it at another address. */
-const idKey = 'cluster/id'
 
 /** How long a new member waits until it gets all further changes. */
 const startMs = 10_000
@@ -54,11 +44,6 @@ export async function openMovedStore(
   return await openExternalStore(parts, kind, false)
 }
 
-async function idOf(values: KeyValues): Promise<string | undefined> {
-  const found = await values.get(idKey)
-  return found && utf8Decode(found.value)
-}
-
 /** With `isNew`, this agent becomes a member. Otherwise the store need not answer yet. */
 export async function openExternalStore(
   parts: ExternalStoreParts,
@@ -66,16 +51,18 @@ export async function openExternalStore(
   isNew: boolean,
 ): Promise<ClusterStore> {
   const { agent, clock, random, logger } = parts
-  const values = await openKeyValues({ url: kind.at ?? '', clock })
+  const opened = await openKeyValues({ url: kind.at ?? '', clock })
   let { storeId } = kind
+  const values = new KnownValues(opened, isNew ? undefined : storeId, logger)
   const store = new SharedStore({
     ...{ values, self: agent.id, clock, logger, isWatched: parts.isWatched },
     changed: (event) => parts.changed(event),
   })
   if (isNew) {
     try {
-      await values.put(idKey, utf8Encode(hexEncode(random.fill(new Uint8Array(16)))), 0)
-      storeId = await idOf(values)
+      await opened.put(idKey, utf8Encode(hexEncode(random.fill(new Uint8Array(16)))), 0)
+      storeId = await idOf(opened)
+      values.id = storeId
       await store.setMember(agent.id, true)
     } catch (error) {
       await store[Symbol.asyncDispose]()
@@ -102,7 +89,9 @@ export async function openExternalStore(
     outside: { kind: { ...kind, ...(storeId && { storeId }) }, revision: () => store.revision },
     health: () => {
       const { outage } = store
+      if (values.health[0]?.state === 'fault') return values.health
       const isOut = outage !== undefined && clock.monotonicMs() - outage.sinceMs >= silenceMs
+      if (!isOut && values.health.length > 0) return values.health
       if (!isOut && values.warning) return [{ check: 'store', state: 'warning', ...values.warning }]
       if (!isOut)
         return [{ check: 'store', state: 'ok', says: `the cluster is kept at ${values.place}` }]

@@ -244,7 +244,8 @@ export class SharedStore implements AsyncDisposable {
         for await (const change of values.changes(this.revision, signal)) this.#mirror.take(change)
       } catch (error) {
         const fields = { store: values.place, reason: describeError(error) }
-        this.outage ??= { sinceMs: clock.monotonicMs(), reason: fields.reason }
+        const sinceMs = this.outage?.sinceMs ?? clock.monotonicMs()
+        this.outage = { sinceMs, reason: fields.reason }
         if (!signal.aborted) logger.log('debug', 'cluster-store-delayed', fields)
       }
       await sleep(clock, retryMs, signal).catch(() => {})
