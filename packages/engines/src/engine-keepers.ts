@@ -37,12 +37,17 @@ export function engineKeepers(engine: MailEngine, book: RecordBook, clock: Clock
   return {
     of: () => ({
       open: engine.isOpen ? [keeper] : [],
-      reason: `${engine.name} does not answer`,
+      reason: engine.trouble?.message ?? `${engine.name} does not answer`,
     }),
     seekRecord: (agent) => search.look(agent),
     watch(changed) {
       watchers.add(changed)
-      const watching = engine.watch(() => changed())
+      let { storeId } = engine
+      const watching = engine.watch(() => {
+        const hasLost = storeId !== engine.storeId
+        storeId = engine.storeId
+        changed(undefined, hasLost)
+      })
       return {
         [Symbol.dispose]: () => {
           watchers.delete(changed)

@@ -22,3 +22,5 @@ export const engineTakeMs = 5_000
  * in ms.
  */
 export const enginePauseMs = 1_000
+/** How long the health report shows that an engine has refused a parcel, in ms. */
+export const engineRefusalMs = 120_000

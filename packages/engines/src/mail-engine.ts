@@ -4,6 +4,7 @@
 // repeats.
 
 import type { AgentId } from '@myelin/identity'
+import type { EngineError } from './errors.ts'
 
 /**
  * The recipient's answer to a parcel: `done` removes it from the engine, `later` means that there
@@ -17,7 +18,11 @@ export interface MailEngine extends AsyncDisposable {
   readonly name: string
   /** Whether the engine is connected. */
   readonly isOpen: boolean
-  /** Calls `changed` each time that `isOpen` has changed, until you dispose the result. */
+  /** Why it is not connected, or has lately refused a parcel. */
+  readonly trouble?: EngineError | undefined
+  /** Names the data of the server. It changes when the server has lost them. */
+  readonly storeId?: string | undefined
+  /** Calls `changed` each time that `isOpen` or `storeId` has changed, until you dispose the result. */
   watch(changed: () => void): Disposable
   /**
    * Hands a parcel to the engine, and resolves when it is on the engine's disk. A parcel with the

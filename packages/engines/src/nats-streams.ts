@@ -30,8 +30,11 @@ function codeOf(error: unknown): unknown {
   return error instanceof Error && 'code' in error ? error.code : undefined
 }
 
-/** The operator of the server may have set other limits for an existing stream; they stay. */
-export async function makeStreams(manager: JetStreamManager, replicas: number): Promise<void> {
+/**
+ * The operator of the server may have set other limits for an existing stream; they stay.
+ * Returns when the stream of mail was made.
+ */
+export async function makeStreams(manager: JetStreamManager, replicas: number): Promise<string> {
   const common = { storage: 'file', num_replicas: replicas } as const
   const mail: Stream = {
     ...common,
@@ -51,14 +54,14 @@ export async function makeStreams(manager: JetStreamManager, replicas: number): 
     max_msgs_per_subject: 1,
     max_age: limits.engineMailMs * nanosPerMs,
   }
-  for (const stream of [mail, records]) {
-    try {
-      await manager.streams.info(stream.name)
-    } catch (error) {
+  const make = (stream: Stream) =>
+    manager.streams.info(stream.name).catch((error) => {
       if (codeOf(error) !== streamMissing) throw error
-      await manager.streams.add(stream)
-    }
-  }
+      return manager.streams.add(stream)
+    })
+  const { created } = await make(mail)
+  await make(records)
+  return created
 }
 
 /**

@@ -6,6 +6,7 @@ import {
   backoffMs,
   type Clock,
   describeError,
+  hexEncode,
   type Logger,
   redactUrls,
   withDeadline,
@@ -47,11 +48,16 @@ export class RedisConnection implements Disposable {
    * Resolves when the server at the other end has proved durable; undefined before it was asked.
    */
   #durable: Promise<void> | undefined
+  /** Why the connection has ended, or the last attempt at a new one has failed. */
+  #failure: string | undefined
 
   constructor(client: RedisClientType, clock: Clock, isReply: (error: unknown) => boolean) {
     this.#client = client
     this.#clock = clock
     this.#isReply = isReply
+    client.on('error', (error) => {
+      this.#failure = describeError(error)
+    })
   }
 
   /** Connects to the server. Throws `ENGINE_PACKAGE` or `ENGINE_UNREACHABLE`. */
@@ -84,13 +90,17 @@ export class RedisConnection implements Disposable {
     return this.#client.isReady
   }
 
+  /** Why it is not ready. */
+  get failure(): string | undefined {
+    return this.isReady ? undefined : (this.#failure ?? 'the connection was lost')
+  }
+
   /**
    * A further connection to the same server, for commands that block all others. Open it with
    * `connect`.
    */
   duplicate(): RedisConnection {
     const client = this.#client.duplicate() as unknown as RedisClientType
-    client.on('error', () => {})
     return new RedisConnection(client, this.#clock, this.#isReply)
   }
 
@@ -101,7 +111,7 @@ export class RedisConnection implements Disposable {
   /** A connection with subscriptions takes no commands. It renews them when it connects again. */
   async subscribe(channel: string, heard: (message: Buffer) => void): Promise<void> {
     const terms = { clock: this.#clock, timeoutMs: limits.engineAnswerMs, what: 'the answer' }
-    if (!this.isReady) throw new Error('the connection was lost')
+    if (!this.isReady) throw new Error(this.failure)
     await withDeadline(this.#client.subscribe(channel, heard, true), terms)
   }
 
@@ -110,7 +120,7 @@ export class RedisConnection implements Disposable {
   }
 
   watch(changed: () => void): Disposable {
-    const events = ['ready', 'reconnecting', 'end']
+    const events = ['ready', 'reconnecting', 'end', 'error']
     for (const event of events) this.#client.on(event, changed)
     return {
       [Symbol.dispose]: () => {
@@ -158,6 +168,7 @@ export class RedisConnection implements Disposable {
     timeoutMs = limits.engineAnswerMs,
   ): Promise<Answer> {
     try {
+      if (!this.isReady) throw new Error(this.failure)
       const answer = this.#client.sendCommand<Answer>(words, binary)
       return await withDeadline(answer, { clock: this.#clock, timeoutMs, what: 'the answer' })
     } catch (cause) {
@@ -173,12 +184,29 @@ export class RedisConnection implements Disposable {
   }
 
   /**
+   * A random name that is stored under a key, so that another one shows that the data were lost.
+   * Undefined while there is none and the server is full.
+   */
+  async storeId(key: string): Promise<string | undefined> {
+    const known = await this.send<Buffer | null>(['GET', key])
+    if (known !== null) return String(known)
+    try {
+      await this.send(['SET', key, hexEncode(systemRandom.fill(new Uint8Array(8))), 'NX'])
+    } catch (error) {
+      if (error instanceof EngineError && this.#isReply(error.cause)) return undefined
+      throw error
+    }
+    return String(await this.send(['GET', key]))
+  }
+
+  /**
    * Without a new connection, each further try would add to the commands that wait for a silent
    * server.
    */
   #reconnect(): void {
     // Commands that were sent together run out of time together.
     if (!this.#client.isReady) return
+    this.#failure = 'there was no answer in time'
     this.#client.destroy()
     this.#client.connect().catch(() => {})
   }

@@ -7,6 +7,7 @@
 
 import { describeError, sleep } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import { EngineTrouble } from './engine-trouble.ts'
 import { EngineError } from './errors.ts'
 import * as limits from './limits.ts'
 import type { MailEngine, Taking } from './mail-engine.ts'
@@ -32,21 +33,42 @@ export async function redis(options: RedisOptions): Promise<MailEngine> {
   const connection = await RedisConnection.open(options)
   try {
     await connection.requireDurable()
+    return new RedisEngine(connection, options, await storeIdOf(connection))
   } catch (error) {
     connection[Symbol.dispose]()
     throw error
   }
-  return new RedisEngine(connection, options)
+}
+
+/** Mail needs no name, so a user that may not read this key can still work. */
+function storeIdOf(connection: RedisConnection): Promise<string | undefined> {
+  return connection.storeId('myelin:mail:store').catch(() => undefined)
 }
 
 class RedisEngine implements MailEngine {
   readonly name = 'Redis'
   readonly #connection: RedisConnection
   readonly #options: RedisOptions
+  readonly #trouble: EngineTrouble
+  readonly #watchers = new Set<() => void>()
+  readonly #watching: Disposable
+  storeId: string | undefined
 
-  constructor(connection: RedisConnection, options: RedisOptions) {
+  constructor(connection: RedisConnection, options: RedisOptions, storeId: string | undefined) {
     this.#connection = connection
     this.#options = options
+    this.#trouble = new EngineTrouble(this.name, options)
+    this.storeId = storeId
+    let wasOpen = this.isOpen
+    this.#watching = connection.watch(() => {
+      const { failure } = connection
+      if (failure === undefined) this.#trouble.connected()
+      else this.#trouble.disconnected(failure)
+      if (wasOpen === this.isOpen) return
+      wasOpen = this.isOpen
+      if (wasOpen) void this.#readStoreId()
+      for (const changed of this.#watchers) changed()
+    })
     connection.watchDurability((error) => {
       const reason = describeError(error)
       options.logger.log('warn', 'engine-unfit', { engine: this.name, reason })
@@ -57,11 +79,27 @@ class RedisEngine implements MailEngine {
     return this.#connection.isReady
   }
 
-  watch(changed: () => void): Disposable {
-    return this.#connection.watch(changed)
+  get trouble(): EngineError | undefined {
+    return this.#trouble.current
   }
 
-  async keep(to: AgentId, id: string, sealed: Uint8Array): Promise<void> {
+  watch(changed: () => void): Disposable {
+    this.#watchers.add(changed)
+    return { [Symbol.dispose]: () => void this.#watchers.delete(changed) }
+  }
+
+  async #readStoreId(): Promise<void> {
+    const storeId = await storeIdOf(this.#connection)
+    if (storeId === undefined || storeId === this.storeId) return
+    this.storeId = storeId
+    for (const changed of this.#watchers) changed()
+  }
+
+  keep(to: AgentId, id: string, sealed: Uint8Array): Promise<void> {
+    return this.#trouble.keeping(this.#keep(to, id, sealed))
+  }
+
+  async #keep(to: AgentId, id: string, sealed: Uint8Array): Promise<void> {
     await this.#connection.requireDurable()
     const [stream, mark] = [streamOf(to), `myelin:had:{${to}}:${id}`]
     const bounds = [limits.engineParcelsMax, limits.engineRepeatMs, limits.engineMailMs].map(String)
@@ -125,6 +163,8 @@ class RedisEngine implements MailEngine {
     const answerMs = limits.engineFetchMs + limits.engineAnswerMs
     const words = ['XREAD', 'COUNT', count, 'BLOCK', block, 'STREAMS', stream, after]
     const answer = await reader.send<Streams | null>(words, answerMs)
+    // FLUSHALL ends no connection.
+    if (answer === null) await this.#readStoreId()
     for (const [id, [, sealed]] of answer?.[0]?.[1] ?? []) {
       if ((await take(new Uint8Array(sealed))) === 'later') throw new Error('there is no room')
       await this.#connection.send(['XDEL', stream, id])
@@ -145,6 +185,7 @@ class RedisEngine implements MailEngine {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#watching[Symbol.dispose]()
     this.#connection[Symbol.dispose]()
   }
 }

@@ -85,12 +85,17 @@ test('a Redis that hangs is given up after a while, and used again when it answe
   skip,
 }, async () => {
   await using server = await redisServer()
-  await using engine = await engineAt(server, hurriedClock)
+  // Only the waits for a frozen server are short, since a busy machine would miss the others.
+  let pace = systemClock
+  const clock: Clock = { ...systemClock, setTimer: (...terms) => pace.setTimer(...terms) }
+  await using engine = await engineAt(server, clock)
   const agent = newAgent()
   server.freeze()
+  pace = hurriedClock
   await assert.rejects(engine.keep(agent, 'a', utf8Encode('a')), { code: 'ENGINE_UNREACHABLE' })
   assert.equal(engine.isOpen, false)
   await assert.rejects(engineAt(server, hurriedClock), { code: 'ENGINE_UNREACHABLE' })
+  pace = systemClock
   server.thaw()
   await eventually(() => engine.isOpen)
   await engine.keep(agent, 'b', utf8Encode('b'))

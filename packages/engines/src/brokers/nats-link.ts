@@ -215,7 +215,9 @@ export class NatsLink implements AsyncDisposable {
     if (hasCode) throw new EngineError('ENGINE_REFUSED', reason, { kind: 'usage' })
     if (error instanceof Trouble && error.kind === 'refused') {
       const message = `${this.title} cannot be used: ${reason}`
-      throw new EngineError('ENGINE_REFUSED', message, { kind: 'usage' })
+      if (!this.#wasConnected) throw new EngineError('ENGINE_REFUSED', message, { kind: 'usage' })
+      // A login that has worked may work again, so calls wait as they do in an outage.
+      throw new EngineError('ENGINE_UNREACHABLE', message, { kind: 'recoverable' })
     }
     const message = `${this.title} does not answer: ${reason}`
     throw new EngineError('ENGINE_UNREACHABLE', message, { kind: 'recoverable' })

@@ -23,6 +23,7 @@ export class RedisLink implements Disposable {
   readonly #parts: LinkParts
   readonly #digests = new Map<string, string>()
   #pair: Promise<Pair> | undefined
+  #wasConnected = false
   #isClosed = false
 
   constructor(address: StoreAddress, parts: LinkParts) {
@@ -36,6 +37,15 @@ export class RedisLink implements Disposable {
       const { commands } = await this.#connected()
       await commands.requireDurable()
       return await commands.send<Answer>(words)
+    } catch (error) {
+      throw this.#explained(error)
+    }
+  }
+
+  /** See `RedisConnection.storeId`. */
+  async storeId(key: string): Promise<string | undefined> {
+    try {
+      return await (await this.#connected()).commands.storeId(key)
     } catch (error) {
       throw this.#explained(error)
     }
@@ -112,6 +122,7 @@ export class RedisLink implements Disposable {
     for (const connection of [commands, news])
       connection.watch(() => connection.isReady && this.#parts.reset())
     undo.move()
+    this.#wasConnected = true
     return { commands, news }
   }
 
@@ -129,9 +140,11 @@ export class RedisLink implements Disposable {
     const isLogin = /NOAUTH|WRONGPASS|NOPERM|ERR AUTH|can't (?:run|access|publish)/.test(reason)
     if (isLogin || trouble.kind === 'refused') {
       const why = isLogin ? `${reason}; check user, password and permissions` : trouble.message
-      return new EngineError('ENGINE_REFUSED', `${this.title} cannot be used: ${why}`, {
-        kind: 'usage',
-      })
+      const message = `${this.title} cannot be used: ${why}`
+      // A login that has worked may work again, so calls wait as they do in an outage.
+      const isRefused = !this.#wasConnected || /NOPERM|can't (?:run|access|publish)/.test(reason)
+      if (isRefused) return new EngineError('ENGINE_REFUSED', message, { kind: 'usage' })
+      return new EngineError(code, message, { kind: 'recoverable' })
     }
     const message = `${this.title} does not answer: ${reason}`
     return new EngineError(code, message, { kind: 'recoverable' })

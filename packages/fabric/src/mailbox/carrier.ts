@@ -57,9 +57,10 @@ export class MailCarrier {
    * Called when a path to the agent has opened or closed: mail that waited for a path is tried
    * again.
    */
-  pathsChanged(recipient: Recipient): void {
+  pathsChanged(recipient: Recipient, hasLost?: boolean): void {
     recipient.pause?.cancel()
     recipient.pause = undefined
+    if (hasLost) this.attempt(() => this.#rewind(recipient))
     this.attempt(() => this.#changesPath(recipient))
     this.pump(recipient)
   }

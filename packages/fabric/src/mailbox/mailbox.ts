@@ -252,7 +252,7 @@ export class Mailbox {
   /** Adds a path for mail, until disposed. */
   addPath(path: MailPath): Disposable {
     const added = this.#paths.add(path)
-    const watching = path.watch?.((agent) => this.pathsChanged(agent))
+    const watching = path.watch?.((agent, hasLost) => this.pathsChanged(agent, hasLost))
     return {
       [Symbol.dispose]: () => {
         watching?.[Symbol.dispose]()
@@ -309,11 +309,11 @@ export class Mailbox {
   }
 
   /** Call this when a path to the agent, or to any agent, has opened or closed. */
-  pathsChanged(agent?: AgentId): void {
-    if (agent !== undefined) this.#contents.outgoing.pathsChanged(agent)
+  pathsChanged(agent?: AgentId, hasLost?: boolean): void {
+    if (agent !== undefined) this.#contents.outgoing.pathsChanged(agent, hasLost)
     else
       for (const recipient of this.#contents.outgoing.recipients)
-        this.#contents.outgoing.pathsChanged(recipient.agent)
+        this.#contents.outgoing.pathsChanged(recipient.agent, hasLost)
   }
 
   // ── Life ───────────────────────────────────────────────────────────────────────────────────────────────

@@ -308,9 +308,9 @@ export class OutgoingMail {
    * Called when a path to the agent has opened or closed: mail that waited for a path is tried
    * again.
    */
-  pathsChanged(agent: AgentId): void {
+  pathsChanged(agent: AgentId, hasLost?: boolean): void {
     const recipient = this.#recipients.get(agent)
-    if (recipient !== undefined) this.#carrier.pathsChanged(recipient)
+    if (recipient !== undefined) this.#carrier.pathsChanged(recipient, hasLost)
   }
 
   /**

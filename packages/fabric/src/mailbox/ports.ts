@@ -133,8 +133,11 @@ export interface MailPath {
   need?(agent: AgentId): Disposable
   /** Called each time that mail asks for this path by its name and finds it closed. */
   seek?(agent: AgentId): void
-  /** Calls `changed` when `reaches` may return something else for an agent, or for all agents. */
-  watch?(changed: (agent?: AgentId) => void): Disposable
+  /**
+   * Calls `changed` when `reaches` may return something else for an agent, or for all agents. With
+   * `hasLost`, the path has lost what it had taken, and unconfirmed mail leaves again.
+   */
+  watch?(changed: (agent?: AgentId, hasLost?: boolean) => void): Disposable
 }
 
 // ── Store ────────────────────────────────────────────────────────────────────────────────────────────────

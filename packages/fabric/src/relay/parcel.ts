@@ -45,7 +45,8 @@ export interface MailKeepers {
   seekRecord?(agent: AgentId): void
   /** Called when there is mail for the agent, until the result is disposed. */
   need?(agent: AgentId): Disposable
-  watch?(changed: (agent?: AgentId) => void): Disposable
+  /** `hasLost` says that a keeper has lost its parcels. */
+  watch?(changed: (agent?: AgentId, hasLost?: boolean) => void): Disposable
 }
 
 /** Why a parcel could not be decoded. */

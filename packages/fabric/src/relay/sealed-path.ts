@@ -94,7 +94,13 @@ export function sealedPath(parts: SealedPathParts): MailPath {
     },
     ...(parts.receiptMs && { receiptMs: parts.receiptMs.bind(parts) }),
     ...(keepers.need && { need: keepers.need.bind(keepers) }),
-    ...(keepers.watch && { watch: keepers.watch.bind(keepers) }),
+    ...(keepers.watch && {
+      watch: (changed) =>
+        keepers.watch?.((agent, hasLost) => {
+          if (hasLost) given.clear()
+          changed(agent, hasLost)
+        }) as Disposable,
+    }),
   }
 }
 
@@ -164,6 +170,10 @@ class GivenMails {
   has({ name }: MailKeeper, { id }: Mail): boolean {
     const untilMs = this.#given.get(hexEncode(id))?.get(name)
     return untilMs !== undefined && this.#clock.monotonicMs() < untilMs
+  }
+
+  clear(): void {
+    this.#given.clear()
   }
 
   add({ name }: MailKeeper, { id }: Mail): void {

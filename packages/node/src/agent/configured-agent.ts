@@ -109,6 +109,7 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
       [
         () => ownHealth(this, state),
         async () => this.portHealth.map((line) => ({ ...line, about: 'listen' })),
+        async () => (this.relay?.health() ?? []).map((line) => ({ ...line, about: 'relay' })),
         () => restoreHealth(configuration.home),
         () => this.features.health(),
       ],

@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises'
 import { type Clock, describeError, type Logger, sleep, type Timer } from '@myelin/base'
 import { EngineError, engineKeepers, type MailEngine, openEngine } from '@myelin/engines'
 import { type RecordBook, type SealedPathParts, sealedPath } from '@myelin/fabric'
-import { NodeError } from '@myelin/feature'
+import { type HealthLine, NodeError } from '@myelin/feature'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { AgentCore } from '../core.ts'
 
@@ -24,28 +24,37 @@ export interface AgentEngineParts extends Pick<SealedPathParts, 'signer' | 'rand
   take(sealed: Uint8Array): Promise<string | undefined>
 }
 
+export interface AgentEngine extends AsyncDisposable {
+  health(): HealthLine
+}
+
 /**
  * Returns undefined if the settings name none. Throws the errors of `openEngine` for wrong
  * settings, and `NODE_CONFIGURATION`.
  */
-export async function openAgentEngine(
-  parts: AgentEngineParts,
-): Promise<AsyncDisposable | undefined> {
+export async function openAgentEngine(parts: AgentEngineParts): Promise<AgentEngine | undefined> {
   const { configuration, clock, logger } = parts
   const { engine: url, engineUser: user, enginePasswordFile } = configuration.relay
   if (url === undefined) return undefined
   const password = await passwordOf(enginePasswordFile)
   const stop = new AbortController()
-  const find = async () => {
+  let engine: MailEngine | undefined
+  let failure: EngineError | undefined
+  // Only at the start can an error reach the caller. Later, an operator may still mend the server.
+  const find = async (isStart = false) => {
     try {
-      return useEngine(await openEngine({ url, user, password, clock, logger }), parts)
+      engine = await openEngine({ url, user, password, clock, logger })
+      return useEngine(engine, parts)
     } catch (error) {
-      if (!(error instanceof EngineError) || error.code !== 'ENGINE_UNREACHABLE') throw error
-      logger.log('warn', 'engine-unreachable', { reason: error.message })
+      if (!(error instanceof EngineError)) throw error
+      if (isStart && error.code !== 'ENGINE_UNREACHABLE') throw error
+      if (error.message !== failure?.message)
+        logger.log('warn', 'engine-unreachable', { reason: error.message })
+      failure = error
       return undefined
     }
   }
-  let used = await find()
+  let used = await find(true)
   const seek = async () => {
     while (used === undefined) {
       await sleep(clock, retryMs, stop.signal)
@@ -56,12 +65,20 @@ export async function openAgentEngine(
     if (!stop.signal.aborted) logger.log('error', 'engine-failed', { reason: describeError(error) })
   })
   return {
+    health: () => healthOf(engine === undefined ? failure : engine.trouble),
     [Symbol.asyncDispose]: async () => {
       stop.abort(new Error('the agent is closed'))
       await seeking
       await used?.[Symbol.asyncDispose]()
     },
   }
+}
+
+function healthOf(trouble: EngineError | undefined): HealthLine {
+  if (trouble === undefined) return { check: 'broker', state: 'ok', says: 'the broker answers' }
+  const state = trouble.code === 'ENGINE_FULL' ? 'warning' : 'fault'
+  const mend = 'check the server in relay.engine; mail waits in the outbox, and goes on by itself'
+  return { check: 'broker', state, says: trouble.message, mend }
 }
 
 async function passwordOf(path: string | undefined): Promise<string | undefined> {
@@ -111,7 +128,13 @@ function tellRecord(engine: MailEngine, { agent, clock, logger }: AgentEnginePar
       (error) => logger.log('debug', 'engine-delayed', { reason: describeError(error) }),
     )
   }
+  let { storeId } = engine
   const watching = engine.watch(() => {
+    if (storeId !== undefined && storeId !== engine.storeId) {
+      const reason = `${engine.name} has lost its mail; senders repeat what has no receipt yet`
+      logger.log('warn', 'engine-emptied', { reason })
+    }
+    storeId = engine.storeId
     if (!engine.isOpen) return
     told = undefined
     look()

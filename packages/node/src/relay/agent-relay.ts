@@ -28,6 +28,7 @@ import {
   takeSealedMail,
   unwrapMail,
 } from '@myelin/fabric'
+import type { HealthLine } from '@myelin/feature'
 import { isLapse } from '@myelin/guard'
 import {
   type AgentId,
@@ -79,6 +80,8 @@ export interface AgentRelay extends AsyncDisposable {
   /** The mail that is kept for others. Undefined if this agent is not a relay. */
   readonly service: MailRelay | undefined
   readonly records: RecordBook
+  /** A line about the broker, if there is one. */
+  health(): readonly HealthLine[]
   /**
    * Returns the valid record of an agent that may receive mail. Undefined for others, including
    * those that are shut out.
@@ -164,6 +167,7 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
   return {
     service,
     records,
+    health: () => (engine === undefined ? [] : [engine.health()]),
     recordOf,
     take: (sealed, bringer) => take(sealed, { bringer }, parts),
     takeMixed: (sealed) => take(sealed, { isMixed: true }, parts),
