@@ -66,6 +66,20 @@ export async function troubleSuite(kind: BrokerKind) {
     await brokerIs(submitter, 'ok')
   })
 
+  it('a broker that comes back empty is said to have lost its jobs, and takes new ones', async (t) => {
+    await using server = await kind.start()
+    const { submitter } = await brokerScene(t, server.url)
+    submitter.jobs.work('served', () => 'done')
+    const job = await submitter.jobs.submit('unserved')
+    await server.kill()
+    await brokerIs(submitter, 'fault')
+    server.wipe()
+    await server.start()
+    await brokerIs(submitter, 'warning')
+    await assert.rejects(job.result(), { code: 'JOB_UNKNOWN', message: /has lost the jobs/ })
+    assert.equal(await (await submitter.jobs.submit('served')).result(), 'done')
+  })
+
   it('a broker that is frozen shows in health, and what was sent to it counts once', async (t) => {
     await using server = await kind.start()
     const { submitter } = await brokerScene(t, server.url)

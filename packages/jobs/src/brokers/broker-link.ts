@@ -1,6 +1,6 @@
 // A broker that has been checked on this connection, with its clock and with what is wrong with it.
 
-import type { Clock } from '@myelin/base'
+import type { Clock, Logger } from '@myelin/base'
 import { closed, hasCode, jobError } from '../errors.ts'
 import { startGraceMs } from '../limits.ts'
 import type { Broker } from './broker.ts'
@@ -14,6 +14,9 @@ export class BrokerLink {
   readonly clock: Clock
   /** Called when news may have been missed. */
   readonly resets: Set<() => void> = new Set()
+  readonly #logger: Logger
+  #storeId: string | undefined
+  #lostMs: number | undefined
   #offsetMs = 0
   #greeting: Promise<void> | undefined
   #greetedMs = 0
@@ -24,11 +27,12 @@ export class BrokerLink {
   #heardMs = 0
   #isClosed = false
 
-  constructor(broker: Broker, key: QueueKey, clock: Clock) {
+  constructor(broker: Broker, key: QueueKey, clock: Clock, logger: Logger) {
     const nowMs = () => Math.floor(clock.monotonicMs() + this.#offsetMs)
     this.key = key
     this.clock = { ...clock, wallMs: nowMs }
     this.broker = broker
+    this.#logger = logger
   }
 
   get isClosed(): boolean {
@@ -38,6 +42,13 @@ export class BrokerLink {
   get trouble(): string | undefined {
     const isSilent = this.#calls > 0 && this.clock.monotonicMs() - this.#heardMs > limits.silenceMs
     return this.#failure ?? (isSilent ? `${this.broker.title} does not answer` : undefined)
+  }
+
+  /** For a day after the broker was found without its data. */
+  get loss(): string | undefined {
+    const lostMs = this.#lostMs
+    if (lostMs === undefined || this.clock.wallMs() - lostMs > limits.lossMs) return undefined
+    return `${this.broker.title} has lost the jobs from before ${new Date(lostMs).toISOString()}`
   }
 
   /** False for a while after the broker was away, since the workers have to come back too. */
@@ -85,7 +96,8 @@ export class BrokerLink {
     const { broker, clock } = this
     const mark = this.key.nameOf('the key')
     try {
-      if ((await broker.greet(mark)) !== mark) {
+      const greeting = await broker.greet(mark)
+      if (greeting.mark !== mark) {
         const message = `the jobs in ${broker.title} are sealed with another key; give all agents the same jobs.keyFile, or add another /NAME to the address`
         throw jobError('JOB_FORBIDDEN', message)
       }
@@ -99,10 +111,19 @@ export class BrokerLink {
         tookMs = clock.monotonicMs() - startMs
         this.#offsetMs = nowMs - startMs - tookMs / 2
       }
+      this.#met(greeting.storeId)
     } catch (error) {
       this.#greeting = undefined
       throw error
     }
+  }
+
+  #met(storeId: string | undefined): void {
+    const known = this.#storeId
+    this.#storeId = storeId ?? known
+    if (known === undefined || known === this.#storeId) return
+    this.#lostMs = this.clock.wallMs()
+    this.#logger.log('error', 'job-broker-emptied', { reason: this.loss })
   }
 
   #heard(): void {

@@ -178,6 +178,9 @@ export class BrokerPlace implements JobPlace {
 
   async #find(id: string): Promise<Found> {
     const found = await this.#ledger.get(this.#ledger.nameOf(id))
+    const { loss } = this.link
+    if (found === undefined && loss !== undefined)
+      throw jobError('JOB_UNKNOWN', `there is no job ${id}; ${loss}, so submit those again`)
     if (found === undefined || this.#ledger.isExpired(found)) throw unknownJob(id)
     return found
   }

@@ -73,13 +73,20 @@ export interface BrokerParts {
   nowMs(): number
 }
 
+export interface Greeting {
+  /** The stored mark of the key. */
+  readonly mark: string
+  /** Changes when the broker has lost its data. */
+  readonly storeId: string | undefined
+}
+
 export interface Broker extends AsyncDisposable {
   /** For messages: its kind and hosts. */
   readonly title: string
   /** What is unsafe about the server, although it can be used. */
   readonly warning?: { readonly says: string; readonly mend: string } | undefined
-  /** Connects, checks the server, and stores the mark of the key if there is none. Returns the stored one. */
-  greet(mark: string): Promise<string>
+  /** Connects, checks the server, and stores the mark of the key if there is none. */
+  greet(mark: string): Promise<Greeting>
   time(): Promise<number>
 
   get(name: string): Promise<Stored | undefined>

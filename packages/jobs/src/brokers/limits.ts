@@ -29,6 +29,8 @@ export const clockDoubtMs = 250
 /** How long opening and closing wait for the broker, and after what silence it counts as away, in ms. */
 export const courtesyMs = 1000
 export const silenceMs = 3000
+/** How long health and errors tell that the broker has lost its data, in ms. */
+export const lossMs = 86_400_000
 /** A value up to this size is kept in the record of its job. */
 export const inlineBytesMax = kib
 /** Stored batches of parts that are fetched for one page. */

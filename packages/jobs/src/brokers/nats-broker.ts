@@ -5,7 +5,16 @@ import { type Clock, concatBytes, emptyBytes, utf8Encode } from '@myelin/base'
 import type { NatsLink, NatsMessage } from '@myelin/engines/brokers'
 import { jobError } from '../errors.ts'
 import { isEnd, type JobFilter } from '../place.ts'
-import type { Broker, Change, Counts, Listening, ShiftState, Stored, Wish } from './broker.ts'
+import type {
+  Broker,
+  Change,
+  Counts,
+  Greeting,
+  Listening,
+  ShiftState,
+  Stored,
+  Wish,
+} from './broker.ts'
 import { asJobError, listeningTo } from './engine-errors.ts'
 import { chunkBytes, chunksMax, ticketMs } from './limits.ts'
 import { NatsCensus } from './nats-census.ts'
@@ -53,13 +62,14 @@ export class NatsBroker implements Broker {
     return { says: 'with NATS 2.9, replicas can come to differ, and a job can end twice', mend }
   }
 
-  async greet(mark: string): Promise<string> {
+  async greet(mark: string): Promise<Greeting> {
     const streams = this.#streams
     this.#tickets.forgetConsumers()
     await streams.make()
     const known = await streams.last('STATE', 'state.key')
     if (known === undefined) await streams.put({ subject: 'state.key', body: utf8Encode(mark) }, 0)
-    return String((known ?? (await streams.last('STATE', 'state.key')))?.body)
+    const stored = known ?? (await streams.last('STATE', 'state.key'))
+    return { mark: String(stored?.body), storeId: stored && String(stored.timeMs) }
   }
 
   async time(): Promise<number> {

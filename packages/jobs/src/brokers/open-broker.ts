@@ -32,7 +32,7 @@ export async function openBroker(url: string, parts: OpenBrokerParts): Promise<B
     return new NatsBroker(nats, { space, clock, nowMs })
   }
   const broker = await create({ reset: () => link.reset(), nowMs: () => link.clock.wallMs() })
-  const link: BrokerLink = new BrokerLink(broker, key, clock)
+  const link: BrokerLink = new BrokerLink(broker, key, clock, logger)
   const greeting = link.use(async () => {})
   try {
     await withDeadline(greeting, { clock, timeoutMs: courtesyMs, what: 'the broker' })

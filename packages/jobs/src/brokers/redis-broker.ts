@@ -2,7 +2,16 @@
 
 import type { RedisLink } from '@myelin/engines/brokers'
 import { type JobFilter, jobStates } from '../place.ts'
-import type { Broker, Change, Counts, Listening, ShiftState, Stored, Wish } from './broker.ts'
+import type {
+  Broker,
+  Change,
+  Counts,
+  Greeting,
+  Listening,
+  ShiftState,
+  Stored,
+  Wish,
+} from './broker.ts'
 import { asJobError, listeningTo } from './engine-errors.ts'
 import { dueMax, pickMs } from './limits.ts'
 import { scripts, seqDigits } from './redis-scripts.ts'
@@ -21,11 +30,12 @@ export class RedisBroker implements Broker {
     this.#prefix = `${space}:jobs:`
   }
 
-  async greet(mark: string): Promise<string> {
+  async greet(mark: string): Promise<Greeting> {
     const key = `${this.#prefix}key`
     const known = await this.#send<Buffer | null>('GET', key)
     if (known === null) await this.#send('SET', key, mark, 'NX')
-    return String(known ?? (await this.#send('GET', key)))
+    const storeId = await this.#link.storeId(`${this.#prefix}store`)
+    return { mark: String(known ?? (await this.#send('GET', key))), storeId }
   }
 
   async time(): Promise<number> {

@@ -28,10 +28,12 @@ export class BrokerPlaces {
   }
 
   health(): readonly HealthLine[] {
-    return Array.from(this.#open, ({ link: { trouble, broker } }): HealthLine => {
+    return Array.from(this.#open, ({ link: { trouble, loss, broker } }): HealthLine => {
       const mend =
         'check that the broker runs, and its address; the queues then go on by themselves'
       if (trouble !== undefined) return { check: 'broker', state: 'fault', says: trouble, mend }
+      const again = 'submit them again, and give the broker a disk that lasts'
+      if (loss !== undefined) return { check: 'broker', state: 'warning', says: loss, mend: again }
       if (broker.warning !== undefined)
         return { check: 'broker', state: 'warning', ...broker.warning }
       return { check: 'broker', state: 'ok', says: `${broker.title} answers` }
