@@ -5,6 +5,7 @@
 //   npm run install:servers                what is ready to run
 //   npm run install:servers -- --build     what must be compiled, too: takes minutes, once for each user
 //   npm run install:servers -- --newest    also the newest etcd and NATS, for: npm run lab -- stores
+//   npm run install:servers -- --collector also an OpenTelemetry Collector, for: npm run lab -- servers
 
 import { type ExecFileSyncOptions, execFileSync } from 'node:child_process'
 import { accessSync, constants, mkdirSync, rmSync, symlinkSync } from 'node:fs'
@@ -163,17 +164,29 @@ const newest: typeof toBuild = Object.entries({
   folder: join(import.meta.dirname, '..', 'lab', 'faults', 'stores', 'newest'),
 }))
 
+/** No test needs it. */
+const collector: (typeof toBuild)[number] = {
+  ...{ package: 'otelcol', program: 'otelcol', for: 'a collector of traces in trouble' },
+  command: ['go', 'build', '-o', join(tools, 'bin', 'otelcol'), '.'],
+  folder: join(import.meta.dirname, '..', 'lab', 'faults', 'servers', 'collector'),
+}
+
 /** A network that is not there is given up soon; an installation that has begun gets its time. */
 const network = ['Acquire::Retries=0', 'Acquire::http::Timeout=10', 'Acquire::https::Timeout=10']
 const timeoutMs = 600_000
 const buildMs = 900_000
 
 const { values } = parseArgs({
-  options: { build: { type: 'boolean', default: false }, newest: { type: 'boolean' } },
+  options: {
+    build: { type: 'boolean', default: false },
+    newest: { type: 'boolean' },
+    collector: { type: 'boolean' },
+  },
 })
 process.env.PATH = [process.env.PATH, join(tools, 'bin')].join(delimiter)
 const all = [...fromDebian, ...browsers, ...fromPython, ...fromConda, ...toBuild]
 if (values.newest) all.push(...newest)
+if (values.collector) all.push(collector)
 const before = all.filter(isMissing)
 installFromDebian(fromDebian.filter(isMissing))
 installFromDebian(browsers.filter(isMissing))
@@ -181,6 +194,7 @@ installFromPython(fromPython.filter(isMissing))
 installFromConda(fromConda.filter(isMissing))
 if (values.build) for (const server of toBuild.filter(isMissing)) build(server)
 if (values.newest) for (const server of newest) build(server)
+if (values.collector) build(collector)
 const after = all.filter(isMissing)
 const installed = before.filter((server) => !after.includes(server)).map((server) => server.package)
 if (installed.length > 0) console.log(`servers: installed ${installed.join(', ')}`)

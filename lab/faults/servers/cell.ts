@@ -11,6 +11,8 @@ export class Cell {
   readonly folder: string
   /** Warnings and errors of the log, failed calls, and what health has said, in their order. */
   readonly said = new Set<string>()
+  /** Answers that were untrue. One of them fails the cell. */
+  readonly untruths: string[] = []
   readonly #agents = new Set<NodeAgent>()
 
   constructor(trouble: TroubleName, folder: string) {

@@ -42,10 +42,11 @@ export async function judge(cell: Cell, scene: Scene): Promise<Verdict> {
   await trouble.end()
   cell.note('the trouble has ended')
 
+  const loss = () => trouble.loss && saying(trouble.loss)
+  if (loss()) await scene.followAdvice?.()
   await work.confirm('after')
   await within('the calls to end', () => work.pending === 0)
   let missing: readonly string[] = []
-  const loss = () => trouble.loss && saying(trouble.loss)
   await within('confirmed work', async () => {
     await cell.faults()
     missing = await scene.missing(work.confirmed)
@@ -54,6 +55,7 @@ export async function judge(cell: Cell, scene: Scene): Promise<Verdict> {
     throw new Error(`${describeError(error)}: ${missing.join(', ')}`)
   })
   await within('health without a fault', async () => (await cell.faults()).length === 0)
+  if (cell.untruths.length > 0) return fails(cell.untruths.join('; '))
   if (missing.length > 0) return { outcome: 'says what is lost', words: loss() ?? '' }
   if (cause !== undefined) return { outcome: 'says why', words: cause }
   return { outcome: 'goes on', words: '' }

@@ -36,6 +36,8 @@ export interface Scene {
   work(id: string): Promise<unknown>
   /** Those of the confirmed pieces that have not arrived. It is asked again until none is left. */
   missing(ids: readonly string[]): Promise<readonly string[]> | readonly string[]
+  /** Does what Myelin advises after a loss, where it cannot go on by itself. */
+  followAdvice?(): Promise<unknown>
 }
 
 export interface Trouble {

@@ -1,14 +1,16 @@
 // The rows of the table, in its order.
 
+import { brokerRows } from './broker-rows.ts'
+import { collectorRow } from './collector.ts'
 import { mosquittoBridge } from './mosquitto.ts'
 import { natsBridge } from './nats-bridge.ts'
 import { pebbleRow } from './pebble.ts'
-import { redisJobs } from './redis.ts'
 import type { Row } from './row.ts'
 
 export const rows: readonly Row[] = [
   // Brokers and stores.
-  redisJobs,
+  ...brokerRows,
+  collectorRow,
   // Bridges.
   mosquittoBridge,
   natsBridge,

@@ -12,9 +12,13 @@ export interface Troubled extends Pick<Scene, 'named' | 'trouble'> {
   readonly url: string
 }
 
-/** In the form that clusters and jobs take. */
-export function addressWithLogin({ folder }: Cell, { url }: Troubled): string {
+export function passwordFile({ folder }: Cell): string {
   const file = join(folder, 'password')
   writeFileSync(file, login.password, { mode: 0o600 })
-  return `${url.replace('//', `//${login.user}@`)}?password-file=${file}`
+  return file
+}
+
+/** In the form that clusters and jobs take. */
+export function addressWithLogin(cell: Cell, { url }: Troubled): string {
+  return `${url.replace('//', `//${login.user}@`)}?password-file=${passwordFile(cell)}`
 }
