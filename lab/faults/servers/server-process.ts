@@ -60,7 +60,9 @@ export class ServerProcess {
     const { program, words, environment } = this.#options
     const log = openSync(this.#logFile, 'a')
     const env = { ...process.env, ...environment }
-    this.#child = spawn(program, words(this.data), { stdio: ['ignore', log, log], env })
+    // In a group of its own, since the kernel thaws the processes of a group that becomes an orphan.
+    const options = { env, detached: true }
+    this.#child = spawn(program, words(this.data), { ...options, stdio: ['ignore', log, log] })
     closeSync(log)
     await eventually(() => answers(this.port), { what: `${program} to listen` })
   }
