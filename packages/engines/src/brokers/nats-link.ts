@@ -210,8 +210,12 @@ export class NatsLink implements AsyncDisposable {
   readonly #rethrow = (error: unknown): never => {
     const reason = redactUrls(describeError(error))
     const hasCode = error instanceof Error && 'code' in error && /^CONSENSUS_/.test(`${error.code}`)
-    if (hasCode && /raise the limit/.test(reason))
-      throw new EngineError('ENGINE_FULL', reason, { kind: 'recoverable' })
+    if (hasCode && /raise the limit/.test(reason)) {
+      // 2.9 replaces the last message of a subject before it checks the limit of the account.
+      const risk = '; NATS 2.9 may have lost a job that was being changed, so upgrade to 2.10.29'
+      const message = reason + (this.replicatesSafely ? '' : risk)
+      throw new EngineError('ENGINE_FULL', message, { kind: 'recoverable' })
+    }
     if (hasCode) throw new EngineError('ENGINE_REFUSED', reason, { kind: 'usage' })
     if (error instanceof Trouble && error.kind === 'refused') {
       const message = `${this.title} cannot be used: ${reason}`
