@@ -153,6 +153,13 @@ test('an authority that wants each certificate renewed at once gets few orders',
   assert.equal(authority.of('new').length, 5)
 })
 
+test('an authority whose certificates last for seconds does not get an order each second', async () => {
+  const authority = new ScriptedAuthority()
+  authority.lifeMs = 4000
+  await authority.run(2 * minuteMs)
+  assert.ok(authority.of('new').length <= 23, `${authority.of('new').length} orders`)
+})
+
 for (const refusal of [problem(409, 'alreadyReplaced'), problem(404, 'malformed')])
   test(`an order is repeated without the old certificate after ${refusal.status}`, async () => {
     const authority = await withDueCertificate()

@@ -49,6 +49,8 @@ const outagePauses = { firstMs: 5000, maxMs: hourMs, jitter: 0.2 } as const
 /** Every second step is used, so at most four orders fail in an hour. Let's Encrypt allows five. */
 const refusalPauses = { firstMs: 1.25 * minuteMs, maxMs: dayMs, jitter: 0.2 } as const
 const advicePauses = { minMs: minuteMs, usualMs: 6 * hourMs, maxMs: dayMs } as const
+/** After so many hasty certificates, orders are a minute apart, however soon the certificates expire. */
+const hastyMax = 20
 const shortLifeMs = 10 * dayMs
 const kinds: readonly unknown[] = ['outage', 'proof', 'refusal', 'wait']
 
@@ -115,7 +117,8 @@ export function afterIssue(
 ): Schedule {
   const hasty = nowMs - schedule.issuedMs < dayMs ? schedule.hasty + 1 : 0
   const pauseMs = hasty === 0 ? 0 : Math.min(refusalPauseMs(hasty, random), (untilMs - nowMs) / 3)
-  return { ...emptySchedule, hasty, issuedMs: nowMs, orderMs: nowMs + pauseMs }
+  const leastMs = hasty < hastyMax ? 0 : minuteMs
+  return { ...emptySchedule, hasty, issuedMs: nowMs, orderMs: nowMs + Math.max(pauseMs, leastMs) }
 }
 
 /** If the clock was set back, each wait keeps its length. */
