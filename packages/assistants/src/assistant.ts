@@ -197,6 +197,8 @@ export interface Assistant extends AsyncDisposable {
   status(news?: {
     readonly task?: string | undefined
     readonly done?: readonly string[] | undefined
+    /** Whole ids of its own letters. The answer lists these instead of the latest unread ones. */
+    readonly sent?: readonly string[] | undefined
   }): Promise<AssistantStatus>
   /**
    * Begins a step of a trace, such as the call of a tool. Its parent is the given one, or the letter

@@ -128,7 +128,7 @@ const assistantCalls: Calls<Assistant> = {
   ),
   leases: call({}, (assistant: Assistant) => assistant.leases()),
   status: call(
-    { task: optional(anyText), done: optional(ids) },
+    { task: optional(anyText), done: optional(ids), sent: optional(ids) },
     (assistant: Assistant, news: NonNullable<Parameters<Assistant['status']>[0]>) =>
       assistant.status(news),
   ),

@@ -203,14 +203,16 @@ export class LocalAssistant implements Assistant {
   async status({
     task,
     done = [],
+    sent: asked,
   }: Parameters<Assistant['status']>[0] = {}): Promise<AssistantStatus> {
-    checkAssistantCall('status', { task, done })
+    checkAssistantCall('status', { task, done, sent: asked })
     this.#called()
     const { database, directory, owner } = this.#parts
     this.#settle(done, 'acted')
     const shortened = task === undefined ? {} : this.#noteTask(task)
     const { count: unread, oldestMs } = database.letters.unread(this.id)
-    const sent = database.letters.underway(this.id, sentListedMax).map(describeWritten)
+    const named = asked?.flatMap((id) => database.letters.writtenBy(this.id, id) ?? [])
+    const sent = (named ?? database.letters.underway(this.id, sentListedMax)).map(describeWritten)
     const machines = directory.machines().map((machine) => ({
       name: machine.label,
       isConnected: directory.isPresent(machine.host),
