@@ -1,8 +1,10 @@
 // Which letter belongs to which task. It is stored with the tasks, so it holds across restarts. An
-// answer counts only for the task of the letter that it answers, and only from that letter's reader.
+// answer counts only for the one task that it can mean, and only from the reader of that task's letter.
 
 import { createHash } from 'node:crypto'
+import { TaskState } from '@a2a-js/sdk'
 import type { LetterLine } from '@myelin/assistants'
+import { lateAnswerMs } from './limits.ts'
 import type { TaskBook } from './tasks/task-book.ts'
 import { openStates } from './tasks/task-events.ts'
 import { TaskHandle } from './turn.ts'
@@ -17,6 +19,8 @@ export interface Asking {
 export type Match =
   | { readonly task: TaskHandle; readonly conversation: string }
   | { readonly task?: undefined; readonly reason: string }
+
+const waitingStates = [TaskState.TASK_STATE_WORKING, TaskState.TASK_STATE_AUTH_REQUIRED]
 
 /** The same words give the same id, so a letter that is sent again after a crash arrives once. */
 export function letterIdOf(...words: readonly (string | number)[]): string {
@@ -50,6 +54,7 @@ export class LetterMarks {
     const thread = this.#get(`letter ${replyTo}`)?.value ?? id
     this.#set(`asked ${id}`, task.id, to)
     this.#set(`reader ${task.id}`, task.id, to)
+    this.#set(`underway ${task.id}`, task.id, id)
     this.#set(`thread ${thread}`, task.id, this.#get(`conversation ${task.id}`)?.value ?? '')
   }
 
@@ -61,9 +66,29 @@ export class LetterMarks {
     return conversation.slice('context '.length, -end.length)
   }
 
-  match(letter: LetterLine): Match {
+  /** The letters of a client that are not known to be read, with the ids of their tasks. */
+  underway(caller: string): Map<string, string> {
+    const letters = new Map<string, string>()
+    for (const task of this.#book.database.ofCaller(caller, waitingStates)) {
+      const id = this.#get(`underway ${task}`)?.value
+      if (id) letters.set(id, task)
+    }
+    return letters
+  }
+
+  /** The task, if this letter is still its latest. */
+  waitingFor(id: string, task = ''): TaskHandle | undefined {
+    return this.#get(`underway ${task}`)?.value === id ? TaskHandle.of(this.#book, task) : undefined
+  }
+
+  arrived(task: TaskHandle): void {
+    this.#set(`underway ${task.id}`, task.id, '')
+  }
+
+  /** `caller` is the client to which the letter was written. */
+  match(letter: LetterLine, caller: string): Match {
     const asked = this.#get(`asked ${letter.replyTo}`)
-    const mark = asked ?? this.#byThread(letter)
+    const mark = asked ?? this.#byThread(letter) ?? this.#byAuthor(letter, caller)
     const task = mark && TaskHandle.of(this.#book, mark.task)
     if (mark === undefined || task === undefined)
       return { reason: 'it answers no letter of a task. Send it again with reply_to' }
@@ -103,6 +128,25 @@ export class LetterMarks {
     const { owner, task } = stored
     const open = this.#book.database.inContext(owner, task.contextId, openStates)
     return open.some((id) => id !== task.id && isOld(id)) ? undefined : mark
+  }
+
+  /** A letter that answers none belongs to the only task that its author can mean. */
+  #byAuthor(letter: LetterLine, caller: string) {
+    if (letter.replyTo !== undefined || letter.thread !== letter.id) return undefined
+    const { database, clock } = this.#book
+    const since = new Date(clock.wallMs() - lateAnswerMs).toISOString()
+    const [only, ...others] = [
+      ...database.ofCaller(caller, openStates),
+      // The assistant is not told of a cancellation, and goes on with that task.
+      ...database.ofCaller(caller, [TaskState.TASK_STATE_CANCELED], since),
+    ].filter((task) => {
+      const reader = this.#get(`reader ${task}`)?.value
+      return reader !== undefined && isFrom(letter, reader)
+    })
+    if (only === undefined || others.length > 0) return undefined
+    // In other states, its letter has not left, or it waits for its client.
+    const isAsked = this.#book.get(only)?.task.status?.state === TaskState.TASK_STATE_WORKING
+    return isAsked ? this.#get(`conversation ${only}`) : undefined
   }
 
   #isOpen({ task }: { readonly task: string }): boolean {

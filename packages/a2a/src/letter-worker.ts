@@ -12,7 +12,9 @@ import {
   unframeLetter,
 } from '@myelin/assistants'
 import { type Clock, describeError, type Logger, sleep, utf8Length } from '@myelin/base'
+import { followLetters } from './letter-fates.ts'
 import { LetterMarks, letterIdOf } from './letter-marks.ts'
+import { letterLookMs } from './limits.ts'
 import { requireReadable, textOf, textPart } from './part-text.ts'
 import type { TaskBook } from './tasks/task-book.ts'
 import { isTerminal } from './tasks/task-events.ts'
@@ -108,6 +110,17 @@ export class LetterWorkers implements Disposable {
     if (this.#listening.has(caller)) return
     this.#listening.add(caller)
     void this.#receive(caller, book)
+    void this.#follow(caller, book)
+  }
+
+  async #follow(caller: string, book: TaskBook): Promise<void> {
+    const { clock, desk } = this.#parts
+    const signal = AbortSignal.any([this.#closing.signal, book.closing])
+    while (!signal.aborted) {
+      // `#receive` logs it if the agent is away.
+      await followLetters(book, caller, desk).catch(() => {})
+      await sleep(clock, letterLookMs, signal).catch(() => {})
+    }
   }
 
   async #receive(caller: string, book: TaskBook): Promise<void> {
@@ -118,7 +131,7 @@ export class LetterWorkers implements Disposable {
         const assistant = await this.#parts.desk(caller)
         const { letters } = await assistant.wait({ waitMs: letterWaitMsMax, signal })
         for (const letter of letters)
-          await this.#take(assistant, letter, book).catch((error: unknown) => {
+          await this.#take(assistant, letter, book, caller).catch((error: unknown) => {
             // `wait` names each letter once, so one that fails must not take the others with it.
             logger.log('warn', 'a2a-letter-failed', {
               letter: letter.id,
@@ -134,12 +147,17 @@ export class LetterWorkers implements Disposable {
   }
 
   /** A letter counts as dealt with only when its task has it. */
-  async #take(assistant: Assistant, line: LetterLine, book: TaskBook): Promise<void> {
+  async #take(
+    assistant: Assistant,
+    line: LetterLine,
+    book: TaskBook,
+    caller: string,
+  ): Promise<void> {
     const { id } = line
     const marks = new LetterMarks(book)
     // After a crash, a letter that its task has can come again.
     if (!marks.isAnswer(id)) {
-      const match = marks.match(line)
+      const match = marks.match(line, caller)
       if (match.task === undefined)
         return await this.#giveBack(assistant, line, match.reason, marks)
       const { task } = match

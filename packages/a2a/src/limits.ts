@@ -51,6 +51,11 @@ export const remoteLookMs = 1000
 export const remoteTaskMs = 3_600_000
 /** Conversations with an agent elsewhere that are remembered. */
 export const conversationsMax = 1000
+/** How often the agent is asked what became of unread letters, in ms, and about how many at once. */
+export const letterLookMs = 1000
+export const lettersAskedMax = 250
+/** How long a letter without `reply_to` may still be meant for a task that was cancelled, in ms. */
+export const lateAnswerMs = 86_400_000
 /** How long the parts of a job are gathered for one update, in ms, and how that grows with their size. */
 export const gatherMsMin = 20
 export const gatherBytesPerMs = 4 * kib

@@ -20,7 +20,7 @@ test('an old task gets the answer in its thread, unless another may have shared 
   const letter = { ...line, cursor: 0, sentMs: 0, isHuman: false, isQuestion: false }
   begin('a')
   assert.deepEqual(database.owners('thread'), ['/local'])
-  assert.equal(new LetterMarks(book).match(letter).task?.id, 'a')
+  assert.equal(new LetterMarks(book).match(letter, 'local').task?.id, 'a')
   begin('b')
-  assert.equal(new LetterMarks(book).match(letter).task, undefined)
+  assert.equal(new LetterMarks(book).match(letter, 'local').task, undefined)
 })

@@ -25,6 +25,8 @@ class TestDesk {
   readonly written: (LetterDraft & { readonly id: string; readonly thread: string })[] = []
   readonly done: string[] = []
   state: LetterState = 'stored'
+  /** What became of letters after they were sent. */
+  readonly fates = new Map<string, LetterState>()
   #threads = new Map<string, string>()
   #texts = new Map<string, string>()
   #waiting: LetterLine[] = []
@@ -69,7 +71,12 @@ class TestDesk {
       { framed: `Letter ${id} from reviewer@laptop\n| ${this.#texts.get(id)}` },
     ],
     shown: async () => {},
-    status: async ({ done = [] }: { done?: readonly string[] }) => void this.done.push(...done),
+    status: async ({ done = [], sent = [] }: Parameters<Assistant['status']>[0] = {}) => {
+      this.done.push(...done)
+      return {
+        sent: sent.map((id) => ({ id, state: this.fates.get(id) ?? this.state, note: 'why' })),
+      }
+    },
   } as unknown as Assistant
 }
 
@@ -169,6 +176,44 @@ test('the author of an answer that reaches no task is told so', async () => {
   assert.deepEqual([desk.done, desk.written.length], [[first, last], 7])
   const results = [open, cancelled, ended].map(({ id }) => resultOf(client, id))
   assert.deepEqual(await Promise.all(results), ['Right.', undefined, 'Yes.'])
+})
+
+test('an answer without reply_to counts if it can mean only one task', async () => {
+  const desk = new TestDesk()
+  await using workers = await openOffice(desk)
+  const [client] = workers.clients as [TestClient]
+  const [a, b] = [await ask(desk, client, 'a'), await ask(desk, client, 'b')]
+  desk.answer('For either.', null)
+  desk.answer('For a.', a.letter)
+  desk.answer('Of another.', null, 'reviewer@elsewhere')
+  desk.answer('For b.', null)
+  await eventually(() => desk.done.length === 2)
+  const results = await Promise.all([a, b].map(({ id }) => resultOf(client, id)))
+  assert.deepEqual(results, ['For a.', 'For b.'])
+})
+
+test('a letter that is allowed or refused later moves its task on, also after a restart', async () => {
+  await using opened = new AsyncDisposableStack()
+  const home = mkdtempSync(join(tmpdir(), 'myelin-a2a-'))
+  opened.defer(() => rmSync(home, { recursive: true }))
+  const desk = new TestDesk()
+  const asked = []
+  {
+    await using workers = await openOffice(desk, home)
+    for (const state of ['sent', 'held'] as const) {
+      desk.state = state
+      asked.push(await ask(desk, workers.clients[0] as TestClient, state))
+    }
+  }
+  await using workers = await openOffice(desk, home)
+  for (const [at, fate] of (['refused', 'stored'] as const).entries())
+    desk.fates.set(asked[at]?.letter?.id ?? '', fate)
+  const statusOf = async (id = ''): Promise<Json> =>
+    (await workers.clients[0]?.call('GetTask', { id }))?.result.status
+  const [refused, allowed] = asked.map(({ id }) => id)
+  await eventually(async () => (await statusOf(refused)).state === 'TASK_STATE_REJECTED')
+  assert.equal((await statusOf(refused)).message.parts[0].text, 'why')
+  await eventually(async () => (await statusOf(allowed)).state === 'TASK_STATE_WORKING')
 })
 
 test('a text file arrives in the letter, and what cannot is refused', async () => {

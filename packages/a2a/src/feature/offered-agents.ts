@@ -9,7 +9,7 @@ import { jobWorker, type ServedJobs } from '../job-worker.ts'
 import type { LetterWorkers } from '../letter-worker.ts'
 import { bytesPart, requireReadable, textPart } from '../part-text.ts'
 import type { OfferedAgent } from '../server.ts'
-import type { A2aWorker } from '../turn.ts'
+import type { A2aWorker, Turn } from '../turn.ts'
 import type { Control } from './a2a-command.ts'
 
 /** A task can take a while. */
@@ -84,6 +84,20 @@ export function offeredAgents(offer: Offer): readonly OfferedAgent[] {
 
 /** Sends each message to a handler of the peer, whose answer ends the task. */
 function peerWorker(to: string, { type, connect }: Offer): A2aWorker {
+  const asking = new Map<string, AbortController>()
+  const ask = async (turn: Turn, signal: AbortSignal): Promise<void> => {
+    await using control = await connect()
+    signal.throwIfAborted()
+    const payload = base64urlEncode(utf8Encode(turn.text))
+    const isCustom = !['data', 'echo'].includes(type)
+    const request = { to, type, payload, isCustom, timeoutMs: answerMs }
+    const answer = await control.call('request', request, { signal })
+    const bytes = base64urlDecode(answer.payload) ?? emptyBytes
+    const text = utf8Decode(bytes)
+    const part = text === undefined ? bytesPart(bytes) : textPart(text)
+    turn.artifact({ name: 'answer', parts: [part] })
+    turn.complete()
+  }
   return {
     check: ({ parts }, task) => {
       // The answer to either message would end the task.
@@ -92,17 +106,17 @@ function peerWorker(to: string, { type, connect }: Offer): A2aWorker {
       requireReadable(parts)
     },
     receive: async (turn) => {
-      turn.begin()
-      await using control = await connect()
-      const payload = base64urlEncode(utf8Encode(turn.text))
-      const isCustom = !['data', 'echo'].includes(type)
-      const request = { to, type, payload, isCustom, timeoutMs: answerMs }
-      const answer = await control.call('request', request)
-      const bytes = base64urlDecode(answer.payload) ?? emptyBytes
-      const text = utf8Decode(bytes)
-      const part = text === undefined ? bytesPart(bytes) : textPart(text)
-      turn.artifact({ name: 'answer', parts: [part] })
-      turn.complete()
+      const stop = new AbortController()
+      asking.set(turn.id, stop)
+      try {
+        turn.begin()
+        await ask(turn, stop.signal)
+      } catch (error) {
+        if (!stop.signal.aborted) throw error
+      } finally {
+        asking.delete(turn.id)
+      }
     },
+    cancel: async ({ id }) => asking.get(id)?.abort(new Error('the task was cancelled')),
   }
 }

@@ -221,6 +221,13 @@ export class TaskDatabase implements Disposable {
     return this.#all(query, ...states, pattern).map(({ id }) => id as string)
   }
 
+  /** The tasks of a client at all agents that are in one of these states, and changed after a time. */
+  ofCaller(caller: string, states: readonly number[], after = ''): string[] {
+    const query = `SELECT id FROM task WHERE state IN (${states.join()})
+      AND substr(owner, instr(owner, '/') + 1) = ? AND changed >= ?`
+    return this.#all(query, caller, after).map(({ id }) => id as string)
+  }
+
   /** The tasks of a context that are in one of these states. */
   inContext(owner: TaskOwner, context: string, states: readonly number[]): string[] {
     const query = `SELECT id FROM task WHERE owner = ? AND context = ? AND state IN (${states.join()})`

@@ -1,14 +1,16 @@
 // `myelin a2a serve` beside a running agent, with an assistant that answers.
 
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import type { Assistant } from '@myelin/assistants'
 import { joinRemotely } from '@myelin/assistants/client'
-import { restoreFolder, saveFolder } from '@myelin/node'
+import { createAgent, restoreFolder, saveFolder } from '@myelin/node'
 import { connectControl } from '@myelin/node/control'
+import { eventually } from '@myelin/testkit'
 import { type RunningMyelin, runMyelin, startMyelin } from '../../../../apps/cli/test/run-myelin.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-a2a-'))
@@ -79,6 +81,35 @@ test('a peer answers requests that come by A2A', async () => {
   const { task } = (await post(server.url, 'hello')).body
   assert.equal(task.status.state, 'TASK_STATE_FAILED')
   assert.match(task.status.message.parts[0].text, /nobody/)
+})
+
+test('cancelling the task of a peer aborts its handler', async () => {
+  await using bob = await createAgent({ name: 'bob' })
+  await bob.join((await runMyelin(['invite', ...words])).stdout.trim())
+  let signal: AbortSignal | undefined
+  bob.handle('data', async (request) => {
+    signal = request.signal
+    await once(request.signal, 'abort')
+  })
+  await using server = await serve('--peer', 'bob')
+  const asked = post(server.url, 'Think')
+  await eventually(() => signal !== undefined)
+  const headers = { 'a2a-version': '1.0', 'content-type': 'application/json' }
+  const listed = await (await fetch(`${server.url}/tasks`, { headers })).json()
+  const [task] = (listed as { tasks: { id: string }[] }).tasks
+  await fetch(`${server.url}/tasks/${task?.id}:cancel`, { method: 'POST', headers, body: '{}' })
+  assert.equal((await asked).body.task.status.state, 'TASK_STATE_CANCELED')
+  await eventually(() => signal?.aborted === true)
+})
+
+test('the agent tells what became of a letter, however many were sent after it', async () => {
+  const { id } = await reviewer.send({ to: 'human', text: 'first' })
+  for (let count = 0; count < 10; count += 1) await reviewer.send({ to: 'human', text: `${count}` })
+  const { sent } = await reviewer.status({ sent: [id, '0'.repeat(32)] })
+  assert.deepEqual(
+    sent.map((letter) => letter.id),
+    [id],
+  )
 })
 
 test('a server that others can reach needs TLS and tokens', async () => {
