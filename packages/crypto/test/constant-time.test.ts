@@ -57,6 +57,7 @@ test('challenges and proven keys are compared in constant time', () => {
 
 /** What is compared byte by byte, and why nobody can learn a secret from its time. */
 const publicComparisons: Readonly<Record<string, string>> = {
+  'packages/a2a/src/job-parts.ts': 'the parts of a job and its result, which the caller gets',
   'packages/assistants/src/credentials.ts': 'public keys in signed statements',
   'packages/authority/src/certificate-authority.ts': 'public keys',
   'packages/authority/src/client/enrol.ts': 'the digest of a root certificate, and public keys',
@@ -64,6 +65,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'packages/authority/src/issuing/issuance.ts': 'public keys',
   'packages/authority/src/issuing/issuer-maker.ts': 'public keys',
   'packages/authority/src/server/enrolment-routes.ts': 'certificates',
+  'packages/bridges/src/mqtt-inbox.ts': 'a message and its repetition, both from the broker',
   'packages/browser/src/home/mail-journal.ts': 'the id of the own store',
   'packages/consensus/src/pbft/members-command.ts': 'the mark of a command',
   'packages/consensus/src/pbft/pending-requests.ts': 'signed commands of members',
