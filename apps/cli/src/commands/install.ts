@@ -1,6 +1,9 @@
 // myelin install: installs optional parts beside this copy of Myelin.
 
 import { spawnSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
 import { shellWord } from '@myelin/base'
 import { alignColumns, CliError, defineCommand, usageError } from '@myelin/command'
 import { isInstalled, optionalParts, type PartName } from '../install/optional-parts.ts'
@@ -76,15 +79,10 @@ function run(command: AddCommand, names: readonly string[]): void {
   throw new CliError('CLI_INPUT', `this has failed (${why}): ${lineOf(command)}`)
 }
 
-/** Node.js remembers what was missing, so a new process has to look. */
+/** Node.js remembers what it could not load, so this looks into the folders. */
 function isBeside(name: string): boolean {
-  const words = [
-    '-e',
-    'require("node:module").findPackageJSON(...process.argv.slice(1))',
-    name,
-    ownManifestPath(),
-  ]
-  return spawnSync(process.execPath, words).status === 0
+  const folders = createRequire(ownManifestPath()).resolve.paths(name) ?? []
+  return folders.some((folder) => existsSync(join(folder, name, 'package.json')))
 }
 
 function lineOf({ cwd, words }: AddCommand): string {
