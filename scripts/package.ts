@@ -47,7 +47,8 @@ async function layPackage(): Promise<void> {
   const tags = new StabilityTags(outlineOf(root))
   assert.deepEqual(tags.lacking(), [], 'scripts/api/stability.ts marks members that are not there')
   // Only the declarations that an entry point leads to: each file takes a block of the disk.
-  const reached = new Set(['node/index.d.ts'])
+  const entries = folders.filter((one) => one.startsWith('packages')).flatMap(placesOf)
+  const reached = new Set(entries.map(([, place]) => place.replace(/js$/, 'd.ts')))
   for (const [name, { types }] of Object.entries(own.exports))
     if (name !== '.') reached.add(types.replace('./dist/package/', ''))
   for (const path of reached) {

@@ -1,7 +1,7 @@
 // The work of a run that is no test: the checks, and the builds that tests need.
 
 import { readFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
+import { findPackageJSON } from 'node:module'
 import { dirname, join, resolve } from 'node:path'
 
 export interface Step {
@@ -52,6 +52,6 @@ export function buildsFor(file: string): readonly string[] {
 
 /** The script behind a program of node_modules/.bin, which Windows would start only through a shell. */
 export function programOf(name: string, program: string): string {
-  const manifest = createRequire(import.meta.url).resolve(`${name}/package.json`)
+  const manifest = findPackageJSON(name, import.meta.url) ?? name
   return join(dirname(manifest), JSON.parse(readFileSync(manifest, 'utf8')).bin[program])
 }
