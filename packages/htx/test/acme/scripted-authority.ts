@@ -51,6 +51,8 @@ export class ScriptedAuthority {
   /** Answers by the first part of the path, instead of the usual ones. Without `renewal` it offers no such information. */
   script: Record<string, (payload: Payload) => AcmeAnswer | undefined> = {}
   lifeMs: number = 90 * dayMs
+  /** How long after its issue a certificate begins. */
+  aheadMs: number = 0
   #chain: string | undefined
 
   /** Each call is a start of the same agent. */
@@ -114,7 +116,10 @@ export class ScriptedAuthority {
   async #issue(csr: string): Promise<string> {
     const request = decodeCertificateRequest(Buffer.from(csr, 'base64url'))
     if (!request.ok) throw new Error(request.fault)
-    const [subject, notBeforeMs] = [encodeName({ commonName: 'site' }), this.clock.wallMs()]
+    const [subject, notBeforeMs] = [
+      encodeName({ commonName: 'site' }),
+      this.clock.wallMs() + this.aheadMs,
+    ]
     const extensions = [
       extension.subjectAltNames([{ kind: 'dns', value: name }], { isSubjectEmpty: false }),
       extension.authorityKeyId(Buffer.from('69885B6B87464041E1B37B847BA0AE2CDE01C8D4', 'hex')),

@@ -196,3 +196,16 @@ test('a certificate that cannot be stored is used, and stored later', async () =
   assert.equal((await authority.open()).identity?.cert, site.identity?.cert)
   assert.deepEqual([site.trouble, authority.of('new').length], [undefined, 1])
 })
+
+test('a certificate that begins later leaves the valid one in use until then, also after a restart', async () => {
+  const authority = await withDueCertificate()
+  authority.aheadMs = 12 * hourMs
+  const site = await authority.open()
+  const old = site.identity?.cert
+  await site.look()
+  const sites = [site, await authority.run(12 * hourMs - 1000)]
+  for (const { identity } of sites) assert.equal(identity?.cert, old)
+  authority.clock.skew(1000)
+  for (const { identity } of sites) assert.ok(identity !== undefined && identity.cert !== old)
+  assert.equal(authority.of('new').length, 2)
+})

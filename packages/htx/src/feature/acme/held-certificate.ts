@@ -14,6 +14,8 @@ export interface StoredCertificate {
   /** From which its key is derived. */
   readonly salt: string
   readonly chain: string
+  /** The certificate that visitors get until this one begins. */
+  readonly before?: StoredCertificate | undefined
 }
 
 export interface HeldCertificate {

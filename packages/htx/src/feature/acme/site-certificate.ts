@@ -1,4 +1,4 @@
-// The certificate of a site, from an authority that speaks ACME. A new one is used from the next handshake on.
+// The certificate of a site, from an authority that speaks ACME. A new one is used as soon as it is valid.
 // No failure stops the agent: it is told as trouble, and tried again when the schedule allows.
 
 import {
@@ -70,6 +70,8 @@ export async function keepSiteCertificate(parts: SiteCertificateParts): Promise<
 export class SiteCertificate {
   readonly #parts: SiteCertificateParts
   #held: HeldCertificate | undefined
+  /** Its predecessor, if it came before its time. */
+  #before: HeldCertificate | undefined
   #schedule: Schedule
   #cause: unknown
   /** Why the certificate is not in the home. */
@@ -82,6 +84,7 @@ export class SiteCertificate {
   ) {
     this.#parts = parts
     this.#held = held
+    this.#before = usable(JSON.stringify(held?.stored.before ?? null), parts)
     this.#schedule = schedule
   }
 
@@ -96,7 +99,7 @@ export class SiteCertificate {
   }
 
   get identity(): TlsIdentity | undefined {
-    return this.#held?.identity
+    return this.#served()?.identity
   }
 
   get trouble(): CertificateTrouble | undefined {
@@ -122,6 +125,13 @@ export class SiteCertificate {
     if (clock.wallMs() >= this.#orderMs() && !signal.aborted) await this.#order()
     const pauseMs = Math.min(this.#adviceMs(), this.#orderMs()) - clock.wallMs()
     return Math.min(Math.max(pauseMs, lookMsMin), this.#unstored ? storeAgainMs : lookMsMax)
+  }
+
+  /** Without a valid predecessor it is the new one, since the clock of this machine may be behind. */
+  #served(): HeldCertificate | undefined {
+    const [held, before, nowMs] = [this.#held, this.#before, this.#parts.clock.wallMs()]
+    const isEarly = held !== undefined && nowMs < held.fromMs
+    return isEarly && before !== undefined && nowMs < before.untilMs ? before : held
   }
 
   #orderMs(): number {
@@ -153,6 +163,7 @@ export class SiteCertificate {
     const outcome = await orderCertificate(this.#parts, this.#held?.id)
     if (signal.aborted) return
     if ('identity' in outcome) {
+      this.#before = this.#parts.clock.wallMs() < outcome.fromMs ? this.#served() : undefined
       this.#held = outcome
       this.#schedule = afterIssue(this.#schedule, outcome, this.#moment())
       logger.log('info', 'site-certificate-issued', { name })
@@ -171,7 +182,8 @@ export class SiteCertificate {
   }
 
   async #store(): Promise<void> {
-    const bytes = utf8Encode(JSON.stringify(this.#held?.stored))
+    const before = this.#before && { ...this.#before.stored, before: undefined }
+    const bytes = utf8Encode(JSON.stringify({ ...this.#held?.stored, before }))
     this.#unstored = await this.#parts.store
       .put(certificateFile, bytes)
       .then(() => undefined, describeError)
