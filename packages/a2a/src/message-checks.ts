@@ -15,14 +15,20 @@ import {
   RequestMalformedError,
 } from '@a2a-js/sdk/errors'
 import { jsonDepthMax, parseBoundedJson, utf8Decode } from '@myelin/base'
+import { inexactNumber } from './exact-numbers.ts'
 import { idCharactersMax, partsMax } from './limits.ts'
 
 const roles: readonly Role[] = [Role.ROLE_USER, Role.ROLE_AGENT]
 
-/** Throws `SyntaxError` for bytes that are not JSON, and an error of A2A for JSON that is too deep. */
+/** Throws `SyntaxError` for bytes that are not JSON, and an error of A2A for JSON that is too deep or would change. */
 export function readJson(bytes: Uint8Array): unknown {
-  const parsed = parseBoundedJson(utf8Decode(bytes) ?? '')
-  if (parsed.ok) return parsed.value
+  const text = utf8Decode(bytes) ?? ''
+  const parsed = parseBoundedJson(text)
+  if (parsed.ok) {
+    const inexact = inexactNumber(text, 'parts')
+    if (inexact === undefined) return parsed.value
+    throw new RequestMalformedError(`${inexact}; send it as a string`)
+  }
   if (parsed.fault === 'json_malformed') throw new SyntaxError('the body is not JSON')
   throw new RequestMalformedError(`JSON can be nested at most ${jsonDepthMax} deep`)
 }

@@ -88,6 +88,22 @@ test('a message without a part that the agent can read is refused', async () => 
       assert.equal((await call('SendMessage', params)).reason, reason, JSON.stringify(params))
 })
 
+test('a part with a number that a double would change is refused', async () => {
+  const send = (data: string) =>
+    post(
+      '/message:send',
+      JSON.stringify(message('reject')).replace(/"parts":\[/, `$&{"data":${data}},`),
+    )
+  for (const number of ['12345678901234567890', '9007199254740993', '1e999', '-1E-999'])
+    for (const data of [number, `{"n":[1, ${number}]}`]) {
+      const { status, body } = await send(data)
+      assert.equal(status, 400)
+      assert.ok(body.error.message.includes(`${number} cannot be kept`), body.error.message)
+    }
+  const kept = '[9007199254740991,0.10000000000000001,1e308,":12345678901234567890"]'
+  assert.equal((await send(kept)).status, 200)
+})
+
 test('URLs, methods and types are those of the specification', async () => {
   meets('HTTP_JSON-URL-001', 'HTTP_JSON-URL-002', 'HTTP_JSON-QP-001', 'HTTP_JSON-SVC-001')
   meets('JSONRPC-FMT-002', 'JSONRPC-SVC-001')
