@@ -49,6 +49,8 @@ export const answerBytesMax = 16 * mib
 export const remoteLookMs = 1000
 /** How long an agent elsewhere may work on one message, in ms. */
 export const remoteTaskMs = 3_600_000
+/** The pause between two looks at the card of an agent elsewhere, and how long one may take, in ms. */
+export const remoteWatchMs = 30_000
 /** Conversations with an agent elsewhere that are remembered. */
 export const conversationsMax = 1000
 /** How often the agent is asked what became of unread letters, in ms, and about how many at once. */

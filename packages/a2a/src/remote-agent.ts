@@ -4,6 +4,7 @@
 
 import { randomUUID } from 'node:crypto'
 import {
+  AGENT_CARD_PATH,
   type AgentCard,
   type Message,
   type Part,
@@ -19,11 +20,22 @@ import {
   JsonRpcTransportFactory,
   RestTransportFactory,
 } from '@a2a-js/sdk/client'
-import { type Clock, describeError, isJsonTooDeep, sleep, utf8Decode } from '@myelin/base'
+import {
+  type Clock,
+  describeError,
+  isJsonTooDeep,
+  type Logger,
+  silentLogger,
+  sleep,
+  utf8Decode,
+} from '@myelin/base'
 import { readHttpBody } from '@myelin/base/http'
+import type { HealthLine } from '@myelin/feature'
 import { GatewayError } from '@myelin/gateway'
-import { answerBytesMax, remoteLookMs, remoteTaskMs } from './limits.ts'
+import { inexactNumber } from './exact-numbers.ts'
+import { answerBytesMax, remoteLookMs, remoteTaskMs, remoteWatchMs } from './limits.ts'
 import { fileText, joinChunks, textOf, textPart } from './part-text.ts'
+import { RemoteState, type RemoteTrouble } from './remote-state.ts'
 import { isInterrupted, isTerminal } from './tasks/task-events.ts'
 
 export interface RemoteAgentOptions {
@@ -33,6 +45,8 @@ export interface RemoteAgentOptions {
   readonly token?: string | undefined
   readonly clock: Clock
   readonly fetch?: typeof fetch
+  /** Is told when the agent stops taking calls, and when it is back. */
+  readonly logger?: Logger
 }
 
 export interface RemoteAnswer {
@@ -47,40 +61,99 @@ export interface RemoteAnswer {
   readonly taskId: string
 }
 
+interface Link {
+  readonly clock: Clock
+  readonly state: RemoteState
+  /** Asks for the card. */
+  readonly look: (signal: AbortSignal) => Promise<RemoteTrouble | undefined>
+}
+
 export class RemoteAgent {
   readonly card: AgentCard
   readonly #client: Client
-  readonly #clock: Clock
+  readonly #link: Link
 
-  private constructor(card: AgentCard, client: Client, clock: Clock) {
+  private constructor(card: AgentCard, client: Client, link: Link) {
     this.card = card
     this.#client = client
-    this.#clock = clock
+    this.#link = link
   }
 
   /** Reads the card. Rejects with `GATEWAY_REMOTE`. */
-  static async open({ url, token, clock, fetch: ask = fetch }: RemoteAgentOptions) {
+  static async open({
+    url,
+    token,
+    clock,
+    fetch: ask = fetch,
+    logger = silentLogger,
+  }: RemoteAgentOptions) {
     const { origin } = new URL(url)
-    const fetchImpl: typeof fetch = async (input, init) => {
+    const state = new RemoteState(origin, logger)
+    // The error of `Headers` would show the token.
+    if (/[^\t -\xff]/.test(token?.trimEnd() ?? ''))
+      throw remoteError('its token has a character that HTTP does not allow')
+    const exchange = async (input: Parameters<typeof fetch>[0], init?: RequestInit) => {
       const target = new URL(input instanceof Request ? input.url : input)
       if (target.origin !== origin)
         throw remoteError(`its card points to ${target.origin}, which is not the host of the card`)
       const headers = new Headers(init?.headers)
       if (token !== undefined) headers.set('authorization', `Bearer ${token}`)
-      return await limited(await ask(target, { ...init, headers, redirect: 'error' }))
+      try {
+        const response = await ask(target, { ...init, headers, redirect: 'error' })
+        const text = await limitedText(response)
+        return {
+          answer: new Response(text, response),
+          trouble: state.ofAnswer(response, text ?? ''),
+        }
+      } catch (cause) {
+        if (cause instanceof GatewayError || init?.signal?.aborted) throw cause
+        return { cause, trouble: state.ofError(cause) }
+      }
     }
+    const fetchImpl: typeof fetch = async (input, init) => {
+      const { answer, trouble, cause } = await exchange(input, init)
+      state.set(trouble)
+      if (answer !== undefined && trouble === undefined) return answer
+      throw remoteError(`${trouble?.says}; ${trouble?.mend}`, cause)
+    }
+    const base = url.endsWith('/') ? url : `${url}/`
+    const look = async (signal: AbortSignal) =>
+      (await exchange(new URL(AGENT_CARD_PATH, base), { signal })).trouble
     try {
-      const base = url.endsWith('/') ? url : `${url}/`
       const card = await new DefaultAgentCardResolver({ fetchImpl }).resolve(base)
       const transports = [
         new JsonRpcTransportFactory({ fetchImpl }),
         new RestTransportFactory({ fetchImpl }),
       ]
       const client = await new ClientFactory({ transports }).createFromAgentCard(card)
-      return new RemoteAgent(card, client, clock)
+      return new RemoteAgent(card, client, { clock, state, look })
     } catch (cause) {
       if (cause instanceof GatewayError) throw cause
       throw remoteError(`it cannot be used: ${describeError(cause)}`, cause)
+    }
+  }
+
+  /** Whether the agent took the last call, or has answered `watch` since. */
+  health(): HealthLine {
+    return this.#link.state.health()
+  }
+
+  /** Keeps `health` true while there are no calls. Resolves when the signal aborts. */
+  async watch(signal: AbortSignal): Promise<void> {
+    const { clock, state, look } = this.#link
+    while (!signal.aborted) {
+      await sleep(clock, remoteWatchMs, signal).catch(() => {})
+      if (signal.aborted) return
+      const late = new AbortController()
+      const stop = () => late.abort(new Error('no answer in time'))
+      const timer = clock.setTimer(remoteWatchMs, stop)
+      signal.addEventListener('abort', stop)
+      const trouble = await look(late.signal).catch(() =>
+        late.signal.aborted ? state.ofError(late.signal.reason) : undefined,
+      )
+      timer.cancel()
+      signal.removeEventListener('abort', stop)
+      if (!signal.aborted) state.setPresence(trouble)
     }
   }
 
@@ -125,10 +198,11 @@ export class RemoteAgent {
   /** Some agents answer before the task has ended. */
   async #finished(begun: Task, signal: AbortSignal | undefined): Promise<Task> {
     let task = begun
-    const endMs = this.#clock.monotonicMs() + remoteTaskMs
+    const { clock } = this.#link
+    const endMs = clock.monotonicMs() + remoteTaskMs
     while (!isTerminal(task.status?.state) && !isInterrupted(task.status?.state)) {
-      if (this.#clock.monotonicMs() > endMs) throw remoteError('its task does not end')
-      await sleep(this.#clock, remoteLookMs, signal)
+      if (clock.monotonicMs() > endMs) throw remoteError('its task does not end')
+      await sleep(clock, remoteLookMs, signal)
       const options = signal === undefined ? {} : { signal }
       task = await this.#client.getTask({ tenant: '', id: task.id }, options)
       if (task.id !== begun.id) throw remoteError('it has answered with another task')
@@ -137,16 +211,18 @@ export class RemoteAgent {
   }
 }
 
-/** Rejects for an answer that is too long or too deep. */
-async function limited(response: Response): Promise<Response> {
-  if (response.body === null) return response
+/** Rejects for an answer that is too long or too deep, or whose data would change. */
+async function limitedText(response: Response): Promise<string | null> {
+  if (response.body === null) return null
   const bytes = await readHttpBody(response.body, answerBytesMax)
   if (bytes === undefined) throw remoteError('its answer is too long')
   // Only the page of an error may have another charset.
   const text = response.ok ? utf8Decode(bytes) : new TextDecoder().decode(bytes)
   if (text === undefined) throw remoteError('its answer is not UTF-8')
   if (isJsonTooDeep(text)) throw remoteError('its answer is nested too deeply')
-  return new Response(text, response)
+  const inexact = inexactNumber(text, 'data')
+  if (inexact !== undefined) throw remoteError(`in its answer, ${inexact}`)
+  return text
 }
 
 function resultOf({ id, contextId, status, artifacts }: Task): RemoteAnswer {

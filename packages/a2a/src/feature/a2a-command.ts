@@ -12,7 +12,7 @@ import type { forwardRequests } from '../forward-requests.ts'
 export interface A2aHost
   extends AgentHost,
     Pick<CommandHost, 'openDaemon'>,
-    ServiceHost<Parameters<typeof forwardRequests>[0]> {
+    ServiceHost<Parameters<typeof forwardRequests>[0] & { readonly id: string }> {
   version(): Promise<string>
   isAgentHome(home: string): Promise<boolean>
 }

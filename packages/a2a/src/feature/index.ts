@@ -31,11 +31,14 @@ export const a2a: Feature<object, Record<never, never>, { readonly commandHost: 
     },
   ],
   restore: async (restoring) => (await import('./a2a-stores.ts')).restoreA2a(restoring),
-  attach: ({ home: { path } }) => ({
-    health: async () =>
-      path !== undefined && a2a.stores?.some((store) => existsSync(join(path, store.path)))
-        ? (await import('./a2a-health.ts')).a2aHealth(path)
-        : [],
+  attach: ({ home: { path }, fabric }) => ({
+    health: async () => {
+      const forwarder = (await import('./running-forwarders.ts')).runningForwarders.get(fabric.id)
+      const lines = forwarder === undefined ? [] : [forwarder.health()]
+      return path !== undefined && a2a.stores?.some((store) => existsSync(join(path, store.path)))
+        ? [...lines, ...(await import('./a2a-health.ts')).a2aHealth(path)]
+        : lines
+    },
   }),
   open: async ({ home }) => (await import('./a2a-stores.ts')).a2aDuties(home.path),
   commandGroups: { a2a: 'The Agent2Agent protocol (A2A)' },

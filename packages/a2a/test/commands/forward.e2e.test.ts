@@ -35,7 +35,8 @@ test('an A2A agent elsewhere is a peer that answers requests', { tags: ['slow'] 
     receive: async (turn) => turn.reply([textPart(`${turn.text}: sunny`)]),
   }
   const agents = [{ path: '', card, worker }]
-  const remote = opened.use(await serveA2a({ port: 0, agents, clock, logger: silentLogger }))
+  const serving = opened.use(new AsyncDisposableStack())
+  const remote = serving.use(await serveA2a({ port: 0, agents, clock, logger: silentLogger }))
   const forward = await start('weather', 'a2a', 'forward', remote.url)
   await forward.line(/^requests go to Weather/)
   const token = (await myelin('bob', 'invite', '--role', 'member')).stdout.trim()
@@ -44,4 +45,8 @@ test('an A2A agent elsewhere is a peer that answers requests', { tags: ['slow'] 
   const { stdout } = await myelin('bob', 'request', 'weather', 'data', 'Paris')
   assert.equal(stdout, 'Paris: sunny')
   assert.ok(bob.lines.length > 0)
+  await serving.disposeAsync()
+  const { stderr } = await myelin('bob', 'request', 'weather', 'data', 'Rome')
+  assert.match(stderr, /127\.0\.0\.1:\d+ cannot be reached/)
+  assert.match((await myelin('weather', 'status')).stdout, /cannot be reached/)
 })

@@ -2,6 +2,7 @@
 
 import { printable, usageError } from '@myelin/command'
 import { defineA2a } from '../a2a-command.ts'
+import { runningForwarders } from '../running-forwarders.ts'
 import { withSdk } from '../with-sdk.ts'
 
 const tokenVariable = 'A2A_TOKEN'
@@ -27,14 +28,25 @@ export const a2aForward = defineA2a({
       const { forwardRequests } = await import('../../forward-requests.ts')
       const { systemClock: clock } = await import('@myelin/base/system')
       const token = environment[tokenVariable] || undefined
-      const remote = await RemoteAgent.open({ url: operands.url, token, clock })
+      const logger = await context.host.warningLogger(output)
+      const remote = await RemoteAgent.open({ url: operands.url, token, clock, logger })
       const forwarding = forwardRequests(agent, remote, signal)
+      const ending = new AbortController()
+      const watching = remote.watch(ending.signal)
+      runningForwarders.set(agent.id, remote)
       const { name, description } = remote.card
       output.record(
         { event: 'forward', agent: name, description },
         () => `requests go to ${printable(name)}`,
       )
-      return { [Symbol.asyncDispose]: async () => forwarding[Symbol.dispose]() }
+      return {
+        [Symbol.asyncDispose]: async () => {
+          forwarding[Symbol.dispose]()
+          runningForwarders.delete(agent.id)
+          ending.abort()
+          await watching
+        },
+      }
     })
     return 0
   },
