@@ -30,7 +30,9 @@ export async function bridgeBus(
 ): Promise<AsyncDisposable & { health(): readonly HealthLine[] }> {
   const { bus, crossing, logger, prefix = 'myelin', topics = [] } = options
   await using open = new AsyncDisposableStack()
-  const intake = open.use(new BusIntake(crossing, options.clock ?? systemClock, logger))
+  const intake = open.use(
+    new BusIntake(crossing, options.clock ?? systemClock, logger, bus.separator),
+  )
   open.use(bus)
   const take = (message: BusMessage) => {
     const taking = intake.take(message)

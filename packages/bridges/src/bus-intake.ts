@@ -5,8 +5,10 @@ import type { HealthLine } from '@myelin/feature'
 import { BridgeState, plainText } from './bridge-state.ts'
 import type { BusMessage } from './bus.ts'
 import { bridgeError, type Crossing } from './crossing.ts'
-import { heldBytesMax, heldMax } from './limits.ts'
+import { explain } from './explain.ts'
+import { heldBytesMax, heldMax, peerRetryMs } from './limits.ts'
 import { codeOf, PeerLanes } from './peer-lanes.ts'
+import { type Place, WaitingLine } from './waiting-line.ts'
 
 /** The second parts of the addresses of a bridge. */
 const ownWords = ['to', 'from', 'publish', 'topic']
@@ -16,11 +18,17 @@ export class BusIntake implements Disposable {
   readonly #logger: Logger
   readonly #state: BridgeState
   readonly #lanes: PeerLanes
+  readonly #clock: Clock
+  readonly #line: WaitingLine
+  readonly #separator: string
   #held = 0
   #heldBytes = 0
   #isClosed = false
 
-  constructor(crossing: Crossing, clock: Clock, logger: Logger) {
+  constructor(crossing: Crossing, clock: Clock, logger: Logger, separator = '/') {
+    this.#clock = clock
+    this.#line = new WaitingLine(clock)
+    this.#separator = separator
     this.#crossing = crossing
     this.#logger = logger
     this.#state = new BridgeState(clock, logger)
@@ -33,15 +41,36 @@ export class BusIntake implements Disposable {
     const [first, second = ''] = given.answerPath ?? []
     const isOwn = first === given.path[0] && ownWords.includes(second)
     const message = isOwn ? { ...given, answer: undefined } : given
-    if (!message.isKept && (this.#held >= heldMax || this.#heldBytes >= heldBytesMax))
-      return await this.#drop(message)
+    if (!message.isKept) return await (this.#isFull() ? this.#drop(message) : this.#hold(message))
+    const place = this.#line.enter(message.path.slice(1, 3).join('/'))
+    const holding = this.#hold(message, place)
+    await (message.answer === undefined ? holding : this.#untilInTheWay(holding, place))
+  }
+
+  #isFull(): boolean {
+    return this.#held >= heldMax || this.#heldBytes >= heldBytesMax
+  }
+
+  /** A request cannot become mail. If it holds up others, the broker may forget it while it goes on. */
+  async #untilInTheWay(answering: Promise<void>, place: Place): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const watch = () => {
+      if (this.#isClosed) return
+      if (place.holdsOthers() && !this.#isFull()) resolve()
+      else timer = this.#clock.setTimer(peerRetryMs, watch)
+    }
+    let timer = this.#clock.setTimer(peerRetryMs, watch)
+    await Promise.race([answering, promise]).finally(() => timer.cancel())
+  }
+
+  async #hold(message: BusMessage, place?: Place): Promise<void> {
     this.#held += 1
     this.#heldBytes += message.payload.length
     try {
-      await this.#pass(message)
+      await this.#pass(message, place)
     } catch (error) {
       if (this.#isClosed || codeOf(error) === 'FABRIC_CLOSED') throw error
-      await this.#refuse(message, describeError(error))
+      await this.#refuse(message, explain(error))
     } finally {
       this.#held -= 1
       this.#heldBytes -= message.payload.length
@@ -60,12 +89,14 @@ export class BusIntake implements Disposable {
     if (this.#held > 0) this.#logger.log('warn', 'bridge-closed-early', { messages: this.#held })
   }
 
-  async #pass({ path, payload, answer }: BusMessage): Promise<void> {
+  async #pass({ path, payload, answer }: BusMessage, place?: Place): Promise<void> {
     if (path[1] === 'publish') return await this.#crossing.publish(path.slice(2).join('/'), payload)
     const [, , to = '', type = '', ...rest] = path
-    if (to === '' || type === '' || rest.length > 0)
-      throw bridgeError('the address of a message has the form myelin/to/PEER/TYPE')
-    if (answer === undefined) await this.#lanes.send(to, type, payload)
+    if (to === '' || type === '' || rest.length > 0) {
+      const form = [path[0], 'to', 'PEER', 'TYPE'].join(this.#separator)
+      throw bridgeError(`the address of a message has the form ${form}`)
+    }
+    if (answer === undefined) await this.#lanes.send(to, type, payload, place)
     else await answer({ payload: await this.#crossing.request(to, type, payload) })
   }
 
@@ -77,7 +108,7 @@ export class BusIntake implements Disposable {
   }
 
   async #refuse({ path, answer }: BusMessage, reason: string): Promise<void> {
-    const [to, error] = [plainText(path.join('/')), plainText(reason)]
+    const [to, error] = [plainText(path.join(this.#separator)), plainText(reason)]
     if (answer === undefined) {
       const mend = 'correct the cause, and publish the message again'
       const says = `a message for ${to} was given up: ${error}`

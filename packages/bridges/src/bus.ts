@@ -19,6 +19,8 @@ export type BusAnswer = { readonly payload: Uint8Array } | { readonly error: str
 
 /** A connection to a broker. */
 export interface Bus extends AsyncDisposable {
+  /** What stands between the parts of an address, for errors; a slash by default. */
+  readonly separator?: string
   /** Receives everything below an address. Acknowledge a message when the promise of `take` has resolved. */
   listen(path: readonly string[], take: (message: BusMessage) => unknown): Promise<void>
   /** `author` is the peer that has written the payload. Its id travels beside the payload. */

@@ -6,6 +6,7 @@ import { type Agent, Refusal } from '@myelin/fabric'
 import { GatewayError } from '@myelin/gateway'
 import { type AgentId, readAgentId } from '@myelin/identity'
 import { featureTypeProblem, isFeatureType } from '@myelin/wire'
+import { hasInexactNumber } from './exact-numbers.ts'
 import { answerMs, crossingMax, heldMax, passingTypesMax } from './limits.ts'
 
 /** What a bridge uses of its agent. */
@@ -36,6 +37,8 @@ export type HandOver = (arrival: Arrival) => Promise<Uint8Array | undefined>
 
 interface CrossingMail {
   isConnected(to: string): boolean
+  /** Whether a trusted peer is away whose name is not known. */
+  awaitsNames?(): boolean
   /** Whether earlier mail has not reached the peer yet. */
   waitsFor(to: string): boolean
   /** Resolves when the mail is on disk. */
@@ -98,6 +101,15 @@ export class Crossing {
   /** Without `mail`, every peer counts as connected. */
   isConnected(to: string): boolean {
     return this.#options.mail?.isConnected(this.#target(to)) ?? true
+  }
+
+  get keepsMail(): boolean {
+    return this.#options.mail !== undefined
+  }
+
+  /** Whether an unknown name may still turn out to be that of a peer. Without `mail`, it may. */
+  awaitsNames(): boolean {
+    return this.#options.mail?.awaitsNames?.() ?? true
   }
 
   hasMailFor(to: string): boolean {
@@ -216,9 +228,18 @@ export class Crossing {
     requireFree(this.#options.agent, type)
     this.#registerPassing(type)
     const decoded = this.#options.agent.types.get(type)?.decode(payload) ?? ok(payload)
-    if (decoded.ok) return decoded.value
+    if (decoded.ok) return this.#requireExact(type, payload, decoded.value)
     throw bridgeError(
       `the payload does not fit the type ${type}: ${(decoded as Err<string>).fault}`,
+    )
+  }
+
+  #requireExact(type: string, payload: Uint8Array, value: unknown): unknown {
+    if (value instanceof Uint8Array || !hasInexactNumber(payload)) return value
+    // A type that keeps the text, or has big numbers of its own, writes them again.
+    if (hasInexactNumber(this.#encode(type, value))) return value
+    throw bridgeError(
+      `a number in the payload of ${type} cannot be kept exactly in 64-bit floating point; write it as a JSON text in double quotes, or send the type data`,
     )
   }
 

@@ -12,7 +12,6 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import {
   base64Encode,
   type Clock,
-  describeError,
   type Logger,
   MyelinError,
   silentLogger,
@@ -24,6 +23,7 @@ import type { HealthLine } from '@myelin/feature'
 import { BridgeState } from './bridge-state.ts'
 import { type Arrival, bridgeError, type Crossing } from './crossing.ts'
 import { EventReaders } from './event-readers.ts'
+import { explain } from './explain.ts'
 import { answerMs, bodyBytesMax, httpConnectionsMax, httpRequestMs } from './limits.ts'
 
 export interface HttpBridgeOptions {
@@ -55,7 +55,7 @@ interface Call {
   readonly rest: readonly string[]
 }
 
-/** The status for errors of the agent; others are 502. */
+/** The status for errors of the agent; other timeouts are 504, and the rest is 502. */
 const statuses: Readonly<Record<string, number>> = {
   FABRIC_FORBIDDEN: 403,
   FABRIC_INCAPABLE: 403,
@@ -63,7 +63,6 @@ const statuses: Readonly<Record<string, number>> = {
   FABRIC_PEER_UNKNOWN: 404,
   FABRIC_NO_HANDLER: 404,
   FABRIC_TYPE_UNKNOWN: 400,
-  FABRIC_TIMEOUT: 504,
   BASE_DEADLINE: 504,
   GATEWAY_BRIDGE: 400,
   FABRIC_TOPIC: 400,
@@ -144,8 +143,9 @@ async function serve(
     else await route({ request, response, rest })
   } catch (error) {
     const code = error instanceof MyelinError ? error.code : ''
-    const status = error instanceof URIError ? 400 : (statuses[code] ?? 502)
-    fail(response, status, describeError(error))
+    const status =
+      error instanceof URIError ? 400 : (statuses[code] ?? (code.endsWith('_TIMEOUT') ? 504 : 502))
+    fail(response, status, explain(error))
   }
 }
 

@@ -14,9 +14,15 @@ export const batchBytesMax = 8 * mib
 export const awayMs = 5000
 /** The same for a peer that is connected and finishes none. */
 export const stuckMs = 300_000
-/** How long messages wait for a name that no peer has, in ms, and how many such names are remembered. */
-export const unknownMs = 30_000
-export const unknownNamesMax = 1024
+/** How long a message may wait, in ms, when so many stand behind it and some are for others. */
+export const crowdedMs = 2000
+export const crowdedMin = 192
+/** How long the messages of a peer that has held up a broker are stored as mail at once, in ms. */
+export const slowMs = 300_000
+/** How long after the start messages wait for a name that no peer has, in ms. */
+export const unknownMs = 5000
+/** The same while a trusted peer, whose name it may be, is not connected. */
+export const unnamedMs = 30_000
 /** How long messages wait that can be neither delivered nor stored, in ms. */
 export const holdMsMax = 3_600_000
 /** The pause between two attempts to reach a peer, in ms. */
@@ -72,4 +78,5 @@ export const httpConnectionsMax = 256
 assert(passingTypesMax > crossingMax, 'all messages that are on their way can have their type')
 assert(batchMax < crossingMax, 'one peer leaves room for the others')
 assert(receiveMax < heldMax, 'what a broker may send can be held')
-assert(awayMs < unknownMs && stuckMs < holdMsMax, 'mail is tried before a message is given up')
+assert(crowdedMin < receiveMax, 'a crowd is noticed before the broker stops sending')
+assert(stuckMs < holdMsMax, 'mail is tried before a message is given up')

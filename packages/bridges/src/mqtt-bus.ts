@@ -19,6 +19,8 @@ const agentProperty = 'agent'
 /** A topic under which a client may publish (MQTT 5.0 §4.7). */
 const publishable = /^(?!\$)[^+#\p{Cc}\p{Noncharacter_Code_Point}]+$/u
 
+const queueMend = 'check that its queue is long enough; in Mosquitto, that is max_queued_messages'
+
 interface MqttOptions extends BrokerOptions {
   readonly clock: Clock
   /** With the same id, a restarted bridge gets what the broker has kept for it. Random by default. */
@@ -42,7 +44,10 @@ interface Waiting {
 class MqttBus implements Bus {
   readonly #options: MqttOptions
   readonly #link: BrokerLink<MqttConnection>
-  readonly #inbox = new MqttInbox((packet) => this.#take(packet))
+  readonly #inbox = new MqttInbox(
+    (packet) => this.#take(packet),
+    () => this.#noteBacklog(),
+  )
   readonly #listeners = new Map<string, (message: BusMessage) => unknown>()
   /** A resumed session delivers before there is a listener. */
   readonly #listening = Promise.withResolvers<void>()
@@ -123,13 +128,18 @@ class MqttBus implements Bus {
     const lines = this.#link.health()
     if (this.#inbox.size < receiveMax) return lines
     const says = `peers are behind, so further messages wait at ${this.#link.name}, which drops them when its queue is full`
-    const mend = 'check that its queue is long enough; in Mosquitto, that is max_queued_messages'
-    return [...lines, { check: 'backlog', state: 'warning', says, mend }]
+    return [...lines, { check: 'backlog', state: 'warning', says, mend: queueMend }]
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#link[Symbol.asyncDispose]()
     for (const { reject } of this.#waiting.values()) reject(bridgeError('the bridge is closing'))
+  }
+
+  /** A broker does not tell its client what it drops. */
+  #noteBacklog(): void {
+    const says = `the backlog has been at its limit, so ${this.#link.name} may have dropped messages; its log tells`
+    this.#link.state.lose('backlogs', 'bridge-backlog-full', says, queueMend)
   }
 
   #begin(isResumed: boolean, acknowledge: (number: number) => void): void {

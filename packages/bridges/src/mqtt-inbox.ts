@@ -2,7 +2,7 @@
 // such messages and keeps the rest (MQTT 5.0 §4.9). Acknowledgements leave in the order of arrival (§4.6).
 
 import type { IPublishPacket } from 'mqtt'
-import { heldBytesMax, heldMax } from './limits.ts'
+import { heldBytesMax, heldMax, receiveMax } from './limits.ts'
 
 interface Received {
   readonly packet: IPublishPacket
@@ -16,11 +16,17 @@ export class MqttInbox {
   readonly #earlier = new Map<number | undefined, Received>()
   #acknowledge: (number: number) => void = () => {}
   #readOn: (() => void) | undefined
+  readonly #onFull: () => void
+  #isFull = false
   #held = 0
   #heldBytes = 0
 
-  /** `take` resolves when a message is safe. If it rejects, the broker keeps the message. */
-  constructor(take: (packet: IPublishPacket) => Promise<unknown>) {
+  /**
+   * `take` resolves when a message is safe. If it rejects, the broker keeps the message. `onFull` is
+   * called once for each time in which the broker has to hold messages back.
+   */
+  constructor(take: (packet: IPublishPacket) => Promise<unknown>, onFull = () => {}) {
+    this.#onFull = onFull
     this.#take = take
   }
 
@@ -68,7 +74,11 @@ export class MqttInbox {
       this.#unacknowledged.delete(received)
       this.#acknowledge(received.packet.messageId ?? 0)
     }
-    if (Math.max(this.#held, this.size) >= heldMax || this.#heldBytes >= heldBytesMax) return
+    const hasNoRoom = Math.max(this.#held, this.size) >= heldMax || this.#heldBytes >= heldBytesMax
+    const isFull = hasNoRoom || this.size >= (this.#isFull ? receiveMax / 2 : receiveMax)
+    if (isFull && !this.#isFull) this.#onFull()
+    this.#isFull = isFull
+    if (hasNoRoom) return
     const readOn = this.#readOn
     this.#readOn = undefined
     readOn?.()

@@ -29,6 +29,7 @@ export async function natsBus(options: BrokerOptions): Promise<Bus> {
 }
 
 class NatsBus implements Bus {
+  readonly separator = '.'
   readonly #nats: NatsClient
   readonly #link: BrokerLink<NatsServerConnection>
   readonly #listeners = new Map<string, (message: BusMessage) => unknown>()

@@ -1,11 +1,14 @@
 // Messages of a broker on their way to peers: one lane for each peer, in order. A message is safe when the
-// peer has handled it, or when it is stored as mail, which happens if the peer is away or has no handler.
+// peer has handled it, or when it is stored as mail, which happens if the peer is away, has no handler
+// or holds up the broker.
 
 import { setMaxListeners } from 'node:events'
-import { type Clock, describeError, MyelinError, sleep } from '@myelin/base'
+import { type Clock, MyelinError, sleep } from '@myelin/base'
 import type { BridgeState } from './bridge-state.ts'
 import type { Crossing } from './crossing.ts'
+import { explain } from './explain.ts'
 import * as limits from './limits.ts'
+import type { Place } from './waiting-line.ts'
 
 /** The same message would fail in the same way again. */
 const finalCodes = new Set([
@@ -23,11 +26,15 @@ const finalCodes = new Set([
   'WIRE_TYPE_INVALID',
 ])
 
-export type LanePeers = Pick<Crossing, 'send' | 'store' | 'isConnected' | 'hasMailFor'>
+export type LanePeers = Pick<
+  Crossing,
+  'send' | 'store' | 'isConnected' | 'hasMailFor' | 'awaitsNames' | 'keepsMail'
+>
 
 interface Item {
   readonly type: string
   readonly payload: Uint8Array
+  readonly place: Place | undefined
   readonly resolve: () => void
   readonly reject: (error: unknown) => void
   error?: unknown
@@ -38,6 +45,8 @@ interface Lane {
   readonly items: Set<Item>
   /** When the peer last finished a message. */
   movedMs: number
+  /** Then nothing is gained by breaking off a delivery. */
+  hasFailedToStore?: boolean
 }
 
 export class PeerLanes implements Disposable {
@@ -45,22 +54,24 @@ export class PeerLanes implements Disposable {
   readonly #clock: Clock
   readonly #state: BridgeState
   readonly #lanes = new Map<string, Lane>()
-  /** Names that were waited for in vain. Their messages do not wait again. */
-  readonly #unknown = new Set<string>()
+  /** Peers that have held up the broker, and when. */
+  readonly #slow = new Map<string, number>()
+  readonly #startedMs: number
   readonly #closing = new AbortController()
 
   constructor(peers: LanePeers, clock: Clock, state: BridgeState) {
     this.#peers = peers
     this.#clock = clock
     this.#state = state
+    this.#startedMs = clock.monotonicMs()
   }
 
   /** Resolves when the message is safe. Rejects if it is given up, or the bridge closes. */
-  send(to: string, type: string, payload: Uint8Array): Promise<void> {
+  send(to: string, type: string, payload: Uint8Array, place?: Place): Promise<void> {
     const known = this.#lanes.get(to)
     const lane = known ?? { to, items: new Set<Item>(), movedMs: this.#clock.monotonicMs() }
     const { promise, resolve, reject } = Promise.withResolvers<void>()
-    lane.items.add({ type, payload, resolve, reject })
+    lane.items.add({ type, payload, place, resolve, reject })
     if (known === undefined) void this.#run(lane)
     return promise
   }
@@ -78,7 +89,7 @@ export class PeerLanes implements Disposable {
         const batch = batchOf(items)
         // A message must not overtake earlier ones that have become mail.
         const isBehindMail = this.#peers.hasMailFor(to)
-        if (!isBehindMail) await this.#deliver(lane, batch)
+        if (!isBehindMail && !this.#isSlow(to)) await this.#deliver(lane, batch)
         const rest = batch.filter((item) => items.has(item))
         if (rest.length > 0) await this.#setAside(lane, rest, isBehindMail)
         if (batch.some((item) => items.has(item)))
@@ -96,19 +107,24 @@ export class PeerLanes implements Disposable {
     const stop = new AbortController()
     setMaxListeners(2 * limits.batchMax, stop.signal)
     const options = { signal: stop.signal, ttlMs: limits.holdMsMax }
+    const canStore = this.#peers.keepsMail && !lane.hasFailedToStore
     const beganMs = this.#clock.monotonicMs()
     const watch = () => {
       const stillMs = this.#clock.monotonicMs() - Math.max(beganMs, lane.movedMs)
+      const isLate = stillMs >= limits.awayMs
+      const place = placeOf(lane)
+      const isInTheWay = canStore && (place?.holdsOthers() || (isLate && place?.isCrowded()))
       if (this.#closing.signal.aborted) stop.abort()
-      else if (!this.#peers.isConnected(to)) stop.abort(new Error('it is not connected'))
+      else if ((isLate || isInTheWay) && !this.#peers.isConnected(to))
+        stop.abort(new Error('it is not connected'))
+      else if (isInTheWay) stop.abort(this.#noteSlow(to))
       else if (stillMs >= limits.stuckMs) stop.abort(new Error('its handler does not finish'))
-      else timer = this.#clock.setTimer(limits.awayMs, watch)
+      else timer = this.#clock.setTimer(limits.peerRetryMs, watch)
     }
-    let timer = this.#clock.setTimer(limits.awayMs, watch)
+    let timer = this.#clock.setTimer(limits.peerRetryMs, watch)
     const sending = batch.map(async (item) => {
       try {
         await this.#peers.send(to, item.type, item.payload, options)
-        this.#unknown.delete(to)
         this.#end(lane, item)
       } catch (error) {
         item.error = error
@@ -127,36 +143,55 @@ export class PeerLanes implements Disposable {
   async #setAside(lane: Lane, rest: readonly Item[], isBehindMail: boolean): Promise<void> {
     const { to } = lane
     const stillMs = this.#clock.monotonicMs() - lane.movedMs
-    const lacksHandler = codeOf(rest[0]?.error) === 'FABRIC_NO_HANDLER'
-    const isAway = this.#unknown.has(to) || (isBehindMail && !this.#peers.isConnected(to))
-    if (stillMs < limits.awayMs && !isAway && !lacksHandler) return
+    const isUrgent =
+      ['FABRIC_NO_HANDLER', 'FABRIC_PEER_UNKNOWN'].includes(codeOf(rest[0]?.error)) ||
+      (isBehindMail && !this.#peers.isConnected(to)) ||
+      this.#isSlow(to) ||
+      placeOf(lane)?.holdsOthers()
+    if (stillMs < limits.awayMs && !isUrgent) return
     const storing = rest.map(async (item) => {
       try {
         if (await this.#peers.store(to, item.type, item.payload)) return this.#end(lane, item)
       } catch (error) {
         item.error = error
       }
-      if (this.#isHopeless(to, item.error, stillMs)) this.#end(lane, item, item.error)
+      if (this.#isHopeless(item, stillMs)) this.#end(lane, item, item.error)
     })
     await Promise.all(storing)
     const held = rest.find((item) => lane.items.has(item))
+    lane.hasFailedToStore = held !== undefined && codeOf(held.error) !== 'FABRIC_PEER_UNKNOWN'
     if (held === undefined) return
+    // What cannot be stored has to be delivered.
+    this.#slow.delete(to)
     this.#state.set(`peer ${to}`, 'bridge-peer-waits', {
       check: 'peer',
       state: 'warning',
-      says: `messages for ${to} are held back: ${describeError(held.error)}`,
+      says: `messages for ${to} are held back: ${explain(held.error)}`,
       mend: 'start the peer, or correct its name where they are published',
     })
   }
 
-  #isHopeless(to: string, error: unknown, stillMs: number): boolean {
+  #isHopeless({ error, place }: Item, stillMs: number): boolean {
     const code = codeOf(error)
     if (finalCodes.has(code) || code === 'FABRIC_NO_HANDLER') return true
     if (code !== 'FABRIC_PEER_UNKNOWN') return stillMs >= limits.holdMsMax
-    if (stillMs >= limits.unknownMs) this.#unknown.add(to)
-    const [oldest = to] = this.#unknown
-    if (this.#unknown.size > limits.unknownNamesMax) this.#unknown.delete(oldest)
-    return this.#unknown.has(to)
+    const mayCome = this.#peers.awaitsNames() && !place?.holdsOthers()
+    const graceMs = mayCome ? limits.unnamedMs : limits.unknownMs
+    return this.#clock.monotonicMs() - this.#startedMs >= graceMs
+  }
+
+  /** A message that is stored after it was sent may be handled twice, so the next ones are not sent first. */
+  #noteSlow(to: string): Error {
+    for (const name of this.#slow.keys()) if (!this.#isSlow(name)) this.#slow.delete(name)
+    this.#slow.set(to, this.#clock.monotonicMs())
+    const says = `${to} has held up the broker, so its messages go as mail, and it may get some twice`
+    this.#state.lose('slow-peers', 'bridge-peer-slow', says, 'check the handler of that peer')
+    return new Error('it is too slow')
+  }
+
+  #isSlow(to: string): boolean {
+    const sinceMs = this.#slow.get(to)
+    return sinceMs !== undefined && this.#clock.monotonicMs() - sinceMs < limits.slowMs
   }
 
   #end(lane: Lane, item: Item, error?: unknown): void {
@@ -164,6 +199,11 @@ export class PeerLanes implements Disposable {
     if (error === undefined) item.resolve()
     else item.reject(error)
   }
+}
+
+/** The place of the oldest message that the broker waits for. */
+function placeOf({ items }: Lane): Place | undefined {
+  return items.values().find(({ place }) => place !== undefined)?.place
 }
 
 function batchOf(items: Iterable<Item>): Item[] {

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
-import { heldBytesMax } from '../src/limits.ts'
+import { heldBytesMax, receiveMax } from '../src/limits.ts'
 import { MqttInbox } from '../src/mqtt-inbox.ts'
 
-function openInbox() {
+function openInbox(onFull?: () => void) {
   const taken: PromiseWithResolvers<void>[] = []
   const acknowledged: number[] = []
   const inbox = new MqttInbox(() => {
     const taking = Promise.withResolvers<void>()
     taken.push(taking)
     return taking.promise
-  })
+  }, onFull)
   const connect = (isResumed: boolean) => inbox.begin(isResumed, (one) => acknowledged.push(one))
   const receive = (messageId: number, dup = false, payload = Buffer.from('x'), readOn = () => {}) =>
     inbox.receive(
@@ -65,4 +65,16 @@ test('a full inbox reads on when a message has left it', async () => {
   taken[0]?.resolve()
   await turn()
   assert.equal(reads, 1)
+})
+
+test('a backlog at its limit is told once, however long it stays there', async () => {
+  let times = 0
+  const { taken, receive } = openInbox(() => void times++)
+  for (let number = 1; number < receiveMax; number += 1) receive(number)
+  assert.equal(times, 0)
+  receive(receiveMax)
+  taken[0]?.resolve()
+  await turn()
+  receive(receiveMax + 1)
+  assert.equal(times, 1)
 })

@@ -35,6 +35,10 @@ export function crossingOf(agent: ServingAgent, types: readonly string[]): Cross
         const id = idOf(to)
         return agent.peers().some((peer) => peer.agent === id)
       },
+      awaitsNames: () => {
+        const connected = new Set(agent.peers().map((peer) => peer.agent))
+        return agent.trust.list().some((one) => one.name === '' && !connected.has(one.agent))
+      },
       waitsFor: (to) => {
         const id = idOf(to)
         return id !== undefined && agent.mail.box.oldestFor(id) !== undefined

@@ -10,6 +10,7 @@ import { test } from 'node:test'
 import { type Clock, silentLogger as logger } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import { type Bus, type BusMessage, bridgeBus, httpBridge, mqttBus, natsBus } from '@myelin/bridges'
+import { FabricError } from '@myelin/fabric'
 import { createAgent } from '@myelin/node'
 import { eventually, skipWithoutTool, VirtualClock } from '@myelin/testkit'
 import { crossingOf } from '../../src/feature/bridge-agent.ts'
@@ -100,6 +101,32 @@ test('a program that hangs up cancels its request at the handler', async () => {
   const asking = { method: 'POST', body: '1', signal: stop.signal }
   await assert.rejects(fetch(`${await world.http()}/ask/bob/json`, asking))
   assert.equal(await aborted.promise, 'SESSION_REQUEST_CANCELLED')
+})
+
+test('a JSON number that would change is refused, and crosses as data', async () => {
+  await using world = await openWorld()
+  const url = await world.http()
+  world.bob.handle('json', ({ payload }) => payload)
+  const post = (type: string, body: string) =>
+    fetch(`${url}/ask/bob/${type}`, { method: 'POST', body })
+  for (const body of ['{"n":12345678901234567890}', '[1e999]', '1e-999']) {
+    const refused = await post('json', body)
+    assert.equal(refused.status, 400)
+    assert.match(await refused.text(), /cannot be kept exactly/)
+    assert.equal(await (await post('echo', body)).text(), body)
+  }
+  const exact = '[9007199254740991,0.1,1e+300,"12345678901234567890"]'
+  assert.equal(await (await post('json', exact)).text(), exact)
+})
+
+test('a message that is not acknowledged in time is a 504, with advice that a program can follow', async () => {
+  await using world = await openWorld()
+  world.crossing.send = async () => {
+    throw new FabricError('FABRIC_DELIVERY_TIMEOUT', 'late; raise ttlMs, or check the peer')
+  }
+  const answer = await fetch(`${await world.http()}/to/bob/data`, { method: 'POST', body: 'x' })
+  assert.equal(answer.status, 504)
+  assert.match(await answer.text(), /late; check the peer/)
 })
 
 test('programs cannot fill the types of a bridge', async () => {

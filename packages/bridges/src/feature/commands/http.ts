@@ -41,7 +41,13 @@ export const bridgeHttp = defineBridge({
       const admits = ({ headers }: { headers: IncomingHttpHeaders }) =>
         token === '' || isSameToken(headers.authorization, token)
       const logger = await context.host.warningLogger(output)
-      const bridge = await httpBridge({ crossing, clock, host, port, admits, logger })
+      const bridge = await httpBridge({ crossing, clock, host, port, admits, logger }).catch(
+        (error: NodeJS.ErrnoException) => {
+          if (error.code === 'EADDRINUSE')
+            error.message += '; stop the program that uses it, or choose another port with --port'
+          throw error
+        },
+      )
       runningBridges.set(agent.id, bridge)
       output.record({ event: 'bridge', url: bridge.url }, () => `bridge at ${bridge.url}`)
       return bridge
