@@ -161,12 +161,22 @@ asyncio.run(main())
         program.kill()
         # The command has the same standard error, which closes when both have ended.
         await asyncio.wait_for(program.communicate(), 120)
+
+        async def start():
+            # A process closes its files a moment before it has ended.
+            while True:
+                try:
+                    async with Training({"w": np.ones(1)}, workers=1, home=home):
+                        return
+                except myelin.MyelinError as error:
+                    if error.code != "CLI_HOME":
+                        raise
+
         with (
             self.assertLogs("myelin", "WARNING") as logs,
             self.assertRaisesRegex(myelin.MyelinError, "--epsilon was 8 and is now left out"),
         ):
-            async with Training({"w": np.ones(1)}, workers=1, home=home):
-                pass
+            await asyncio.wait_for(start(), 120)
         self.assertIn("goes on from its stored weights", logs.output[0])
 
 

@@ -1,7 +1,7 @@
 // What is known about a training that lasts. `myelin learn start` writes it to the folder of the training, where the
 // other commands read it while the training runs and after it.
 
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { shellWord, utf8Encode } from '@myelin/base'
@@ -114,8 +114,11 @@ export function stateOf({ state, processId, updatedMs }: TrainingRecord): Traini
   return Date.now() - updatedMs < silentMsMax && isRunning(processId) ? state : 'stopped'
 }
 
+/** A process whose parent was killed stays in the table until the system collects it, in a container maybe for ever. */
 function isRunning(processId: number): boolean {
+  const path = `/proc/${processId}/stat`
   try {
+    if (existsSync(path)) return !/\) [ZX] [^)]*$/.test(readFileSync(path, 'utf8'))
     return process.kill(processId, 0)
   } catch (error) {
     // The process of another user is there, too.
