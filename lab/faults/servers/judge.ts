@@ -43,7 +43,11 @@ export async function judge(cell: Cell, scene: Scene): Promise<Verdict> {
   cell.note('the trouble has ended')
 
   const loss = () => trouble.loss && saying(trouble.loss)
-  if (loss()) await scene.followAdvice?.()
+  if (trouble.loss !== undefined && scene.followAdvice !== undefined) {
+    // A server that starts slowly has had no chance to show its loss yet.
+    await within('a word of the loss', async () => loss() ?? void (await work.attempt('during')))
+    await scene.followAdvice()
+  }
   await work.confirm('after')
   await within('the calls to end', () => work.pending === 0)
   let missing: readonly string[] = []
