@@ -57,7 +57,10 @@ export async function makeStreams(manager: JetStreamManager, replicas: number): 
   const make = (stream: Stream) =>
     manager.streams.info(stream.name).catch((error) => {
       if (codeOf(error) !== streamMissing) throw error
-      return manager.streams.add(stream)
+      // Of two agents that make it at once, the server may refuse one.
+      return manager.streams
+        .add(stream)
+        .catch((refusal) => manager.streams.info(stream.name).catch(() => Promise.reject(refusal)))
     })
   const { created } = await make(mail)
   await make(records)

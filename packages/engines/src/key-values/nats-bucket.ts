@@ -222,7 +222,12 @@ export class NatsBucket implements AsyncDisposable {
       duplicate_window: repeatMs * nanosPerMs,
       ...{ discard: 'new', allow_rollup_hdrs: true, deny_delete: true, allow_direct: true },
     }
-    return await server.call({ subject: `$JS.API.STREAM.CREATE.${this.stream}`, body }, signal)
+    const call = (verb: string, body: object) =>
+      server.call<BucketInfo>({ subject: `$JS.API.STREAM.${verb}.${this.stream}`, body }, signal)
+    // Of two agents that make it at once, the server may refuse one.
+    return await call('CREATE', body).catch((refusal: unknown) =>
+      call('INFO', {}).catch(() => Promise.reject(refusal)),
+    )
   }
 }
 
