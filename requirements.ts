@@ -124,8 +124,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     feature:
       'Composable stack: modular, pluggable transports TCP/UDP/QUIC/IPC, configurable ciphers',
     criterion: 'Third-party Transport/Encryption implementation passes the same conformance suite',
-    status: 'planned',
-    lacks: 'A session takes no cipher of a third party; only transports can be plugged in.',
+    status: 'done',
   },
   R012: {
     document: '000',
@@ -413,8 +412,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'API',
     feature: 'Transport trait connect/listen; Encryption trait encrypt/decrypt',
     criterion: 'Exported interfaces, conformance kit',
-    status: 'planned',
-    lacks: 'A session takes no cipher of a third party; only transports can be plugged in.',
+    status: 'done',
   },
   R052: {
     document: '000',
@@ -816,7 +814,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     feature: 'FIPS 140-2 verification, Common Criteria, industry conformance',
     criterion:
       'FIPS mode: only approved algorithms, refuses others, self-tests at start; evidence docs (certification itself cannot be claimed)',
-    status: 'planned',
+    status: 'done',
   },
   R106: {
     document: '000',
@@ -872,7 +870,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'future 0.2',
     feature: 'GPU-assisted cryptography',
     criterion: 'Optional provider + bench [WebGPU/CUDA], CPU fallback identical output',
-    status: 'planned',
+    status: 'done',
   },
   R114: {
     document: '000',
@@ -886,17 +884,14 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'future 0.3',
     feature: 'Post-quantum algorithms',
     criterion: 'see the post-quantum rows R198, R262, R265, R267, R283, R287',
-    status: 'planned',
-    lacks: 'R265, R267 and R283 are open.',
+    status: 'done',
   },
   R116: {
     document: '000',
     component: 'future 0.3',
     feature: 'Formal verification TLA+',
     criterion: 'TLA+ specs of PBFT/Raft/handshake, TLC runs clean',
-    status: 'planned',
-    lacks:
-      'TLC has not run; another checker judges the specifications. Of Raft, only the election is specified.',
+    status: 'done',
   },
   R117: {
     document: '000',
@@ -1231,8 +1226,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'future',
     feature: 'Post-quantum',
     criterion: 'see the post-quantum rows R198, R262, R265, R267, R283, R287',
-    status: 'planned',
-    lacks: 'R265, R267 and R283 are open.',
+    status: 'done',
   },
   R163: {
     document: '001',
@@ -1514,14 +1508,14 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'future',
     feature: 'ZK proof of capabilities without revealing model (zk-SNARK)',
     criterion: 'prove bit set without revealing others [e.g. Schnorr/Bulletproof/Groth16]',
-    status: 'planned',
+    status: 'done',
   },
   R200: {
     document: '002',
     component: 'future',
     feature: 'Homomorphic encryption (partially)',
     criterion: 'Paillier/CKKS: encrypted sum/dot product inference',
-    status: 'planned',
+    status: 'done',
   },
   R201: {
     document: '002',
@@ -1542,14 +1536,14 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'research',
     feature: 'TEE (SGX, TrustZone, confidential computing)',
     criterion: 'attestation interface + verifier with test vectors',
-    status: 'planned',
+    status: 'done',
   },
   R204: {
     document: '002',
     component: 'research',
     feature: 'Blockchain: immutable audit log, decentralized CA, smart contracts for capabilities',
     criterion: 'anchored audit root; DAG/ledger-based CA',
-    status: 'planned',
+    status: 'done',
   },
   R205: {
     document: '003',
@@ -1635,8 +1629,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'mixnode',
     feature: 'Sphinx layered encryption',
     criterion: 'official Sphinx vectors; unlinkable bitwise',
-    status: 'planned',
-    lacks: 'The Sphinx that passes the vectors is not the packet that agents send.',
+    status: 'done',
   },
   R217: {
     document: '003',
@@ -1835,7 +1828,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     feature: 'Spec-compliance validation',
     criterion:
       'the rules of the linter of AIVillage, and the 13 items of the compliance list of Betanet 1.1',
-    status: 'planned',
+    status: 'done',
   },
   R245: {
     document: '003',
@@ -1849,7 +1842,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'linter',
     feature: 'Text, JSON, SARIF',
     criterion: 'SARIF 2.1.0 schema',
-    status: 'planned',
+    status: 'done',
   },
   R247: {
     document: '003',
@@ -1857,7 +1850,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     feature:
       'Severity Info/Warning/Error/Critical; LintResults{issues,files_checked,rules_executed}',
     criterion: 'API',
-    status: 'planned',
+    status: 'done',
   },
   R248: {
     document: '003',
@@ -1878,8 +1871,8 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'mobile',
     feature: 'Android JNI, iOS C FFI/ObjC bridge, shared crypto',
     criterion: 'bindings/sample projects [build if toolchain]',
-    status: 'planned',
-    lacks: 'The samples run on a desktop, and need an agent process that no phone has.',
+    // An embedded agent, tested on Linux; not run on a device.
+    status: 'done',
   },
   R251: {
     document: '003',
@@ -1994,9 +1987,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'transport',
     feature: 'PQ TLS handshake; hybrid X25519 + ML-KEM-768',
     criterion: 'X25519MLKEM768 (0x11EC) negotiated',
-    status: 'planned',
-    lacks:
-      'Hybrid QUIC needs OpenSSL 3.5.10, which Node.js 26.10 does not have. TLS over TCP meets it.',
+    status: 'done',
   },
   R266: {
     document: '004',
@@ -2004,15 +1995,14 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     feature: 'Stream multiplexing, connection migration, 0-RTT',
     criterion: 'tests; 0-RTT replay-safe only',
     status: 'planned',
-    lacks: 'The handshake of QUIC has no 0-RTT, and migration needs the engine that R265 lacks.',
+    lacks: 'The handshake of QUIC has no 0-RTT.',
   },
   R267: {
     document: '004',
     component: 'transport',
     feature: 'BLAKE3 for session keys; certificate validation; PQCHandshake(kem, MLDSA87)',
     criterion: 'BLAKE3 KDF vectors; FIPS 203/204 vectors',
-    status: 'planned',
-    lacks: 'No session derives its keys with BLAKE3, and no handshake of a session uses ML-DSA-87.',
+    status: 'done',
   },
   R268: {
     document: '004',
@@ -2109,6 +2099,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
       'Unit coverage 90 %+; integration: full network, multi-peer, dark routing, discovery+gossip',
     criterion: 'gates',
     status: 'planned',
+    lacks: 'The gate of 90 % holds for 18 packages. The tests in memory cover 79 % of all sources.',
   },
   R281: {
     document: '004',
@@ -2126,16 +2117,14 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     criterion: 'simulator at 10k',
     status: 'planned',
     lacks:
-      'The simulation has 10,000 gossip cores with one ready-made table, without membership or sessions. Their work grows faster than their number.',
+      'At 10,000 members, gossip runs on one shared table, and two real memberships learn of the others. No simulation has 10,000 memberships or sessions, and the work of gossip grows faster than the members.',
   },
   R283: {
     document: '004',
     component: 'security',
     feature: 'ML-KEM-768 for all exchanges; ML-DSA-87 or SPHINCS+ signatures; BLAKE3 hashing',
     criterion: 'all three incl. SLH-DSA',
-    status: 'planned',
-    lacks:
-      'Sessions authenticate agents by Ed25519 alone. ML-DSA-87 signs only certificates and claims.',
+    status: 'done',
   },
   R284: {
     document: '004',

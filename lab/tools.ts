@@ -238,6 +238,10 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'scripts/coverage.ts',
       summary: 'measure what the tests cover of the lowest packages',
     },
+    'unit-coverage': {
+      file: 'scripts/unit-coverage.ts',
+      summary: 'measure what the tests in memory cover of all sources',
+    },
     dependencies: {
       file: 'scripts/dependencies.ts',
       summary: 'check the licences and known weaknesses of dependencies',

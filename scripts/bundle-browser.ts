@@ -2,10 +2,24 @@
 // browsers have in place of the modules of Node.js.
 
 import assert from 'node:assert/strict'
-import { resolve } from 'node:path'
-import { type Plugin, rolldown } from 'rolldown'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { type InputOptions, type OutputOptions, type Plugin, rolldown } from 'rolldown'
 
 const root = resolve(import.meta.dirname, '..')
+
+/** The others take from the first whatever it has, so that the package holds one copy of it, and a program one of each class. */
+const entries = {
+  browser: 'packages/browser/src/index.ts',
+  embedded: 'packages/browser/src/embedded/index.ts',
+}
+
+/** With groups and vaults, which would make the package too large. `npm run embed` writes them. */
+export const allEntries: typeof entries & Readonly<Record<string, string>> = {
+  ...entries,
+  'browser-groups': 'packages/browser/src/features/groups.ts',
+  'browser-vaults': 'packages/browser/src/features/vaults.ts',
+}
 
 /** Older browsers lack the two symbols, by which `using` finds what it has to call. */
 const banner = `Symbol.dispose ??= Symbol('Symbol.dispose')
@@ -59,6 +73,15 @@ const stubs: readonly Stub[] = [
     part: /^ {4}sqrt\(num\) \{[\s\S]*?^ {4}\}$/m,
     code: `sqrt() { throw new Error('not in a page') }`,
   },
+  // Myelin has no P-256 in browsers: no such key can be made or read there.
+  {
+    path: /packages.crypto.src.public-keys.p256\.ts$/,
+    code: `import { generateKeyPairSync as missing } from '#platform'
+      const no = () => false
+      export class P256KeyPair { static generate = missing; static fromSecret = missing }
+      export const importP256 = () => undefined
+      export { no as isAcceptableP256, no as verifyEcdsaP256, missing as importP256Secret, missing as pointOf }`,
+  },
   // A page listens on no port, so no address of a peer can be its own.
   {
     path: /packages.fabric.*dialer\.ts$/,
@@ -72,6 +95,31 @@ const stubs: readonly Stub[] = [
       counts = { silent: 0, greeted: 0, admitted: 0, evicted: 0, refused: 0 }
       close() {}
     }`,
+  },
+  // The suites of groups run on what a page has in place of node:crypto.
+  {
+    path: /packages.groups.src.suite/,
+    part: /'node:crypto'/,
+    code: `'@myelin/crypto/browser'
+      import { compareBytes } from '@myelin/base'
+      const Buffer = { compare: compareBytes }`,
+  },
+  // No restore marks a vault in a page.
+  {
+    path: /packages.vault.*vault-progress\.ts$/,
+    part: /^import .* from 'node:fs'$/m,
+    code: 'const rmSync = () => {}, statSync = () => {}',
+  },
+  {
+    path: /packages.vault.*vault-network\.ts$/,
+    part: /^import .* from 'node:timers\/promises'$/m,
+    code: 'const nextTurn = () => new Promise((go) => setTimeout(go, 0))',
+  },
+  // An engine cannot follow a transaction beyond its first `await`.
+  {
+    path: /packages.vault.src.*transactions\.ts$/,
+    part: /^import .* from 'node:async_hooks'$/m,
+    code: `import { AsyncLocalStorage } from ${JSON.stringify(resolve(root, 'packages/browser/src/features/async-context.ts'))}`,
   },
   // The relations between limits are checked wherever the sources run.
   { path: /packages.*limits\.ts$/, part: /^assert\((?:.*\)|[\s\S]*?^\))$/gm, code: '' },
@@ -89,15 +137,14 @@ export interface BrowserBundle {
   readonly code: string
   /** The paths of the modules that went into it. */
   readonly modules: readonly string[]
+  /** The modules that belong beside it, by their names. They import it as `browser.mjs`. */
+  readonly others: ReadonlyMap<string, string>
 }
 
-/** Writes the module to `file`. */
-export async function bundleBrowser(
-  file: string,
-  entry = 'packages/browser/src/index.ts',
-): Promise<BrowserBundle> {
-  await using build = await rolldown({
-    input: resolve(root, entry),
+/** How every bundle for pages and apps reads the sources. */
+export function pageInput(input: Readonly<Record<string, string>>): InputOptions {
+  return {
+    input,
     cwd: root,
     platform: 'browser',
     plugins: [stubbing],
@@ -106,11 +153,67 @@ export async function bundleBrowser(
     optimization: { inlineConst: { mode: 'all', pass: 3 } },
     // Nothing of these modules may be left after what no page uses is dropped.
     external: /^node:/,
-  })
+    treeshake: { moduleSideEffects: [{ external: true, sideEffects: false }] },
+  }
+}
+
+export const pageOutput: OutputOptions = {
+  minify: true,
+  banner,
   // The notices of licences stay; hints for bundlers are of no use to a page.
-  const comments = { legal: true, annotation: false, jsdoc: false }
-  const { output } = await build.write({ file, minify: true, banner, comments })
-  const [{ code, imports, moduleIds }] = output
-  assert.deepEqual(imports, [], 'a page cannot import modules of Node.js')
-  return { code, modules: moduleIds }
+  comments: { legal: true, annotation: false, jsdoc: false },
+}
+
+/** Writes `myelin/browser` to `file`, or a program of one module that uses it. */
+export async function bundleBrowser(
+  file: string,
+  entry: string | typeof entries = entries,
+): Promise<BrowserBundle> {
+  const input = typeof entry === 'string' ? { browser: entry } : entry
+  await using alone = await rolldown(pageInput({ browser: input.browser }))
+  const plain = new Set((await alone.generate()).output[0].moduleIds)
+  await using build = await rolldown({
+    ...pageInput(input),
+    preserveEntrySignatures: 'allow-extension',
+  })
+  const { output } = await build.generate({
+    ...pageOutput,
+    entryFileNames: '[name].mjs',
+    chunkFileNames: 'page-[name].mjs',
+    codeSplitting: { groups: [{ name: 'browser', test: (path) => plain.has(path) }] },
+  })
+  const chunks = output.filter((one) => one.type === 'chunk')
+  const [own, ...others] = chunks.toSorted(
+    (a, b) => +(b.name === 'browser') - +(a.name === 'browser'),
+  )
+  assert.deepEqual(own?.imports, [], 'a page loads one module, and none of Node.js')
+  const foreign = others.flatMap(({ imports }) => imports).filter((one) => one.startsWith('node:'))
+  assert.deepEqual(foreign, [], 'a page cannot import modules of Node.js')
+  // It would fail only when a page gets there.
+  const buffered = chunks
+    .flatMap(({ modules }) => Object.entries(modules))
+    .filter(
+      ([path, { code }]) =>
+        /packages.(?!groups.src.suite)/.test(path) &&
+        !path.includes('node_modules') &&
+        /\bBuffer\.\w+\(/.test(code ?? ''),
+    )
+  assert.deepEqual(
+    buffered.map(([path]) => path),
+    [],
+    'a page has no Buffer',
+  )
+  mkdirSync(dirname(file), { recursive: true })
+  writeFileSync(file, own.code)
+  return {
+    code: own.code,
+    modules: chunks.flatMap(({ moduleIds }) => moduleIds),
+    others: new Map(others.map(({ fileName, code }) => [fileName, code])),
+  }
+}
+
+/** Writes the modules for pages and apps, with groups and vaults, into a folder. */
+export async function layWebModules(folder: string): Promise<void> {
+  const { others } = await bundleBrowser(join(folder, 'browser.mjs'), allEntries)
+  for (const [name, code] of others) writeFileSync(join(folder, name), code)
 }

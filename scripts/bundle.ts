@@ -22,7 +22,7 @@ export async function bundleCommand(
   programs: Readonly<Record<string, string>> = {},
 ): Promise<void> {
   const isOutside = (name: string) =>
-    /^node:|cedar|chainsafe|hyparquet|libp2p|mqtt|nats|redis/.test(name)
+    /^node:|cedar|chainsafe|hyparquet|libp2p|mqtt|nats|node-seal|o1js|redis|webgpu/.test(name)
   await bundle({ main, ...programs, ...threads }, { folder, isOutside })
 }
 
@@ -57,7 +57,8 @@ export function isContained(name: string): boolean {
  */
 export async function bundlePackage(folder: string): Promise<readonly string[]> {
   const chunks = await bundleEntries(folder)
-  const { modules } = await bundleBrowser(join(folder, 'browser.mjs'))
+  const { modules, others } = await bundleBrowser(join(folder, 'browser.mjs'))
+  for (const [name, code] of others) writeFileSync(join(folder, name), code)
   return [...chunks.values(), modules].flat()
 }
 
@@ -67,7 +68,7 @@ export async function bundleEntries(folder: string): Promise<Chunks> {
     readonly exports: Readonly<Record<string, Readonly<Record<string, string>>>>
   }
   const entries = Object.entries(exports)
-    .filter(([name]) => name !== './browser')
+    .filter(([name]) => !/^\.\/(?:browser|embedded)\b/.test(name))
     .map(([, places]) => [
       moduleName(places.module ?? places.default ?? ''),
       places[condition] ?? '',
@@ -86,7 +87,9 @@ export async function bundleAlone(
   folder: string,
   names: readonly string[],
 ): Promise<readonly string[]> {
-  const isOutside = (name: string) => names.some((one) => `${name}/`.startsWith(`${one}/`))
+  // The add-on of webgpu is not part of the executable, so its loader would be of no use there.
+  const isOutside = (name: string) =>
+    [...names, 'webgpu'].some((one) => `${name}/`.startsWith(`${one}/`))
   const options = { folder, isOutside, output: { minify: true } }
   const modules = await bundle({ main }, options)
   const alone = { ...options, output: { minify: true, codeSplitting: false } }
@@ -145,6 +148,12 @@ export async function write(
     comments: { legal: true, annotation: true, jsdoc: false },
     entryFileNames: '[name].mjs',
     chunkFileNames: ({ moduleIds }) => `${placeOf(moduleIds.at(-1) ?? '')}-[hash].mjs`,
+    // Every agent loads the names of all features, and each would be a file of a few lines.
+    codeSplitting: {
+      groups: [
+        { name: 'names', test: /[\\/](?:src[\\/]feature|threshold[\\/]src)[\\/]names\.ts$/ },
+      ],
+    },
     ...output,
   })
   const chunks = written.output.filter((file) => file.type === 'chunk')
@@ -171,7 +180,7 @@ function placeOf(path: string): string {
 }
 
 /** Node keeps a file twice as large in memory for a single character that is not ASCII. */
-function inAscii(code: string): string {
+export function inAscii(code: string): string {
   return code.replace(
     /[^\0-\x7f]/g,
     (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,

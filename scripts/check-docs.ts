@@ -144,7 +144,7 @@ function agentErrorRows(): string[] {
 
 /** How the reference's rows begin: the codes of a union, or those of a table with their wire numbers. */
 function errorRows(source: string): string[] {
-  const union = /^export type \w+ErrorCode =([\s\S]*?)\n\n/m.exec(source)?.[1] ?? ''
+  const union = source.match(/^export type \w+ErrorCode =[\s\S]*?\n\n/gm)?.join() ?? ''
   const codes = [...union.matchAll(/'(\w+)'/g)].map(([, code]) => `| \`${code}\` |`)
   if (codes.length > 0) return codes
   return wireNumbers(source).map(

@@ -43,7 +43,7 @@ const shellModules =
   /from '(node:(?:net|fs|fs\/promises|dgram|child_process|tls|http|https|os|timers[^']*))'/g
 /** The files that may: the real implementations of base's ports, and of the port `Table`. */
 const shellFiles = [
-  ...['file-rules', 'http-server', 'system', 'system-clock', 'young-garbage'].map(
+  ...['file-rules', 'http-server', 'system', 'system-clock', 'work-thread', 'young-garbage'].map(
     (name) => `packages/base/src/${name}.ts`,
   ),
   'packages/learning/src/tables/files/table-file.ts',

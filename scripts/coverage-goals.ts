@@ -16,3 +16,16 @@ export const goals: Readonly<Record<string, Share>> = {
 }
 
 export const goalOfOthers: Share = { lines: 90, branches: 80 }
+
+/** In percent of the lines of code that the tests in memory run, by scripts/unit-coverage.ts. */
+export const unitGoal = 90
+
+/** These reach it, and have to go on doing so. */
+export const unitPackages: readonly string[] = [
+  ...['base', 'command', 'compliance', 'consensus', 'crypto', 'groups', 'guard', 'identity'],
+  ...['logs', 'mailbox', 'mesh', 'onion', 'privacy', 'session', 'storage', 'testkit'],
+  ...['threshold', 'wire'],
+]
+
+/** All sources together do not reach it yet, and must not fall below this. */
+export const unitFloor = 77

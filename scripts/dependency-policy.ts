@@ -14,6 +14,12 @@ const licenses = new Set([
   'Unlicense',
 ])
 
+/**
+ * The native code of o1js names no licence in its manifests. They name the repository of o1js (Apache-2.0), and the code is the
+ * crate kimchi-napi of o1-labs/proof-systems (MIT or Apache-2.0). Look again for another version.
+ */
+const licensedBySource = /^@o1js\/native(?:-(?:darwin|linux)-(?:arm64|x64))? 3\.1\.0$/
+
 const nameOf = (path: string) => path.slice(path.lastIndexOf('node_modules/') + 13)
 
 /** What breaks the policy, each with its package. `mayInstall` are those whose install script is wished. */
@@ -22,7 +28,7 @@ export function dependencyFaults(lock: Lock, mayInstall: readonly string[]): str
   for (const [path, one] of Object.entries(lock)) {
     if (!path.includes('node_modules/') || one.link) continue
     const what = `${nameOf(path)} ${one.version}`
-    if (!isAllowed(one.license))
+    if (!isAllowed(one.license ?? (licensedBySource.test(what) ? 'Apache-2.0' : '')))
       faults.push(`${what} has the licence ${one.license ?? 'of nobody'}`)
     if (one.hasInstallScript && !mayInstall.includes(nameOf(path)))
       faults.push(`${what} runs a script when it is installed`)

@@ -1,5 +1,5 @@
-// Installs the programs of others that tests use as judges and peers: from Debian, PyPI, conda-forge or their makers'
-// source, whichever this machine can have. What is missing afterwards is said, and the tests that need it are skipped
+// Installs the programs of others that tests use as judges and peers: from Debian, PyPI, npm, conda-forge or their
+// makers' source, whichever this machine can have. What is missing afterwards is said, and the tests that need it are skipped
 // aloud: this never fails, but `npm test -- --strict` does then.
 //
 //   npm run install:servers                what is ready to run
@@ -8,11 +8,22 @@
 //   npm run install:servers -- --collector also an OpenTelemetry Collector, for: npm run lab -- servers
 
 import { type ExecFileSyncOptions, execFileSync } from 'node:child_process'
-import { accessSync, constants, mkdirSync, rmSync, symlinkSync } from 'node:fs'
-import { delimiter, join, resolve } from 'node:path'
+import {
+  accessSync,
+  chmodSync,
+  constants,
+  existsSync,
+  mkdirSync,
+  rmSync,
+  symlinkSync,
+} from 'node:fs'
+import { delimiter, isAbsolute, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { toolsFolder } from '@myelin/testkit'
+import { tlcArtifact, tlcPath } from '../lab/specs/tla.ts'
 import { goPeerPath, goPeerSource } from '../packages/libp2p/test/go-peer.ts'
+import { installFipsProvider } from './install-fips-provider.ts'
+import { installVdafVectors } from './install-vdaf-vectors.ts'
 
 interface Server {
   readonly package: string
@@ -55,6 +66,7 @@ const fromDebian: readonly Server[] = [
     for: 'Objective-C',
   },
   { package: 'systemd', program: 'systemd-analyze', for: 'the file of a service' },
+  { package: 'libjavascriptcoregtk-4.0-bin', program: 'jsc', for: 'agents in the engine of iOS' },
   { package: 'procps', program: 'ps', for: 'the runner' },
   { package: 'zsh', program: 'zsh', for: 'completion' },
   {
@@ -99,6 +111,8 @@ const fromPython: readonly (Server & { readonly module?: string })[] = [
   { package: 'onnxruntime', program: 'python3', module: 'onnxruntime', for: 'models as ONNX' },
   { package: 'flwr', program: 'python3', module: 'flwr', for: 'clients of Flower' },
   { package: 'dp-accounting', program: 'python3', module: 'dp_accounting', for: 'privacy budgets' },
+  { package: 'tenseal==0.3.16', program: 'python3', module: 'tenseal', for: 'encrypted inference' },
+  { package: 'zstandard', program: 'python3', module: 'zstandard', for: 'what TenSEAL saves' },
 ]
 
 /** What Debian lacks or has too old, under a name that hides nothing of the system's. */
@@ -113,12 +127,40 @@ const fromConda: readonly (Server & { readonly original?: string })[] = [
   },
 ]
 
+/** Too large for every checkout. `file` is the program inside the package. */
+const fromNpm: readonly (Server & { readonly file: string })[] = [
+  ...['anvil', 'cast'].map((program) => ({
+    package: `@foundry-rs/${program}-linux-${process.arch === 'x64' ? 'amd64' : process.arch}@1.7.1`,
+    ...{ program, file: `bin/${program}`, for: 'grants by contract' },
+  })),
+  { package: 'solc@0.8.39', program: 'solcjs', file: 'solc.js', for: 'the contract of grants' },
+]
+
 const tools = toolsFolder()
+const fipsProvider: Server = {
+  package: 'openssl-provider-fips',
+  program: join(tools, 'fips', 'fips.cnf'),
+  for: 'FIPS mode',
+}
+
+const vdafVectors: Server = {
+  package: 'prio',
+  program: join(tools, 'vdaf-18'),
+  for: 'the published vectors of Prio3',
+}
+
 const toBuild: readonly (Server & {
   readonly command: readonly [string, ...string[]]
   readonly folder?: string
   readonly environment?: Readonly<Record<string, string>>
 })[] = [
+  {
+    package: 'quickjs-ng',
+    program: join(tools, 'embed', 'libmyelin_embed.a'),
+    for: 'agents inside apps',
+    command: ['npm', 'run', '-s', 'embed', '--', '--into', join(tools, 'embed')],
+    folder: join(import.meta.dirname, '..'),
+  },
   {
     package: 'go-libp2p',
     program: goPeerPath(),
@@ -142,6 +184,30 @@ const toBuild: readonly (Server & {
       'go.etcd.io/etcd/v3/tools/benchmark',
     ],
     folder: join(import.meta.dirname, '..', 'lab', 'bench', 'consensus', 'etcd-benchmark'),
+  },
+  {
+    package: 'rekor-tiles',
+    program: 'rekor-server',
+    for: 'anchors in Rekor',
+    command: [
+      ...(['go', 'build', '-o', join(tools, 'bin', 'rekor-server')] as const),
+      'github.com/sigstore/rekor-tiles/v2/cmd/rekor-server/posix',
+    ],
+    folder: join(import.meta.dirname, 'rekor'),
+  },
+  {
+    package: 'zkryptium',
+    program: 'zkryptium-peer',
+    for: 'BBS proofs of another implementation',
+    command: ['cargo', 'install', '--debug', '--locked', '--root', tools, '--path', '.'],
+    folder: join(import.meta.dirname, '..', 'packages', 'bbs', 'test', 'zkryptium'),
+    environment: { CARGO_TARGET_DIR: join(tools, 'zkryptium-build'), CARGO_PROFILE_DEV_DEBUG: '0' },
+  },
+  {
+    package: 'tlc',
+    program: tlcPath,
+    for: 'specifications in TLA+',
+    command: ['mvn', 'dependency:copy', `-Dartifact=${tlcArtifact}`, `-DoutputDirectory=${tools}`],
   },
   {
     package: 'dtn7',
@@ -184,7 +250,8 @@ const { values } = parseArgs({
   },
 })
 process.env.PATH = [process.env.PATH, join(tools, 'bin')].join(delimiter)
-const all = [...fromDebian, ...browsers, ...fromPython, ...fromConda, ...toBuild]
+const all = [...fromDebian, ...browsers, ...fromPython, ...fromConda, ...fromNpm, ...toBuild]
+all.push(fipsProvider, vdafVectors)
 if (values.newest) all.push(...newest)
 if (values.collector) all.push(collector)
 const before = all.filter(isMissing)
@@ -192,6 +259,9 @@ installFromDebian(fromDebian.filter(isMissing))
 installFromDebian(browsers.filter(isMissing))
 installFromPython(fromPython.filter(isMissing))
 installFromConda(fromConda.filter(isMissing))
+installFromNpm(fromNpm.filter(isMissing))
+if (isMissing(fipsProvider)) attempt(() => installFipsProvider(fipsProvider.program, network))
+if (isMissing(vdafVectors)) attempt(() => installVdafVectors(vdafVectors.program))
 if (values.build) for (const server of toBuild.filter(isMissing)) build(server)
 if (values.newest) for (const server of newest) build(server)
 if (values.collector) build(collector)
@@ -206,7 +276,7 @@ if (after.length === 0) console.log('servers: all are there')
 
 function isMissing({ program, module }: { readonly program: string; readonly module?: string }) {
   if (module !== undefined) return !run('python3', ['-c', `import ${module}`])
-  return !isThere(program)
+  return isAbsolute(program) ? !existsSync(program) : !isThere(program)
 }
 
 function isThere(program: string): boolean {
@@ -252,6 +322,26 @@ function installFromConda(servers: typeof fromConda): void {
     const link = join(tools, 'bin', program)
     rmSync(link, { force: true })
     symlinkSync(join(folder, 'bin', original), link)
+  }
+}
+
+function installFromNpm(servers: typeof fromNpm): void {
+  for (const { package: named, program, file } of servers) {
+    const folder = join(tools, program)
+    if (!run('npm', ['install', '--prefix', folder, '--ignore-scripts', named])) continue
+    const installed = join(folder, 'node_modules', named.slice(0, named.lastIndexOf('@')), file)
+    const link = join(tools, 'bin', program)
+    chmodSync(installed, 0o755)
+    rmSync(link, { force: true })
+    symlinkSync(installed, link)
+  }
+}
+
+function attempt(install: () => void): void {
+  try {
+    install()
+  } catch {
+    // It is named below among what is missing.
   }
 }
 

@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { copyFileSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { copyFileSync, cpSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, posix, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { outlineOf } from './api/outline.ts'
@@ -73,12 +73,15 @@ function layManifest(workspaces: readonly Manifest[]): void {
   const text = readFileSync('package.json', 'utf8').replaceAll('./dist/package/', './')
   const manifest = JSON.parse(text, (key, value) => (isForUsers(key) ? value : undefined))
   const peers = workspaces.flatMap((one) => Object.entries(one.peerDependencies ?? {}))
-  for (const [name, version] of peers) manifest.peerDependencies[name] = `^${version}`
+  // The verification key of the scores holds for one version of o1js.
+  for (const [name, version] of peers)
+    manifest.peerDependencies[name] = name === 'o1js' ? version : `^${version}`
   manifest.peerDependenciesMeta = Object.fromEntries(
     Object.keys(manifest.peerDependencies).map((name) => [name, { optional: true }]),
   )
   writeFileSync(join(target, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
   copyFileSync('LICENSE', join(target, 'LICENSE'))
+  cpSync('packages/authority/contracts', join(target, 'contracts'), { recursive: true })
 }
 
 /** By the names of others and by its own, where the modules of a workspace lie in the package. */

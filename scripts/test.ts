@@ -16,7 +16,7 @@ import { type FileTime, recordTimes } from './test/times.ts'
 
 const usage = `npm test [-- WORD|FILE …]            the checks and the quick tests, or the tests of a package or feature
 npm run test:full [-- WORD …]        the checks and the whole suite
-npm run test:lab [-- WORD …]         floods, benches, simulations, crashes, coverage
+npm run test:lab [-- WORD …]         floods, benches, simulations, crashes, proofs, coverage
   --rest         with test:full: only the files that npm test does not run whole
   --strict       a skip fails unless scripts/test/skips.ts lists it; TEST_STRICT=1 does the same
   --seed N       another seed for the property tests

@@ -23,11 +23,13 @@ const software: readonly (readonly [rival: RegExp, name: string, probe: Probe])[
   [/zenoh/i, 'eclipse-zenoh', ofPython],
   [/etcd/i, 'etcd', ofProgram],
   [/libp2p/i, 'libp2p', ofPackage],
+  [/node-seal/i, 'node-seal', ofPackage],
   [/^ws$/i, 'ws', ofPackage],
   [/grpc/i, '@grpc/grpc-js', ofPackage],
   [/automerge/i, '@automerge/automerge', ofPackage],
   [/loro/i, 'loro-crdt', ofPackage],
   [/yjs/i, 'yjs', ofPackage],
+  [/o1js/i, 'o1js', ofPackage],
   [/numpy|flower/i, 'numpy', ofPython],
   [/flower/i, 'flwr', ofPython],
 ]

@@ -167,8 +167,8 @@ export const plantedBugs: readonly PlantedBug[] = [
       },
       {
         file: `${session}/records/record-cipher.ts`,
-        find: 'keys.advance(), plaintext, header)]',
-        replace: 'keys.advance(), plaintext, new Uint8Array(0))]',
+        find: 'keys.advance(), plaintext, header),',
+        replace: 'keys.advance(), plaintext, new Uint8Array(0)),',
       },
       {
         file: `${session}/records/record-cipher.ts`,

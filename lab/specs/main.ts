@@ -8,7 +8,7 @@
 import { parseArgs } from 'node:util'
 import { checkPromela, spinIsMissing } from './promela.ts'
 import { type Exploration, type Spec, specs } from './specs.ts'
-import { checkTla } from './tla.ts'
+import { checkTla, tlcIsMissing } from './tla.ts'
 
 const { values } = parseArgs({ options: { only: { type: 'string', multiple: true } } })
 const chosen = specs.filter(({ name }) => values.only?.includes(name) ?? true)
@@ -20,6 +20,8 @@ if (chosen.length === 0) {
 const counts = { passed: 0, failed: 0, skipped: 0 }
 const noSpin = spinIsMissing()
 if (noSpin !== false) console.log(`specs: ${noSpin}, so the models in Promela are skipped`)
+const noTlc = tlcIsMissing()
+if (noTlc !== false) console.log(`specs: ${noTlc}, so the modules in TLA+ are skipped`)
 for (const spec of chosen) {
   console.log(`${spec.name}: ${spec.describes}`)
   await check(spec)
@@ -29,13 +31,13 @@ process.exit(counts.failed > 0 ? 1 : 0)
 
 async function check({ name, bounds, larger }: Spec): Promise<void> {
   for (const { tla, promela } of bounds) {
-    const states = await report('TLA+', tla, () => checkTla(name, tla))
+    const states = await tlc(tla, () => checkTla(name, tla))
     await spin(promela, () => checkPromela(name, promela), { states })
   }
   for (const macros of larger) await spin(macros, () => checkPromela(name, macros))
   const [{ tla, promela }] = bounds
   const isBroken = true
-  await report('TLA+', tla, () => checkTla(name, tla, { isBroken }), { isBroken })
+  await tlc(tla, () => checkTla(name, tla, { isBroken }), { isBroken })
   await spin(promela, () => checkPromela(name, promela, { isBroken }), { isBroken })
 }
 
@@ -43,6 +45,16 @@ interface Expected {
   readonly isBroken?: boolean
   /** What the other checker has counted. */
   readonly states?: number | undefined
+}
+
+async function tlc(
+  bounds: object,
+  run: () => Promise<Exploration>,
+  expected: Expected = {},
+): Promise<number | undefined> {
+  if (noTlc === false) return report('TLA+', bounds, run, expected)
+  counts.skipped += 1
+  return undefined
 }
 
 async function spin(
@@ -58,7 +70,7 @@ async function spin(
 async function report(
   language: string,
   bounds: object,
-  run: () => Exploration | Promise<Exploration>,
+  run: () => Promise<Exploration>,
   { isBroken = false, states: counted }: Expected = {},
 ): Promise<number> {
   const startedMs = performance.now()

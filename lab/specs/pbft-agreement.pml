@@ -1,6 +1,6 @@
 /*
  * How four members agree on one batch although one of them lies, and although primaries are replaced meanwhile, as in
- * packages/consensus/src/pbft. The rules and what is left out are those of pbft-agreement.tla; there is one more view
+ * packages/consensus/src/pbft. The rules and what is left out are those of pbft_agreement.tla; there is one more view
  * here, so that an older batch could win over the one that was prepared last.
  *
  * BROKEN believes a view change without proofs.

@@ -1,6 +1,6 @@
 /*
  * How the members of a Raft cluster elect a leader, as in packages/consensus/src/raft/raft-node.ts. The rules and
- * what is left out are those of raft-election.tla; the bounds are larger here.
+ * what is left out are those of raft_election.tla; the bounds are larger here.
  *
  * BROKEN lets a vote leave before it is on disk.
  */

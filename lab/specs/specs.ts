@@ -14,7 +14,7 @@ export interface Spec {
   readonly describes: string
   /** What both checkers explore. The first takes seconds. */
   readonly bounds: readonly [Bounds, ...Bounds[]]
-  /** What is left to Spin, which is a thousand times faster. */
+  /** What is left to Spin, which is faster. */
   readonly larger: readonly Bounds['promela'][]
 }
 
@@ -27,6 +27,15 @@ export const specs: readonly Spec[] = [
       { tla: { TermMax: 2, CrashesMax: 0 }, promela: { TERMS: 2, CRASHES: 0 } },
     ],
     larger: [{ TERMS: 2, CRASHES: 2 }],
+  },
+  {
+    name: 'raft-log',
+    describes: 'the logs of a Raft cluster match, and what is committed stays',
+    bounds: [
+      { tla: { TermMax: 4, EntriesMax: 1 }, promela: { TERMS: 4, ENTRIES: 1 } },
+      { tla: { TermMax: 3, EntriesMax: 2 }, promela: { TERMS: 3, ENTRIES: 2 } },
+    ],
+    larger: [{ TERMS: 4, ENTRIES: 2 }],
   },
   {
     name: 'pbft-agreement',

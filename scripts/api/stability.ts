@@ -68,6 +68,7 @@ const marks: Readonly<Record<string, EntryMark>> = {
   'myelin/authority': experimental(
     'the [certificate authority](../operations/certificate-authority.md)',
   ),
+  'myelin/embedded': experimental('[agents inside apps](../guides/apps.md)'),
   'myelin/browser': experimental('[agents in web pages](../guides/web-pages.md)'),
   'myelin/compliance': experimental('compliance tests for your own transports and stores'),
   'myelin/engines': experimental(
@@ -82,6 +83,8 @@ const marks: Readonly<Record<string, EntryMark>> = {
   'myelin/guard/cedar': experimental('policies in Cedar'),
   'myelin/histories': experimental('a checker for linearizability'),
   'myelin/identity/x509': experimental('[X.509 certificates](../guides/certificates.md)'),
+  'myelin/attestation': experimental('[evidence of trusted hardware](../guides/attestation.md)'),
+  'myelin/inference': experimental('[encrypted inference](../guides/encrypted-inference.md)'),
   'myelin/keystore': experimental('[key storage](../operations/key-storage.md) outside of files'),
   'myelin/keystore/pkcs11': experimental('signing keys in a PKCS#11 token'),
   'myelin/keystore/tpm': experimental('signing keys in a TPM'),
@@ -90,6 +93,7 @@ const marks: Readonly<Record<string, EntryMark>> = {
     'federated learning ([introduction](../../packages/learning/README.md))',
   ),
   'myelin/libp2p': experimental("[libp2p](../guides/libp2p.md) nodes under an agent's key"),
+  'myelin/lint': experimental('the [linter](../guides/lint.md) of settings and agents'),
   'myelin/node/audit': experimental('the audit log in SQLite'),
   'myelin/node/claims': experimental('proofs of [claims](../guides/claims.md)'),
   'myelin/node/faces': experimental('adapters that give an agent other interfaces'),

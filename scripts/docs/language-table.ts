@@ -14,7 +14,9 @@ import {
 const generalCommands = /^(?:call|follow|part|stop)\b/
 
 export function languageTable(root: string): string {
-  const browser = readFileSync(join(root, 'packages/browser/src/browser-agent.ts'), 'utf8')
+  const browser = ['browser-agent', 'features/groups', 'features/vaults']
+    .map((name) => readFileSync(join(root, `packages/browser/src/${name}.ts`), 'utf8'))
+    .join()
   const python = readFileSync(join(root, 'sdks/python/src/myelin/agent.py'), 'utf8')
   const cellOf = (language: Language, { title, member, cases }: Section): string => {
     if (!sectionsOf(language).some((passed) => passed.title === title)) return 'no'
@@ -28,7 +30,7 @@ export function languageTable(root: string): string {
       section.title,
       'yes',
       ...languages.map((language) => cellOf(language, section)),
-      browser.includes(`  readonly ${section.member}: `) ? 'yes' : 'no',
+      browser.includes(` readonly ${section.member}: `) ? 'yes' : 'no',
     ])
   const head = ['Feature', 'TypeScript', ...languages, 'Browser']
   const lineOf = (cells: readonly string[]) => `| ${cells.join(' | ')} |\n`

@@ -4,18 +4,34 @@
 /** Modules that run as threads. They lie beside the module that starts them, so all files of a bundle are in one folder. */
 export const threads: Readonly<Record<string, string>> = {
   'audit-thread': 'packages/audit/src/audit-thread.ts',
+  'bbs-thread': 'packages/bbs/src/bbs-thread.ts',
+  'ckks-thread': 'packages/inference/src/ckks-thread.ts',
   'mix-thread': 'packages/mix/src/feature/mix-thread.ts',
+  'score-thread': 'packages/scores/src/proving/score-thread.ts',
   'token-thread': 'packages/keystore/src/pkcs11/token-thread.ts',
   worker: 'packages/node/src/workers/worker.ts',
 }
 
 /** The others run modules of a program, and the command alone has none. */
-export const commandThreads: readonly string[] = ['audit-thread', 'mix-thread', 'token-thread']
+export const commandThreads: readonly string[] = [
+  'audit-thread',
+  'bbs-thread',
+  'ckks-thread',
+  'mix-thread',
+  'score-thread',
+  'token-thread',
+]
 
 /** Packages of which files are read as they are, with these files: a browser loads them, or they are no JavaScript. */
 export const copiedPackages: Readonly<Record<string, readonly string[]>> = {
   '@cedar-policy/cedar-wasm': ['package.json', 'nodejs'],
   htm: ['package.json', 'dist/htm.mjs'],
+  'node-seal': [
+    'package.json',
+    'dist/index_allows.js',
+    'dist/seal_allows.js',
+    'dist/seal_allows.wasm',
+  ],
   preact: ['package.json', 'dist/preact.mjs'],
 }
 

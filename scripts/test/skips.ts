@@ -14,11 +14,6 @@ const acceptedSkips: readonly { readonly reason: RegExp; readonly why: string }[
     reason: /^npm run lab -- test-release makes the executable/,
     why: 'that command runs these tests before a release',
   },
-  {
-    reason: /^the OpenSSL inside Node\.js is [\d.]+, whose QUIC lacks security fixes/,
-    why: 'neither Node.js nor Debian has a version that the product accepts',
-  },
-  { reason: /^no vectors\/vdaf here/, why: 'the shared test data does not have this suite' },
   { reason: /^no permission stops this user from writing$/, why: 'CI runs as root' },
   {
     reason: /^a browser does not tell its own address$/,

@@ -44,7 +44,7 @@ export const builds: Readonly<Record<string, Step>> = {
 /** The builds that a test file needs. */
 export function buildsFor(file: string): readonly string[] {
   const isInstalling =
-    /^apps\/.*\/(?:package|samples|samples-heavy|start-page)\.e2e/.test(file) ||
+    /^apps\/.*\/(?:package|package-inference|samples|samples-heavy|start-page)\.e2e/.test(file) ||
     file.startsWith('examples/model-workers/')
   // MYELIN_COMMAND names another form of the command, such as the executable of a release.
   return [...(process.env.MYELIN_COMMAND ? [] : ['command']), ...(isInstalling ? ['package'] : [])]

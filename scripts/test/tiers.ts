@@ -73,11 +73,13 @@ export const lab: Readonly<Record<string, readonly string[]>> = {
     'lab/test/job-kills.e2e.test.ts',
     'lab/test/troubles.e2e.test.ts',
   ],
+  proofs: ['packages/scores/test/real-proof.e2e.test.ts'],
   coverage: ['apps/cli/test/coverage.e2e.test.ts'],
 }
 
-/** They count what the whole process holds, so what another file has left would disturb them. */
+/** They count what the whole process holds, or change it for good, so they share it with no other file. */
 export const solitary: readonly string[] = [
+  'packages/crypto/test/fips-refusals.test.ts',
   'packages/fabric/test/datagram-channel.test.ts',
   'packages/session/test/rest.test.ts',
   'packages/testkit/test/eventually.test.ts',

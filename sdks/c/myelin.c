@@ -92,6 +92,8 @@ typedef struct waiting {
 struct myelin {
   int fd;
   pid_t child;
+  void (*closed)(void *context); /* waits for an embedded agent */
+  void *closed_context;
   int is_closed, depth;
   int is_recent; /* An agent of release 0.1 neither cancels nor streams. */
   int has_news;  /* for myelin_poll, other than messages */
@@ -1062,6 +1064,22 @@ myelin *myelin_connect(const char *path, const char *options) {
   return m;
 }
 
+myelin *myelin_adopt(int fd, void (*closed)(void *context), void *context) {
+  int reason = errno;
+  myelin *m = create();
+  if (m == NULL) {
+    if (fd >= 0) close(fd);
+    if (closed != NULL) closed(context);
+    return NULL;
+  }
+  m->fd = fd;
+  m->closed = closed;
+  m->closed_context = context;
+  if (fd < 0) end(m, "DOOR_CLOSED", strerror(reason));
+  else greet(m, NULL);
+  return m;
+}
+
 /* The words of the command, with those of the caller behind them. Free the first word, then the list. */
 static char **words_of(const char *const *flags) {
   static const char *const none[] = {NULL};
@@ -1132,7 +1150,10 @@ static void await_exit(pid_t child) {
 
 void myelin_destroy(myelin *m) {
   if (m == NULL) return;
+  /* A child of the program may have a copy of the socket, which would keep the agent waiting. */
+  if (m->closed != NULL) shutdown(m->fd, SHUT_RDWR);
   if (m->fd >= 0) close(m->fd);
+  if (m->closed != NULL) m->closed(m->closed_context);
   if (m->child > 0) await_exit(m->child);
   while (m->entries != NULL) drop(m, m->entries);
   while (m->questions != NULL) drop_question(m, m->questions->number);

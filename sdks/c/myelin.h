@@ -1,7 +1,7 @@
 /* Agents for programs in C, C++ and languages that can call C.
  *
  * The work is done by an agent in another process, the command `myelin`. This file and myelin.c talk to it.
- * They need C99 and POSIX, and no other library.
+ * They need C99 and POSIX, and no other library. With myelin_embed, the agent runs inside the program instead.
  *
  * Functions that return an int return 0 or more, or -1; myelin_code and myelin_reason then tell why. A
  * connection belongs to one thread at a time; several threads use a connection each. Texts are UTF-8. */
@@ -61,7 +61,29 @@ myelin *myelin_create(const char *const *flags);
  * can limit the program; NULL is {"version":1}. Returns the same as myelin_create. */
 myelin *myelin_connect(const char *path, const char *options);
 
-/* Ends the connection, and an agent that myelin_create has started. */
+/* What an embedded agent takes from its app. Each member may be NULL, and POSIX does it then. The functions
+ * are called in the agent's thread until myelin_destroy returns, and must not call the functions of this file. */
+typedef struct myelin_host {
+  void *context;
+  /* Fills the target with secure random bytes. Returns 0, or -1. */
+  int (*random)(void *context, void *target, size_t size);
+  /* Returns a stream socket that is connected or connecting, which the agent closes, or -1 with errno. */
+  int (*dial)(void *context, const char *host, int port);
+  /* An Ed25519 key that the app keeps: 32 bytes, and a function that returns 0, or -1. Without the two, the
+   * agent creates a key and keeps it in its home. */
+  const uint8_t *public_key;
+  int (*sign)(void *context, const void *message, size_t size, uint8_t signature[64]);
+  /* Gets each warning and error as one line. Without it, they are dropped. */
+  void (*log)(void *context, const char *line);
+} myelin_host;
+
+/* Starts an agent inside this program, in a thread of its own. It is experimental, and needs libmyelin_embed.a.
+ * The home is a folder for its keys and mail, which one agent can have open at a time; with NULL, nothing is
+ * stored. The host and the name may be NULL. It joins others and cannot be called first, so myelin_invite fails.
+ * Returns the same as myelin_create. */
+myelin *myelin_embed(const myelin_host *host, const char *home, const char *name);
+
+/* Ends the connection, and an agent that myelin_create or myelin_embed has started. */
 void myelin_destroy(myelin *agent);
 
 /* The agent id, by which peers know the agent. */
@@ -204,6 +226,10 @@ int64_t myelin_read(myelin *agent, uint32_t stream, void *target, size_t size);
 /* For myelin_jobs.c: sets the last error and returns -1, and tells a steady time in milliseconds. */
 int myelin_set_error(myelin *agent, const char *code, const char *reason);
 int64_t myelin_now_ms(void);
+
+/* For myelin_embed: greets the agent at a socket, or fails with errno if that is -1. The function is called
+ * when the socket has been closed. */
+myelin *myelin_adopt(int fd, void (*closed)(void *context), void *context);
 
 #ifdef __cplusplus
 }

@@ -35,10 +35,14 @@ export const commandSections: readonly CommandSection[] = [
   section('experimental', 'Jobs and pools of workers', 'job, work, anycast, services'),
   section('experimental', 'Other languages and protocols', 'door, a2a, bridge, install'),
   section('experimental', 'Groups and shared state', 'group, vault, cluster, claim'),
-  section('experimental', 'Security', 'ca, enrol, keys, policy, audit, compliance, sbom'),
+  section(
+    'experimental',
+    'Security',
+    'ca, enrol, grants, keys, attest, policy, audit, compliance, lint, sbom',
+  ),
   section('experimental', 'Networks', 'topology, firewall, bundle'),
-  section('experimental', 'Anonymity', 'onion, dark, mix, htx'),
-  section('experimental', 'Federated learning', 'learn, swarm'),
+  section('experimental', 'Anonymity', 'onion, dark, mix, htx, credential'),
+  section('experimental', 'Federated learning', 'learn, swarm, model'),
   others,
   section('internal', 'Tools', 'hook, bench, conformance, fingerprint, maelstrom-node'),
 ]

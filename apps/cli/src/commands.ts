@@ -2,7 +2,7 @@
 // their command runs or help is shown, so import heavy packages inside `run`.
 
 import { type Command, StopRequest } from '@myelin/command'
-import { builtInFeatures } from '@myelin/node/features'
+import { builtInFeatures, refuseIfOffInFipsMode } from '@myelin/node/features'
 import type { CliHost } from './host.ts'
 
 export interface CommandEntry {
@@ -40,6 +40,7 @@ const own: Readonly<Record<string, CommandEntry['load']>> = {
   'mesh use': async () => (await import('./commands/mesh/use.ts')).meshUse,
   metrics: async () => (await import('./commands/metrics.ts')).metrics,
   doctor: async () => (await import('./commands/doctor.ts')).doctor,
+  lint: async () => (await import('./commands/lint.ts')).lint,
   firewall: async () => (await import('./commands/firewall.ts')).firewall,
   invite: async () => (await import('./commands/invite.ts')).invite,
   join: async () => (await import('./commands/join.ts')).join,
@@ -47,6 +48,7 @@ const own: Readonly<Record<string, CommandEntry['load']>> = {
   restore: async () => (await import('./commands/restore.ts')).restore,
   enrol: async () => (await import('./commands/enrol.ts')).enrol,
   'trust list': async () => (await import('./commands/trust/list.ts')).trustList,
+  'trust pin': async () => (await import('./commands/trust/pin.ts')).trustPin,
   'trust add': async () => (await import('./commands/trust/add.ts')).trustAdd,
   'trust remove': async () => (await import('./commands/trust/remove.ts')).trustRemove,
   'ca init': async () => (await import('./commands/ca/init.ts')).caInit,
@@ -63,12 +65,20 @@ const own: Readonly<Record<string, CommandEntry['load']>> = {
   'ca token': async () => (await import('./commands/ca/token.ts')).caToken,
   'ca enrol': async () => (await import('./commands/ca/enrol.ts')).caEnrol,
   'ca show': async () => (await import('./commands/ca/show.ts')).caShow,
+  'grants create': async () => (await import('./commands/grants/change.ts')).grantsCreate,
+  'grants add': async () => (await import('./commands/grants/change.ts')).grantsAdd,
+  'grants withdraw': async () => (await import('./commands/grants/change.ts')).grantsWithdraw,
+  'grants hand-over': async () => (await import('./commands/grants/change.ts')).grantsHandOver,
+  'grants list': async () => (await import('./commands/grants/list.ts')).grantsList,
   'keys generate': async () => (await import('./commands/keys/generate.ts')).keysGenerate,
   'keys list': async () => (await import('./commands/keys/list.ts')).keysList,
   'keys show': async () => (await import('./commands/keys/show.ts')).keysShow,
+  'keys post-quantum': async () =>
+    (await import('./commands/keys/post-quantum.ts')).keysPostQuantum,
   'keys remove': async () => (await import('./commands/keys/remove.ts')).keysRemove,
   'keys sign': async () => (await import('./commands/keys/sign.ts')).keysSign,
   'keys quote': async () => (await import('./commands/keys/quote.ts')).keysQuote,
+  'attest verify': async () => (await import('./commands/attest/verify.ts')).attestVerify,
   'keys verify-quote': async () =>
     (await import('./commands/keys/verify-quote.ts')).keysVerifyQuote,
   'policy check': async () => (await import('./commands/policy/check.ts')).policyCheck,
@@ -81,6 +91,7 @@ const own: Readonly<Record<string, CommandEntry['load']>> = {
     (await import('./commands/compliance/verify.ts')).complianceVerify,
   'audit show': async () => (await import('./commands/audit/show.ts')).auditShow,
   'audit verify': async () => (await import('./commands/audit/verify.ts')).auditVerify,
+  'audit anchor': async () => (await import('./commands/audit/anchor.ts')).auditAnchor,
   'audit prove': async () => (await import('./commands/audit/prove.ts')).auditProve,
   'audit export': async () => (await import('./commands/audit/export.ts')).auditExport,
   'audit witness': async () => (await import('./commands/audit/witness.ts')).auditWitness,
@@ -99,12 +110,26 @@ const own: Readonly<Record<string, CommandEntry['load']>> = {
 }
 
 /** The features declare what their commands need of the host, and `CliHost` is all of that. */
-export const commands: readonly CommandEntry[] = [
-  own,
-  ...builtInFeatures.map((feature) => feature.commands as typeof own | undefined),
-].flatMap((list = {}) =>
-  Object.entries(list).map(([name, load]) => ({ name, load: async () => completed(await load()) })),
+export const commands: readonly CommandEntry[] = [own, ...builtInFeatures.map(commandsOf)].flatMap(
+  (list) =>
+    Object.entries(list).map(([name, load]) => ({
+      name,
+      load: async () => completed(await load()),
+    })),
 )
+
+/** Their help is shown in FIPS mode, too. */
+function commandsOf(feature: (typeof builtInFeatures)[number]): typeof own {
+  const guarded = (command: Command<CliHost>): Command<CliHost> => ({
+    ...command,
+    execute: (...input) => {
+      refuseIfOffInFipsMode(feature)
+      return command.execute(...input)
+    },
+  })
+  const entries = Object.entries((feature.commands ?? {}) as typeof own)
+  return Object.fromEntries(entries.map(([name, load]) => [name, () => load().then(guarded)]))
+}
 
 async function completed(command: Command<CliHost>): Promise<Command<CliHost>> {
   if (!command.runsAgent) return command
@@ -117,6 +142,7 @@ export const commandGroups: Readonly<Record<string, string>> = {
   ca: 'Your own certificate authority, for mutual TLS',
   compliance: 'Evidence for auditors',
   config: 'The configuration',
+  grants: 'Capabilities of agents, agreed in a cluster',
   mesh: 'The key of your peer-to-peer mesh',
   keys: 'Signing keys in files, an HSM, a TPM or HashiCorp Vault',
   policy: 'Permissions of peers',

@@ -109,7 +109,7 @@ test('a group without a command lists what it has', async () => {
   assert.equal(code, 2)
   assert.match(
     stderr,
-    /^myelin: trust needs a second word: list, add, remove; see "myelin trust --help"\n$/,
+    /^myelin: trust needs a second word: list, pin, add, remove; see "myelin trust --help"\n$/,
   )
 })
 

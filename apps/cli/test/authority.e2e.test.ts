@@ -10,6 +10,8 @@ import { checkLog } from '@myelin/guard/audit'
 import type { AgentId } from '@myelin/identity'
 import { agentLogKey, openLog } from '@myelin/node/audit'
 import { runTool, skipWithoutTool, verifies } from '@myelin/testkit'
+import { certifiedTpm, freshTpm } from '../../../packages/attestation/test/stand-ins.ts'
+import { tpmMissing } from '../../../packages/keystore/test/software-tpm.ts'
 import { runCli } from '../src/cli.ts'
 
 const skip = skipWithoutTool('openssl')
@@ -130,6 +132,51 @@ test('a new agent enrols at the running authority, with a token that is good onc
   const policy = { log: agentLogKey(audit.signer), witnesses: [], quorum: 0 }
   assert.equal(checkLog(log, { policy }).damage, undefined)
   assert.equal(log.size, 4)
+})
+
+test('an agent with a TPM enrols with an attested token', {
+  skip: skip || tpmMissing,
+}, async () => {
+  verifies('R203')
+  const tpm = await certifiedTpm()
+  await done('ca init --ca @attests --url http://127.0.0.1:1')
+  await done('ca intermediate europe --ca @attests')
+  const stop = new AbortController()
+  const started = Promise.withResolvers<string>()
+  const onOutput = (text: string) => text.includes('}') && started.resolve(text)
+  const serve = 'ca serve --ca @attests --http 127.0.0.1:0 --https 127.0.0.1:0 --json'
+  const served = done(serve, { signal: stop.signal, onOutput })
+  const { https, audit } = JSON.parse(await Promise.race([started.promise, served])) as Served
+  try {
+    const ask = `ca token lab-3 --ca @attests --at ${https} --measurement ${freshTpm}`
+    assert.match((await myelin(ask)).stderr, /add --attested/)
+    assert.match((await myelin(`${ask} --attested tpm`)).stderr, /root of its maker/)
+    const attested = `${ask} --attested tpm --root ${tpm.path('maker.pem')}`
+    assert.match((await myelin(`${attested} --registers 0,x`)).stderr, /registers 0 to 23/)
+    await done('init --config @sealed.toml --home @sealed --name sealed')
+    const enrol = async (line: string) =>
+      myelin(
+        `enrol ${(await done(line)).trim()} --config @sealed.toml --set certificates.evidenceTcti=${tpm.tcti}`,
+      )
+    assert.match((await enrol(`${attested} --registers 0,7`)).stderr, /evidence_measurement/)
+    const { stdout, stderr } = await enrol(attested)
+    assert.match(stdout, /has a certificate as CN=lab-3/, stderr)
+    process.env.TPM2TOOLS_TCTI = tpm.tcti
+    await done(`ca enrol ${(await done(attested)).trim()} --name files --out @.`)
+  } finally {
+    delete process.env.TPM2TOOLS_TCTI
+    stop.abort()
+    await served
+  }
+  const { loadHeld } = await import('@myelin/authority')
+  const { fileStore } = await import('@myelin/base/system')
+  const { held } = (await loadHeld(fileStore(join(folder, 'sealed')))) ?? assert.fail()
+  await writeFile(join(folder, 'lab-3.der'), held.certificate.encoded)
+  const text = await openssl('x509 -in lab-3.der -noout -text -certopt ext_parse')
+  assert.match(text, /99999\.4: *\n.*SEQUENCE.*\n.*UTF8STRING +:tpm\n/)
+  assert.ok(text.replace(/[ -]/g, '').includes(freshTpm.slice(0, 32)))
+  assert.match((await myelin('ca renew @files.pem --ca @attests')).stderr, /evidence_required/)
+  assert.ok((await readFile(audit.file, 'latin1')).includes(`attested tpm ${freshTpm}`))
 })
 
 interface Served {

@@ -18,7 +18,7 @@ const { packages } = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'u
 
 test('what we depend on keeps the policy, and what would break it is named', () => {
   verifies('R152')
-  assert.deepEqual(dependencyFaults(packages, ['node']), [])
+  assert.deepEqual(dependencyFaults(packages, ['node', 'webgpu']), [])
   assert.match(
     readFileSync(join(root, '.ci/run'), 'utf8'),
     /npm run -s lab -- dependencies/,

@@ -14,6 +14,7 @@ import { createAgent } from 'myelin'
 import { createAgent as createPageAgent } from 'myelin/browser'
 import { aeadCompliance } from 'myelin/compliance'
 import { aes256Gcm } from 'myelin/crypto'
+import { embed } from 'myelin/embedded'
 import { parseAgentId } from 'myelin/identity'
 
 const listen = ['/ip4/127.0.0.1/tcp/0']
@@ -45,6 +46,8 @@ aeadCompliance(aes256Gcm, {
   },
 })
 while (running > 0) await new Promise((later) => setTimeout(later, 20))
+const hostless = await embed(JSON.parse('{}')).catch((error) => error.code)
+if (hostless !== 'EMBEDDED_HOST') throw new Error(String(hostless))
 console.log("joined", typeof createPageAgent)
 `
 const strictSettings = {

@@ -21,6 +21,8 @@ test('the package installs from its tarball, and program and command run', {
   const skip = await installPackage(folder)
   if (skip !== undefined) return t.skip(skip)
   assert.ok(bytesOf(join(folder, 'node_modules')) <= 25_000_000, 'it stays small')
+  for (const name of ['Grants.sol', 'Grants.bin'])
+    assert.ok(existsSync(join(folder, 'node_modules/myelin/contracts', name)), name)
   await checkBill(folder)
   await checkOptionalPart(folder)
   await installBeside(folder, '@types/node')

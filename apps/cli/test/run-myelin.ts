@@ -9,6 +9,8 @@ import { commandProgram, commandWords } from './command-words.ts'
 export interface RunOptions {
   readonly environment?: Readonly<Record<string, string>>
   readonly cwd?: string
+  /** An installed `myelin`, instead of that of this checkout. */
+  readonly program?: string | undefined
   /** What stands on the standard input; nothing by default. */
   readonly input?: string | Uint8Array
   /** Closes the reading end of the standard output at once. */
@@ -117,7 +119,8 @@ function spawnMyelin(
   words: readonly string[],
   options: RunOptions & { readonly timeoutMs?: number },
 ): ChildProcessWithoutNullStreams {
-  return spawn(commandProgram, [...commandWords, ...words], {
+  const { program } = options
+  return spawn(program ?? commandProgram, program ? words : [...commandWords, ...words], {
     cwd: options.cwd ?? tmpdir(),
     env: {
       PATH: process.env.PATH ?? '',

@@ -31,6 +31,7 @@ test('the commands that serve others are marked as services', async () => {
     'ca serve',
     'door',
     'mcp',
+    'model serve',
     'up',
     'work',
   ])

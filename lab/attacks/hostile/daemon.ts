@@ -88,6 +88,8 @@ serve({
       trust: trust.map((id) => ({ agent: id as NodeAgent['id'] })),
       ...(limits === undefined ? {} : { limits }),
       mesh: { isOn: isMixing },
+      // The bounds on QUIC are those of the package, which stores what OpenSSL answers at once.
+      quic: { engine: 'package' },
       prepare: (made) => {
         made.handle('echo', ({ payload }) => payload)
         // Something keeps them: a promise that nobody could settle would be garbage, and its message too.

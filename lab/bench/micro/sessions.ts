@@ -6,7 +6,8 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { memory } from '@myelin/transport'
 import type { Contest } from '../harness.ts'
-import { ignore } from '../peers/link.ts'
+import { ignore, type Kind, type Link } from '../peers/link.ts'
+import { type MyelinVariant, myelin } from '../peers/myelin.ts'
 import {
   closePairs,
   floodBatches,
@@ -30,6 +31,7 @@ const allocatedBytesMax = 600
 const idlePairsFirst = 20
 /** R196. */
 const handshakeMsMax = 5
+const provedRatioMax = 2
 const batchRatioMin = 1.2
 const stateBytesMax = 1_024
 
@@ -45,6 +47,7 @@ export async function sessionContests(amounts: SessionAmounts): Promise<SessionC
     contests: [
       batches(batched, single, amounts.messages),
       handshake(amounts.handshakes),
+      ...[false, true].map((isFirst) => provedHandshake(amounts.handshakes, isFirst)),
       ...[64, 1024].map((bytes) => allocations(counted, bytes, amounts.messages)),
       idleState(amounts.idle),
     ],
@@ -92,6 +95,35 @@ function handshake(count: number): Contest {
       { metric: `${title}, processor time`, unit: 'ms', goals: [{ atMost: handshakeMsMax }] },
     ],
     contenders: [{ name: 'myelin', sample }],
+  }
+}
+
+/** Both sides prove ML-DSA-87. At a first meeting each also verifies the other's record and binding. */
+function provedHandshake(count: number, isFirst: boolean): Contest {
+  const title = `handshake with ML-DSA-87, ${isFirst ? 'first meeting' : 'peers that have met'}, processor time`
+  const contender = (name: string, variant: MyelinVariant) => {
+    const make = () => myelin('XKhfs', { over: 'memory', ...variant })
+    const known = make()
+    const sample = async () => {
+      const kinds = isFirst ? Array.from({ length: count }, make) : Array<Kind>(count).fill(known)
+      const doors = []
+      const links: Link[] = []
+      for (const kind of kinds)
+        doors.push({ kind, address: await kind.listen((link) => links.push(link)) })
+      const cpu = process.cpuUsage()
+      for (const { kind, address } of doors) links.push(await kind.dial(address))
+      const { user, system } = process.cpuUsage(cpu)
+      for (const link of links) link.destroy()
+      return [(user + system) / secondsTo.ms / count]
+    }
+    return { name, sample }
+  }
+  return {
+    title,
+    metrics: [
+      { metric: title, unit: 'ms', goals: [{ peer: 'Ed25519 alone', atMost: provedRatioMax }] },
+    ],
+    contenders: [contender('myelin', { postQuantum: 'ml-dsa-87' }), contender('Ed25519 alone', {})],
   }
 }
 

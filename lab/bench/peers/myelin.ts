@@ -2,7 +2,7 @@
 // opens it, with everything at its default. `XKhfs` dials with the responder's static key, `XXhfs` without.
 
 import { systemClock, systemRandom } from '@myelin/base/system'
-import { type AgentId, AgentKeys, createPeerRecord } from '@myelin/identity'
+import { type AgentId, AgentKeys, createPeerRecord, MemoryKey } from '@myelin/identity'
 import {
   acceptSession,
   dialSession,
@@ -12,6 +12,7 @@ import {
   type SessionHandlers,
   type SessionStream,
   sessionEnvironment,
+  signBinding,
 } from '@myelin/session'
 import {
   type ByteStream,
@@ -37,6 +38,8 @@ export interface MyelinVariant {
   readonly isResuming?: boolean
   /** Without encryption in shared memory. */
   readonly isPlain?: boolean
+  /** Both sides prove an ML-DSA key. */
+  readonly postQuantum?: 'ml-dsa-65' | 'ml-dsa-87'
 }
 
 /** A transport, and the address that it listens on. */
@@ -61,11 +64,17 @@ const doors = {
 
 export function myelin(
   pattern: 'XKhfs' | 'XXhfs',
-  { over = 'tcp', isStream = false, isResuming = false, isPlain = false }: MyelinVariant = {},
+  {
+    over = 'tcp',
+    isStream = false,
+    isResuming = false,
+    isPlain = false,
+    postQuantum,
+  }: MyelinVariant = {},
 ): Kind {
   // Two agents: with both ends in one process, what one remembers of handshakes is not the other's.
   const environment = () => environmentOf({ isResuming, isPlain })
-  const [accepting, dialling] = [environment(), environment()]
+  let [accepting, dialling] = [environment(), environment()]
   const { agent: door, staticKey: doorKey } = accepting.keys
   const transport = typeof over === 'object' ? over.transport : transports[over]()
   // Each time another one: an address in memory has one listener.
@@ -73,6 +82,10 @@ export function myelin(
   return {
     name: isResuming ? 'myelin, resumed' : 'myelin',
     listen: async (onLink) => {
+      if (postQuantum !== undefined && accepting.postQuantum === undefined) {
+        accepting = await withBinding(accepting, postQuantum)
+        dialling = await withBinding(dialling, postQuantum)
+      }
       const { addresses } = await transport.listen(place(), (stream) => {
         const link = new SessionLink(stream)
         const opened = (session: Session) => {
@@ -118,6 +131,16 @@ function environmentOf({
     isMemoryPlain: isPlain,
     ...(isResuming && { resumptions: new Resumptions({ clock: systemClock }) }),
   })
+}
+
+async function withBinding(
+  environment: SessionEnvironment,
+  algorithm: 'ml-dsa-65' | 'ml-dsa-87',
+): Promise<SessionEnvironment> {
+  using key = MemoryKey.generate(algorithm)
+  const now = { random: systemRandom, nowMs: systemClock.wallMs() }
+  const binding = await signBinding(environment.keys as AgentKeys, key, now)
+  return { ...environment, postQuantum: () => binding }
 }
 
 export class SessionLink implements Link {

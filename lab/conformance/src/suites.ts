@@ -9,6 +9,7 @@ export const suites: ReadonlyMap<string, () => Promise<Suite | AsyncSuite>> = ne
   ['wycheproof', async () => (await import('./wycheproof/wycheproof.ts')).wycheproof],
   ['noise', async () => (await import('./noise.ts')).noise],
   ['blake3', async () => (await import('./blake3.ts')).blake3],
+  ['bbs', async () => (await import('./bbs.ts')).bbs],
   ['cctv', async () => (await import('./cctv.ts')).cctv],
   ['msgpack', async () => (await import('./msgpack.ts')).msgpackSuite],
   ['cbor', async () => (await import('./cbor.ts')).cbor],

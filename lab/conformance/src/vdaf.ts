@@ -3,9 +3,10 @@
 
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { Prio3SumVec } from '@myelin/learning'
+import { describeError } from '@myelin/base'
+import { type Prio3Engine, Prio3SumVec } from '@myelin/learning'
 import { all, expectBytes, failed, hex, judge, readJson, type Verdict } from './crypto-vectors.ts'
-import type { Suite } from './suite.ts'
+import type { AsyncSuite } from './suite.ts'
 
 interface Report {
   readonly measurement: readonly number[]
@@ -30,10 +31,11 @@ interface VectorFile {
   readonly agg_result: readonly number[]
 }
 
-export const vdaf: Suite = {
+/** The suite with the arithmetic on an engine, or on the processor. */
+export const vdafOn = (engine?: Prio3Engine): AsyncSuite => ({
   name: 'vdaf',
   describes: 'sums of lists that several servers add up without seeing them',
-  *run(directory) {
+  async *run(directory) {
     const names = readdirSync(directory).filter((name) => /^Prio3SumVec.*_\d+\.json$/.test(name))
     for (const file of names.sort()) {
       const vector = readJson<VectorFile>(join(directory, file))
@@ -46,29 +48,38 @@ export const vdaf: Suite = {
         isShort: file.includes('WithMultiproof'),
       })
       const accepted: (readonly bigint[])[][] = vector.agg_shares.map(() => [])
-      for (const [at, report] of vector.reports.entries())
-        yield judge(file, `report ${at}`, () => checkReport(sums, vector, report, accepted))
+      for (const [at, report] of vector.reports.entries()) {
+        const verdict = await checkReport({ sums, engine }, vector, report, accepted).catch(
+          (error) => failed(`threw ${describeError(error)}`),
+        )
+        yield judge(file, `report ${at}`, () => verdict)
+      }
       yield judge(file, 'sum', () => checkSum(sums, vector, accepted))
     }
   },
-}
+})
 
-function checkReport(
-  sums: Prio3SumVec,
+export const vdaf = vdafOn()
+
+async function checkReport(
+  { sums, engine }: { readonly sums: Prio3SumVec; readonly engine: Prio3Engine | undefined },
   vector: VectorFile,
   report: Report,
   accepted: (readonly bigint[])[][],
-): Verdict {
+): Promise<Verdict> {
   const nonce = hex(report.nonce)
-  const sent = sums.split(report.measurement, { nonce, random: hex(report.rand) })
+  const list = [report.measurement, { nonce, random: hex(report.rand) }] as const
+  const sent = engine ? await sums.splitOn(engine, ...list) : sums.split(...list)
   const verdicts = [expectBytes('public share', sent.publicShare, hex(report.public_share))]
   const [shares = []] = report.verifier_shares
-  const checks = report.input_shares.map((share, server) => {
+  const checking = report.input_shares.map(async (share, server) => {
     const inputShare = hex(share)
     verdicts.push(expectBytes(`input share ${server}`, sent.inputShares[server], inputShare))
     const received = { nonce, publicShare: hex(report.public_share), inputShare }
-    return sums.check(server, hex(vector.verify_key), received)
+    const given = [server, hex(vector.verify_key), received] as const
+    return engine ? await sums.checkOn(engine, ...given) : sums.check(...given)
   })
+  const checks = await Promise.all(checking)
   for (const [server, check] of checks.entries()) {
     if (!check.ok) return failed(`server ${server}: ${check.fault}`)
     const expected = hex(shares[server] ?? '')

@@ -36,6 +36,7 @@ function streamSamples({ twister, wiretap, random }: Scene): Record<string, () =
   return {
     tunnel: () => concatBytes(encodeTunnelHead({ to: random.pick(twister.ids), hops: 3 }), some),
     onion: () => random.fill(new Uint8Array(random.pick([1, 514, 1300, 4000]))),
+    'onion-visit': () => random.fill(new Uint8Array(random.pick([1, 64, 1300, 9000]))),
     'cluster-frame': () => {
       const frame = random.pick(wiretap.samples('cluster-frame'))
       return concatBytes(Uint8Array.of(0, 0, frame.length >> 8, frame.length & 255), frame, some)

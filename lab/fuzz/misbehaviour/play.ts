@@ -11,13 +11,17 @@ import { messageGenerators } from './messages.ts'
 import { type Liar, Scene, type SceneParts } from './scene.ts'
 import { type Generator, inTheEnd, type OpenSubject, type Subject, some } from './subject.ts'
 import { openAssistants } from './subjects/assistants.ts'
+import { openAttested } from './subjects/attested.ts'
 import { openCluster } from './subjects/cluster.ts'
 import { openDoor } from './subjects/door.ts'
 import { openFabric } from './subjects/fabric.ts'
 import { openGroups } from './subjects/groups.ts'
 import { openHttp } from './subjects/http.ts'
+import { openInference } from './subjects/inference.ts'
 import { openJobs } from './subjects/jobs.ts'
 import { openNetworks } from './subjects/networks.ts'
+import { openScores } from './subjects/scores.ts'
+import { openThreshold } from './subjects/threshold.ts'
 import { openTraining } from './subjects/training.ts'
 import { openVaults } from './subjects/vaults.ts'
 import { Targets } from './targets.ts'
@@ -32,8 +36,10 @@ export interface PlayParts extends SceneParts {
 }
 
 const openers: readonly OpenSubject[] = [
-  ...[openFabric, openNetworks, openCluster, openVaults, openGroups],
-  ...[openAssistants, openDoor, openHttp, openTraining, openJobs],
+  openScores,
+  ...[openFabric, openNetworks, openCluster, openVaults, openGroups, openThreshold],
+  openInference,
+  ...[openAssistants, openDoor, openHttp, openTraining, openJobs, openAttested],
 ]
 
 const inputsOfTurn = 32
@@ -75,7 +81,8 @@ async function requireGenerators(targets: Targets, scene: Scene, all: () => Gene
   await eventually(() => missing().length === 0, { withinMs: 5000 }).catch(() => {})
   for (const target of missing())
     scene.find(`"${target}" has no generator in lab/fuzz/misbehaviour`)
-  for (const type of types)
+  // Clients for encrypted inference in other languages send its type through the door.
+  for (const type of types.filter((name) => name !== 'encrypted-inference'))
     if (!Object.hasOwn(builtInTypes, type) && !isFeatureType(scene.agent.types, type))
       scene.find(`programs can use "${type}", because no feature declares it`)
   for (const file of targets.unused) scene.find(`no subject uses the feature of ${file}`)

@@ -165,6 +165,7 @@ export class Scene implements AsyncDisposable {
       relay: { isOn: true },
       dtn: { isOn: true },
       mix: { isOn: true, threads: 1 },
+      credentials: { accept: name === 'agent' ? ['weight-sync'] : [] },
       // A liar that is blocked or has to wait would not reach the code that is tested.
       response: { isWatching: false },
       pool: { circuitOpenMs: 100 },

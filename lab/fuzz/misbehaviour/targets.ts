@@ -18,7 +18,10 @@ const route = /'((?:GET|POST|PUT|DELETE) [\w/]+)'/g
 
 /** These files register only types that a program or an operator names, or pass a call on. */
 const registersForPrograms =
-  /\/(?:adapters|control|door|browser\/src|bridges)\/|\/(?:type-warning|fabric)\.ts$/
+  /\/(?:adapters|control|door|browser\/src|bridges)\/|\/(?:type-warning|fabric|credentials\/src\/feature\/control)\.ts$/
+
+/** These register only types that the scene has from another file of their feature. */
+const registersAgain = /\/(?:page-vaults|anonymous-caller)\.ts$/
 
 /** Watches what agents register, from its creation on. */
 export class Targets implements Disposable {
@@ -68,7 +71,7 @@ export class Targets implements Disposable {
     return sources('packages/*/src/**/*.ts')
       .filter(([file, code]) => registration.test(code) && !registersForPrograms.test(file))
       .map(([file]) => file)
-      .filter((file) => !this.#files.has(file))
+      .filter((file) => !this.#files.has(file) && !registersAgain.test(file))
   }
 
   [Symbol.dispose](): void {

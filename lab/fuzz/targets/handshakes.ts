@@ -5,11 +5,12 @@
 import assert from 'node:assert/strict'
 import { concatBytes, emptyBytes, equalBytes, kib, type Result, utf8Encode } from '@myelin/base'
 import { HandshakeState } from '@myelin/crypto'
-import { AgentKeys, createPeerRecord, type PeerRecord } from '@myelin/identity'
+import { AgentKeys, createPeerRecord, MemoryKey, type PeerRecord } from '@myelin/identity'
 import {
   type AwaitingFinish,
   awaitHandshake,
   beginHandshake,
+  checkBinding,
   closeCodes,
   decodeAccept,
   decodeFinish,
@@ -23,6 +24,7 @@ import {
   handshakePatterns,
   NonceCache,
   SessionError,
+  signBinding,
 } from '@myelin/session'
 import { type Decoded, type FuzzTarget, SeededRandom } from '@myelin/testkit'
 import { boundsWith } from './bounds.ts'
@@ -262,9 +264,29 @@ function payloadTarget<Payload>(
   }
 }
 
+const binding = await signBinding(rogue.keys, MemoryKey.generate('ml-dsa-65'), {
+  random: new SeededRandom('binding'),
+  nowMs,
+})
+
+const bindingTarget: FuzzTarget = {
+  name: 'handshake-binding',
+  bounds,
+  samples: () => [binding.encoded],
+  cost: 100,
+  decode: (input) => {
+    if (!checkBinding(rogue.keys.agent, input, nowMs).ok) return undefined
+    assert.ok(equalBytes(input, binding.encoded), 'an altered binding passed')
+    return input.length
+  },
+}
+
 export const handshakeTargets: readonly FuzzTarget[] = [
   payloadTarget('hello', decodeHello, encodeHello, [sampleHello, { ...sampleHello, suites: [] }]),
-  payloadTarget('accept', decodeAccept, encodeAccept, [sampleAccept]),
+  payloadTarget('accept', decodeAccept, encodeAccept, [
+    sampleAccept,
+    { ...sampleAccept, binding: new Uint8Array(9) },
+  ]),
   payloadTarget('finish', decodeFinish, encodeFinish, [
     {
       answer: sampleHello.nonce,
@@ -281,4 +303,5 @@ export const handshakeTargets: readonly FuzzTarget[] = [
   finishTarget('XXhfs', 200),
   rogueAccept,
   rogueFinish,
+  bindingTarget,
 ]

@@ -19,6 +19,8 @@ interface Proposal {
   readonly untilMs: number
 }
 
+export const grantNames = ['lab', 'own']
+
 /** Whole states are compared after every so many commands. */
 const compareEvery = 16
 
@@ -32,6 +34,8 @@ export class Ledger {
   readonly #proposals = new Map<string, Proposal>()
   readonly #votes = new Set<string>()
   readonly #judged = new WeakSet<StoredDecision>()
+  /** Lists of grants that the liar has handed over. Their honest owners never change them. */
+  readonly #handed = new Map<string, string>()
   readonly #ended = new Set<string>()
   /** What the first honest copy has made of each command. */
   readonly #outcomes = new Map<number, string>()
@@ -85,7 +89,18 @@ export class Ledger {
     this.#watch.check()
   }
 
+  #judgeGrants(store: CoordinationStore): void {
+    for (const name of grantNames) {
+      const list = store.grants(name)
+      const content = `${list?.owner} ${[...(list?.masks ?? [])]}`
+      const isKept = (this.#handed.get(name) ?? content) === content
+      this.#watch.must(isKept, `the grants ${name} change without their owner`)
+      if (list !== undefined && list.owner !== this.#liar) this.#handed.set(name, content)
+    }
+  }
+
   #judge(store: CoordinationStore): void {
+    this.#judgeGrants(store)
     const { nowMs } = this.#simulation
     for (const { key, owner, untilMs } of this.#holdings.values()) {
       if (untilMs <= nowMs) this.#holdings.delete(owner)

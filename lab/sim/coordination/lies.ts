@@ -3,6 +3,7 @@
 import { termMsMax } from '@myelin/consensus'
 import type { SeededRandom } from '@myelin/testkit'
 import { encodeMsgpack } from '@myelin/wire'
+import { grantNames } from './ledger.ts'
 import { lockKeys, type Member, names } from './member.ts'
 
 const nested = Array.from({ length: 30 }).reduce((inner) => [inner], 0)
@@ -35,6 +36,7 @@ function aim(random: SeededRandom, { name, store }: Member): object {
   const ttlMs = random.pick([0, -1, 200, 200, 800, 800, termMsMax + 1, 2 ** 53, 1e300, 1 / 0])
   const voters = random.pick([names, [name], [name, name, 'x'], []])
   const value = Uint8Array.of(3)
+  const action = random.pick(['create', 'grant', 'withdraw', 'hand-over'])
   return random.pick([
     { op: 'vote', id, by, isFor: random.chance(0.5) },
     {
@@ -49,6 +51,7 @@ function aim(random: SeededRandom, { name, store }: Member): object {
     { op: 'lock', key, owner, ttlMs },
     { op: 'lock', key, owner, ttlMs: 800, forMs: ttlMs },
     { op: 'unlock', key, owner },
+    { op: 'grants', name: random.pick(grantNames), action, agent: by, capabilities: 0xff },
     { op: 'time' },
     { op: 'time', isReset: true, over: terms.flatMap(({ revision }) => [revision, revision]) },
     { op: random.pick(['put', 'delete', 'later']), key, value },

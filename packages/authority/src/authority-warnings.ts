@@ -17,6 +17,8 @@ export interface AuthorityWarning {
     | 'issuer-too-short'
     /** Verifiers that require a list refuse all certificates when it expires. */
     | 'list-ending'
+    /** A revocation is recorded, but no list has it yet. */
+    | 'list-behind'
     /** It is in the last sixth of its lifetime and was not renewed. */
     | 'certificate-ending'
   /** The label of an issuer, or the subject of a certificate. */
@@ -52,14 +54,15 @@ function* issuerWarnings(issuer: Issuer, nowMs: number): Generator<AuthorityWarn
 
 function* listWarnings(
   { register }: IssuingParts,
-  { label: about }: Issuer,
+  { label: about, revocations }: Issuer,
   nowMs: number,
 ): Generator<AuthorityWarning> {
   const sql =
-    'SELECT this_update_ms, next_update_ms FROM lists WHERE issuer = ? ORDER BY number DESC LIMIT 1'
+    'SELECT this_update_ms, next_update_ms, revocations FROM lists WHERE issuer = ? ORDER BY number DESC LIMIT 1'
   const row = register.get(sql, about)
   if (row === undefined) return
   const [beginMs, endsMs] = [Number(row.this_update_ms), Number(row.next_update_ms)]
+  if (Number(row.revocations) < revocations) yield { kind: 'list-behind', about, endsMs }
   if (nowMs >= endsMs - (endsMs - beginMs) / 4) yield { kind: 'list-ending', about, endsMs }
 }
 

@@ -14,8 +14,10 @@ import {
 import { systemClock, systemRandom } from '@myelin/base/system'
 import type { KeyProvider } from '@myelin/identity'
 import { type CertificateRequest, networkUri, type RevocationReason } from '@myelin/identity/x509'
+import { EvidenceDesk } from './attested/evidence-desk.ts'
 import { type AuthorityWarning, authorityWarnings } from './authority-warnings.ts'
 import { AuthorityError } from './errors.ts'
+import type { ClusterGrantsReader } from './grant-sources.ts'
 import { EnrolmentTokens } from './issuing/enrolment-tokens.ts'
 import {
   type IssuanceFault,
@@ -33,8 +35,8 @@ import {
   requestIssuer,
   signIssuerRequest,
 } from './issuing/issuer-maker.ts'
-import { IssuerTable, issuerError } from './issuing/issuer-table.ts'
-import { urlBytesMax } from './limits.ts'
+import { checkUrl, IssuerTable, issuerError } from './issuing/issuer-table.ts'
+import type { MemberLink } from './members/member-link.ts'
 import type { AuthorityAudit } from './ports.ts'
 import { AuditOutbox } from './register/audit-outbox.ts'
 import { CertificateRegister, type StoredCertificate } from './register/certificate-register.ts'
@@ -70,6 +72,10 @@ export interface AuthorityOptions {
    * until then.
    */
   readonly audit?: AuthorityAudit | 'later' | undefined
+  /** Asks a member of the cluster, if `useGrants` has named a list of grants there. */
+  readonly readGrants?: ClusterGrantsReader | undefined
+  /** The way to the members, if these share the keys of the issuers. `keys` then has none of them. */
+  readonly members?: MemberLink | undefined
 }
 
 /** Issues and revokes certificates. */
@@ -112,10 +118,21 @@ export class CertificateAuthority implements Disposable {
       log,
       audit: audit === 'later' ? undefined : audit,
     })
-    const shared = { register, keys, clock, random, log, outbox }
+    const own = { register, keys, clock, random, log, outbox, readGrants: options.readGrants }
+    const members =
+      options.members &&
+      new (await import('./members/authority-members.ts')).AuthorityMembers(options.members, own)
+    const shared = { ...own, keys: members?.keys ?? keys, members }
     const issuers = new IssuerTable(shared)
     const lists = new ListPublisher(shared)
-    return new CertificateAuthority({ ...shared, issuers, lists, url: register.setting('url') })
+    const evidence = new EvidenceDesk(shared)
+    return new CertificateAuthority({
+      ...shared,
+      issuers,
+      lists,
+      evidence,
+      url: register.setting('url'),
+    })
   }
 
   /** Changes with each change of the register, by this or another process. */
@@ -179,13 +196,14 @@ export class CertificateAuthority implements Disposable {
 
   /**
    * Issues a certificate with the same names and rights for a new key. The old one stays valid
-   * until it expires.
+   * until it expires. An attested one needs `evidence`, the field "attestation" of the request.
    */
   renew(
     serialNumber: Uint8Array,
-    request: Pick<IssuanceRequest, 'publicKey' | 'agentBinding'>,
+    request: Pick<IssuanceRequest, 'publicKey' | 'agentBinding' | 'grounds'>,
+    evidence?: unknown,
   ): Promise<Result<IssuedCertificate, RenewalFault>> {
-    return renewCertificate(this.parts, serialNumber, request)
+    return renewCertificate(this.parts, serialNumber, request, evidence)
   }
 
   /**
@@ -284,14 +302,4 @@ export class CertificateAuthority implements Disposable {
     if (key !== undefined && this.parts.clock.wallMs() < issuer.certificate.notAfterMs)
       await this.lists.publish(issuer, key)
   }
-}
-
-function checkUrl(url: string): void {
-  const isRight =
-    /^http:\/\/[^\s/?#@]+$/.test(url) && url.length <= urlBytesMax && URL.canParse(url)
-  if (isRight) return
-  const shown = JSON.stringify(url.slice(0, 80))
-  throw issuerError(
-    `${shown} is not a valid address for an authority; write http://HOST:PORT, no path`,
-  )
 }

@@ -1,6 +1,7 @@
 // Explains the faults of the authority to people.
 
 import type { CertificateRequestFault } from '@myelin/identity/x509'
+import { evidenceFaults } from './attested/evidence-faults.ts'
 import type { RenewalFault } from './issuing/issuance.ts'
 import type { RevocationFault } from './revocation/revocation.ts'
 
@@ -9,6 +10,7 @@ export type AuthorityFault = CertificateRequestFault | RenewalFault | Revocation
 
 /** The explanation and remedy for each fault. */
 export const certificateFaults: Readonly<Record<AuthorityFault, string>> = {
+  ...evidenceFaults,
   request_too_large: 'the request is too large; send a single PKCS #10 request',
   request_malformed: 'the file is not a PKCS #10 request; create one with "openssl req -new"',
   request_key_algorithm:
@@ -27,8 +29,9 @@ export const certificateFaults: Readonly<Record<AuthorityFault, string>> = {
   organization_not_allowed: 'the issuer signs for another organization; leave it out or correct it',
   capabilities_above_issuer: 'the issuer may not grant all of these capabilities; ask for fewer',
   issuer_unknown:
-    'there is no such issuer, or there are several; name one of those in "myelin ca show"',
+    'there is no such issuer, or there are several; name one of those in "myelin ca show", or create one with "myelin ca intermediate"',
   issuer_key_absent: 'the key of the issuer is not available; run this where the key is',
+  grants_unreadable: 'the grants cannot be read; check their RPC server or cluster, and try again',
   certificate_unknown:
     'this authority has not signed the certificate; "myelin ca show" lists those that it has signed',
   certificate_expired: 'the certificate has expired; issue a new one',

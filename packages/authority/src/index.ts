@@ -35,6 +35,9 @@
  * ```
  */
 
+export { attestationOf, type CertifiedAttestation } from './attested/attestation-extension.ts'
+export type { AttestationPolicy } from './attested/attestation-policy.ts'
+export type { AttestationFault } from './attested/evidence-desk.ts'
 export { listUrlsOf } from './authority-urls.ts'
 export type { AuthorityWarning } from './authority-warnings.ts'
 export { type AuthorityOptions, CertificateAuthority } from './certificate-authority.ts'
@@ -56,6 +59,13 @@ export { type HeldCertificate, loadHeld, type Trust } from './client/held-certif
 export { askOcsp, type OcspQuestion } from './client/ocsp-client.ts'
 export { ResourceFeed, type ResourceFeedOptions } from './client/resource-feed.ts'
 export { AuthorityError, type AuthorityErrorCode } from './errors.ts'
+export type {
+  ClusterGrantsReader,
+  GrantCluster,
+  GrantContract,
+  GrantSource,
+} from './grant-sources.ts'
+export { grantSourceText, useGrants } from './grants.ts'
 export { nameFieldsOf } from './issuing/certificate-names.ts'
 export {
   decodeEnrolmentToken,

@@ -54,8 +54,22 @@ export const tokensOpenMax = 10_000
 export const tokenLifetimeMs = hourMs
 export const tokenLifetimeMsMax = 30 * dayMs
 export const tokenSecretBytes = 32
+/** How long an agent may take to answer a challenge for evidence. A TPM needs seconds. */
+export const challengeMsMax = 2 * minuteMs
+/** Open challenges. The oldest gives way to a new one. */
+export const challengesMax = 10_000
+/** One policy for attestation as JSON, with its roots and keys. */
+export const attestationPolicyBytesMax = 262_144
 /** The longest address of an authority, in bytes. */
 export const urlBytesMax = 512
+
+/** How long a command waits for the approvals of members, and how often it asks for them. */
+export const approvalWaitMs = hourMs
+export const approvalLookMs = 500
+/** How often a list is made anew because the members know a later revocation. */
+export const staleAttemptsMax = 4
+/** OCSP responses that members sign at the same time. Anyone can ask for one. */
+export const sharedAnswersMax = 2
 
 /** Trusted roots in one bundle. */
 export const bundleRootsMax = 64
@@ -120,3 +134,12 @@ assert(
   waitersPerAddressMax <= waitersMax,
   'one address cannot have more waiting requests than all together',
 )
+
+/** How long each of the three requests for a grant may take, in ms. */
+export const grantRequestMsMax = 3000
+/** How long a cluster gets to agree on a read of grants, in ms. It may have to replace its leader. */
+export const clusterGrantsMsMax = 8000
+/** Age of the newest finalized block, in ms. Ethereum finalizes after about 15 minutes. */
+export const finalizedAgeMsMax = 2 * 3_600_000
+/** Size of an answer of the RPC server. A block lists the hashes of its transactions. */
+export const grantAnswerBytesMax = 2 ** 21

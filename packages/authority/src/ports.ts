@@ -16,6 +16,8 @@ export type AuthorityEvent =
       readonly notAfterMs: number
       /** The serial number of the certificate that this one replaces. */
       readonly renews?: string
+      /** The kind of evidence that was verified, its measurement and its weaknesses, with spaces. */
+      readonly attested?: string
     }
   | {
       readonly kind: 'certificate-revoked'
@@ -24,6 +26,8 @@ export type AuthorityEvent =
       readonly reason: RevocationReason
     }
   | { readonly kind: 'issuer-distrusted'; readonly issuer: string }
+  /** The BBS key, in hexadecimal, that signs the anonymous credentials of a day since 1970. */
+  | { readonly kind: 'credential-key'; readonly day: number; readonly key: string }
 
 /** The audit log. If `record` rejects, the request is not answered, and the event is sent again. */
 export interface AuthorityAudit {

@@ -20,12 +20,21 @@ const hourMs = 3_600_000
 let renewing = 0
 
 /** The authority without the sockets between. */
-function direct(authority: CertificateAuthority, profile: 'agent' | 'client' | 'server') {
+function direct(
+  authority: CertificateAuthority,
+  profile: 'agent' | 'client' | 'server',
+  lifetimeMs?: number,
+) {
   const rootsOf = () =>
     authority.issuers.all().flatMap((one) => (one.isRoot ? one.certificate : []))
   const remote: EnrolmentRemote = {
     enrol: async ({ key }) => {
-      const issued = await authority.issue({ ...agentRequest(), profile, publicKey: key.publicKey })
+      const issued = await authority.issue({
+        ...agentRequest(),
+        profile,
+        lifetimeMs,
+        publicKey: key.publicKey,
+      })
       assert(issued.ok)
       const roots = rootsOf().map(({ encoded }) => encoded)
       return { ...issued.value, roots, url: 'https://ca.example.org' }
@@ -56,6 +65,20 @@ async function pass(clock: VirtualClock, ms: number, stepMs: number): Promise<vo
     await eventually(() => renewing === 0, { everyMs: 0 })
   }
 }
+
+test('a certificate of four minutes is renewed after about two, although it is backdated by five', async () => {
+  const clock = new VirtualClock()
+  using authority = await testAuthority({ clock })
+  const remote = direct(authority, 'agent', 240_000)
+  const held: HeldCertificate[] = []
+  const events = { certificateChanged: (next: HeldCertificate) => void held.push(next) }
+  await using keeper = await CertificateKeeper.open({ ...keeperParts(clock), remote, events })
+  await keeper.enrol('token')
+  await pass(clock, 90_000, 10_000)
+  assert.equal(held.length, 1)
+  await pass(clock, 60_000, 10_000)
+  await eventually(() => held.length === 2)
+})
 
 for (const [profile, days, periodDays] of [
   ['server', 90, 400],

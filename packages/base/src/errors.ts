@@ -38,7 +38,12 @@ export class MyelinError<Code extends string = string> extends Error {
 }
 
 /** The codes of `BaseError`. */
-export type BaseErrorCode = 'BASE_ASSERTION' | 'BASE_DEADLINE' | 'BASE_STORE'
+export type BaseErrorCode =
+  | 'BASE_ASSERTION'
+  | 'BASE_DEADLINE'
+  | 'BASE_PACKAGE'
+  | 'BASE_STORE'
+  | 'BASE_THREAD'
 
 /** An error of this package. Its `code` is one of `BaseErrorCode`. */
 export class BaseError extends MyelinError<BaseErrorCode> {}

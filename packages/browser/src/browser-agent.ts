@@ -1,13 +1,11 @@
 // An agent in a page, with the names that an agent of Node.js has for the same things.
 
-import type { Clock, Store } from '@myelin/base'
 import {
   type Agent,
   type AgentMail,
   type AgentSessions,
   type AgentStats,
   type AgentTopics,
-  type Fabric,
   mailOf,
   sessionsOf,
   statsOf,
@@ -15,13 +13,9 @@ import {
 } from '@myelin/fabric'
 import type { AgentId, TrustStore } from '@myelin/identity'
 import { forgetPeer, rememberedPeers } from './home/joined-peers.ts'
-import { type JoinOptions, join } from './joining.ts'
+import { type JoiningParts, type JoinOptions, join } from './joining.ts'
 
-export interface BrowserAgentParts {
-  readonly fabric: Fabric
-  readonly trust: TrustStore
-  readonly store: Store
-  readonly clock: Clock
+export interface BrowserAgentParts extends JoiningParts {
   /** Ends the fabric and everything below it. */
   close(): Promise<void>
 }

@@ -6,11 +6,12 @@ import { Fabric } from '@myelin/fabric'
 import { Guard, type Policy, SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import { Resumptions, type SessionEnvironment, sessionEnvironment } from '@myelin/session'
+import type { StreamTransport } from '@myelin/transport'
 import { websocketClient } from '@myelin/transport/browser'
 import { builtInMessageTypes } from '@myelin/wire'
 import { PeerJudge } from './admission.ts'
-import { BrowserAgent, type BrowserAgentParts } from './browser-agent.ts'
-import { openHome } from './home/home.ts'
+import { BrowserAgent } from './browser-agent.ts'
+import { type Home, openHome } from './home/home.ts'
 import { OwnRecord } from './own-record.ts'
 
 /** An agent to trust from the start. */
@@ -21,7 +22,9 @@ export interface TrustedPeer {
 }
 
 /** Options of `createAgent`. */
-export interface CreateAgentOptions {
+export interface CreateAgentOptions<
+  Features extends readonly PageFeature[] = readonly PageFeature[],
+> {
   /** The name that peers see; `page` by default. */
   readonly name?: string
   /**
@@ -34,13 +37,54 @@ export interface CreateAgentOptions {
   /** Roles and what they allow, instead of the default ones. */
   readonly policy?: Policy
   readonly logger?: Logger
+  /** Groups and vaults (docs/guides/web-pages.md#groups-and-vaults). Each opens before the first session does. */
+  readonly features?: Features
+}
+
+/** Returns the members that it adds to the agent. */
+export type PageFeature<Members extends object = object> = (parts: PageParts) => Promise<Members>
+
+type MembersOf<Features> = Features extends readonly [PageFeature<infer Members>, ...infer Rest]
+  ? Members & MembersOf<Rest>
+  : unknown
+
+/** What a feature gets. This can change with any version. */
+export interface PageParts {
+  readonly fabric: Fabric
+  readonly home: Home
+  readonly guard: Guard
+  readonly judge: PeerJudge
+  readonly logger: Logger
+  /** What is added here is called before the fabric closes. */
+  readonly ends: (() => unknown)[]
+}
+
+/** What differs between a page and an app. */
+export interface Platform {
+  readonly openHome: typeof openHome
+  readonly transport: StreamTransport
+  /** Ends the refusal "its agent has no address for …". */
+  readonly listenAdvice: string
 }
 
 /**
  * Creates an agent in this page. It connects to the agents that it has joined earlier. Throws
  * `BROWSER_HOME` if the home is open in another tab.
  */
-export async function createAgent(options: CreateAgentOptions = {}): Promise<BrowserAgent> {
+export function createAgent<const Features extends readonly PageFeature[] = []>(
+  options: CreateAgentOptions<Features> = {},
+): Promise<BrowserAgent & MembersOf<Features>> {
+  return assembleAgent(options, {
+    openHome,
+    transport: websocketClient(),
+    listenAdvice: 'browsers; start that agent with --listen /ip4/127.0.0.1/tcp/4682/ws',
+  })
+}
+
+export async function assembleAgent<Features extends readonly PageFeature[]>(
+  options: CreateAgentOptions<Features>,
+  platform: Platform,
+): Promise<BrowserAgent & MembersOf<Features>> {
   // Not every browser has AsyncDisposableStack.
   const ends: (() => unknown)[] = []
   const close = async (): Promise<void> => {
@@ -54,9 +98,11 @@ export async function createAgent(options: CreateAgentOptions = {}): Promise<Bro
     }
   }
   try {
-    const agent = new BrowserAgent({ ...(await openParts(options, ends)), clock, close })
+    const parts = await openParts(options, platform, ends)
+    const agent = new BrowserAgent({ ...platform, ...parts, ...parts.home, clock, close })
+    for (const feature of options.features ?? []) Object.assign(agent, await feature(parts))
     await agent.rejoin()
-    return agent
+    return agent as BrowserAgent & MembersOf<Features>
   } catch (error) {
     await close()
     throw error
@@ -66,12 +112,13 @@ export async function createAgent(options: CreateAgentOptions = {}): Promise<Bro
 /** Adds to `ends` what closes the parts, in the order of opening. */
 async function openParts(
   options: CreateAgentOptions,
+  { openHome, transport }: Platform,
   ends: (() => unknown)[],
-): Promise<Pick<BrowserAgentParts, 'fabric' | 'trust' | 'store'>> {
+): Promise<PageParts> {
   const { name = 'page', logger = silentLogger, policy } = options
   const home = await openHome(options.home, { random, logger })
   ends.push(() => home.close())
-  const { keys, trust, store } = home
+  const { keys, trust } = home
   for (const { agent, roles = ['member'] } of options.trust ?? [])
     await trust.add({ agent, roles, source: 'manual', addedMs: clock.wallMs() })
   const record = await OwnRecord.open({ keys, name, clock })
@@ -89,7 +136,7 @@ async function openParts(
     takeToken: async () => ({ ok: false, fault: 'token_unknown' }),
     log,
     types,
-    transport: websocketClient(),
+    transport,
     mail: {
       signer: keys,
       store: home.mailStore,
@@ -98,7 +145,7 @@ async function openParts(
     },
   })
   ends.push(() => fabric.close())
-  return { fabric, trust, store }
+  return { fabric, home, guard, judge, logger, ends }
 }
 
 interface EnvironmentParts extends Pick<SessionEnvironment, 'keys' | 'logger'> {

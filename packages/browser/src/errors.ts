@@ -11,5 +11,14 @@ export type BrowserErrorCode =
   /** The browser or the page lacks something that an agent needs. */
   | 'BROWSER_UNSUPPORTED'
 
+/** The codes of the errors of an agent inside an app. */
+export type EmbeddedErrorCode =
+  /** The home is open elsewhere, or its file cannot be read or written. */
+  | 'EMBEDDED_HOME'
+  /** The file of the home is not as an agent has written it. */
+  | 'EMBEDDED_DAMAGED'
+  /** The host lacks a function, its key does not fit, or an option is invalid. */
+  | 'EMBEDDED_HOST'
+
 /** An agent in a page could not be created, or could not join. Its `code` says why. */
 export class BrowserError extends MyelinError<BrowserErrorCode> {}

@@ -4,7 +4,7 @@
 import type { Clock, Store } from '@myelin/base'
 import type { Fabric } from '@myelin/fabric'
 import { type AgentId, decodeJoinToken, type TrustStore } from '@myelin/identity'
-import { websocketEndpoint } from '@myelin/transport'
+import type { StreamTransport } from '@myelin/transport'
 import { BrowserError } from './errors.ts'
 import { rememberPeer } from './home/joined-peers.ts'
 
@@ -19,11 +19,13 @@ export interface JoiningParts {
   readonly trust: TrustStore
   readonly store: Store
   readonly clock: Clock
+  readonly transport: StreamTransport
+  readonly listenAdvice: string
 }
 
 /** Throws `BROWSER_JOIN` for a token that cannot be used. If joining fails, the issuer has the trust that it had before. */
 export async function join(
-  { fabric, trust, store, clock }: JoiningParts,
+  { fabric, trust, store, clock, transport, listenAdvice }: JoiningParts,
   text: string,
   { roles, signal }: JoinOptions = {},
 ): Promise<AgentId> {
@@ -31,11 +33,8 @@ export async function join(
   if (!decoded.ok) throw unusable(`it cannot be read (${decoded.fault}); copy it whole`)
   const { issuer, staticKey, expiresMs, secret } = decoded.value
   if (clock.wallMs() >= expiresMs) throw unusable('it has expired; ask for a new one')
-  const addresses = decoded.value.addresses.filter((address) => websocketEndpoint(address).ok)
-  if (addresses.length === 0)
-    throw unusable(
-      'its agent has no address for browsers; start that agent with --listen /ip4/127.0.0.1/tcp/4682/ws',
-    )
+  const addresses = decoded.value.addresses.filter((address) => transport.handles(address))
+  if (addresses.length === 0) throw unusable(`its agent has no address for ${listenAdvice}`)
   const before = trust.get(issuer)
   const usual = {
     agent: issuer,

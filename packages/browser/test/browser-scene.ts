@@ -36,15 +36,18 @@ export interface Site {
 type Owner = Pick<TestContext, 'after'>
 
 /** Serves an empty page and a module, which is `myelin/browser` unless `entry` names another. */
-export async function openSite(t: Owner, entry?: string): Promise<Site> {
+export async function openSite(
+  t: Owner,
+  entry?: Parameters<typeof bundleBrowser>[1],
+): Promise<Site> {
   const folder = mkdtempSync(join(tmpdir(), 'myelin-site-'))
   t.after(() => rmSync(folder, { recursive: true, force: true }))
-  const { code } = await bundleBrowser(join(folder, 'myelin.mjs'), entry)
-  const server = createServer(({ url }, response) => {
-    const isModule = url === '/myelin.mjs'
+  const { code, others } = await bundleBrowser(join(folder, 'myelin.mjs'), entry)
+  const server = createServer(({ url = '' }, response) => {
+    const module = /^\/(?:myelin|browser)\.mjs$/.test(url) ? code : others.get(url.slice(1))
     response
-      .setHeader('content-type', isModule ? 'text/javascript' : 'text/html')
-      .end(isModule ? code : '<!doctype html><title>Agent</title>')
+      .setHeader('content-type', module ? 'text/javascript' : 'text/html')
+      .end(module ?? '<!doctype html><title>Agent</title>')
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   t.after(() => {

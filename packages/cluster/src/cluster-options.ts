@@ -73,3 +73,11 @@ export interface Decision extends StoredDecision {
 }
 
 export type Judge = (value: Uint8Array, from: AgentId) => boolean | Promise<boolean>
+
+/** A list of grants, as the cluster has agreed on it. */
+export interface AgreedGrants {
+  /** The identity of the cluster. */
+  readonly cluster: string
+  readonly owner: string
+  readonly grants: readonly { readonly agent: string; readonly capabilities: number }[]
+}

@@ -2,6 +2,7 @@
 // the disks of its members, or a store that others run.
 
 import type {
+  GrantList,
   MemberChange,
   SavedReplica,
   StoredDecision,
@@ -40,6 +41,8 @@ export interface ClusterStore extends OpenFeed, AsyncDisposable {
   voters(): Promise<readonly string[]>
   get(key: string, isLocal: boolean): Promise<StoredValue | undefined>
   list(prefix: string): Promise<readonly string[]>
+  /** Reads after all that was agreed before the call. The list goes on changing. */
+  readonly grants?: (name: string) => Promise<GrantList | undefined>
   /** The fences of the locks with a prefix, as far as this agent has seen them. */
   fences(prefix: string): ReadonlyMap<string, number>
   do(request: StoreRequest): Promise<StoreResult>

@@ -69,3 +69,7 @@ export const passedQueuesMax = 64
 
 /** How long after its time a proposer waits for the cluster to end a vote, in ms. */
 export const voteEndMs = 8000
+
+/** How often, and after how many ms, a change of grants is sent again while the members show their versions. */
+export const grantRetriesMax = 12
+export const grantRetryMs = 250

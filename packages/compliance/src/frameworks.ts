@@ -188,7 +188,7 @@ export const frameworks: readonly Framework[] = [
   },
   {
     name: 'FIPS 140-3',
-    note: "Myelin is not a validated module and contains none. If you use one, the validated part is the FIPS provider of OpenSSL that Node.js loads. X25519, ChaCha20-Poly1305, BLAKE3, Argon2id and the cryptography in Myelin's own code are outside of such a module, and sessions currently need X25519. If your work requires validated cryptography throughout, Myelin is not sufficient.",
+    note: "Myelin is not a validated module and contains none. If you use one, the validated part is the FIPS provider of OpenSSL that Node.js loads. X25519, ChaCha20-Poly1305, BLAKE3, Argon2id and the cryptography in Myelin's own code are outside of such a module. FIPS mode (crypto.isFips) refuses them and runs on the provider with approved algorithms, but the key derivation of Noise has no approval of its own.",
     controls: [
       control(
         '7.4',

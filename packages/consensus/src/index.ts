@@ -181,6 +181,7 @@ export {
 } from './store/commands.ts'
 export { CoordinationStore, type StoreEvent } from './store/coordination-store.ts'
 export { castVote, countOut, countVotes, type StoredDecision } from './store/decision.ts'
+export { type GrantChange, type GrantList, isGrantName } from './store/grant-lists.ts'
 export { type KeyChange, type KeyValue, type KeyValues, memoryValues } from './store/key-values.ts'
 export { recoveredReplica, replayedStore } from './store/recovered-store.ts'
 export { SharedStore, type SharedStoreParts } from './store/shared-store.ts'

@@ -113,6 +113,13 @@ export const keysPerBlock = 512
 /** Bytes of one member's locks and open proposals there, and again of its decisions that are kept. */
 export const memberBytesMax = 8 * mib
 
+/** Characters of the name of a list of grants, and of an agent in it. */
+export const grantNameLengthMax = 64
+/** Lists of grants that one member can create. */
+export const grantListsOfMemberMax = 16
+/** Agents in all lists that one member has created. They take about 1 MiB of a snapshot. */
+export const grantsOfMemberMax = 16_384
+
 /** What a lock or decision counts for at least, which bounds their number. */
 export const termBytesMin = 2 * kib
 

@@ -245,3 +245,48 @@ test('no command throws, or makes a copy differ from one that was restored', () 
   for (const whole of [null, 5, [], 'x'])
     assert.equal(decodeResult(new CoordinationStore().apply(encodeMsgpack(whole), 1)).isDone, false)
 })
+
+const lab = { op: 'grants', name: 'lab' }
+const grant = { ...lab, action: 'grant', agent: 'x', capabilities: 3 }
+
+test('grants are an unknown command until enough members know them, and stay from then on', () => {
+  for (const version of [undefined, 1, 2]) {
+    const [log, other] = [new Log(version), new Log(version)]
+    assert.deepEqual(log.send('a', { ...lab, action: 'create' }), other.send('a', { op: 'later' }))
+    assert.deepEqual(log.store.snapshot(), other.store.snapshot())
+  }
+  const log = new Log(3)
+  log.send('a', { ...lab, action: 'create' })
+  log.send('a', grant)
+  const copy = new Log(1)
+  copy.store.restore(log.store.snapshot())
+  assert.deepEqual(copy.store.snapshot(), log.store.snapshot())
+  copy.send('a', { ...grant, action: 'withdraw', capabilities: 1 })
+  assert.deepEqual(copy.store.grants('lab')?.masks, new Map([['x', 2]]))
+})
+
+test('only the owner changes grants, and only with sound fields', () => {
+  const log = new Log(3)
+  assert.equal(log.send('stranger', { ...lab, action: 'create' }).isDone, false)
+  log.send('a', { ...lab, action: 'create' })
+  log.send('a', grant)
+  const before = log.store.snapshot()
+  for (const action of ['create', 'grant', 'withdraw', 'hand-over'])
+    assert.equal(log.send('d', { ...grant, action, agent: 'd', by: 'a' }).isDone, false)
+  const masks = [-1, 0.5, 2 ** 32, '4', null].map((capabilities) => ({ capabilities }))
+  const names = ['', 'x'.repeat(65), 7, ['x']].flatMap((name) => [{ name }, { agent: name }])
+  for (const wrong of [...masks, ...names, { action: 'drop' }])
+    assert.equal(log.send('a', { ...grant, ...wrong }).isDone, false)
+  assert.deepEqual(log.store.snapshot(), before)
+})
+
+test('a member fills only its own room for grants', { tags: ['slow'] }, () => {
+  const log = new Log(3)
+  const create = (by: string, name: string) => log.send(by, { ...lab, name, action: 'create' })
+  for (let i = 0; i < 16; i += 1) assert.ok(create('d', `d${i}`).isDone)
+  assert.ok(create('d', 'more').isFull)
+  const add = (i: number) => log.send('d', { ...grant, name: `d${i % 16}`, agent: `${i}` })
+  for (let i = 0; i < 16_384; i += 1) assert.ok(add(i).isDone)
+  assert.ok(add(16_384).isFull)
+  assert.ok(add(0).isDone && create('a', 'lab').isDone && log.send('a', grant).isDone)
+})

@@ -7,6 +7,10 @@ import { MyelinError } from '@myelin/base'
 export type CryptoErrorCode =
   /** OpenSSL has failed although it cannot: there is no memory, or it is another library. */
   | 'CRYPTO_ENGINE'
+  /** The process runs in FIPS mode, which does not have the algorithm. */
+  | 'CRYPTO_FIPS'
+  /** No FIPS provider is in use, or it has failed a self-test. */
+  | 'CRYPTO_FIPS_PROVIDER'
   /**
    * The key has the right length, but the algorithm refuses it (a low-order point, a zero scalar).
    */

@@ -44,6 +44,7 @@ export {
 export { type AeadRaceOptions, fasterAead } from './ciphers/aead-choice.ts'
 export { addChaCha20 } from './ciphers/chacha-stream.ts'
 export { CryptoError, type CryptoErrorCode } from './errors.ts'
+export { isFipsMode, refuseInFipsMode } from './fips-mode.ts'
 export { blake3, blake3DeriveKey, blake3Keyed } from './hashes/blake3.ts'
 export {
   blake2b,
@@ -55,6 +56,7 @@ export {
   hkdfExtract,
   hmac,
   type PassphraseOptions,
+  pbkdf2,
   sha3,
   sha256,
   sha512,
@@ -101,6 +103,9 @@ export {
   noiseMessageBytesMax,
   noiseNonceMax,
   noisePskBytes,
+  pbkdf2IterationsMax,
+  pbkdf2IterationsMin,
+  pbkdf2SaltBytesMin,
   x25519Bytes,
   xWingCiphertextBytes,
   xWingPublicBytes,
@@ -156,6 +161,7 @@ export {
   MlKem768PublicKey,
 } from './public-keys/mlkem.ts'
 export { isAcceptableP256, P256KeyPair, verifyEcdsaP256 } from './public-keys/p256.ts'
+export { isP256Static, P256StaticKey, p256PointOf } from './public-keys/p256-static.ts'
 export { isAcceptableX25519, X25519KeyPair } from './public-keys/x25519.ts'
 export { encapsulateXWing, XWingKeyPair } from './public-keys/xwing.ts'
 export { equalConstantTime } from './secrets/equal.ts'

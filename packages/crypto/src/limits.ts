@@ -75,3 +75,9 @@ assert(
 export const secretSlabBytes = 64 * 1024
 /** Longer secrets are in ordinary memory. None of them lives long. */
 export const secretArrayBytesMax = 4096
+
+/** The least that NIST SP 800-132 §5.1 and §5.2 allow for PBKDF2. */
+export const pbkdf2SaltBytesMin = 16
+export const pbkdf2IterationsMin = 1000
+/** A file that asks for more would block the process for many seconds. */
+export const pbkdf2IterationsMax = 10_000_000

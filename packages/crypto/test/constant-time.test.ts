@@ -52,7 +52,7 @@ test('the comparison of secrets is OpenSSL’s outside of browsers, and the only
 test('challenges and proven keys are compared in constant time', () => {
   const uses = linesWith(/equalConstantTime\(/).join('\n')
   assert.match(uses, /handshake\.ts: if \(!equalConstantTime\(answer, this\.#progress\.challenge\)/)
-  assert.match(uses, /!equalConstantTime\(record\.staticKey, provenStaticKey\)/)
+  assert.match(uses, /curves\.ts: .*equalConstantTime\(named, proved\)/)
 })
 
 /** What is compared byte by byte, and why nobody can learn a secret from its time. */
@@ -65,6 +65,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'packages/authority/src/issuing/issuance.ts': 'public keys',
   'packages/authority/src/issuing/issuer-maker.ts': 'public keys',
   'packages/authority/src/server/enrolment-routes.ts': 'certificates',
+  'packages/browser/src/embedded/host-home.ts': 'public keys',
   'packages/bridges/src/mqtt-inbox.ts': 'a message and its repetition, both from the broker',
   'packages/browser/src/home/mail-journal.ts': 'the id of the own store',
   'packages/consensus/src/pbft/members-command.ts': 'the mark of a command',
@@ -127,6 +128,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'packages/assistants/src/feature/directory/directory.ts': 'two rosters of one machine',
   'packages/engines/src/key-values/etcd-write.ts': 'a value that this agent has sent to etcd',
   'packages/dtn/src/feature/radios/advertisements.ts': 'what everyone in range hears',
+  'packages/crypto/src/public-keys/frost.ts': 'the points of a proof that all members get',
   'packages/claims/src/feature/claim-register.ts': 'claims, which all members get',
   'packages/dtn/src/feature/contacts/bundle-tls.ts': 'the name of a node in its certificate',
   'packages/htx/src/feature/incoming-bytes.ts':
@@ -135,6 +137,8 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'packages/fabric/src/relay/wrapped-mail.ts': 'a public key',
   'packages/privacy/src/betanet/vouchers.ts': 'the ids of public keys',
   'packages/dark/src/address.ts': 'checksums of public keys',
+  'packages/credentials/src/feature/visit.ts': 'the hash of a public key',
+  'packages/authority/src/anonymous/credential-desk.ts': 'certificates of issuers',
   'packages/privacy/src/sphinx/ntor.ts': 'the id and the public key of a relay',
   'packages/htx/src/tls/server-choice.ts': 'the fields of a ServerHello, which is not encrypted',
   'packages/session/src/handshake/newest-records.ts': 'public keys',

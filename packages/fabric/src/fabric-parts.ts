@@ -217,10 +217,14 @@ export async function shutDown(
   const drain = { clock, timeoutMs: drainMs, what: 'the drain' }
   await withDeadline(dispatcher.idle(), drain).catch(() => {})
   works.deliveryReceiver.flush()
-  await mailbox.close()
-  await works.datagrams.close()
-  const links = connections.links.all()
-  await Promise.all(links.map((link) => closeWhenSent(link, clock, endMs)))
-  dispatcher.close()
-  works.subscriptions.close()
+  try {
+    await mailbox.close()
+  } finally {
+    // Also after its store has failed: peers would go on sending their mail into these sessions.
+    await works.datagrams.close()
+    const links = connections.links.all()
+    await Promise.all(links.map((link) => closeWhenSent(link, clock, endMs)))
+    dispatcher.close()
+    works.subscriptions.close()
+  }
 }

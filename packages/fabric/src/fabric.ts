@@ -160,6 +160,11 @@ export class Fabric implements Agent {
     else this.#parts.dispatcher.dispatchTo(to.handler, message, { from, gate, about: to.about })
   }
 
+  /** Does the same for a stream. */
+  receiveStream(stream: SessionStream, from: AgentId, gate: Gate): void {
+    this.#parts.dispatcher.dispatchStream(stream, from, gate)
+  }
+
   get datagramAddresses(): readonly string[] {
     return this.#parts.datagrams.addresses
   }

@@ -168,6 +168,8 @@ export interface Feature<
   readonly messageTypes?: readonly (string | DeclaredType | LazyType)[]
   /** Types that the feature registers by itself. Like the others, programs at the door cannot use them. */
   readonly reservedTypes?: readonly string[]
+  /** Loads its pure protocol, which the linter tries in memory. */
+  protocol?(): Promise<object>
   readonly stores?: readonly FeatureStore[]
   /** Makes a restored home safe to use. Returns what its owner still has to do, in sentences. */
   restore?(restoring: Restoring): Promise<readonly string[]> | readonly string[]

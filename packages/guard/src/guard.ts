@@ -2,7 +2,7 @@
 // restricted. Every session gets a gate.
 
 import { type Clock, describeError, RecentMap, type Result } from '@myelin/base'
-import type { AgentId } from '@myelin/identity'
+import type { AgentId, CapabilityMask } from '@myelin/identity'
 import { Allowance, type Rates } from './allowance.ts'
 import { type Explanation, explainPolicy } from './explanation.ts'
 import { Gate, type Meters } from './gate.ts'
@@ -162,6 +162,11 @@ export class Guard {
    */
   permits(agent: AgentId, grant: Grant, type: string): boolean {
     return this.#book.judge(this.#book.rightsOf(agent, grant), 'sends', type) === 'allowed'
+  }
+
+  /** The capabilities that a type needs, by its registration and the rules. */
+  required(type: string): CapabilityMask {
+    return this.#book.required(type)
   }
 
   /** Explains step by step what the roles of a peer allow for a type that it sends. */

@@ -46,6 +46,8 @@ export type CertificateFinding =
       readonly capabilities: CapabilityMask
       /** Unix time in ms. */
       readonly expiresMs: number
+      /** Set if its authority has verified evidence of trusted hardware. */
+      readonly isAttested?: true
     }
 
 /**
@@ -64,6 +66,8 @@ export interface PeerFacts {
   readonly certificate: CertificateFinding
   /** The roles of agents that are trusted only because of their certificate. */
   readonly certifiedRoles: readonly string[]
+  /** Roles that it does not get, whatever gives them: those for attested agents, unless it is one. */
+  readonly withheldRoles?: readonly string[] | undefined
   /** Whether an access token gives it any rights now. */
   readonly hasLoan: boolean
 }
@@ -106,7 +110,11 @@ export function judgePeer(facts: PeerFacts, engine?: (grant: Grant) => boolean):
   if (certificate.state === 'missing') return refused('certificate', 'certificate_missing')
   if (certificate.state === 'refused') return refused('certificate', certificate.fault)
   const { capabilities, expiresMs } = certificate.state === 'valid' ? certificate : noCertificate
-  const grant = { roles: voucher.roles, capabilities, expiresMs }
+  const { withheldRoles: withheld } = facts
+  const roles = withheld?.length
+    ? voucher.roles.filter((role) => !withheld.includes(role))
+    : voucher.roles
+  const grant = { roles, capabilities, expiresMs }
   if (engine?.(grant) === false) return refused('engine', 'engine_denied')
   return { isAdmitted: true, by: voucher.by, ...grant }
 }

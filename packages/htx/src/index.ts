@@ -19,6 +19,7 @@ export {
 } from './protocol/frame-layouts.ts'
 export type { HtxHandshakeConfig } from './protocol/handshake.ts'
 export { IdlePadding, type IdlePaddingParts } from './protocol/idle-padding.ts'
+export { isKeySpent } from './protocol/inner-keys.ts'
 export { drawPriority, PingSchedule, type PingScheduleParts } from './protocol/ping-schedule.ts'
 export type { HtxProfileName } from './protocol/profiles.ts'
 export {

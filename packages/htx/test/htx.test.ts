@@ -111,7 +111,7 @@ test('a connection ends at the first frame that was changed', () => {
   verifies('R293')
   let isChanging = false
   const changed = (chunk: Uint8Array) =>
-    isChanging && chunk.length > 100 ? chunk.with(10, 0) : chunk
+    isChanging && chunk.length > 100 ? chunk.with(10, (chunk[10] ?? 0) ^ 1) : chunk
   const { client, server, run } = connect({ changed })
   isChanging = true
   client.session.send(client.session.openStream(), bytes(100))

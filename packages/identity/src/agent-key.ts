@@ -1,9 +1,15 @@
 // The keys of one agent: the Ed25519 key that is its identity, and the X25519 static key for
 // handshakes. They are separate so that the first can stay in a hardware module and the second can
-// be replaced.
+// be replaced. In FIPS mode the static key is a `P256StaticKey`.
 
 import type { Random } from '@myelin/base'
-import { decodeSpki, Ed25519KeyPair, X25519KeyPair } from '@myelin/crypto'
+import {
+  decodeSpki,
+  Ed25519KeyPair,
+  isFipsMode,
+  P256StaticKey,
+  X25519KeyPair,
+} from '@myelin/crypto'
 import { type AgentId, agentIdOf } from './agent-id.ts'
 import { IdentityError } from './errors.ts'
 import type { SigningKey } from './keys/signing-key.ts'
@@ -25,6 +31,11 @@ export interface AgentSigner {
   sign(message: Uint8Array): Uint8Array
 }
 
+/** The class of this process's static keys. */
+export function staticKeyKind(): Pick<typeof X25519KeyPair, 'generate' | 'fromSecret'> {
+  return isFipsMode() ? P256StaticKey : X25519KeyPair
+}
+
 /** The keys of an agent in memory. Disposing wipes both. */
 export class AgentKeys implements AgentIdentity, AgentSigner, Disposable {
   readonly agent: AgentId
@@ -41,7 +52,7 @@ export class AgentKeys implements AgentIdentity, AgentSigner, Disposable {
 
   /** Generates both keys. */
   static generate(random: Random): AgentKeys {
-    return new AgentKeys(Ed25519KeyPair.generate(random), X25519KeyPair.generate(random))
+    return new AgentKeys(Ed25519KeyPair.generate(random), staticKeyKind().generate(random))
   }
 
   sign(message: Uint8Array): Uint8Array {
@@ -53,7 +64,7 @@ export class AgentKeys implements AgentIdentity, AgentSigner, Disposable {
    * them together.
    */
   withStaticKey(random: Random): AgentKeys {
-    return new AgentKeys(this.#signing, X25519KeyPair.generate(random))
+    return new AgentKeys(this.#signing, staticKeyKind().generate(random))
   }
 
   /** Returns the two 32-byte secrets, for encryption in a key file. The caller wipes them. */

@@ -102,6 +102,7 @@ export {
   verifyEnvelopeApart,
 } from './mail/signed-envelope.ts'
 export { type BatchClaim, claimOfBatch, VerifiedBatches } from './mail/verified-batches.ts'
+export { isP256Companion, type P256Companion, prepareP256Companion } from './p256-companion.ts'
 export {
   checkPeerRecordTime,
   createPeerRecord,

@@ -3,8 +3,9 @@
 // atomically with mode 0600.
 
 import { concatBytes, type Random, type Store, utf8Encode } from '@myelin/base'
-import { Ed25519KeyPair, wipe, X25519KeyPair } from '@myelin/crypto'
-import { AgentKeys } from './agent-key.ts'
+import { Ed25519KeyPair, isFipsMode, isP256Static, wipe } from '@myelin/crypto'
+import { AgentKeys, staticKeyKind } from './agent-key.ts'
+import { IdentityError } from './errors.ts'
 import {
   type KeyDocument,
   keyFileError,
@@ -20,6 +21,8 @@ const seedBytes = 32
 
 interface AgentKeyDocument extends KeyDocument {
   readonly agent: string
+  /** The static key is one of P-256. */
+  readonly isFips?: true
 }
 
 /** Where the key file is, and how it is protected. */
@@ -48,7 +51,8 @@ export async function saveAgentKeys(
   try {
     const { agent } = keys
     const sealed = sealSecret(secrets, { passphrase, random, associatedData: utf8Encode(agent) })
-    const document: AgentKeyDocument = { format: formatName, version: 1, agent, ...sealed }
+    const mode = isP256Static(keys.staticKey.publicKey) ? ({ isFips: true } as const) : {}
+    const document: AgentKeyDocument = { format: formatName, version: 1, agent, ...mode, ...sealed }
     await writeKeyDocument(store, path, document, { isNew })
   } finally {
     wipe(seed)
@@ -67,14 +71,23 @@ export async function loadAgentKeys(options: KeyFileOptions): Promise<AgentKeys 
   if (file === undefined) return undefined
   const { agent } = file
   if (typeof agent !== 'string') throw keyFileError(path, 'it does not name an agent')
+  requireSameMode(file.isFips === true, path)
   const secrets = unsealDocument(file, { path, passphrase, associatedData: utf8Encode(agent) })
   try {
     if (secrets.length !== 2 * seedBytes) throw keyFileError(path, '"secrets" has the wrong length')
     const signing = Ed25519KeyPair.fromSeed(secrets.slice(0, seedBytes))
-    const keys = new AgentKeys(signing, X25519KeyPair.fromSecret(secrets.slice(seedBytes)))
+    const keys = new AgentKeys(signing, staticKeyKind().fromSecret(secrets.slice(seedBytes)))
     if (keys.agent !== agent) throw keyFileError(path, 'its agent id does not belong to its key')
     return keys
   } finally {
     wipe(secrets)
   }
+}
+
+function requireSameMode(isFips: boolean, path: string): void {
+  if (isFips === isFipsMode()) return
+  const message = isFips
+    ? `${path} belongs to an agent in FIPS mode; start Node.js with its FIPS provider, as docs/guides/fips.md shows`
+    : `${path} holds an X25519 key, which FIPS mode does not have; create another agent with "myelin init --fips"`
+  throw new IdentityError('IDENTITY_KEY_FILE', message, { kind: 'usage' })
 }

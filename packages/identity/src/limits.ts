@@ -136,3 +136,6 @@ assert(
   Math.ceil(mailKeyRetentionMs / mailKeyPeriodMs) + 1 <= mailKeysMax,
   'no mail key is deleted too early',
 )
+
+/** Iterations of PBKDF2-HMAC-SHA-256 for a new key file in FIPS mode. */
+export const passphraseIterations = 600_000

@@ -121,7 +121,7 @@ test('what goes wrong is named, with the mend, and without the token', async () 
     )
     assert.equal(error.code, code)
     assert.match(error.message, message)
-    assert.doesNotMatch(inspect(error, { depth: 9, showHidden: true }), /7391/)
+    assert.doesNotMatch(inspect(error, { depth: 9, showHidden: true }), /wrong-token/)
   }
 })
 

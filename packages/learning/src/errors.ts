@@ -7,6 +7,7 @@ import { type ErrorDetails, MyelinError } from '@myelin/base'
 export type LearningErrorCode =
   | 'LEARNING_AVERAGE_EMPTY'
   | 'LEARNING_DATASET_INVALID'
+  | 'LEARNING_GPU_FAILED'
   | 'LEARNING_OPTION_INVALID'
   | 'LEARNING_SHAPE_INVALID'
   | 'LEARNING_SWARM_FAILED'

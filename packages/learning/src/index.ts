@@ -139,6 +139,8 @@ export {
   swarmModel,
   testDigits,
 } from './plan.ts'
+export { type Prio3Choice, Prio3Gpu, type Prio3GpuOptions } from './prio3/engines/prio3-gpu.ts'
+export type { Prio3Engine } from './prio3/engines/program.ts'
 export {
   Prio3SumVec,
   type ReportFault,

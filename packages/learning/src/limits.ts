@@ -114,6 +114,16 @@ export const uploadsMax = 4_096
 export const uploadValuesMax = 2 ** 20
 /** The most values of all uploads that the second server keeps for a round. They take about a gigabyte. */
 export const uploadValuesHeldMax = 2 ** 25
+/** The most memory of Prio3's WebAssembly, in pages of 64 KiB, so that every address is a positive 32-bit number. */
+export const programPagesMax = 2 ** 15
+/** Prio3 keeps so much wiped memory for its next call, for each field. More is given back. */
+export const programBytesKeptMax = 2 ** 24
+/** A GPU is used if it needs less than this share of the processor's time. Less of a gain may be chance. */
+export const gpuTimeShareMax = 0.8
+/** A GPU that takes longer to open, or for one program, is given up. */
+export const gpuAnswerMsMax = 20_000
+/** So many sizes of programs are measured. Further ones run on the processor. */
+export const gpuSizesMax = 16
 /** How much an upload can change one weight. */
 export const uploadRange = 0.15
 /** The most members of one secure aggregation. */

@@ -18,6 +18,7 @@ import { farewellKind } from './farewell.ts'
 import { digitClasses } from './limits.ts'
 import { encodeSum, sumEncoding } from './noisy-updates.ts'
 import { swarmModel } from './plan.ts'
+import type { Prio3Engine } from './prio3/engines/program.ts'
 import { isGradientTask } from './privacy/gradient-request.ts'
 import type { PrivacyBudget } from './privacy/ledger.ts'
 import { ReceiptChecker } from './receipts/receipt-checker.ts'
@@ -53,6 +54,8 @@ export interface SwarmWorkerOptions {
   readonly privacy?: WorkerPrivacy | undefined
   /** In rounds with two servers, the only second one for which the worker splits its updates. */
   readonly secondServer?: AgentId | undefined
+  /** In rounds with two servers, computes the proofs of the updates: a `Prio3Gpu`, which you dispose of. */
+  readonly gpu?: Prio3Engine | undefined
   /** What may become known about one example of this worker. It ends at a task that would tell more. */
   readonly budget?: PrivacyBudget | undefined
   /**
@@ -207,7 +210,7 @@ async function trainedUpdate(
   const { loss, accuracy } = trained.report
   const update = {
     ...{ examples, shapes: [[weights.length]] },
-    ...encodeUpdate(trained, parameters, options),
+    ...(await encodeUpdate(trained, parameters, options)),
   }
   // Loss and accuracy say something about the examples, so a task that hides these does not report them.
   const isHiding = parameters.noise !== undefined || parameters.upload !== undefined

@@ -1,22 +1,17 @@
 // How a worker writes its update: as weights, as a compressed change, or in two halves for two servers. The
 // task says which.
 
-import type { Random } from '@myelin/base'
-import type { AgentId } from '@myelin/identity'
 import type { NeuralUpdate } from '@myelin/wire'
 import type { ErrorFeedback } from './compression/error-feedback.ts'
 import { weightsToBytes } from './federated.ts'
 import type { TrainedTask } from './shard-trainer.ts'
 import type { TaskParameters } from './task.ts'
 import { halvedEncoding } from './two-servers/messages.ts'
-import { protectChange } from './two-servers/upload.ts'
+import { protectChange, type UploadParts } from './two-servers/upload.ts'
 
 /** What the encoder needs of a worker. */
-export interface UpdateEncoderParts {
+export interface UpdateEncoderParts extends UploadParts {
   readonly feedback: ErrorFeedback
-  readonly random: Random
-  /** The only second server that the worker accepts. */
-  readonly secondServer?: AgentId | undefined
 }
 
 /** The fields of a `neural-update` that depend on the encoding. */
@@ -26,15 +21,15 @@ export interface EncodedUpdate extends Pick<NeuralUpdate, 'kind' | 'encoding' | 
 }
 
 /** Encodes the update as the task asks. */
-export function encodeUpdate(
+export async function encodeUpdate(
   { task, before, update }: TrainedTask,
   { upload }: TaskParameters,
-  { feedback, random, secondServer }: UpdateEncoderParts,
-): EncodedUpdate {
+  { feedback, random, secondServer, gpu }: UpdateEncoderParts,
+): Promise<EncodedUpdate> {
   const { weights: after } = update
   if (typeof upload === 'string') {
     const change = after.map((weight, at) => weight - before[at]!)
-    const data = protectChange(change, upload, { random, secondServer })
+    const data = await protectChange(change, upload, { random, secondServer, gpu })
     return { kind: 'delta', encoding: halvedEncoding, data }
   }
   const { compression, shape, model } = task

@@ -12,6 +12,7 @@ test('the package exports these values and no others', () => {
     'FederatedRound',
     'FederatedSession',
     'LearningError',
+    'Prio3Gpu',
     'Prio3SumVec',
     'PrivacyLedger',
     'RemoteStage',

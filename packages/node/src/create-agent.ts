@@ -7,7 +7,7 @@ import type { AnyFeature, Group, GroupMembers, PartialValueOf } from '@myelin/fe
 import type { AgentId } from '@myelin/identity'
 import type { Candidate, SessionEnvironment } from '@myelin/session'
 import { transports } from '@myelin/transport'
-import { environmentOf } from './agent/agent-environment.ts'
+import { environmentOf, schemesOf } from './agent/agent-environment.ts'
 import type { AgentMembers } from './agent/agent-members.ts'
 import { punchesHoles } from './agent/agent-nat.ts'
 import { configurationOf } from './agent/agent-options.ts'
@@ -17,6 +17,7 @@ import { ConfiguredAgent } from './agent/configured-agent.ts'
 import { containFaults } from './agent/contained-faults.ts'
 import type { CreateAgentOptions } from './agent/create-options.ts'
 import { withEarlierNames } from './agent/earlier-names.ts'
+import { checkFipsMode } from './agent/fips-start.ts'
 import type { NodeAgent } from './agent/node-agent.ts'
 import { startAgent } from './agent/start-agent.ts'
 import { openOwnControl } from './control/own-control.ts'
@@ -51,6 +52,8 @@ export async function createAgent(options: CreateAgentOptions = {}): Promise<Nod
   const { passphrase } = options
   const { clock, log } = containFaults(options.clock ?? systemClock, logger)
   const settings = configurationOf(options)
+  checkFipsMode(settings.configuration.crypto.isFips, options)
+  const schemes = await schemesOf(settings.configuration, options)
   // If anything fails from here on, nothing stays open.
   await using opened = new AsyncDisposableStack()
   const creation = { ...settings, options, clock, random, logger, log, opened, agent: () => agent }
@@ -60,7 +63,7 @@ export async function createAgent(options: CreateAgentOptions = {}): Promise<Nod
     await openAgentLibp2p({ ...creation, ...belongings, passphrase, admits }),
   )
   const { judge } = belongings.access
-  const environment = environmentOf({ ...creation, ...belongings, judge })
+  const environment = environmentOf({ ...creation, ...belongings, judge, schemes })
   opened.defer(() => environment.resumptions?.clear())
   const introductions = new Introductions({
     agent: () => agent,
@@ -104,6 +107,7 @@ export async function createAgent(options: CreateAgentOptions = {}): Promise<Nod
     ...creation,
     ...belongings,
     passphrase,
+    environment,
     underlay: own?.underlay,
     features: featureList(options.features),
     isolation,

@@ -77,6 +77,14 @@ export {
   wantsColour,
 } from '@myelin/logs'
 export type {
+  AgentScores,
+  ChallengeOptions,
+  ChallengeProgress,
+  ModelCommitment,
+  ProvedScore,
+  VerifiedProof,
+} from '@myelin/scores/feature'
+export type {
   AgentVaults,
   JoinVaultOptions,
   ListedVault,
@@ -94,6 +102,7 @@ export {
   type SignedEvidence,
   verifyEvidence,
 } from './agent/evidence.ts'
+export { checkFipsMode, type FipsReport } from './agent/fips-start.ts'
 export { inMesh } from './agent/in-mesh.ts'
 export type { JoinOptions, JoinTokenOptions } from './agent/joining.ts'
 export type { NodeAgent } from './agent/node-agent.ts'
@@ -138,7 +147,7 @@ export { parseYaml } from './configuration/yaml.ts'
 export { controlAddress } from './control/control-address.ts'
 export { type Control, connectControl } from './control/control-client.ts'
 export type { ControlHeard } from './control/control-listeners.ts'
-export type { ControlDeadLetter, ControlMail, ControlReceipt } from './control/control-mail.ts'
+export type { ControlDeadLetter, ControlMail } from './control/control-mail.ts'
 export type { ControlParts } from './control/control-parts.ts'
 export type {
   ControlInvitation,
@@ -149,6 +158,7 @@ export type {
   ControlStatus,
   ControlTrust,
 } from './control/control-protocol.ts'
+export type { ControlReceipt } from './control/control-receipt.ts'
 export {
   type ControlServer,
   localControl,

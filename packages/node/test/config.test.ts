@@ -128,7 +128,7 @@ test('one load reports the faults of all sources, each with place, problem and m
     'log.formt: is not a setting; expected log.format (file a.toml)',
     'request.timeoutMs: "soon" is not allowed; expected a whole number of ms from 1 to 86400000 (file a.toml)',
     'limits: 7 is not a group of settings; expected a table (file a.toml)',
-    'session.ciphers: item 1, "rc4", is not allowed; expected a list of chacha20-poly1305+aes-256-gcm, aes-256-gcm, chacha20-poly1305, not empty, without duplicates (file a.toml)',
+    'session.ciphers: item 1, "rc4", is not allowed; expected a list of chacha20-poly1305+aes-256-gcm, aes-256-gcm, chacha20-poly1305, aes-256-gcm+blake3, own, not empty, without duplicates (file a.toml)',
     'session.requireHybrid: "maybe" is not allowed; expected true or false (file a.toml)',
     'MYELIN_LOG__LEVLE: is not a setting; expected MYELIN_LOG__LEVEL (environment MYELIN_LOG__LEVLE)',
     'shutdown.drainMs: -1 is out of range; expected a whole number of ms from 0 to 3600000 (environment MYELIN_SHUTDOWN__DRAIN_MS)',
@@ -266,6 +266,8 @@ test('the type of the configuration follows from the settings', () => {
   const level: 'trace' | 'debug' | 'info' | 'warn' | 'error' = value.log.level
   const ciphers: readonly (
     | 'aes-256-gcm'
+    | 'aes-256-gcm+blake3'
+    | 'own'
     | 'chacha20-poly1305'
     | 'chacha20-poly1305+aes-256-gcm'
   )[] = value.session.ciphers

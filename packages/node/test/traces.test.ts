@@ -60,7 +60,7 @@ test("one trace leads from a person's answer to what the assistant elsewhere doe
     await eventually(async () =>
       (await human.overview()).assistants.some(({ address }) => address === 'reviewer@server'),
     )
-    await human.write({ to: 'reviewer@server', text: 'The secret is 4711.' })
+    await human.write({ to: 'reviewer@server', text: 'The secret is marzipan.' })
     const { letters } = await reviewer.wait({ waitMs: 10_000 })
     const ids = letters.map(({ id }) => id)
     await reviewer.read(ids)
@@ -96,7 +96,7 @@ test("one trace leads from a person's answer to what the assistant elsewhere doe
     const value = JSON.stringify({ stringValue: name.split(' ')[0] })
     assert.ok(attributes.includes(`"messaging.operation.name","value":${value}`), name)
   }
-  assert.doesNotMatch(JSON.stringify(spans), /4711/)
+  assert.doesNotMatch(JSON.stringify(spans), /marzipan/)
 })
 
 test('a job is one trace, from its submitter through each attempt to the jobs that it submits', {

@@ -52,11 +52,14 @@ const common = [
 /** It takes bundles, whose mail then comes by the way of all bundles. bitchat.e2e.test.ts tries who may bring them. */
 const radio = 'dtn/src/feature/radios/agent-radio.ts'
 
+/** A visitor has no id that a state could belong to. visits.e2e.test.ts tries what its credential, roles and the policy let in. */
+const visits = ['credentials/src/feature/visit.ts', 'credentials/src/feature/visitor.ts']
+
 test('whatever hands messages to the program belongs to a way that is tried', () => {
   const folder = join(root, 'packages')
   const found = globSync('*/src/**/*.ts', { cwd: folder }).filter(
     (path) => !path.startsWith('guard/') && door.test(readFileSync(join(folder, path), 'utf8')),
   )
-  const known = new Set([...common, radio, ...ways.flatMap(({ doors }) => doors)])
+  const known = new Set([...common, radio, ...visits, ...ways.flatMap(({ doors }) => doors)])
   assert.deepEqual(found.toSorted(), [...known].toSorted())
 })

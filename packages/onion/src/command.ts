@@ -13,6 +13,7 @@ import { contentBytesAt } from './layer.ts'
  * - `attend`: wait here for callers of a dark domain. Each comes as an `introduce`.
  * - `meet`, `join`: wait here for a domain, and meet a caller that waits. From then on, cells pass between them.
  * - `done`: the last wish was fulfilled.
+ * - `visit`: like `connect`, but to where that agent takes anonymous visitors.
  */
 export const commandKinds = [
   'extend',
@@ -30,6 +31,7 @@ export const commandKinds = [
   'meet',
   'join',
   'done',
+  'visit',
 ] as const
 export type CommandKind = (typeof commandKinds)[number]
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { X25519KeyPair } from '@myelin/crypto'
 import { SeededRandom, verifies } from '@myelin/testkit'
-import { sealAez } from '../src/sphinx/aez.ts'
+import { sealAez } from '../../mix/src/sphinx/aez.ts'
 import {
   answerReplyBlock,
   createReplyBlock,

@@ -50,6 +50,8 @@ export const closeCodes = {
   SESSION_CERTIFICATE: 34,
   SESSION_CERTIFICATE_EXPIRED: 35,
   SESSION_CERTIFICATE_REVOKED: 36,
+  SESSION_POST_QUANTUM_PROOF: 37,
+  SESSION_POST_QUANTUM_KEY: 38,
 
   /** The connection below the session was lost. */
   SESSION_LOST: 0,
@@ -140,6 +142,8 @@ export const explanations: Readonly<Partial<Record<SessionErrorCode, string>>> =
     'the peer does not accept the certificate; use one from an authority that it trusts',
   SESSION_CERTIFICATE_EXPIRED: 'the certificate has expired; renew it',
   SESSION_CERTIFICATE_REVOKED: 'the certificate was revoked by its authority',
+  SESSION_POST_QUANTUM_PROOF: 'the proof of a post-quantum key is not valid',
+  SESSION_POST_QUANTUM_KEY: 'the required post-quantum key was not proved',
   SESSION_LOST: 'the connection was lost',
 }
 

@@ -75,11 +75,11 @@ async function dialEarly(
 ): Promise<Session> {
   const { clock, handshakeTimeoutMs: timeoutMs } = environment
   const { early, signal } = options
-  const { peer, credentials } = ticket
+  const { peer, credentials, postQuantumKey } = ticket
   const { remoteAddress } = stream
   const decide = async () => {
     const candidate = { peer, credentials, token: undefined, isInitiator: true, remoteAddress }
-    const admission = await environment.authorize(candidate)
+    const admission = await environment.authorize({ ...candidate, postQuantumKey })
     return admission.isAdmitted && early.isAllowed(admission) ? admission : undefined
   }
   // Without a decision in favour, the usual handshake follows, which reports the reason.
@@ -133,6 +133,7 @@ function contextOf(
   return {
     keys,
     record: environment.record(),
+    companion: environment.companion,
     certificates: environment.credentials?.()?.encoded,
     abilities: { ...abilities, extensions },
     requireHybrid,
@@ -142,6 +143,7 @@ function contextOf(
     random,
     channelBinding,
     resumptions,
+    proofs: environment.postQuantum && { own: environment.postQuantum() },
   }
 }
 

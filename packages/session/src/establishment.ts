@@ -6,15 +6,17 @@ import { describeError, hexEncode, type Timer } from '@myelin/base'
 import { concealFields, wipe } from '@myelin/crypto'
 import type { ByteStream } from '@myelin/transport'
 import { encodePacket, type PacketFault } from '@myelin/wire'
-import { Mover, RoamingStream } from '#platform'
+import { beginProof, Mover, RoamingStream } from '#platform'
 import { Connection, type Phase } from './connection.ts'
 import { refusal, SessionError, type SessionErrorCode } from './errors.ts'
 import { decodeAlert, encodeAlert } from './handshake/alert.ts'
 import type { AwaitingAccept, AwaitingFinish, AwaitingHello } from './handshake/handshake.ts'
 import { type Established, forget, type HandshakeStep } from './handshake/handshake-steps.ts'
+import type { Unproved } from './handshake/proof-parts.ts'
 import type { AwaitingConfirmation, AwaitingResumption } from './handshake/resumed-handshake.ts'
 import { LastingSession } from './lasting-session.ts'
 import { handshakeBytesMax, helloBytesMax } from './limits.ts'
+import type { AwaitingProof } from './post-quantum/proof.ts'
 import { moveIdOf } from './roaming/move-secret.ts'
 import type { Redial } from './roaming/mover.ts'
 import type { Session } from './session.ts'
@@ -42,6 +44,7 @@ type State =
   | AwaitingFinish
   | AwaitingResumption<AwaitingAccept>
   | AwaitingConfirmation
+  | AwaitingProof
 
 export interface Start {
   readonly isInitiator: boolean
@@ -146,10 +149,10 @@ export class Establishment implements Phase {
       return
     }
     const { session } = mover
-    const { peer, credentials } = session
+    const { peer, credentials, postQuantumKey } = session
     const { remoteAddress } = stream
     const candidate = { peer, credentials, token: undefined, isInitiator: false, remoteAddress }
-    const decide = async () => await this.#environment.authorize(candidate)
+    const decide = async () => await this.#environment.authorize({ ...candidate, postQuantumKey })
     const admission = await decide().catch(() => undefined)
     const isWanted = admission?.isAdmitted === true && !this.#isSettled
     if (isWanted && continueOn(stream.line)) {
@@ -208,10 +211,29 @@ export class Establishment implements Phase {
     } else {
       this.#state = undefined
       const { established, send } = step
-      if (!this.#isInitiator) this.#admitAsResponder(established, send)
+      if (established.unproved) void this.#prove(established, established.unproved, send)
+      else if (!this.#isInitiator) this.#admitAsResponder(established, send)
       else if (established.early === undefined)
         this.#admitAsInitiator(established, send as Uint8Array)
       else this.#openEarly(established, this.#early as NonNullable<Start['early']>)
+    }
+  }
+
+  /** A side has shown a post-quantum key, so the handshake goes on until that is proved. */
+  async #prove(established: Established, unproved: Unproved, finish?: Uint8Array): Promise<void> {
+    const { peer, credentials } = established
+    const { remoteAddress } = this.#connection.stream
+    const candidate = { peer, credentials, token: undefined, isInitiator: true, remoteAddress }
+    const screen = (postQuantumKey: string | undefined) =>
+      this.#environment.authorize({ ...candidate, postQuantumKey, isProofPending: true })
+    try {
+      const nowMs = this.#environment.clock.wallMs()
+      const step = await beginProof(established, { unproved, finish, nowMs, screen })
+      if (!this.#isSettled) this.#take(step)
+      else if (step.kind === 'continue') step.next.dispose()
+    } catch (cause) {
+      forget(established)
+      this.threw(cause)
     }
   }
 
@@ -261,10 +283,10 @@ export class Establishment implements Phase {
     send?: Uint8Array,
   ): void {
     const { stream } = this.#connection
-    const { peer, credentials, token } = established
+    const { peer, credentials, token, postQuantumKey } = established
     const { remoteAddress } = stream
     const candidate = concealFields(
-      { peer, credentials, token, isInitiator: this.#isInitiator, remoteAddress },
+      { peer, credentials, token, postQuantumKey, isInitiator: this.#isInitiator, remoteAddress },
       'token',
     )
     const decide = (admission: Admission) => {

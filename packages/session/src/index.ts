@@ -88,6 +88,7 @@ export {
 export type { Established, HandshakeContext, HandshakeStep } from './handshake/handshake-steps.ts'
 export { NewestRecords, type RecordMark } from './handshake/newest-records.ts'
 export { NonceCache } from './handshake/nonce-cache.ts'
+export type { OwnBinding } from './handshake/proof-parts.ts'
 export type { AwaitingConfirmation, AwaitingResumption } from './handshake/resumed-handshake.ts'
 export type { Resumption } from './handshake/resumption-secret.ts'
 export { Resumptions, type ResumptionsOptions, type Ticket } from './handshake/resumptions.ts'
@@ -106,12 +107,22 @@ export {
   type Extension,
   type HandshakePattern,
   handshakePatterns,
+  needsScheme,
   type PlainSuite,
   protocolVersions,
+  type RecordScheme,
+  type SchemeSuite,
   type SuiteName,
   suiteCiphers,
 } from './negotiation.ts'
+export {
+  type Binding,
+  type BindingFault,
+  checkBinding,
+  signBinding,
+} from './post-quantum/binding.ts'
 export { RecordBuffers } from './records/record-buffers.ts'
+export { blake3Scheme, ownScheme } from './records/record-schemes.ts'
 export { Releases } from './releases.ts'
 export type { Redial } from './roaming/mover.ts'
 export type { SendOptions, Session, SessionStats } from './session.ts'

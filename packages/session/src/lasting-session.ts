@@ -63,6 +63,7 @@ interface Terms {
 
 interface Standing extends Pick<Admitted, 'roles' | 'capabilities' | 'expiresMs'> {
   readonly credentials: Credentials | undefined
+  readonly postQuantumKey: string | undefined
 }
 
 export class LastingSession implements SessionOwner, Phase, Beating {
@@ -101,10 +102,10 @@ export class LastingSession implements SessionOwner, Phase, Beating {
     this.#handlers = handlers
     this.#terms = termsOf(established, isInitiator)
     const { roles, capabilities, expiresMs } = admission
-    const { credentials } = established
-    const isPlain = roles.length === 0 && credentials === undefined
+    const { credentials, postQuantumKey } = established
+    const isPlain = roles.length === 0 && credentials === undefined && !postQuantumKey
     const isUnlimited = capabilities === undefined && expiresMs === undefined
-    const standing = { roles, capabilities, expiresMs, credentials }
+    const standing = { roles, capabilities, expiresMs, credentials, postQuantumKey }
     this.#standing = isPlain && isUnlimited ? undefined : standing
     const packed = peer.encoded.length > packedRecordBytesMax ? [] : [peer.encoded]
     this.#names = latin1Decode(concatBytes(established.transcript, ...packed))
@@ -154,6 +155,10 @@ export class LastingSession implements SessionOwner, Phase, Beating {
 
   get credentials(): Credentials | undefined {
     return this.#standing?.credentials
+  }
+
+  get postQuantumKey(): string | undefined {
+    return this.#standing?.postQuantumKey
   }
 
   get isOpen(): boolean {
@@ -388,6 +393,8 @@ export class LastingSession implements SessionOwner, Phase, Beating {
 const allTerms = new Map<string, Terms>()
 
 function termsOf({ agreement, pattern }: Established, isInitiator: boolean): Terms {
+  // A scheme belongs to one agent.
+  if (agreement.scheme !== undefined) return { agreement, pattern, isInitiator }
   const { version, suite, compression, isForward, extensions } = agreement
   const key = [version, suite, compression, isForward, pattern, isInitiator, extensions].join()
   let terms = allTerms.get(key)

@@ -258,3 +258,10 @@ assert(
 assert(rekeyBytes / recordBytesMax < 2 ** 24, 'keys rotate before the AEAD bound')
 assert(sendHighWaterBytes < sendQueueBytesMax, 'a sender is told to wait before it is refused')
 assert(bandwidthWaitMsMin < bandwidthBurstMs, 'no bandwidth is lost while sessions wait for it')
+
+/** Largest binding of a post-quantum key, in bytes. One of ML-DSA-87 has 8,501. */
+export const bindingBytesMax = 8_704
+/** How long a binding is valid, in ms. */
+export const bindingLifetimeMs: number = 30 * 24 * 3_600_000
+/** Bindings whose signatures need not be verified again. */
+export const bindingsRemembered = 1024

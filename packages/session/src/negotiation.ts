@@ -2,7 +2,7 @@
 // initiator offers in its order of preference and the responder chooses. The transcript covers
 // both, so removing an offer on the way breaks the handshake.
 
-import type { AeadName } from '@myelin/crypto'
+import type { Aead, AeadName } from '@myelin/crypto'
 import type { CompressionName } from '@myelin/wire'
 
 /**
@@ -24,13 +24,29 @@ export type PlainSuite = Extract<AeadName, 'chacha20-poly1305' | 'aes-256-gcm'>
  * ChaCha20-Poly1305 for short records, AES for long ones. `none` exists in shared memory only, where
  * both sides have asked for it (`isMemoryPlain`).
  */
-export type SuiteName = PlainSuite | 'chacha20-poly1305+aes-256-gcm' | 'none'
+export type SuiteName = PlainSuite | 'chacha20-poly1305+aes-256-gcm' | 'none' | SchemeSuite
+
+const schemeSuites = ['aes-256-gcm+blake3', 'own'] as const
+/** The suites that a side supports only if its abilities have their `RecordScheme`. */
+export type SchemeSuite = (typeof schemeSuites)[number]
+
+/** The cipher and key derivation of a suite. `blake3Scheme` and `ownScheme` make one. */
+export interface RecordScheme {
+  readonly suite: SchemeSuite
+  readonly cipher: Aead<string>
+  /** Derives secrets and keys of records. */
+  expand(secret: Uint8Array, label: Uint8Array, bytes: number): Uint8Array
+  /** Numbers from 128 that tell which cipher is meant. An offer has them after its compressions. */
+  readonly mark: readonly number[]
+}
 
 export const suiteNumbers: Readonly<Record<SuiteName, number>> = {
   'chacha20-poly1305': 1,
   'aes-256-gcm': 2,
   'chacha20-poly1305+aes-256-gcm': 3,
   none: 4,
+  'aes-256-gcm+blake3': 5,
+  own: 6,
 }
 
 /**
@@ -57,13 +73,15 @@ const allExtensions = Object.keys(extensionNumbers) as Extension[]
 
 /**
  * The ciphers of a suite, for short records and for long ones. Datagrams do not pass through shared
- * memory, so they are encrypted with the suite `none`, too.
+ * memory, so they are encrypted with the suite `none`, too. They never use a cipher of your own.
  */
 export const suiteCiphers: Readonly<Record<SuiteName, readonly [PlainSuite, PlainSuite]>> = {
   'chacha20-poly1305': ['chacha20-poly1305', 'chacha20-poly1305'],
   'aes-256-gcm': ['aes-256-gcm', 'aes-256-gcm'],
   'chacha20-poly1305+aes-256-gcm': ['chacha20-poly1305', 'aes-256-gcm'],
   none: ['chacha20-poly1305', 'chacha20-poly1305'],
+  'aes-256-gcm+blake3': ['aes-256-gcm', 'aes-256-gcm'],
+  own: ['chacha20-poly1305', 'chacha20-poly1305'],
 }
 
 export const compressionNumbers: Readonly<Record<CompressionName, number>> = {
@@ -106,6 +124,8 @@ export interface Agreement {
   readonly compression: CompressionName
   /** Whether its number was one of `forwardSuites`. */
   readonly isForward?: boolean
+  /** This side's scheme for the suite, if it needs one. */
+  readonly scheme?: RecordScheme
   /** Undefined if there are none. */
   readonly extensions?: readonly Extension[]
 }
@@ -115,6 +135,8 @@ export interface Abilities {
   readonly versionMin: number
   readonly versionMax: number
   readonly suites: readonly SuiteName[]
+  /** For `aes-256-gcm+blake3` and `own` among the suites. */
+  readonly schemes?: readonly RecordScheme[]
   readonly compressions: readonly CompressionName[]
   readonly extensions?: readonly Extension[]
 }
@@ -138,13 +160,17 @@ export function abilitiesOver(
 }
 
 export function offerOf(abilities: Abilities): Offer {
-  const suites = abilities.suites.map((name) => suiteNumbers[name])
+  const names = abilities.suites.filter((name) => isSupported(name, abilities))
+  const forward = names.map((name) => suiteNumbers[name] + forwardSuites)
+  // Every peer that knows a suite with a scheme knows its forward number.
+  const older = names.filter((name) => !needsScheme(name)).map((name) => suiteNumbers[name])
+  const marks = names.flatMap((name) => schemeOf(name, abilities).scheme?.mark ?? [])
   const extensions = (abilities.extensions ?? []).map((name) => extensionNumbers[name])
   return {
     versionMin: abilities.versionMin,
     versionMax: abilities.versionMax,
-    suites: [...suites.map((number) => number + forwardSuites), ...suites, ...extensions],
-    compressions: abilities.compressions.map((name) => compressionNumbers[name]),
+    suites: [...forward, ...older, ...extensions],
+    compressions: [...abilities.compressions.map((name) => compressionNumbers[name]), ...marks],
   }
 }
 
@@ -160,14 +186,35 @@ export function chooseFrom(
   if (version < Math.max(offer.versionMin, ours.versionMin)) return 'SESSION_VERSION'
   const suite = offer.suites
     .map(suiteOfNumber)
-    .find((one) => one && ours.suites.includes(one.suite))
+    .find((one) => one && isSupported(one.suite, ours) && isMarked(one.suite, offer, ours))
   if (suite === undefined) return 'SESSION_SUITE'
   const compression =
     firstCommon(offer.compressions, ours.compressions, compressionNumbers) ?? 'none'
   const extensions = ours.extensions?.filter((name) =>
     offer.suites.includes(extensionNumbers[name]),
   )
-  return { version, ...suite, compression, ...(extensions?.length ? { extensions } : {}) }
+  const chosen = { version, ...suite, ...schemeOf(suite.suite, ours), compression }
+  return extensions?.length ? { ...chosen, extensions } : chosen
+}
+
+/** Returns what an agreement on this suite holds of a scheme. */
+export function schemeOf(suite: SuiteName, ours: Abilities): Pick<Agreement, 'scheme'> {
+  const scheme = ours.schemes?.find((one) => one.suite === suite)
+  return scheme === undefined ? {} : { scheme }
+}
+
+/** Whether the suite works only with a `RecordScheme`. */
+export function needsScheme(suite: SuiteName): suite is SchemeSuite {
+  return schemeSuites.some((name) => name === suite)
+}
+
+function isSupported(suite: SuiteName, ours: Abilities): boolean {
+  return ours.suites.includes(suite) && (!needsScheme(suite) || 'scheme' in schemeOf(suite, ours))
+}
+
+function isMarked(suite: SuiteName, offer: Offer, ours: Abilities): boolean {
+  const mark = schemeOf(suite, ours).scheme?.mark ?? []
+  return mark.length === 0 || offer.compressions.slice(-mark.length).join() === mark.join()
 }
 
 /** Whether the responder's choice was among the offers. */
@@ -175,7 +222,7 @@ export function isOffered(agreement: Agreement, ours: Abilities): boolean {
   return (
     agreement.version >= ours.versionMin &&
     agreement.version <= ours.versionMax &&
-    ours.suites.includes(agreement.suite) &&
+    isSupported(agreement.suite, ours) &&
     (agreement.extensions ?? []).every((name) => ours.extensions?.includes(name)) &&
     (agreement.compression === 'none' || ours.compressions.includes(agreement.compression))
   )

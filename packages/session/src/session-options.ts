@@ -3,13 +3,20 @@
 
 import type { Clock, Logger, Random } from '@myelin/base'
 import { silentLogger } from '@myelin/base'
-import type { AgentId, AgentIdentity, CapabilityMask, PeerRecord } from '@myelin/identity'
+import type {
+  AgentId,
+  AgentIdentity,
+  CapabilityMask,
+  P256Companion,
+  PeerRecord,
+} from '@myelin/identity'
 import { builtInTypes, internalTypes } from '@myelin/wire'
 import type { SessionError, SessionErrorCode } from './errors.ts'
 import type { Credentials } from './handshake/credentials.ts'
 import type { EarlyMessage } from './handshake/early-data.ts'
 import { NewestRecords } from './handshake/newest-records.ts'
 import { NonceCache } from './handshake/nonce-cache.ts'
+import type { OwnBinding } from './handshake/proof-parts.ts'
 import type { Resumptions } from './handshake/resumptions.ts'
 import { Heartbeat } from './heartbeat.ts'
 import * as limits from './limits.ts'
@@ -35,6 +42,13 @@ export interface Candidate {
   /** True if this agent has dialled, false if the peer has. */
   readonly isInitiator: boolean
   readonly remoteAddress: string
+  /** The fingerprint of the ML-DSA key that the peer has proved, if any. */
+  readonly postQuantumKey?: string | undefined
+  /**
+   * True if that key is only claimed so far. The decision lets this agent show itself to the
+   * responder, and is asked for again after the proof.
+   */
+  readonly isProofPending?: boolean
 }
 
 /** The decision about a candidate. The default should be to refuse it. */
@@ -65,6 +79,8 @@ export interface SessionEnvironment {
   readonly keys: AgentIdentity
   /** Returns this agent's current peer record. */
   record(): PeerRecord
+  /** This agent's key for peers in FIPS mode, from `prepareP256Companion`. */
+  readonly companion?: (() => P256Companion) | undefined
   /**
    * Returns this agent's current certificates, which every peer gets; undefined if there are none.
    */
@@ -74,6 +90,11 @@ export interface SessionEnvironment {
    * the peer's identity.
    */
   authorize(candidate: Candidate): Admission | Promise<Admission>
+  /**
+   * Turns on post-quantum authentication, and returns this agent's binding if it has a key.
+   * `authorize` has to compare `postQuantumKey` with the key that it knows.
+   */
+  postQuantum?(): OwnBinding | undefined
   readonly abilities: Abilities
   /** Whether to refuse peers without post-quantum support. */
   readonly requireHybrid: boolean

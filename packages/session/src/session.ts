@@ -74,6 +74,8 @@ export interface Session extends AsyncDisposable {
   readonly expiresMs: number | undefined
   /** The certificates that the peer has shown, in this session or in the one that was resumed. */
   readonly credentials: Credentials | undefined
+  /** The fingerprint of the ML-DSA key that the peer has proved, if any. */
+  readonly postQuantumKey?: string | undefined
   /** Whether messages can be sent: the session is neither closing nor over. */
   readonly isOpen: boolean
   readonly remoteAddress: string

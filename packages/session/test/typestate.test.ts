@@ -28,7 +28,10 @@ export type NextOfHello = Assert<
     HandshakeStep<AwaitingFinish | AwaitingConfirmation | AwaitingHello>
   >
 >
-export type NextOfAccept = Assert<Same<ReturnType<AwaitingAccept['receive']>, HandshakeStep<never>>>
+/** An agent in FIPS mode may ask the caller to begin again. */
+export type NextOfAccept = Assert<
+  Same<ReturnType<AwaitingAccept['receive']>, HandshakeStep<AwaitingAccept>>
+>
 export type NextOfFinish = Assert<Same<ReturnType<AwaitingFinish['receive']>, HandshakeStep<never>>>
 
 export function statesOfTheResponder(

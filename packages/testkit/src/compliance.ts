@@ -1,6 +1,6 @@
 /**
- * Tests for your own transport, cipher or key provider. A transport or key provider that passes them works with
- * Myelin like the built-in ones; sessions take no cipher of your own. They run with `node:test` or another test runner:
+ * Tests for your own transport, cipher or key provider. One that passes them works with Myelin like the
+ * built-in ones; a cipher needs keys of 32 bytes, tags of 16 and nonces of at least 12. They run with `node:test` or another test runner:
  *
  * ```ts
  * import { test } from 'node:test'

@@ -5,21 +5,26 @@ import { test } from 'node:test'
 import { verifies } from '@myelin/testkit'
 import { checkPromela, spinIsMissing } from '../../../lab/specs/promela.ts'
 import { specs } from '../../../lab/specs/specs.ts'
-import { checkTla } from '../../../lab/specs/tla.ts'
+import { checkTla, tlcIsMissing } from '../../../lab/specs/tla.ts'
+
+const skip = tlcIsMissing()
 
 for (const { name, describes, bounds } of specs) {
   const [{ tla, promela }] = bounds
   let states = 0
 
-  test(`by the specification ${name}, ${describes}`, () => {
+  test(`by the specification ${name}, ${describes}`, { skip }, async () => {
     verifies('R116')
-    const explored = checkTla(name, tla)
+    const explored = await checkTla(name, tla)
     assert.equal(explored.violation, undefined)
-    assert.notEqual(checkTla(name, tla, { isBroken: true }).violation, undefined)
+    const broken = await checkTla(name, tla, { isBroken: true })
+    assert.match(broken.violation ?? '', /^Invariant \w+ is violated/)
     states = explored.states
   })
 
-  test(`the model ${name} for Spin has the same states`, { skip: spinIsMissing() }, async () => {
+  test(`the model ${name} for Spin has the same states`, {
+    skip: skip || spinIsMissing(),
+  }, async () => {
     verifies('R116')
     assert.deepEqual(await checkPromela(name, promela), { states, violation: undefined })
     const broken = await checkPromela(name, promela, { isBroken: true })

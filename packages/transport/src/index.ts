@@ -94,7 +94,13 @@ export { type ShmOptions, shm } from './shm/shm.ts'
 export { type SocketListen, type TcpOptions, tcp, tcpListener } from './tcp/tcp.ts'
 export { endsOf } from './tcp/tcp-socket.ts'
 export { type TlsListen, type TlsTransportOptions, tls, tlsListener } from './tls/tls.ts'
-export { type TlsIdentity, type TlsOptions, tlsGroups, tlsSuites } from './tls/tls-options.ts'
+export {
+  presentTlsGroups,
+  type TlsIdentity,
+  type TlsOptions,
+  tlsGroups,
+  tlsSuites,
+} from './tls/tls-options.ts'
 export type { TlsPeer, TlsVerifier } from './tls/tls-peer.ts'
 export { pinOf } from './tls/tls-pins.ts'
 export { transports } from './transports.ts'

@@ -1,6 +1,14 @@
 import assert from 'node:assert/strict'
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
 import { test } from 'node:test'
-import { runTool, skipWithoutTool, streamTransportCompliance, verifies } from '@myelin/testkit'
+import {
+  eventually,
+  runTool,
+  skipWithoutTool,
+  streamTransportCompliance,
+  verifies,
+} from '@myelin/testkit'
 import type { ByteStream } from '@myelin/transport'
 import type { ConnectionFacts } from '../src/quic/openssl/connection-facts.ts'
 import { mixedQuic, noOpenssl, opensslQuic, packageQuic } from './quic-engines.ts'
@@ -23,6 +31,39 @@ for (const [name, make] of Object.entries(subjects)) {
     { test: (title, body) => test(title, { skip: noOpenssl }, body), name },
   )
 }
+
+test('a peer learns of the end although the way to it is full of unanswered packets', {
+  skip: noOpenssl,
+}, async (t) => {
+  const transport = opensslQuic({ idleTimeoutMs: 600_000, keepAliveMs: 300_000 })
+  const seen = { bytes: 0, isClosed: false, isAnswerLost: false, clientPort: 0 }
+  const nothing = { data: () => {}, drain: () => {}, end: () => {}, closed: () => {} }
+  const listener = await transport.listen('/ip4/127.0.0.1/udp/0/quic-v1', (stream) =>
+    stream.attach({
+      ...nothing,
+      data: ({ length }) => void Object.assign(seen, { bytes: seen.bytes + length }),
+      closed: () => void Object.assign(seen, { isClosed: true }),
+    }),
+  )
+  t.after(() => listener.close())
+  const serverPort = Number(listener.addresses[0]?.split('/')[4])
+  await using between = createSocket('udp4').bind(0, host)
+  between.on('message', (packet, { port }) => {
+    if (port !== serverPort) seen.clientPort = port
+    else if (seen.isAnswerLost) return
+    between.send(packet, port === serverPort ? seen.clientPort : serverPort, host)
+  })
+  await once(between, 'listening')
+  const client = await transport.dial(`/ip4/${host}/udp/${between.address().port}/quic-v1`)
+  client.attach(nothing)
+  client.write(Uint8Array.of(1))
+  await eventually(() => seen.bytes > 0, { what: 'the first byte' })
+  seen.isAnswerLost = true
+  client.write(new Uint8Array(200_000))
+  await eventually(() => seen.bytes > 1, { what: 'a part of the rest' })
+  client.destroy()
+  await eventually(() => seen.isClosed, { what: 'the end' })
+})
 
 test('two ports agree on a hybrid key exchange, and know the same secrets', {
   skip: noOpenssl,

@@ -109,7 +109,16 @@ JNIEXPORT jlong JNICALL Java_myelin_jni_Agent_connect(JNIEnv *env, jclass type, 
   return keep(env, m);
 }
 
-/* Sends or asks. Returns the answer to a request. */
+JNIEXPORT jlong JNICALL Java_myelin_jni_Agent_embed(JNIEnv *env, jclass type, jbyteArray home, jbyteArray name) {
+  (void)type;
+  char *path = borrow(env, home), *text = borrow(env, name);
+  myelin *m = myelin_embed(NULL, path, text);
+  give_back(env, name, text);
+  give_back(env, home, path);
+  return keep(env, m);
+}
+
+/* Sends, posts or asks. Returns the answer to a request. */
 static jbyteArray operate(JNIEnv *env, jlong pointer, int operation, jbyteArray peer, jbyteArray type,
                           jbyteArray payload, jint timeout_ms) {
   myelin *m = agent_of(pointer)->myelin;
@@ -118,6 +127,7 @@ static jbyteArray operate(JNIEnv *env, jlong pointer, int operation, jbyteArray 
   size_t size = size_of(env, payload);
   myelin_message answer = {0};
   int result = operation == MYELIN_REQUEST ? myelin_request(m, to, name, bytes, size, timeout_ms, &answer)
+                                           : operation == MYELIN_INBOX ? myelin_mail(m, to, name, bytes, size, "none")
                                            : myelin_send(m, to, name, bytes, size);
   give_back(env, payload, bytes);
   give_back(env, type, name);
@@ -132,6 +142,32 @@ JNIEXPORT void JNICALL Java_myelin_jni_Agent_send(JNIEnv *env, jclass type, jlon
                                                   jbyteArray name, jbyteArray payload) {
   (void)type;
   operate(env, pointer, MYELIN_MESSAGE, peer, name, payload, 0);
+}
+
+JNIEXPORT void JNICALL Java_myelin_jni_Agent_mail(JNIEnv *env, jclass type, jlong pointer, jbyteArray peer,
+                                                  jbyteArray name, jbyteArray payload) {
+  (void)type;
+  operate(env, pointer, MYELIN_INBOX, peer, name, payload, 0);
+}
+
+JNIEXPORT jstring JNICALL Java_myelin_jni_Agent_id(JNIEnv *env, jclass type, jlong pointer) {
+  (void)type;
+  return string_of(env, myelin_id(agent_of(pointer)->myelin));
+}
+
+JNIEXPORT jstring JNICALL Java_myelin_jni_Agent_call(JNIEnv *env, jclass type, jlong pointer, jbyteArray method,
+                                                     jbyteArray parameters) {
+  (void)type;
+  myelin *m = agent_of(pointer)->myelin;
+  myelin_message answer;
+  char *name = borrow(env, method), *json = borrow(env, parameters);
+  int result = myelin_call(m, name, json, &answer);
+  give_back(env, parameters, json);
+  give_back(env, method, name);
+  if (result < 0) return throw_error(env, m), NULL;
+  jstring text = string_of(env, answer.payload);
+  myelin_free(&answer);
+  return text;
 }
 
 JNIEXPORT jbyteArray JNICALL Java_myelin_jni_Agent_request(JNIEnv *env, jclass type, jlong pointer,

@@ -25,6 +25,11 @@ static void handle(myelin *connection, const myelin_message *message, void *cont
 
 @implementation MyelinAgent
 
++ (instancetype)embedWithHome:(NSString *)home name:(NSString *)name error:(NSError **)error {
+  myelin *connection = myelin_embed(NULL, [home UTF8String], [name UTF8String]);
+  return [[[self alloc] initWithConnection:connection error:error] autorelease];
+}
+
 + (instancetype)startWithFlags:(NSArray *)flags error:(NSError **)error {
   const char **words = calloc([flags count] + 1, sizeof *words);
   for (NSUInteger i = 0; i < [flags count]; i++) words[i] = [[flags objectAtIndex:i] UTF8String];
@@ -61,6 +66,25 @@ static void handle(myelin *connection, const myelin_message *message, void *cont
       [NSDictionary dictionaryWithObjectsAndKeys:code, @"code", reason, NSLocalizedDescriptionKey, nil];
   *error = [NSError errorWithDomain:MyelinErrorDomain code:1 userInfo:info];
   return NO;
+}
+
+- (NSString *)agentId {
+  return [NSString stringWithUTF8String:myelin_id(_connection)];
+}
+
+- (BOOL)mail:(NSData *)payload type:(NSString *)type to:(NSString *)peer error:(NSError **)error {
+  int result =
+      myelin_mail(_connection, [peer UTF8String], [type UTF8String], [payload bytes], [payload length], "none");
+  return [self succeeds:result == 0 error:error];
+}
+
+- (NSString *)call:(NSString *)method parameters:(NSString *)parameters error:(NSError **)error {
+  myelin_message answer;
+  int result = myelin_call(_connection, [method UTF8String], [parameters UTF8String], &answer);
+  if (![self succeeds:result == 0 error:error]) return nil;
+  NSString *text = [NSString stringWithUTF8String:answer.payload];
+  myelin_free(&answer);
+  return text;
 }
 
 - (BOOL)send:(NSData *)payload type:(NSString *)type to:(NSString *)peer error:(NSError **)error {

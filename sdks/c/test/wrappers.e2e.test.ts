@@ -1,33 +1,51 @@
+// The samples for JNI and Objective-C, built as their READMEs say, with an agent inside.
+
 import assert from 'node:assert/strict'
-import { cpSync } from 'node:fs'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { test } from 'node:test'
+import { after, type TestContext, test } from 'node:test'
 import { verifies } from '@myelin/testkit'
-import { missingTools } from '../../compliance/compliance.ts'
-import { inFolder, readmeBlock, runIn, whileRunning } from '../../compliance/example.ts'
+import { readmeBlock, runIn } from '../../compliance/example.ts'
+import { App, buildLibrary, liveAsApp, newFolder, skipWithoutEngine } from './app-scene.ts'
 
 verifies('R250')
 
 const folder = resolve(import.meta.dirname, '..')
+const copy = newFolder({ after })
+let building: Promise<void> | undefined
 
-/** Runs the commands of the README. The last one is the program, which asks itself. */
-async function runSample(name: string, expected: string): Promise<void> {
-  await inFolder(async (copy) => {
-    cpSync(folder, copy, { recursive: true })
-    const place = join(copy, name)
-    const commands = readmeBlock(place, 'sh').trim().split('\n')
-    const program = `exec ${commands.pop()}`
-    await runIn(place, ['sh', '-ec', commands.join('\n')])
-    await whileRunning(place, ['sh', '-c', program], async (token) => {
-      assert.equal(await runIn(place, ['sh', '-c', `${program} ${token}`]), expected)
-    })
-  })
+async function runSample(t: TestContext, name: string): Promise<void> {
+  if (building === undefined)
+    cpSync(folder, copy, { recursive: true, filter: (path) => path !== join(folder, 'build') })
+  building ??= buildLibrary(join(copy, 'build'))
+  await building
+  const place = join(copy, name)
+  const commands = readmeBlock(place, 'sh').trim().split('\n')
+  const [program, ...words] = (commands.pop() as string).split(' ').slice(0, -1)
+  const found = await runIn(place, ['sh', '-ec', [...commands, `command -v ${program}`].join('\n')])
+  const path = found.trim().split('\n').at(-1) as string
+  const start = (token?: string) => new App(t, [path, ...words, ...(token ? [token] : [])], place)
+
+  const app = await liveAsApp(t, start)
+  assert.match(await start().failure(), /^EMBEDDED_HOME: .* another agent has it open/)
+  await app.kill()
+  const file = join(place, 'phone', 'agent.store')
+  const damaged = readFileSync(file)
+  damaged.writeUInt8(damaged.readUInt8(100) ^ 1, 100)
+  writeFileSync(file, damaged)
+  assert.match(
+    await start().failure(),
+    /^EMBEDDED_DAMAGED: the home ".\/phone" is damaged: .* move/,
+  )
+  assert.deepEqual(readFileSync(file), damaged)
 }
 
-test('the sample for JNI runs on the JVM', { skip: missingTools(['cc', 'javac']) }, () =>
-  runSample('jni', 'Hello, Zoë 🙂\n'),
-)
-
-test('the sample for Objective-C runs', { skip: missingTools(['cc', 'gnustep-config']) }, () =>
-  runSample('objc', 'Hello, Zoë\n'),
-)
+for (const [language, name, tool] of [
+  ['JNI', 'jni', 'javac'],
+  ['Objective-C', 'objc', 'gnustep-config'],
+] as const)
+  test(
+    `without Node.js, the sample for ${language} joins, answers, and gets its mail after a restart and a freeze`,
+    { skip: skipWithoutEngine(tool), tags: ['slow'] },
+    (t) => runSample(t, name),
+  )

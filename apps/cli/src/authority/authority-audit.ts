@@ -53,11 +53,17 @@ export async function openAuthorityAudit(
 }
 
 function fieldsOf(event: AuthorityEvent): Omit<AuditFields['CERTIFICATE'], 'timestamp'> {
+  if (event.kind === 'credential-key') {
+    const day = new Date(event.day * 86_400_000).toISOString().slice(0, 10)
+    const issuer = `credentials of ${day}`
+    return { event: 'issued', serial: '', issuer, subject: event.key, reason: 'BBS key' }
+  }
   const { issuer } = event
   switch (event.kind) {
     case 'certificate-issued': {
-      const { serialNumber: serial, subject, renews } = event
-      return { event: renews ? 'renewed' : 'issued', serial, issuer, subject, reason: '' }
+      const { serialNumber: serial, subject, renews, attested } = event
+      const reason = attested === undefined ? '' : `attested ${attested}`
+      return { event: renews ? 'renewed' : 'issued', serial, issuer, subject, reason }
     }
     case 'certificate-revoked': {
       const { serialNumber: serial, reason } = event

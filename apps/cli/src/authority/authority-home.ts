@@ -9,6 +9,7 @@ import { CliError, usageError } from '@myelin/command'
 import { passphraseOf } from '../agent/agent-home.ts'
 import { type OpenedAudit, openAuthorityAudit } from './authority-audit.ts'
 import { openAuthorityKeys } from './authority-keys.ts'
+import { membersOf, type Waiter } from './authority-members.ts'
 
 export const authorityHomeByDefault = '.myelin-ca'
 
@@ -21,7 +22,7 @@ export const authorityOptions = {
   },
 } as const satisfies OptionSpecs
 
-export interface AuthorityRequest {
+export interface AuthorityRequest extends Waiter {
   readonly options: { readonly ca: string | undefined }
   readonly environment: Readonly<Record<string, string | undefined>>
   /** Create the folder if it does not exist. */
@@ -67,13 +68,16 @@ export async function openAuthority(request: AuthorityRequest): Promise<OpenAuth
   }
   const { CertificateAuthority } = await import('@myelin/authority')
   const { url, network, log, environment, set } = request
+  const members = await membersOf(home, request)
   const keys = await openAuthorityKeys({ home, environment, set })
   const audit = request.holdsAudit
     ? await openAuthorityAudit(home, keys, log ?? silentLogger)
     : undefined
   const authority = await CertificateAuthority.open({
-    ...{ path, keys, url, network },
+    ...{ path, keys, url, network, members },
     audit: audit ?? 'later',
+    readGrants: async (...asked) =>
+      (await import('./authority-grants.ts')).readClusterGrants(...asked),
     ...(log && { log }),
   })
   const close = async () => {
@@ -82,7 +86,8 @@ export async function openAuthority(request: AuthorityRequest): Promise<OpenAuth
     await keys[Symbol.asyncDispose]()
   }
   const isSealed = passphraseOf(environment) !== undefined
-  return { authority, home, provider: keys.name, isSealed, audit, [Symbol.asyncDispose]: close }
+  const provider = authority.parts.keys.name
+  return { authority, home, provider, isSealed, audit, [Symbol.asyncDispose]: close }
 }
 
 /** Converts an error of the authority into one that says what it means and what to do. */

@@ -31,6 +31,11 @@ export const leafOptions = {
     value: 'DOMAIN',
     describes: 'For spiffe: the domain in spiffe://DOMAIN/net/NETWORK/agent/NAME.',
   },
+  'post-quantum-key': {
+    kind: 'text',
+    value: 'FINGERPRINT',
+    describes: 'The key that the agent has to prove in sessions, from "myelin keys post-quantum".',
+  },
   lifetime: {
     kind: 'text',
     value: 'TIME',
@@ -50,17 +55,37 @@ export function profileFrom(name = 'agent'): (typeof leafProfiles)[number] {
   })
 }
 
+/** With the values of `leafOptions`. */
 export interface LeafNames {
   readonly profile: CertificateProfileName
   readonly name: string
-  readonly hosts: readonly string[]
-  readonly trustDomain: string | undefined
+  readonly host: readonly string[]
+  readonly 'trust-domain': string | undefined
+  readonly 'post-quantum-key': string | undefined
 }
 
-/** Hosts, addresses and the URI that ties an agent to the network of the authority. */
+/** Hosts, addresses, the URI that ties an agent to the network of the authority, and its post-quantum key. */
 export async function altNamesFor(
+  authority: CertificateAuthority,
+  leaf: LeafNames,
+): Promise<GeneralName[]> {
+  const names = await placeNames(authority, leaf)
+  const key = leaf['post-quantum-key']
+  if (key === undefined) return names
+  if (leaf.profile === 'server')
+    throw usageError('--post-quantum-key is for agents; leave it out, or use another --profile')
+  const digits = key.replaceAll(':', '')
+  if (!/^[0-9a-f]{64}$/i.test(digits))
+    throw usageError(
+      '--post-quantum-key has 64 hexadecimal digits; at the agent, run: myelin keys post-quantum',
+    )
+  const { postQuantumName } = await import('@myelin/identity/x509')
+  return [...names, postQuantumName(Buffer.from(digits, 'hex'))]
+}
+
+async function placeNames(
   { network }: CertificateAuthority,
-  { profile, name, hosts, trustDomain }: LeafNames,
+  { profile, name, host: hosts, 'trust-domain': trustDomain }: LeafNames,
 ): Promise<GeneralName[]> {
   const { hostName, networkUri, spiffeUri } = await import('@myelin/identity/x509')
   const names = hosts.map(hostName)

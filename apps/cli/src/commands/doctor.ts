@@ -8,6 +8,7 @@ import { builtInFeatures } from '@myelin/node/features'
 import { type AgentRequest, type AgentSettings, loadAgentSettings } from '../agent/agent-home.ts'
 import type { Finding } from '../doctor/finding.ts'
 import { findingLines, verdictLine } from '../doctor/finding-lines.ts'
+import { examineFips } from '../doctor/fips.ts'
 import { examineHidden } from '../doctor/hidden.ts'
 import { examineHome, type HomeReport } from '../doctor/home.ts'
 import { judgeClock, judgeNode } from '../doctor/machine.ts'
@@ -38,6 +39,7 @@ export const doctor = define({
     const findings = [
       judgeNode(process.versions.node),
       ...(finding === undefined ? [] : [finding]),
+      ...(settings === undefined ? [] : await examineFips(settings.configuration.crypto.isFips)),
       ...(home?.findings ?? []),
       ...(settings === undefined ? [] : await examineNetwork(settings, home)),
       await examineMulticast(),

@@ -53,6 +53,10 @@ export const init = defineCommand({
       value: 'FILE',
       describes: `Configuration file to create (default ${fileByDefault}).`,
     },
+    fips: {
+      kind: 'flag',
+      describes: 'Create an agent in FIPS mode, which needs the FIPS provider of OpenSSL.',
+    },
     set: {
       ...configurationOptions.set,
       describes: 'A setting of the group "keys", such as keys.provider=pkcs11.',
@@ -79,14 +83,19 @@ export const init = defineCommand({
       listen: options.listen,
       peers: options.peer,
     }
+    const isFips = options.fips === true
     const keys = keySettings(options.set)
-    const { keys: place, ...settings } = await checkSettings(written, keys)
+    const { keys: place, ...settings } = await checkSettings(written, {
+      ...keys,
+      'crypto.isFips': String(isFips),
+    })
     const { name, home = homeByDefault, listen } = settings
     await requireNew(home, config)
-    const { openHome } = await import('@myelin/node')
+    const { checkFipsMode, openHome } = await import('@myelin/node')
+    checkFipsMode(isFips)
     const { systemRandom } = await import('@myelin/base/system')
     const passphrase = passphraseOf(environment)
-    await writeNew(config, await agentConfigurationText({ ...settings, home, keys }))
+    await writeNew(config, await agentConfigurationText({ ...settings, home, keys, isFips }))
     const opened = await makeHome()
     const document = {
       agent: opened.keys.agent,

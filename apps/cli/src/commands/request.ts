@@ -4,22 +4,28 @@ import { MyelinError } from '@myelin/base'
 import {
   agentOptions,
   customOption,
+  type DefineCommand,
   defineCommand,
+  type Output,
   payloadDetails,
   printable,
   readableNames,
   readPayload,
   timeoutOf,
   timeoutOption,
+  usageError,
 } from '@myelin/command'
 import type { PathOptions } from '@myelin/fabric'
 import type { ControlMethods } from '@myelin/node'
 import type { AgentControl } from '../agent/agent-control.ts'
+import type { CliHost } from '../host.ts'
 import { roomOnStdout } from '../messages/heard-message.ts'
 import { answerDetails, printAnswer } from '../messages/print-answer.ts'
 import { loadSenderSettings, openSenderControl } from '../messages/sender-control.ts'
 
-export const request = defineCommand({
+const define: DefineCommand<CliHost> = defineCommand
+
+export const request = define({
   name: 'request',
   summary: 'Send one request to a peer and print its answer.',
   details: [
@@ -35,6 +41,16 @@ export const request = defineCommand({
       values: ['auto', 'circuit'],
       describes: 'circuit moves the session with the peer to an onion route first.',
     },
+    anonymously: {
+      kind: 'flag',
+      describes: 'Ask over an onion route, with a credential instead of a name.',
+    },
+    show: {
+      kind: 'text',
+      value: 'CAPABILITY',
+      repeats: true,
+      describes: 'A capability to prove with --anonymously.',
+    },
     ...timeoutOption,
     ...customOption,
     ...agentOptions,
@@ -45,9 +61,21 @@ export const request = defineCommand({
     payload: { describes: 'Text, JSON, or - for the standard input.', optional: true },
   },
   examples: ['myelin request bob echo hello', 'myelin request bob ping --timeout-ms 500'],
-  run: async ({ operands, options, environment, output, signal }) => {
+  run: async ({ operands, options, environment, host, output, signal }) => {
     const timeoutMs = timeoutOf(options)
     const { to, type } = operands
+    const { anonymously, show } = options
+    if (anonymously !== show.length > 0)
+      throw usageError('--anonymously and --show go together: --anonymously --show weight-sync')
+    if (anonymously) {
+      // An agent that joined the mesh for this one call would give itself away.
+      await using daemon = await host.openDaemon<ControlMethods>(options)
+      const messageBytesMax = await host.messageBytesMax(options)
+      const isCustom = options.custom
+      const payload = await readPayload(type, operands.payload, { isCustom, messageBytesMax })
+      const params = { to, type, payload, isCustom, show, timeoutMs }
+      return await print(await daemon.follow('request-anonymously', params, signal), to, output)
+    }
     const settings = await loadSenderSettings({ options, environment })
     const { messageBytesMax } = settings.configuration.limits
     const limits = { isCustom: options.custom, messageBytesMax }
@@ -58,22 +86,27 @@ export const request = defineCommand({
     // The daemon checks the path.
     const path = options.path as PathOptions['path']
     const params = { ...message, ...(timeoutMs && { timeoutMs }), ...(path && { path }) }
-    const values = answersOf(control, params, signal)
-    const waitText = `waiting for the answer of ${printable(to)}; press Ctrl-C to stop`
-    let next = await output.waiting(values.next(), waitText)
-    for (; next.done !== true; next = await values.next()) {
-      printAnswer(output, next.value)
-      await roomOnStdout()
-    }
-    return 0
+    return await print(answersOf(control, params, signal), to, output)
   },
 })
+
+type Answer = ControlMethods['request']['result']
+
+async function print(values: AsyncIterator<Answer>, to: string, output: Output): Promise<number> {
+  const waitText = `waiting for the answer of ${printable(to)}; press Ctrl-C to stop`
+  let next = await output.waiting(values.next(), waitText)
+  for (; next.done !== true; next = await values.next()) {
+    printAnswer(output, next.value)
+    await roomOnStdout()
+  }
+  return 0
+}
 
 async function* answersOf(
   control: AgentControl,
   params: ControlMethods['request']['params'],
   signal: AbortSignal,
-): AsyncGenerator<ControlMethods['request']['result']> {
+): AsyncGenerator<Answer> {
   const values = await control.follow('request-stream', params, signal).catch((error: unknown) => {
     // A daemon of release 0.1 does not know the method. Nothing has been sent at this point.
     if (control.isDaemon && error instanceof MyelinError && error.kind === 'usage') return undefined

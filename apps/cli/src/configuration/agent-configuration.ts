@@ -8,6 +8,7 @@ interface AgentConfiguration {
   readonly peers: readonly string[]
   /** Settings of the group `keys`, by path. */
   readonly keys: Readonly<Record<string, string>>
+  readonly isFips?: boolean
 }
 
 export async function agentConfigurationText(agent: AgentConfiguration): Promise<string> {
@@ -33,7 +34,7 @@ listen = ${list(agent.listen, '/ip4/0.0.0.0/tcp/4001')}
 
 ${describe('peers')} They get the role member.
 peers = ${list(agent.peers, '/ip4/192.0.2.1/tcp/4001/p2p/12D3KooW…')}
-${keysText(agent.keys, describe)}
+${keysText(agent.keys, describe)}${agent.isFips ? `\n[crypto]\n${describe('crypto.isFips')}\nisFips = true\n` : ''}
 [log]
 ${describe('log.level')}
 level = "info" # ${rows.get('log.level')?.allowed}

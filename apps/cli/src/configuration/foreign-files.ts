@@ -14,6 +14,8 @@ const fileSettings: Readonly<Record<string, (value: Configuration) => string | u
   'access.policyFile': ({ access }) => access.policyFile,
   'access.cedarFile': ({ access }) => access.cedarFile,
   'certificates.anchorsFile': ({ certificates }) => certificates.anchorsFile,
+  'audit.rekorKeyFile': ({ audit }) => audit.rekorKeyFile,
+  'audit.timestampRootFile': ({ audit }) => audit.timestampRootFile,
   'tls.caFile': ({ tls }) => tls.caFile,
   'mesh.keyFile': ({ mesh }) => mesh.keyFile,
   // A home that was named may belong to a service that root administers.

@@ -7,13 +7,18 @@ export const quicPackage = '@chainsafe/libp2p-quic'
 
 export const optionalParts = {
   a2a: ['@a2a-js/sdk'],
+  attestation: ['@phala/dcap-qvl'],
   cedar: ['@cedar-policy/cedar-wasm'],
+  credentials: ['@digitalbazaar/bbs-signatures'],
+  gpu: ['webgpu'],
+  inference: ['node-seal'],
   libp2p: libp2pPackages.map((written) => written.slice(0, written.lastIndexOf('@'))),
   mqtt: ['mqtt'],
   nats: ['@nats-io/transport-node', '@nats-io/jetstream'],
   parquet: ['hyparquet'],
   quic: [quicPackage],
   redis: ['@redis/client'],
+  scores: ['o1js'],
   traces: ['api', 'resources', 'sdk-trace', 'exporter-trace-otlp-http'].map(
     (name) => `@opentelemetry/${name}`,
   ),

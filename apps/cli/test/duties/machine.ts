@@ -19,11 +19,14 @@ export class Machine implements AsyncDisposable {
   readonly listen: string[] = []
   /** What its daemons have printed. */
   readonly #logs: (readonly string[])[] = []
+  readonly #program: string | undefined
   #id: AgentId | undefined
   #processes = new AsyncDisposableStack()
   #control: Control | undefined
 
-  constructor(root: string, name: string) {
+  /** `program` is an installed `myelin`. */
+  constructor(root: string, name: string, program?: string) {
+    this.#program = program
     this.name = name
     this.folder = join(root, name)
     this.home = join(this.folder, '.myelin')
@@ -102,7 +105,8 @@ export class Machine implements AsyncDisposable {
 
   /** Without `MYELIN_HOME`, the commands of assistants would start an agent of their own in the background. */
   get #place() {
-    return { cwd: this.folder, environment: { HOME: this.folder, MYELIN_HOME: this.home } }
+    const environment = { HOME: this.folder, MYELIN_HOME: this.home }
+    return { cwd: this.folder, environment, program: this.#program }
   }
 }
 

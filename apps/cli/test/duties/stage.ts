@@ -14,9 +14,10 @@ export async function openScene(
   name: keyof typeof scenes,
   plays: readonly Play[],
   opened: AsyncDisposableStack,
+  program?: string,
 ): Promise<Scene> {
   const root = opened.use(mkdtempDisposableSync(join(tmpdir(), 'myelin-duties-'))).path
-  const all = scenes[name].map((one) => opened.use(new Machine(root, one)))
+  const all = scenes[name].map((one) => opened.use(new Machine(root, one, program)))
   const [ann, bob] = all as [Machine, Machine]
   const scene = { ann, bob, last: all.at(-1) as Machine, all, opened }
   await Promise.all(all.map((machine) => machine.ok('init', machine.name)))

@@ -3,6 +3,7 @@
 // ones are durable, so there always is one. It also follows the revocation lists and trust bundle
 // of the authority for the agent's verifier.
 
+import type { Attester } from '@myelin/attestation'
 import {
   type Clock,
   describeError,
@@ -20,6 +21,7 @@ import {
   activatePart,
   clockLookMsMax,
   clockLookPart,
+  clockSkewMs,
   renewalJitter,
   replaceMsMax,
   retryMsMax,
@@ -65,6 +67,8 @@ export interface KeeperOptions {
   readonly log?: Logger
   /** The agent to which the certificates are bound. */
   readonly agent?: AgentBindingSigner | undefined
+  /** Gives evidence of trusted hardware, if the authority demands it. */
+  readonly attester?: Attester | undefined
   /** The algorithm of new keys. */
   readonly algorithm?: KeyAlgorithm
   readonly events?: KeeperEvents
@@ -119,13 +123,13 @@ export class CertificateKeeper implements AsyncDisposable {
    * `AUTHORITY_REMOTE`.
    */
   async enrol(token: string): Promise<HeldCertificate> {
-    const { clock, agent } = this.#options
+    const { clock, agent, attester } = this.#options
     // If the answer was lost, the token is bound to the key in the request, so the next attempt
     // uses the same key.
     const key = this.#asked?.token === token ? this.#asked.key : this.#newKey()
     this.#asked = { token, key }
     const { signal } = this.#closing
-    const enrolled = await this.#remote.enrol({ token, key, agent, clock, signal })
+    const enrolled = await this.#remote.enrol({ token, key, agent, attester, clock, signal })
     this.#asked = undefined
     const roots = enrolled.roots.flatMap((bytes) => {
       const root = decodeCertificate(bytes)
@@ -236,13 +240,13 @@ export class CertificateKeeper implements AsyncDisposable {
   async #renew(): Promise<void> {
     const state = this.#state
     if (state === undefined) return
-    const { clock, agent } = this.#options
+    const { clock, agent, attester } = this.#options
     const { held } = state
     const key = this.#newKey()
     this.#isRenewing = true
     try {
       const { signal } = this.#closing
-      const renewal = { current: held, currentKey: held.key, key, agent, clock, signal }
+      const renewal = { current: held, currentKey: held.key, key, agent, attester, clock, signal }
       const renewed = await this.#remote.renew(renewal)
       await this.#replace((latest = state) => ({
         held: { ...renewed, roots: latest.held.roots, key },
@@ -317,10 +321,11 @@ export class CertificateKeeper implements AsyncDisposable {
 
 /**
  * Returns the time of renewal: half of the lifetime, up to a tenth of it earlier or later. `part`
- * is from 0 to 1.
+ * is from 0 to 1. A certificate is backdated, and a short one would be due at once if that counted.
  */
 export function renewalMs({ notBeforeMs, notAfterMs }: Certificate, part: number): number {
-  return notBeforeMs + (notAfterMs - notBeforeMs) * (0.5 + (2 * part - 1) * renewalJitter)
+  const issuedMs = notAfterMs - notBeforeMs > clockSkewMs ? notBeforeMs + clockSkewMs : notBeforeMs
+  return issuedMs + (notAfterMs - issuedMs) * (0.5 + (2 * part - 1) * renewalJitter)
 }
 
 function listUrlsIn(bytes: Uint8Array): readonly string[] {

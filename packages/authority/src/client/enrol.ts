@@ -3,9 +3,10 @@
 // for the requested key.
 
 import { checkServerIdentity, type TLSSocket } from 'node:tls'
-import { type Clock, equalBytes, hexEncode, utf8Decode } from '@myelin/base'
-import { sha256 } from '@myelin/crypto'
-import type { MemoryKey, SigningKey } from '@myelin/identity'
+import type { Attester } from '@myelin/attestation'
+import { base64urlEncode, type Clock, equalBytes, hexEncode, utf8Decode } from '@myelin/base'
+import { decodeSpki, sha256 } from '@myelin/crypto'
+import { agentIdOf, type MemoryKey, type SigningKey } from '@myelin/identity'
 import {
   type AgentBindingSigner,
   type Certificate,
@@ -21,12 +22,15 @@ import {
   hasHybridKey,
   myelinOids,
 } from '@myelin/identity/x509'
+import { askWithEvidence } from '../attested/evidence-client.ts'
+import { evidenceFaults } from '../attested/evidence-faults.ts'
 import { AuthorityError } from '../errors.ts'
+import { askHttp, fieldsOf, type HttpAnswer, type HttpRequestOptions } from '../http-client.ts'
 import { isHybridPeer } from '../hybrid-peers.ts'
 import { decodeEnrolmentToken } from '../issuing/enrolment-token.ts'
 import { pemOf } from '../issuing/issuer-table.ts'
-import { issuersMax } from '../limits.ts'
-import { askHttp, fieldsOf, type HttpAnswer, type HttpRequestOptions } from './http-client.ts'
+import { bodyBytesMax, issuersMax } from '../limits.ts'
+import { renewalStatement } from '../renewal-proof.ts'
 
 /** An enrolled agent's certificate. */
 export interface Enrolled {
@@ -48,13 +52,16 @@ export interface EnrolOptions {
   readonly agent?: AgentBindingSigner | undefined
   readonly clock: Pick<Clock, 'wallMs'>
   readonly signal?: AbortSignal | undefined
+  /** Gives evidence of trusted hardware, if the authority demands it. */
+  readonly attester?: Attester | undefined
 }
 
 /**
  * Gets the first certificate. Throws `AUTHORITY_REMOTE` if the token is malformed, the authority is
  * another one, or it refuses the request.
  */
-export async function enrol({ token, key, agent, clock, signal }: EnrolOptions): Promise<Enrolled> {
+export async function enrol(options: EnrolOptions): Promise<Enrolled> {
+  const { token, key, agent, clock, signal } = options
   const decoded = decodeEnrolmentToken(token.trim())
   if (!decoded.ok)
     throw remote(`the text is not a join token (${decoded.fault}); copy it completely`)
@@ -62,9 +69,9 @@ export async function enrol({ token, key, agent, clock, signal }: EnrolOptions):
   if (clock.wallMs() >= expiresMs) throw remote('the join token has expired; ask for a new one')
   const root = await fetchRoot(url, fingerprint, signal)
   const request = await requestFor(key, agent)
-  const body = JSON.stringify({ token: Buffer.from(secret).toString('base64url'), request })
+  const fields = { token: base64urlEncode(secret), request }
   const expected = { key, clock, url, roots: [root] }
-  return accept(await post('/enrol', { body, signal }, expected), expected)
+  return accept(await ask('/enrol', { ...options, fields }, expected), expected)
 }
 
 /** Options of `renewEnrolled`. */
@@ -76,6 +83,8 @@ export interface RenewOptions {
   readonly agent?: AgentBindingSigner | undefined
   readonly clock: Pick<Clock, 'wallMs'>
   readonly signal?: AbortSignal | undefined
+  /** Gives evidence of trusted hardware, if the authority demands it. */
+  readonly attester?: Attester | undefined
 }
 
 /**
@@ -83,11 +92,26 @@ export interface RenewOptions {
  * `AUTHORITY_REMOTE`.
  */
 export async function renewEnrolled(options: RenewOptions): Promise<Enrolled> {
-  const { current, currentKey, key, agent, clock, signal } = options
-  const body = JSON.stringify({ request: await requestFor(key, agent) })
-  const tls = { cert: pemOf(chainForTls(current.chain)), key: currentKey.exportPem() }
+  const { current, currentKey, key, agent, clock } = options
+  const statement = renewalStatement(current.certificate.encoded, key.publicKey)
+  const proof = base64urlEncode(await currentKey.sign(statement))
+  const fields = { request: await requestFor(key, agent), proof }
+  const tls = tlsOf(current, currentKey)
   const expected = { key, clock, url: current.url, roots: current.roots }
-  return accept(await post('/renew', { body, tls, signal }, expected), expected)
+  return accept(await ask('/renew', { ...options, fields, tls }, expected), expected)
+}
+
+/** Posts to the authority over TLS with the present certificate. Throws `AUTHORITY_REMOTE`. */
+export function postAsHolder(
+  path: string,
+  held: Enrolled & { readonly key: MemoryKey },
+  { clock, ...options }: Pick<HttpRequestOptions, 'body' | 'signal'> & Pick<Expected, 'clock'>,
+): Promise<HttpAnswer> {
+  return post(path, { ...options, tls: tlsOf(held, held.key) }, { ...held, clock })
+}
+
+function tlsOf({ chain }: Enrolled, key: MemoryKey) {
+  return { cert: pemOf(chainForTls(chain)), key: key.exportPem() }
 }
 
 /**
@@ -117,6 +141,28 @@ async function requestFor(key: SigningKey, agent: AgentBindingSigner | undefined
     'CERTIFICATE REQUEST',
     await encodeCertificateRequest({ subject: encodeName({}), extensions }, key),
   )
+}
+
+type Asked = Pick<EnrolOptions, 'agent' | 'attester' | 'signal'> &
+  Pick<HttpRequestOptions, 'tls'> & { readonly fields: object }
+
+/** Posts a request, and again with evidence if the authority demands it. */
+function ask(path: string, asked: Asked, expected: Expected): Promise<HttpAnswer> {
+  const { tls = {}, signal, attester } = asked
+  const send = (attestation?: object) => {
+    const body = JSON.stringify({ ...asked.fields, attestation })
+    if (body.length > bodyBytesMax)
+      throw remote('the evidence is too large (evidence_too_large); send fewer certificates')
+    return post(path, { body, tls, signal }, expected)
+  }
+  const { publicKey } = expected.key
+  const agentKey = asked.agent?.publicKey ?? decodeSpki('ed25519', publicKey)
+  return askWithEvidence(send, {
+    attester,
+    signal,
+    publicKey,
+    agent: agentKey && agentIdOf(agentKey),
+  })
 }
 
 function post(path: string, options: HttpRequestOptions, expected: Expected): Promise<HttpAnswer> {
@@ -159,7 +205,8 @@ function accept(answer: HttpAnswer, { key, clock, url, roots }: Expected): Enrol
   const { chain: text, fault } = fieldsOf(answer)
   if (answer.status !== 201) {
     const reason = typeof fault === 'string' && /^[a-z_]{1,64}$/.test(fault) ? fault : answer.status
-    throw remote(`the authority refused the request (${reason})`)
+    const mend = new Map(Object.entries(evidenceFaults)).get(String(reason))
+    throw remote(`the authority refused the request (${reason})${mend ? `: ${mend}` : ''}`)
   }
   const chain = decodePemChain(String(text))
   if (!chain.ok) throw remote('the answer of the authority contains no certificate')

@@ -3,7 +3,7 @@
 
 import { type Certificate, encodeOcspCertificateId, encodeOcspRequest } from '@myelin/identity/x509'
 import { AuthorityError } from '../errors.ts'
-import { askHttp } from './http-client.ts'
+import { askHttp } from '../http-client.ts'
 
 /** The certificate to ask about. */
 export interface OcspQuestion {

@@ -4,8 +4,8 @@
 
 import { backoffMs, type Clock, describeError, type Logger, type Random, sleep } from '@myelin/base'
 import { AuthorityError } from '../errors.ts'
+import { askHttp } from '../http-client.ts'
 import { feedsMax, requestMsMax, waitMsMax } from '../limits.ts'
-import { askHttp } from './http-client.ts'
 
 /** Options of a feed. */
 export interface ResourceFeedOptions {

@@ -2,7 +2,15 @@
 // is valid for one key. The same key may use it again until it expires, and gets the same
 // certificate. So a lost answer does not need a new token.
 
-import { base64urlDecode, base64urlEncode, equalBytes, err, ok, type Result } from '@myelin/base'
+import {
+  base64urlDecode,
+  base64urlEncode,
+  equalBytes,
+  err,
+  hexEncode,
+  ok,
+  type Result,
+} from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import { type CapabilityMask, hasCapabilities } from '@myelin/identity'
 import {
@@ -16,9 +24,13 @@ import {
   myelinOids,
   readGeneralName,
 } from '@myelin/identity/x509'
+import { type AttestationPolicy, preparePolicy } from '../attested/attestation-policy.ts'
+import type { AttestationFault } from '../attested/evidence-desk.ts'
+import { membersUnsupported } from '../errors.ts'
 import { tokenLifetimeMs, tokenLifetimeMsMax, tokenSecretBytes, tokensOpenMax } from '../limits.ts'
 import { encodeEnrolmentToken } from './enrolment-token.ts'
 import {
+  agentNamed,
   type IssuanceFault,
   type IssuedCertificate,
   issueCertificate,
@@ -30,7 +42,10 @@ import { issuerError } from './issuer-table.ts'
 import type { IssuingParts } from './issuing-parts.ts'
 
 /** What the owner of the token gets: a certificate with these properties for a key of its own. */
-export type EnrolmentGrant = Omit<IssuanceRequest, 'publicKey' | 'agentBinding'>
+export type EnrolmentGrant = Omit<
+  IssuanceRequest,
+  'publicKey' | 'agentBinding' | 'attestation' | 'grounds'
+>
 
 /** Options for a join token. */
 export interface TokenOptions {
@@ -39,6 +54,8 @@ export interface TokenOptions {
   readonly url: string
   /** How long the token is valid, in ms; one hour by default, 30 days at most. */
   readonly lifetimeMs?: number | undefined
+  /** The evidence of trusted hardware that enrolment and each renewal need. */
+  readonly attested?: AttestationPolicy | undefined
 }
 
 /** A new join token. */
@@ -57,12 +74,18 @@ export type EnrolmentFault =
   | 'token_used'
   /** The request asks for names or capabilities that the token does not grant. */
   | 'token_exceeded'
+  | AttestationFault
   | CertificateRequestFault
   | IssuanceFault
 
 interface StoredGrant extends Omit<EnrolmentGrant, 'altNames'> {
   /** The DER of each in base64url. */
   readonly names: readonly string[]
+  /**
+   * The hash of the policy, and the issuer. The field `issuer` is then empty, so that a version that
+   * knows no attestation cannot redeem the token.
+   */
+  readonly attested?: { readonly policy: string; readonly issuer: string }
 }
 
 export class EnrolmentTokens {
@@ -79,6 +102,7 @@ export class EnrolmentTokens {
   async create({
     grant,
     url,
+    attested,
     lifetimeMs = tokenLifetimeMs,
   }: TokenOptions): Promise<Result<MadeToken, PolicyFault | 'issuer_unknown'>> {
     const { register, random, clock } = this.#parts
@@ -87,12 +111,20 @@ export class EnrolmentTokens {
     if (issuer === undefined || root === undefined) return err('issuer_unknown')
     const fault = checkGrant(grant, issuer)
     if (fault !== undefined) return err(fault)
+    if (attested && this.#parts.members) throw membersUnsupported('a token that needs attestation')
+    const policy = attested && (await preparePolicy(attested))
+    const demand = policy && {
+      issuer: '',
+      attested: { policy: policy.hash, issuer: issuer.family },
+    }
     const nowMs = Math.floor(clock.wallMs())
     const expiresMs = nowMs + Math.min(lifetimeMs, tokenLifetimeMsMax)
     const secret = random.fill(new Uint8Array(tokenSecretBytes))
     const { altNames = [], ...rest } = grant
     const names = altNames.map((name) => base64urlEncode(encodeGeneralName(name)))
     const stored: StoredGrant = { ...rest, issuer: issuer.family, names }
+    const approved = { ...grant, issuer: issuer.family }
+    await this.#parts.members?.approveToken({ hash: sha256(secret), expiresMs }, approved)
     await register.write(() => {
       register.run('DELETE FROM tokens WHERE expires_ms <= ?', nowMs)
       const count = Number(register.get('SELECT count(*) AS count FROM tokens')?.count)
@@ -100,25 +132,32 @@ export class EnrolmentTokens {
         throw issuerError(
           `${tokensOpenMax} unused join tokens exist, which is the maximum; wait until some expire`,
         )
+      policy?.save(register)
       register.run(
         'INSERT INTO tokens (hash, expires_ms, grants) VALUES (?, ?, ?)',
-        ...[sha256(secret), expiresMs, JSON.stringify(stored)],
+        ...[sha256(secret), expiresMs, JSON.stringify({ ...stored, ...demand })],
       )
     })
     const text = encodeEnrolmentToken({ root: sha256(root), expiresMs, secret, url })
     return ok({ text, expiresMs })
   }
 
-  /** Signs the request (DER) of an agent that has the secret, with the names of the token. */
+  /**
+   * Signs the request (DER) of an agent that has the secret, with the names of the token. An attested
+   * token needs `evidence`, the field "attestation" of the request.
+   */
   async redeem(
     secret: Uint8Array,
     encoded: Uint8Array,
+    evidence?: unknown,
   ): Promise<Result<IssuedCertificate, EnrolmentFault>> {
     const { register } = this.#parts
     const request = decodeCertificateRequest(encoded)
     if (!request.ok) return request
     const { publicKey } = request.value
     const hash = sha256(secret)
+    const proven = await this.#prove(hash, request.value, evidence)
+    if (!proven.ok) return proven
     const claimed = await register.write(() => this.#claim(hash, sha256(publicKey)))
     if (!claimed.ok) return claimed
     const { grant, serialNumber } = claimed.value
@@ -127,8 +166,9 @@ export class EnrolmentTokens {
     if (asked === undefined) return err('token_exceeded')
     const agentBinding = request.value.extensions.get(myelinOids().agentBinding)?.value
     const issued = await issueCertificate(this.#parts, {
-      ...{ ...grant, publicKey, agentBinding },
+      ...{ ...grant, ...proven.value, publicKey, agentBinding },
       capabilities: asked,
+      grounds: { token: hash },
     })
     if (issued.ok) {
       const { serialNumber: own } = issued.value.certificate
@@ -137,6 +177,30 @@ export class EnrolmentTokens {
       )
     }
     return issued
+  }
+
+  /** This comes before the token is bound to a key, so that refused evidence does not use it up. */
+  async #prove(
+    hash: Uint8Array,
+    { publicKey, extensions }: CertificateRequest,
+    shown: unknown,
+  ): Promise<Result<Pick<IssuanceRequest, 'issuer' | 'attestation'>, AttestationFault>> {
+    const { register, clock, evidence } = this.#parts
+    const sql = 'SELECT grants FROM tokens WHERE hash = ? AND expires_ms > ? AND serial IS NULL'
+    const row = register.get(sql, hash, clock.wallMs())
+    const stored = row && (JSON.parse(String(row.grants)) as StoredGrant)
+    if (stored?.attested === undefined) return ok({})
+    const { policy, issuer } = stored.attested
+    const binding = extensions.get(myelinOids().agentBinding)?.value
+    const agent = agentNamed('agent', publicKey, binding)
+    const proven = await evidence.judge({
+      holder: hexEncode(hash),
+      policy,
+      publicKey,
+      agent,
+      shown,
+    })
+    return proven.ok ? ok({ issuer, attestation: proven.value }) : proven
   }
 
   /** Binds the token to the first key that uses it. */
@@ -151,7 +215,7 @@ export class EnrolmentTokens {
     const usedBy = row.used_by as Uint8Array | null
     if (usedBy !== null && !equalBytes(usedBy, keyHash)) return err('token_used')
     register.run('UPDATE tokens SET used_by = ? WHERE hash = ?', keyHash, hash)
-    const { names, ...grant } = JSON.parse(String(row.grants)) as StoredGrant
+    const { names, attested: _, ...grant } = JSON.parse(String(row.grants)) as StoredGrant
     const altNames = names.map(storedName)
     const serialNumber = (row.serial as Uint8Array | null) ?? undefined
     return ok({ grant: { ...grant, altNames }, serialNumber })

@@ -8,9 +8,11 @@ import {
   type GeneralName,
   type NameFields,
   parseSpiffeUri,
+  postQuantumKeyIn,
 } from '@myelin/identity/x509'
+import type { CertifiedAttestation } from '../attested/attestation-extension.ts'
 import { altNamesMax } from '../limits.ts'
-import type { Issuer, IssuerPolicy } from './issuer.ts'
+import type { IssuerPolicy } from './issuer.ts'
 
 /** A request for a certificate, by the operator or by an agent that was allowed to enrol. */
 export interface IssuanceRequest {
@@ -25,6 +27,8 @@ export interface IssuanceRequest {
   /** The DER of SubjectPublicKeyInfo. */
   readonly publicKey: Uint8Array
   readonly capabilities?: CapabilityMask | undefined
+  /** What was verified of the holder's machine. Tokens and renewals set this themselves. */
+  readonly attestation?: CertifiedAttestation | undefined
   /** The content of the extension, from `encodeAgentBinding`. */
   readonly agentBinding?: Uint8Array | undefined
   /**
@@ -32,6 +36,14 @@ export interface IssuanceRequest {
    * profile.
    */
   readonly lifetimeMs?: number | undefined
+  /**
+   * For the members of a shared authority: the hash of the token that is redeemed, or the
+   * certificate that is renewed with the signature of its key. Without them, operators approve.
+   */
+  readonly grounds?:
+    | { readonly token: Uint8Array }
+    | { readonly renews: Uint8Array; readonly proof: Uint8Array | undefined }
+    | undefined
 }
 
 /** Why an issuer refuses a request. */
@@ -51,7 +63,12 @@ export type PolicyFault =
   /** The request exceeds what the issuer, or one above it, may grant. */
   | 'capabilities_above_issuer'
 
-export function checkIssuance(request: IssuanceRequest, issuer: Issuer): PolicyFault | undefined {
+interface Limits {
+  readonly settings: { readonly policy: IssuerPolicy }
+  readonly ceiling: CapabilityMask
+}
+
+export function checkIssuance(request: IssuanceRequest, issuer: Limits): PolicyFault | undefined {
   const { publicKey, agentBinding } = request
   if (publicKeyFrom(publicKey) === undefined) return 'key_algorithm'
   if (agentBinding !== undefined && !decodeAgentBinding(agentBinding, publicKey).ok)
@@ -62,12 +79,14 @@ export function checkIssuance(request: IssuanceRequest, issuer: Issuer): PolicyF
 /** Checks everything except the key, for tokens that are created before the key. */
 export function checkGrant(
   { profile, subject, altNames = [], capabilities = 0 }: Omit<IssuanceRequest, 'publicKey'>,
-  { settings: { policy }, ceiling }: Issuer,
+  { settings: { policy }, ceiling }: Limits,
 ): PolicyFault | undefined {
   const isAllowed = policy.profiles?.includes(profile) ?? true
   if (certificateProfiles[profile].isAuthority || !isAllowed) return 'profile_not_allowed'
   if (altNames.length > altNamesMax) return 'names_too_many'
-  for (const name of altNames) {
+  const others = altNames.filter((name) => postQuantumKeyIn(name) === undefined)
+  if (altNames.length - others.length > 1) return 'names_too_many'
+  for (const name of others) {
     if (!isWellFormed(name)) return 'name_malformed'
     if (!isWithin(name, policy)) return 'name_not_allowed'
   }

@@ -4,6 +4,7 @@ import { equalBytes, err, ok, type Result } from '@myelin/base'
 import { decodeSpki } from '@myelin/crypto'
 import { type AgentId, agentIdOf, IdentityError } from '@myelin/identity'
 import {
+  attestationOid,
   type Certificate,
   type CertificateProfileName,
   capabilitiesOf,
@@ -13,8 +14,15 @@ import {
   myelinOids,
   nameText,
 } from '@myelin/identity/x509'
+import {
+  attestationOf,
+  attestationText,
+  encodeAttestation,
+} from '../attested/attestation-extension.ts'
+import type { AttestationFault } from '../attested/evidence-desk.ts'
 import { newSerialNumber, serialText } from '../authority-parts.ts'
 import { urlsOf } from '../authority-urls.ts'
+import { grantOf } from '../grants.ts'
 import { clockSkewMs } from '../limits.ts'
 import { isDuplicate } from '../register/certificate-register.ts'
 import { nameFieldsOf } from './certificate-names.ts'
@@ -38,6 +46,8 @@ export type IssuanceFault =
   | 'issuer_unknown'
   /** Its key is not available. */
   | 'issuer_key_absent'
+  /** The contract that grants capabilities cannot be read. */
+  | 'grants_unreadable'
 
 /** Why a certificate cannot be used for a request. */
 export type CertificateFault = 'certificate_unknown' | 'certificate_expired' | 'certificate_revoked'
@@ -46,6 +56,7 @@ export type CertificateFault = 'certificate_unknown' | 'certificate_expired' | '
 export type RenewalFault =
   | IssuanceFault
   | CertificateFault
+  | AttestationFault
   /**
    * A new certificate needs a new key, so that a stolen one becomes useless when its certificate
    * expires. The exception is an agent's own Ed25519 key, which is its identity.
@@ -75,13 +86,21 @@ export async function issueCertificate(
   if (issuer === undefined) return err('issuer_unknown')
   const fault = checkIssuance(request, issuer)
   if (fault !== undefined) return err(fault)
-  const signed = await sign(parts, request, issuer)
+  // Verifiers also find an agent in the certificate of a server.
+  const holder = agentNamed('agent', request.publicKey, request.agentBinding)
+  const isPlainServer = request.profile === 'server' && !request.capabilities
+  const grant = isPlainServer ? ok(undefined) : await grantOf(parts, holder)
+  if (!grant.ok) return grant
+  const capabilities =
+    grant.value === undefined ? request.capabilities : (grant.value & issuer.ceiling) >>> 0
+  const signed = await sign(parts, { ...request, capabilities }, issuer)
   if (!signed.ok) return signed
   const certificate = storedCertificate(signed.value)
   const { serialNumber, notAfterMs } = certificate
-  const { profile, capabilities } = request
+  const { profile } = request
   const entry = { issuer: issuer.label, profile, subject: subjectText(certificate), notAfterMs }
-  const event = { ...entry, capabilities, serialNumber: serialText(serialNumber) }
+  const attested = request.attestation && { attested: attestationText(request.attestation) }
+  const event = { ...entry, ...attested, capabilities, serialNumber: serialText(serialNumber) }
   try {
     await parts.register.write(() => {
       const issuedMs = parts.clock.wallMs()
@@ -109,7 +128,12 @@ export async function issueCertificate(
 export async function renewCertificate(
   parts: IssuingParts,
   serialNumber: Uint8Array,
-  { publicKey, agentBinding }: Pick<IssuanceRequest, 'publicKey' | 'agentBinding'>,
+  {
+    publicKey,
+    agentBinding,
+    grounds,
+  }: Pick<IssuanceRequest, 'publicKey' | 'agentBinding' | 'grounds'>,
+  shown?: unknown,
 ): Promise<Result<IssuedCertificate, RenewalFault>> {
   const entry = parts.register.certificate(serialNumber)
   if (entry === undefined) return err('certificate_unknown')
@@ -128,21 +152,30 @@ export async function renewCertificate(
   const request = {
     ...{ issuer: issuer.family, profile: entry.profile, subject, publicKey, agentBinding },
     altNames: before.subjectAltNames ?? [],
+    grounds,
     // Capabilities that the issuer may no longer grant are removed.
     capabilities: granted.ok ? (granted.value & issuer.ceiling) >>> 0 : undefined,
     lifetimeMs: before.notAfterMs - before.notBeforeMs - clockSkewMs,
   }
-  return issueCertificate(parts, request, serialText(serialNumber))
+  const holder = serialText(serialNumber)
+  if (!before.extensions.has(attestationOid)) return issueCertificate(parts, request, holder)
+  const policy = attestationOf(before)?.policy ?? ''
+  const named = agentNamed('agent', publicKey, agentBinding)
+  const proven = await parts.evidence.judge({ holder, policy, publicKey, agent: named, shown })
+  if (!proven.ok) return proven
+  if (parts.register.certificate(serialNumber)?.revokedMs !== undefined)
+    return err('certificate_revoked')
+  return issueCertificate(parts, { ...request, attestation: proven.value }, holder)
 }
 
 async function sign(
-  { clock, random, issuers, url }: IssuingParts,
+  { clock, random, issuers, url, members }: IssuingParts,
   request: IssuanceRequest,
   issuer: Issuer,
 ): Promise<Result<Uint8Array, IssuanceFault>> {
   const { profile, subject, publicKey, altNames = [], capabilities, agentBinding } = request
   const { policy } = issuer.settings
-  const key = await issuers.keyOf(issuer.label)
+  const key = await (members?.keyFor(request, issuer) ?? issuers.keyOf(issuer.label))
   if (key === undefined) return err('issuer_key_absent')
   const nowMs = clock.wallMs()
   const lifetimeMs = Math.min(
@@ -157,6 +190,7 @@ async function sign(
         {
           ...{ profile, publicKey, altNames, capabilities, agentBinding },
           subject: organization === undefined ? rest : { organization, ...rest },
+          attestation: request.attestation && encodeAttestation(request.attestation),
           serialNumber: newSerialNumber(random),
           notBeforeMs: nowMs - clockSkewMs,
           notAfterMs: Math.min(nowMs + lifetimeMs, notAfterMs),
@@ -177,7 +211,7 @@ async function sign(
  * Returns the agent in a binding, or else the one whose key the certificate contains
  * (agent-binding.ts).
  */
-function agentNamed(
+export function agentNamed(
   profile: CertificateProfileName,
   publicKey: Uint8Array,
   binding: Uint8Array | undefined,

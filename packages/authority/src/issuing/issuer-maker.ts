@@ -14,7 +14,7 @@ import {
 } from '@myelin/identity/x509'
 import { newSerialNumber, serialText } from '../authority-parts.ts'
 import { labelInUrls, urlsOf } from '../authority-urls.ts'
-import { AuthorityError } from '../errors.ts'
+import { AuthorityError, MembersError, membersUnsupported } from '../errors.ts'
 import { clockSkewMs } from '../limits.ts'
 import { claimWork, releaseWork } from '../register/work-claim.ts'
 import {
@@ -44,6 +44,7 @@ export async function makeIssuer(
   const generation = issuers.nextGeneration(family)
   const label = `${family}-${generation}`
   const parent = await parentOf(parts, settings)
+  await parts.members?.approveIssuer(family, settings)
   // If two processes created the same key, one would overwrite that of the other.
   if (!(await claimWork(register, label, clock.wallMs()))) throw underway(label)
   try {
@@ -84,6 +85,7 @@ export async function signIssuerRequest(
   request: CertificateRequest,
   settings: IssuerSettings & { readonly parent: string },
 ): Promise<readonly Uint8Array[]> {
+  if (parts.members) throw membersUnsupported('an issuer whose key the members do not share')
   const parent = await parentOf(parts, settings)
   assert(parent !== undefined, 'an issuer has to sign the request')
   const serialNumber = newSerialNumber(parts.random)
@@ -123,10 +125,11 @@ async function keepCertificate(
  * `adoptIssuer` accepts the answer.
  */
 export async function requestIssuer(
-  { issuers, register }: IssuingParts,
+  { issuers, register, members }: IssuingParts,
   family: string,
   settings: IssuerSettings,
 ): Promise<Uint8Array> {
+  if (members) throw membersUnsupported('an issuer that another authority signs')
   const generation = issuers.nextGeneration(family)
   const label = `${family}-${generation}`
   const key = await issuers.newKey(label, settings)
@@ -200,7 +203,10 @@ async function makeUnlessUnderway(
     return [await makeIssuer(parts, family, settings)]
   } catch (error) {
     if (error instanceof AuthorityError && error.code === 'AUTHORITY_BUSY') return []
-    throw error
+    if (!(error instanceof MembersError)) throw error
+    // A new key takes all members. Revocation lists take fewer, and must not wait for it.
+    parts.log.log('warn', 'no-successor', { family, error: error.message })
+    return []
   }
 }
 

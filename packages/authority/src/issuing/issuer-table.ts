@@ -5,7 +5,7 @@ import type { Certificate } from '@myelin/identity/x509'
 import { encodePem } from '@myelin/identity/x509'
 import type { AuthorityParts } from '../authority-parts.ts'
 import { AuthorityError } from '../errors.ts'
-import { issuersMax } from '../limits.ts'
+import { issuersMax, urlBytesMax } from '../limits.ts'
 import {
   type FromChain,
   type Issuer,
@@ -105,7 +105,8 @@ export class IssuerTable {
    */
   async newKey(label: string, { algorithm }: IssuerSettings): Promise<SigningKey> {
     const left = await this.keyOf(label)
-    if (left?.algorithm === algorithm) return left
+    // Members certify a key only once, and some may have agreed to that already.
+    if (left?.algorithm === algorithm && this.#parts.keys.name !== 'members') return left
     const key = await this.#parts.keys.generate(label, algorithm)
     this.#keys.set(label, key)
     return key
@@ -145,4 +146,15 @@ export function pemOf(chain: readonly Uint8Array[]): string {
 
 export function issuerError(message: string): AuthorityError {
   return new AuthorityError('AUTHORITY_ISSUER', message, { kind: 'usage' })
+}
+
+/** Throws `AUTHORITY_ISSUER` unless the address can be that of an authority. */
+export function checkUrl(url: string): void {
+  const isRight =
+    /^http:\/\/[^\s/?#@]+$/.test(url) && url.length <= urlBytesMax && URL.canParse(url)
+  if (isRight) return
+  const shown = JSON.stringify(url.slice(0, 80))
+  throw issuerError(
+    `${shown} is not a valid address for an authority; write http://HOST:PORT, no path`,
+  )
 }

@@ -15,6 +15,7 @@ import type { AuthorityParts } from '../authority-parts.ts'
 import { AuthorityError } from '../errors.ts'
 import type { Issuer } from '../issuing/issuer.ts'
 import { issuerError } from '../issuing/issuer-table.ts'
+import type { IssuingParts } from '../issuing/issuing-parts.ts'
 import { clockSkewMs, listEntriesMax, listLifetimeMs, rootListLifetimeMs } from '../limits.ts'
 
 /** A signed revocation list. */
@@ -29,16 +30,18 @@ export interface PublishedList {
   readonly encoded: Uint8Array
 }
 
+type ListParts = AuthorityParts & Pick<IssuingParts, 'members'>
+
 interface Making {
   readonly promise: Promise<PublishedList>
   hasBegun: boolean
 }
 
 export class ListPublisher {
-  readonly #parts: AuthorityParts
+  readonly #parts: ListParts
   readonly #making = new Map<string, Making>()
 
-  constructor(parts: AuthorityParts) {
+  constructor(parts: ListParts) {
     this.#parts = parts
   }
 
@@ -115,7 +118,8 @@ export class ListPublisher {
     const own = this.#making.get(issuer.label)
     if (own !== undefined) own.hasBegun = true
     try {
-      return await this.#make(issuer, key)
+      const make = () => this.#make(issuer, key)
+      return await (this.#parts.members?.inStep(make) ?? make())
     } finally {
       if (this.#making.get(issuer.label) === own) this.#making.delete(issuer.label)
     }
@@ -142,7 +146,7 @@ export class ListPublisher {
         number,
         thisUpdateMs,
         nextUpdateMs,
-        revoked,
+        revoked: [...revoked, ...(this.#parts.members?.unregistered(issuer, revoked) ?? [])],
       },
       key,
     )

@@ -43,6 +43,12 @@ export class OcspResponder {
 
   /** Returns the DER of the response for any input. */
   async answer(bytes: Uint8Array): Promise<Uint8Array> {
+    const { members } = this.#parts
+    if (members === undefined) return await this.#answer(bytes)
+    return (await members.answer(() => this.#answer(bytes))) ?? encodeOcspFailure('tryLater')
+  }
+
+  async #answer(bytes: Uint8Array): Promise<Uint8Array> {
     const request = decodeOcspRequest(bytes)
     if (!request.ok) return encodeOcspFailure('malformedRequest')
     const { certificates, nonce } = request.value
@@ -63,7 +69,14 @@ export class OcspResponder {
    * Creates a response about one certificate without a request, for the server that sends it
    * together with its certificate.
    */
-  async staple(
+  staple(
+    serialNumber: Uint8Array,
+  ): Promise<Result<StapledAnswer, 'certificate_unknown' | 'issuer_key_absent'>> {
+    const staple = () => this.#staple(serialNumber)
+    return this.#parts.members?.inStep(staple) ?? staple()
+  }
+
+  async #staple(
     serialNumber: Uint8Array,
   ): Promise<Result<StapledAnswer, 'certificate_unknown' | 'issuer_key_absent'>> {
     const { register, issuers, clock } = this.#parts

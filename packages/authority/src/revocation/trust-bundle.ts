@@ -101,6 +101,12 @@ export function decodeTrustBundle(
   return bundle.generation > trusted.generation ? ok(bundle) : err('bundle_old')
 }
 
+/** Reads the bytes that the signature of a bundle covers. Undefined if they are anything else. */
+export function readBundleStatement(statement: Uint8Array): TrustBundle | undefined {
+  const isBundle = context.every((byte, at) => statement[at] === byte)
+  return isBundle ? readPayload(statement.subarray(context.length)) : undefined
+}
+
 function parseFields(text: string): Readonly<Record<string, unknown>> | undefined {
   try {
     const value: unknown = JSON.parse(text)

@@ -35,7 +35,11 @@ export class TrustBundles {
    * it. If there is none, as with an offline root, the bundle has to be signed there and passed to
    * `adopt`.
    */
-  async refresh(): Promise<StoredBundle | undefined> {
+  refresh(): Promise<StoredBundle | undefined> {
+    return this.#parts.members?.inStep(() => this.#refresh()) ?? this.#refresh()
+  }
+
+  async #refresh(): Promise<StoredBundle | undefined> {
     const { register, clock } = this.#parts
     const newest = this.newest()
     const { roots, distrusted, digest, signers } = await this.#wanted()
@@ -81,9 +85,10 @@ export class TrustBundles {
     const trusted = living.filter(
       ({ isRoot, distrustedMs }) => isRoot && distrustedMs === undefined,
     )
-    const distrusted = living
+    const own = living
       .filter(({ distrustedMs }) => distrustedMs !== undefined)
       .map(({ certificate }) => keyFingerprint(certificate))
+    const distrusted = [...new Set([...own, ...(this.#parts.members?.distrusted ?? [])])]
     const roots = trusted.map(({ certificate }) => certificate)
     const signers: SigningKey[] = []
     for (const { label } of trusted) {

@@ -7,6 +7,7 @@ import { hostname } from 'node:os'
 import { describeError, openMetricsType, type Rate, type Timer } from '@myelin/base'
 import { type HttpServer, serveHttp } from '@myelin/base/http'
 import type { GeneralName } from '@myelin/identity/x509'
+import type { CredentialDesk } from '../anonymous/credential-desk.ts'
 import { hostsOf } from '../authority-urls.ts'
 import type { CertificateAuthority } from '../certificate-authority.ts'
 import { AuthorityError } from '../errors.ts'
@@ -66,6 +67,8 @@ export interface AuthorityServerOptions {
    * not make it public.
    */
   readonly metrics?: ListenAddress | undefined
+  /** Whether members get anonymous credentials at the HTTPS address (docs/guides/anonymous-credentials.md). */
+  readonly issuesCredentials?: boolean | undefined
 }
 
 /** A running authority server. Dispose it to stop. */
@@ -77,6 +80,7 @@ export class AuthorityServer implements AsyncDisposable {
   /** The names of all addresses together, because one name may lead to all of them. */
   readonly #names: readonly string[]
   #enrolment: EnrolmentServer | undefined
+  #desk: CredentialDesk | undefined
   #timer: Timer | undefined
   #isClosed = false
 
@@ -94,6 +98,10 @@ export class AuthorityServer implements AsyncDisposable {
     const { http, https, metrics } = options
     const server = new AuthorityServer(options)
     try {
+      if (options.issuesCredentials) {
+        const { CredentialDesk } = await import('../anonymous/credential-desk.ts')
+        server.#desk = await CredentialDesk.open(options.authority.parts)
+      }
       await server.#maintain()
       if (http !== undefined) await server.#openPublic(http)
       if (https !== undefined) await server.#openEnrolment(https)
@@ -120,6 +128,7 @@ export class AuthorityServer implements AsyncDisposable {
     this.#timer?.cancel()
     this.#watch[Symbol.dispose]()
     await Promise.all(this.#servers.map((server) => server[Symbol.asyncDispose]()))
+    await this.#desk?.[Symbol.asyncDispose]()
   }
 
   async #openMetrics(address: ListenAddress): Promise<void> {
@@ -140,7 +149,7 @@ export class AuthorityServer implements AsyncDisposable {
   }
 
   async #openEnrolment(address: EnrolmentAddress): Promise<void> {
-    const routes = enrolmentRoutes(this.#authority)
+    const routes = enrolmentRoutes(this.#authority, this.#desk)
     const { context, renewMs, issuer } = await makeServerContext(this.#authority, address.names)
     // TLS itself refuses no client: one with a join token has no certificate, and one with an
     // invalid certificate gets an explanation. There are no TLS tickets, so a client shows its

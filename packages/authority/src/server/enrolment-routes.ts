@@ -4,9 +4,12 @@
 //   GET  /roots/<SHA-256>   the root certificate with that fingerprint, which a new agent checks first
 //   GET  /issuers           the certificates of all issuers in PEM, because TLS cannot carry hybrid ones
 //   POST /enrol             { "token": "<base64url>", "request": "<PEM>" }
-//   POST /renew             { "request": "<PEM>" }, over TLS with the certificate that is to be replaced
+//   POST /renew             { "request": "<PEM>", "proof": "<base64url>" }, over TLS with the certificate
+//                           that is to be replaced; only members need the proof (renewal-proof.ts)
 //
 // Both answer { "chain": "<PEM>" }, or { "fault": "token_used" } with a status of at least 400.
+// Attested tokens and certificates also need evidence (attested/evidence-messages.ts).
+// POST /credential gives an anonymous credential (anonymous/credential-messages.ts).
 
 import type { TLSSocket } from 'node:tls'
 import { base64urlDecode, emptyBytes, equalBytes, parseBoundedJson, utf8Decode } from '@myelin/base'
@@ -16,7 +19,11 @@ import {
   decodePem,
   myelinOids,
 } from '@myelin/identity/x509'
+import type { CredentialDesk } from '../anonymous/credential-desk.ts'
+import { type CredentialFault, encodeCredential } from '../anonymous/credential-messages.ts'
 import type { CertificateAuthority } from '../certificate-authority.ts'
+import { MembersError } from '../errors.ts'
+import { fieldsOf } from '../http-client.ts'
 import { type HybridTrust, isHybridPeer } from '../hybrid-peers.ts'
 import type { EnrolmentFault } from '../issuing/enrolment-tokens.ts'
 import type { IssuedCertificate, RenewalFault } from '../issuing/issuance.ts'
@@ -32,7 +39,7 @@ export type RequestFault =
   /** There is no client certificate, or none from a root of this authority. */
   | 'client_certificate'
 
-export type EnrolmentRefusal = RequestFault | EnrolmentFault | RenewalFault
+export type EnrolmentRefusal = RequestFault | EnrolmentFault | RenewalFault | CredentialFault
 
 /** The same request may succeed later with these. */
 const statuses: Partial<Record<EnrolmentRefusal, number>> = {
@@ -40,22 +47,33 @@ const statuses: Partial<Record<EnrolmentRefusal, number>> = {
   token_unknown: 403,
   token_expired: 403,
   token_used: 403,
+  evidence_required: 403,
+  evidence_unverifiable: 503,
   certificate_unknown: 403,
   certificate_revoked: 403,
   certificate_expired: 403,
   issuer_unknown: 503,
   issuer_key_absent: 503,
+  grants_unreadable: 503,
+  credentials_off: 404,
 }
 
-export function enrolmentRoutes(authority: CertificateAuthority): Routes {
+export function enrolmentRoutes(authority: CertificateAuthority, desk?: CredentialDesk): Routes {
   return async (request) => {
     const { method, path } = request
     const [, fingerprint] = /^\/roots\/([0-9a-f]{64})$/.exec(path) ?? []
     if (method === 'GET' && fingerprint !== undefined) return answerRoot(authority, fingerprint)
     if (method === 'GET' && path === '/issuers')
       return { status: 200, body: pemOf(trustOf(authority).issuers) }
+    if (method === 'POST' && path === '/credential') return credential(authority, desk, request)
     const route = method === 'POST' ? routes.get(path) : undefined
-    return route === undefined ? { status: 404, body: 'unknown path\n' } : route(authority, request)
+    if (route === undefined) return { status: 404, body: 'unknown path\n' }
+    return await route(authority, request).catch((error: unknown) => {
+      if (!(error instanceof MembersError)) throw error
+      authority.parts.log.log('warn', 'members-refused', { error: error.message })
+      const body = JSON.stringify({ fault: error.fault })
+      return { status: error.kind === 'recoverable' ? 503 : 403, headers: json, body }
+    })
   }
 }
 
@@ -73,8 +91,8 @@ async function enrol(
   const fields = readFields(body)
   const secret = base64urlDecode(String(fields?.token ?? ''))
   if (fields === undefined || secret === undefined) return refuse('body_malformed')
-  const issued = await authority.tokens.redeem(secret, fields.request)
-  return issued.ok ? accept(issued.value) : refuse(issued.fault)
+  const issued = await authority.tokens.redeem(secret, fields.request, evidenceIn(body))
+  return issued.ok ? accept(issued.value) : refuse(issued.fault, issued)
 }
 
 async function renew(
@@ -89,8 +107,31 @@ async function renew(
   if (!request.ok) return refuse(request.fault)
   const { publicKey, extensions } = request.value
   const agentBinding = extensions.get(myelinOids().agentBinding)?.value
-  const issued = await authority.renew(serialNumber, { publicKey, agentBinding })
-  return issued.ok ? accept(issued.value) : refuse(issued.fault)
+  const grounds = {
+    renews: authority.certificate(serialNumber)?.certificate ?? emptyBytes,
+    proof: typeof fields.proof === 'string' ? base64urlDecode(fields.proof) : undefined,
+  }
+  const issued = await authority.renew(
+    serialNumber,
+    { publicKey, agentBinding, grounds },
+    evidenceIn(body),
+  )
+  return issued.ok ? accept(issued.value) : refuse(issued.fault, issued)
+}
+
+async function credential(
+  authority: CertificateAuthority,
+  desk: CredentialDesk | undefined,
+  { body, message }: RouteRequest,
+): Promise<RouteAnswer> {
+  if (desk === undefined) return refuse('credentials_off')
+  const serialNumber = clientSerialNumber(authority, message.socket as TLSSocket)
+  if (serialNumber === undefined) return refuse('client_certificate')
+  const { day } = fieldsOf({ body })
+  if (typeof day !== 'number') return refuse('body_malformed')
+  const issued = await desk.issue(serialNumber, day)
+  if (!issued.ok) return refuse(issued.fault)
+  return { status: 201, headers: json, body: JSON.stringify(encodeCredential(issued.value)) }
 }
 
 /**
@@ -141,15 +182,15 @@ function answerRoot({ issuers }: CertificateAuthority, fingerprint: string): Rou
 
 function readFields(
   body: Uint8Array,
-): { readonly token: unknown; readonly request: Uint8Array } | undefined {
+): { readonly token: unknown; readonly proof: unknown; readonly request: Uint8Array } | undefined {
   try {
     const parsed = parseBoundedJson(utf8Decode(body) ?? '')
     const fields = parsed.ok ? parsed.value : undefined
     if (typeof fields !== 'object' || fields === null) return undefined
-    const { token, request } = fields as Readonly<Record<string, unknown>>
+    const { token, proof, request } = fields as Readonly<Record<string, unknown>>
     const blocks = decodePem('CERTIFICATE REQUEST', String(request), 1)
     const [encoded] = blocks.ok ? blocks.value : []
-    return encoded && { token, request: encoded }
+    return encoded && { token, proof, request: encoded }
   } catch {
     return undefined
   }
@@ -161,6 +202,15 @@ function accept({ chain }: IssuedCertificate): RouteAnswer {
   return { status: 201, headers: json, body: JSON.stringify({ chain: pemOf(chain) }) }
 }
 
-function refuse(fault: EnrolmentRefusal): RouteAnswer {
-  return { status: statuses[fault] ?? 400, headers: json, body: JSON.stringify({ fault }) }
+function evidenceIn(body: Uint8Array): unknown {
+  return fieldsOf({ body }).attestation
+}
+
+function refuse(fault: EnrolmentRefusal, refusal: object = {}): RouteAnswer {
+  const challenge = 'challenge' in refusal ? refusal.challenge : undefined
+  return {
+    status: statuses[fault] ?? 400,
+    headers: json,
+    body: JSON.stringify({ fault, challenge }),
+  }
 }

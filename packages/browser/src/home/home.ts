@@ -9,16 +9,20 @@ import { openAgentKeys } from './agent-keys.ts'
 import { type HomeDatabase, openDatabase } from './database.ts'
 import { databaseStore } from './database-store.ts'
 import { openMailJournal } from './mail-journal.ts'
+import type { Records } from './records.ts'
 
 export interface Home {
   readonly keys: ProvidedAgentKeys
   readonly store: Store
   readonly trust: TrustStore
   readonly mailStore: MailStore
+  /** Where features keep their state: a page has the first, and an app the second. */
+  readonly database?: HomeDatabase | undefined
+  readonly records?: Records | undefined
   close(): Promise<void>
 }
 
-interface HomeParts {
+export interface HomeParts {
   readonly random: Random
   readonly logger: Logger
 }
@@ -57,6 +61,7 @@ async function homeOver(
     store,
     trust,
     mailStore,
+    database,
     close: async () => {
       try {
         await mailStore.close()

@@ -3,6 +3,7 @@
 
 import type { AgentClaims } from '@myelin/claims/feature'
 import type {
+  GrantChange,
   MemberChange,
   StoredDecision,
   StoredValue,
@@ -20,6 +21,7 @@ import type { AgentId } from '@myelin/identity'
 import { lineageOfName } from '../cluster-lineage.ts'
 import { clusterFault, refusal } from '../cluster-members.ts'
 import type {
+  AgreedGrants,
   DecideOptions,
   Decision,
   Departure,
@@ -268,6 +270,19 @@ export class Cluster implements FeatureDuties {
     const isAgreed = this.#store?.decisions.has(id) === true
     if (!isAgreed && this.#gossip.open.has(id)) return await this.#gossip.vote(id, isFor)
     return (await this.#command({ op: 'vote', id, by: this.#parts.fabric.id, isFor })).isDone
+  }
+
+  /** Reads a list of grants after all that was agreed before the call; with `agent`, only its row. */
+  async grants(name: string, agent?: string): Promise<AgreedGrants> {
+    const { readGrants } = await import('./cluster-grants.ts')
+    return await readGrants(await this.#cluster, name, agent)
+  }
+
+  /** Creates a list of grants, or changes one that this agent owns. Only PBFT has them. */
+  async changeGrants(name: string, change: GrantChange): Promise<void> {
+    const { changeGrants } = await import('./cluster-grants.ts')
+    const { clock, fabric } = this.#parts
+    await changeGrants({ store: await this.#cluster, clock, id: fabric.id }, name, change)
   }
 
   health(): readonly HealthLine[] {

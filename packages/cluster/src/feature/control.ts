@@ -3,7 +3,7 @@
 import { base64urlDecode, base64urlEncode, emptyBytes } from '@myelin/base'
 import type { StoredDecision } from '@myelin/consensus'
 import { type FeatureCall, type FeatureControl, type MethodCalls, withOpen } from '@myelin/feature'
-import type { AgentId } from '@myelin/identity'
+import { type AgentId, readAgentId } from '@myelin/identity'
 import { allMembers, clusterFault } from '../cluster-members.ts'
 import type { Cluster } from './agent-cluster.ts'
 import { nextChanges } from './control-changes.ts'
@@ -76,6 +76,15 @@ const calls: MethodCalls<Methods, OpenCall> = {
     const node = call.peers.member(name)
     await call.running.transfer(node)
     return { agent: node }
+  },
+  'cluster-grants': async ({ name, agent }, { running }) => await running.grants(name, agent),
+  'cluster-grant': async ({ name, action, agent: written = '', capabilities }, call) => {
+    // An agent that is to get a certificate need not be known here.
+    const id = readAgentId(written)
+    const agent =
+      action === 'create' ? call.host.fabric.id : id?.ok ? id.value : call.peers.member(written)
+    await call.running.changeGrants(name, { action, agent, capabilities: capabilities ?? -1 })
+    return { agent }
   },
   'cluster-put': async ({ key, value, if: expected }, call) => {
     const options = expected === undefined ? {} : { if: expected }

@@ -14,10 +14,12 @@ import type { ClusterMethods } from './protocol.ts'
 
 const methods = [
   'change',
+  'changeGrants',
   'close',
   'decisions',
   'delete',
   'get',
+  'grants',
   'leave',
   'list',
   'lock',
@@ -133,6 +135,8 @@ export const clusters: Feature<Cluster, Record<never, never>, Shape> = {
     'cluster-recover': 'owner',
     'cluster-move': 'owner',
     'cluster-transfer': 'owner',
+    'cluster-grants': 'owner',
+    'cluster-grant': 'owner',
   },
   doorNames: ['cluster-status'],
   commandGroups: { cluster: 'Consensus by Raft, or Byzantine fault tolerant by PBFT' },

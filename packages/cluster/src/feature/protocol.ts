@@ -9,7 +9,7 @@ import {
 } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { checks } from '@myelin/wire'
-import type { Departure, Recovery } from '../cluster-options.ts'
+import type { AgreedGrants, Departure, Recovery } from '../cluster-options.ts'
 import type { ClusterChange } from '../watch/change-feed.ts'
 
 export interface ControlClusterMember {
@@ -115,6 +115,20 @@ export interface ClusterMethods {
   /** The result has the address without its secrets. */
   'cluster-move': { params: { readonly at: string }; result: { readonly at: string } }
   'cluster-transfer': { params: { readonly agent: string }; result: { readonly agent: AgentId } }
+  /** With the id of an `agent`, the result has only its row. */
+  'cluster-grants': {
+    params: { readonly name: string; readonly agent?: string }
+    result: AgreedGrants
+  }
+  'cluster-grant': {
+    params: {
+      readonly name: string
+      readonly action: 'create' | 'grant' | 'withdraw' | 'hand-over'
+      readonly agent?: string
+      readonly capabilities?: number
+    }
+    result: { readonly agent: AgentId }
+  }
   'cluster-put': {
     /** Without a value, the key is deleted. */
     params: { readonly key: string; readonly value?: string; readonly if?: number }
@@ -178,6 +192,13 @@ export const clusterSchemas: MethodSchemas<ClusterMethods> = {
   'cluster-move': { at: text },
   'cluster-remove': { agent: text },
   'cluster-transfer': { agent: text },
+  'cluster-grants': { name: text, agent: optional(text) },
+  'cluster-grant': {
+    name: text,
+    action: oneOf('create', 'grant', 'withdraw', 'hand-over'),
+    agent: optional(text),
+    capabilities: optional(count),
+  },
   'cluster-put': { key: text, value: { ...payloadCheck, isOptional: true }, if: optional(count) },
   'cluster-get': { key: text },
   'cluster-list': { prefix: optional(text) },

@@ -178,6 +178,10 @@ export async function openReplicatedStore(
       sortLater()
       return keys
     },
+    grants: async (name) => {
+      await read()
+      return store.grants(name)
+    },
     do: (request) => own.asMember(() => member.do(request), effectOf(request)),
     prepareLock: async (ttlMs) => {
       await own.asMember(() => member.prepare())
@@ -199,6 +203,7 @@ export async function openReplicatedStore(
 }
 
 function effectOf({ op }: StoreRequest): string {
+  if (op === 'grants') return 'the change of the grants'
   return `the ${op === 'propose' ? 'proposal' : op}`
 }
 

@@ -153,3 +153,38 @@ test('a member restored into a cluster that has shrunk to two is told what to do
   await at('ben').cluster.change([{ kind: 'voter', node: at('ann').id }])
   assert.deepEqual((await at('ann').cluster.get('key'))?.value, after)
 })
+
+test('a restored member tells no old grants, unless the whole cluster is restored', {
+  tags: ['slow'],
+}, async (t) => {
+  const names = ['ann', 'ben', 'cem', 'dan']
+  const { root, at, stop, restore } = await clusterOf(t, names, 'lies')
+  const row = { agent: at('dan').id, capabilities: 3 }
+  await at('ann').cluster.changeGrants('lab', { action: 'create' })
+  await at('ann').cluster.changeGrants('lab', { action: 'grant', ...row })
+  const saved = {
+    cluster: (await at('ann').cluster.status()).id,
+    owner: at('ann').id,
+    grants: [row],
+  }
+  for (const name of names) {
+    assert.deepEqual(await at(name).cluster.grants('lab'), saved)
+    const target = join(root, `${name}.saved`)
+    rmSync(target, { recursive: true })
+    await saveFolder({ folder: join(root, name), target })
+  }
+  await at('ann').cluster.changeGrants('lab', { action: 'withdraw', ...row })
+  await stop('cem')
+  await restore('cem')
+  await assert.rejects(at('cem').cluster.grants('lab'), { code: 'NODE_CLUSTER' })
+  assert.deepEqual((await at('ben').cluster.grants('lab')).grants, [])
+  await stop(...names)
+  for (const name of names) await restore(name, true)
+  assert.deepEqual(await at('cem').cluster.grants('lab'), saved)
+  await assert.rejects(
+    at('ben').cluster.changeGrants('lab', { action: 'grant', ...row }),
+    /not_owner/,
+  )
+  await at('ann').cluster.changeGrants('lab', { action: 'withdraw', ...row })
+  assert.deepEqual((await at('cem').cluster.grants('lab')).grants, [])
+})

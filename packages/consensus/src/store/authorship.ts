@@ -6,6 +6,9 @@ import type { CommandOrigin } from '../replica/ports.ts'
 import type { StoreCommand } from './commands.ts'
 import type { Terms } from './terms.ts'
 
+/** The version of the store's rules from which on it checks authors. */
+export const authorsVersion = 2
+
 /** Stands in the id that a proposal gets if another member has taken the one that it asked for. */
 export const clashMark = '~'
 

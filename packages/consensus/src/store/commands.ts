@@ -2,6 +2,7 @@
 
 import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
 import { commandDepthMax } from '../limits.ts'
+import type { GrantChange } from './grant-lists.ts'
 import {
   type Fields,
   hasFields,
@@ -60,6 +61,8 @@ export type StoreCommand = {
       /** Only if the proposal has this revision. */
       readonly of?: number
     }
+  /** Changes a list of grants. Its result names no owner if the store does not know grants. */
+  | ({ readonly op: 'grants'; readonly name: string } & GrantChange)
   /** Lets time pass, so that locks and votes end that nobody else ends. */
   | {
       readonly op: 'time'
@@ -84,7 +87,7 @@ export interface StoreResult {
   readonly isDone: boolean
   /** The revision of the value, or the fencing number of the lock. */
   readonly revision: number
-  /** Who holds the lock. */
+  /** Who holds the lock, or owns the list of grants. */
   readonly owner?: string | undefined
   /** The id of a proposal, if another member had taken the one that it asked for. */
   readonly id?: string | undefined
@@ -103,6 +106,7 @@ const commandFields = new Map<unknown, Fields>(
       ...{ voters: listOf(isVoter), ttlMs: isNumber },
     },
     vote: { id: isText, by: isVoter, isFor: isFlag },
+    grants: {},
     time: { over: optional(listOf(isNumber)) },
   } satisfies Record<StoreCommand['op'], Fields>),
 )

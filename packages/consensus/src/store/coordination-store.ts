@@ -1,17 +1,19 @@
 // What agents of a cluster agree on: values, locks and decisions. Every member has a copy, which
 // depends on nothing but the commands in the log and their origins.
 //
-// The rules have two versions. By the first, members are believed, and the time is the latest that
+// The rules have three versions. By the first, members are believed, and the time is the latest that
 // one of them has told; it is that of Raft. By the second, the author decides what a command may do
 // (authorship.ts), and a lock or vote ends when enough members have seen its time pass (terms.ts). A
 // PBFT cluster changes over for good at the first command after a quorum has shown that it knows the
-// second. So a log of the first version gives the state that it always gave.
+// second. So a log of the first version gives the state that it always gave. The third adds lists
+// of grants (grant-lists.ts), in the same way.
 
 import { decisionsKept, lostTermMs, termMsMax } from '../limits.ts'
 import type { CommandOrigin, StateMachine } from '../replica/ports.ts'
-import { clashMark, isForged, isPermitted, memberOfOwner } from './authorship.ts'
+import { authorsVersion, clashMark, isForged, isPermitted, memberOfOwner } from './authorship.ts'
 import { decodeCommand, encodeResult, type StoreCommand, type StoreResult } from './commands.ts'
 import { castVote, type StoredDecision } from './decision.ts'
+import type { GrantList } from './grant-lists.ts'
 import { isSoundTime } from './store-fields.ts'
 import { bytesOfTerm, bytesOfValue, dispensableOf, hasRoom } from './store-room.ts'
 import {
@@ -32,11 +34,12 @@ export type StoreEvent =
 
 type Of<Op extends StoreCommand['op']> = Extract<StoreCommand, { readonly op: Op }>
 
+const grantsVersion = 3
 const refused: StoreResult = { isDone: false, revision: 0 }
 
 export class CoordinationStore implements StateMachine {
   /** The latest version of the rules. */
-  readonly version = 2
+  readonly version = 3
   readonly #watch: (event: StoreEvent) => void
   readonly #reader: ValueReader | undefined
   #state = emptyState()
@@ -83,6 +86,10 @@ export class CoordinationStore implements StateMachine {
     return this.#state.decisions.get(id)
   }
 
+  grants(name: string): GrantList | undefined {
+    return this.#state.grants.get(name)
+  }
+
   get decisions(): ReadonlyMap<string, StoredDecision> {
     return this.#state.decisions
   }
@@ -122,7 +129,7 @@ export class CoordinationStore implements StateMachine {
   apply(bytes: Uint8Array, index: number, origin?: CommandOrigin): Uint8Array {
     const command = decodeCommand(bytes)
     if (command === undefined) return encodeResult(refused)
-    if (origin !== undefined && origin.version >= this.version && !this.checksAuthors)
+    if (origin !== undefined && origin.version >= authorsVersion && !this.checksAuthors)
       this.#changeOver()
     // Members of PBFT compare their states, so their time is reset when they change over.
     const isReset = origin === undefined && command.op === 'time' && command.isReset === true
@@ -139,6 +146,7 @@ export class CoordinationStore implements StateMachine {
 
   /** Refuses what the first version would believe, and no honest member of that version sends. */
   admits(bytes: Uint8Array, origin: CommandOrigin): boolean {
+    if (origin.version >= authorsVersion) return true
     const command = decodeCommand(bytes)
     if (command === undefined || isForged(command, origin)) return false
     if (command.op !== 'propose') return true
@@ -229,6 +237,9 @@ export class CoordinationStore implements StateMachine {
       return { ...refused, revision: held?.fence ?? 0, owner: held?.owner }
     }
     if (!hasRoom(command, origin.author, { ...state, terms })) return { ...refused, isFull: true }
+    // New members have shown no version yet, which must not keep an owner from withdrawing.
+    if (command.op === 'grants' && (origin.version >= grantsVersion || !state.grants.isEmpty))
+      return { ...state.grants.apply(command, origin), revision: index }
     if (command.op === 'time') this.#witness(command, origin, terms)
     if (command.op !== 'lock' && command.op !== 'propose') return this.#do(command, index, 0)
     // The time of the store stands still while a single member is active.

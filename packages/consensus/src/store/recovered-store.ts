@@ -5,6 +5,7 @@ import { membershipOf, type NodeId } from '../raft/membership.ts'
 import type { SavedReplica } from '../replica/ports.ts'
 import { RememberedResults } from '../replica/results.ts'
 import { CoordinationStore } from './coordination-store.ts'
+import { GrantLists } from './grant-lists.ts'
 import { decodeState, emptyState, encodeState } from './store-state.ts'
 
 /** The state after all entries of a Raft log. Those not known to be committed may have been confirmed. */
@@ -28,7 +29,7 @@ export interface Recovering {
 
 /**
  * A Raft cluster of one with the values of the store. Locks stay until their time is over, because
- * their owners may still rely on them, and open votes are dropped.
+ * their owners may still rely on them, and open votes are dropped. So are grants, which Raft cannot guard.
  *
  * Revisions and fences are indexes of the log. They leap over all that the lost members can have
  * given out, and by the clock over those of an earlier recovery from another copy.
@@ -45,7 +46,7 @@ export function recoveredReplica({ id, store, last, wallMs }: Recovering): Saved
   for (const [name, { outcome }] of state.decisions)
     if (outcome === 'open') state.decisions.delete(name)
   const recovered = new CoordinationStore()
-  recovered.restore(encodeState({ ...state, terms: undefined }))
+  recovered.restore(encodeState({ ...state, terms: undefined, grants: new GrantLists() }))
   const index = Math.max(highest + revisionsSkipped, Math.floor(wallMs) * revisionsPerMs)
   const mark = { term: 1, index, members: membershipOf([id]) }
   return {

@@ -7,6 +7,7 @@ import { ConsensusError } from '../errors.ts'
 import { endsReportedMax, termMsMax } from '../limits.ts'
 import type { PbftStatus } from '../pbft/replica.ts'
 import type { NodeId } from '../raft/membership.ts'
+import { authorsVersion } from './authorship.ts'
 import {
   decodeResult,
   encodeCommand,
@@ -101,7 +102,7 @@ export class StoreMember implements Disposable {
     const endMs = clock.monotonicMs() + changeOverMs
     while (!machine.store.checksAuthors) {
       const { version, isVersionPending } = versions()
-      if (version >= machine.version) await this.#send(time)
+      if (version >= authorsVersion) await this.#send(time)
       else if (clock.monotonicMs() < endMs) await sleep(clock, slackMs / 4)
       // A primary that lies may hold back what another member has shown, though not for long.
       else if (isVersionPending) await Promise.all([replica.read(), sleep(clock, slackMs)])
@@ -133,7 +134,7 @@ export class StoreMember implements Disposable {
   /** As long as members are believed, the word of the leader is enough. */
   async #tellTime(): Promise<void> {
     const { machine, isLeader, versions } = this.#parts
-    const isChangeDue = (versions?.().version ?? 0) >= machine.version
+    const isChangeDue = (versions?.().version ?? 0) >= authorsVersion
     const isEndDue = () => (machine.store.nextEndMs ?? Number.NaN) + slackMs < machine.nowMs
     if (isChangeDue) await this.#send(time)
     else if (machine.isStopped) {

@@ -5,6 +5,7 @@
 import { ByteWriter, concatBytes } from '@myelin/base'
 import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
 import type { StoredDecision } from './decision.ts'
+import { GrantLists, isSavedGrants, type SavedGrants } from './grant-lists.ts'
 import {
   type Fields,
   hasFields,
@@ -44,6 +45,7 @@ export interface StoreState {
   valuesBytes: number
   readonly locks: Map<string, StoredLock>
   readonly decisions: Map<string, StoredDecision>
+  readonly grants: GrantLists
   /** Defined from the command on with which the store has begun to check authors. */
   terms: Terms | undefined
   /** Its time was beyond the latest once, and such times are ignored since. */
@@ -72,6 +74,7 @@ const termFields = { revision: isNumber, name: isText, forMs: isNumber, witnesse
 const termsFields = { terms: listOf((term) => hasFields(term, termFields)), times: listOf(isList) }
 const snapshotFields: Fields = {
   ...{ values: isList, locks: isList, decisions: isList, aside: optional(isList) },
+  grants: optional(isSavedGrants),
   terms: optional((terms) => hasFields(terms, termsFields)),
 }
 const rowFields = {
@@ -85,7 +88,8 @@ const rowFields = {
 
 export function emptyState(): StoreState {
   const rows = { values: new ValueTable<StoredValue>(), locks: new Map(), decisions: new Map() }
-  return { nowMs: 0, ...rows, valuesBytes: 0, terms: undefined, isTimeReset: false, aside: [] }
+  const later = { grants: new GrantLists(), terms: undefined, isTimeReset: false, aside: [] }
+  return { nowMs: 0, ...rows, valuesBytes: 0, ...later }
 }
 
 export function encodeState(state: StoreState): Uint8Array {
@@ -118,7 +122,7 @@ export function decodeState(snapshot: Uint8Array): StoreState | undefined {
 }
 
 function encodeWithoutValues(state: StoreState): Uint8Array {
-  const { nowMs, locks, decisions, terms, isTimeReset, aside } = state
+  const { nowMs, locks, decisions, terms, isTimeReset, aside, grants } = state
   return encodeMsgpack({
     nowMs,
     values: [],
@@ -127,6 +131,7 @@ function encodeWithoutValues(state: StoreState): Uint8Array {
     ...(terms !== undefined && { terms: terms.saved }),
     ...(isTimeReset && { isTimeReset }),
     ...(aside.length > 0 && { aside }),
+    ...(!grants.isEmpty && { grants: grants.saved }),
   })
 }
 
@@ -173,6 +178,7 @@ function decodeWhole(snapshot: Uint8Array, values: StoreState['values']): StoreS
     valuesBytes,
     locks: read<StoredLock>('locks'),
     decisions: read<StoredDecision>('decisions'),
+    grants: new GrantLists(saved.grants as SavedGrants | undefined),
     terms: saved.terms === undefined ? undefined : new Terms(saved.terms as SavedTerms),
     isTimeReset: saved.isTimeReset === true,
     aside,

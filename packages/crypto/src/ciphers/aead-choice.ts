@@ -3,6 +3,7 @@
 // a short measurement decides. Keys and data are constants, so no secret is involved.
 
 import type { Clock } from '@myelin/base'
+import { isFipsMode } from '../fips-mode.ts'
 import { aes256Gcm, chacha20Poly1305 } from './aead.ts'
 
 /** Options of `fasterAead`. */
@@ -22,6 +23,7 @@ export function fasterAead({
   clock,
   rounds = 16,
 }: AeadRaceOptions): 'aes-256-gcm' | 'chacha20-poly1305' {
+  if (isFipsMode()) return 'aes-256-gcm'
   const key = new Uint8Array(32)
   const nonce = new Uint8Array(12)
   const target = new Uint8Array(raceBytes + 16)

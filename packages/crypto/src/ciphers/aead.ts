@@ -10,12 +10,13 @@
 // For the two record ciphers, the OpenSSL of Node.js is called directly if possible
 // (openssl-aead.ts), and short messages with ChaCha20-Poly1305 are encrypted in WebAssembly
 // (chacha-wasm.ts). Everything else uses node:crypto. Each engine is compared with node:crypto when
-// it is first used, and is not used if the results differ.
+// it is first used, and is not used if the results differ. FIPS mode uses none of them.
 
 import { equalBytes, utf8Encode } from '@myelin/base'
 import { hchacha } from '@noble/ciphers/chacha.js'
 import { createCipheriv, createDecipheriv, hasOpenssl } from '#platform'
 import { requireLength } from '../errors.ts'
+import { isFipsMode, refuseInFipsMode } from '../fips-mode.ts'
 import { aeadTagBytes } from '../limits.ts'
 import { type ChaChaWasm, chachaWasmEngine } from './chacha-wasm.ts'
 import {
@@ -57,6 +58,8 @@ export interface Aead<Name extends string = AeadName> {
   ): number
 }
 
+/** The only one of these ciphers that a FIPS provider has. */
+const fipsName = 'aes-256-gcm'
 const tagOptions = { authTagLength: aeadTagBytes } as const
 
 /** ChaCha20-Poly1305 (RFC 8439). */
@@ -118,12 +121,12 @@ function aeadOf<Name extends string>(name: Name, nonceBytes: number): Aead<Name>
       return sealed
     },
     open(key, nonce, sealed, ad) {
-      checkLengths(name, nonceBytes, key, nonce)
+      checkUse(name, nonceBytes, key, nonce)
       if (sealed.length < aeadTagBytes) return undefined
       return (engineFor(name, sealed, ad) ?? slow).open(key, nonce, sealed, ad)
     },
     sealInto(key, nonce, plaintext, ad, target, offset) {
-      checkLengths(name, nonceBytes, key, nonce)
+      checkUse(name, nonceBytes, key, nonce)
       const engine = engineFor(name, plaintext, ad) ?? slow
       const source = overlapsAside(plaintext, target, offset) ? plaintext.slice() : plaintext
       engine.sealInto(key, nonce, source, ad, target, offset)
@@ -175,6 +178,7 @@ export function sealApart(
   plaintext: Uint8Array,
   ad: Uint8Array,
 ): readonly [ciphertext: Uint8Array, tag: Uint8Array] {
+  if (name !== fipsName) refuseInFipsMode(name)
   if (name === wasmName && chachaWasm()?.takes(plaintext.length, ad.length)) {
     const sealed = new Uint8Array(plaintext.length + aeadTagBytes)
     wasm?.sealInto(key, nonce, plaintext, ad, sealed, 0)
@@ -220,13 +224,13 @@ let isWasmSought = false
 function chachaWasm(): ChaChaWasm | undefined {
   if (isWasmSought) return wasm
   isWasmSought = true
-  const found = chachaWasmEngine()
+  const found = isFipsMode() ? undefined : chachaWasmEngine()
   if (found !== undefined && agrees(found, nodeEngine(wasmName))) wasm = found
   return wasm
 }
 
 function allEngines(): Engines {
-  engines ??= hasOpenssl ? enginesThatAgree(opensslEngines() ?? {}) : {}
+  engines ??= hasOpenssl && !isFipsMode() ? enginesThatAgree(opensslEngines() ?? {}) : {}
   return engines
 }
 
@@ -269,7 +273,8 @@ function overlapsAside(plaintext: Uint8Array, target: Uint8Array, offset: number
   return apart !== 0 && Math.abs(apart) < plaintext.length
 }
 
-function checkLengths(name: string, nonceBytes: number, key: Uint8Array, nonce: Uint8Array): void {
+function checkUse(name: string, nonceBytes: number, key: Uint8Array, nonce: Uint8Array): void {
+  if (name !== fipsName) refuseInFipsMode(name)
   if (key.length !== 32) requireLength(key, 32, `the key of ${name}`)
   if (nonce.length !== nonceBytes) requireLength(nonce, nonceBytes, `the nonce of ${name}`)
 }
@@ -291,7 +296,7 @@ const nonceBytesView = new Uint8Array(nonceWords.buffer)
  * the last 8.
  */
 function deriveXChaChaKey(key: Uint8Array, nonce: Uint8Array): void {
-  checkLengths('xchacha20-poly1305', 24, key, nonce)
+  checkUse('xchacha20-poly1305', 24, key, nonce)
   keyBytesView.set(key)
   nonceBytesView.set(nonce.subarray(0, 16))
   hchacha(sigma, keyWords, nonceWords, subkeyWords)

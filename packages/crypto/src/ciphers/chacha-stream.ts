@@ -8,6 +8,7 @@
 import { equalBytes } from '@myelin/base'
 import { loadNodeFfi } from '@myelin/base/system'
 import { requireLength } from '../errors.ts'
+import { refuseInFipsMode } from '../fips-mode.ts'
 import { chacha20Poly1305 } from './aead.ts'
 
 type Engine = (key: Uint8Array, nonce: Uint8Array, bytes: Uint8Array) => boolean
@@ -34,6 +35,7 @@ let engine: Engine | null | undefined
  * nonce must be used only once, and changes of the result are not noticed.
  */
 export function addChaCha20(key: Uint8Array, nonce: Uint8Array, bytes: Uint8Array): void {
+  refuseInFipsMode('ChaCha20')
   requireLength(key, keyBytes, 'a ChaCha20 key')
   requireLength(nonce, nonceBytes, 'a ChaCha20 nonce')
   if (engine === undefined) engine = thatAgrees(opensslEngine())

@@ -1,15 +1,19 @@
 // Hashes, HMAC (RFC 2104), HKDF (RFC 5869) and keys from passphrases (Argon2id, RFC 9106) with
 // node:crypto. For SHA-256 of short data, and for HMAC-SHA-256 and HKDF with it, OpenSSL is called
-// directly if possible (openssl-sha256.ts, openssl-hmac.ts).
+// directly if possible (openssl-sha256.ts, openssl-hmac.ts), except in FIPS mode.
 
 import { concatBytes, equalBytes } from '@myelin/base'
-import { argon2Sync, createHmac, hash, hasOpenssl, hkdfSync } from '#platform'
+import { argon2Sync, createHmac, hash, hasOpenssl, hkdfSync, pbkdf2Sync } from '#platform'
 import { CryptoError } from '../errors.ts'
+import { isFipsMode, refuseInFipsMode } from '../fips-mode.ts'
 import {
   argon2MemoryKibMax,
   argon2ParallelismMax,
   argon2PassesMax,
   argon2SaltBytesMin,
+  pbkdf2IterationsMax,
+  pbkdf2IterationsMin,
+  pbkdf2SaltBytesMin,
 } from '../limits.ts'
 import { wipe } from '../secrets/secret.ts'
 import { type HmacEngine, opensslHmac } from './openssl-hmac.ts'
@@ -36,6 +40,11 @@ const hashes: Readonly<Record<HashName, HashFunction>> = {
  * RFC 5869 are done here.
  */
 const hkdfInfoBytesMax = 1024
+/**
+ * A strict FIPS provider refuses shorter input as a weak key. Noise ends with an empty input, where
+ * the salt is the secret, so the two steps are done here as well.
+ */
+const hkdfKeyBytesMin = 14
 
 export function hashBytes(name: HashName): 32 | 64 {
   return hashes[name].outputBytes
@@ -43,12 +52,12 @@ export function hashBytes(name: HashName): 32 | 64 {
 
 /** Returns the digest of `data`. */
 export function digest(name: HashName, data: Uint8Array): Uint8Array {
-  return plain(hash(hashes[name].algorithm, data, 'buffer'))
+  return plain(hash(algorithmOf(name), data, 'buffer'))
 }
 
 /** Returns the SHA-256 of `data` and `more`, which need not be joined for this. */
 export function sha256(data: Uint8Array, more?: Uint8Array): Uint8Array {
-  hashEngine ??= (hasOpenssl ? hashThatAgrees(opensslSha256()) : null) ?? null
+  hashEngine ??= (hasOpenssl && !isFipsMode() ? hashThatAgrees(opensslSha256()) : null) ?? null
   const all = () => (more === undefined ? data : concatBytes(data, more))
   return hashEngine?.(data, more) ?? digest('sha256', all())
 }
@@ -96,7 +105,7 @@ export function hmac(name: HashName, key: Uint8Array, ...parts: readonly Uint8Ar
 }
 
 function nodeHmac(name: HashName, key: Uint8Array, parts: readonly Uint8Array[]): Uint8Array {
-  const mac = createHmac(hashes[name].algorithm, key)
+  const mac = createHmac(algorithmOf(name), key)
   for (const part of parts) mac.update(part)
   return plain(mac.digest())
 }
@@ -105,7 +114,7 @@ function nodeHmac(name: HashName, key: Uint8Array, parts: readonly Uint8Array[])
 let engine: HmacEngine | null | undefined
 
 function sha256Engine(): HmacEngine | null {
-  engine ??= (hasOpenssl ? hmacThatAgrees(opensslHmac()) : null) ?? null
+  engine ??= (hasOpenssl && !isFipsMode() ? hmacThatAgrees(opensslHmac()) : null) ?? null
   return engine
 }
 
@@ -125,7 +134,7 @@ export function hmacThatAgrees(found: HmacEngine | undefined): HmacEngine | unde
 
 /** RFC 5869 §2.2. An empty salt stands for zeros. */
 export function hkdfExtract(name: HashName, ikm: Uint8Array, salt: Uint8Array): Uint8Array {
-  return hmac(name, salt, ikm)
+  return hmac(name, salt.length === 0 ? new Uint8Array(hashBytes(name)) : salt, ikm)
 }
 
 /** RFC 5869 §2.3. `length` is at most 255 times the length of the hash. */
@@ -158,13 +167,14 @@ export function hkdf(
   length: number,
 ): Uint8Array {
   checkOutputLength(name, length)
-  if (info.length > hkdfInfoBytesMax || (name === 'sha256' && sha256Engine() !== null)) {
+  const isInSteps = info.length > hkdfInfoBytesMax || ikm.length < hkdfKeyBytesMin
+  if (isInSteps || (name === 'sha256' && sha256Engine() !== null)) {
     const prk = hkdfExtract(name, ikm, salt)
     const out = hkdfExpand(name, prk, info, length)
     wipe(prk)
     return out
   }
-  return new Uint8Array(hkdfSync(hashes[name].algorithm, ikm, salt, info, length))
+  return new Uint8Array(hkdfSync(algorithmOf(name), ikm, salt, info, length))
 }
 
 /** The cost of Argon2id. */
@@ -184,6 +194,7 @@ export function derivePassphraseKey(
   salt: Uint8Array,
   options: PassphraseOptions,
 ): Uint8Array {
+  refuseInFipsMode('Argon2id')
   const { memoryKib, passes, parallelism } = options
   requireRange(memoryKib, 8 * parallelism, argon2MemoryKibMax, 'memoryKib')
   requireRange(passes, 1, argon2PassesMax, 'passes')
@@ -199,6 +210,18 @@ export function derivePassphraseKey(
       tagLength: 32,
     }),
   )
+}
+
+/** Derives a 32-byte key from a passphrase with PBKDF2-HMAC-SHA-256 (NIST SP 800-132). It blocks. */
+export function pbkdf2(passphrase: Uint8Array, salt: Uint8Array, iterations: number): Uint8Array {
+  requireRange(iterations, pbkdf2IterationsMin, pbkdf2IterationsMax, 'iterations')
+  requireRange(salt.length, pbkdf2SaltBytesMin, Number.MAX_SAFE_INTEGER, 'the length of the salt')
+  return plain(pbkdf2Sync(passphrase, salt, iterations, 32, 'sha256'))
+}
+
+function algorithmOf(name: HashName): string {
+  if (name === 'blake2s' || name === 'blake2b') refuseInFipsMode('BLAKE2')
+  return hashes[name].algorithm
 }
 
 function checkOutputLength(name: HashName, length: number): void {

@@ -5,7 +5,7 @@
 // of RFC 6962, and with start = 0 its consistency proof. Its hashes are in order from the leaves
 // up. Pure. Sizes are safe integers.
 
-import { equalBytes } from '@myelin/base'
+import { equalBytes, hexDecode } from '@myelin/base'
 import { merkleHashBytes } from '../limits.ts'
 import { sha256 } from './kdf.ts'
 
@@ -29,7 +29,9 @@ export interface MerkleRange {
 }
 
 /** MTH({}): the hash of an empty tree. */
-export const merkleEmptyRoot: Uint8Array = sha256(new Uint8Array(0))
+export const merkleEmptyRoot: Uint8Array =
+  // Hashing here would choose the engine on import, before a program can switch FIPS mode on.
+  hexDecode('e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855') as Uint8Array
 
 /** §2.1: SHA-256(0x00 ‖ entry). */
 export function merkleLeafHash(entry: Uint8Array): Uint8Array {

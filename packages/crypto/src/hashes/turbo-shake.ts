@@ -2,6 +2,7 @@
 // OpenSSL does not have it, so this uses the JavaScript of @noble/hashes.
 
 import { turboshake128 } from '@noble/hashes/sha3-addons.js'
+import { refuseInFipsMode } from '../fips-mode.ts'
 
 /** Takes bytes first, and then gives as many as you read. */
 export class TurboShake128 {
@@ -9,6 +10,7 @@ export class TurboShake128 {
 
   /** `domain` is a number from 1 to 127 that separates uses. */
   constructor(domain: number) {
+    refuseInFipsMode('TurboSHAKE')
     this.#state = turboshake128.create({ D: domain })
   }
 

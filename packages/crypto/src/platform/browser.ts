@@ -68,15 +68,24 @@ export function argon2Sync(_name: 'argon2id', input: Argon2Input): Uint8Array {
   return argon2id(message, nonce, { t: passes, m: memory, p: parallelism, dkLen: tagLength })
 }
 
+/** Groups and vaults add AES-GCM when a page loads them. */
+export const aeads: Partial<Record<string, Aead>> = { 'chacha20-poly1305': chacha20poly1305 }
+type Aead = (
+  key: Uint8Array,
+  nonce: Uint8Array,
+  ad?: Uint8Array,
+) => Record<'encrypt' | 'decrypt', (bytes: Uint8Array) => Uint8Array>
+
 /** One message: `update` is called once. */
 class OneMessage {
-  readonly #seal: (ad: Uint8Array | undefined) => ReturnType<typeof chacha20poly1305>
+  readonly #seal: (ad: Uint8Array | undefined) => ReturnType<Aead>
   #ad: Uint8Array | undefined
-  #tag = new Uint8Array(0)
+  #tag: Uint8Array = new Uint8Array(0)
 
   constructor(name: string, key: Uint8Array, nonce: Uint8Array) {
-    if (name !== 'chacha20-poly1305') throw missing(name)
-    this.#seal = (ad) => chacha20poly1305(key, nonce, ad)
+    const aead = aeads[name]
+    if (aead === undefined) throw missing(name)
+    this.#seal = (ad) => aead(key, nonce, ad)
   }
 
   setAAD(ad: Uint8Array): void {
@@ -126,10 +135,12 @@ export function timingSafeEqual(a: Uint8Array, b: Uint8Array): boolean {
   return difference === 0
 }
 
-export function createECDH(): never {
-  throw missing('P-256')
+export function pbkdf2Sync(): never {
+  throw missing('FIPS mode')
 }
 
-export const ECDH = { convertKey: createECDH } as const
+export const generateKeyPairSync: () => never = pbkdf2Sync
+
+export const getFips = (): 0 => 0
 
 export const hasOpenssl: boolean = false

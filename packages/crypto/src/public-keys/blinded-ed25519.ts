@@ -7,15 +7,18 @@
 // programs need it.
 
 import { concatBytes, utf8Encode } from '@myelin/base'
+import { refuseInFipsMode } from '../fips-mode.ts'
 import { sha512 } from '../hashes/kdf.ts'
 import { wipe } from '../secrets/secret.ts'
 import { clamp, Fn, hashToScalar, Point, scalarOf } from './edwards-scalars.ts'
 
 const prefixLabel = utf8Encode('Derive temporary signing key hash input')
 const keyBytes = 32
+const algorithm = 'the blinding of Ed25519 keys'
 
 /** Returns the blinded form of a public key. `factor` has 32 bytes, which are clamped as in RFC 8032. */
 export function blindPublicKey(publicKey: Uint8Array, factor: Uint8Array): Uint8Array {
+  refuseInFipsMode(algorithm)
   return Point.fromBytes(publicKey)
     .multiply(scalarOf(clamp(factor)))
     .toBytes()
@@ -23,6 +26,7 @@ export function blindPublicKey(publicKey: Uint8Array, factor: Uint8Array): Uint8
 
 /** Returns the blinded form of an expanded private key: scalar(32) · prefix(32), as RFC 8032 §5.1.5 makes it. */
 export function blindPrivateKey(expanded: Uint8Array, factor: Uint8Array): Uint8Array {
+  refuseInFipsMode(algorithm)
   const scalar = Fn.mul(scalarOf(expanded.subarray(0, keyBytes)), scalarOf(clamp(factor)))
   const prefix = sha512(concatBytes(prefixLabel, expanded.subarray(keyBytes)))
   return concatBytes(Fn.toBytes(scalar), prefix.subarray(0, keyBytes))
@@ -30,6 +34,7 @@ export function blindPrivateKey(expanded: Uint8Array, factor: Uint8Array): Uint8
 
 /** False for a key with a part of small order, which blinding would change or remove, and for a wrong one. */
 export function isOfPrimeOrder(publicKey: Uint8Array): boolean {
+  refuseInFipsMode(algorithm)
   try {
     return Point.fromBytes(publicKey).isTorsionFree()
   } catch {
@@ -44,6 +49,7 @@ export class BlindedKey implements Disposable {
 
   /** `secret` is an expanded private key, and belongs to this object from then on. */
   constructor(secret: Uint8Array) {
+    refuseInFipsMode(algorithm)
     this.#secret = secret
     this.publicKey = Point.BASE.multiply(scalarOf(secret.subarray(0, keyBytes))).toBytes()
   }

@@ -7,8 +7,16 @@
 // one, if the equation is true without the cofactor.
 
 import { hexDecode, inspectCustom, type Random } from '@myelin/base'
-import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from '#platform'
+import {
+  createPrivateKey,
+  createPublicKey,
+  generateKeyPairSync,
+  type KeyObject,
+  sign,
+  verify,
+} from '#platform'
 import { disposedError, requireLength } from '../errors.ts'
+import { isFipsMode } from '../fips-mode.ts'
 import {
   ed25519PublicBytes,
   ed25519SeedBytes,
@@ -43,7 +51,9 @@ export class Ed25519KeyPair {
     this.publicKey = publicKey
   }
 
+  /** In FIPS mode the provider generates the key, and `random` is not used. */
   static generate(random: Random): Ed25519KeyPair {
+    if (isFipsMode()) return Ed25519KeyPair.#of(generateKeyPairSync('ed25519').privateKey)
     const seed = random.fill(new Uint8Array(ed25519SeedBytes))
     const pair = Ed25519KeyPair.fromSeed(seed)
     wipe(seed)
@@ -54,6 +64,10 @@ export class Ed25519KeyPair {
   static fromSeed(seed: Uint8Array): Ed25519KeyPair {
     requireLength(seed, ed25519SeedBytes, 'an Ed25519 seed')
     const key = createPrivateKey({ key: seed, format: 'raw-private', asymmetricKeyType: 'ed25519' })
+    return Ed25519KeyPair.#of(key)
+  }
+
+  static #of(key: KeyObject): Ed25519KeyPair {
     const publicKey = new Uint8Array(createPublicKey(key).export({ format: 'raw-public' }))
     return new Ed25519KeyPair(key, publicKey)
   }

@@ -6,8 +6,16 @@
 // reveals nothing about the key. Only the 32-byte seed is stored, never the expanded private key.
 
 import { emptyBytes, inspectCustom, type Random } from '@myelin/base'
-import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from '#platform'
+import {
+  createPrivateKey,
+  createPublicKey,
+  generateKeyPairSync,
+  type KeyObject,
+  sign,
+  verify,
+} from '#platform'
 import { CryptoError, disposedError, requireLength } from '../errors.ts'
+import { isFipsMode } from '../fips-mode.ts'
 import {
   mlDsa44PublicBytes,
   mlDsa44SignatureBytes,
@@ -37,7 +45,9 @@ export class MlDsa87KeyPair {
     this.publicKey = new Uint8Array(createPublicKey(secret).export({ format: 'raw-public' }))
   }
 
+  /** In FIPS mode the provider generates the key, and `random` is not used. */
   static generate(random: Random): MlDsa87KeyPair {
+    if (isFipsMode()) return new MlDsa87KeyPair(generateKeyPairSync('ml-dsa-87').privateKey)
     const seed = random.fill(new Uint8Array(mlDsaSeedBytes))
     const pair = MlDsa87KeyPair.fromSeed(seed)
     wipe(seed)

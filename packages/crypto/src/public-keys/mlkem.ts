@@ -11,9 +11,11 @@ import {
   createPublicKey,
   decapsulate,
   encapsulate,
+  generateKeyPairSync,
   type KeyObject,
 } from '#platform'
 import { disposedError, requireLength } from '../errors.ts'
+import { isFipsMode } from '../fips-mode.ts'
 import {
   mlKem768CiphertextBytes,
   mlKem768DecapsulationKeyBytes,
@@ -84,7 +86,9 @@ export class MlKem768KeyPair {
     this.publicKey = new Uint8Array(createPublicKey(secret).export({ format: 'raw-public' }))
   }
 
+  /** In FIPS mode the provider generates the key, and `random` is not used. */
   static generate(random: Random): MlKem768KeyPair {
+    if (isFipsMode()) return new MlKem768KeyPair(generateKeyPairSync('ml-kem-768').privateKey)
     const seed = random.fill(new Uint8Array(mlKem768SeedBytes))
     const pair = MlKem768KeyPair.fromSeed(seed)
     wipe(seed)

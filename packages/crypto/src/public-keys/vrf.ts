@@ -14,6 +14,7 @@
  */
 
 import { concatBytes, equalBytes } from '@myelin/base'
+import { refuseInFipsMode } from '../fips-mode.ts'
 import { type VrfPoint, type VrfSuite, type VrfSuiteName, vrfSuites } from './vrf-suites.ts'
 
 export type { VrfSuiteName }
@@ -31,6 +32,7 @@ export interface VrfProof {
 
 /** `secret` is the private key, for Ed25519 the same 32 bytes as for signatures. Takes milliseconds. */
 export function proveVrf(suiteName: VrfSuiteName, secret: Uint8Array, input: Uint8Array): VrfProof {
+  refuseInFipsMode('ECVRF')
   const suite = vrfSuites[suiteName]
   const { Fn, BASE } = suite.Point
   const { scalar, publicKey, nonce } = suite.readKey(secret)
@@ -55,6 +57,7 @@ export function verifyVrf(
   input: Uint8Array,
   proof: Uint8Array,
 ): Uint8Array | undefined {
+  refuseInFipsMode('ECVRF')
   const suite = vrfSuites[suiteName]
   const { Point, pointBytes, readNumber } = suite
   if (proof.length !== pointBytes + challengeBytes + scalarBytes) return undefined

@@ -8,6 +8,7 @@
 import { hexDecode, inspectCustom, type Random } from '@myelin/base'
 import { createPrivateKey, createPublicKey, diffieHellman, type KeyObject } from '#platform'
 import { disposedError, requireLength } from '../errors.ts'
+import { refuseInFipsMode } from '../fips-mode.ts'
 import { x25519Bytes } from '../limits.ts'
 import { redacted, wipe } from '../secrets/secret.ts'
 
@@ -37,7 +38,7 @@ export class X25519KeyPair {
   readonly publicKey: Uint8Array
   #secret: KeyObject | undefined
 
-  private constructor(secret: KeyObject, publicKey: Uint8Array) {
+  protected constructor(secret: KeyObject, publicKey: Uint8Array) {
     this.#secret = secret
     this.publicKey = publicKey
   }
@@ -54,6 +55,7 @@ export class X25519KeyPair {
    * to the caller.
    */
   static fromSecret(secret: Uint8Array): X25519KeyPair {
+    refuseInFipsMode('X25519')
     requireLength(secret, x25519Bytes, 'an X25519 secret')
     const key = createPrivateKey({
       key: secret,

@@ -8,6 +8,7 @@
 import { concatBytes, hexDecode, inspectCustom, type Random } from '@myelin/base'
 import { hash } from '#platform'
 import { requireLength } from '../errors.ts'
+import { refuseInFipsMode } from '../fips-mode.ts'
 import {
   mlKem768CiphertextBytes,
   mlKem768PublicBytes,
@@ -85,6 +86,7 @@ export class XWingKeyPair {
 
 /** Creates a secret for the owner of `publicKey`. Returns undefined if the key is not valid. */
 export function encapsulateXWing(publicKey: Uint8Array, random: Random): Encapsulation | undefined {
+  refuseInFipsMode('X-Wing')
   if (publicKey.length !== xWingPublicBytes) return undefined
   const curvePublic = publicKey.subarray(mlKem768PublicBytes)
   using ephemeral = X25519KeyPair.generate(random)
@@ -99,6 +101,7 @@ export function encapsulateXWing(publicKey: Uint8Array, random: Random): Encapsu
 
 /** §5.2: the seed of ML-KEM and the secret of X25519, which the caller wipes. */
 export function expandSeed(seed: Uint8Array): Uint8Array {
+  refuseInFipsMode('X-Wing')
   requireLength(seed, xWingSeedBytes, 'an X-Wing seed')
   const outputLength = mlKem768SeedBytes + x25519Bytes
   return hash('shake256', seed, { outputEncoding: 'buffer', outputLength })

@@ -120,11 +120,14 @@ export const f32 = {
 export const i64 = {
   const: (value: number | bigint): Code => [0x42, encodeSigned(BigInt(value))],
   add: binary([0x7c]),
+  sub: binary([0x7d]),
   mul: binary([0x7e]),
   and: binary([0x83]),
   or: binary([0x84]),
   xor: binary([0x85]),
+  shrS: binary([0x87]),
   shrU: binary([0x88]),
+  rotl: binary([0x89]),
   eqz: (value: Code): Code => [value, 0x50],
   extendI32: (value: Code): Code => [value, 0xad],
   load: load([0x29]),
@@ -243,10 +246,11 @@ export type Call = (...values: readonly Code[]) => Code
 export class ModuleWriter {
   readonly #functions: FunctionPart[] = []
   readonly #exports: Code[] = [[name('memory'), 0x02, 0]]
-  readonly #pages: number
+  readonly #limits: Code
 
-  constructor(pages: number) {
-    this.#pages = pages
+  /** The memory begins with `pages` of 64 KiB, and may grow to `pagesMax`. */
+  constructor(pages: number, pagesMax = pages) {
+    this.#limits = [0x01, encodeUnsigned(pages), encodeUnsigned(pagesMax)]
   }
 
   define(signature: Signature, write: (scope: FunctionScope) => Code, exportedAs?: string): Call {
@@ -266,18 +270,32 @@ export class ModuleWriter {
       list(signature.parameters.map((type) => [valueTypes[type]])),
       list(signature.results.map((type) => [valueTypes[type]])),
     ])
-    const pages = encodeUnsigned(this.#pages)
     const indices = all.map((_, index) => encodeUnsigned(index))
     const bodies = all.map(({ body }) => sized(body))
     const module = [
       [0x00, 0x61, 0x73, 0x6d, 1, 0, 0, 0],
       section(1, types),
       section(3, indices),
-      section(5, [[0x01, pages, pages]]),
+      section(5, [this.#limits]),
       section(7, this.#exports),
       section(10, bodies),
     ]
     return Uint8Array.from(flatten(module))
+  }
+}
+
+interface WebAssemblyHost {
+  readonly Module: new (bytes: Uint8Array) => object
+  readonly Instance: new (module: object) => { readonly exports: unknown }
+}
+
+/** Compiles a module and returns its exports. Undefined without WebAssembly, or if a policy forbids it. */
+export function startModule<Exports>(encode: () => Uint8Array): Exports | undefined {
+  try {
+    const { Module, Instance }: WebAssemblyHost = Reflect.get(globalThis, 'WebAssembly')
+    return new Instance(new Module(encode())).exports as Exports
+  } catch {
+    return undefined
   }
 }
 

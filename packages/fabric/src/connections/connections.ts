@@ -40,6 +40,7 @@ const decisions: ReadonlySet<SessionErrorCode> = new Set([
   'SESSION_CERTIFICATE',
   'SESSION_CERTIFICATE_EXPIRED',
   'SESSION_CERTIFICATE_REVOKED',
+  'SESSION_POST_QUANTUM_KEY',
 ])
 
 export interface ConnectionParts {

@@ -1,6 +1,7 @@
 // Reports what happens to the sessions with peers, to listeners and in the log.
 
 import type { Logger } from '@myelin/base'
+import { isFipsMode, isP256Static } from '@myelin/crypto'
 import { containedFault, type SecurityLog } from '@myelin/guard'
 import type { Link } from './links.ts'
 import type { PeerEvent, PeerInfo, Traffic } from './peer-info.ts'
@@ -84,6 +85,7 @@ export class PeerEvents {
 export function infoOf({ session }: Pick<Link, 'session'>): PeerInfo {
   const { peer, roles, capabilities, expiresMs, transport, remoteAddress, agreement, stats } =
     session
+  const curve = isFipsMode() || isP256Static(peer.staticKey) ? ' (P-256)' : ''
   const pattern = session.isResumed ? `resumed (${session.pattern})` : session.pattern
   return {
     agent: peer.agent,
@@ -94,7 +96,7 @@ export function infoOf({ session }: Pick<Link, 'session'>): PeerInfo {
     transport,
     remoteAddress,
     direction: session.isInitiator ? 'out' : 'in',
-    security: `${pattern} ${agreement.suite} ${agreement.compression}`,
+    security: `${pattern} ${agreement.suite} ${agreement.compression}${curve}`,
     messageBytesMax: session.peerMessageBytesMax || undefined,
     stats,
   }

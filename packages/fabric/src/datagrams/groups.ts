@@ -1,6 +1,6 @@
 // The multicast groups of an agent: those that it owns and those that it has joined.
 
-import { wipe } from '@myelin/crypto'
+import { isFipsMode, refuseInFipsMode, wipe } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage, PlainSuite } from '@myelin/session'
 import {
@@ -73,7 +73,8 @@ export class Groups {
   async #open(options: GroupOptions, codec: MessageType): Promise<GroupOwner> {
     const { name, address } = options
     const { clock, random, logger } = this.#parts
-    const { bytesMax = datagramBytesDefault, suite = suiteDefault } = this.#parts
+    const { bytesMax = datagramBytesDefault, suite = isFipsMode() ? 'aes-256-gcm' : suiteDefault } =
+      this.#parts
     const socket = await this.#bind(address)
     const id = random.fill(new Uint8Array(channelIdBytes))
     const group = new Group({
@@ -105,6 +106,7 @@ export class Groups {
 
   /** Joins on the terms of a welcome, whose secret is wiped. */
   async enter(link: DatagramLink, name: string, welcome: ControlOf<'welcome'>): Promise<Group> {
+    if (welcome.suite !== 'aes-256-gcm') refuseInFipsMode(`${welcome.suite}, which "${name}" uses,`)
     const secret = welcome.secret.slice()
     wipe(welcome.secret)
     const { sender, bytesMax, type, address, generation } = welcome

@@ -10,6 +10,9 @@ import { FabricError, failureOfNumber, failureOfVerdict } from '../errors.ts'
 import { batchBytesMax, batchMessagesMax } from '../limits.ts'
 import type { DeliveryOptions, Received } from './message.ts'
 
+/** A session with its gate, which need not be one of the agent's connections. */
+export type OpenLink = Pick<Link, 'gate' | 'session'>
+
 export function encodePayload(types: MessageTypes, type: string, payload: unknown): Uint8Array {
   const codec = types.get(type)
   if (codec !== undefined) return codec.encode(payload)
@@ -18,7 +21,7 @@ export function encodePayload(types: MessageTypes, type: string, payload: unknow
 }
 
 /** Throws `FABRIC_FORBIDDEN`, `FABRIC_INCAPABLE` or `FABRIC_CERTIFICATE_EXPIRED`. */
-export function requireAllowed(link: Pick<Link, 'gate' | 'session'>, type: string): void {
+export function requireAllowed(link: OpenLink, type: string): void {
   const verdict = link.gate.outgoing(type)
   if (verdict !== 'allowed') throw notAllowed(link, type, verdict)
 }
@@ -32,7 +35,7 @@ export function requireMailAllowed(gate: Gate, agent: AgentId, type: string): vo
 }
 
 function notAllowed(
-  { gate, session }: Pick<Link, 'gate' | 'session'>,
+  { gate, session }: OpenLink,
   type: string,
   verdict: Exclude<Verdict, 'allowed'>,
 ): FabricError {
@@ -87,7 +90,7 @@ export function* batchesOf(payloads: readonly Uint8Array[]): Generator<readonly 
 
 /** Resolves with the answer, decoded by its type. The parameters are plain, as above. */
 export function ask(
-  link: Link,
+  link: OpenLink,
   type: string,
   bytes: Uint8Array,
   options: DeliveryOptions & RequestOptions,
@@ -99,7 +102,7 @@ export function ask(
 
 /** Sends a control request between agents, to which permissions do not apply. */
 export function askUnguarded(
-  link: Link,
+  link: OpenLink,
   type: string,
   bytes: Uint8Array,
   options: DeliveryOptions & RequestOptions,
@@ -110,7 +113,7 @@ export function askUnguarded(
 
 /** Decodes the response to a request of this type. */
 export function answerOf(
-  link: Link,
+  link: OpenLink,
   type: string,
   awaited: Promise<IncomingMessage>,
   types: MessageTypes,
@@ -123,7 +126,11 @@ export function answerOf(
   )
 }
 
-export function readAnswer(link: Link, response: IncomingMessage, types: MessageTypes): Received {
+export function readAnswer(
+  link: OpenLink,
+  response: IncomingMessage,
+  types: MessageTypes,
+): Received {
   const { type, kind, timestampMs, priority } = response
   const decoded = types.get(type)?.decode(response.payload)
   if (decoded?.ok !== true) {

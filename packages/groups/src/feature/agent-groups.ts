@@ -1,11 +1,9 @@
 // The groups of an agent. Their frames travel as mail: they wait for members that are away, and arrive
 // in the order in which they were sent.
 
-import { join } from 'node:path'
 import { describeError } from '@myelin/base'
-import { wipe } from '@myelin/crypto'
 import type { FeatureHost, HealthLine, RemainingParts } from '@myelin/feature'
-import { type AgentId, openHomeKey } from '@myelin/identity'
+import type { AgentId } from '@myelin/identity'
 import type { CreateGroupOptions } from '../epochs/charter.ts'
 import { GroupError } from '../errors.ts'
 import type { Group } from '../group.ts'
@@ -13,18 +11,16 @@ import { Groups } from '../groups.ts'
 import type { GroupsEvent } from '../groups-event.ts'
 import type { Invitation } from '../joining/invitation.ts'
 import type { GroupStore } from '../ports.ts'
-import { memoryGroupStore } from '../storage/memory-store.ts'
-import { sealedGroupStore } from '../storage/sealed-store.ts'
 import { type GroupsCore, objection, ownChain } from './certificates.ts'
 import { groupLines } from './group-health.ts'
 import { GroupListFile } from './group-list-file.ts'
 import { leaveAll, removeFromGroups } from './group-removal.ts'
-import { databaseName, groupFrameType, keyName } from './names.ts'
+import { groupFrameType } from './names.ts'
 
 /** A member that is away for longer asks the others for the current state when it returns. */
 const frameTtlMs = 30 * 86_400_000
 
-type Host = FeatureHost<object, GroupsCore>
+export type GroupsHost = FeatureHost<object, GroupsCore>
 
 export interface AgentGroups {
   /** Creates a group with this agent as its only member. Use `invite` to add others. */
@@ -168,7 +164,11 @@ export class RunningGroups implements AgentGroups {
 }
 
 /** Aborts `life.closing` when the groups begin to close with the agent. */
-export async function openGroups(host: Host, life: GroupsLife): Promise<RunningGroups> {
+export async function openGroups(
+  host: GroupsHost,
+  life: GroupsLife,
+  openStore: (opened: AsyncDisposableStack) => Promise<GroupStore>,
+): Promise<RunningGroups> {
   const { fabric, home, judge, guard, clock, random, logger } = host
   const { certificates } = host.core
   await using opened = new AsyncDisposableStack()
@@ -181,7 +181,7 @@ export async function openGroups(host: Host, life: GroupsLife): Promise<RunningG
         return ownChain(home.keys.agent, certificates)
       },
     },
-    store: await openStore(host, opened),
+    store: await openStore(opened),
     clock,
     random,
     logger,
@@ -211,14 +211,4 @@ export async function openGroups(host: Host, life: GroupsLife): Promise<RunningG
     if (!life.isEnded) life.closing.abort(new Error('the agent is closed'))
   })
   return new RunningGroups(groups, { self: fabric.id, list, life }, opened.move())
-}
-
-async function openStore(host: Host, opened: AsyncDisposableStack): Promise<GroupStore> {
-  const { home, random, clock, logger } = host
-  const { path, store, passphrase } = home
-  if (path === undefined) return memoryGroupStore()
-  const { GroupDatabase } = await import('./group-database.ts')
-  const key = opened.adopt(await openHomeKey({ store, path: keyName, passphrase, random }), wipe)
-  const database = opened.use(GroupDatabase.open(join(path, databaseName), { clock, logger }))
-  return sealedGroupStore(database, key, random, logger)
 }

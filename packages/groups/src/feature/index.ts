@@ -71,7 +71,7 @@ export const groups: Feature<RunningGroups, Record<never, never>, Shape> = {
     Object.defineProperty(members, 'group', { enumerable: false })
     return { members, adapter: { groups: front }, life, close: () => life.closing.abort() }
   },
-  open: async (host, { life }) => (await import('./agent-groups.ts')).openGroups(host, life),
+  open: async (host, { life }) => (await import('./home-groups.ts')).openHomeGroups(host, life),
   control: async () => (await import('./control.ts')).groupControl,
   doorCalls: {
     'group-create': 'whole',

@@ -44,6 +44,8 @@ export interface LogDamage {
 
 /** The result of `checkLog`. */
 export interface LogCheck {
+  /** Entries before `entriesFrom` that the archive lacks, if any. Only their hashes were checked. */
+  readonly absent?: number
   readonly size: number
   /** The newest valid checkpoint. */
   readonly checkpoint: Checkpoint | undefined
@@ -84,12 +86,14 @@ export function checkLog(reader: AuditReader, options: LogCheckOptions): LogChec
     unsigned: reader.size - (holding.at(-1)?.size ?? 0),
     damage: wrong === undefined ? read.damage : locate(reader.size, read.damage, wrong, holding),
     refused,
+    ...(read.absent > 0 && { absent: read.absent }),
   }
 }
 
 const noRoot = new Uint8Array(0)
 
 interface ReadLog {
+  readonly absent: number
   /** The roots at the sizes of the checkpoints. */
   readonly roots: ReadonlyMap<number, Uint8Array>
   /** The first entry that does not match its hash. */
@@ -105,6 +109,7 @@ function readEntries(
   const sizes = new Set(checkpoints.map(({ size }) => size))
   const roots = new Map<number, Uint8Array>()
   let damage: LogDamage | undefined
+  let absent = 0
   if (sizes.has(0)) roots.set(0, tree.head().root)
   for (let from = 0; from < reader.size; from += tileWidth) {
     const count = Math.min(tileWidth, reader.size - from)
@@ -115,6 +120,7 @@ function readEntries(
       const entry = entries[i]
       // If an entry was moved to another place, its hash is used instead.
       const isMoved = entry === undefined && from + i < reader.entriesFrom
+      if (isMoved) absent += 1
       const hash = entry === undefined ? keptAt(i) : merkleLeafHash(entry)
       if (!isMoved && (entry === undefined || !equalBytes(hash, keptAt(i)))) {
         damage ??= { fault: faultOf(reader, from + i, entry && hash), index: from + i }
@@ -124,7 +130,7 @@ function readEntries(
     }
     progress?.(from + count)
   }
-  return { roots, damage }
+  return { roots, damage, absent }
 }
 
 /** Returns what has happened to the first entry that does not match its hash. */

@@ -12,6 +12,7 @@ export const networkTypes: readonly string[] = [
   'mesh-*',
   'mix-*',
   'onion',
+  'onion-visit',
   'tunnel',
 ]
 

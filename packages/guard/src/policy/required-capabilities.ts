@@ -1,5 +1,5 @@
 // The capabilities that a peer needs to send or receive a message type. The four layer messages of
-// neural networks need one each, and so does WeightSync. Other types need none, unless their
+// neural networks need one each, and so do WeightSync and encrypted inference. Other types need none, unless their
 // registration or the policy says so. Requirements add up, so neither can remove those of the
 // other.
 
@@ -8,6 +8,7 @@ import { type CapabilityMask, capabilityBits, noCapabilities } from '@myelin/ide
 /** The required capabilities of the neural message types. */
 export const neuralCapabilities: ReadonlyMap<string, CapabilityMask> = new Map([
   ['forward-data', capabilityBits['forward-propagation']],
+  ['encrypted-inference', capabilityBits['forward-propagation']],
   ['backward-data', capabilityBits.backpropagation],
   ['hebbian-data', capabilityBits['hebbian-learning']],
   ['weight-sync', capabilityBits['weight-sync']],

@@ -31,7 +31,11 @@ interface Shape {
   readonly core: HtxCore
 }
 
-export const htx: Feature<OpenHtx, { readonly htx: typeof htxSettings }, Shape> = {
+interface Tried {
+  protocol(): Promise<typeof import('../index.ts')>
+}
+
+export const htx: Feature<OpenHtx, { readonly htx: typeof htxSettings }, Shape> & Tried = {
   name: 'htx',
   settings: { htx: htxSettings },
   messageTypes: [recordType],
@@ -54,6 +58,7 @@ export const htx: Feature<OpenHtx, { readonly htx: typeof htxSettings }, Shape> 
   }),
   open: async (host) => await (await import('./agent-htx.ts')).openHtx(host),
   control: async () => (await import('./control.ts')).htxControl,
+  protocol: () => import('../index.ts'),
   commands: {
     'htx ticket': async () => (await import('./commands/ticket.ts')).htxTicket,
     fingerprint: async () => (await import('./commands/fingerprint.ts')).fingerprint,

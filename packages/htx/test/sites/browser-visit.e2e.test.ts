@@ -5,7 +5,7 @@ import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer as createHttp2Server, type Http2Server } from 'node:http2'
-import { type AddressInfo, createServer, type Socket } from 'node:net'
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Duplex, duplexPair } from 'node:stream'
@@ -18,7 +18,7 @@ import {
   decodeClientHello,
   fingerprintOf,
 } from '@myelin/htx/tls'
-import { patientMs, verifies } from '@myelin/testkit'
+import { eventually, patientMs, verifies } from '@myelin/testkit'
 import { chromiumPath, withoutChromium } from '../../../dashboard/test/agents/dashboard-scene.ts'
 import { Http2Reader, http2Types } from '../../src/feature/client/http2-frames.ts'
 import { profileOf } from '../hello-profile.ts'
@@ -65,26 +65,36 @@ async function visitAsAgent({ port }: Site, way = ''): Promise<void> {
 }
 
 test('HTTP/2 begins with the bytes that Chromium 156 sends', { skip }, async () => {
-  const records: Buffer[] = []
-  const { promise, resolve } = Promise.withResolvers<void>()
+  let [plain, wire] = ['', '']
   await using site = await openSite((socket) => {
     socket
       .on('error', () => {})
       .on('data', (chunk: Buffer) => {
-        if (records.push(chunk) === 2) resolve()
+        plain += chunk.toString('hex')
       })
   })
-  const visit = visitAsAgent(site)
-  await promise
+  // Node.js may join the content of records, so their bounds are read on the way.
+  await using tap = createServer((near) => {
+    const far = connect(site.port, '127.0.0.1')
+    for (const socket of [near, far]) socket.on('error', () => {})
+    far.on('close', () => near.destroy())
+    near.on('data', (chunk: Buffer) => {
+      wire += chunk.toString('hex')
+    })
+    near.pipe(far).pipe(near)
+  })
+  await once(tap.listen(0, '127.0.0.1'), 'listening')
+  const visit = visitAsAgent({ ...site, port: (tap.address() as AddressInfo).port })
   // Captured from Chromium 156: its settings, and a window of 15 MiB.
   const settings =
     '00001804000000000000010001000000020000000000040060000000060004000000000408000000000000ef0001'
-  assert.equal(
-    records[0]?.toString('hex'),
-    `${Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n').toString('hex')}${settings}`,
-  )
+  const first = `${Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n').toString('hex')}${settings}`
+  await eventually(() => plain.length > first.length)
+  assert.equal(plain.slice(0, first.length), first)
+  // These 70 bytes have a record to themselves, with its type and tag (RFC 8446 §5.2).
+  assert.ok(wire.includes('1703030057'))
   // A request on stream 1 that depends on nothing, with the highest weight.
-  assert.match(records[1]?.toString('hex') ?? '', /^00....01240000000180000000ff82/)
+  assert.match(plain.slice(first.length), /^00....01240000000180000000ff82/)
   await site[Symbol.asyncDispose]()
   await visit
 })

@@ -93,3 +93,6 @@ export interface MyelinOids {
 export function myelinOids(arc: string = myelinArc): MyelinOids {
   return { capabilities: `${arc}.1`, agentBinding: `${arc}.2`, networkAuth: `${arc}.3` }
 }
+
+/** The extension in which an authority records that it has verified evidence of trusted hardware. */
+export const attestationOid = `${myelinArc}.4`

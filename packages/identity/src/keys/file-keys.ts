@@ -104,7 +104,7 @@ class FileKeys implements KeyProvider {
     const path = pathOf(label)
     const { passphrase } = this.#options
     // Otherwise, an attacker who can write the file could replace an encrypted key by a plain one.
-    if (passphrase !== undefined && document.argon2id === undefined)
+    if (passphrase !== undefined && (document.argon2id ?? document.pbkdf2) === undefined)
       throw keyFileError(path, 'it is not encrypted, although a passphrase was given')
     const associatedData = bindingOf(document)
     const secret = unsealDocument(document, { path, passphrase, associatedData })

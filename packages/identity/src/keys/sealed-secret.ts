@@ -1,6 +1,6 @@
 // Secrets in a JSON document, either plain or encrypted with a passphrase. argon2id (RFC 9106)
 // derives the key, and XChaCha20-Poly1305 encrypts. The other fields of the document are associated
-// data, so they cannot be changed.
+// data, so they cannot be changed. FIPS mode uses PBKDF2 (NIST SP 800-132) and AES-256-GCM instead.
 
 import {
   base64urlDecode,
@@ -12,9 +12,20 @@ import {
   type Result,
   utf8Encode,
 } from '@myelin/base'
-import { derivePassphraseKey, wipe, xchacha20Poly1305 } from '@myelin/crypto'
+import {
+  aes256Gcm,
+  derivePassphraseKey,
+  isFipsMode,
+  pbkdf2,
+  pbkdf2IterationsMax,
+  pbkdf2IterationsMin,
+  pbkdf2SaltBytesMin,
+  wipe,
+  xchacha20Poly1305,
+} from '@myelin/crypto'
 import {
   passphraseCost,
+  passphraseIterations,
   passphraseMemoryKibMax,
   passphraseParallelismMax,
   passphrasePassesMax,
@@ -22,7 +33,6 @@ import {
 
 const saltBytes = 16
 const saltBytesMin = 8
-const nonceBytes = 24
 const tagBytes = 16
 
 interface PassphraseParameters {
@@ -34,9 +44,10 @@ interface PassphraseParameters {
 
 /** The fields of a document that contain a secret. */
 export interface SealedSecret {
-  /** In base64url: the secret itself, or nonce ‖ ciphertext if `argon2id` is present. */
+  /** In base64url: the secret itself, or nonce ‖ ciphertext if `argon2id` or `pbkdf2` is present. */
   readonly secrets: string
   readonly argon2id?: PassphraseParameters
+  readonly pbkdf2?: { readonly salt: string; readonly iterations: number }
 }
 
 export interface SealOptions {
@@ -64,13 +75,19 @@ export function sealSecret(secret: Uint8Array, options: SealOptions): SealedSecr
   const { passphrase, random, associatedData } = options
   if (passphrase === undefined) return { secrets: base64urlEncode(secret) }
   const salt = random.fill(new Uint8Array(saltBytes))
-  const nonce = random.fill(new Uint8Array(nonceBytes))
-  const key = derivePassphraseKey(utf8Encode(passphrase), salt, passphraseCost)
-  const sealed = xchacha20Poly1305.seal(key, nonce, secret, associatedData)
+  const isFips = isFipsMode()
+  const cipher = isFips ? aes256Gcm : xchacha20Poly1305
+  const nonce = random.fill(new Uint8Array(cipher.nonceBytes))
+  const key = isFips
+    ? pbkdf2(utf8Encode(passphrase), salt, passphraseIterations)
+    : derivePassphraseKey(utf8Encode(passphrase), salt, passphraseCost)
+  const sealed = cipher.seal(key, nonce, secret, associatedData)
   wipe(key)
   return {
     secrets: base64urlEncode(concatBytes(nonce, sealed)),
-    argon2id: { salt: base64urlEncode(salt), ...passphraseCost },
+    ...(isFips
+      ? { pbkdf2: { salt: base64urlEncode(salt), iterations: passphraseIterations } }
+      : { argon2id: { salt: base64urlEncode(salt), ...passphraseCost } }),
   }
 }
 
@@ -81,14 +98,21 @@ export function openSecret(
 ): Result<Uint8Array, SealedSecretFault> {
   const bytes = base64urlDecode(document.secrets)
   if (bytes === undefined) return err('secret_encoding')
-  if (document.argon2id === undefined) return ok(bytes)
+  const cost = document.argon2id ?? document.pbkdf2
+  if (cost === undefined) return ok(bytes)
+  const isArgon = 'passes' in cost
+  const cipher = isArgon ? xchacha20Poly1305 : aes256Gcm
+  const { nonceBytes } = cipher
   if (passphrase === undefined) return err('passphrase_missing')
   if (bytes.length < nonceBytes + tagBytes) return err('secret_length')
-  const salt = base64urlDecode(document.argon2id.salt)
-  if (salt === undefined || salt.length < saltBytesMin) return err('salt_encoding')
-  const key = derivePassphraseKey(utf8Encode(passphrase), salt, document.argon2id)
+  const salt = base64urlDecode(cost.salt)
+  if (salt === undefined || salt.length < (isArgon ? saltBytesMin : pbkdf2SaltBytesMin))
+    return err('salt_encoding')
+  const key = isArgon
+    ? derivePassphraseKey(utf8Encode(passphrase), salt, cost)
+    : pbkdf2(utf8Encode(passphrase), salt, cost.iterations)
   const nonce = bytes.subarray(0, nonceBytes)
-  const opened = xchacha20Poly1305.open(key, nonce, bytes.subarray(nonceBytes), associatedData)
+  const opened = cipher.open(key, nonce, bytes.subarray(nonceBytes), associatedData)
   wipe(key)
   return opened === undefined ? err('passphrase_wrong') : ok(opened)
 }
@@ -99,8 +123,15 @@ export function isSealedSecret(
 ): file is Readonly<Record<string, unknown>> & SealedSecret {
   return (
     typeof file.secrets === 'string' &&
-    (file.argon2id === undefined || isPassphraseParameters(file.argon2id))
+    (file.argon2id === undefined || isPassphraseParameters(file.argon2id)) &&
+    (file.pbkdf2 === undefined || (file.argon2id === undefined && isPbkdf2Parameters(file.pbkdf2)))
   )
+}
+
+function isPbkdf2Parameters(value: unknown): boolean {
+  const { salt, iterations, ...rest } = { ...(value as Record<string, unknown>) }
+  const isKnown = typeof salt === 'string' && Object.keys(rest).length === 0
+  return isKnown && isWithin(iterations, pbkdf2IterationsMin, pbkdf2IterationsMax)
 }
 
 function isPassphraseParameters(value: unknown): value is PassphraseParameters {

@@ -21,7 +21,9 @@ import {
 } from '@myelin/base'
 import {
   hkdf,
+  isFipsMode,
   keepSecret,
+  refuseInFipsMode,
   sha256,
   wipe,
   XWingKeyPair,
@@ -106,6 +108,7 @@ export class MailKeys implements Disposable {
 
   /** The newest key, for the peer record. */
   get current(): RecordKey {
+    refuseInFipsMode('X-Wing, with which mail is sealed,')
     const [newest] = this.#keys
     if (newest === undefined) {
       const message = 'the mail keys were disposed; dispose them after their last use'
@@ -122,6 +125,11 @@ export class MailKeys implements Disposable {
     return this.#keys.find((key) => equalBytes(key.id, id))?.pair
   }
 
+  /** The key pairs, the newest first, for what does not name its key. */
+  all(): readonly XWingKeyPair[] {
+    return this.#keys.map(({ pair }) => pair)
+  }
+
   /** Returns a copy of the newest private key, for another thread. The caller wipes it. */
   exportSeed(): Uint8Array | undefined {
     return this.#keys[0]?.seed.slice()
@@ -132,6 +140,8 @@ export class MailKeys implements Disposable {
    * is a new key. That key is on disk before it is published.
    */
   async renew(nowMs: number): Promise<boolean> {
+    // The provider has no X-Wing, so the agent has no mail keys.
+    if (isFipsMode()) return false
     const [newest] = this.#keys
     const isDue = newest === undefined || nowMs >= newest.madeMs + mailKeyPeriodMs
     // Records use a key only for its week, however late it was replaced.
@@ -159,8 +169,9 @@ export class MailKeys implements Disposable {
   }
 }
 
-/** Returns the key to which mail for an agent is encrypted; undefined if its record has none. */
+/** Returns the key to which mail for an agent is encrypted; undefined if its record has none, and in FIPS mode. */
 export function mailKeyOf({ keys }: Pick<PeerRecord, 'keys'>): Uint8Array | undefined {
+  if (isFipsMode()) return undefined
   return keys.find(({ algorithm }) => algorithm === 'x-wing')?.publicKey
 }
 

@@ -22,6 +22,7 @@ export { der } from '../der/der-writer.ts'
 export {
   accessMethodOids,
   anyPolicyOid,
+  attestationOid,
   attributeOids,
   extensionOids,
   keyPurposeOids,
@@ -90,6 +91,13 @@ export {
   type SpiffeName,
   spiffeUri,
 } from './certificate/network-name.ts'
+export {
+  type CertifiedKey,
+  certifiedKeyOf,
+  mayNamePostQuantumKey,
+  postQuantumKeyIn,
+  postQuantumName,
+} from './certificate/post-quantum-name.ts'
 export type { Rulebook } from './certificate/rulebook.ts'
 export {
   hostName,

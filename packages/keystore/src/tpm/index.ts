@@ -14,6 +14,7 @@
  * console.log(verifyQuote(quote, { publicKey, nonce }))
  * ```
  */
+export { type EndorsedTpm, endorsedTpm, type TpmEndorsement } from './endorsed-quote.ts'
 export {
   type PcrValue,
   type Quote,

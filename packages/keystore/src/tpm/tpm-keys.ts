@@ -122,20 +122,9 @@ class Tpm implements TpmKeys {
     this.#check(label)
     checkQuote(nonce, pcrs)
     const key = await this.#attestation(label)
-    const indices = [...new Set(pcrs)].sort((a, b) => a - b)
-    return await this.#objects.use(key, async (context) => {
-      const [attest, signature, values] = ['quote.msg', 'quote.sig', 'quote.pcrs'] as const
-      const path = (name: string) => this.#tools.path(name)
-      const about = ['-c', context, '-l', `sha256:${indices.join()}`, '-g', 'sha256']
-      const written = ['-m', path(attest), '-s', path(signature), '-f', 'plain', '-o', path(values)]
-      const drawn = ['-q', Buffer.from(nonce).toString('hex')]
-      await this.#tools.run(['quote', '-Q', ...about, ...drawn, ...written, '-F', 'values'])
-      return {
-        attest: await this.#tools.read(attest),
-        signature: await this.#tools.read(signature),
-        pcrs: splitValues(await this.#tools.read(values), indices),
-      }
-    })
+    return await this.#objects.use(key, (context) =>
+      quoteWith(this.#tools, context, { nonce, pcrs }),
+    )
   }
 
   async attestationKey(label = 'attestation'): Promise<Uint8Array> {
@@ -236,4 +225,24 @@ function splitValues(bytes: Uint8Array, indices: readonly number[]): PcrValue[] 
 
 function optionError(message: string): KeystoreError {
   return new KeystoreError('KEYSTORE_OPTION', message, { kind: 'usage' })
+}
+
+/** Quotes with a loaded key. Call this only within `exclusive`. */
+export async function quoteWith(
+  tools: TpmTools,
+  context: string,
+  { nonce, pcrs }: QuoteOptions,
+): Promise<Quote> {
+  const indices = [...new Set(pcrs)].sort((a, b) => a - b)
+  const [attest, signature, values] = ['quote.msg', 'quote.sig', 'quote.pcrs'] as const
+  const path = (name: string) => tools.path(name)
+  const about = ['-c', context, '-l', `sha256:${indices.join()}`, '-g', 'sha256']
+  const written = ['-m', path(attest), '-s', path(signature), '-f', 'plain', '-o', path(values)]
+  const drawn = ['-q', Buffer.from(nonce).toString('hex')]
+  await tools.run(['quote', '-Q', ...about, ...drawn, ...written, '-F', 'values'])
+  return {
+    attest: await tools.read(attest),
+    signature: await tools.read(signature),
+    pcrs: splitValues(await tools.read(values), indices),
+  }
 }

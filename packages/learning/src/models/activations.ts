@@ -7,6 +7,9 @@ export const relu = activation({
   slope: (input) => (input > 0 ? 1 : 0),
 })
 
+/** A polynomial, so that it can be computed on encrypted values (Gilad-Bachrach et al. 2016, "CryptoNets"). */
+export const square = activation({ value: (input) => input * input, slope: (input) => 2 * input })
+
 /** Hendrycks and Gimpel 2016, in the form with tanh: `GELU(approximate='tanh')` in PyTorch. */
 export const gelu = activation({
   value: (input) => 0.5 * input * (1 + Math.tanh(bent(input))),

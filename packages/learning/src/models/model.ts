@@ -5,7 +5,7 @@
 import { err, ok, type Result } from '@myelin/base'
 import { modelValuesMax, modelWordsMax, modelWorkMax, networkParametersMax } from '../limits.ts'
 import type { SeededRandom } from '../seeded-random.ts'
-import { gelu, relu } from './activations.ts'
+import { gelu, relu, square } from './activations.ts'
 import { attention } from './attention.ts'
 import type { Backend } from './backend.ts'
 import { convolution } from './convolution.ts'
@@ -81,6 +81,7 @@ const words = {
   },
   relu: { numbers: 0, make: relu },
   gelu: { numbers: 0, make: gelu },
+  square: { numbers: 0, make: square },
   flatten: { numbers: 0, make: (size) => reshape(size, [valuesOf(size)]) },
   /** Number of outputs. */
   dense: {

@@ -11,6 +11,7 @@ import {
   ModuleWriter,
   repeat,
   sequence,
+  startModule,
   v128,
   whileLoop,
 } from '@myelin/crypto/wasm'
@@ -36,12 +37,6 @@ interface ProductModule {
     b: number,
     out: number,
   ): void
-}
-
-interface WebAssemblyHost {
-  validate(bytes: Uint8Array): boolean
-  readonly Module: new (bytes: Uint8Array) => object
-  readonly Instance: new (module: object) => { readonly exports: object }
 }
 
 interface Memory {
@@ -77,18 +72,10 @@ function placesOf({ rows, inner, width }: Record<'rows' | 'inner' | 'width', num
 }
 
 function openMemory(bytes: number): Memory | undefined {
-  const host: WebAssemblyHost | undefined = Reflect.get(globalThis, 'WebAssembly')
   // Some room to spare keeps a training from making a module for each layer.
   const pages = Math.ceil((2 * bytes) / pageBytes)
-  try {
-    const encoded = encodeProductModule(pages)
-    if (host === undefined || !host.validate(encoded)) return undefined
-    const { exports } = new host.Instance(new host.Module(encoded))
-    const module = exports as ProductModule
-    return { module, floats: new Float32Array(module.memory.buffer) }
-  } catch {
-    return undefined
-  }
+  const module = startModule<ProductModule>(() => encodeProductModule(pages))
+  return module && { module, floats: new Float32Array(module.memory.buffer) }
 }
 
 function multiplyIn(

@@ -1,88 +1,94 @@
 // Polynomials that are given by their values at the powers of a root of unity, whose number is a power
-// of two (draft-irtf-cfrg-vdaf-18 section 6.1.3).
+// of two (draft-irtf-cfrg-vdaf-18 section 6.1.3). The methods add steps to a program, and take and return places.
 
-import { inverse, type PrimeField, power, rootOfUnity } from './prime-field.ts'
+import type { FieldProgram } from './engines/program.ts'
+import { rootOfUnity } from './prime-field.ts'
 
-/** Returns the values of the polynomial with these coefficients, or the other way round if `isInverse`. */
-function transform(field: PrimeField, input: readonly bigint[], isInverse: boolean): bigint[] {
-  const { modulus } = field
-  const count = input.length
-  const values = [...input]
-  for (let at = 1, mirror = 0; at < count; at += 1) {
-    let bit = count >> 1
-    for (; mirror & bit; bit >>= 1) mirror ^= bit
-    mirror |= bit
-    if (at < mirror) [values[at], values[mirror]] = [values[mirror]!, values[at]!]
-  }
-  const powers = powersOfRoot(field, count)
-  for (let half = 1; half < count; half *= 2) {
-    const stride = count / (2 * half)
-    for (let offset = 0; offset < half; offset += 1) {
-      const exponent = offset * stride
-      const factor = powers[isInverse ? (count - exponent) % count : exponent]!
-      for (let at = offset; at < count; at += 2 * half) {
-        const even = values[at]!
-        const odd = (values[at + half]! * factor) % modulus
-        const sum = even + odd
-        const difference = even - odd
-        values[at] = sum >= modulus ? sum - modulus : sum
-        values[at + half] = difference < 0n ? difference + modulus : difference
-      }
+/** Several polynomials side by side: a row of `width` numbers for each of `count` points. */
+interface Table {
+  readonly at: number
+  readonly count: number
+  readonly width: number
+}
+
+/** For polynomials of `points` values, and for their products, which have twice as many. */
+export class Polynomials {
+  readonly #program: FieldProgram
+  readonly #points: number
+  readonly #root: bigint
+  /** The factors 1, w, w², … and 1 again, for the root w whose order is twice the points. */
+  readonly #powers: number
+
+  constructor(program: FieldProgram, points: number) {
+    this.#program = program
+    this.#points = points
+    this.#root = rootOfUnity(program.field, 2 * points)
+    this.#powers = program.reserve(2 * points + 1)
+    program.copy([2], [this.#powers, 1], [program.factors(1n, this.#root), 1])
+    for (let known = 1; known <= points; known *= 2) {
+      const last = this.#powers + known
+      program.step('multiply', [known], [last + 1, 1], [this.#powers + 1, 1], [last])
     }
   }
-  if (!isInverse) return values
-  const share = inverse(field, BigInt(count))
-  return values.map((value) => (value * share) % modulus)
-}
 
-/** Returns 1, w, w², … for the root w of this order. */
-export function powersOfRoot(field: PrimeField, order: number): bigint[] {
-  const root = rootOfUnity(field, order)
-  const powers = [1n]
-  while (powers.length < order) powers.push((powers.at(-1)! * root) % field.modulus)
-  return powers
-}
-
-/** Returns the values at the odd powers of the root of twice the order. */
-export function valuesBetween(field: PrimeField, values: readonly bigint[]): bigint[] {
-  const coefficients = transform(field, values, true)
-  const powers = powersOfRoot(field, 2 * values.length)
-  const shifted = coefficients.map((one, at) => (one * powers[at]!) % field.modulus)
-  return transform(field, shifted, false)
-}
-
-/**
- * Returns the last value of a polynomial whose degree is too low to need it. Its highest coefficient is 0,
- * which is the sum of all values, each times its place on the circle.
- */
-export function lastValue(field: PrimeField, values: readonly bigint[]): bigint {
-  const powers = powersOfRoot(field, values.length + 1)
-  const sum = values.reduce((all, value, at) => (all + value * powers[at]!) % field.modulus, 0n)
-  const rest = (sum * powers[1]!) % field.modulus
-  return rest === 0n ? 0n : field.modulus - rest
-}
-
-/** What the values of a polynomial count for when it is evaluated at `point`, which is no root of unity. */
-export function weightsAt(field: PrimeField, count: number, point: bigint): bigint[] {
-  const { modulus } = field
-  const powers = powersOfRoot(field, count)
-  const differences = powers.map((one) => (point - one + modulus) % modulus)
-  const size = BigInt(count)
-  const scale = ((power(field, point, size) + modulus - 1n) * inverse(field, size)) % modulus
-  return invertAll(field, differences).map(
-    (one, at) => (((one * powers[at]!) % modulus) * scale) % modulus,
-  )
-}
-
-/** Inverts many numbers at the price of one (Montgomery). */
-function invertAll(field: PrimeField, numbers: readonly bigint[]): bigint[] {
-  const products = [1n]
-  for (const number of numbers) products.push((products.at(-1)! * number) % field.modulus)
-  let rest = inverse(field, products.at(-1)!)
-  const inverses = new Array<bigint>(numbers.length)
-  for (let at = numbers.length - 1; at >= 0; at -= 1) {
-    inverses[at] = (rest * products[at]!) % field.modulus
-    rest = (rest * numbers[at]!) % field.modulus
+  /** Replaces the values of `width` polynomials by those at the odd powers of w. */
+  moveBetween(at: number, width: number): void {
+    const count = this.#points
+    const table = { at, count, width }
+    // The coefficients come out in bit-reversed order, which is how the way back takes them.
+    for (let half = count / 2; half >= 1; half /= 2) this.#butterflies('gather', table, half, true)
+    const shifts = this.#reversedPowers(this.#root, count)
+    this.#program.step('multiply', [width, count], [at, 1, width], [at, 1, width], [shifts, 0, 1])
+    for (let half = 1; half < count; half *= 2) this.#butterflies('spread', table, half, false)
   }
-  return inverses
+
+  /**
+   * Fills in the last value of a product, whose degree is too low to need it. Its highest coefficient is 0,
+   * which is the sum of all values, each times its place on the circle.
+   */
+  completeProduct(at: number): void {
+    const known = 2 * this.#points - 1
+    const last = [at + known] as const
+    this.#program.step('dot', [known], last, [at, 1], [this.#powers + 1, 1])
+    this.#program.step('subtract', [1], last, [this.#program.zero], last)
+  }
+
+  /**
+   * The factors that `count` values count for when their polynomial is evaluated at `point`. They are the inverse
+   * transform of its powers.
+   */
+  weightsAt(point: bigint, count: number): number {
+    const table = { at: this.#reversedPowers(point, count), count, width: 1 }
+    for (let half = 1; half < count; half *= 2) this.#butterflies('spread', table, half, true)
+    return table.at
+  }
+
+  /** One stage of a number-theoretic transform, between rows that are `half` apart. */
+  #butterflies(kernel: 'gather' | 'spread', table: Table, half: number, isInverse: boolean): void {
+    const { at, count, width } = table
+    const strides = [1, width, 2 * half * width] as const
+    const stride = this.#points / half
+    this.#program.step(
+      kernel,
+      [width, half, count / (2 * half)],
+      [at, ...strides],
+      [at + half * width, ...strides],
+      isInverse ? [this.#powers + 2 * this.#points, 0, -stride] : [this.#powers, 0, stride],
+    )
+  }
+
+  /** The first `count` powers as factors, each divided by `count`, in bit-reversed order. */
+  #reversedPowers(base: bigint, count: number): number {
+    const program = this.#program
+    const { modulus } = program.field
+    const squares = [base]
+    while (2 ** squares.length < count) squares.unshift(squares[0]! ** 2n % modulus)
+    // The count divides the prime minus 1, which gives its inverse.
+    const factors = program.factors(modulus - (modulus - 1n) / BigInt(count), ...squares)
+    const at = program.reserve(count)
+    program.copy([1], [at], [factors])
+    for (let known = 1, square = factors + 1; known < count; known *= 2, square += 1)
+      program.step('multiply', [known], [at + known, 1], [at, 1], [square])
+    return at
+  }
 }

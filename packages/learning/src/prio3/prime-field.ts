@@ -54,20 +54,45 @@ export function encodeNumbers({ bytes }: PrimeField, numbers: readonly bigint[])
   return encoded
 }
 
-/** Reads numbers that a peer sent. */
-export function decodeNumbers(
+/** Whether the bytes from `at` on are a number of the field. */
+export function isNumberAt(
   { bytes, modulus }: PrimeField,
   encoded: Uint8Array,
+  at: number,
+): boolean {
+  // Both primes begin with 32 ones, so nearly every number is decided by its highest word.
+  const end = at + bytes
+  if ((encoded[end - 1]! & encoded[end - 2]! & encoded[end - 3]! & encoded[end - 4]!) !== 0xff)
+    return true
+  return numbersIn(bytes, encoded.subarray(at, end))[0]! < modulus
+}
+
+/** Whether all that a peer has sent are numbers of the field. */
+export function areNumbers(field: PrimeField, encoded: Uint8Array): boolean {
+  for (let at = 0; at < encoded.length; at += field.bytes)
+    if (!isNumberAt(field, encoded, at)) return false
+  return true
+}
+
+/** Reads numbers that a peer sent. */
+export function decodeNumbers(
+  field: PrimeField,
+  encoded: Uint8Array,
 ): Result<bigint[], 'number_out_of_field'> {
+  return areNumbers(field, encoded)
+    ? ok(numbersIn(field.bytes, encoded))
+    : err('number_out_of_field')
+}
+
+/** Reads numbers of so many bytes each, without checking them. */
+export function numbersIn(bytes: number, encoded: Uint8Array): bigint[] {
   const view = new DataView(encoded.buffer, encoded.byteOffset, encoded.length)
-  const numbers: bigint[] = []
-  for (let at = 0; at < encoded.length; at += bytes) {
-    const low = view.getBigUint64(at, true)
-    const number = bytes === 16 ? (view.getBigUint64(at + 8, true) << 64n) | low : low
-    if (number >= modulus) return err('number_out_of_field')
-    numbers.push(number)
+  const numbers = new Array<bigint>(encoded.length / bytes)
+  for (let at = 0; at < numbers.length; at += 1) {
+    const low = view.getBigUint64(at * bytes, true)
+    numbers[at] = bytes === 16 ? (view.getBigUint64(at * bytes + 8, true) << 64n) | low : low
   }
-  return ok(numbers)
+  return numbers
 }
 
 const wordMask = 2n ** 64n - 1n
@@ -81,16 +106,5 @@ export function addNumbers(
   return a.map((number, at) => {
     const sum = number + b[at]!
     return sum >= modulus ? sum - modulus : sum
-  })
-}
-
-export function subtractNumbers(
-  { modulus }: PrimeField,
-  a: readonly bigint[],
-  b: readonly bigint[],
-): bigint[] {
-  return a.map((number, at) => {
-    const difference = number - b[at]!
-    return difference < 0n ? difference + modulus : difference
   })
 }

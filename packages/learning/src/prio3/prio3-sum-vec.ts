@@ -3,22 +3,27 @@
 // check together that all numbers are in range, and add up their shares. As long as one of them keeps its
 // shares to itself, the others learn nothing but the sum.
 //
-// Methods return a fault for what a peer has sent, and throw for wrong options. Computing time depends on
+// Methods return a fault for what a peer has sent, and throw for wrong options. Computing time may depend on
 // the numbers, so an attacker must not be able to measure the client.
 
 import { concatBytes, equalBytes, err, ok, type Result } from '@myelin/base'
+import { wipe } from '@myelin/crypto'
 import { demand } from '../errors.ts'
+import { BitEncoding } from './bit-encoding.ts'
 import { BitProof } from './bit-proof.ts'
+import { runOnCpu } from './engines/cpu.ts'
+import { FieldProgram, type Prio3Engine } from './engines/program.ts'
 import {
   addNumbers,
+  areNumbers,
   decodeNumbers,
   encodeNumbers,
   field64,
   field128,
+  numbersIn,
   type PrimeField,
-  subtractNumbers,
 } from './prime-field.ts'
-import { readNumbers, type StreamTag, seedBytes, seedStream } from './seed-stream.ts'
+import { ReportStreams, seedBytes } from './seed-stream.ts'
 
 /** The bytes of a nonce. Each report has its own. */
 export const nonceBytes = 16
@@ -62,6 +67,20 @@ export type ReportFault =
   | 'report_out_of_range'
   | 'report_seeds_differ'
 
+/** The nonce of a report, and secret bytes that are used once. */
+type SplitRandom = { readonly nonce: Uint8Array; readonly random: Uint8Array }
+/** What one server gets of a report. */
+type ServerReport = Pick<SumVecReport, 'nonce' | 'publicShare'> & {
+  readonly inputShare: Uint8Array
+}
+type Checked = Result<{ readonly state: SumVecCheck; readonly verifier: Uint8Array }, ReportFault>
+
+/** A call of which only the long arithmetic is left. Disposing of it wipes the secrets that it has made. */
+interface Begun<Outcome> extends Disposable {
+  readonly program: FieldProgram
+  finish(output: Uint8Array): Outcome
+}
+
 interface Variant {
   readonly field: PrimeField
   readonly algorithm: number
@@ -70,35 +89,32 @@ interface Variant {
 
 const regular: Variant = { field: field128, algorithm: 3, proofs: 1 }
 const short: Variant = { field: field64, algorithm: 0xff_ff_ff_ff, proofs: 3 }
-const emptySeed = new Uint8Array(seedBytes)
 
 /** One way of adding up lists. It has no state, so clients and servers can each have their own. */
 export class Prio3SumVec {
   readonly #options: SumVecOptions
   readonly #variant: Variant
   readonly #proof: BitProof
-  readonly #tag: StreamTag
-  readonly #bitsEach: number
-  /** What the last bit of a number counts for, so that no number can be too large. */
-  readonly #lastWeight: number
+  readonly #streams: ReportStreams
+  readonly #encoding: BitEncoding
 
   constructor(options: SumVecOptions) {
     const { servers, length, numberMax, isShort = false, context } = options
-    const isValid =
-      Number.isInteger(servers) && servers > 1 && servers < 256 && length > 0 && numberMax > 0
+    const areCounts = [servers, length, numberMax, options.chunk ?? 1].every(
+      (count) => Number.isInteger(count) && count > 0,
+    )
     demand(
-      isValid && numberMax < 2 ** 32,
+      areCounts && servers > 1 && servers < 256 && numberMax < 2 ** 32,
       'LEARNING_OPTION_INVALID',
-      'use 2 to 255 servers, a length above 0 and numbers below 2^32',
+      'use 2 to 255 servers, a whole length and chunk above 0, and numbers below 2^32',
     )
     this.#options = options
     this.#variant = isShort ? short : regular
-    this.#tag = { algorithm: this.#variant.algorithm, context }
-    this.#bitsEach = Math.floor(Math.log2(numberMax)) + 1
-    this.#lastWeight = numberMax - (2 ** (this.#bitsEach - 1) - 1)
-    const bits = length * this.#bitsEach
+    this.#encoding = new BitEncoding(this.#variant.field, { length, numberMax })
+    const { bits } = this.#encoding
     const { chunk = Math.max(1, Math.round(Math.sqrt(bits))) } = options
     this.#proof = new BitProof(this.#variant.field, { bits, chunk })
+    this.#streams = new ReportStreams({ ...this.#variant, context }, this.#proof)
   }
 
   /** How many random bytes `split` needs. */
@@ -107,90 +123,43 @@ export class Prio3SumVec {
   }
 
   /** Splits a list into one share for each server. `random` must be secret and used once. */
-  split(
+  split(numbers: readonly number[], how: SplitRandom): SumVecReport {
+    using begun = this.#beginSplit(numbers, how)
+    return begun.finish(runOnCpu(begun.program))
+  }
+
+  /** The same as `split`, with the arithmetic on an engine such as `Prio3Gpu`. */
+  async splitOn(
+    engine: Prio3Engine,
     numbers: readonly number[],
-    { nonce, random }: { readonly nonce: Uint8Array; readonly random: Uint8Array },
-  ): SumVecReport {
-    const { length, numberMax, servers } = this.#options
-    const areValid =
-      numbers.length === length && numbers.every((one) => one >= 0 && one <= numberMax)
-    demand(
-      areValid && numbers.every(Number.isInteger),
-      'LEARNING_OPTION_INVALID',
-      `pass ${length} whole numbers from 0 to ${numberMax}`,
-    )
-    const areBytes = nonce.length === nonceBytes && random.length === this.randomBytes
-    demand(
-      areBytes,
-      'LEARNING_OPTION_INVALID',
-      `pass a nonce of ${nonceBytes} bytes and ${this.randomBytes} random bytes`,
-    )
-    const { field, proofs } = this.#variant
-    const seeds = Array.from({ length: 2 * servers }, (_, at) =>
-      random.subarray(at * seedBytes, (at + 1) * seedBytes),
-    )
-    const bits = this.#bitsOf(numbers)
-    let ownBits = bits
-    const parts: Uint8Array[] = []
-    for (let server = 1; server < servers; server += 1) {
-      const share = this.#shareOf(server, seeds[2 * server - 2]!)
-      ownBits = subtractNumbers(field, ownBits, share)
-      parts.push(this.#jointPart(server, seeds[2 * server - 1]!, nonce, share))
-    }
-    const [blind, proverSeed] = [seeds.at(-2)!, seeds.at(-1)!]
-    parts.unshift(this.#jointPart(0, blind, nonce, ownBits))
-    const joint = this.#jointNumbers(this.#jointSeed(parts))
-    const { proverNumbers } = this.#proof
-    const stream = seedStream(this.#tag, 'proveRandomness', proverSeed, Uint8Array.of(proofs))
-    const prover = readNumbers(field, stream, proverNumbers * proofs)
-    let proof = Array.from({ length: proofs }, (_, at) =>
-      this.#proof.prove(bits, slice(prover, proverNumbers, at), this.#jointOf(joint, at)),
-    ).flat()
-    for (let server = 1; server < servers; server += 1)
-      proof = subtractNumbers(field, proof, this.#proofOf(server, seeds[2 * server - 2]!))
-    const own = concatBytes(encodeNumbers(field, ownBits), encodeNumbers(field, proof), blind)
-    const others = Array.from({ length: servers - 1 }, (_, at) =>
-      concatBytes(seeds[2 * at]!, seeds[2 * at + 1]!),
-    )
-    return { nonce, publicShare: concatBytes(...parts), inputShares: [own, ...others] }
+    how: SplitRandom,
+  ): Promise<SumVecReport> {
+    using begun = this.#beginSplit(numbers, how)
+    return begun.finish(await engine.run(begun.program))
   }
 
   /**
    * Begins to check a report as one of the servers, which count from 0. All servers need the same secret
    * `verifyKey` of 32 bytes, which no client knows. `verifier` is for the other servers.
    */
-  check(
+  check(server: number, verifyKey: Uint8Array, report: ServerReport): Checked {
+    const read = this.#beginCheck(server, verifyKey, report)
+    if (!read.ok) return read
+    using begun = read.value
+    return begun.finish(runOnCpu(begun.program))
+  }
+
+  /** The same as `check`, with the arithmetic on an engine such as `Prio3Gpu`. */
+  async checkOn(
+    engine: Prio3Engine,
     server: number,
     verifyKey: Uint8Array,
-    report: Pick<SumVecReport, 'nonce' | 'publicShare'> & { readonly inputShare: Uint8Array },
-  ): Result<{ readonly state: SumVecCheck; readonly verifier: Uint8Array }, ReportFault> {
-    const { nonce, publicShare, inputShare } = report
-    const { servers } = this.#options
-    const { field, proofs } = this.#variant
-    const isWhole = nonce.length === nonceBytes && publicShare.length === servers * seedBytes
-    if (!isWhole) return err('report_length_invalid')
-    const shares = this.#readShares(server, inputShare)
-    if (!shares.ok) return shares
-    const { bits, proof, blind } = shares.value
-    const part = this.#jointPart(server, blind, nonce, bits)
-    const parts = Array.from({ length: servers }, (_, at) =>
-      at === server ? part : publicShare.subarray(at * seedBytes, (at + 1) * seedBytes),
-    )
-    const seed = this.#jointSeed(parts)
-    const joint = this.#jointNumbers(seed)
-    const binder = concatBytes(Uint8Array.of(proofs), nonce)
-    const stream = seedStream(this.#tag, 'queryRandomness', verifyKey, binder)
-    const points = readNumbers(field, stream, proofs)
-    const verifiers: bigint[] = []
-    for (const [at, point] of points.entries()) {
-      const query = { point, joint: this.#jointOf(joint, at), shares: servers }
-      const share = slice(proof, this.#proof.proofNumbers, at)
-      const found = this.#proof.query(bits, share, query)
-      if (found === undefined) return err('report_not_checkable')
-      verifiers.push(...found)
-    }
-    const verifier = concatBytes(encodeNumbers(field, verifiers), part)
-    return ok({ state: { numbers: this.#numbersOf(bits), seed }, verifier })
+    report: ServerReport,
+  ): Promise<Checked> {
+    const read = this.#beginCheck(server, verifyKey, report)
+    if (!read.ok) return read
+    using begun = read.value
+    return begun.finish(await engine.run(begun.program))
   }
 
   /** Puts together what all servers have found, in their order. The result is for all of them. */
@@ -208,8 +177,9 @@ export class Prio3SumVec {
       parts.push(verifier.subarray(length))
     }
     for (let at = 0; at < proofs; at += 1)
-      if (!this.#proof.isTrue(slice(sum, verifierNumbers, at))) return err('report_out_of_range')
-    return ok(this.#jointSeed(parts))
+      if (!this.#proof.isTrue(sum.slice(at * verifierNumbers, (at + 1) * verifierNumbers)))
+        return err('report_out_of_range')
+    return ok(this.#streams.jointSeed(parts))
   }
 
   /** Ends the check, and returns this server's share of the numbers. */
@@ -242,84 +212,116 @@ export class Prio3SumVec {
     return ok(total.map(Number))
   }
 
-  /** The last bit of a number counts for as much as is missing to the largest number. */
-  #bitsOf(numbers: readonly number[]): bigint[] {
-    const plain = this.#bitsEach - 1
-    return numbers.flatMap((number) => {
-      const isHigh = number > 2 ** plain - 1
-      const rest = isHigh ? number - this.#lastWeight : number
-      const bits = Array.from({ length: plain }, (_, at) => BigInt(Math.floor(rest / 2 ** at) % 2))
-      return [...bits, isHigh ? 1n : 0n]
-    })
-  }
-
-  #numbersOf(bits: readonly bigint[]): bigint[] {
-    const weights = Array.from({ length: this.#bitsEach }, (_, at) =>
-      at === this.#bitsEach - 1 ? BigInt(this.#lastWeight) : 1n << BigInt(at),
+  #beginSplit(numbers: readonly number[], { nonce, random }: SplitRandom): Begun<SumVecReport> {
+    demand(
+      nonce.length === nonceBytes && random.length === this.randomBytes,
+      'LEARNING_OPTION_INVALID',
+      `pass a nonce of ${nonceBytes} bytes and ${this.randomBytes} random bytes`,
     )
-    return Array.from({ length: this.#options.length }, (_, of) => {
-      let sum = 0n
-      for (const [at, weight] of weights.entries()) sum += weight * bits[of * weights.length + at]!
-      return sum % this.#variant.field.modulus
+    const { field, proofs } = this.#variant
+    const streams = this.#streams
+    const bits = this.#encoding.encode(numbers)
+    // Each server has two seeds, and those of the first one come last. The copies outlast an engine's wait.
+    const pairs = Array.from({ length: this.#options.servers }, (_, at) =>
+      concatBytes(random.subarray(2 * at * seedBytes, 2 * (at + 1) * seedBytes)),
+    )
+    const ownPair = pairs.pop()!
+    const [blind, proverSeed] = halves(ownPair)
+    const others = pairs.map((pair, at) => {
+      const [seed, otherBlind] = halves(pair)
+      const shares = streams.sharesOf(at + 1, seed)
+      return { ...shares, part: streams.jointPart(at + 1, otherBlind, nonce, shares.bits) }
     })
+    const sharing = new FieldProgram(field, this.#encoding.bits)
+    sharing.copy([this.#encoding.bits], [0, 1], [sharing.put(bits), 1])
+    for (const other of others) subtractFromOutput(sharing, other.bits)
+    const ownBits = runOnCpu(sharing)
+    const parts = [streams.jointPart(0, blind, nonce, ownBits), ...others.map(({ part }) => part)]
+    const joint = streams.jointNumbers(streams.jointSeed(parts))
+    const seeds = streams.proverNumbers(proverSeed)
+    const program = new FieldProgram(field, proofs * this.#proof.proofNumbers)
+    this.#proof.prove(program, { bits: this.#proof.putBits(program, bits), joint, seeds })
+    for (const other of others) subtractFromOutput(program, other.proofs)
+    const secrets = [
+      bits,
+      ownBits,
+      ownPair,
+      seeds,
+      ...others.flatMap((one) => [one.bits, one.proofs]),
+    ]
+    return begunOf(program, secrets, (proof) => ({
+      nonce,
+      publicShare: concatBytes(...parts),
+      inputShares: [concatBytes(ownBits, proof, blind), ...pairs],
+    }))
   }
 
-  #readShares(
+  #beginCheck(
     server: number,
-    input: Uint8Array,
-  ): Result<
-    { readonly bits: bigint[]; readonly proof: bigint[]; readonly blind: Uint8Array },
-    ReportFault
-  > {
+    verifyKey: Uint8Array,
+    report: ServerReport,
+  ): Result<Begun<Checked>, ReportFault> {
+    const { nonce, publicShare, inputShare } = report
+    const { servers, length } = this.#options
     const { field, proofs } = this.#variant
-    const { bits, proofNumbers } = this.#proof
-    const numbers = server === 0 ? (bits + proofs * proofNumbers) * field.bytes : seedBytes
-    if (input.length !== numbers + seedBytes) return err('report_length_invalid')
-    const [head, blind] = [input.subarray(0, numbers), input.subarray(numbers)]
-    if (server > 0)
-      return ok({ bits: this.#shareOf(server, head), proof: this.#proofOf(server, head), blind })
-    const read = decodeNumbers(field, head)
-    if (!read.ok) return read
-    return ok({ bits: read.value.slice(0, bits), proof: read.value.slice(bits), blind })
-  }
-
-  #shareOf(server: number, seed: Uint8Array): bigint[] {
-    const stream = seedStream(this.#tag, 'measurementShare', seed, Uint8Array.of(server))
-    return readNumbers(this.#variant.field, stream, this.#proof.bits)
-  }
-
-  #proofOf(server: number, seed: Uint8Array): bigint[] {
-    const { field, proofs } = this.#variant
-    const stream = seedStream(this.#tag, 'proofShare', seed, Uint8Array.of(proofs, server))
-    return readNumbers(field, stream, proofs * this.#proof.proofNumbers)
-  }
-
-  #jointPart(
-    server: number,
-    blind: Uint8Array,
-    nonce: Uint8Array,
-    share: readonly bigint[],
-  ): Uint8Array {
-    const encoded = encodeNumbers(this.#variant.field, share)
-    const binder = [Uint8Array.of(server), nonce, encoded]
-    return seedStream(this.#tag, 'jointRandomnessPart', blind, ...binder).read(seedBytes)
-  }
-
-  #jointSeed(parts: readonly Uint8Array[]): Uint8Array {
-    return seedStream(this.#tag, 'jointRandomnessSeed', emptySeed, ...parts).read(seedBytes)
-  }
-
-  #jointNumbers(seed: Uint8Array): bigint[] {
-    const { field, proofs } = this.#variant
-    const stream = seedStream(this.#tag, 'jointRandomness', seed, Uint8Array.of(proofs))
-    return readNumbers(field, stream, proofs * this.#proof.chunks)
-  }
-
-  #jointOf(joint: readonly bigint[], at: number): bigint[] {
-    return slice(joint, this.#proof.chunks, at)
+    const streams = this.#streams
+    const bitsBytes = this.#encoding.bits * field.bytes
+    const headBytes =
+      server === 0 ? bitsBytes + proofs * this.#proof.proofNumbers * field.bytes : seedBytes
+    const isWhole = nonce.length === nonceBytes && publicShare.length === servers * seedBytes
+    if (!isWhole || inputShare.length !== headBytes + seedBytes) return err('report_length_invalid')
+    const points = numbersIn(field.bytes, streams.queryPoints(verifyKey, nonce))
+    if (!points.every((point) => this.#proof.isSafe(point))) return err('report_not_checkable')
+    // A copy, so that what is checked here is what an engine gets later.
+    const head = concatBytes(inputShare.subarray(0, headBytes))
+    if (server === 0 && !areNumbers(field, head)) return err('number_out_of_field')
+    const shares =
+      server === 0
+        ? { bits: head.subarray(0, bitsBytes), proofs: head.subarray(bitsBytes) }
+        : streams.sharesOf(server, head)
+    const part = streams.jointPart(server, inputShare.subarray(headBytes), nonce, shares.bits)
+    const seed = streams.jointSeed(
+      Array.from({ length: servers }, (_, at) =>
+        at === server ? part : publicShare.subarray(at * seedBytes, (at + 1) * seedBytes),
+      ),
+    )
+    const verifiers = proofs * this.#proof.verifierNumbers
+    const program = new FieldProgram(field, verifiers + length)
+    const bits = this.#proof.putBits(program, shares.bits)
+    const joint = streams.jointNumbers(seed)
+    this.#proof.query(program, { bits, joint, proofs: shares.proofs, points, shares: servers })
+    this.#encoding.decode(program, { bits, to: verifiers })
+    const finish = (output: Uint8Array): Checked => {
+      const numbers = numbersIn(field.bytes, output.subarray(verifiers * field.bytes))
+      const verifier = concatBytes(output.subarray(0, verifiers * field.bytes), part)
+      return ok({ state: { numbers, seed }, verifier })
+    }
+    return ok(begunOf(program, [head, shares.bits, shares.proofs], finish))
   }
 }
 
-function slice(all: readonly bigint[], length: number, at: number): bigint[] {
-  return all.slice(at * length, (at + 1) * length)
+function halves(pair: Uint8Array): [Uint8Array, Uint8Array] {
+  return [pair.subarray(0, seedBytes), pair.subarray(seedBytes)]
+}
+
+function subtractFromOutput(program: FieldProgram, share: Uint8Array): void {
+  const count = share.length / program.field.bytes
+  program.step('subtract', [count], [0, 1], [0, 1], [program.put(share), 1])
+}
+
+function begunOf<Outcome>(
+  program: FieldProgram,
+  secrets: Uint8Array[],
+  finish: (output: Uint8Array) => Outcome,
+): Begun<Outcome> {
+  return {
+    program,
+    finish: (output) => {
+      secrets.push(output)
+      return finish(output)
+    },
+    [Symbol.dispose]: () => {
+      for (const secret of secrets) wipe(secret)
+    },
+  }
 }

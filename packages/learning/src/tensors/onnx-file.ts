@@ -16,7 +16,7 @@ import {
 
 type NodeOf = Pick<OnnxNode, 'type' | 'attributes'>
 
-const square = ({ numbers: [side = 0] }: PlacedLayer) => ({
+const window = ({ numbers: [side = 0] }: PlacedLayer) => ({
   kernel_shape: [side, side],
   strides: [side, side],
 })
@@ -27,13 +27,14 @@ const operators: Readonly<
 > = {
   picture: () => ({ type: 'Reshape' }),
   convolution: () => ({ type: 'Conv' }),
-  'max-pooling': (placed) => ({ type: 'MaxPool', attributes: square(placed) }),
-  'average-pooling': (placed) => ({ type: 'AveragePool', attributes: square(placed) }),
+  'max-pooling': (placed) => ({ type: 'MaxPool', attributes: window(placed) }),
+  'average-pooling': (placed) => ({ type: 'AveragePool', attributes: window(placed) }),
   embedding: () => ({ type: 'Gather' }),
   positions: () => ({ type: 'Add' }),
   norm: () => ({ type: 'LayerNormalization' }),
   relu: () => ({ type: 'Relu' }),
   gelu: () => ({ type: 'Gelu', attributes: { approximate: 'tanh' } }),
+  square: () => ({ type: 'Mul' }),
   flatten: () => ({ type: 'Flatten' }),
   dense: () => ({ type: 'MatMul' }),
 }
@@ -62,6 +63,7 @@ export function networkToOnnx(network: Network): Uint8Array {
       // A length of 0 stays as it is.
       tensors.push(encodeTensor(`${index}.shape`, [4], [0, ...layer.size]))
     }
+    if (kind === 'square') names.push(last)
     const output = index === model.layers.length - 1 ? 'outputs' : `${index}.output`
     if (kind === 'attention') {
       const [heads = 1] = placed.numbers

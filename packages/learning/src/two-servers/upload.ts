@@ -6,6 +6,7 @@ import { sealHpke } from '@myelin/crypto'
 import { type AgentId, agentIdOf } from '@myelin/identity'
 import { LearningError } from '../errors.ts'
 import { uploadValuesMax } from '../limits.ts'
+import type { Prio3Engine } from '../prio3/engines/program.ts'
 import { nonceBytes } from '../prio3/prio3-sum-vec.ts'
 import { withinRange } from '../secure-aggregation/quantise.ts'
 import {
@@ -18,15 +19,20 @@ import {
   uploadMessage,
 } from './messages.ts'
 
+/** What an upload needs of a worker. */
+export interface UploadParts {
+  readonly random: Random
+  /** The only second server that the worker accepts. */
+  readonly secondServer?: AgentId | undefined
+  readonly gpu?: Prio3Engine | undefined
+}
+
 /** Prepares the one message that a worker sends in a round. */
-export function protectChange(
+export async function protectChange(
   change: Float32Array,
   offer: string,
-  {
-    random,
-    secondServer,
-  }: { readonly random: Random; readonly secondServer?: AgentId | undefined },
-): Uint8Array {
+  { random, secondServer, gpu }: UploadParts,
+): Promise<Uint8Array> {
   const read = offerMessage.decode(base64Decode(offer) ?? new Uint8Array(0))
   if (!read.ok || read.value.values !== change.length || !(read.value.range > 0))
     throw refusal('its terms cannot be read')
@@ -39,10 +45,9 @@ export function protectChange(
   const terms = { id, values, range }
   const sums = sumsOf(terms)
   const nonce = random.fill(new Uint8Array(nonceBytes))
-  const report = sums.split(levelsOf(change, terms, random), {
-    nonce,
-    random: random.fill(new Uint8Array(sums.randomBytes)),
-  })
+  const levels = levelsOf(change, terms, random)
+  const how = { nonce, random: random.fill(new Uint8Array(sums.randomBytes)) }
+  const report = gpu === undefined ? sums.split(levels, how) : await sums.splitOn(gpu, levels, how)
   const { publicShare, inputShares } = report
   const context = { ...sealContext(terms, report), random }
   const sealedShare = sealHpke(key.key, inputShares[1]!, context)

@@ -2,6 +2,7 @@
 // module, from `load` to `save`. In place of a row for the biases, each matrix has one row more, whose input
 // is always 1.
 
+import { startModule } from '@myelin/crypto/wasm'
 import type { Dataset } from '../dataset.ts'
 import type { Layer } from '../layer.ts'
 import { type BatchLoss, type StepRates, softmaxLoss } from '../layer-kernels.ts'
@@ -30,12 +31,6 @@ interface Places {
 }
 
 /** What of `WebAssembly` is used here. Web pages may forbid it, and old machines may lack vectors. */
-interface WebAssemblyHost {
-  validate(bytes: Uint8Array): boolean
-  readonly Module: new (bytes: Uint8Array) => object
-  readonly Instance: new (module: object) => { readonly exports: object }
-}
-
 /** Modules that nobody uses, since making one takes longer than a few steps. */
 const idle: { readonly key: string; readonly network: VectorNetwork }[] = []
 const idleMax = 2
@@ -73,16 +68,9 @@ export function lendVectors(
 }
 
 function vectorNetwork(options: VectorNetworkOptions): VectorNetwork | undefined {
-  const host: WebAssemblyHost | undefined = Reflect.get(globalThis, 'WebAssembly')
   const { places, rates, end } = plan(options)
-  try {
-    const bytes = encodeVectorModule(Math.ceil(end / pageBytes))
-    if (host === undefined || !host.validate(bytes)) return undefined
-    const { exports } = new host.Instance(new host.Module(bytes))
-    return new VectorNetwork(exports as VectorModule, places, rates)
-  } catch {
-    return undefined
-  }
+  const module = startModule<VectorModule>(() => encodeVectorModule(Math.ceil(end / pageBytes)))
+  return module && new VectorNetwork(module, places, rates)
 }
 
 function plan({ shape, rows, hasMomentum, isPrivate = false }: VectorNetworkOptions) {

@@ -192,6 +192,21 @@ test('two servers train with updates that neither of them can read', {
   assert.equal(document.rejected, 0)
 })
 
+test('with --gpu, workers say what computes their proofs, and the training goes on', {
+  tags: ['slow'],
+}, async () => {
+  verifies('R113')
+  const refused = await run('swarm', '--gpu')
+  assert.equal(refused.code, 2)
+  assert.match(refused.stderr, /only the proofs of --two-servers/)
+  const words = ['--two-servers', '--gpu', '--agents', '3', '--rounds', '2', '--examples', '1200']
+  const finished = await run('swarm', '--json', ...words)
+  assert.match(finished.stderr, /^worker \d computes its proofs on the [CG]PU: .+/m)
+  const document = documentOf(finished)
+  assert.ok(document.accuracy > 0.5, `${document.accuracy}`)
+  assert.equal(document.rejected, 0)
+})
+
 test('the median goes on learning when one worker sends reversed updates', {
   tags: ['slow'],
 }, async () => {

@@ -44,6 +44,7 @@ const pictures = generateDigits({ seed: 1, count: 300 })
 
 const trials = [
   { name: 'a perceptron', shape: [784, 16, 10], data: pictures },
+  { name: 'squares', model: 'dense:12 norm square dense:10', data: pictures },
   { name: 'the convolutions of the swarm', model: models.convolution, data: pictures },
   {
     name: 'means, GELU and normalisation',

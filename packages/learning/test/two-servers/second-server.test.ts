@@ -40,7 +40,7 @@ test('two servers add up changes of which each has only one half', async () => {
   const shares: (readonly bigint[])[] = []
   const nonces: Uint8Array[] = []
   for (let worker = 0; worker < 3; worker += 1) {
-    const { question, state } = checked(protectChange(change, offer, { random }), verifyKey)
+    const { question, state } = checked(await protectChange(change, offer, { random }), verifyKey)
     const combined = unwrap(server.check(question))
     assert.equal(faultOf(server.check(question)), 'upload_repeated')
     shares.push(unwrap(sumsOf(terms).accept(state, combined)))
@@ -57,8 +57,9 @@ test('two servers add up changes of which each has only one half', async () => {
 
 test('the second server gives no sum of uploads that it has not seen, or of another round', async () => {
   const { server, offer, verifyKey } = await started()
-  const nonces = [0, 1, 2].map(() => {
-    const { question } = checked(protectChange(change, offer, { random }), verifyKey)
+  const uploads = await Promise.all([0, 1, 2].map(() => protectChange(change, offer, { random })))
+  const nonces = uploads.map((upload) => {
+    const { question } = checked(upload, verifyKey)
     unwrap(server.check(question))
     return question.nonce
   })
@@ -71,19 +72,21 @@ test('the second server gives no sum of uploads that it has not seen, or of anot
   const other = { ...terms, id: new Uint8Array(32).fill(2) }
   unwrap(server.begin(other))
   assert.equal(faultOf(server.total(terms.id, nonces)), 'round_unknown')
-  const { question } = checked(protectChange(change, offer, { random }), verifyKey)
+  const { question } = checked(await protectChange(change, offer, { random }), verifyKey)
   assert.equal(faultOf(server.check({ ...question, id: other.id })), 'share_not_readable')
 })
 
 test('a worker splits its update only for a second server that it accepts', async () => {
   const { key, offer } = await started()
   const secondServer = AgentKeys.generate(random).agent
-  assert.throws(
-    () => protectChange(change, offer, { random, secondServer }),
+  await assert.rejects(
+    protectChange(change, offer, { random, secondServer }),
     /its second server is/,
   )
-  assert.ok(protectChange(change, offer, { random, secondServer: owner.agent }).length > 0)
+  assert.ok((await protectChange(change, offer, { random, secondServer: owner.agent })).length > 0)
   const forged = { ...terms, ...key, signature: new Uint8Array(64) }
   for (const wrong of ['', 'AAAA', base64Encode(offerMessage.encode(forged))])
-    assert.throws(() => protectChange(change, wrong, { random }), { code: 'LEARNING_TASK_INVALID' })
+    await assert.rejects(protectChange(change, wrong, { random }), {
+      code: 'LEARNING_TASK_INVALID',
+    })
 })

@@ -23,7 +23,7 @@ interface MixRelay {
 interface Shape {
   readonly attached: {
     readonly network: MixNetwork
-    readonly offers: { readonly mix: boolean; readonly isStrict: boolean }
+    readonly offers: { readonly mix: boolean; readonly isStrict: boolean; readonly sphinx: boolean }
   }
   readonly core: OnionCore & { readonly relay: MixRelay | undefined }
   readonly methods: MixMethods
@@ -52,7 +52,7 @@ export const mixes: Feature<RunningMix, Settings, Shape> = {
           return slot.running?.mix
         },
       },
-      offers: { mix: isOn, isStrict: isOn && mode === 'strict' },
+      offers: { mix: isOn, isStrict: isOn && mode === 'strict', sphinx: isOn },
     }
   },
   open,

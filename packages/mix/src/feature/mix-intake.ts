@@ -17,6 +17,7 @@ import type { AgentId, MailKeys } from '@myelin/identity'
 import { PeerAllowance } from '@myelin/onion/routes'
 import { MixNode, type MixNodeParts, type MixRefusal } from '../mix-node.ts'
 import { openAnyMixPacket } from '../packet.ts'
+import { openSphinxMixPacket, sphinxPacketBytes } from '../sphinx-packets.ts'
 import { MixThreads } from './mix-threads.ts'
 
 /** Seconds of its rate that a peer may bring at once. */
@@ -29,7 +30,7 @@ const threadsIdleMs = 60_000
 export interface MixIntakeParts extends Omit<MixNodeParts, 'open'> {
   readonly clock: Clock
   readonly logger: Logger
-  readonly mailKeys: Pick<MailKeys, 'current' | 'exportSeed' | 'find'>
+  readonly mailKeys: Pick<MailKeys, 'all' | 'current' | 'exportSeed' | 'find'>
   /** The settings `mix` of these names. */
   readonly peerRate: number
   readonly threads: number
@@ -63,7 +64,11 @@ export class MixIntake implements Disposable {
     const { clock, mailKeys, peerRate: perSecond, threads } = parts
     this.#parts = parts
     const findKey = (id: Uint8Array) => mailKeys.find(id)
-    this.#node = new MixNode({ ...parts, open: (packet) => openAnyMixPacket(packet, findKey) })
+    const open: MixNodeParts['open'] = (packet) =>
+      packet.length === sphinxPacketBytes
+        ? openSphinxMixPacket(packet, mailKeys.all())
+        : openAnyMixPacket(packet, findKey)
+    this.#node = new MixNode({ ...parts, open })
     this.#node.start()
     this.#allowance = new PeerAllowance(clock, { perSecond, burst: burstSeconds * perSecond })
     this.#own = new TokenBucket(ownRate, clock.monotonicMs())
@@ -91,7 +96,7 @@ export class MixIntake implements Disposable {
   }
 
   #threadsFor(packet: Uint8Array): MixThreads | undefined {
-    if (this.#threadsWanted < 2) return undefined
+    if (this.#threadsWanted < 2 || packet.length === sphinxPacketBytes) return undefined
     const isBusy = !this.#own.take(1, this.#parts.clock.monotonicMs())
     if (isBusy) this.#wasBusy = true
     if (isBusy && this.#threads === undefined) this.#startThreads()

@@ -93,7 +93,7 @@ export class MixMail implements Disposable {
   async #post(to: AgentId, sealed: Uint8Array): Promise<void> {
     const { random, paths, outbox, arrivals, providers } = this.#parts
     const first = await paths.endAt(to)
-    const split = first && splitMessage(sealed, random, paths.formatFor(first).dataBytes)
+    const split = first && splitMessage(sealed, random, paths.kindFor(first).dataBytes)
     if (first === undefined || split === undefined)
       throw new Error('the mail is too long for mixes, or the recipient has no key')
     // The recipient keeps the parts that have arrived.

@@ -3,7 +3,6 @@
 import { type Clock, concatBytes, type Random } from '@myelin/base'
 import { type AgentId, agentIdOf } from '@myelin/identity'
 import type { RelayAgent } from '@myelin/onion/routes'
-import { createMixPacket } from '../packet.ts'
 import { MixSender } from '../sender.ts'
 import type { MixArrivals } from './mix-arrivals.ts'
 import { probeBytes } from './mix-audit.ts'
@@ -127,8 +126,8 @@ export class MixOutbox implements Disposable {
   #packetFor(mixes: readonly RelayAgent[], end: MixEnd, data: Uint8Array): Uint8Array {
     const { clock, random, paths } = this.#parts
     const hops = paths.hopsOf([...mixes, end])
-    const options = { random, nowMs: clock.wallMs(), format: paths.formatFor(end) }
-    const packet = createMixPacket(data, hops, options)
+    const options = { random, nowMs: clock.wallMs() }
+    const packet = paths.kindFor(end).createPacket(data, hops, options)
     if (packet === undefined || hops[0] === undefined)
       throw new Error('an agent has an unusable key in its record')
     return concatBytes(hops[0].agent, packet)

@@ -13,9 +13,10 @@ import {
   relayAgents,
   relayOf,
 } from '@myelin/onion/routes'
-import { curveMixFormat, hybridMixFormat, type MixFormat } from '../format.ts'
 import type { MixHop } from '../header.ts'
 import { type LoopCounts, LoopRecord } from '../loop-record.ts'
+import { curvePackets, hybridPackets, type PacketKind } from '../packet-kind.ts'
+import { sphinxPackets } from '../sphinx-packets.ts'
 
 /** Agents that a packet passes on its way. */
 export const mixesOnPath = 3
@@ -31,7 +32,7 @@ export interface MixPathsParts {
   readonly directory: { readonly layers: readonly (readonly AgentId[])[] | undefined }
   readonly clock: Clock
   readonly random: Random
-  readonly keyExchange: 'hybrid' | 'x25519'
+  readonly keyExchange: 'hybrid' | 'x25519' | 'sphinx'
   /** The mean time for which each agent holds back a packet. */
   readonly meanMs: number
 }
@@ -76,6 +77,7 @@ export class MixPaths {
   present(without?: AgentId): readonly AgentId[] {
     const { agent, keyExchange } = this.#parts
     const all = presentAgents(agent, { service: 'mix', without })
+    if (keyExchange === 'sphinx') return all.filter((id) => offerBy(agent, id)?.sphinx)
     return keyExchange === 'hybrid' ? all : all.filter((id) => offerBy(agent, id) !== undefined)
   }
 
@@ -119,10 +121,11 @@ export class MixPaths {
       : { ...end, run: offerBy(this.#parts.agent, end.agent)?.run ?? end.run }
   }
 
-  /** An agent that has announced no run knows only hybrid packets. */
-  formatFor({ run }: MixEnd): MixFormat {
-    const isCurve = this.#parts.keyExchange === 'x25519' && run !== undefined
-    return isCurve ? curveMixFormat : hybridMixFormat
+  /** An agent that does not know the chosen kind gets hybrid packets, which all know. */
+  kindFor(end: MixEnd): PacketKind {
+    const { agent, keyExchange } = this.#parts
+    if (keyExchange === 'sphinx' && offerBy(agent, end.agent)?.sphinx) return sphinxPackets
+    return keyExchange === 'x25519' && end.run !== undefined ? curvePackets : hybridPackets
   }
 
   /** The mixes between this agent and another, in either direction. Rejects if there are too few. */

@@ -19,16 +19,17 @@ import {
 } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
 import { type AgentId, agentIdOf } from '@myelin/identity'
-import { curveMixFormat, hybridMixFormat, type MixFormat } from '../format.ts'
+import { curvePackets, hybridPackets, type PacketKind } from '../packet-kind.ts'
 import { MessageParts, partsFor, splitMessage } from '../parts.ts'
-import { createReply, createReplyBlock, type ReplyBlock, replyBlockBytes } from '../reply-block.ts'
+import type { ReplyBlock } from '../reply-block.ts'
+import { sphinxPackets } from '../sphinx-packets.ts'
 import { attemptsMax, growth, type MixOutbox } from './mix-outbox.ts'
 import type { MixEnd, MixPaths } from './mix-paths.ts'
 
 /** Encrypted mail never begins with this. */
 export const requestMark = 255
 const idBytes = 16
-const formats: readonly MixFormat[] = [hybridMixFormat, curveMixFormat]
+const formats: readonly PacketKind[] = [hybridPackets, curvePackets, sphinxPackets]
 const serviceBytesMax = 255
 /** Of a request, and of its answer. */
 const payloadBytesMax = 32_768
@@ -138,7 +139,7 @@ export class MixRequests implements Disposable {
     const [parts, answer] = [new MessageParts(), Promise.withResolvers<Uint8Array>()]
     const question: Question = {
       ...{ id: random.fill(new Uint8Array(idBytes)), to, service: name, payload, tags: [] },
-      blocks: partsFor(1 + answerBytesMax, paths.formatFor(to).dataBytes),
+      blocks: partsFor(1 + answerBytesMax, paths.kindFor(to).dataBytes),
       answered: (part) => {
         const whole = parts.take(part)
         if (whole !== undefined) answer.resolve(whole.message)
@@ -170,7 +171,7 @@ export class MixRequests implements Disposable {
     const format = formats[reader.u8()]
     const service = utf8Decode(reader.bytes16())
     if (format === undefined || service === undefined || outbox.waiting >= waitingMax) return
-    const blocks = Array.from({ length: reader.u8() }, () => reader.take(replyBlockBytes(format)))
+    const blocks = Array.from({ length: reader.u8() }, () => reader.take(format.replyBlockBytes))
     const payload = reader.rest()
     if (!reader.isValid || (payload.length > payloadBytesMax && !this.#depots.has(service))) return
     const partsOf = (answer: Uint8Array) =>
@@ -179,7 +180,7 @@ export class MixRequests implements Disposable {
     const parts = kept.length > blocks.length ? partsOf(Uint8Array.of(outcomes.tooLong)) : kept
     const mixes = paths.present()
     for (const [i, block] of blocks.slice(0, parts.length).entries()) {
-      const reply = createReply(parts[i] as Uint8Array, block, format)
+      const reply = format.createReply(parts[i] as Uint8Array, block)
       // A stranger must not make this agent call whom it likes.
       if (reply && mixes.includes(agentIdOf(reply.to))) outbox.pass(reply.to, reply.packet)
     }
@@ -205,7 +206,7 @@ export class MixRequests implements Disposable {
 
   async #insist(question: Question, answer: Promise<Uint8Array>, signal: AbortSignal) {
     const { clock, paths, outbox, random } = this.#parts
-    const format = paths.formatFor(question.to)
+    const format = paths.kindFor(question.to)
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
       const passed: AgentId[] = []
       const encoded = await this.#encode(question, format, passed)
@@ -222,7 +223,7 @@ export class MixRequests implements Disposable {
   }
 
   /** Adds the mixes of the new blocks to `passed`. */
-  async #encode(question: Question, format: MixFormat, passed: AgentId[]): Promise<Uint8Array> {
+  async #encode(question: Question, format: PacketKind, passed: AgentId[]): Promise<Uint8Array> {
     const { clock, random, paths } = this.#parts
     const { id, to, service, payload, blocks } = question
     const writer = new ByteWriter().u8(requestMark).put(id).u8(formats.indexOf(format))
@@ -230,7 +231,7 @@ export class MixRequests implements Disposable {
     for (let i = 0; i < blocks; i += 1) {
       const mixes = await paths.between(to.agent)
       const hops = paths.hopsOf([...mixes, paths.self])
-      const made = createReplyBlock(hops, { random, nowMs: clock.wallMs(), format })
+      const made = format.createReplyBlock(hops, { random, nowMs: clock.wallMs() })
       if (made === undefined) throw new Error('an agent has an unusable key in its record')
       this.#expect(made, question)
       passed.push(...mixes.map(({ agent }) => agent))

@@ -23,8 +23,8 @@ export const mixSettings = group(
       { choices: ['performance', 'balanced', 'strict'], default: 'performance' },
     ),
     keyExchange: choice(
-      'The packets that this agent sends: `hybrid` is post-quantum and has 7,944 bytes, `x25519` has 2,048. Use one kind in the whole mesh, as a packet hides only among those of its length.',
-      { choices: ['hybrid', 'x25519'], default: 'hybrid' },
+      'The packets that this agent sends: `hybrid` is post-quantum and has 7,944 bytes, `x25519` has 2,048, and `sphinx`, the format of Katzenpost, 2,540. Use one kind in the whole mesh, as a packet hides only among those of its length.',
+      { choices: ['hybrid', 'x25519', 'sphinx'], default: 'hybrid' },
     ),
     authorities: texts(
       'Ids of agents that sign lists of mixes. Only mixes that most of them name are used; without any, every member is.',

@@ -83,6 +83,29 @@ test('cover traffic in packets of 2048 bytes finds a mix that drops without any 
   assert.deepEqual([avoided(), [...lengths]], [[agent('eva').id], [2048]])
 })
 
+test('agents that choose Sphinx send mail, requests and answers in it alone', {
+  tags: ['slow'],
+}, async () => {
+  verifies('R216')
+  const settings = { mix: { keyExchange: 'sphinx' } } as const
+  const { simulation, agent, mix, complete, write } = await swarm(5, () => settings)
+  await write()
+  const long = Uint8Array.from({ length: 5000 }, (_, i) => i)
+  mix('fay').handle('same', (question) => question)
+  const asked = mix('ann').request(agent('fay').id, 'same', long, { answerBytesMax: 5000 })
+  assert.deepEqual(await complete(asked), long)
+  assert.deepEqual(mix('eva').status.refused, {})
+  mix('eva')[Symbol.dispose]()
+  const lengths = new Set<number>()
+  agent('eva').handle(
+    'mix-packet',
+    ({ payload }) => void lengths.add((payload as Uint8Array).length),
+  )
+  for (let i = 0; i < 5; i += 1) await write()
+  await simulation.advance(1000)
+  assert.deepEqual([...lengths], [2540])
+})
+
 test('a request through mixes is answered by an agent that sees nothing of its sender', async () => {
   verifies('R216', 'R284')
   const { simulation, agent, mix, complete } = await swarm(4)

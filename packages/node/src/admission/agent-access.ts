@@ -25,6 +25,7 @@ import {
   type TypeRegister,
 } from '@myelin/guard'
 import type { AgentId, PeerRecord, TrustChange, TrustEntry } from '@myelin/identity'
+import type { Session } from '@myelin/session'
 import type { Auditing } from '../audit/late-audit.ts'
 import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import { describeFault } from '../configuration/config-faults.ts'
@@ -37,6 +38,8 @@ import type { MeshTrust } from './mesh-trust.ts'
 import type { CertificateRule } from './peer-facts.ts'
 import { PeerJudge } from './peer-judge.ts'
 import { readPolicyFile, watchPolicyFile } from './policy-file.ts'
+import { PostQuantumPins } from './post-quantum-pins.ts'
+import type { PostQuantumRule } from './post-quantum-rule.ts'
 import { isRemoval, keepRevokedAgents, removalReason } from './revoked-agents.ts'
 
 export interface AccessParts {
@@ -70,6 +73,7 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
   // This comes before the reading, so that a change in the meantime is read again.
   const seen = path === undefined ? '' : await fileState(path)
   const rules = path === undefined ? base : await rulesOfFile(path, base)
+  checkAttestedRoles(configuration, rules.policy)
   const watching: { anomalies?: AnomalyWatch } = {}
   const guard = new Guard({
     ...rules,
@@ -91,6 +95,10 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
   const pins = await HybridPins.open(home.store, logger)
   const judge = new PeerJudge({
     pins,
+    postQuantum: {
+      pins: await PostQuantumPins.open(home.store),
+      peers: configuration.session.postQuantumPeers,
+    },
     self: home.keys.agent,
     guard,
     trust: home.trust,
@@ -134,13 +142,21 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
   return access
 }
 
+/** A misspelt role would leave the real one open to all. */
+function checkAttestedRoles({ certificates }: Configuration, policy: Policy): void {
+  const unknown = certificates.attestedRoles.find((role) => !Object.hasOwn(policy, role))
+  if (unknown === undefined) return
+  const message = `certificates.attestedRoles names "${unknown}", which the policy lacks; use one of ${Object.keys(policy).join(', ')}`
+  throw new NodeError('NODE_CONFIGURATION', message, { kind: 'usage' })
+}
+
 /** Undefined if certificates are ignored. */
 function certificateRule({
   configuration,
   certificates: { peers },
 }: AccessParts): CertificateRule | undefined {
-  const { admission, roles } = configuration.certificates
-  return peers && { peers, isRequired: admission === 'require', roles }
+  const { admission, roles, attestedRoles } = configuration.certificates
+  return peers && { peers, isRequired: admission === 'require', roles, attestedRoles }
 }
 
 interface AccessState {
@@ -155,12 +171,15 @@ export class AgentAccess {
   readonly guard: Guard
   /** Decides on peers, by whatever path they come. */
   readonly judge: PeerJudge
+  readonly postQuantum: PostQuantumRule
   readonly responder: Responder
   readonly anomalies: AnomalyWatch
   readonly #parts: AccessParts
   readonly #state: AccessState
   /** The agents whose entries `trustByToken` is storing. */
   readonly #byToken = new Set<AgentId>()
+  /** One entry for each removal that leaves the pin. Those of one agent may overlap. */
+  readonly #revoking: AgentId[] = []
   readonly #watching: Disposable[] = []
   readonly #sent = new Map<
     AgentId,
@@ -179,6 +198,7 @@ export class AgentAccess {
     this.#state = state
     this.guard = guard
     this.judge = judge
+    this.postQuantum = judge.postQuantum
     const { verifier } = parts.certificates
     this.#watching.push(
       home.trust.watch((agent, before, change, isOurs) => {
@@ -193,7 +213,7 @@ export class AgentAccess {
       guard,
       log,
       peersKnown: () => Math.max(home.trust.size, this.#agent?.peers().length ?? 0),
-      revoke: (agent) => void home.trust.remove(agent),
+      revoke: (agent) => void this.revoke(agent),
     })
     this.anomalies = new AnomalyWatch({
       alarm: (alarm) => void this.responder.alarmed(alarm),
@@ -207,10 +227,22 @@ export class AgentAccess {
     await this.#parts.home.trust.add(entry).finally(() => this.#byToken.delete(entry.agent))
   }
 
+  /** Removes an agent for a reason that an impostor can cause, so its post-quantum pin stays. */
+  async revoke(agent: AgentId): Promise<void> {
+    const revoking = this.#revoking
+    revoking.push(agent)
+    await this.#parts.home.trust
+      .remove(agent)
+      .finally(() => revoking.splice(revoking.indexOf(agent), 1))
+  }
+
   /** Starts to watch what peers do. */
   watch(agent: Fabric): void {
     const { log, clock, configuration } = this.#parts
     this.#agent = agent
+    // A session from before the pin may be that of an impostor.
+    const review = (session: Session) => this.judge.reviewKey(session)
+    this.#watching.push(this.postQuantum.pins.watch((id) => agent.expel(review, id)))
     if (!configuration.response.isWatching) return
     this.#watching.push(
       log.watch((event) => this.anomalies.refused(event, clock.monotonicMs())),
@@ -249,6 +281,8 @@ export class AgentAccess {
   #trustChanged(agent: AgentId, change: TrustChange, isNew: boolean): void {
     const { trust } = this.#parts.home
     const source = trust.get(agent)?.source
+    if (change === 'removed' && !this.#revoking.includes(agent))
+      void this.postQuantum.pins.remove(agent).catch(() => {})
     if (change === 'removed') void this.shutOut(agent).catch(() => {})
     // An operator who adds an agent wants it in. Its own pass or token does not count as such a wish.
     else if (source !== undefined && source !== 'mesh' && !this.#byToken.has(agent)) {
@@ -269,6 +303,7 @@ export class AgentAccess {
   /** Applies what other processes have shut out or let in again. */
   refresh(): void {
     this.#state.refresh()
+    this.postQuantum.pins.refresh()
   }
 
   async close(): Promise<void> {

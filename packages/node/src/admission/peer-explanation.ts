@@ -99,7 +99,10 @@ function wordsOf(step: JudgementStep, facts: PeerFacts, standing?: Standing): st
   if (step === 'trust') {
     const by = standing?.by ?? facts.trusted?.by ?? 'certificate'
     const roles = standing?.roles ?? facts.trusted?.roles ?? []
-    return `${vouchers[by]}${roles.length === 0 ? '' : `, as ${roles.join(', ')}`}.`
+    const given = facts.trusted?.roles ?? facts.certifiedRoles
+    const lacked = given.filter((role) => facts.withheldRoles?.includes(role))
+    const note = lacked.length === 0 ? '' : ` Without attestation it is no ${lacked.join(', ')}.`
+    return `${vouchers[by]}${roles.length === 0 ? '' : `, as ${roles.join(', ')}`}.${note}`
   }
   if (certificate.state !== 'valid') return 'It needs no certificate.'
   const allowed = capabilityNames(certificate.capabilities).join(', ') || 'nothing'

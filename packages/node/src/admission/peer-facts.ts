@@ -5,6 +5,7 @@ import type { Clock } from '@myelin/base'
 import type { CertificateFinding, Guard, PeerFacts, Voucher } from '@myelin/guard'
 import { blockOf, isLapse } from '@myelin/guard'
 import type { AgentId, PeerRecord, TrustEntry, TrustStore } from '@myelin/identity'
+import { attestationOid } from '@myelin/identity/x509'
 import type { Credentials } from '@myelin/session'
 import type { PeerCertificates } from '../certificates/peer-certificates.ts'
 import type { KnownCertificates } from './known-certificates.ts'
@@ -16,6 +17,8 @@ export interface CertificateRule {
   readonly isRequired: boolean
   /** The roles of agents that are admitted by their certificate alone. */
   readonly roles: readonly string[]
+  /** The roles that only agents with an attested certificate can have. */
+  readonly attestedRoles?: readonly string[]
 }
 
 export interface FactParts {
@@ -52,14 +55,30 @@ export function factsOf(parts: FactParts, shown: Shown, withLoans = true): PeerF
   const block = blockOf(guard, agent)
   // The mesh pass of a blocked agent does not create an entry in the trust store.
   if (block === undefined && record !== undefined) meshTrust?.admit(record)
+  const trusted = trustOf(parts, agent) ?? vouch?.(agent)
+  const certificate: CertificateFinding =
+    block === undefined ? certificateOf(parts, shown) : { state: 'unneeded' }
   return {
     isSelf: agent === self,
     block,
-    trusted: trustOf(parts, agent) ?? vouch?.(agent),
-    certificate: block === undefined ? certificateOf(parts, shown) : { state: 'unneeded' },
+    trusted,
+    certificate,
+    withheldRoles: withheldRoles(parts, certificate),
     certifiedRoles: certificates?.roles ?? [],
     hasLoan: withLoans && guard.hasAccess(agent),
   }
+}
+
+export function withheldRoles({ certificates }: FactParts, finding: CertificateFinding) {
+  return finding.state === 'valid' && finding.isAttested ? undefined : certificates?.attestedRoles
+}
+
+/** The roles of a peer in the trust store, without those that it would have to be attested for. */
+export function storedRoles(parts: FactParts, agent: AgentId): readonly string[] | undefined {
+  const roles = parts.trust.get(agent)?.roles
+  if (!roles?.some((role) => parts.certificates?.attestedRoles?.includes(role))) return roles
+  const withheld = withheldRoles(parts, certificateOf(parts, { agent, isPresent: false }))
+  return roles.filter((role) => !withheld?.includes(role))
 }
 
 /**
@@ -117,8 +136,9 @@ function judged(
 ): CertificateFinding {
   const judgement = peers.judge(agent, credentials)
   if (!judgement.isValid) return { state: 'refused', fault: judgement.refusal.reason }
-  const { capabilities, expiresMs } = judgement.certificate
-  return { state: 'valid', capabilities, expiresMs }
+  const { capabilities, expiresMs, leaf } = judgement.certificate
+  const isAttested = leaf.extensions.has(attestationOid)
+  return { state: 'valid', capabilities, expiresMs, ...(isAttested && { isAttested }) }
 }
 
 export function isRevoked(finding: CertificateFinding | undefined): boolean {

@@ -4,6 +4,7 @@
 // decision once.
 
 import { type Clock, RecentMap, type Result } from '@myelin/base'
+import { isFipsMode } from '@myelin/crypto'
 import type { Expulsion } from '@myelin/fabric'
 import {
   blockOf,
@@ -17,16 +18,32 @@ import {
   type SecurityLog,
 } from '@myelin/guard'
 import type { AgentId, CapabilityMask, JoinTokenBook, PeerRecord, Redeemed } from '@myelin/identity'
+import type { CertifiedKey } from '@myelin/identity/x509'
 import type { Admission, Candidate, Credentials, Session } from '@myelin/session'
 import type { HybridPins } from './hybrid-pins.ts'
 import { explainPeer, type PeerExplanation } from './peer-explanation.ts'
-import { certificateOf, type FactParts, factsOf, isAddressedOnly, isRevoked } from './peer-facts.ts'
+import {
+  certificateOf,
+  type FactParts,
+  factsOf,
+  isAddressedOnly,
+  isRevoked,
+  storedRoles,
+  withheldRoles,
+} from './peer-facts.ts'
+import {
+  newPin,
+  type PostQuantumRule,
+  type ProvedKey,
+  postQuantumFault,
+} from './post-quantum-rule.ts'
 import { expulsionOf, refusalKind, refusalOf } from './refusals.ts'
 
 export interface PeerJudgeParts extends FactParts {
   readonly guard: Guard
   readonly tokens: JoinTokenBook
   readonly pins: Pick<HybridPins, 'accepts' | 'remember'>
+  readonly postQuantum: PostQuantumRule
   readonly log: SecurityLog
   readonly clock: Clock
   /** Returns the newest known record of an agent. */
@@ -35,6 +52,13 @@ export interface PeerJudgeParts extends FactParts {
   readonly recorded?:
     | ((candidate: Candidate, admission: Admission) => Admission | Promise<Admission>)
     | undefined
+}
+
+interface ShownCertificate {
+  readonly capabilities: CapabilityMask
+  readonly expiresMs: number
+  readonly isAttested?: true
+  readonly postQuantumKey?: CertifiedKey | undefined
 }
 
 /** Judges an agent that is not present and can show nothing. */
@@ -61,12 +85,17 @@ export class PeerJudge {
     this.#parts = parts
   }
 
+  get postQuantum(): PostQuantumRule {
+    return this.#parts.postQuantum
+  }
+
   /** Decides on a peer that a handshake has proved. `isFull` means that there is no room for another session. */
   admit(candidate: Candidate, isFull = false): Admission | Promise<Admission> {
     const { recorded } = this.#parts
     // The room is checked first, so that no join token is used up in vain.
     const decided = isFull ? busy : this.#decide(candidate)
-    if (recorded === undefined) return decided
+    const isPending = candidate.isProofPending && 'isAdmitted' in decided && decided.isAdmitted
+    if (recorded === undefined || isPending) return decided
     return decided instanceof Promise
       ? decided.then((admission) => recorded(candidate, admission))
       : recorded(candidate, decided)
@@ -117,14 +146,20 @@ export class PeerJudge {
   /** Judges an agent whose certificate another protocol has just verified. */
   certified(
     agent: AgentId,
-    certificate: { readonly capabilities: CapabilityMask; readonly expiresMs: number },
+    { postQuantumKey, ...certificate }: ShownCertificate,
     remoteAddress = '',
   ): Judgement {
     const { guard } = this.#parts
+    const shown = { state: 'valid', ...certificate } as const
     const facts = {
       ...this.#factsOfAbsent(agent),
-      certificate: { state: 'valid', ...certificate } as const,
+      certificate: shown,
+      withheldRoles: withheldRoles(this.#parts, shown),
     }
+    // TLS proves no post-quantum key.
+    const certified = postQuantumKey ?? this.#certifiedKey(agent, undefined)
+    const reason = this.#keyFault({ agent, key: undefined, certified }, remoteAddress)
+    if (reason !== undefined) return { isAdmitted: false, step: 'trust', reason }
     if (remoteAddress !== '' && !guard.mayStay(agent, remoteAddress))
       return judgePeer({ ...facts, block: facts.block ?? 'network_denied' })
     return judgePeer(facts, (grant) =>
@@ -178,7 +213,8 @@ export class PeerJudge {
   }
 
   /** True if an open session still has the grounds on which it was admitted. */
-  review({ peer, credentials, remoteAddress, roles }: Session): Expulsion | 'changed' | undefined {
+  review(session: Session): Expulsion | 'changed' | undefined {
+    const { peer, credentials, remoteAddress, roles } = session
     const { agent } = peer
     if (!this.#parts.guard.mayStay(agent, remoteAddress))
       return { code: 'SESSION_NOT_TRUSTED', reason: 'not admitted any more' }
@@ -188,13 +224,59 @@ export class PeerJudge {
       this.#record(agent, judgement, remoteAddress)
       return expulsionOf(judgement)
     }
-    return isSameSet(judgement.roles, roles) ? undefined : 'changed'
+    return this.reviewKey(session) ?? (isSameSet(judgement.roles, roles) ? undefined : 'changed')
+  }
+
+  /** Whether an open session has proved the post-quantum key that is required now. */
+  reviewKey(session: Session): Expulsion | undefined {
+    const reason = this.#keyFault(this.#provedBy(session), session.remoteAddress)
+    return reason && { code: 'SESSION_POST_QUANTUM_KEY', reason }
+  }
+
+  #provedBy({ peer: { agent }, postQuantumKey, credentials }: Candidate | Session): ProvedKey {
+    return { agent, key: postQuantumKey, certified: this.#certifiedKey(agent, credentials) }
+  }
+
+  /** A peer that shows no certificate is admitted by its last one, so the key in that one counts. */
+  #certifiedKey(agent: AgentId, shown: Credentials | undefined): CertifiedKey | undefined {
+    const { certificates, known } = this.#parts
+    // In FIPS mode no peer is asked for a proof, so the genuine one would be refused.
+    if (isFipsMode()) return undefined
+    return certificates?.peers.certifiedKey(agent, shown ?? known?.get(agent))
+  }
+
+  #keyFault(proved: ProvedKey, detail: string) {
+    const { postQuantum, log } = this.#parts
+    const reason = postQuantumFault(postQuantum, proved)
+    const { agent } = proved
+    if (reason !== undefined)
+      log.record({ kind: 'post-quantum-refused', severity: 'alert', agent, reason, detail })
+    return reason
+  }
+
+  /** Resolves when the pin is on disk, or holds in memory alone. Undefined if there is none to add. */
+  #pin(proved: ProvedKey, { isInitiator }: Candidate): Promise<void> | undefined {
+    const { postQuantum, log, trust, vouch } = this.#parts
+    const { agent } = proved
+    const pin = newPin(postQuantum, proved)
+    if (pin === undefined) return undefined
+    // Any number of strangers may call a dark domain.
+    if (!isInitiator && trust.get(agent) === undefined && vouch?.(agent)) return undefined
+    return postQuantum.pins.put(pin).then(
+      () => log.record({ kind: 'post-quantum-pinned', severity: 'info', agent, detail: pin.key }),
+      () => log.record({ kind: 'post-quantum-not-kept', severity: 'warning', agent }),
+    )
   }
 
   /** Decisions that were based on an earlier certificate are made again. */
   #remember(agent: AgentId, credentials: Credentials): void {
     this.#parts.known?.remember(agent, credentials)
     this.#kept.delete(agent)
+  }
+
+  /** The roles that the trust store gives a peer now; undefined if it has no entry. */
+  storedRoles(agent: AgentId): readonly string[] | undefined {
+    return storedRoles(this.#parts, agent)
   }
 
   #keptOf(agent: AgentId): Kept {
@@ -241,6 +323,11 @@ export class PeerJudge {
     const { peer, credentials, token, remoteAddress, isInitiator } = candidate
     const { agent, name } = peer
     if (!this.accepts(peer)) return { isAdmitted: false, code: 'SESSION_PEER_RECORD' }
+    const proved = this.#provedBy(candidate)
+    // Another process may have pinned a key a moment ago.
+    this.#parts.postQuantum.pins.refresh()
+    const detail = this.#keyFault(proved, remoteAddress)
+    if (detail !== undefined) return { isAdmitted: false, code: 'SESSION_POST_QUANTUM_KEY', detail }
     const secret = token !== undefined && token.length <= joinSecretBytesMax ? token : undefined
     const lent = token === undefined || secret ? undefined : guard.present(agent, token)
     const ticket = secret && tokens.look(secret, clock.wallMs())
@@ -251,13 +338,17 @@ export class PeerJudge {
     const judgement = judgePeer(facts, (grant) =>
       guard.admits({ peer: agent, name, remoteAddress, isInitiator, ...rightsOf(grant) }),
     )
+    if (candidate.isProofPending) return this.#answer(candidate, judgement)
+    const pinning = judgement.isAdmitted ? this.#pin(proved, candidate) : undefined
     if (judgement.isAdmitted) this.#parts.pins.remember(peer)
     if (judgement.isAdmitted && credentials !== undefined) this.#remember(agent, credentials)
     // A peer that shows a valid token has used it, even if something else admits the peer or keeps it out for good.
     const isSpent = judgement.isAdmitted || judgement.step === 'block'
-    return secret !== undefined && ticket?.ok && isSpent
-      ? this.#spend(secret, candidate, judgement)
-      : this.#answer(candidate, judgement)
+    const answer =
+      secret !== undefined && ticket?.ok && isSpent
+        ? this.#spend(secret, candidate, judgement)
+        : this.#answer(candidate, judgement)
+    return pinning === undefined ? answer : Promise.all([answer, pinning]).then(([one]) => one)
   }
 
   async #spend(secret: Uint8Array, candidate: Candidate, judgement: Judgement): Promise<Admission> {

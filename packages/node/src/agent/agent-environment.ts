@@ -1,18 +1,22 @@
 // Creates what sessions need from a configuration and a home: keys, admission and limits.
 
 import { type Clock, kib, type Logger, type Random } from '@myelin/base'
-import { fasterAead, hasWasmAead } from '@myelin/crypto'
+import { fasterAead, hasWasmAead, isFipsMode } from '@myelin/crypto'
 import {
   Bandwidth,
+  needsScheme,
+  type RecordScheme,
   Releases,
   Resumptions,
   type SessionEnvironment,
+  type SuiteName,
   sessionEnvironment,
 } from '@myelin/session'
 import type { PeerJudge } from '../admission/peer-judge.ts'
 import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { Home } from '../home/home.ts'
+import type { KeptBinding } from '../home/post-quantum-key.ts'
 import type { CreateAgentOptions } from './create-options.ts'
 import type { OwnRecord } from './own-record.ts'
 import { versionForPeers } from './own-version.ts'
@@ -31,6 +35,18 @@ export interface EnvironmentParts {
   readonly judge: PeerJudge
   readonly certificates: AgentCertificates
   readonly record: OwnRecord
+  readonly binding: KeptBinding | undefined
+  readonly companion: SessionEnvironment['companion']
+  readonly schemes: readonly RecordScheme[]
+}
+
+/** What the configured suites need beside the built-in ciphers. */
+export async function schemesOf(
+  { session: { ciphers } }: Configuration,
+  { cipher }: Pick<CreateAgentOptions, 'cipher'>,
+): Promise<readonly RecordScheme[]> {
+  if (cipher === undefined && !ciphers.some(needsScheme)) return []
+  return (await import('./session-schemes.ts')).schemesFor(ciphers, cipher)
 }
 
 /** The environment of all sessions of an agent. */
@@ -47,12 +63,16 @@ export function environmentOf(parts: EnvironmentParts): SessionEnvironment {
     logger,
     keys,
     record: () => parts.record.current(),
+    companion: parts.companion,
     credentials: () => certificates.credentials,
     authorize: (candidate) => judge.admit(candidate),
+    // The FIPS provider may lack ML-DSA and ML-KEM, so peers are not asked to show a binding.
+    ...(!isFipsMode() && { postQuantum: () => parts.binding?.current() }),
     abilities: {
       versionMin: 1,
       versionMax: 1,
-      suites: suitesOf(session, clock),
+      suites: withSchemes(suitesOf(session, clock), session, parts.schemes),
+      schemes: parts.schemes,
       compressions: compression.algorithms,
       extensions: [
         'requests',
@@ -64,7 +84,7 @@ export function environmentOf(parts: EnvironmentParts): SessionEnvironment {
     releases: version === undefined ? undefined : new Releases(version),
     requireHybrid: session.requireHybrid,
     isMemoryPlain: !session.encryptMemory,
-    resumptions: session.resumption ? resumptionsOf(home, clock) : undefined,
+    resumptions: session.resumption ? resumptionsOf(home, judge, clock) : undefined,
     timestampWindowMs: session.timestampWindowMs,
     handshakeTimeoutMs: session.handshakeTimeoutMs,
     heartbeatIntervalMs: session.heartbeatIntervalMs,
@@ -101,12 +121,25 @@ function bandwidthOf(
  * Admission is decided for each session, also for resumed ones. Tickets end with trust only so that
  * secrets are not kept longer than needed.
  */
-function resumptionsOf({ trust }: Home, clock: Clock): Resumptions {
+function resumptionsOf({ trust }: Home, judge: PeerJudge, clock: Clock): Resumptions {
   const resumptions = new Resumptions({ clock })
   trust.watch((agent) => {
     if (trust.get(agent) === undefined) resumptions.forget(agent)
   })
+  judge.postQuantum.pins.watch((agent) => resumptions.forget(agent))
   return resumptions
+}
+
+/** A suite with a scheme was chosen on purpose, so it goes first unless the list decides the order. */
+function withSchemes(
+  suites: readonly SuiteName[],
+  { cipherOrder }: Configuration['session'],
+  schemes: readonly RecordScheme[],
+): readonly SuiteName[] {
+  const hasOwn = schemes.some(({ suite }) => suite === 'own')
+  const all: readonly SuiteName[] = hasOwn && !suites.includes('own') ? ['own', ...suites] : suites
+  if (cipherOrder === 'listed') return all
+  return [...all.filter(needsScheme), ...all.filter((suite) => !needsScheme(suite))]
 }
 
 /**

@@ -36,6 +36,8 @@ import type { Services, ServicesOptions } from './services.ts'
  * @see docs/reference/api.md#security
  */
 export interface AgentSecurity {
+  /** The fingerprint of the ML-DSA key that it proves in sessions; undefined if it has none. */
+  readonly postQuantumKey?: string | undefined
   /** The rules in force, blocked peers, and the response to alarms. */
   readonly access: AgentAccess
   /** The certificates that the agent shows, and the verifier for those of its peers. */

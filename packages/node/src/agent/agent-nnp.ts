@@ -6,7 +6,13 @@ import type { Fabric } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
 import { type NnpAdmission, type NnpEndpoint, nnpEndpoint } from '@myelin/gateway'
 import type { SecurityLog } from '@myelin/guard'
-import { capabilitiesOf, decodeCertificate, networkOf } from '@myelin/identity/x509'
+import {
+  attestationOid,
+  capabilitiesOf,
+  certifiedKeyOf,
+  decodeCertificate,
+  networkOf,
+} from '@myelin/identity/x509'
 import type { AgentAccess } from '../admission/agent-access.ts'
 import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
@@ -69,7 +75,14 @@ function admissionOf({ certificates, access }: AgentNnpParts): NnpAdmission {
       if (!verified.ok) return verified
       const { agent, network, capabilities: granted, expiresMs } = verified.value
       if (agent === undefined || network === undefined) return err('network_missing')
-      const certificate = { capabilities: granted, expiresMs }
+      const postQuantumKey = certifiedKeyOf(verified.value.path)
+      const isAttested = verified.value.leaf.extensions.has(attestationOid)
+      const certificate = {
+        capabilities: granted,
+        expiresMs,
+        postQuantumKey,
+        ...(isAttested && { isAttested }),
+      }
       const judgement = judge.certified(agent, certificate, remoteAddress)
       if (!judgement.isAdmitted) return err(judgement.reason)
       const { roles } = judgement
@@ -81,6 +94,11 @@ function admissionOf({ certificates, access }: AgentNnpParts): NnpAdmission {
           guard.gate(agent, { roles, capabilities, expiresMs }, remoteAddress),
       })
     },
-    watch: (changed) => guard.watch(changed),
+    watch: (changed) => {
+      const watches = new DisposableStack()
+      watches.use(guard.watch(changed))
+      watches.use(judge.postQuantum.pins.watch(() => changed()))
+      return watches
+    },
   }
 }

@@ -8,11 +8,13 @@ import { blockOf } from '@myelin/guard'
 import { type AgentId, parseAgentId, type TrustStore } from '@myelin/identity'
 import { splitPeer } from '@myelin/transport'
 import { withoutOnions } from '@myelin/transport/hidden-address'
+import { type PostQuantumPins, readFingerprint } from '../admission/post-quantum-pins.ts'
 import type { AgentCore } from '../core.ts'
 import type { TrustedPeer } from './create-options.ts'
 
 export interface FirstTrustParts {
   readonly trust: TrustStore
+  readonly pins: PostQuantumPins
   readonly guard: Pick<Guard, 'restraints'>
   readonly clock: Clock
   readonly logger: Logger
@@ -20,7 +22,7 @@ export interface FirstTrustParts {
 
 /** Trusts the peers in options and configuration, except those that an operator has removed. */
 export async function addTrust(
-  { trust, guard, clock, logger }: FirstTrustParts,
+  { trust, pins, guard, clock, logger }: FirstTrustParts,
   trusted: readonly TrustedPeer[],
   peers: readonly string[],
 ): Promise<void> {
@@ -31,9 +33,12 @@ export async function addTrust(
     logger.log('warn', 'peer-stays-removed', { agent, reason: 'it was removed by hand', mend })
     return true
   }
-  for (const { agent, name, roles = ['member'] } of trusted) {
+  for (const { agent, name, roles = ['member'], postQuantumKey } of trusted) {
     const named = name === undefined ? {} : { name }
-    if (!isOut(agent)) await trust.add({ agent, ...named, roles, source: 'manual', addedMs })
+    if (isOut(agent)) continue
+    if (postQuantumKey !== undefined)
+      await pins.put({ agent, key: readFingerprint(postQuantumKey), source: 'manual' })
+    await trust.add({ agent, ...named, roles, source: 'manual', addedMs })
   }
   for (const address of peers) {
     const parsed = parseAgentId(splitPeer(address).peer ?? '')

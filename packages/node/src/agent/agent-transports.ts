@@ -3,6 +3,7 @@
 
 import { getCACertificates, rootCertificates } from 'node:tls'
 import type { Logger } from '@myelin/base'
+import { refuseInFipsMode } from '@myelin/crypto'
 import {
   type DatagramTransport,
   ipc,
@@ -63,7 +64,7 @@ export function agentTransports(parts: TransportParts): AgentTransports {
   }
   const doors = { logger, admits, balancers: configuration.access.balancers }
   const options = withCertificates(tlsOptions(parts), certificates)
-  const overUdp = quic({
+  const anyQuic = quic({
     idleTimeoutMs: quicSettings.idleTimeoutMs,
     keepAliveMs: quicSettings.keepAliveMs,
     lanesMax: quicSettings.lanesMax,
@@ -74,6 +75,7 @@ export function agentTransports(parts: TransportParts): AgentTransports {
     logger,
     admits,
   })
+  const overUdp = configuration.crypto.isFips ? refusing(anyQuic) : anyQuic
   const transports = [
     memory(),
     session.sharedMemory ? withSharedMemory(tcp(doors), { logger }) : tcp(doors),
@@ -95,6 +97,12 @@ export function agentTransports(parts: TransportParts): AgentTransports {
     quic: overUdp,
   }
   return { transports, underlay }
+}
+
+/** The engines of QUIC may bring cryptography of their own. */
+function refusing(transport: StreamTransport): StreamTransport {
+  const refuse = async () => refuseInFipsMode('QUIC') as never
+  return { ...transport, dial: refuse, listen: refuse }
 }
 
 function identityOf({ key, cert, identity }: TlsOptions): TlsOptions {

@@ -5,7 +5,12 @@ import type { Clock, Logger, Random } from '@myelin/base'
 import type { MailStore } from '@myelin/fabric'
 import { isolationFileName, NodeError } from '@myelin/feature'
 import type { SecurityLog } from '@myelin/guard'
-import { MailKeys, type SigningKey } from '@myelin/identity'
+import {
+  MailKeys,
+  type P256Companion,
+  prepareP256Companion,
+  type SigningKey,
+} from '@myelin/identity'
 import { builtInMessageTypes, type MessageTypes } from '@myelin/wire'
 import { type AgentAccess, openAgentAccess } from '../admission/agent-access.ts'
 import { type MeshTrust, openMeshTrust } from '../admission/mesh-trust.ts'
@@ -16,6 +21,7 @@ import { type Home, openHome } from '../home/home.ts'
 import { HomeClaim } from '../home/home-claim.ts'
 import { openHybridKey } from '../home/hybrid-key.ts'
 import { PeerMemory } from '../home/peer-memory.ts'
+import { type KeptBinding, keepBinding, openPostQuantumKey } from '../home/post-quantum-key.ts'
 import { openMailStore } from '../mailbox/agent-mail-store.ts'
 import { limitInRecord, relaysInRecord } from '../relay/agent-relay.ts'
 import type { configurationOf } from './agent-options.ts'
@@ -48,6 +54,10 @@ export interface Belongings {
   readonly mailKeys: MailKeys
   readonly mailStore: MailStore
   readonly record: OwnRecord
+  /** Its key for peers in FIPS mode; undefined if it runs in that mode itself. */
+  readonly companion: (() => P256Companion) | undefined
+  /** Undefined without a post-quantum key. */
+  readonly binding: KeptBinding | undefined
 }
 
 export async function openBelongings(creation: Creation): Promise<Belongings> {
@@ -86,15 +96,22 @@ export async function openBelongings(creation: Creation): Promise<Belongings> {
   opened.defer(() => access.close())
   const { guard } = access
   const { trust = [] } = options
-  await addTrust({ trust: home.trust, guard, clock, logger }, trust, configuration.peers)
+  const { pins } = access.postQuantum
+  await addTrust({ trust: home.trust, pins, guard, clock, logger }, trust, configuration.peers)
   const mailKeys = opened.use(await MailKeys.open(keys, { store, random }, clock.wallMs()))
   const mailStore = options.mailStore ?? openMailStore({ configuration, random, logger, clock })
   const place = { store, random, passphrase: options.passphrase }
   const hybridKey = await openHybridKey(place, configuration.keys.hybridRecords)
   const record = recordOf(creation, { home, mailKeys, meshTrust }, hybridKey)
+  const postQuantumKey = await openPostQuantumKey(place, configuration.keys.postQuantum)
+  const binding = postQuantumKey && opened.use(await keepBinding(home, postQuantumKey, creation))
   return {
+    binding,
     ...{ home, certificates, memory, meshTrust, audit, access, types, mailKeys, mailStore, record },
     claim,
+    companion: configuration.crypto.isFips
+      ? undefined
+      : await prepareP256Companion(keys, random, hybridKey),
   }
 }
 
@@ -135,7 +152,7 @@ function recordOf(
       ...configuration.announce,
       ...agent().addresses,
     ],
-    mailKeys,
+    mailKeys: configuration.crypto.isFips ? undefined : mailKeys,
     pass: meshTrust && ((expiresMs) => meshTrust.pass(expiresMs)),
   })
 }

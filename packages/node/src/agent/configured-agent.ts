@@ -309,6 +309,7 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
       get auditLog() {
         return audit()
       },
+      postQuantumKey: this.#state.binding?.current().fingerprint,
       record: () => this.record(),
       evidence: () =>
         signEvidence({

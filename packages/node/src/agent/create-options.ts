@@ -1,6 +1,7 @@
 // What `createAgent` takes: the settings of the configuration, and what only code can give.
 
 import type { Clock, Logger, Random, Store } from '@myelin/base'
+import type { Aead } from '@myelin/crypto'
 import type { MailStore } from '@myelin/fabric'
 import type { AnyFeature, Isolation } from '@myelin/feature'
 import type { Policy, PolicyEngine } from '@myelin/guard'
@@ -18,6 +19,8 @@ export interface TrustedPeer {
   readonly name?: string
   /** `member` by default: may send and receive everything. */
   readonly roles?: readonly string[]
+  /** The fingerprint of the post-quantum key that it has to prove. Replaces an earlier pin. */
+  readonly postQuantumKey?: string | undefined
 }
 
 export interface CreateAgentOptions extends PartialConfiguration {
@@ -49,6 +52,8 @@ export interface CreateAgentOptions extends PartialConfiguration {
   readonly transports?: readonly StreamTransport[]
   /** Carries datagrams instead of UDP. */
   readonly datagramTransport?: DatagramTransport
+  /** Encrypts the sessions with peers that have a cipher of the same name; `own` in `session.ciphers`. */
+  readonly cipher?: Aead<string> | undefined
   /** Shuts the agent in a dark domain. `agent.network.dark.open` sets it. */
   readonly isolation?: Isolation | undefined
   /** Lets the commands reach this agent, as `myelin peers --home DIR` does; needs `home`. */

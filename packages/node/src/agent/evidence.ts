@@ -25,7 +25,7 @@ import {
   modernAlgorithms,
   nameText,
 } from '@myelin/identity/x509'
-import { tlsGroups, tlsSuites } from '@myelin/transport'
+import { presentTlsGroups, tlsSuites } from '@myelin/transport'
 import { canonicalJson, type JsonValue } from '@myelin/wire'
 import type { AgentCore } from '../core.ts'
 import { ownVersion } from './own-version.ts'
@@ -56,10 +56,12 @@ export async function signEvidence({
   sign,
 }: EvidenceParts): Promise<SignedEvidence> {
   const { configuration, certificates, access, securityLog, trust } = agent
+  const { runtimeRisksOf } = await import('./runtime-risks.ts')
   const evidence = plain({
     made: new Date(nowMs).toISOString(),
     agent: { id: agent.fabric.id, name: agent.fabric.name },
     versions: { myelin: ownVersion(), node: process.version, openssl: process.versions.openssl },
+    process: { folder: process.cwd(), risks: runtimeRisksOf(process.env, process.execArgv) },
     configuration,
     rules: access.guard.rules,
     restraints: access.guard.restraints.list(),
@@ -68,8 +70,8 @@ export async function signEvidence({
     algorithms: {
       sessions: configuration.session.ciphers,
       isHybridRequired: configuration.session.requireHybrid,
-      tlsSuites,
-      tlsGroups,
+      tlsSuites: configuration.crypto.isFips ? configuration.tls.suites : tlsSuites,
+      tlsGroups: presentTlsGroups(),
       certificates: modernAlgorithms,
     },
     refusals: securityLog.counts,

@@ -6,6 +6,7 @@ import type { KnownPeer, MailStore } from '@myelin/fabric'
 import type { AnyFeature, Isolation } from '@myelin/feature'
 import type { SecurityLog } from '@myelin/guard'
 import type { AgentId, MailKeys } from '@myelin/identity'
+import type { SessionEnvironment } from '@myelin/session'
 import type { AgentAccess } from '../admission/agent-access.ts'
 import type { MeshTrust } from '../admission/mesh-trust.ts'
 import type { Auditing } from '../audit/late-audit.ts'
@@ -18,6 +19,7 @@ import { openAgentKeys } from '../home/agent-keys.ts'
 import type { Home } from '../home/home.ts'
 import type { HomeClaim } from '../home/home-claim.ts'
 import type { PeerMemory } from '../home/peer-memory.ts'
+import type { KeptBinding } from '../home/post-quantum-key.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import type { AgentRelay } from '../relay/agent-relay.ts'
 import type { AgentMembers } from './agent-members.ts'
@@ -43,6 +45,8 @@ export interface AgentState {
   readonly clock: Clock
   readonly random: Random
   readonly record: OwnRecord
+  readonly environment: SessionEnvironment
+  readonly binding: KeptBinding | undefined
   readonly mailKeys: MailKeys
   readonly meshTrust: MeshTrust | undefined
   /** Undefined for an agent in a dark domain. */
@@ -69,6 +73,7 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
   const core = {
     configuration,
     certificates: state.certificates,
+    environment: state.environment,
     underlay: state.underlay,
     meshKey: state.meshTrust?.key,
     openTracer: async () =>

@@ -5,6 +5,7 @@ import type { AgentId } from '@myelin/identity'
 import { ownCertificates } from '../certificates/certificate-expiry.ts'
 import type { AgentCore } from '../core.ts'
 import type { FeatureHealth } from '../features/agent-features.ts'
+import { anchorLines } from '../health/anchor-lines.ts'
 import {
   certificateLines,
   counted,
@@ -12,6 +13,7 @@ import {
   diskLine,
   spanText,
 } from '../health/health-lines.ts'
+import { certifiedKeyFault, postQuantumLines } from '../health/post-quantum-lines.ts'
 import { mailFileOf } from '../mailbox/agent-mail-store.ts'
 import { peersOf } from './agent-peers.ts'
 import type { AgentState } from './feature-host.ts'
@@ -28,11 +30,21 @@ export async function ownHealth(core: AgentCore, state: AgentState): Promise<Fea
   const home = state.hasOwnStore ? undefined : configuration.home
   const chain = ownCertificates(certificates)
   const isFromFile = configuration.certificates.chainFile !== undefined
+  const postQuantumKey = state.binding?.current().fingerprint
+  const unfit = certifiedKeyFault(chain[0], postQuantumKey)
+  const anchors = state.audit?.anchors?.status
   return [
     ...(home === undefined ? [] : [await diskLine(home)]),
     ...homeLines(state),
     ...certificateLines(chain, { nowMs: clock.wallMs(), isFromFile }),
     ...auditLines(state),
+    ...(anchors ? anchorLines(anchors, { nowMs: clock.wallMs(), audit: configuration.audit }) : []),
+    ...(unfit ? [unfit] : []),
+    ...postQuantumLines(
+      state.access.postQuantum,
+      postQuantumKey,
+      state.log.counts['post-quantum-refused'] ?? 0,
+    ),
     ...peerLines(core, state),
     ...mailLines(core, state),
   ]

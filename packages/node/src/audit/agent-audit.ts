@@ -4,15 +4,7 @@
 
 import { join, resolve } from 'node:path'
 import { httpWitness, logOriginOf, SqliteAuditStore } from '@myelin/audit'
-import {
-  type Clock,
-  describeError,
-  emptyBytes,
-  type Logger,
-  type Random,
-  type Store,
-  type Timer,
-} from '@myelin/base'
+import { describeError, emptyBytes, type Random, type Timer } from '@myelin/base'
 import { encodeSpki } from '@myelin/crypto'
 import type { RecordedEvent, SecurityLog } from '@myelin/guard'
 import {
@@ -29,7 +21,7 @@ import type { AgentId, SigningKey } from '@myelin/identity'
 import { attributeOf, decodeCertificate } from '@myelin/identity/x509'
 import type { Admission, Candidate } from '@myelin/session'
 import type { Configuration } from '../configuration/config-settings.ts'
-import { type Auditing, LateAudit } from './late-audit.ts'
+import { type AuditAnchors, type AuditHost, type Auditing, LateAudit } from './late-audit.ts'
 
 const hourMs = 3_600_000
 
@@ -38,19 +30,19 @@ interface CertificateNames {
   readonly organization?: string | undefined
 }
 
-export interface AgentAuditParts {
-  readonly configuration: Configuration
+export interface AgentAuditParts extends AuditHost {
   readonly keys: LogOwner
-  /** The store of the home. */
-  readonly store: Store
-  readonly clock: Clock
   readonly random: Random
-  readonly logger: Logger
   readonly log: SecurityLog
 }
 
 /** The file of an agent's audit log. Undefined for an agent without a home, whose log is in memory. */
-export function auditFileOf({ home, audit }: Configuration): string | undefined {
+export function auditFileOf({
+  home,
+  audit,
+}: Pick<Configuration, 'home'> & { readonly audit: Pick<Configuration['audit'], 'file'> }):
+  | string
+  | undefined {
   if (audit.file !== undefined) return resolve(audit.file)
   return home === undefined ? undefined : join(resolve(home), 'audit', 'log.db')
 }
@@ -127,11 +119,22 @@ async function openAudit(parts: AgentAuditParts): Promise<AgentAudit> {
     },
   })
   audit = new AgentAudit(parts, log, store)
-  return audit
+  if (configuration.audit.rekorUrl === undefined) return audit
+  try {
+    audit.anchors = await (await import('./anchor-keeper.ts')).keepAnchored(parts, log, {
+      origin,
+      store,
+    })
+    return audit
+  } catch (error) {
+    await audit.close()
+    throw error
+  }
 }
 
 export class AgentAudit implements Auditing, AsyncDisposable {
   readonly log: AuditLog
+  anchors: AuditAnchors | undefined
   readonly #parts: AgentAuditParts
   readonly #store: AuditStore
   #lost = 0
@@ -178,7 +181,9 @@ export class AgentAudit implements Auditing, AsyncDisposable {
 
   close(): Promise<void> {
     this.#timer?.cancel()
-    this.#closed ??= this.log.close().then(() => this.#store[Symbol.asyncDispose]())
+    this.#closed ??= Promise.all([this.anchors?.close(), this.log.close()]).then(() =>
+      this.#store[Symbol.asyncDispose](),
+    )
     return this.#closed
   }
 

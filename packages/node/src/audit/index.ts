@@ -33,6 +33,15 @@ export {
   type WitnessServer,
   type WitnessServerOptions,
 } from '@myelin/audit'
+export {
+  type Anchor,
+  type AnchorCheck,
+  type AnchorOptions,
+  anchorCautions,
+  anchorCheckpoint,
+  checkAnchors,
+  rekorKeyOf,
+} from '@myelin/audit/anchors'
 export { agentSigningKey, auditFileOf } from './agent-audit.ts'
 
 /** Opens a log for reading: its file, or a folder of tiles. Throws `NODE_AUDIT` if there is none. */

@@ -1,17 +1,42 @@
 // A best-effort audit log that could not be opened when the agent started, for example because the
 // disk was full. The agent runs without it, and the log starts as soon as possible.
 
-import type { Clock, Timer } from '@myelin/base'
+import type { Clock, Logger, Store, Timer } from '@myelin/base'
 import { backoffBoundMs } from '@myelin/base'
 import type { AuditLog } from '@myelin/guard/audit'
 import type { Admission, Candidate } from '@myelin/session'
+import type { Configuration } from '../configuration/config-settings.ts'
+import type { AnchorState } from './anchor-state.ts'
 
 const againMs = 5000
 const againMsMax = 300_000
 
+export interface AuditHost {
+  readonly configuration: Configuration
+  /** The store of the home. */
+  readonly store: Store
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+/** What anchors a log while its agent runs. */
+export interface AuditAnchors {
+  readonly status: {
+    readonly state: AnchorState
+    /** The size of the log. */
+    readonly size: number
+    /** What was not checked about the latest anchor. */
+    readonly cautions: readonly string[]
+    /** Why the last attempt failed. */
+    readonly failure: string | undefined
+  }
+  close(): Promise<void>
+}
+
 /** What an agent needs of its audit log, whether it is open yet or not. */
 export interface Auditing {
   readonly log: AuditLog | undefined
+  readonly anchors: AuditAnchors | undefined
   decided(candidate: Candidate, admission: Admission, areVerified: boolean): Promise<Admission>
   close(): Promise<void>
 }
@@ -33,6 +58,10 @@ export class LateAudit implements Auditing {
 
   get log(): AuditLog | undefined {
     return this.#audit?.log
+  }
+
+  get anchors(): AuditAnchors | undefined {
+    return this.#audit?.anchors
   }
 
   async decided(

@@ -1,11 +1,20 @@
 // The encryption of a backup. Its random key is sealed with the passphrase, as the keys of a home are.
 // HKDF derives a key for the manifest's HMAC, and one for each file from its name.
 //
-//   file    chunks of `chunkBytes` and a tag (ChaCha20-Poly1305); the last is shorter, or empty
+//   file    chunks of `chunkBytes` and a tag (ChaCha20-Poly1305, or AES-256-GCM if the key is sealed
+//           with PBKDF2, as in FIPS mode); the last is shorter, or empty
 //   nonce   zeros(3) · number of the chunk(u64) · 1 for the last chunk, else 0
 
 import { base64urlEncode, emptyBytes, type Random, utf8Encode } from '@myelin/base'
-import { chacha20Poly1305, equalConstantTime, hkdf, hmac, wipe } from '@myelin/crypto'
+import {
+  type Aead,
+  aes256Gcm,
+  chacha20Poly1305,
+  equalConstantTime,
+  hkdf,
+  hmac,
+  wipe,
+} from '@myelin/crypto'
 import { isSealedSecret, openSecret, sealSecret } from '@myelin/identity'
 import { type BackupManifest, backupError, manifestName } from './backup-format.ts'
 import type { ChunkCoder } from './file-copy.ts'
@@ -19,10 +28,12 @@ type Cipher = (key: Uint8Array, nonce: Uint8Array, chunk: Uint8Array) => Uint8Ar
 export class BackupKey implements Disposable {
   readonly #key: Uint8Array
   readonly #sealed: object
+  readonly #cipher: Aead
 
   private constructor(key: Uint8Array, sealed: object) {
     this.#key = key
     this.#sealed = sealed
+    this.#cipher = 'pbkdf2' in sealed ? aes256Gcm : chacha20Poly1305
   }
 
   static generate(passphrase: string, random: Random): BackupKey {
@@ -36,7 +47,7 @@ export class BackupKey implements Disposable {
     if (encryption === undefined) return undefined
     const changed = backupError(`${manifestName} is damaged or was changed; use another backup`)
     const sealed = { ...encryption?.key }
-    if (!isSealedSecret(sealed) || sealed.argon2id === undefined) throw changed
+    if (!isSealedSecret(sealed) || (sealed.argon2id ?? sealed.pbkdf2) === undefined) throw changed
     if (passphrase === undefined)
       throw backupError('the backup is encrypted; set MYELIN_PASSPHRASE to its passphrase')
     const opened = openSecret(sealed, { passphrase, associatedData })
@@ -56,15 +67,15 @@ export class BackupKey implements Disposable {
 
   sealer(name: string): ChunkCoder {
     // New memory for each chunk would pile up to 64 MB between two garbage collections.
-    const sealed = new Uint8Array(chunkBytes + chacha20Poly1305.tagBytes)
+    const sealed = new Uint8Array(chunkBytes + this.#cipher.tagBytes)
     return this.#coder(name, chunkBytes, (key, nonce, chunk) =>
-      sealed.subarray(0, chacha20Poly1305.sealInto(key, nonce, chunk, emptyBytes, sealed, 0)),
+      sealed.subarray(0, this.#cipher.sealInto(key, nonce, chunk, emptyBytes, sealed, 0)),
     )
   }
 
   opener(name: string): ChunkCoder {
-    return this.#coder(name, chunkBytes + chacha20Poly1305.tagBytes, (key, nonce, chunk) =>
-      chacha20Poly1305.open(key, nonce, chunk, emptyBytes),
+    return this.#coder(name, chunkBytes + this.#cipher.tagBytes, (key, nonce, chunk) =>
+      this.#cipher.open(key, nonce, chunk, emptyBytes),
     )
   }
 
@@ -74,7 +85,7 @@ export class BackupKey implements Disposable {
 
   #coder(name: string, bytes: number, cipher: Cipher): ChunkCoder {
     const key = this.#derive(`file ${name}`)
-    const nonce = Buffer.alloc(chacha20Poly1305.nonceBytes)
+    const nonce = Buffer.alloc(this.#cipher.nonceBytes)
     let number = 0n
     const code = (chunk: Uint8Array) => {
       nonce.writeBigUInt64BE(number++, 3)

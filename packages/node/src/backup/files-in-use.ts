@@ -49,7 +49,12 @@ function namedBy({ configuration, files }: SettingsInUse) {
   const hasMeshKey = mesh.admission === 'accept' || mesh.keyFile !== undefined
   const settings = [
     ...[...files, access.policyFile, access.cedarFile, keys.caFile, tls.caFile],
-    ...[certificates.anchorsFile, certificates.chainFile],
+    ...[
+      certificates.anchorsFile,
+      certificates.chainFile,
+      audit.rekorKeyFile,
+      audit.timestampRootFile,
+    ],
     hasMeshKey ? meshKeyPath(mesh.keyFile) : undefined,
   ].flatMap((path) => (path === undefined ? [] : [resolve(path)]))
   const elsewhere: Record<string, string> = {}

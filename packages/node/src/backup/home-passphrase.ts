@@ -38,7 +38,7 @@ async function sealedKeyOf(folder: string): Promise<string | undefined> {
   const isAuthority = existsSync(join(folder, 'register.sqlite'))
   for (const name of isAuthority ? ofAuthority : [keyFileName]) {
     const text = await unlessGone(readFile(join(folder, name), 'utf8'))
-    if (text?.includes('"argon2id"')) return name
+    if (/"(?:argon2id|pbkdf2)"/.test(text ?? '')) return name
   }
   return undefined
 }

@@ -8,6 +8,7 @@ import { describeError } from '@myelin/base'
 import { fileStore } from '@myelin/base/system'
 import { SharedDocument, TrustStore } from '@myelin/identity'
 import { Database } from '@myelin/storage'
+import { PostQuantumPins, postQuantumPinsForm } from '../admission/post-quantum-pins.ts'
 import { revokedAgentsForm } from '../admission/revoked-agents.ts'
 import { keyFileName, staticKeyFileName } from '../home/agent-keys.ts'
 import { HomeDatabase, homeDatabaseName } from '../home/home-database.ts'
@@ -16,7 +17,7 @@ import { unlessGone } from './home-files.ts'
 
 /** Resolves with the number of agents that lose rights. Throws `NODE_BACKUP`. */
 export async function carryOverRemovals(folder: string, original: string): Promise<number> {
-  const { trusted, revoked } = await readOriginal(original, folder).catch((cause) => {
+  const { trusted, revoked, pinned } = await readOriginal(original, folder).catch((cause) => {
     const message = `cannot read ${join(original, homeDatabaseName)}: ${describeError(cause)}`
     throw backupError(`${message}; name the original home, or restore without --after`, cause)
   })
@@ -41,6 +42,10 @@ export async function carryOverRemovals(folder: string, original: string): Promi
     await blocked.put(agent, reason)
     changed.add(agent)
   }
+  const pins = await PostQuantumPins.open(store)
+  // A later pin only narrows who can be that agent. It replaces none, and counts as merely met.
+  for (const [agent, { key }] of pinned)
+    if (pins.get(agent) === undefined) await pins.put({ agent, key, source: 'met' })
   return changed.size
 }
 
@@ -70,6 +75,7 @@ async function readOriginal(original: string, folder: string) {
         .map(([text]) => JSON.parse(String(text)))
     const entries: { agent: string; roles: string[] }[] = read('trust.json').flat()
     return {
+      pinned: [...postQuantumPinsForm.decode(read(postQuantumPinsForm.path).flat())],
       trusted: new Map(entries.map(({ agent, roles }) => [agent, roles])),
       revoked: read(revokedAgentsForm.path).flatMap((one) => [...revokedAgentsForm.decode(one)]),
     }

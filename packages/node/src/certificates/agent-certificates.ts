@@ -202,6 +202,13 @@ export class AgentCertificates implements AsyncDisposable {
       random,
       log: withFeedFailures(logger, log),
       agent: home.keys,
+      attester: async (demand) =>
+        (await import('@myelin/attestation')).machineAttester({
+          tcti: settings.evidenceTcti,
+          command: settings.evidenceCommand,
+          chainFile: settings.evidenceChainFile,
+          collateralFile: settings.evidenceCollateralFile,
+        })(demand),
       followsLists: settings.revocation !== 'off',
       events: {
         certificateChanged: showHeld,

@@ -52,7 +52,10 @@ export function watchExpiry({ certificates, clock, logger, metrics }: ExpiryPart
   return { [Symbol.dispose]: () => timer.cancel() }
 }
 
-export function isNearItsEnd({ notBeforeMs, notAfterMs }: Certificate, nowMs: number): boolean {
+export function isNearItsEnd(
+  { notBeforeMs, notAfterMs }: Pick<Certificate, 'notBeforeMs' | 'notAfterMs'>,
+  nowMs: number,
+): boolean {
   return notAfterMs - nowMs <= Math.min(warningMsMax, (notAfterMs - notBeforeMs) * warningPart)
 }
 

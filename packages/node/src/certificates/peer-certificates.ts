@@ -5,10 +5,13 @@
 import type { Clock } from '@myelin/base'
 import type { SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
-import type {
-  CertificateFault,
-  CertificateVerifier,
-  VerifiedCertificate,
+import {
+  type CertificateFault,
+  type CertificateVerifier,
+  type CertifiedKey,
+  certifiedKeyOf,
+  mayNamePostQuantumKey,
+  type VerifiedCertificate,
 } from '@myelin/identity/x509'
 import type { Credentials, SessionErrorCode } from '@myelin/session'
 import type { TlsPeer } from '@myelin/transport'
@@ -55,6 +58,14 @@ export class PeerCertificates {
       return refused('SESSION_CERTIFICATE_EXPIRED', 'certificate_expired')
     this.#parts.verified(verified.value)
     return { isValid: true, certificate: verified.value }
+  }
+
+  /** The post-quantum key that a valid certificate of the agent names. */
+  certifiedKey(agent: AgentId, credentials: Credentials | undefined): CertifiedKey | undefined {
+    const leaf = credentials?.chain[0]
+    if (leaf === undefined || !mayNamePostQuantumKey(leaf)) return undefined
+    const judgement = this.judge(agent, credentials)
+    return judgement.isValid ? certifiedKeyOf(judgement.certificate.path) : undefined
   }
 
   /**

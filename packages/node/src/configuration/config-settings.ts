@@ -7,6 +7,7 @@ import { flag, type PartialValueOf, pathForm, text, texts, type ValueOf } from '
 import { parseNetwork } from '@myelin/guard'
 import type { BuiltInFeature, SettingsOf } from '../features/feature-types.ts'
 import { accessSettings, ratesSettings, responseSettings } from './settings/access-settings.ts'
+import { cryptoSettings } from './settings/crypto-settings.ts'
 import { discoverySettings } from './settings/discovery-settings.ts'
 import { auditSettings, certificatesSettings, keysSettings } from './settings/identity-settings.ts'
 import { libp2pSettings } from './settings/libp2p-settings.ts'
@@ -71,6 +72,7 @@ export const ownSettings = {
   }),
   discovery: discoverySettings,
   keys: keysSettings,
+  crypto: cryptoSettings,
   limits: limitsSettings,
   session: sessionSettings,
   bandwidth: bandwidthSettings,
@@ -134,6 +136,24 @@ export const ownRelations: readonly Relation<Configuration>[] = [
     holds: ({ bandwidth: { bytesPerSecond: rate } }) => rate === 0 || rate >= bandwidthMin,
     problem: 'is too low for sessions to work',
     expected: `0, or at least ${bandwidthMin} bytes`,
+  },
+  {
+    paths: ['certificates.attestedRoles', 'certificates.admission'],
+    holds: ({ certificates: own }) => own.attestedRoles.length === 0 || own.admission !== 'ignore',
+    problem: 'needs the certificates of peers, but certificates.admission ignores them',
+    expected: 'certificates.admission accept or require',
+  },
+  {
+    paths: ['audit.rekorUrl', 'audit.mode'],
+    holds: ({ audit }) => audit.rekorUrl === undefined || audit.mode !== 'off',
+    problem: 'is set, but there is no audit log to anchor',
+    expected: 'audit.mode = "best-effort" or "required" with it',
+  },
+  {
+    paths: ['audit.timestampUrl', 'audit.rekorUrl'],
+    holds: ({ audit }) => audit.timestampUrl === undefined || audit.rekorUrl !== undefined,
+    problem: 'is set, but only anchors are stamped',
+    expected: 'audit.rekorUrl with it',
   },
   {
     paths: ['tls.keyFile', 'tls.certificateFile'],

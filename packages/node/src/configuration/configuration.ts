@@ -10,6 +10,7 @@ import { type ConfigurationFault, FaultList, nearestName, type Origin } from './
 import type { Configuration, PartialConfiguration } from './config-settings.ts'
 import { checkValue, checkWrittenValue, type Verdict } from './config-values.ts'
 import { type DeclaredSettings, declaredSettings } from './declared-settings.ts'
+import { fipsDefaults } from './fips-rules.ts'
 import { suggestionsMax } from './limits.ts'
 
 /** The prefix of all variables that set something. */
@@ -64,6 +65,16 @@ const defaultOrigin: Origin = { kind: 'default', name: '' }
 
 /** Merges and checks all sources. Throws only for an invalid feature. The configuration is frozen. */
 export function loadConfiguration(sources: ConfigurationSources = {}): LoadedConfiguration {
+  const { value, origins, faults } = mergeConfiguration(sources)
+  return faults.length > 0 ? { ok: false, faults } : { ok: true, value, origins }
+}
+
+/** Also returns the values if there are faults. A value that was refused is left out, so no agent may run with them. */
+export function mergeConfiguration(sources: ConfigurationSources): {
+  readonly value: Configuration
+  readonly origins: ReadonlyMap<string, Origin>
+  readonly faults: readonly ConfigurationFault[]
+} {
   const declared = declaredSettings(featureList(sources.features))
   const { root: settings, leaves } = declared
   const draft: Draft = {
@@ -85,10 +96,13 @@ export function loadConfiguration(sources: ConfigurationSources = {}): LoadedCon
   if (sources.code !== undefined)
     addTable(draft, settings, sources.code, '', { kind: 'code', name: '' })
 
+  if (draft.values.get('crypto.isFips') === true)
+    for (const [path, value] of Object.entries(fipsDefaults))
+      if (draft.origins.get(path) === defaultOrigin) draft.values.set(path, Object.freeze(value))
+
   const value = build(settings, '', draft.values) as Configuration
   checkRelations(draft, value)
-  if (draft.faults.size > 0) return { ok: false, faults: draft.faults.finish(defaultOrigin) }
-  return { ok: true, value, origins: draft.origins }
+  return { value, origins: draft.origins, faults: draft.faults.finish(defaultOrigin) }
 }
 
 /** The name of a variable: `session.handshakeTimeoutMs` is `MYELIN_SESSION__HANDSHAKE_TIMEOUT_MS`. */

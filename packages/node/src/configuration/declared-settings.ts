@@ -12,6 +12,7 @@ import { featureFault } from '../features/declaration-check.ts'
 import { builtInFeatures } from '../features/feature-list.ts'
 import { type Configuration, ownRelations, ownSettings } from './config-settings.ts'
 import { checkValue } from './config-values.ts'
+import { fipsRelations } from './fips-rules.ts'
 
 export interface DeclaredSettings {
   readonly root: Group
@@ -27,6 +28,7 @@ export const codeOptions = [
   'clock',
   'control',
   'datagramTransport',
+  'cipher',
   'discoveries',
   'features',
   'isolation',
@@ -66,7 +68,11 @@ function declare(features: readonly AnyFeature[]): DeclaredSettings {
   return {
     root,
     leaves: new Map(leavesOf(root).map(({ path, setting }) => [path, setting])),
-    relations: [...ownRelations, ...features.flatMap(({ relations = [] }) => relations)],
+    relations: [
+      ...ownRelations,
+      ...fipsRelations,
+      ...features.flatMap(({ relations = [] }) => relations),
+    ],
     variables: features.flatMap(({ variables = [] }) => variables),
   }
 }

@@ -6,7 +6,6 @@ import type {
   InboxMail,
   MailOptions,
   PathExplanation,
-  Receipt,
   WantedReceipt,
 } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
@@ -20,16 +19,6 @@ import { holeTo, type PeerHole, type PeerWay, waysTo } from './peer-ways.ts'
 export interface ControlMailOptions
   extends Pick<MailOptions, 'priority' | 'path' | 'ttlMs' | 'idempotencyKey'> {
   readonly receipt?: WantedReceipt
-}
-
-export interface ControlReceipt {
-  readonly level: string
-  /** The id of the mail: 32 hexadecimal digits. */
-  readonly id: string
-  readonly signer: AgentId
-  readonly atMs: number
-  /** The receipt for `myelin receipt verify`, in base64url. */
-  readonly encoded: string
 }
 
 export interface ControlMail {
@@ -219,8 +208,4 @@ function describe(agent: NodeAgent, mail: InboxMail & { readonly isRead: boolean
     isRead,
     payload: base64urlEncode(mail.payload),
   }
-}
-
-export function describeReceipt({ level, id, signer, atMs, encoded }: Receipt): ControlReceipt {
-  return { level, id, signer, atMs, encoded: base64urlEncode(encoded) }
 }

@@ -7,8 +7,10 @@ import { type MethodCalls, NodeError, parameterFault, peerFault, quoted } from '
 import { type AgentId, capabilityNames, decodeJoinToken, type TrustEntry } from '@myelin/identity'
 import { capabilitiesOf, nameText } from '@myelin/identity/x509'
 import { splitPeer } from '@myelin/transport'
+import { readFingerprint } from '../admission/post-quantum-pins.ts'
 import { knownAgents, topologyOf } from '../agent/topology.ts'
 import { runnerOf } from '../features/agent-features.ts'
+import { certifiedKeyFault } from '../health/post-quantum-lines.ts'
 import { forgetMailFor } from '../mailbox/removed-mail.ts'
 import { anycastCalls } from './control-anycast.ts'
 import { within } from './control-deadline.ts'
@@ -76,10 +78,13 @@ export const ownCalls: MethodCalls<OwnMethods, CallParts> = {
     entries: agent.trust.list().map((entry) => {
       const ownName = agent.sessions.known(entry.agent)?.name
       const source = entry.introducedBy === undefined ? entry.source : 'introduction'
-      return { ...entry, source, ...(ownName && { ownName }) }
+      return { ...entry, source, ...(ownName && { ownName }), ...pinOf(agent, entry.agent) }
     }),
+    ...otherPins(agent),
+    ...(agent.security.postQuantumKey && { ownPostQuantumKey: agent.security.postQuantumKey }),
   }),
   'trust-add': trustAdd,
+  'trust-pin': trustPin,
   'trust-remove': trustRemove,
   restraints: (_params, { agent }) => ({
     restraints: agent.security.access.guard.restraints.list(),
@@ -165,6 +170,9 @@ async function enrol(
   const { certificate } = await within(parts, { timeoutMs, what: 'enrolling' }, () =>
     certificates.enrol(token),
   )
+  const unfit = certifiedKeyFault(certificate, parts.agent.security.postQuantumKey)
+  if (unfit !== undefined)
+    throw new NodeError('NODE_CERTIFICATE', `${unfit.says}; ${unfit.mend}`, { kind: 'usage' })
   const mask = capabilitiesOf(certificate)
   return {
     subject: nameText(certificate.subject),
@@ -203,9 +211,9 @@ function explainLocal(error: unknown): unknown {
 }
 
 async function trustAdd(
-  { agent: written, name, roles }: ControlMethods['trust-add']['params'],
+  { agent: written, name, roles, postQuantumKey }: ControlMethods['trust-add']['params'],
   { agent, clock }: CallParts,
-): Promise<TrustEntry> {
+): Promise<ControlMethods['trust-add']['result']> {
   const { id, address } = parsePeer(written)
   if (id === agent.id) throw peerFault(`${id} is this agent itself; name another agent`)
   const old = agent.trust.get(id)
@@ -218,13 +226,53 @@ async function trustAdd(
     source: 'manual',
     addedMs: clock.wallMs(),
   }
+  // The pin comes first, so that the agent is never trusted without it.
+  if (postQuantumKey !== undefined) await setPin(agent, id, postQuantumKey)
   await agent.trust.add(entry)
   if (address !== undefined) {
     agent.sessions.learn({ agent: id, addresses: [address] })
     const known = agent.sessions.known(id)
     if (known !== undefined) await agent.memory.remember(known)
   }
-  return entry
+  return { ...entry, ...pinOf(agent, id) }
+}
+
+async function trustPin(
+  { agent: written, key }: ControlMethods['trust-pin']['params'],
+  { agent }: CallParts,
+): Promise<ControlMethods['trust-pin']['result']> {
+  const id = otherAgent(agent, written)
+  await setPin(agent, id, key)
+  return { agent: id, ...pinOf(agent, id) }
+}
+
+function setPin({ security }: CallParts['agent'], agent: AgentId, key: string): Promise<void> {
+  const { pins } = security.access.postQuantum
+  return key === 'none'
+    ? pins.remove(agent)
+    : pins.put({ agent, key: readFingerprint(key), source: 'manual' })
+}
+
+function otherPins({ security, trust }: CallParts['agent']) {
+  const others = security.access.postQuantum.pins
+    .list()
+    .filter(({ agent }) => trust.get(agent) === undefined)
+  return others.length > 0 && { otherPins: others }
+}
+
+function otherAgent(agent: CallParts['agent'], written: string): AgentId {
+  const target = anyAgent(agent, written)
+  if (target === undefined) {
+    const mend = 'see "myelin trust list" for names, or use the agent id'
+    throw peerFault(`no trusted agent is called ${quoted(written)}; ${mend}`)
+  }
+  if (target === agent.id) throw peerFault(`${target} is this agent itself; name another agent`)
+  return target
+}
+
+function pinOf({ security }: CallParts['agent'], id: AgentId) {
+  const pin = security.access.postQuantum.pins.get(id)
+  return pin && { postQuantum: { key: pin.key, source: pin.source } }
 }
 
 async function trustRemove(
@@ -232,12 +280,7 @@ async function trustRemove(
   parts: CallParts,
 ): Promise<ControlMethods['trust-remove']['result']> {
   const { agent, keeper, clock } = parts
-  const target = anyAgent(agent, written)
-  if (target === undefined) {
-    const mend = 'see "myelin trust list" for names, or use the agent id'
-    throw peerFault(`no trusted agent is called ${quoted(written)}; ${mend}`)
-  }
-  if (target === agent.id) throw peerFault(`${target} is this agent itself; name another agent`)
+  const target = otherAgent(agent, written)
   // An agent that is not trusted yet may have a pass or a certificate, so it is shut out as well.
   const entry: TrustEntry = agent.trust.get(target) ?? {
     agent: target,
@@ -253,6 +296,7 @@ async function trustRemove(
   await agent.security.access.shutOut(target)
   const mail = await forgetMailFor(agent.mail.box, target)
   await agent.trust.remove(target)
+  await agent.security.access.postQuantum.pins.remove(target)
   await agent.memory.forget(target)
   await agent.disconnect(target)
   const { peers } = agent.configuration

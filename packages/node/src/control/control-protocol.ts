@@ -16,6 +16,7 @@ import type { RemainingParts } from '@myelin/feature'
 import type { Restraint } from '@myelin/guard'
 import type { AgentId, TrustEntry } from '@myelin/identity'
 import type { PeerExplanation } from '../admission/peer-explanation.ts'
+import type { PostQuantumPin } from '../admission/post-quantum-pins.ts'
 import type { HealthReport } from '../agent/agent-health.ts'
 import type { SignedEvidence } from '../agent/evidence.ts'
 import type { Services, ServicesOptions } from '../agent/services.ts'
@@ -23,7 +24,8 @@ import type { KnownAgent, Topology } from '../agent/topology.ts'
 import type { BuiltInFeature, PartsOf } from '../features/feature-types.ts'
 import type { AnycastOptions } from '../mesh/anycast.ts'
 import type { ListenMethods } from './control-listeners.ts'
-import type { ControlMailOptions, ControlReceipt, MailMethods } from './control-mail.ts'
+import type { ControlMailOptions, MailMethods } from './control-mail.ts'
+import type { ControlReceipt } from './control-receipt.ts'
 import type { NetworkEvent } from './network-events.ts'
 
 export interface ReloadOutcome {
@@ -85,6 +87,8 @@ export interface ControlPeer {
 export interface ControlTrust extends Omit<TrustEntry, 'source'> {
   readonly source: TrustEntry['source'] | 'introduction'
   readonly ownName?: string
+  /** The key that it has to prove, and where that came from. */
+  readonly postQuantum?: Omit<PostQuantumPin, 'agent'>
 }
 
 export interface ControlInvitation {
@@ -186,12 +190,28 @@ export interface OwnMethods extends MailMethods, ListenMethods, AnycastMethods {
   }
   'trust-list': {
     params: Record<never, never>
-    result: { readonly entries: readonly ControlTrust[] }
+    result: {
+      readonly entries: readonly ControlTrust[]
+      /** The pins of agents that are not among the entries. */
+      readonly otherPins?: readonly PostQuantumPin[]
+      readonly ownPostQuantumKey?: string | undefined
+    }
   }
   'trust-add': {
     /** `agent` is an agent id, or a multiaddr that ends in one. */
-    params: { readonly agent: string; readonly name?: string; readonly roles?: string[] }
-    result: TrustEntry
+    params: {
+      readonly agent: string
+      readonly name?: string
+      readonly roles?: string[]
+      /** The fingerprint to pin, or `none` to forget the pin. */
+      readonly postQuantumKey?: string
+    }
+    result: TrustEntry & Pick<ControlTrust, 'postQuantum'>
+  }
+  'trust-pin': {
+    /** `key` is a fingerprint, or `none`. */
+    params: { readonly agent: string; readonly key: string }
+    result: Pick<ControlTrust, 'agent' | 'postQuantum'>
   }
   'trust-remove': {
     /** `agent` is an agent id, or its name in the trust store. */

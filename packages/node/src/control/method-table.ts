@@ -10,6 +10,7 @@ import {
 import { type FlowMethods, type FlowPages, flowSchemas, plainValues } from '@myelin/feature/calls'
 import { runnerOf } from '../features/agent-features.ts'
 import { featureFault } from '../features/declaration-check.ts'
+import { refuseIfOffInFipsMode } from '../features/feature-list.ts'
 import { within } from './control-deadline.ts'
 import { checkParams, type ParameterChecks, unknownMethod } from './control-lines.ts'
 import { ownCalls } from './control-methods.ts'
@@ -98,6 +99,7 @@ function methodsOf<Parts>(
 
 function callOf(feature: AnyFeature, parts: CallParts, params: object): FeatureCall<object> {
   const { agent, signal, connection = signal, values = plainValues(params), takeOver } = parts
+  refuseIfOffInFipsMode(feature)
   const slot = runnerOf(agent).slotOf(feature)
   return {
     ...({ slot, host: slot.host, service: slot.service } as unknown as FeatureCall<object>),

@@ -174,7 +174,8 @@ function reloader(parts: ReloadParts): () => Promise<ReloadOutcome> {
     const [before, after] = [peersOf(configuration.peers), peersOf(next.peers)]
     const { trust } = agent
     const { guard } = agent.security.access
-    await addTrust({ trust, guard, clock, logger }, [], next.peers)
+    const { pins } = agent.security.access.postQuantum
+    await addTrust({ trust, pins, guard, clock, logger }, [], next.peers)
     for (const address of next.peers) learnAddress(agent, address)
     for (const peer of before) if (!after.has(peer)) keeper.drop(peer)
     for (const peer of after) if (peer !== agent.id) keeper.keep(peer)

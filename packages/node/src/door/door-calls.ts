@@ -44,6 +44,7 @@ const ownCalls: Readonly<Partial<Record<ControlMethod, DoorCaller>>> = {
   enrol: 'owner',
   'trust-list': 'owner',
   'trust-add': 'owner',
+  'trust-pin': 'owner',
   'trust-remove': 'owner',
   topology: 'owner',
   metrics: 'owner',

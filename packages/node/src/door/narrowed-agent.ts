@@ -17,25 +17,38 @@ import type {
   TakenMail,
 } from '@myelin/fabric'
 import { FabricError, reply } from '@myelin/fabric'
-import { type DoorOperation, registerBytes } from '@myelin/feature'
+import { type AnyFeature, type DoorOperation, registerBytes } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { SessionStream } from '@myelin/session'
 import { featureTypeProblem, isFeatureType } from '@myelin/wire'
 import type { NodeAgent } from '../agent/node-agent.ts'
-import { runnerOf } from '../features/agent-features.ts'
 import { requireMesh } from '../mesh/require-mesh.ts'
-import { type AskedCall, methodFor, type PermittedMethod } from './door-calls.ts'
+import type { AskedCall, PermittedMethod } from './door-calls.ts'
 import { forbidden, misuse } from './door-faults.ts'
 import type { MeshOptions, PoolOptions } from './door-options.ts'
 import type { DoorLimits, DoorRights } from './door-rights.ts'
 import { payloadBytes, payloadValue } from './payloads.ts'
 import type { SharedTypes } from './shared-types.ts'
-import { Targets } from './targets.ts'
+import type { Targets } from './targets.ts'
+
+/** The members that a door uses. An agent inside an app has them, too. */
+export type DoorAgent = Pick<
+  NodeAgent,
+  'id' | 'name' | 'addresses' | 'types' | 'mail' | 'topics' | 'mesh' | Sending | 'handleStream'
+>
+type Sending = 'send' | 'sendMany' | 'request' | 'requestStream' | 'stream'
 
 export interface NarrowedAgentParts {
-  readonly agent: NodeAgent
+  readonly agent: DoorAgent
   readonly shared: SharedTypes
   readonly rights: DoorRights
+  readonly targets: Pick<Targets, 'find' | 'identify' | 'named'>
+  readonly runner: {
+    readonly features: readonly AnyFeature[]
+    open(feature: AnyFeature): Promise<object>
+  }
+  /** Throws if the program may not make the call. */
+  method(asked: AskedCall, connection: AbortSignal): PermittedMethod
 }
 
 /** Something that was allowed when it began. */
@@ -94,16 +107,16 @@ type RequestOptions = Parameters<NodeAgent['request']>[3] & PoolOptions
 const plainType = 'data'
 
 export class NarrowedAgent {
-  readonly #agent: NodeAgent
+  readonly #agent: DoorAgent
   readonly #parts: NarrowedAgentParts
   readonly #rights: DoorRights
-  readonly #targets: Targets
+  readonly #targets: NarrowedAgentParts['targets']
 
   constructor(parts: NarrowedAgentParts) {
     this.#parts = parts
     this.#agent = parts.agent
     this.#rights = parts.rights
-    this.#targets = new Targets(parts.agent)
+    this.#targets = parts.targets
   }
 
   get self(): Pick<NodeAgent, 'id' | 'name' | 'addresses'> {
@@ -321,7 +334,7 @@ export class NarrowedAgent {
 
   /** The first operation of a feature that `matches`. */
   declared(matches: (operation: DoorOperation<object>) => boolean): PermittedOperation | undefined {
-    const runner = runnerOf(this.#agent)
+    const { runner } = this.#parts
     for (const feature of runner.features) {
       const operation = feature.doorOperations?.find(matches)
       if (operation === undefined) continue
@@ -341,7 +354,7 @@ export class NarrowedAgent {
 
   /** The method of the control socket that a frame asks for. */
   method(asked: AskedCall, connection: AbortSignal): PermittedMethod {
-    return methodFor(this.#parts, asked, connection)
+    return this.#parts.method(asked, connection)
   }
 
   // ── Checks ─────────────────────────────────────────────────────────────────────────────────────────────

@@ -1,7 +1,7 @@
 // What a program sends: messages, mail and publications.
 
 import { utf8Encode } from '@myelin/base'
-import { describeReceipt } from '../control/control-mail.ts'
+import { describeReceipt } from '../control/control-receipt.ts'
 import type { DoorFrame } from './door-frame.ts'
 import { readOptions } from './door-options.ts'
 import type { ProgramParts } from './program-parts.ts'

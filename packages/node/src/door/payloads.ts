@@ -7,13 +7,21 @@ import type { NodeAgent } from '../agent/node-agent.ts'
 import { misuse } from './door-faults.ts'
 
 /** Decodes a payload of the program. Throws `NODE_DOOR` if it does not fit its type. */
-export function payloadValue(agent: NodeAgent, type: string, payload: Uint8Array): unknown {
+export function payloadValue(
+  agent: Pick<NodeAgent, 'types'>,
+  type: string,
+  payload: Uint8Array,
+): unknown {
   registerBytes(agent, type)
   const decoded = agent.types.get(type)?.decode(payload) ?? ok(payload)
   if (decoded.ok) return decoded.value
   throw misuse(`the payload does not fit the type "${type}": ${decoded.fault}`)
 }
 
-export function payloadBytes(agent: NodeAgent, type: string, value: unknown): Uint8Array {
+export function payloadBytes(
+  agent: Pick<NodeAgent, 'types'>,
+  type: string,
+  value: unknown,
+): Uint8Array {
   return agent.types.get(type)?.encode(value) ?? (value as Uint8Array)
 }

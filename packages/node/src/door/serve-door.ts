@@ -5,12 +5,15 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { type Logger, silentLogger } from '@myelin/base'
 import { type ByteStream, ipc, ipcAddress } from '@myelin/transport'
 import type { NodeAgent } from '../agent/node-agent.ts'
+import { runnerOf } from '../features/agent-features.ts'
 import { socketPath } from '../home/socket-path.ts'
+import { methodFor } from './door-calls.ts'
 import { DoorProgram } from './door-program.ts'
 import { type DoorLimits, DoorRights } from './door-rights.ts'
 import { doorProgramsMax } from './limits.ts'
 import { NarrowedAgent } from './narrowed-agent.ts'
 import { SharedTypes } from './shared-types.ts'
+import { Targets } from './targets.ts'
 
 export interface DoorOptions {
   readonly logger?: Logger
@@ -43,7 +46,15 @@ export function openDoor(agent: NodeAgent, { logger = silentLogger }: DoorOption
   const resources = new AsyncDisposableStack()
   let vacated = Promise.withResolvers<void>()
   let isClosing = false
-  const narrowed = (rights: DoorRights) => new NarrowedAgent({ agent, shared, rights })
+  const narrowed = (rights: DoorRights) =>
+    new NarrowedAgent({
+      agent,
+      shared,
+      rights,
+      targets: new Targets(agent),
+      runner: runnerOf(agent),
+      method: (asked, connection) => methodFor({ agent, rights }, asked, connection),
+    })
   const admit = (stream: ByteStream, own: NarrowedAgent, left: () => void) => {
     const onClosed = () => {
       programs.delete(program)

@@ -19,10 +19,10 @@ interface SharedType {
 }
 
 export class SharedTypes {
-  readonly #agent: NodeAgent
+  readonly #agent: Pick<NodeAgent, 'handle' | 'mail'>
   readonly #types = new Map<string, SharedType>()
 
-  constructor(agent: NodeAgent) {
+  constructor(agent: Pick<NodeAgent, 'handle' | 'mail'>) {
     this.#agent = agent
   }
 

@@ -17,7 +17,7 @@ import type { AgentId } from '@myelin/identity'
 import type { StreamTransport } from '@myelin/transport'
 import { isFeatureType, keepTypesForFeatures } from '@myelin/wire'
 import { featureFault } from './declaration-check.ts'
-import { typeNamesOf } from './feature-list.ts'
+import { isOffInFipsMode, typeNamesOf } from './feature-list.ts'
 import { type SharedHost, Slot } from './slot.ts'
 
 export interface FeatureHealth extends HealthLine {
@@ -194,6 +194,7 @@ export class FeatureRunner implements AgentFeatures {
     await using services = new AsyncDisposableStack()
     for (const slot of this.#slots) {
       const { feature, host } = slot
+      if (isOffInFipsMode(feature)) continue
       slot.service = services.use(await feature.serve?.({ host, slot, daemon } as never))
     }
     return services.move()

@@ -40,6 +40,7 @@ const featureKeys: Readonly<Record<keyof AnyFeature, true>> = {
   doorOperations: true,
   commands: true,
   examine: true,
+  protocol: true,
   commandGroups: true,
   completions: true,
   dashboard: true,

@@ -1,16 +1,20 @@
 // The list of features that one agent runs: the built-in ones and those of its program, each behind
 // those that it needs. Two features can share no name, message type, door operation or store.
 
+import { getFips } from 'node:crypto'
 import { type AnyFeature, type FeatureStore, isInStore } from '@myelin/feature'
 import * as builtIn from '../features.ts'
 import { featureFault, requireComplete } from './declaration-check.ts'
 
 /** What belongs to the agent itself. */
 const ownStores =
-  /^(?:(?:agent|static|mail|mesh)\.key|(?:backup|certificate|dark|files-in-use|join-tokens|peers|restore-todo|revoked-agents|trust)\.json|home\.db.*|.*\.(?:sock|lock|tmp)|mail|audit|audit-origin|keys|peer-certificates|peer-hybrid-keys|replace-static-key|restored-settings|tpm)(?:$|\/)/i
+  /^(?:(?:agent|static|mail|mesh)\.key|(?:backup|certificate|dark|files-in-use|join-tokens|peers|restore-todo|revoked-agents|trust)\.json|home\.db.*|.*\.(?:sock|lock|tmp)|mail|audit|audit-(?:anchor|origin)|keys|peer-certificates|peer-hybrid-keys|replace-static-key|restored-settings|tpm)(?:$|\/)/i
 const pathPattern = /^\w[\w.-]*(?:\/\w[\w.-]*)*$/
 /** A store, and the files that SQLite keeps beside it. */
 export const storeEndings = ['', '-wal', '-shm', '-journal'] as const
+
+/** The built-in features that have run under a FIPS provider. The mode refuses all others. */
+const fipsFeatures: readonly string[] = ['claims', 'cluster', 'jobs', 'vault']
 
 export const builtInFeatures: readonly AnyFeature[] = inOrder(Object.values(builtIn))
 
@@ -29,6 +33,24 @@ export function typeNamesOf({ messageTypes = [], reservedTypes = [] }: AnyFeatur
     ...messageTypes.map((type) => (typeof type === 'string' ? type : type.name)),
     ...reservedTypes,
   ]
+}
+
+/** Whether this process runs in FIPS mode, and the mode refuses the feature. */
+export function isOffInFipsMode(feature: AnyFeature): boolean {
+  return (
+    getFips() === 1 && builtInFeatures.includes(feature) && !fipsFeatures.includes(feature.name)
+  )
+}
+
+/** Throws `NODE_FEATURE` for a feature that is off in FIPS mode. */
+export function refuseIfOffInFipsMode(feature: AnyFeature): void {
+  if (isOffInFipsMode(feature)) throw fipsFault(feature)
+}
+
+export function fipsFault(feature: AnyFeature): Error {
+  return featureFault(
+    `the feature "${feature.name}" is not available in FIPS mode; use an ordinary agent for it`,
+  )
 }
 
 export function requireApart(features: readonly AnyFeature[]): void {

@@ -21,7 +21,7 @@ import {
 import { lockBeside } from '@myelin/storage'
 import type { MessageType } from '@myelin/wire'
 import { featureFault } from './declaration-check.ts'
-import { storeEndings } from './feature-list.ts'
+import { fipsFault, isOffInFipsMode, storeEndings } from './feature-list.ts'
 import { FeatureMessages } from './feature-messages.ts'
 
 /** The host without what differs from feature to feature. */
@@ -82,6 +82,7 @@ export class Slot implements FeatureSlot<FeatureDuties, Attachment> {
 
   /** Waits for a feature that is configured. One that only has stored state opens in the background. */
   async start(): Promise<void> {
+    if (isOffInFipsMode(this.feature)) return
     if (this.feature.isConfigured?.(this.host as never)) await this.open()
     else if (await this.#hasStoredState())
       this.open().catch((error) => {
@@ -91,6 +92,8 @@ export class Slot implements FeatureSlot<FeatureDuties, Attachment> {
   }
 
   open(): Promise<FeatureDuties> {
+    // This is no failure of the feature, or any peer that asks for it could spoil the agent's health.
+    if (isOffInFipsMode(this.feature)) return Promise.reject(fipsFault(this.feature))
     if (this.#ending !== undefined) return this.#ending.catch(() => {}).then(() => this.open())
     this.#opening ??= this.#open().then(
       (running) => {

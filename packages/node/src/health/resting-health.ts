@@ -11,6 +11,7 @@ import { certificatesIn } from '../certificates/certificate-material.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { FeatureHealth } from '../features/agent-features.ts'
 import { mailFileOf } from '../mailbox/agent-mail-store.ts'
+import { restingAnchors } from './anchor-lines.ts'
 import { certificateLines, counted, deadLetterLine, diskLine } from './health-lines.ts'
 
 /** Never rejects. Features say nothing, because only their agent can open their stores. */
@@ -23,7 +24,15 @@ export async function restingHealth(
     (chain) => certificateLines(chain, { nowMs: Date.now(), isFromFile: chainFile !== undefined }),
     (error) => [unreadable('certificate', error)],
   )
-  return [await diskLine(home), ...certificate, ...mailLines({ ...configuration, home })]
+  const anchors = await restingAnchors(home, configuration.audit, Date.now()).catch((error) => [
+    unreadable('audit', error),
+  ])
+  return [
+    await diskLine(home),
+    ...certificate,
+    ...anchors,
+    ...mailLines({ ...configuration, home }),
+  ]
 }
 
 async function chainOf(home: string, file: string | undefined): Promise<readonly Certificate[]> {

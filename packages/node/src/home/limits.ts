@@ -7,3 +7,6 @@ export const rememberedPeersMax = 1024
 export const newHomePathBytesMax = 400
 /** A home that exists opens as long as its mailbox does. */
 export const homePathBytesMax = 480
+
+/** Peers whose post-quantum key is pinned at a first session. */
+export const postQuantumPinsMax = 100_000

@@ -305,8 +305,8 @@ export class AgentMesh implements AsyncDisposable {
 
   /** Our own rules may keep a peer out of the mesh, because a relay, for example, need not be a member. */
   #mayBeTold(id: AgentId): boolean {
-    const { agent, home } = this.#parts
-    const roles = home.trust.get(id)?.roles
+    const { agent } = this.#parts
+    const roles = agent.access.judge.storedRoles(id)
     return (
       roles === undefined || allows(agent.access.guard.rules.policy, roles, 'receives', typeName)
     )

@@ -278,11 +278,11 @@ export class MeshGossip implements Disposable {
    * The sender decides when there is one.
    */
   #mayReceive(peer: AgentId, content: Content): boolean {
-    const { agent, home, canCall } = this.#parts
+    const { agent, canCall } = this.#parts
     const subject = this.#subjectOf(content)
     const inSession = agent.fabric.audience.includes(peer, subject)
     if (inSession !== undefined) return inSession
-    const roles = home.trust.get(peer)?.roles
+    const roles = agent.access.judge.storedRoles(peer)
     const { policy } = agent.access.guard.rules
     return roles === undefined
       ? canCall(peer)

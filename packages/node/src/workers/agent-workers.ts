@@ -13,15 +13,24 @@ import { type Timer, utf8Encode } from '@myelin/base'
 import { startThread, systemClock, systemRandom } from '@myelin/base/system'
 import type { PeerInfo, Traffic } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
-import { type AgentId, MailKeys, type TrustStore } from '@myelin/identity'
+import { type AgentId, MailKeys, SharedDocument, type TrustStore } from '@myelin/identity'
 import { homeLookMs } from '../admission/home-watch.ts'
 import { hybridPinsFolder } from '../admission/hybrid-pins.ts'
+import { PostQuantumPins, postQuantumPinsForm } from '../admission/post-quantum-pins.ts'
+import { removalReason, revokedAgentsForm } from '../admission/revoked-agents.ts'
 import type { CreateAgentOptions } from '../agent/create-options.ts'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { keyFileName, staticKeyFileName } from '../home/agent-keys.ts'
 import { type Home, openHome } from '../home/home.ts'
 import { hybridKeyPrefix, openHybridKey } from '../home/hybrid-key.ts'
-import type { FromWorker, ToWorker, WorkerStart, WorkerStatus } from './worker-messages.ts'
+import { openPostQuantumKey, postQuantumKeyPrefix } from '../home/post-quantum-key.ts'
+import type {
+  FromWorker,
+  PinChange,
+  ToWorker,
+  WorkerStart,
+  WorkerStatus,
+} from './worker-messages.ts'
 
 /** The exports of a worker module. */
 export interface AgentWorkerModule {
@@ -85,6 +94,7 @@ export async function startAgentWorkers(options: AgentWorkersOptions): Promise<A
   } = options
   checkOptions(count, configuration.listen ?? [])
   checkAudit(configuration.audit?.mode)
+  checkCipher(configuration.cipher)
   const { provider = 'file', label = 'agent' } = configuration.keys ?? {}
   const home = await openHome({
     path: configuration.home,
@@ -99,19 +109,27 @@ export async function startAgentWorkers(options: AgentWorkersOptions): Promise<A
   // Each worker gets the secret that a TPM has sealed.
   const sealed = await home.store.list('tpm/')
   await openHybridKey({ ...mailKeys, passphrase }, configuration.keys?.hybridRecords)
+  await openPostQuantumKey({ ...mailKeys, passphrase }, configuration.keys?.postQuantum)
+  const pins = await PostQuantumPins.open(home.store)
   const hybrid = await Promise.all(
-    [hybridKeyPrefix, hybridPinsFolder].map((prefix) => home.store.list(prefix)),
+    [hybridKeyPrefix, hybridPinsFolder, postQuantumKeyPrefix].map((prefix) =>
+      home.store.list(prefix),
+    ),
   )
   for (const key of [...sharedDocuments, ...sealed, ...hybrid.flat()]) {
     const bytes = await home.store.get(key)
     if (bytes !== undefined) documents.set(key, bytes)
   }
   documents.set('trust.json', utf8Encode(JSON.stringify(home.trust.list())))
+  // A certificate or a mesh pass would let these in again.
+  const revoked = await SharedDocument.open(home.store, revokedAgentsForm)
+  const shutOut = revokedAgentsForm.encode([...revoked.entries])
+  documents.set(revokedAgentsForm.path, utf8Encode(JSON.stringify(shutOut)))
   // Each worker opens the provider of the identity key itself.
   await home.releaseKeys()
   // The home belongs to the main thread. A worker keeps the data that it gets in memory.
   const { home: _, ...rest } = configuration
-  const group = new WorkerGroup(home, count)
+  const group = new WorkerGroup(home, { pins, revoked }, count)
   const startOne = (index: number, listen: readonly string[]) =>
     group.start({
       index,
@@ -120,7 +138,10 @@ export async function startAgentWorkers(options: AgentWorkersOptions): Promise<A
       configuration: { ...rest, listen },
       policy,
       passphrase,
-      documents,
+      documents: new Map(documents).set(
+        postQuantumPinsForm.path,
+        utf8Encode(JSON.stringify(pins.list())),
+      ),
     })
   try {
     // The first worker determines the ports that the system chooses.
@@ -168,6 +189,14 @@ function checkAudit(mode: string | undefined): void {
   throw new NodeError('NODE_CONFIGURATION', message, { kind: 'usage' })
 }
 
+/** Options are copied to the threads, and functions cannot be. */
+function checkCipher(cipher: unknown): void {
+  if (cipher === undefined) return
+  const message =
+    'workers cannot use a cipher of your own; leave out "cipher", or use one agent without workers'
+  throw new NodeError('NODE_CONFIGURATION', message, { kind: 'usage' })
+}
+
 /** The requested addresses, with the ports that the first worker got in place of 0. */
 function boundAs(listen: readonly string[], addresses: readonly string[]): string[] {
   const left = addresses.map((address) => address.split('/'))
@@ -181,6 +210,11 @@ function boundAs(listen: readonly string[], addresses: readonly string[]): strin
   })
 }
 
+interface PeerLists {
+  readonly pins: PostQuantumPins
+  readonly revoked: SharedDocument<AgentId, string>
+}
+
 class WorkerGroup implements AgentWorkers {
   addresses: readonly string[] = []
   readonly id: AgentId
@@ -189,22 +223,39 @@ class WorkerGroup implements AgentWorkers {
   readonly done: Promise<void>
   readonly #ending = Promise.withResolvers<void>()
   readonly #home: Home
+  readonly #pins: PostQuantumPins
   #looking: Timer | undefined
   readonly #workers: Worker[] = []
   readonly #gone: Promise<void>[] = []
   readonly #asked = new Map<number, PromiseWithResolvers<WorkerStatus>>()
+  /** One entry for each removal that a worker has reported. It reports the end of a pin itself. */
+  readonly #reported: AgentId[] = []
   #questions = 0
   #closed: Promise<void> | undefined
 
-  constructor(home: Home, count: number) {
+  constructor(home: Home, { pins, revoked }: PeerLists, count: number) {
+    this.#pins = pins
+    pins.watch((agent) => this.#tellAll({ kind: 'pin', agent, pin: pins.get(agent) }))
     this.#home = home
     this.id = home.keys.agent
     this.trust = home.trust
     this.count = count
     this.done = this.#ending.promise
     this.done.catch(() => {})
-    home.trust.watch((agent) => {
+    const remove = (agent: AgentId) =>
+      Promise.all([
+        revoked.entries.has(agent) || revoked.put(agent, removalReason),
+        pins.remove(agent),
+      ])
+    const letIn = async (agent: AgentId) => {
+      if (home.trust.get(agent)?.source === 'mesh') return
+      if (revoked.entries.get(agent) === removalReason) await revoked.remove(agent).durable
+    }
+    home.trust.watch((agent, _before, change, isOurs) => {
       this.#tellAll({ kind: 'trust', agent, entry: home.trust.get(agent) })
+      if (!isOurs || change === 'lapsed' || this.#reported.includes(agent)) return
+      const stored = change === 'removed' ? remove(agent) : letIn(agent)
+      stored.catch((error) => this.#ending.reject(error))
     })
     this.#look()
   }
@@ -283,6 +334,7 @@ class WorkerGroup implements AgentWorkers {
     this.#looking = systemClock.setTimer(homeLookMs, () => {
       this.#look()
       try {
+        this.#pins.refresh()
         this.trust.refresh()
       } catch {
         // The disk may work again at the next check.
@@ -296,10 +348,28 @@ class WorkerGroup implements AgentWorkers {
       this.#asked.delete(message.number)
       return
     }
+    if (message.kind === 'pin') {
+      this.#takePin(message).catch((error) => this.#ending.reject(error))
+      return
+    }
     const { agent, entry } = message
     if (JSON.stringify(this.trust.get(agent)) === JSON.stringify(entry)) return
-    const changed = entry === undefined ? this.trust.remove(agent) : this.trust.add(entry)
+    const changed = entry === undefined ? this.#takeRemoval(agent) : this.trust.add(entry)
     Promise.resolve(changed).catch((error) => this.#ending.reject(error))
+  }
+
+  async #takeRemoval(agent: AgentId): Promise<void> {
+    const reported = this.#reported
+    reported.push(agent)
+    await this.trust.remove(agent).finally(() => reported.splice(reported.indexOf(agent), 1))
+  }
+
+  /** If two workers have met different keys, the first one holds for all. */
+  async #takePin({ agent, pin }: PinChange): Promise<void> {
+    const before = this.#pins.get(agent)
+    if (pin === undefined) await this.#pins.remove(agent)
+    else if (before === undefined || pin.source === 'manual') await this.#pins.put(pin)
+    else if (before.key !== pin.key) this.#tellAll({ kind: 'pin', agent, pin: before })
   }
 
   #tellAll(message: ToWorker): void {

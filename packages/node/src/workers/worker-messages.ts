@@ -4,6 +4,7 @@
 import type { PeerInfo, Traffic } from '@myelin/fabric'
 import type { Policy } from '@myelin/guard'
 import type { AgentId, TrustEntry } from '@myelin/identity'
+import type { PostQuantumPin } from '../admission/post-quantum-pins.ts'
 import type { PartialConfiguration } from '../configuration/config-settings.ts'
 
 /** The data with which a worker starts. */
@@ -26,7 +27,14 @@ export interface TrustChange {
   readonly entry: TrustEntry | undefined
 }
 
+export interface PinChange {
+  readonly kind: 'pin'
+  readonly agent: AgentId
+  readonly pin: PostQuantumPin | undefined
+}
+
 export type ToWorker =
+  | PinChange
   | TrustChange
   | { readonly kind: 'status'; readonly number: number }
   | { readonly kind: 'close'; readonly drainMs: number }
@@ -37,6 +45,7 @@ export interface WorkerStatus {
 }
 
 export type FromWorker =
+  | PinChange
   | TrustChange
   | { readonly kind: 'ready'; readonly addresses: readonly string[] }
   | { readonly kind: 'failed'; readonly code: string; readonly message: string }

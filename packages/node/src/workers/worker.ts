@@ -4,8 +4,9 @@
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads'
 import { describeError, MyelinError } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
-import type { TrustEntry } from '@myelin/identity'
+import type { AgentId, TrustEntry } from '@myelin/identity'
 import { tcp } from '@myelin/transport'
+import { PostQuantumPins } from '../admission/post-quantum-pins.ts'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { createAgent } from '../create-agent.ts'
 import type { AgentWorkerModule } from './agent-workers.ts'
@@ -14,9 +15,18 @@ import type { FromWorker, ToWorker, TrustChange, WorkerStart } from './worker-me
 const port = parentPort as MessagePort
 const start = workerData as WorkerStart
 const tell = (message: FromWorker) => port.postMessage(message)
+/** The agents that were pinned at the start. */
+const given = new Set<AgentId>()
+/** True while a pin of the main thread is applied, which need not be told to it. */
+let isObeying = false
 
 try {
   const agent = await open(start)
+  const { pins } = agent.security.access.postQuantum
+  const tellPin = (id: AgentId) => tell({ kind: 'pin', agent: id, pin: pins.get(id) })
+  // The agent listens already, and may have met a peer.
+  for (const { agent: id } of pins.list()) if (!given.has(id)) tellPin(id)
+  pins.watch((id) => void (isObeying || tellPin(id)))
   port.on('message', (message: ToWorker) => void obey(agent, message))
   agent.trust.watch((id) => tell({ kind: 'trust', agent: id, entry: agent.trust.get(id) }))
   tell({ kind: 'ready', addresses: agent.addresses })
@@ -30,6 +40,7 @@ async function open(parts: WorkerStart): Promise<NodeAgent> {
   const { index, count, module, configuration, policy, passphrase, documents } = parts
   const store = memoryStore()
   for (const [key, bytes] of documents) await store.put(key, bytes)
+  for (const { agent } of (await PostQuantumPins.open(store)).list()) given.add(agent)
   const { setup } = (await import(module)) as AgentWorkerModule
   return await createAgent({
     ...configuration,
@@ -44,6 +55,12 @@ async function open(parts: WorkerStart): Promise<NodeAgent> {
 async function obey(agent: NodeAgent, message: ToWorker): Promise<void> {
   if (message.kind === 'trust') {
     await applyTrust(agent, message)
+  } else if (message.kind === 'pin') {
+    const { pins } = agent.security.access.postQuantum
+    isObeying = true
+    const changed = message.pin === undefined ? pins.remove(message.agent) : pins.put(message.pin)
+    isObeying = false
+    await changed
   } else if (message.kind === 'status') {
     const status = { traffic: agent.stats().traffic, peers: agent.peers() }
     tell({ kind: 'status', number: message.number, status })
@@ -53,10 +70,14 @@ async function obey(agent: NodeAgent, message: ToWorker): Promise<void> {
   }
 }
 
-/** Changes go around once: a change that is known already ends here. */
-async function applyTrust({ trust }: NodeAgent, { agent, entry }: TrustChange): Promise<void> {
+/**
+ * Changes go around once: a change that is known already ends here. The thread in which a change
+ * began decides whether the pin goes, too.
+ */
+async function applyTrust(own: NodeAgent, { agent, entry }: TrustChange): Promise<void> {
+  const { trust, security } = own
   if (isSameEntry(trust.get(agent), entry)) return
-  if (entry === undefined) await trust.remove(agent)
+  if (entry === undefined) await security.access.revoke(agent)
   else await trust.add(entry)
 }
 

@@ -47,6 +47,8 @@ export interface RouteWish {
   readonly last?: RelayAgent | undefined
   /** An agent that must not be on the route, as it is behind its end. */
   readonly without?: AgentId | undefined
+  /** Whether `without` must not learn who calls, so that it is not asked for its record either. */
+  readonly isAnonymous?: boolean
   readonly signal?: AbortSignal | undefined
   /** Whether more routes are likely to be needed soon. Their first agents are then called in advance. */
   readonly isOneOfMany?: boolean
@@ -132,8 +134,8 @@ export class Circuits implements Disposable {
   }
 
   async #find(wish: RouteWish): Promise<OnionCircuit> {
-    const { last, without, worn } = wish
-    for (const [spare, agents] of this.#spares) {
+    const { last, without, worn, isAnonymous } = wish
+    for (const [spare, agents] of isAnonymous ? [] : this.#spares) {
       if (agents.some((agent) => agent === last?.agent || agent === without)) continue
       this.#spares.delete(spare)
       try {
@@ -148,7 +150,7 @@ export class Circuits implements Disposable {
     // that an agent which blames the next one cannot steer other routes.
     const failed: AgentId[] = []
     for (let routes = 1; ; routes += 1) {
-      const relays = await this.#agents.choose(this.#parts.hops, { last, without, failed })
+      const relays = await this.#agents.choose(this.#parts.hops, { ...wish, failed })
       try {
         return this.#keep(await this.#build(relays, failed), worn)
       } catch (error) {

@@ -19,13 +19,16 @@ import { onionStreamType } from './hidden-peers.ts'
 import { CellWriter } from './onion-cells.ts'
 
 const tunnelType = 'tunnel'
+/** The type of the streams in which the last agent of a route brings a visitor. The answer is that of a tunnel. */
+export const visitStreamType = 'onion-visit'
+export const visitAccepted = Uint8Array.of(1)
 const publicKeyBytes = 32
 /**
  * A route is what its caller pays for with its allowance, so it is good for one call of another agent, one
  * announcement, or the parts of one descriptor.
  */
 const wishesMax = 16
-const onlyWishes: readonly CommandKind[] = ['extend', 'connect', 'introduce']
+const onlyWishes: readonly CommandKind[] = ['extend', 'connect', 'visit', 'introduce']
 
 export interface OnionHopParts {
   readonly agent: Pick<Agent, 'id' | 'stream'>
@@ -131,7 +134,7 @@ export class OnionHop implements RouteEnd {
 
   async #open(command: Command): Promise<void> {
     const { kind, data } = command
-    if (kind !== 'extend' && kind !== 'connect') {
+    if (kind !== 'extend' && kind !== 'connect' && kind !== 'visit') {
       this.#place ??= await this.#parts.place()
       return await this.#place.obey(command, this)
     }
@@ -139,7 +142,7 @@ export class OnionHop implements RouteEnd {
     // That route may lead through the caller, and wait for this one.
     if (this.#parts.needsRoute(to)) throw new Error('the next agent is hidden')
     if (kind === 'extend') await this.#extend(to, data.subarray(publicKeyBytes))
-    else await this.#connect(to)
+    else await this.#connect(to, kind === 'visit')
   }
 
   async #extend(to: AgentId, request: Uint8Array): Promise<void> {
@@ -164,9 +167,9 @@ export class OnionHop implements RouteEnd {
     void this.#bringBack(reader)
   }
 
-  async #connect(to: AgentId): Promise<void> {
-    const stream = await this.#parts.agent.stream(to, tunnelType)
-    stream.write(encodeTunnelHead({ to, hops: 0 }))
+  async #connect(to: AgentId, isVisit: boolean): Promise<void> {
+    const stream = await this.#parts.agent.stream(to, isVisit ? visitStreamType : tunnelType)
+    if (!isVisit) stream.write(encodeTunnelHead({ to, hops: 0 }))
     const reader = new TunnelReader(stream)
     await this.#answerOf(stream, reader.isAccepted(), (isAccepted) => isAccepted)
     this.#tunnel = stream

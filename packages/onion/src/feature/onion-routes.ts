@@ -14,7 +14,7 @@ import { type AgentId, publicKeyOf } from '@myelin/identity'
 import type { ByteStream } from '@myelin/transport'
 import { onionAddress, onionTransportName } from '@myelin/transport/hidden-address'
 import type { RoutePlace } from '../route-end.ts'
-import { type CircuitOptions, Circuits } from './circuits.ts'
+import { type CircuitOptions, Circuits, type RouteWish } from './circuits.ts'
 import type { HiddenPeers } from './hidden-peers.ts'
 import { HopDraw } from './hop-draw.ts'
 import { onionHealth, settlingMs } from './onion-health.ts'
@@ -77,7 +77,7 @@ export class OnionRoutes implements Disposable {
     this.circuits = new Circuits({
       ...this.options,
       ...{ clock, random, agent, draw: this.draw },
-      relays: () => relayAgents(this.agent, { service: 'onion' }, random),
+      relays: (without) => relayAgents(this.agent, { service: 'onion', without }, random),
       isHidden: (peer) => hidden.has(peer),
     })
     const { mailKeys } = core
@@ -88,11 +88,19 @@ export class OnionRoutes implements Disposable {
   }
 
   /** Calls an agent through several others, of which none knows both ends. */
-  async dial(to: AgentId, signal: AbortSignal | undefined): Promise<ByteStream> {
+  dial(to: AgentId, signal: AbortSignal | undefined): Promise<ByteStream> {
+    return this.#call(to, 'connect', { signal, worn: () => this.#hidden.renew(to) })
+  }
+
+  /** Does the same for an anonymous visit, which keeps its route. */
+  visit(to: AgentId, signal: AbortSignal | undefined): Promise<ByteStream> {
+    return this.#call(to, 'visit', { signal, isAnonymous: true })
+  }
+
+  async #call(to: AgentId, kind: 'connect' | 'visit', wish: RouteWish): Promise<ByteStream> {
     const { clock, fabric } = this.#host
-    const worn = () => this.#hidden.renew(to)
-    const circuit = await this.circuits.build({ without: to, signal, worn })
-    await circuit.ask({ kind: 'connect', data: publicKeyOf(to) }, 'connected').catch((error) => {
+    const circuit = await this.circuits.build({ ...wish, without: to })
+    await circuit.ask({ kind, data: publicKeyOf(to) }, 'connected').catch((error) => {
       circuit.cut()
       throw error
     })

@@ -8,8 +8,8 @@ import type { RelayAgent } from './relay-agents.ts'
 
 export interface RouteAgentParts {
   readonly draw: Pick<HopDraw, 'among'>
-  /** The agents that are there, without this one. */
-  relays(): Promise<readonly RelayAgent[]>
+  /** The agents that are there, without this one and `unasked`. It asks them for records that it lacks. */
+  relays(unasked?: AgentId): Promise<readonly RelayAgent[]>
   /** Whether the session with an agent needs a route itself, so that no route can begin there. */
   isHidden?(agent: AgentId): boolean
 }
@@ -19,6 +19,7 @@ export interface AgentWish {
   readonly last?: RelayAgent | undefined
   /** An agent that must not be on the route. */
   readonly without?: AgentId | undefined
+  readonly isAnonymous?: boolean | undefined
   /** Agents that could not be reached, the latest last. They are left out as long as there are enough others. */
   readonly failed?: readonly AgentId[]
 }
@@ -35,7 +36,7 @@ export class RouteAgents {
   /** Returns as many agents as a route has hops, `last` at its end. Rejects if there are too few. */
   async choose(hops: number, wish: AgentWish = {}): Promise<readonly RelayAgent[]> {
     const { last, without, failed = [] } = wish
-    const all = await this.#parts.relays()
+    const all = await this.#parts.relays(wish.isAnonymous ? without : undefined)
     let relays = all.filter(({ agent }) => agent !== without && agent !== last?.agent)
     const wanted = last === undefined ? hops : hops - 1
     if (relays.length < wanted) {

@@ -3,6 +3,22 @@
  * blinded routes of Lightning. Also the key exchange of Tor's circuits, ntor v3.
  */
 
+export {
+  answerReplyBlock,
+  createReplyBlock,
+  createSphinxPacket,
+  decodeHopCommands,
+  encodeHopCommand,
+  type HopCommand,
+  type OpenedSphinx,
+  openSphinxPacket,
+  openSphinxReply,
+  type ReplyBlock,
+  type SphinxFault,
+  type SphinxNode,
+  type SphinxReply,
+  sphinxHeaderBytes,
+} from '@myelin/mix/sphinx'
 export { findRecord } from './big-size.ts'
 export {
   type BlindedHop,
@@ -12,19 +28,6 @@ export {
   type OpenedHop,
   openBlindedHop,
 } from './blinded-route.ts'
-export {
-  decodeHopCommands,
-  encodeHopCommand,
-  type HopCommand,
-} from './hop-commands.ts'
-export {
-  createSphinxPacket,
-  type OpenedSphinx,
-  openSphinxPacket,
-  type SphinxFault,
-  type SphinxNode,
-  sphinxHeaderBytes,
-} from './katzenpost.ts'
 export {
   createLightningFailure,
   type LightningFailure,
@@ -40,10 +43,3 @@ export {
   withLength,
 } from './lightning-onion.ts'
 export { answerNtor, callNtor, type NtorCall, type NtorOutcome, type NtorTerms } from './ntor.ts'
-export {
-  answerReplyBlock,
-  createReplyBlock,
-  openSphinxReply,
-  type ReplyBlock,
-  type SphinxReply,
-} from './reply-block.ts'

@@ -6,9 +6,9 @@
 
 import { ByteReader, ByteWriter, concatBytes } from '@myelin/base'
 import { equalConstantTime, hmac } from '@myelin/crypto'
+import { xored } from '@myelin/mix/sphinx'
 import { sharedSecret } from './lightning-curve.ts'
 import { keyOf, shareSecrets, stream } from './lightning-onion.ts'
-import { xored } from './xored.ts'
 
 const macBytes = 32
 const paddedBytesMin = 256

@@ -5,11 +5,11 @@
 // payloads = for each node: length(BigSize) · payload · mac for the next node(32)
 
 import { ByteWriter, concatBytes, err, ok, type Result, utf8Encode } from '@myelin/base'
-import { equalConstantTime, hmac, sha256 } from '@myelin/crypto'
+import { equalConstantTime, hmac, refuseInFipsMode, sha256 } from '@myelin/crypto'
+import { xored } from '@myelin/mix/sphinx'
 import { chacha20 } from '@noble/ciphers/chacha.js'
 import { readBigSize } from './big-size.ts'
 import { product, publicKeyOf, scaled, sharedSecret } from './lightning-curve.ts'
-import { xored } from './xored.ts'
 
 const payloadsBytes = 1300
 const curveBytes = 33
@@ -127,6 +127,7 @@ export function keyOf(purpose: string, secret: Uint8Array): Uint8Array {
 }
 
 export function stream(key: Uint8Array, length: number): Uint8Array {
+  refuseInFipsMode('ChaCha20')
   return chacha20(key, new Uint8Array(12), new Uint8Array(length))
 }
 

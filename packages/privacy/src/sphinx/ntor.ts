@@ -5,7 +5,7 @@
 // answer  = Y(32) · AUTH(32) · encrypted message
 
 import { ByteWriter, concatBytes, equalBytes, utf8Encode } from '@myelin/base'
-import { equalConstantTime, sha3, type X25519KeyPair } from '@myelin/crypto'
+import { equalConstantTime, refuseInFipsMode, sha3, type X25519KeyPair } from '@myelin/crypto'
 import { ctr } from '@noble/ciphers/aes.js'
 import { shake256 } from '@noble/hashes/sha3.js'
 
@@ -48,6 +48,7 @@ export function callNtor(
   { relayKey, ephemeral }: { readonly relayKey: Uint8Array; readonly ephemeral: X25519KeyPair },
   terms: NtorTerms,
 ): NtorCall | undefined {
+  refuseInFipsMode('ntor')
   const Bx = ephemeral.agree(relayKey)
   if (Bx === undefined) return undefined
   const opening = { ...terms, B: relayKey, X: ephemeral.publicKey, Bx }
@@ -76,6 +77,7 @@ export function answerNtor(
   },
   terms: NtorTerms,
 ): (NtorOutcome & { readonly answer: Uint8Array }) | undefined {
+  refuseInFipsMode('ntor')
   const [B, Y] = [own.relayKey.publicKey, own.ephemeral.publicKey]
   const X = request.subarray(2 * partBytes, 3 * partBytes)
   const isOwn = equalBytes(request.subarray(0, 2 * partBytes), concatBytes(terms.id, B))

@@ -85,7 +85,8 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
   /** Takes ownership of the secrets. `resting` is undefined for a new session. */
   constructor(given: SessionParts, secrets: RecordSecrets, resting?: Waking) {
     const { clock, buffers, rekey, recordBytes } = given.environment
-    const { suite, isForward } = given.owner.agreement
+    const { agreement } = given.owner
+    const [suite, isForward] = [agreement.scheme ?? agreement.suite, agreement.isForward]
     const transport = given.connection.stream.lanes
     const writing = { buffers, clock, rekey, recordBytes }
     // This comes before the ciphers of the main stream, which take the secrets and change them.
@@ -356,7 +357,8 @@ function assemble(
 ) {
   const { environment, connection, handlers, owner, epochMs } = given
   const { clock, dataWindowBytes, messageBytesMax, bandwidth } = environment
-  const { suite, compression } = owner.agreement
+  const { scheme, compression } = owner.agreement
+  const suite = scheme ?? owner.agreement.suite
   const counts = resting?.numbers
   const opener = new RecordOpener(suite, secrets.receive, counts?.recordsOpened)
   const types = resting?.types ?? new TypeNames(environment.builtInTypes)

@@ -32,6 +32,8 @@ export interface Accept {
   readonly compression: number
   readonly record: Uint8Array
   readonly certificates: Uint8Array
+  /** Follows only if the hello has offered proofs; empty without a post-quantum key. */
+  readonly binding?: Uint8Array | undefined
 }
 
 /** The initiator's last message. */
@@ -41,6 +43,8 @@ export interface Finish {
   /** The join token's secret; empty if the agent needs none. */
   readonly token: Uint8Array
   readonly certificates: Uint8Array
+  /** Follows only if the hello has offered proofs; empty without a post-quantum key. */
+  readonly binding?: Uint8Array | undefined
 }
 
 /** Why a payload could not be decoded. */
@@ -72,7 +76,7 @@ export function decodeHello(bytes: Uint8Array): Result<Hello, PayloadFault> {
 export function encodeAccept(accept: Accept): Uint8Array {
   const writer = new ByteWriter(512).u53(accept.timestampMs).put(accept.challenge)
   writer.u8(accept.version).u8(accept.suite).u8(accept.compression)
-  return writer.bytes16(accept.record).bytes16(accept.certificates).finish()
+  return withBinding(writer.bytes16(accept.record).bytes16(accept.certificates), accept.binding)
 }
 
 export function decodeAccept(bytes: Uint8Array): Result<Accept, PayloadFault> {
@@ -85,13 +89,14 @@ export function decodeAccept(bytes: Uint8Array): Result<Accept, PayloadFault> {
     compression: reader.u8(),
     record: reader.bytes16(recordFieldBytesMax),
     certificates: reader.bytes16(credentialsBytesMax),
+    ...readBinding(reader),
   }
   return reader.isComplete ? ok(accept) : err('payload_malformed')
 }
 
 export function encodeFinish(finish: Finish): Uint8Array {
   const writer = new ByteWriter(512).put(finish.answer).bytes16(finish.record)
-  return writer.bytes16(finish.token).bytes16(finish.certificates).finish()
+  return withBinding(writer.bytes16(finish.token).bytes16(finish.certificates), finish.binding)
 }
 
 export function decodeFinish(bytes: Uint8Array): Result<Finish, PayloadFault> {
@@ -101,11 +106,20 @@ export function decodeFinish(bytes: Uint8Array): Result<Finish, PayloadFault> {
     record: reader.bytes16(recordFieldBytesMax),
     token: reader.bytes16(handshakeTokenBytesMax),
     certificates: reader.bytes16(credentialsBytesMax),
+    ...readBinding(reader),
   }
   return reader.isComplete ? ok(finish) : err('payload_malformed')
 }
 
 export const noCertificates: Uint8Array = emptyBytes
+
+function withBinding(writer: ByteWriter, binding: Uint8Array | undefined): Uint8Array {
+  return (binding === undefined ? writer : writer.bytes16(binding)).finish()
+}
+
+function readBinding(reader: ByteReader) {
+  return reader.remaining > 0 && { binding: reader.bytes16(reader.remaining) }
+}
 
 /** Returns undefined if there are more offers than any version has. */
 function readNumbers(reader: ByteReader): number[] | undefined {

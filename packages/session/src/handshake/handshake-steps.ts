@@ -3,7 +3,12 @@
 
 import { concatBytes, type Random, utf8Encode } from '@myelin/base'
 import { concealFields, type HandshakeState, wipe } from '@myelin/crypto'
-import { type AgentIdentity, checkPeerRecordTime, type PeerRecord } from '@myelin/identity'
+import {
+  type AgentIdentity,
+  checkPeerRecordTime,
+  type P256Companion,
+  type PeerRecord,
+} from '@myelin/identity'
 import { refusal, type SessionError, type SessionErrorCode } from '../errors.ts'
 import { handshakeBytesMax } from '../limits.ts'
 import {
@@ -16,6 +21,7 @@ import {
   type HandshakePattern,
   handshakePatterns,
   isOffered,
+  schemeOf,
   suiteNumberOf,
 } from '../negotiation.ts'
 import { type TrafficSecrets, trafficSecrets } from '../records/traffic-secrets.ts'
@@ -24,6 +30,7 @@ import type { EarlyData } from './early-data.ts'
 import { type Accept, decodeHello, type Hello } from './handshake-payload.ts'
 import type { NewestRecords } from './newest-records.ts'
 import type { NonceCache } from './nonce-cache.ts'
+import type { OwnBinding, Unproved } from './proof-parts.ts'
 import { type Resumption, resumptionOf, ticketsSecret } from './resumption-secret.ts'
 import type { Resumptions } from './resumptions.ts'
 
@@ -32,6 +39,8 @@ export interface HandshakeContext {
   readonly keys: AgentIdentity
   /** This agent's peer record, as it is sent. */
   readonly record: PeerRecord
+  /** Its key for peers in FIPS mode. Without it, an ordinary agent cannot talk to them. */
+  readonly companion?: (() => P256Companion) | undefined
   /** This agent's certificates, as they are sent. By default there are none. */
   readonly certificates?: Uint8Array | undefined
   readonly abilities: Abilities
@@ -48,6 +57,8 @@ export interface HandshakeContext {
   readonly channelBinding?: Uint8Array | undefined
   /** Tickets of earlier sessions. Without them every handshake is a full one. */
   readonly resumptions?: Resumptions | undefined
+  /** Set if this side takes part in post-quantum authentication. */
+  readonly proofs?: { readonly own: OwnBinding | undefined } | undefined
 }
 
 /** The outcome of a handshake: the peer, what was agreed, and the secrets of both directions. */
@@ -73,6 +84,10 @@ export interface Established {
   readonly resumption?: Resumption | undefined
   /** What has travelled in the first packet, if the responder has taken it. */
   readonly early?: EarlyData | undefined
+  /** The fingerprint of the ML-DSA key that the peer has proved, if any. */
+  readonly postQuantumKey?: string | undefined
+  /** Set until the bindings of this handshake are proved. */
+  readonly unproved?: Unproved | undefined
 }
 
 /** The outcome of a step. `error` is for this side; the peer may be told the number of its code. */
@@ -134,7 +149,7 @@ export function judgeAccept(
     return failed('SESSION_TIMESTAMP', describeSkew(accept.timestampMs, nowMs))
   const agreement = agreementOf(accept)
   return agreement !== undefined && isOffered(agreement, abilities)
-    ? agreement
+    ? { ...agreement, ...schemeOf(agreement.suite, abilities) }
     : failed('SESSION_SUITE', "the peer's choice was not among the offers")
 }
 
@@ -178,7 +193,7 @@ export function outcomeOf(
       expiresMs: inherited?.expiresMs,
     })
   const established = { ...outcome, transcript, secrets, resumption }
-  return concealFields(established, 'secrets', 'token', 'resumption', 'early')
+  return concealFields(established, 'secrets', 'token', 'resumption', 'early', 'unproved')
 }
 
 /**

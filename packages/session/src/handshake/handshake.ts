@@ -7,7 +7,7 @@
 //   noise(finish)                        ->           the challenge answered, the initiator's record
 //
 // A caller that has a ticket of an earlier session uses the shorter handshake in
-// resumed-handshake.ts.
+// resumed-handshake.ts. With an agent in FIPS mode, both run on another curve (curves.ts).
 //
 // Each state has only the steps that are possible in it, so a step out of turn does not compile. A
 // state is used once. Other parts decide whether the peer is trusted, based on `Established`.
@@ -24,6 +24,21 @@ import {
   patternOfNumber,
 } from '../negotiation.ts'
 import { decodeCredentials } from './credentials.ts'
+import {
+  askedForP256,
+  decodeRecordField,
+  encodeRecordField,
+  firstByte,
+  hasP256,
+  hasP256Only,
+  isKeyOfRecord,
+  isP256Handshake,
+  needsP256,
+  ownStaticKey,
+  peerStaticKey,
+  protocolOf,
+  readFirstByte,
+} from './curves.ts'
 import type { EarlyData } from './early-data.ts'
 import {
   decodeAccept,
@@ -48,6 +63,7 @@ import {
   outcomeOf,
   prologue,
 } from './handshake-steps.ts'
+import { type OwnBinding, proofOffer, unprovedOf } from './proof-parts.ts'
 import {
   type AwaitingConfirmation,
   type AwaitingResumption,
@@ -75,21 +91,25 @@ export interface InitiatorContext extends HandshakeContext {
 export function beginHandshake(
   context: InitiatorContext,
   nowMs: number,
+  isP256: boolean = hasP256(context) && needsP256(context, context.staticKey),
 ): { send: Uint8Array; next: AwaitingAccept } {
-  const pattern = choosePattern(context)
+  const rs = peerStaticKey(context.staticKey, isP256)
+  const pattern = choosePattern(rs !== undefined, isP256 || context.hybrid !== false)
   const noise = new HandshakeState({
-    protocolName: handshakePatterns[pattern].protocol,
+    protocolName: protocolOf(pattern, isP256),
     initiator: true,
     prologue: prologue(pattern, context.channelBinding ?? noCertificates),
-    s: context.keys.staticKey,
-    ...(context.staticKey === undefined ? {} : { rs: context.staticKey }),
+    s: ownStaticKey(context, isP256),
+    rs,
     random: context.random,
   })
   const nonce = context.random.fill(new Uint8Array(nonceBytes))
   context.nonces.accept(nonce)
-  const hello: Hello = { timestampMs: Math.floor(nowMs), nonce, ...offerOf(context.abilities) }
+  const offer = offerOf(context.abilities)
+  const compressions = [...(context.proofs ? [proofOffer] : []), ...offer.compressions]
+  const hello: Hello = { timestampMs: Math.floor(nowMs), nonce, ...offer, compressions }
   const message = noise.writeMessage(encodeHello(hello))
-  const send = concatBytes(Uint8Array.of(handshakePatterns[pattern].number), message)
+  const send = concatBytes(firstByte(handshakePatterns[pattern].number, isP256), message)
   return { send, next: new AwaitingAccept(context, noise, pattern, hello) }
 }
 
@@ -128,8 +148,13 @@ export class AwaitingAccept {
     this.#hello = hello
   }
 
-  receive(bytes: Uint8Array, nowMs: number): HandshakeStep<never> {
+  receive(bytes: Uint8Array, nowMs: number): HandshakeStep<AwaitingAccept> {
     const context = this.#context
+    if (equalConstantTime(bytes, askedForP256) && !isP256Handshake(this.#noise)) {
+      this.dispose()
+      if (!hasP256(context)) return failed('SESSION_SUITE', 'the peer runs in FIPS mode')
+      return { kind: 'continue', ...beginHandshake(context, nowMs, true) }
+    }
     const opened = openMessage(this.#noise, bytes)
     if (!(opened instanceof Uint8Array)) return opened
     const decoded = decodeAccept(opened)
@@ -137,16 +162,22 @@ export class AwaitingAccept {
     const accept = decoded.value
     const agreement = judgeAccept(context, accept, nowMs)
     if ('kind' in agreement) return agreement
-    const peer = checkPeer(context, accept.record, this.#noise.remoteStatic, nowMs)
+    const peer = checkPeer(context, accept.record, this.#noise, nowMs)
     if (typeof peer === 'string') return failed(peer)
     const credentials = decodeCredentials(accept.certificates)
     if (!credentials.ok) return failed('SESSION_HANDSHAKE_MALFORMED', credentials.fault)
     if (context.expected !== undefined && peer.agent !== context.expected)
       return failed('SESSION_WRONG_AGENT', `dialled ${context.expected}, reached ${peer.agent}`)
+    const { binding: shown } = accept
+    if (shown && !context.proofs) return failed('SESSION_HANDSHAKE_MALFORMED', 'payload_malformed')
+    const own = shown && context.proofs?.own
+    const unproved =
+      shown && unprovedOf({ shown, own, acceptHash: this.#noise.handshakeHash.slice() })
     const send = this.#noise.writeMessage(
       encodeFinish({
         answer: accept.challenge,
-        record: context.record.encoded,
+        binding: own?.encoded,
+        record: encodeRecordField(context, this.#noise),
         token: context.token ?? noCertificates,
         certificates: context.certificates ?? noCertificates,
       }),
@@ -158,6 +189,7 @@ export class AwaitingAccept {
       peer,
       credentials: credentials.value,
       token: undefined,
+      unproved,
       epochMs,
     }
     return { kind: 'established', send, established: outcomeOf(this.#noise, context, outcome) }
@@ -175,14 +207,16 @@ export class AwaitingAccept {
 export class AwaitingHello {
   readonly #context: HandshakeContext
   readonly #hasDeclined: boolean
+  readonly #hasAsked: boolean
 
   /**
    * `hasDeclined` is true if the caller wanted to resume a session and was told to begin a full
-   * handshake.
+   * handshake, and `hasAsked` if it was told to use P-256.
    */
-  constructor(context: HandshakeContext, hasDeclined = false) {
+  constructor(context: HandshakeContext, hasDeclined = false, hasAsked = false) {
     this.#context = context
     this.#hasDeclined = hasDeclined
+    this.#hasAsked = hasAsked
   }
 
   receive(
@@ -192,16 +226,23 @@ export class AwaitingHello {
     const context = this.#context
     if (asksToResume(bytes) && !this.#hasDeclined)
       return answerResumption(context, bytes, () => new AwaitingHello(context, true), nowMs)
-    const pattern = patternOfNumber(bytes[0] ?? 0)
+    const { number, isP256 } = readFirstByte(bytes)
+    const pattern = patternOfNumber(number)
     if (pattern === undefined || asksToResume(bytes))
       return failed('SESSION_HANDSHAKE_MALFORMED', 'unknown handshake pattern')
+    if (!isP256 && hasP256Only(context))
+      return this.#hasAsked
+        ? failed('SESSION_SUITE', 'an agent in FIPS mode has no X25519')
+        : { kind: 'continue', send: askedForP256, next: new AwaitingHello(context, true, true) }
+    if (isP256 && !(hasP256(context) && handshakePatterns[pattern].isHybrid))
+      return failed('SESSION_SUITE', 'this handshake of P-256 is not supported')
     if (context.requireHybrid && !handshakePatterns[pattern].isHybrid)
       return failed('SESSION_HYBRID_REQUIRED')
     const noise = new HandshakeState({
-      protocolName: handshakePatterns[pattern].protocol,
+      protocolName: protocolOf(pattern, isP256),
       initiator: false,
       prologue: prologue(pattern, context.channelBinding ?? noCertificates),
-      s: context.keys.staticKey,
+      s: ownStaticKey(context, isP256),
       random: context.random,
     })
     const judged = this.#judge(noise, bytes.subarray(1), nowMs)
@@ -215,15 +256,18 @@ export class AwaitingHello {
     const accept = acceptOf(agreement, {
       challenge,
       timestampMs: Math.floor(nowMs),
-      record: context.record.encoded,
+      record: encodeRecordField(context, noise),
       certificates: context.certificates ?? noCertificates,
     })
-    const send = noise.writeMessage(encodeAccept(accept))
+    const proofs = hello.compressions.includes(proofOffer) ? context.proofs : undefined
+    const binding = proofs && (proofs.own?.encoded ?? noCertificates)
+    const send = noise.writeMessage(encodeAccept({ ...accept, binding }))
     const next = new AwaitingFinish(context, noise, {
       pattern,
       agreement,
       challenge,
       epochMs: hello.timestampMs,
+      proofs,
     })
     return { kind: 'continue', send, next }
   }
@@ -237,6 +281,8 @@ export class AwaitingHello {
 }
 
 interface ResponderProgress {
+  /** Set if both sides take part in post-quantum authentication. */
+  readonly proofs?: { readonly own: OwnBinding | undefined } | undefined
   readonly pattern: HandshakePattern
   readonly agreement: Agreement
   readonly challenge: Uint8Array
@@ -256,13 +302,19 @@ export class AwaitingFinish {
   }
 
   receive(bytes: Uint8Array, nowMs: number): HandshakeStep<never> {
-    const opened = openMessage(this.#noise, bytes)
+    const { proofs } = this.#progress
+    const acceptHash = this.#noise.handshakeHash.slice()
+    const sealed = proofs?.own?.openFinish(bytes, acceptHash)
+    if (proofs?.own && !sealed) return failed('SESSION_POST_QUANTUM_PROOF', 'finish_not_sealed')
+    const opened = openMessage(this.#noise, sealed?.bytes ?? bytes)
     if (!(opened instanceof Uint8Array)) return opened
     const decoded = decodeFinish(opened)
     if (!decoded.ok) return failed('SESSION_HANDSHAKE_MALFORMED', decoded.fault)
-    const { answer, record, token, certificates } = decoded.value
+    const { answer, record, token, certificates, binding } = decoded.value
+    if (binding && !proofs) return failed('SESSION_HANDSHAKE_MALFORMED', 'payload_malformed')
+    const shown = binding ?? noCertificates
     if (!equalConstantTime(answer, this.#progress.challenge)) return failed('SESSION_CHALLENGE')
-    const peer = checkPeer(this.#context, record, this.#noise.remoteStatic, nowMs)
+    const peer = checkPeer(this.#context, record, this.#noise, nowMs)
     if (typeof peer === 'string') return failed(peer)
     const credentials = decodeCredentials(certificates)
     if (!credentials.ok) return failed('SESSION_HANDSHAKE_MALFORMED', credentials.fault)
@@ -274,6 +326,7 @@ export class AwaitingFinish {
       peer,
       credentials: credentials.value,
       token: presented,
+      unproved: unprovedOf({ shown, own: proofs?.own, acceptHash, secret: sealed?.secret }),
       epochMs,
     }
     return { kind: 'established', established: outcomeOf(this.#noise, this.#context, outcome) }
@@ -284,9 +337,9 @@ export class AwaitingFinish {
   }
 }
 
-function choosePattern(context: InitiatorContext): HandshakePattern {
-  if (context.staticKey !== undefined) return context.hybrid === false ? 'XK' : 'XKhfs'
-  return context.hybrid === false ? 'XX' : 'XXhfs'
+function choosePattern(isKeyKnown: boolean, isHybrid: boolean): HandshakePattern {
+  if (isKeyKnown) return isHybrid ? 'XKhfs' : 'XK'
+  return isHybrid ? 'XXhfs' : 'XX'
 }
 
 /**
@@ -295,15 +348,15 @@ function choosePattern(context: InitiatorContext): HandshakePattern {
  */
 function checkPeer(
   context: HandshakeContext,
-  encoded: Uint8Array,
-  provenStaticKey: Uint8Array | undefined,
+  field: Uint8Array,
+  noise: HandshakeState,
   nowMs: number,
 ): PeerRecord | SessionErrorCode {
+  const { encoded, proof } = decodeRecordField(field, noise)
   const decoded = decodePeerRecord(encoded)
   if (!decoded.ok) return 'SESSION_PEER_RECORD'
   const record = decoded.value
   if (record.agent === context.keys.agent) return 'SESSION_REFLECTED'
-  if (provenStaticKey === undefined || !equalConstantTime(record.staticKey, provenStaticKey))
-    return 'SESSION_STATIC_KEY'
+  if (!isKeyOfRecord(context, noise, record, proof)) return 'SESSION_STATIC_KEY'
   return isRecordValid(record, context, nowMs) ? record : 'SESSION_PEER_RECORD_EXPIRED'
 }

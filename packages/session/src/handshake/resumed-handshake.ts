@@ -18,6 +18,7 @@ import { concatBytes, ok } from '@myelin/base'
 import { equalConstantTime, HandshakeState, wipe } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import { handshakePatterns, offerOf } from '../negotiation.ts'
+import { firstByte, needsP256, protocolOf, readFirstByte } from './curves.ts'
 import { decodeEarlyHello, type EarlyData, encodeEarlyHello } from './early-data.ts'
 import {
   decodeAccept,
@@ -46,7 +47,7 @@ import { confirmationOf, ticketIdBytes } from './resumption-secret.ts'
 import type { Ticket } from './resumptions.ts'
 
 const pattern = 'NNpsk0'
-const { number, protocol } = handshakePatterns[pattern]
+const { number } = handshakePatterns[pattern]
 /** Takes the place of that number if the hello comes with early data. */
 const earlyNumber = 6
 
@@ -58,7 +59,7 @@ export const declined: Uint8Array = Uint8Array.of(0)
 
 /** Whether a first message asks for this handshake. */
 export function asksToResume(bytes: Uint8Array): boolean {
-  return bytes[0] === number || bytes[0] === earlyNumber
+  return [number, earlyNumber].includes(readFirstByte(bytes).number)
 }
 
 /**
@@ -101,7 +102,8 @@ export function beginResumption<Next>(
   const message = noise.writeMessage(isEarly ? encodeEarlyHello(encoded, early) : encoded)
   // Noise has mixed in the secret, and no later token needs it.
   wipe(ticket.secret)
-  const send = concatBytes(Uint8Array.of(isEarly ? earlyNumber : number), ticket.id, message)
+  const first = firstByte(isEarly ? earlyNumber : number, needsP256(context, ticket.peer.staticKey))
+  const send = concatBytes(first, ticket.id, message)
   return { send, next: new AwaitingResumption(context, noise, ticket, { hello, early }, full) }
 }
 
@@ -141,13 +143,13 @@ export class AwaitingResumption<Next> {
       return { kind: 'continue', ...this.#full(nowMs) }
     }
     const context = this.#context
-    const { peer, credentials } = this.#ticket
+    const { peer, credentials, postQuantumKey } = this.#ticket
     const opened = openMessage(this.#noise, bytes)
     if (!(opened instanceof Uint8Array)) return opened
     const decoded = decodeAccept(opened)
     if (!decoded.ok) return failed('SESSION_HANDSHAKE_MALFORMED', decoded.fault)
     const accept = decoded.value
-    if (accept.record.length > 0 || accept.certificates.length > 0)
+    if (accept.record.length > 0 || accept.certificates.length > 0 || accept.binding)
       return failed('SESSION_HANDSHAKE_MALFORMED', 'a record, which the ticket stands for')
     const agreement = judgeAccept(context, accept, nowMs)
     if ('kind' in agreement) return agreement
@@ -155,7 +157,12 @@ export class AwaitingResumption<Next> {
     const { hello, early } = this.#sent
     const epochMs = hello.timestampMs
     const outcome = { pattern, agreement, peer, credentials, token: undefined, epochMs } as const
-    const established = outcomeOf(this.#noise, context, { ...outcome, early }, this.#ticket)
+    const established = outcomeOf(
+      this.#noise,
+      context,
+      { ...outcome, early, postQuantumKey },
+      this.#ticket,
+    )
     if (early !== undefined) return { kind: 'established', established }
     const { secrets, transcript } = established
     const send = confirmationOf(secrets.exporter, transcript, accept.challenge)
@@ -184,7 +191,9 @@ export function answerResumption<Next>(
   const ticket = resumptions?.find(bytes.subarray(1, messageAt), shownBy(context))
   if (resumptions === undefined || ticket === undefined || !isUsable(ticket, context, nowMs))
     return decline()
-  const isEarly = bytes[0] === earlyNumber
+  const first = readFirstByte(bytes)
+  if (first.isP256 !== needsP256(context, ticket.peer.staticKey)) return decline()
+  const isEarly = first.number === earlyNumber
   if (isEarly && ticket.takesEarlyData !== true) return decline()
   const noise = noiseFor(context, ticket, { initiator: false, isEarly })
   const opened = openMessage(noise, bytes.subarray(messageAt))
@@ -220,6 +229,7 @@ export function answerResumption<Next>(
     token: undefined,
     epochMs: hello.timestampMs,
     early: parts.value.early,
+    postQuantumKey: ticket.postQuantumKey,
   } as const
   const established = outcomeOf(noise, context, outcome, ticket)
   if (isEarly) return { kind: 'established', send, established }
@@ -267,7 +277,7 @@ function noiseFor(
 ): HandshakeState {
   const { channelBinding = noCertificates, random } = context
   return new HandshakeState({
-    protocolName: protocol,
+    protocolName: protocolOf(pattern, needsP256(context, ticket.peer.staticKey)),
     initiator,
     prologue: prologue(
       pattern,

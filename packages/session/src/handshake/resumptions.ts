@@ -29,6 +29,8 @@ export interface Ticket extends Resumption {
    * The certificates from the full handshake. Whether they are still valid is checked each time.
    */
   readonly credentials?: Credentials | undefined
+  /** The fingerprint of the ML-DSA key that the peer has proved, if any. */
+  readonly postQuantumKey?: string | undefined
   readonly expiresMs: number
 }
 
@@ -66,13 +68,16 @@ export class Resumptions {
    * direction.
    */
   keep(
-    { peer, credentials }: Pick<Ticket, 'peer' | 'credentials'>,
+    { peer, credentials, postQuantumKey }: Pick<Ticket, 'peer' | 'credentials' | 'postQuantumKey'>,
     resumption: Resumption,
     isInitiator: boolean,
   ): void {
     const nowMs = this.#clock.monotonicMs()
     const expiresMs = resumption.expiresMs ?? nowMs + this.#lifetimeMs
-    const ticket = concealFields({ ...resumption, peer, credentials, expiresMs }, 'secret')
+    const ticket = concealFields(
+      { ...resumption, peer, credentials, postQuantumKey, expiresMs },
+      'secret',
+    )
     const tickets = isInitiator ? this.#dialled : this.#accepted
     this.#drop(tickets, tickets.get(peer.agent))
     for (const kept of tickets.values()) {

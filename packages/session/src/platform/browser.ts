@@ -10,6 +10,6 @@ class Absent {
   }
 }
 
-export { Absent as Lanes, Absent as Mover, Absent as RoamingStream }
+export { Absent as beginProof, Absent as Lanes, Absent as Mover, Absent as RoamingStream }
 
 export function noteReceived(_bytes: number): void {}

@@ -11,8 +11,9 @@
 import { pooledBytes } from '@myelin/base'
 import { type Aead, aead, forgetAeadKeys, sealApart, wipe } from '@myelin/crypto'
 import { packetFlags, packetHeaderBytes, writePacketHeader } from '@myelin/wire'
+import { SessionError } from '../errors.ts'
 import { recordBytesMax } from '../limits.ts'
-import { type PlainSuite, type SuiteName, suiteCiphers } from '../negotiation.ts'
+import { needsScheme, type RecordScheme, type SuiteName, suiteCiphers } from '../negotiation.ts'
 import { KeySlots } from './key-slots.ts'
 import { plainRecords } from './plain-records.ts'
 import {
@@ -46,9 +47,12 @@ export const directionSlots: KeySlots = new KeySlots(ivAt + ivBytes)
 /** The nonce of the current record of any session. Encryption is synchronous, so one is enough. */
 const nonce = new Uint8Array(ivBytes)
 
-type RecordCipher = Aead | Aead<'none'>
+type RecordCipher = Aead<string>
+/** A suite, or its scheme if it has one. */
+export type RecordSuite = SuiteName | RecordScheme
 
 class DirectionKeys {
+  readonly scheme: RecordScheme | undefined
   readonly #long: RecordCipher
   readonly #short: RecordCipher
   readonly #slotNumber = directionSlots.take()
@@ -60,10 +64,11 @@ class DirectionKeys {
   #hasKey = false
   #isWiped = false
 
-  constructor(suite: SuiteName, secret: Uint8Array, counter: number) {
-    const [short, long] = suite === 'none' ? [suite, suite] : suiteCiphers[suite]
-    this.#long = cipherOf(long)
-    this.#short = cipherOf(short)
+  constructor(suite: RecordSuite, secret: Uint8Array, counter: number) {
+    const [short, long] = ciphersOf(suite)
+    this.scheme = typeof suite === 'string' ? undefined : suite
+    this.#long = long
+    this.#short = short
     this.#counter = counter
     this.#slot = directionSlots.at(this.#slotNumber)
     this.#key = this.#slot.subarray(keyAt, shortKeyAt)
@@ -90,7 +95,7 @@ class DirectionKeys {
   }
 
   update(): void {
-    const next = nextSecret(this.#slot.subarray(0, secretBytes))
+    const next = nextSecret(this.#slot.subarray(0, secretBytes), this.scheme?.expand)
     forgetAeadKeys()
     this.#slot.fill(0)
     this.#fill(next)
@@ -126,12 +131,12 @@ class DirectionKeys {
     this.#hasKey = false
     if (this.#shortKey === this.#key) this.#makeKey()
     else this.#put(shortRecordKey(secret), shortKeyAt)
-    this.#put(recordIv(secret), ivAt)
+    this.#put(recordIv(secret, this.scheme?.expand), ivAt)
     wipe(secret)
   }
 
   #makeKey(): void {
-    this.#put(recordKey(this.#slot.subarray(0, secretBytes)), keyAt)
+    this.#put(recordKey(this.#slot.subarray(0, secretBytes), this.scheme?.expand), keyAt)
     this.#hasKey = true
   }
 
@@ -141,15 +146,24 @@ class DirectionKeys {
   }
 }
 
-function cipherOf(name: PlainSuite | 'none'): RecordCipher {
-  return name === 'none' ? plainRecords : aead(name)
+/** Returns the ciphers for short records and for long ones. They are one object if they are the same. */
+function ciphersOf(suite: RecordSuite): readonly [RecordCipher, RecordCipher] {
+  if (typeof suite !== 'string') return [suite.cipher, suite.cipher]
+  if (suite === 'none') return [plainRecords, plainRecords]
+  if (needsScheme(suite)) {
+    const message = `the suite ${suite} needs its scheme; pass agreement.scheme`
+    throw new SessionError('SESSION_OPTION', message, { kind: 'usage' })
+  }
+  const [short, long] = suiteCiphers[suite]
+  const cipher = aead(long)
+  return [short === long ? cipher : aead(short), cipher]
 }
 
 export class RecordSealer implements Disposable {
   readonly #keys: DirectionKeys
 
   /** Takes ownership of `secret`, with which `records` were encrypted already. */
-  constructor(suite: SuiteName, secret: Uint8Array, records = 0) {
+  constructor(suite: RecordSuite, secret: Uint8Array, records = 0) {
     this.#keys = new DirectionKeys(suite, secret, records)
   }
 
@@ -178,13 +192,17 @@ export class RecordSealer implements Disposable {
    * for which `seal` would allocate and copy as much as the cipher has just written.
    */
   sealParts(plaintext: Uint8Array, isCompressed: boolean): readonly Uint8Array[] {
+    if (this.#keys.scheme?.suite === 'own') return [this.seal(plaintext, isCompressed)]
     const header = new Uint8Array(packetHeaderBytes)
     writePacketHeader(header, 0, flagsOf(isCompressed), plaintext.length + tagBytes)
     const keys = this.#keys
     const { length } = plaintext
     const cipher = keys.aead(length)
     if (cipher.name === 'none') return [header, plaintext.slice(), new Uint8Array(tagBytes)]
-    return [header, ...sealApart(cipher, keys.key(length), keys.advance(), plaintext, header)]
+    return [
+      header,
+      ...sealApart(cipher as Aead, keys.key(length), keys.advance(), plaintext, header),
+    ]
   }
 
   /** Moves to the next key and wipes the old one. */
@@ -213,7 +231,7 @@ export class RecordOpener implements Disposable {
   readonly #keys: DirectionKeys
 
   /** Takes ownership of `secret`, with which `records` were encrypted already. */
-  constructor(suite: SuiteName, secret: Uint8Array, records = 0) {
+  constructor(suite: RecordSuite, secret: Uint8Array, records = 0) {
     this.#keys = new DirectionKeys(suite, secret, records)
   }
 

@@ -6,11 +6,16 @@
 //   short key  = HKDF-Expand(secret_n, "myelin short key"), where short records have a cipher of their own
 //
 // So a leaked key does not decrypt anything that was encrypted before it, and nothing that was
-// agreed can be exchanged.
+// agreed can be exchanged. A suite with a scheme puts its own function in the place of HKDF-Expand.
 
 import { concatBytes, utf8Encode } from '@myelin/base'
 import { type CipherState, hkdfExpand, secretArray, wipe } from '@myelin/crypto'
-import { type Agreement, compressionNumbers, suiteNumberOf } from '../negotiation.ts'
+import {
+  type Agreement,
+  compressionNumbers,
+  type RecordScheme,
+  suiteNumberOf,
+} from '../negotiation.ts'
 import { mixExporter } from './exporter.ts'
 
 export interface TrafficSecrets {
@@ -30,6 +35,9 @@ const keyLabel = utf8Encode('myelin key')
 const shortKeyLabel = utf8Encode('myelin short key')
 const ivLabel = utf8Encode('myelin iv')
 
+const hkdf: RecordScheme['expand'] = (secret, label, bytes) =>
+  hkdfExpand('sha256', secret, label, bytes)
+
 /** Derives the first secrets of both directions, and wipes the split's own keys. */
 export function trafficSecrets(
   split: { readonly send: CipherState; readonly receive: CipherState },
@@ -44,7 +52,7 @@ export function trafficSecrets(
   const exporter = secretArray(secretBytes)
   const derive = (cipher: CipherState) => {
     const key = cipher.exportKey()
-    const secret = hkdfExpand('sha256', key, info, secretBytes)
+    const secret = (agreement.scheme?.expand ?? hkdf)(key, info, secretBytes)
     mixExporter(exporter, key)
     wipe(key)
     cipher[Symbol.dispose]()
@@ -53,12 +61,12 @@ export function trafficSecrets(
   return { send: derive(split.send), receive: derive(split.receive), exporter }
 }
 
-export function nextSecret(secret: Uint8Array): Uint8Array {
-  return hkdfExpand('sha256', secret, updateLabel, secretBytes)
+export function nextSecret(secret: Uint8Array, expand = hkdf): Uint8Array {
+  return expand(secret, updateLabel, secretBytes)
 }
 
-export function recordKey(secret: Uint8Array): Uint8Array {
-  return hkdfExpand('sha256', secret, keyLabel, keyBytes)
+export function recordKey(secret: Uint8Array, expand = hkdf): Uint8Array {
+  return expand(secret, keyLabel, keyBytes)
 }
 
 /** Returns the key for short records in a suite with two ciphers. */
@@ -66,8 +74,8 @@ export function shortRecordKey(secret: Uint8Array): Uint8Array {
   return hkdfExpand('sha256', secret, shortKeyLabel, keyBytes)
 }
 
-export function recordIv(secret: Uint8Array): Uint8Array {
-  return hkdfExpand('sha256', secret, ivLabel, ivBytes)
+export function recordIv(secret: Uint8Array, expand = hkdf): Uint8Array {
+  return expand(secret, ivLabel, ivBytes)
 }
 
 /**

@@ -6,9 +6,8 @@
 
 import type { ByteStream, StreamLanes } from '@myelin/transport'
 import { lanesMax } from '../limits.ts'
-import type { SuiteName } from '../negotiation.ts'
 import type { RecordBuffers } from '../records/record-buffers.ts'
-import { RecordOpener, RecordSealer } from '../records/record-cipher.ts'
+import { RecordOpener, RecordSealer, type RecordSuite } from '../records/record-cipher.ts'
 import { RecordWriter, type RecordWriterOptions } from '../records/record-writer.ts'
 import type { TrafficSecrets } from '../records/traffic-secrets.ts'
 import { Lane, type LaneCounts, type LaneHost, type LaneKeys, type LaneOwner } from './lane.ts'
@@ -36,7 +35,7 @@ export interface LaneSession extends LaneOwner {
 export interface LanesOptions {
   readonly transport: StreamLanes
   readonly session: LaneSession
-  readonly suite: SuiteName
+  readonly suite: RecordSuite
   /** The secrets of the session, which still belong to the caller. */
   readonly secrets: Pick<TrafficSecrets, 'send' | 'receive'>
   /** Whether the peer derives each lane from a root that lives as long as the session. */

@@ -1,7 +1,7 @@
 // The TLS options and the accepted algorithms: five cipher suites and two groups, of which the
 // post-quantum hybrid comes first. A peer that supports none of them is refused.
 
-import { constants, createPrivateKey, X509Certificate } from 'node:crypto'
+import { constants, createPrivateKey, getFips, X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls'
 import { optionError } from '../errors.ts'
 import type { HandshakeOptions } from '../handshake-gate.ts'
@@ -24,6 +24,13 @@ export type TlsSuite = (typeof tlsSuites)[number]
 
 /** The key exchange groups, the preferred one first. TLS 1.2 only has the second. */
 export const tlsGroups = ['X25519MLKEM768', 'X25519'] as const
+
+/** Returns the groups of this process. With a FIPS provider they have only NIST curves. */
+export function presentTlsGroups(): readonly string[] {
+  return getFips() === 1
+    ? ['SecP384r1MLKEM1024', 'SecP256r1MLKEM768', 'secp384r1', 'prime256v1']
+    : tlsGroups
+}
 
 const certificatePattern = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g
 
@@ -176,7 +183,7 @@ function contextOf(
     ciphers: suites.join(':'),
     // "/" separates ranks: a peer that supports the first group gets it, even if it has guessed the
     // second and has to try again.
-    ecdhCurve: tlsGroups.join('/'),
+    ecdhCurve: presentTlsGroups().join('/'),
     minVersion: `TLSv${versionMin}`,
     honorCipherOrder: true,
     // Renegotiation only helps attackers (RFC 7457 §2.10). TLS 1.3 does not have it.

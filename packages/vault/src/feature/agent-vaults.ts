@@ -1,13 +1,11 @@
 // The vaults of an agent. Their files are opened when there is one, or when one is first used.
 
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import { describeError, hexEncode, type Timer } from '@myelin/base'
 import { wipe } from '@myelin/crypto'
 import type { Received } from '@myelin/fabric'
 import type { FeatureDuties, FeatureHost, HealthLine, RemainingParts } from '@myelin/feature'
 import { NodeError } from '@myelin/feature'
-import { type AgentId, openHomeKey } from '@myelin/identity'
+import type { AgentId } from '@myelin/identity'
 import type { ProvenEntry } from '../receipts/proof.ts'
 import { verifyProof } from '../receipts/proof.ts'
 import type { VaultLack } from '../replica/lacks.ts'
@@ -22,18 +20,12 @@ import {
 } from '../sync/question.ts'
 import type { VaultSuspect } from '../sync/suspects.ts'
 import type { Vault } from '../vault.ts'
-import {
-  invitationType,
-  keyName,
-  offersPrefix,
-  parcelType,
-  questionType,
-  vaultsFolder,
-} from './names.ts'
+import { invitationType, offersPrefix, parcelType, questionType } from './names.ts'
 import { VaultFiles } from './vault-file.ts'
 import { copyLines, failureLine } from './vault-health.ts'
 import { invalidName, isVaultId, type VaultFailure, vaultFault } from './vault-names.ts'
 import { VaultPeers } from './vault-peers.ts'
+import type { VaultPlace } from './vault-place.ts'
 import { removeFromVaults } from './vault-removal.ts'
 import { type Found, VaultShelf } from './vault-shelf.ts'
 
@@ -77,14 +69,9 @@ const dayMs = 86_400_000
 /** Values stay for so long after newer ones have replaced them, unless someone deletes them before. */
 const historyMs = 365 * dayMs
 
-export function openVaults(host: FeatureHost): Vaults {
-  const vaults = new Vaults(host)
-  void vaults.resume()
-  return vaults
-}
-
 export class Vaults implements FeatureDuties {
   readonly #parts: FeatureHost
+  readonly #place: VaultPlace
   readonly #peers: VaultPeers
   readonly #offered = new Set<() => void>()
   readonly #watching = new DisposableStack()
@@ -95,8 +82,9 @@ export class Vaults implements FeatureDuties {
   #cleaning: Timer | undefined
   #isClosed = false
 
-  constructor(parts: FeatureHost) {
+  constructor(parts: FeatureHost, place: VaultPlace) {
     this.#parts = parts
+    this.#place = place
     const { fabric: agent, guard, home, handle } = parts
     this.#peers = new VaultPeers(parts, home.trust)
     handle<Uint8Array>(questionType, ({ from, payload }) => this.#answer(from, payload))
@@ -291,11 +279,6 @@ export class Vaults implements FeatureDuties {
     if (this.#homeKey !== undefined) wipe(this.#homeKey)
   }
 
-  get #folder(): string | undefined {
-    const { path } = this.#parts.home
-    return path === undefined ? undefined : join(path, vaultsFolder)
-  }
-
   /** With what other processes have created or given up in the meantime. */
   async #current(): Promise<VaultShelf | undefined> {
     const shelf = await this.#loadIfAny()
@@ -305,10 +288,9 @@ export class Vaults implements FeatureDuties {
 
   /** Creates nothing in a home without vaults and offers. */
   async #loadIfAny(): Promise<VaultShelf | undefined> {
-    const folder = this.#folder
     const hasAny =
       this.#loading !== undefined ||
-      (folder !== undefined && existsSync(folder)) ||
+      this.#place.hasAny() ||
       (await this.#parts.home.store.list(offersPrefix)).length > 0
     return hasAny ? await this.#load() : undefined
   }
@@ -324,21 +306,15 @@ export class Vaults implements FeatureDuties {
 
   async #open(): Promise<VaultShelf> {
     if (this.#isClosed) throw vaultFault('the agent is closed')
-    const { fabric, home, random } = this.#parts
-    const { passphrase } = home
-    this.#homeKey ??= await openHomeKey({
-      store: home.store,
-      path: keyName,
-      passphrase,
-      random,
-    })
+    const { fabric, random } = this.#parts
+    this.#homeKey ??= await this.#place.openKey()
     const files = new VaultFiles(this.#homeKey, random)
     // After a failure, the shelf keeps the files that it has opened.
     this.#shelf ??= new VaultShelf({
       ...this.#parts,
       agent: fabric,
       files,
-      folder: this.#folder,
+      place: this.#place,
       peers: this.#peers,
     })
     await this.#shelf.load()

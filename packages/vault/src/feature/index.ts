@@ -56,7 +56,7 @@ export const vaults: Feature<Vaults, Record<never, never>, Shape> = {
   ],
   restore,
   attach: (_host, slot) => ({ members: { vault: forwardTo(slot, methods) } }),
-  open: async (host) => (await import('./agent-vaults.ts')).openVaults(host),
+  open: async (host) => (await import('./home-vaults.ts')).openHomeVaults(host),
   control: async () => (await import('./control.ts')).vaultControl,
   doorCalls: {
     'vault-list': 'whole',

@@ -9,11 +9,14 @@ import {
   utf8Decode,
   utf8Encode,
 } from '@myelin/base'
-import { xchacha20Poly1305 } from '@myelin/crypto'
+import { aes256Gcm, isFipsMode, xchacha20Poly1305 } from '@myelin/crypto'
 import { NodeError } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { DataKeys, dataKeyBytes } from '../batches/data-keys.ts'
 import type { VaultStore } from '../ports.ts'
+
+/** A home never changes its mode, so its files need no mark. */
+const keyCipher = () => (isFipsMode() ? aes256Gcm : xchacha20Poly1305)
 
 /** `invited`: an offer, as earlier versions have stored them. */
 export type VaultState = 'open' | 'invited'
@@ -65,16 +68,16 @@ export class VaultFiles {
   sealKeys(keys: DataKeys, vault: KeyOwner): Uint8Array {
     const writer = new ByteWriter()
     for (const [epoch, key] of keys.entries()) writer.u32(epoch).put(key)
-    const nonce = this.#random.fill(new Uint8Array(xchacha20Poly1305.nonceBytes))
-    const sealed = xchacha20Poly1305.seal(this.#homeKey, nonce, writer.finish(), sealedWith(vault))
+    const nonce = this.#random.fill(new Uint8Array(keyCipher().nonceBytes))
+    const sealed = keyCipher().seal(this.#homeKey, nonce, writer.finish(), sealedWith(vault))
     return concatBytes(nonce, sealed)
   }
 
   /** Throws `NODE_VAULT`. */
   openKeys(bytes: Uint8Array, vault: KeyOwner): DataKeys {
-    const { nonceBytes } = xchacha20Poly1305
+    const { nonceBytes } = keyCipher()
     const nonce = bytes.subarray(0, nonceBytes)
-    const plain = xchacha20Poly1305.open(
+    const plain = keyCipher().open(
       this.#homeKey,
       nonce,
       bytes.subarray(nonceBytes),

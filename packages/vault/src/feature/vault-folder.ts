@@ -12,20 +12,18 @@ import { MemoryVaultStore } from '../memory-store.ts'
 import type { VaultStore } from '../ports.ts'
 import { isVaultName } from '../sync/invitation.ts'
 import { restoredEnding } from './names.ts'
-import { VaultCopy, type VaultCopyParts } from './vault-copy.ts'
+import { VaultCopy } from './vault-copy.ts'
 import { VaultDatabase } from './vault-database.ts'
 import type { VaultFile } from './vault-file.ts'
 import { holdersOf, isVaultId, type VaultFailure, vaultFault } from './vault-names.ts'
+import type { VaultCopies, VaultCopiesParts } from './vault-place.ts'
 
-export interface VaultFolderParts extends VaultCopyParts {
+export interface VaultFolderParts extends VaultCopiesParts {
   /** Undefined keeps vaults in memory. */
   readonly folder: string | undefined
-  /** Takes an offer that an earlier version has stored as a database, which is deleted then. */
-  takeOffer(file: VaultFile): Promise<void>
 }
 
-/** Call the methods that return a promise one after the other. */
-export class VaultFolder {
+export class VaultFolder implements VaultCopies {
   readonly #parts: VaultFolderParts
   /** By id. */
   readonly copies = new Map<string, VaultCopy>()

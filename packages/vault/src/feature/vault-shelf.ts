@@ -11,7 +11,6 @@ import { isVaultName, type VaultInvitation } from '../sync/invitation.ts'
 import { vaultOfParcel } from '../sync/parcel.ts'
 import type { VaultCopy, VaultCopyParts } from './vault-copy.ts'
 import type { VaultFile } from './vault-file.ts'
-import { VaultFolder } from './vault-folder.ts'
 import {
   ambiguousVault,
   holdersOf,
@@ -27,10 +26,10 @@ import {
 } from './vault-names.ts'
 import { type Offer, VaultOffers } from './vault-offers.ts'
 import type { VaultPeers } from './vault-peers.ts'
+import type { VaultCopies, VaultPlace } from './vault-place.ts'
 
 export interface VaultShelfParts extends VaultCopyParts {
-  /** Undefined keeps vaults in memory. */
-  readonly folder: string | undefined
+  readonly place: VaultPlace
   readonly peers: VaultPeers
 }
 
@@ -43,7 +42,7 @@ export interface Found {
 
 export class VaultShelf {
   readonly #parts: VaultShelfParts
-  readonly #folder: VaultFolder
+  readonly #folder: VaultCopies
   readonly #offers: VaultOffers
   #last: Promise<unknown> = Promise.resolve()
   #isClosed = false
@@ -51,7 +50,7 @@ export class VaultShelf {
   constructor(parts: VaultShelfParts) {
     this.#parts = parts
     this.#offers = new VaultOffers({ ...parts, store: parts.home.store })
-    this.#folder = new VaultFolder({ ...parts, takeOffer: (file) => this.#takeOldOffer(file) })
+    this.#folder = parts.place.copies({ ...parts, takeOffer: (file) => this.#takeOldOffer(file) })
   }
 
   /** By id. */

@@ -4,7 +4,7 @@
 // number can represent it exactly, and otherwise a bigint. A float with an integer value is a
 // CborFloat.
 
-import { ByteWriter, compareBytes, err, hexEncode, ok, type Result } from '@myelin/base'
+import { ByteWriter, compareBytes, err, hexDecode, hexEncode, ok, type Result } from '@myelin/base'
 import { WireError } from '../errors.ts'
 import { cborDepthMax, cborItemsMax } from '../limits.ts'
 import { type CborFault, CborReader, indefinite, majorTypes } from './cbor-reader.ts'
@@ -241,10 +241,7 @@ function writeInteger(writer: ByteWriter, value: bigint): void {
   }
   writeHead(writer, majorTypes.tag, value < 0n ? bignumTags.negative : bignumTags.positive)
   const hex = magnitude.toString(16)
-  writeByteString(
-    writer,
-    new Uint8Array(Buffer.from(hex.length % 2 === 0 ? hex : `0${hex}`, 'hex')),
-  )
+  writeByteString(writer, hexDecode(hex.length % 2 === 0 ? hex : `0${hex}`) as Uint8Array)
 }
 
 /** Writes the value in the shortest width that represents it exactly. */

@@ -1,9 +1,19 @@
-// myelin audit verify: checks a log, or the proof of one entry, against its signatures. It needs no network.
+// myelin audit verify: checks a log, or the proof of one entry, against its signatures.
+// Only --anchored uses the network.
 
 import { statSync } from 'node:fs'
 import { utf8Decode } from '@myelin/base'
-import { defineCommand, type Output, printable, readInputFile } from '@myelin/command'
+import {
+  defineCommand,
+  numberOption,
+  type Output,
+  printable,
+  readInputFile,
+  usageError,
+} from '@myelin/command'
 import type { LogCheck, LogDamage } from '@myelin/guard/audit'
+import type { AnchorCheck } from '@myelin/node/audit'
+import { anchorOptions, readAnchorOptions } from '../../audit-anchor-options.ts'
 import {
   isProofFile,
   logOptions,
@@ -26,6 +36,24 @@ export const auditVerify = defineCommand({
       repeats: true,
       describes: 'A signed checkpoint from another source: a witness, a proof or an older export.',
     },
+    anchored: { kind: 'flag', describes: 'Also compare the log with its anchors in Rekor.' },
+    ...anchorOptions,
+    'rekor-tiles': {
+      kind: 'text',
+      value: 'URL',
+      describes: 'Address of the tiles of Rekor (default: api/v2 below --rekor).',
+    },
+    'rekor-from': {
+      kind: 'text',
+      value: 'NUMBER',
+      describes: 'First entry of Rekor to search (default: the newest 100,000).',
+    },
+    'other-log': {
+      kind: 'text',
+      value: 'NAME',
+      repeats: true,
+      describes: 'Another anchored log of the key that you know of, as after a restore.',
+    },
     ...trustOptions,
     ...logOptions,
   },
@@ -43,7 +71,10 @@ export const auditVerify = defineCommand({
     const { path } = operands
     const isFile = path !== undefined && statSync(path, { throwIfNoEntry: false })?.isFile()
     const content = isFile ? readInputFile(path).subarray(0, proofBytesMax) : undefined
-    if (content !== undefined && isProofFile(content)) return verifyProof(content, options, output)
+    const isProof = content !== undefined && isProofFile(content)
+    if (options.anchored ? isProof : options.rekor !== undefined)
+      throw usageError('anchors are checked for a whole log, with both --anchored and --rekor')
+    if (isProof) return verifyProof(content, options, output)
     const { checkLog } = await import('@myelin/guard/audit')
     const log = path ?? options.log
     using source = await openLogSource({ options: { ...options, log }, environment })
@@ -54,7 +85,27 @@ export const auditVerify = defineCommand({
       checkpoints: given,
       progress: (read) => output.progress(`${read} of ${source.log.size} entries`),
     })
-    return report(output, check, { signedBy: policy.log.name, path: source.path })
+    const checked = { signedBy: policy.log.name, path: source.path }
+    if (!options.anchored) return report(output, check, checked)
+    const { checkAnchors } = await import('@myelin/node/audit')
+    const services = await readAnchorOptions(options)
+    const anchors = await checkAnchors(source.log, {
+      ...services,
+      rekor: { ...services.rekor, tilesUrl: options['rekor-tiles'] },
+      key: policy.log,
+      from: numberOption('rekor-from', options['rekor-from'], {
+        min: 0,
+        max: Number.MAX_SAFE_INTEGER,
+      }),
+      otherLogs: options['other-log'],
+    })
+    const unnamed = 'the log names its own signer, so it may be that of another key: give --key'
+    const cautions = [...anchors.cautions, ...(options.key === undefined ? [unnamed] : [])]
+    return report(
+      output,
+      { ...check, damage: check.damage ?? anchors.damage },
+      { ...checked, anchors: { ...anchors, cautions } },
+    )
   },
 })
 
@@ -79,10 +130,11 @@ const meanings: Readonly<Record<LogDamage['fault'], string>> = {
 interface Checked {
   readonly signedBy: string
   readonly path: string
+  readonly anchors?: AnchorCheck
 }
 
-function report(output: Output, check: LogCheck, { signedBy, path }: Checked): number {
-  const { size, checkpoint, unsigned, damage, refused } = check
+function report(output: Output, check: LogCheck, { signedBy, path, anchors }: Checked): number {
+  const { size, checkpoint, unsigned, damage, refused, absent } = check
   const isWhole = damage === undefined && checkpoint !== undefined
   const signed = checkpoint?.size ?? 0
   const document = {
@@ -94,6 +146,8 @@ function report(output: Output, check: LogCheck, { signedBy, path }: Checked): n
     unsigned,
     damage: damage ?? null,
     refused,
+    ...(absent && { absent }),
+    ...(anchors && { anchors }),
   }
   output.result(document, function* () {
     for (const fault of new Set(refused)) yield `ignored a checkpoint: ${fault}`
@@ -109,8 +163,23 @@ function report(output: Output, check: LogCheck, { signedBy, path }: Checked): n
         : `everything else matches the checkpoint over ${entries}`
     }
     if (isWhole && unsigned > 0) yield `${unsigned} newer entries are not signed yet`
+    if (anchors !== undefined) yield* anchorLines(anchors)
+    else if (absent)
+      yield `caution: the archive lacks ${absent} entries; only their hashes were checked`
   })
-  return isWhole ? 0 : 1
+  return isWhole && anchors?.isAnchored !== false ? 0 : 1
+}
+
+function* anchorLines({ isAnchored, largest, damage, unexplained, cautions }: AnchorCheck) {
+  for (const name of unexplained)
+    yield `NOT ANCHORED: the key has also anchored the log ${printable(name)}; if you know why, name it with --other-log`
+  if (largest === undefined) yield 'NOT ANCHORED: no anchor of this log was found in Rekor'
+  else if (damage !== undefined) yield 'NOT ANCHORED: the log does not match its anchors in Rekor'
+  else if (isAnchored) {
+    const time = largest.atMs === undefined ? '' : `, at ${new Date(largest.atMs).toISOString()}`
+    yield `anchored: up to size ${largest.size}, as entry ${largest.index} of Rekor${time}`
+  }
+  for (const caution of cautions) yield `caution: ${caution}`
 }
 
 async function verifyProof(

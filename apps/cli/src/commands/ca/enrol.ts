@@ -1,5 +1,6 @@
 // myelin ca enrol: fetches a certificate with a join token.
 
+import type { Attester } from '@myelin/attestation'
 import { defineCommand } from '@myelin/command'
 import {
   algorithmFrom,
@@ -33,7 +34,9 @@ export const caEnrol = defineCommand({
     const { systemClock, writeFileAtomic } = await import('@myelin/base/system')
     const { join } = await import('node:path')
     using key = MemoryKey.generate(algorithmFrom(options.algorithm, 'ecdsa-p256'))
-    const enrolled = await enrol({ token, key, clock: systemClock, signal })
+    const attester: Attester = async (demand) =>
+      (await import('@myelin/attestation')).machineAttester()(demand)
+    const enrolled = await enrol({ token, key, attester, clock: systemClock, signal })
     const roots = enrolled.roots.map((root) => encodePem('CERTIFICATE', root)).join('')
     await writeFileAtomic(join(folder, 'root.pem'), new TextEncoder().encode(roots), 0o644)
     const files = await writeIssued(enrolled, { folder, name, key })

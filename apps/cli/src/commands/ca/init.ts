@@ -1,9 +1,15 @@
 // myelin ca init: creates a certificate authority with its root.
 
 import { existsSync } from 'node:fs'
-import { writeFile } from 'node:fs/promises'
+import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { alignColumns, CliError, defineCommand, durationOption } from '@myelin/command'
+import {
+  agentOptions,
+  alignColumns,
+  CliError,
+  defineCommand,
+  durationOption,
+} from '@myelin/command'
 import {
   algorithmFrom,
   algorithmOption,
@@ -17,6 +23,7 @@ import {
   openAuthority,
 } from '../../authority/authority-home.ts'
 import { authorityKeyOptions } from '../../authority/authority-keys.ts'
+import { foundAuthority } from '../../authority/authority-members.ts'
 import { keyReaders } from '../../keys/key-readers.ts'
 
 const dayMs = 86_400_000
@@ -28,6 +35,7 @@ export const caInit = defineCommand({
   details: [
     'If MYELIN_PASSPHRASE is set, it encrypts the keys, and every later command needs it. The root certificate is written to root.pem in the same folder. Give that file to all who are to trust the authority.',
     'The root signs intermediate authorities, and these sign agents. The next step is "myelin ca intermediate". To keep the root offline, create it in a folder of its own and read "myelin ca intermediate --help".',
+    'With --members, no machine ever has a whole key. The agents of all members have to run, and their operators approve with "myelin ca approve". Revocation and renewal need no approval.',
   ],
   options: {
     name: {
@@ -56,6 +64,17 @@ export const caInit = defineCommand({
       value: 'TIME',
       describes: 'How long the root is valid (default 3650d).',
     },
+    members: {
+      kind: 'text',
+      value: 'NAMES',
+      describes: 'Share the keys between this agent and these, such as bob,cem.',
+    },
+    threshold: {
+      kind: 'text',
+      value: 'NUMBER',
+      describes: 'How many members sign together; at least 2.',
+    },
+    home: { ...agentOptions.home, describes: 'With --members: the folder of this agent.' },
     ...capabilityOption,
     ...algorithmOption,
     ...authorityKeyOptions,
@@ -65,11 +84,13 @@ export const caInit = defineCommand({
     'myelin ca init',
     'myelin ca init --organization Example --url http://ca.example.org:8080',
     'myelin ca init --ca ./root --algorithm ml-dsa-87',
+    'myelin ca init --members bob,cem --threshold 2',
     'myelin ca init --set keys.provider=pkcs11 --set keys.modulePath=/usr/lib/softhsm/libsofthsm2.so',
   ],
-  run: async ({ options, environment, output }) => {
+  run: async ({ options, environment, output, signal }) => {
+    const isShared = options.members !== undefined || options.threshold !== undefined
     const home = options.ca ?? authorityHomeByDefault
-    const algorithm = algorithmFrom(options.algorithm, 'ecdsa-p384')
+    const algorithm = algorithmFrom(options.algorithm, isShared ? 'ed25519' : 'ecdsa-p384')
     const { certificateProfiles, encodePem } = await import('@myelin/identity/x509')
     const { allCapabilities, capabilityText } = await import('@myelin/identity')
     const lifetimeMs =
@@ -80,7 +101,24 @@ export const caInit = defineCommand({
       const mend = `use it with "myelin ca show${authorityWords(options)}", or name another folder with --ca`
       throw new CliError('CLI_HOME', `there is a certificate authority in ${home} already; ${mend}`)
     }
-    const { url } = options
+    const { url, organization, name = 'Myelin Root' } = options
+    const settings = {
+      profile: 'root',
+      subject: { ...(organization && { organization }), commonName: name },
+      ...{ algorithm, lifetimeMs, capabilities },
+      policy: {},
+    } as const
+    await using undo = new AsyncDisposableStack()
+    if (isShared) {
+      const founder = { ...options, config: [] }
+      await foundAuthority(home, { options: founder, environment, settings, output, signal })
+      // A member may stop before the root exists, and a folder without one would block the next try.
+      for (const file of [
+        'members.json',
+        ...['', '-wal', '-shm'].map((end) => `register.sqlite${end}`),
+      ])
+        undo.defer(() => rm(join(home, file), { force: true }))
+    }
     await using opened = await openAuthority({
       options,
       environment,
@@ -91,13 +129,8 @@ export const caInit = defineCommand({
     })
     const { authority, isSealed, provider } = opened
     const { network } = authority
-    const { organization, name = 'Myelin Root' } = options
-    const root = await authority.createIssuer('root', {
-      profile: 'root',
-      subject: { ...(organization && { organization }), commonName: name },
-      ...{ algorithm, lifetimeMs, capabilities },
-      policy: {},
-    })
+    const root = await authority.createIssuer('root', settings)
+    undo.move()
     const file = join(home, 'root.pem')
     await writeFile(file, encodePem('CERTIFICATE', root.certificate.encoded))
     await writeFile(join(home, '.gitignore'), '*\n', { flag: 'wx' }).catch(() => {})

@@ -14,8 +14,14 @@ import {
   capabilityOption,
   capabilityWords,
 } from '../../authority/authority-arguments.ts'
-import { authorityOptions, authorityWords, openAuthority } from '../../authority/authority-home.ts'
+import {
+  authorityHomeByDefault,
+  authorityOptions,
+  authorityWords,
+  openAuthority,
+} from '../../authority/authority-home.ts'
 import { authorityKeyOptions } from '../../authority/authority-keys.ts'
+import { hasMembers } from '../../authority/authority-members.ts'
 import { leafLifetimeMsMax } from '../../authority/authority-subject.ts'
 
 const lifetimeMsMax = 30 * 365 * 86_400_000
@@ -73,9 +79,10 @@ export const caIntermediate = defineCommand({
     'myelin ca intermediate lab --host lab.example.org --can forward-propagation --can hebbian-learning',
     'myelin ca intermediate europe --request > europe.csr',
   ],
-  run: async ({ options, operands, environment, output }) => {
+  run: async ({ options, operands, environment, output, signal }) => {
     const { name } = operands
-    const algorithm = algorithmFrom(options.algorithm, 'ecdsa-p256')
+    const isShared = hasMembers(options.ca ?? authorityHomeByDefault)
+    const algorithm = algorithmFrom(options.algorithm, isShared ? 'ed25519' : 'ecdsa-p256')
     const { certificateProfiles, encodePem, nameText } = await import('@myelin/identity/x509')
     const { allCapabilities, capabilityText } = await import('@myelin/identity')
     const lifetimeMsMaxOfLeaves = durationOption(
@@ -102,14 +109,20 @@ export const caIntermediate = defineCommand({
     if (options.request) {
       const { url, network, set } = options
       const wishes = { url, network, set, mayCreate: true }
-      await using opened = await openAuthority({ options, environment, ...wishes })
+      await using opened = await openAuthority({ options, environment, output, signal, ...wishes })
       const capabilities = wanted ?? allCapabilities
       const request = await opened.authority.requestIssuer(name, { ...settings, capabilities })
       const text = encodePem('CERTIFICATE REQUEST', request)
       output.result({ request: text }, () => [text.trimEnd()])
       return 0
     }
-    await using opened = await openAuthority({ options, environment, set: options.set })
+    await using opened = await openAuthority({
+      options,
+      environment,
+      output,
+      signal,
+      set: options.set,
+    })
     const { authority } = opened
     const { parent = 'root' } = options
     // By default it has the organization of its parent and may grant what its parent may grant.

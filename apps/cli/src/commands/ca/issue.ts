@@ -41,7 +41,7 @@ export const caIssue = defineCommand({
     'myelin ca issue web --profile server --host www.example.org',
     'myelin ca issue lab-7 --profile spiffe --trust-domain example.org --can all',
   ],
-  run: async ({ options, operands, environment, output }) => {
+  run: async ({ options, operands, environment, output, signal }) => {
     const { name } = operands
     const profile = profileFrom(options.profile)
     const { MemoryKey, readAgentId, publicKeyOf } = await import('@myelin/identity')
@@ -54,15 +54,14 @@ export const caIssue = defineCommand({
     const algorithm = algorithmFrom(options.algorithm, 'ecdsa-p256')
     const folder = options.out ?? '.'
     using _ = claimFiles({ folder, name })
-    await using opened = await openAuthority({ options, environment })
+    await using opened = await openAuthority({ options, environment, output, signal })
     const { authority } = opened
     using key = agent === undefined ? MemoryKey.generate(algorithm) : undefined
-    const names = { profile, name, hosts: options.host, trustDomain: options['trust-domain'] }
     const issued = await authority.issue({
       issuer: options.issuer,
       profile,
       subject: { commonName: name },
-      altNames: await altNamesFor(authority, names),
+      altNames: await altNamesFor(authority, { ...options, profile, name }),
       publicKey: agent?.ok
         ? encodeSpki('ed25519', publicKeyOf(agent.value))
         : (key?.publicKey ?? new Uint8Array(0)),

@@ -21,11 +21,11 @@ export const caRenew = defineCommand({
     file: { describes: 'The certificate that "myelin ca issue" wrote, such as lab-7.pem.' },
   },
   examples: ['myelin ca renew lab-7.pem'],
-  run: async ({ options, operands, environment, output }) => {
+  run: async ({ options, operands, environment, output, signal }) => {
     const { file } = operands
     const serialNumber = await serialNumberFrom(file)
     const { MemoryKey } = await import('@myelin/identity')
-    await using opened = await openAuthority({ options, environment })
+    await using opened = await openAuthority({ options, environment, output, signal })
     using key = MemoryKey.generate(algorithmFrom(options.algorithm, 'ecdsa-p256'))
     const { publicKey } = key
     const issued = await opened.authority.renew(serialNumber, { publicKey })

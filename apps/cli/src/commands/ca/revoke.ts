@@ -15,6 +15,9 @@ const reasons = [
   'privilegeWithdrawn',
 ] as const
 
+const unpublished =
+  'a revocation is recorded, but peers do not know it until a list is signed: run "myelin ca crl" with its issuer'
+
 export const caRevoke = defineCommand({
   name: 'ca revoke',
   summary: 'Revoke a certificate, or distrust an issuer and all it signed.',
@@ -68,15 +71,28 @@ export const caRevoke = defineCommand({
       return 0
     }
     const held = authority.validCertificatesOf(word).map(({ serialNumber }) => serialNumber)
-    if (held.length === 0 && !/^[0-9a-f]{2,40}$/i.test(word) && !existsSync(word)) {
+    const isSerial = /^[0-9a-f]{8,40}$/i.test(word)
+    if (held.length === 0 && !isSerial && !existsSync(word)) {
       const fact = `there is no valid certificate for ${JSON.stringify(word.slice(0, 80))}, and no file of this name`
+      if (authority.warnings.some(({ kind }) => kind === 'list-behind'))
+        throw new CliError('CLI_INPUT', `${fact}; ${unpublished}`)
       throw new CliError('CLI_INPUT', `${fact}; list all certificates with "myelin ca show"`)
     }
     const serialNumbers = held.length > 0 ? held : [await serialNumberFrom(word)]
     const { hexEncode } = await import('@myelin/base')
     const revoked: { serialNumber: string; issuer: string; list: number }[] = []
-    for (const serialNumber of serialNumbers) {
-      const list = await authority.revoke(serialNumber, reason)
+    // All are recorded, even if no list can be signed now.
+    const lists = await Promise.allSettled(
+      serialNumbers.map((one) => authority.revoke(one, reason)),
+    )
+    for (const [at, serialNumber] of serialNumbers.entries()) {
+      const outcome = lists[at] as (typeof lists)[number]
+      if (outcome.status === 'rejected') {
+        if (serialNumbers.every((one) => authority.certificate(one)?.revokedMs !== undefined))
+          output.note(unpublished)
+        throw outcome.reason
+      }
+      const list = outcome.value
       if (!list.ok) throw await refused(list.fault)
       const { issuer, number } = list.value
       revoked.push({ serialNumber: hexEncode(serialNumber), issuer, list: number })

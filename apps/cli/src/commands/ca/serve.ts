@@ -2,6 +2,7 @@
 
 import { once } from 'node:events'
 import { alignColumns, defineCommand, usageError } from '@myelin/command'
+import { grantSourceOf } from '../../authority/authority-grants.ts'
 import { authorityOptions, openAuthority } from '../../authority/authority-home.ts'
 
 export const caServe = defineCommand({
@@ -34,6 +35,14 @@ export const caServe = defineCommand({
       repeats: true,
       describes: 'Host name or address of the HTTPS server (default localhost, 127.0.0.1).',
     },
+    grants: {
+      kind: 'text',
+      value: 'SOURCE',
+      describes: 'What decides capabilities from now on: evm:URL/ADDRESS, cluster:NAME or none.',
+    },
+    'chain-id': { kind: 'text', value: 'NUMBER', describes: 'The chain of that contract.' },
+    home: { kind: 'text', value: 'DIR', describes: 'Folder of a running member of that cluster.' },
+    credentials: { kind: 'flag', describes: 'Give members anonymous credentials, too.' },
     ...authorityOptions,
   },
   examples: [
@@ -44,19 +53,29 @@ export const caServe = defineCommand({
     const http = listenAddress('http', options.http ?? '127.0.0.1:8080')
     const https = listenAddress('https', options.https ?? '127.0.0.1:8443')
     const hosts = options.host.length > 0 ? options.host : ['localhost', '127.0.0.1']
-    const { AuthorityServer } = await import('@myelin/authority')
+    const grants = await grantSourceOf(options, environment)
+    const { AuthorityServer, useGrants } = await import('@myelin/authority')
     const { hostName } = await import('@myelin/identity/x509')
     const { createLogger, streamSink } = await import('@myelin/node')
     const format = output.isJson ? 'json' : 'pretty'
     const sink = streamSink(output.logStream, environment)
     const log = createLogger({ level: 'info', format, sink })
-    await using opened = await openAuthority({ options, environment, log, holdsAudit: true })
+    await using opened = await openAuthority({
+      options,
+      environment,
+      output,
+      signal,
+      log,
+      holdsAudit: true,
+    })
     const { authority, home, audit } = opened
+    if (options.grants !== undefined) await useGrants(authority, grants)
     await using server = await AuthorityServer.start({
       authority,
       http,
       https: { ...https, names: hosts.map(hostName) },
       metrics: options.metrics ? listenAddress('metrics', options.metrics) : undefined,
+      issuesCredentials: options.credentials,
     })
     const [httpPort = 0, httpsPort = 0] = server.ports
     const document = {

@@ -56,7 +56,9 @@ export const caShow = defineCommand({
       reason: entry.reason ?? null,
     }))
     const { warnings, url = null, network } = authority
-    output.result({ url, network, issuers, certificates, warnings }, function* () {
+    const grants = (await import('@myelin/authority')).grantSourceText(authority) ?? null
+    output.result({ url, network, issuers, certificates, warnings, grants }, function* () {
+      if (grants !== null) yield `capabilities are granted by ${printable(grants)}`
       const head = ['ISSUER', 'SUBJECT', 'KEY', 'MAY GRANT', 'ENDS', 'LIST', 'STATE']
       const rows = issuers.map((issuer, i) => [
         issuer.label,
@@ -99,6 +101,8 @@ const meaning = {
     'has no successor; to create one, run "myelin ca serve" where the key of its parent is',
   'issuer-too-short': 'is valid for less than six times as long as the certificates that it signs',
   'list-ending': 'needs a new revocation list; create it with "myelin ca crl" where its key is',
+  'list-behind':
+    'has a revocation that no list contains yet, so peers do not know it; run "myelin ca crl" for it',
   'certificate-ending': 'was not renewed',
 } as const
 

@@ -51,7 +51,7 @@ export const caSignCsr = defineCommand({
     'myelin ca sign-csr lab-7.csr --can forward-propagation',
     'myelin ca sign-csr europe.csr --profile intermediate > europe.pem',
   ],
-  run: async ({ options, operands, environment, output }) => {
+  run: async ({ options, operands, environment, output, signal }) => {
     const { decodeCertificateRequest, decodePem, encodePem, nameText, pemProblem } = await import(
       '@myelin/identity/x509'
     )
@@ -66,7 +66,7 @@ export const caSignCsr = defineCommand({
     if (!request.ok) throw await refused(request.fault)
     const subject = nameFieldsOf(request.value.subject)
     if (subject === undefined) throw await refused('name_malformed')
-    await using opened = await openAuthority({ options, environment })
+    await using opened = await openAuthority({ options, environment, output, signal })
     const { authority } = opened
     const capabilities = capabilitiesFrom(options.can)
     const sign = async (): Promise<readonly Uint8Array[]> => {
@@ -87,9 +87,8 @@ export const caSignCsr = defineCommand({
       }
       const profile = profileFrom(options.profile)
       const name = subject.commonName ?? ''
-      const names = { profile, name, hosts: options.host, trustDomain: options['trust-domain'] }
       const own = request.value.subjectAltNames ?? []
-      const added = await altNamesFor(authority, names)
+      const added = await altNamesFor(authority, { ...options, profile, name })
       const issued = await authority.issue({
         ...{ issuer: options.issuer, profile, subject },
         altNames: [...own, ...added.filter((name) => !own.some((one) => one.value === name.value))],

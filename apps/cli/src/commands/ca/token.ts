@@ -1,6 +1,7 @@
 // myelin ca token: creates a token with which one new agent fetches a certificate.
 
 import { defineCommand, durationOption, usageError } from '@myelin/command'
+import { attestationFrom, attestedOptions } from '../../authority/attested-options.ts'
 import { capabilitiesFrom, capabilityOption } from '../../authority/authority-arguments.ts'
 import { authorityOptions, openAuthority, refused } from '../../authority/authority-home.ts'
 import {
@@ -31,28 +32,30 @@ export const caToken = defineCommand({
     },
     ...leafOptions,
     ...capabilityOption,
+    ...attestedOptions,
     ...authorityOptions,
   },
   operands: { name: { describes: 'Name of the agent in the certificate, such as lab-7.' } },
   examples: ['myelin ca token lab-7 --at https://127.0.0.1:8443 --can forward-propagation'],
-  run: async ({ options, operands, environment, output }) => {
+  run: async ({ options, operands, environment, output, signal }) => {
     const { name } = operands
     const { at } = options
     if (at === undefined || !/^https:\/\/[^\s/?#@]+$/.test(at))
       throw usageError('the address of the authority is missing; add --at https://HOST:PORT')
     const profile = profileFrom(options.profile)
-    await using opened = await openAuthority({ options, environment })
+    const attested = await attestationFrom(options)
+    await using opened = await openAuthority({ options, environment, output, signal })
     const { authority } = opened
-    const names = { profile, name, hosts: options.host, trustDomain: options['trust-domain'] }
     const token = await authority.tokens.create({
       grant: {
         ...{ issuer: options.issuer, profile },
         subject: { commonName: name },
-        altNames: await altNamesFor(authority, names),
+        altNames: await altNamesFor(authority, { ...options, profile, name }),
         capabilities: profile === 'server' ? undefined : (capabilitiesFrom(options.can) ?? 0),
         lifetimeMs: durationOption('lifetime', options.lifetime, leafLifetimeMsMax),
       },
       url: at,
+      attested,
       lifetimeMs: durationOption('good-for', options['good-for'], goodForMsMax),
     })
     if (!token.ok) throw await refused(token.fault)

@@ -1,6 +1,6 @@
 // myelin trust add: trusts an agent, by its id.
 
-import { agentOptions, defineCommand, printable } from '@myelin/command'
+import { agentOptions, defineCommand, printable, usageError } from '@myelin/command'
 import { openAgentControl } from '../../agent/agent-control.ts'
 import { loadAgentSettings } from '../../agent/agent-home.ts'
 
@@ -26,6 +26,11 @@ export const trustAdd = defineCommand({
       describes:
         'Role, which says what it may do: member (default), worker, coordinator or observer.',
     },
+    'post-quantum-key': {
+      kind: 'text',
+      value: 'FINGERPRINT',
+      describes: 'Post-quantum key that it has to prove, or "none" to forget the pinned one.',
+    },
     ...agentOptions,
   },
   operands: { agent: { describes: 'Agent id (12D3KooW…), or an address that ends in it.' } },
@@ -36,14 +41,25 @@ export const trustAdd = defineCommand({
   run: async ({ operands, options, environment, output, signal }) => {
     const settings = await loadAgentSettings({ options, environment })
     await using control = await openAgentControl(settings)
+    const postQuantumKey = options['post-quantum-key']
     const params = {
+      ...(postQuantumKey !== undefined && { postQuantumKey }),
       agent: operands.agent,
       ...(options.name !== undefined && { name: options.name }),
       ...(options.role.length > 0 && { roles: [...options.role] }),
     }
-    const { agent, name, roles, source } = await control.call('trust-add', params, signal)
-    output.result({ agent, name, roles, source }, () => [
+    const { agent, name, roles, source, postQuantum } = await control.call(
+      'trust-add',
+      params,
+      signal,
+    )
+    if (postQuantumKey !== undefined && postQuantumKey !== 'none' && postQuantum === undefined)
+      throw usageError(
+        'the running agent is too old to pin the key; restart it, and run this again',
+      )
+    output.result({ agent, name, roles, source, postQuantum }, () => [
       `${name === undefined ? '' : `${printable(name)} `}${agent} is trusted as ${roles.join(', ')}`,
+      ...(postQuantum ? [`it has to prove the post-quantum key ${postQuantum.key}`] : []),
     ])
     return 0
   },

@@ -12,13 +12,15 @@ export const trustList = defineCommand({
   run: async ({ options, environment, output, signal }) => {
     const settings = await loadAgentSettings({ options, environment })
     await using control = await openAgentControl(settings)
-    const { entries } = await control.call('trust-list', {}, signal)
+    const { entries, otherPins } = await control.call('trust-list', {}, signal)
     const trusted = entries.map(({ addedMs, ...entry }) => ({
       ...entry,
       name: entry.name ?? entry.ownName,
       added: new Date(addedMs).toISOString(),
     }))
-    output.result({ trusted }, function* () {
+    output.result({ trusted, otherPins }, function* () {
+      for (const { agent, key, source } of otherPins ?? [])
+        yield `${agent}: post-quantum key ${key} (${source})`
       if (trusted.length === 0) {
         yield 'no agent is trusted; trust one with "myelin trust add AGENT", or invite one with "myelin invite"'
         return
@@ -31,6 +33,8 @@ export const trustList = defineCommand({
         added,
       ])
       yield* output.table([['AGENT', 'NAME', 'ROLES', 'BY', 'SINCE'], ...rows], { spare: ['BY'] })
+      for (const { agent, name, postQuantum: pin } of trusted)
+        if (pin) yield `${printable(name ?? agent)}: post-quantum key ${pin.key} (${pin.source})`
     })
     return 0
   },

@@ -4,7 +4,7 @@
 // Two names are equal if their keys are (§7.1). Case, repeated white space and the string type make
 // no difference. Values that are not text are compared byte by byte.
 
-import { hexEncode } from '@myelin/base'
+import { hexEncode, latin1Decode } from '@myelin/base'
 import { DerReader, derTags } from '../../der/der-reader.ts'
 import { attributeOids } from '../../der/oids.ts'
 
@@ -131,7 +131,6 @@ const utf16 = new TextDecoder('utf-16be', { fatal: true, ignoreBOM: true })
 
 export function readText(reader: DerReader, type: number = reader.tag): string | undefined {
   const contents = reader.contents(type)
-  const { buffer, byteOffset, length } = contents
   try {
     switch (type) {
       case derTags.utf8String:
@@ -140,7 +139,7 @@ export function readText(reader: DerReader, type: number = reader.tag): string |
       case derTags.ia5String:
       case derTags.visibleString:
       case derTags.teletexString:
-        return Buffer.from(buffer, byteOffset, length).toString('latin1')
+        return latin1Decode(contents)
       case derTags.bmpString:
         return utf16.decode(contents)
       default:

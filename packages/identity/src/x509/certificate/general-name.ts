@@ -1,6 +1,7 @@
 // GeneralName (RFC 5280 §4.2.1.6): the names in subject alternative names, name constraints and
 // distribution points.
 
+import { latin1Decode } from '@myelin/base'
 import { type DerReader, derTags, explicitTag, implicitTag } from '../../der/der-reader.ts'
 import { type DistinguishedName, readName } from './distinguished-name.ts'
 
@@ -67,5 +68,5 @@ export function readGeneralNames(
 function readAscii(reader: DerReader, tag: number): string {
   const contents = reader.contents(tag)
   if (!contents.every((byte) => byte >= 0x20 && byte < 0x7f)) reader.fail()
-  return Buffer.from(contents.buffer, contents.byteOffset, contents.length).toString('latin1')
+  return latin1Decode(contents)
 }

@@ -2,7 +2,13 @@
 // Certificates of agents are valid for a day, so a revoked one soon expires anyway.
 
 import type { CapabilityMask } from '../../capabilities.ts'
-import { keyPurposeOids, type MyelinOids, myelinOids, ocspOids } from '../../der/oids.ts'
+import {
+  attestationOid,
+  keyPurposeOids,
+  type MyelinOids,
+  myelinOids,
+  ocspOids,
+} from '../../der/oids.ts'
 import { IdentityError } from '../../errors.ts'
 import { publicKeyFrom } from '../../keys/public-key.ts'
 import type { SigningKey } from '../../keys/signing-key.ts'
@@ -82,6 +88,8 @@ export interface CertificateParts {
   readonly capabilities?: CapabilityMask | undefined
   /** The result of `encodeAgentBinding`, for agents whose certificate has a different key. */
   readonly agentBinding?: Uint8Array | undefined
+  /** The content of the extension `attestationOid`. */
+  readonly attestation?: Uint8Array | undefined
   /** For authorities: how many further authorities may be between them and a leaf. */
   readonly pathLength?: number | undefined
   readonly nameConstraints?: NameConstraints | undefined
@@ -136,6 +144,8 @@ function ownExtensions(parts: CertificateParts): Uint8Array[] {
   if (capabilities !== undefined)
     extensions.push(extension.of(oids.capabilities, encodeCapabilities(capabilities)))
   if (agentBinding !== undefined) extensions.push(extension.of(oids.agentBinding, agentBinding))
+  if (parts.attestation !== undefined)
+    extensions.push(extension.of(attestationOid, parts.attestation))
   return extensions
 }
 

@@ -50,6 +50,11 @@ export const swarm = define({
       describes: 'Transport of the sessions: tcp (default), websocket, quic, ipc or shm.',
     },
     ...discoveryOption,
+    gpu: {
+      kind: 'flag',
+      describes:
+        'With --two-servers, let workers compute their proofs on a GPU if it is measured to be faster.',
+    },
     'kill-worker': {
       kind: 'flag',
       describes:
@@ -81,6 +86,10 @@ export const swarm = define({
     'myelin swarm --data ./mnist --save digits.safetensors',
   ],
   run: async ({ host, options, output, signal }) => {
+    if (options.gpu && !options['two-servers'])
+      throw usageError(
+        '--gpu computes only the proofs of --two-servers; add that option or leave out --gpu',
+      )
     if (isOnTables(options)) {
       const other = digitsOnly.find((name) => options[name])
       if (other !== undefined)
@@ -123,6 +132,7 @@ export const swarm = define({
       data,
       isPrivate: options.private,
       hasSecondServer: options['two-servers'],
+      triesGpu: options.gpu,
       reverseWorker: options['reverse-worker'],
       killWorker: options['kill-worker'],
       restartCoordinator: options['restart-coordinator'],

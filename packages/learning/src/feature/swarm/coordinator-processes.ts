@@ -107,7 +107,8 @@ export class CoordinatorProcesses {
         if ('error' in line) {
           const reason = printable(line.error.message)
           this.#parts.failed(new CliError('CLI_SWARM', `the ${one.label} failed: ${reason}`))
-        } else if (line.event !== 'joined' && line.event !== 'work') this.#says(one, line)
+        } else if (line.event !== 'joined' && line.event !== 'work' && line.event !== 'engine')
+          this.#says(one, line)
       },
       onExit: (exit) => this.#left(one, child, exit),
     })

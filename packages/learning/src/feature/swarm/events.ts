@@ -2,6 +2,7 @@
 // line. The supervisor validates them, although they come from its own children.
 
 import type { RoundResult } from '../../checkpoint.ts'
+import type { Prio3Choice } from '../../prio3/engines/prio3-gpu.ts'
 import type { LeadershipEvent } from '../../replicated-coordinator.ts'
 import type { SwarmOutcome } from '../../swarm-coordinator.ts'
 import type { SwarmEvent, WorkerEvent } from '../../swarm-events.ts'
@@ -38,9 +39,13 @@ export type WorkerLine =
     }
   | { readonly event: 'work'; readonly work: WorkerEvent }
 
+/** What computes the proofs of a worker that was told to try the GPU. */
+export type EngineLine = { readonly event: 'engine' } & Prio3Choice
+
 export type ProcessLine =
   | CoordinatorLine
   | WorkerLine
+  | EngineLine
   | { readonly error: { readonly code: string; readonly message: string } }
 
 /** Returns undefined for a line that is not an event. */
@@ -52,6 +57,10 @@ export function parseProcessLine(text: string): ProcessLine | undefined {
   } catch {
     return undefined
   }
+}
+
+export function choiceText({ engine, reason }: Prio3Choice): string {
+  return `computes its proofs on the ${engine === 'gpu' ? 'GPU' : 'CPU'}: ${reason}`
 }
 
 export interface Percentiles {

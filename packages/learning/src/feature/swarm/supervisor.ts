@@ -12,7 +12,7 @@ import type { SwarmOutcome } from '../../swarm-coordinator.ts'
 import type { SwarmEvent, WorkerEvent } from '../../swarm-events.ts'
 import { Child, reasonOf } from './child.ts'
 import { CoordinatorProcesses, type CoordinatorProcessesParts } from './coordinator-processes.ts'
-import type { ProcessLine, RoundResult } from './events.ts'
+import { choiceText, type ProcessLine, type RoundResult } from './events.ts'
 import type { SwarmDiscovery } from './mesh-options.ts'
 import { StartQueue } from './start-queue.ts'
 import type { SwarmTransport } from './transports.ts'
@@ -31,6 +31,8 @@ export interface SupervisorOptions {
   readonly isPrivate: boolean
   /** Whether workers split their updates between the coordinator and a second server. */
   readonly hasSecondServer: boolean
+  /** Whether workers compute their proofs on a GPU, if it is faster. */
+  readonly triesGpu: boolean
   /** Let the first worker send reversed updates. */
   readonly reverseWorker: boolean
   /** Kill one worker in the middle of a round. */
@@ -203,9 +205,10 @@ class Supervisor {
 
   /** Without a token, the worker finds the coordinator itself. */
   #startWorker(worker: Worker, token = ''): void {
-    const { data, isPrivate, reverseWorker } = this.#options
+    const { data, isPrivate, triesGpu, reverseWorker } = this.#options
     const way = token === '' ? [...this.#meshWords] : ['--token', '-']
     if (isPrivate) way.push('--private')
+    if (triesGpu) way.push('--gpu')
     if (reverseWorker && worker === this.#workers[0]) way.push('--reverse')
     const words = ['swarm', 'work', '--json', ...way, '--name', worker.label.replace(' ', '-')]
     const child = new Child({
@@ -260,6 +263,7 @@ class Supervisor {
       const handshake = `handshake ${line.handshakeMs.toFixed(1)} ms`
       this.#note(`${worker.label} (process ${worker.child?.pid}) ${how}, ${handshake}`)
     } else if (line.event === 'work') this.#workSays(worker, line.work)
+    else if (line.event === 'engine') this.#note(`${worker.label} ${printable(choiceText(line))}`)
     this.#draw()
   }
 

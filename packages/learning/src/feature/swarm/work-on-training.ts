@@ -7,6 +7,7 @@ import { tellingStop, usageError } from '@myelin/command'
 import type { PeerInfo } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { WeightUpdate } from '../../federated.ts'
+import type { Prio3Engine } from '../../prio3/engines/program.ts'
 import type { TrainingAgent, TrainingHost } from '../host.ts'
 import type { WorkerLine } from './events.ts'
 import { type SwarmMeshOptions, swarmMesh, swarmMeshOptions } from './mesh-options.ts'
@@ -75,7 +76,10 @@ export interface WorkerParts {
 }
 
 /** Works on digits until the signal aborts. */
-export async function workOnTraining(options: WorkerOptions, parts: WorkerParts): Promise<void> {
+export async function workOnTraining(
+  options: WorkerOptions,
+  parts: WorkerParts & { readonly gpu?: Prio3Engine | undefined },
+): Promise<void> {
   const [
     { fileStore, systemClock, systemRandom },
     { defaultPrivacy, runSwarmWorker },
@@ -94,7 +98,7 @@ export async function workOnTraining(options: WorkerOptions, parts: WorkerParts)
     second === undefined ? undefined : agentOf('second-server', parseAgentId(second))
   await asWorker(options, parts, ({ agent, coordinator, logger, fellows, epsilon }) =>
     runSwarmWorker({
-      ...{ agent, coordinator, logger, whole, secondServer, fellows },
+      ...{ agent, coordinator, logger, whole, secondServer, fellows, gpu: parts.gpu },
       ...{ clock: systemClock, random: systemRandom, signal: parts.signal },
       privacy: {
         agent,

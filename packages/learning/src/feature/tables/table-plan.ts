@@ -10,6 +10,7 @@ import { positiveNumber } from '../swarm/privacy-options.ts'
 import { type TrainingOptionValues, wholeNumber } from '../swarm/training-options.ts'
 
 const tasks = ['classes', 'regression'] as const
+const activations = ['relu', 'square', 'none'] as const
 
 export const tableTrainingOptions = {
   target: { kind: 'text', value: 'COLUMN', describes: 'Train on tables, to predict this column.' },
@@ -37,12 +38,20 @@ export const tableTrainingOptions = {
     repeats: true,
     describes: 'A column of categories that look like numbers, such as postal codes.',
   },
+  activation: {
+    kind: 'text',
+    value: 'NAME',
+    values: activations,
+    describes:
+      'What follows the hidden layer: relu (default), square for encrypted inference, or none for a linear model.',
+  },
   ...tableOptions,
 } as const satisfies OptionSpecs
 
 export interface TableTrainingValues extends TableOptionValues {
   readonly target?: string | undefined
   readonly task?: string | undefined
+  readonly activation?: string | undefined
   readonly classes?: string | undefined
   readonly ignore?: readonly string[] | undefined
   readonly categorical?: readonly string[] | undefined
@@ -82,6 +91,8 @@ export function tablePlanOf(given: Values): TablePlan {
   if (other !== undefined) throw usageError(`--${other} does not work with tables; leave it out`)
   const task = tasks.find((name) => name === given.task)
   if (given.task !== task) throw usageError('--task is classes or regression')
+  const activation = activations.find((name) => name === given.activation)
+  if (given.activation !== activation) throw usageError('--activation is relu, square or none')
   const nameOf = (text: string) => text.trim().normalize()
   const target = nameOf(given.target ?? '')
   const ignore = given.ignore?.map(nameOf) ?? []
@@ -100,6 +111,7 @@ export function tablePlanOf(given: Values): TablePlan {
     throw usageError(`--private needs --agents ${aggregationMembersMin} or more`)
   return {
     ...{ target, task, classes, ignore, sites },
+    ...(activation && { activation }),
     categorical: given.categorical?.map(nameOf) ?? [],
     rounds: wholeNumber('rounds', given.rounds, 1, 1000) ?? 10,
     seed: wholeNumber('seed', given.seed, 0, 2 ** 31) ?? 1,

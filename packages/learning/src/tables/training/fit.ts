@@ -2,8 +2,9 @@
 // training on the pooled rows, however unevenly they are spread. A linear model and small networks train side
 // by side; the held-out rows choose one, which is then fitted on all rows.
 
-import { createNetwork, layersOf, type Network, networkFromWeights } from '../../network.ts'
+import { createNetwork, layersOf, type Network } from '../../network.ts'
 import { SeededRandom } from '../../seeded-random.ts'
+import { type Activation, denseNetwork } from '../table-model.ts'
 import type { Quality } from '../table-report.ts'
 import { shapeOf } from './learner.ts'
 import { type Layout, partsMax, type Sum } from './questions.ts'
@@ -11,7 +12,8 @@ import { clearGain, qualityOf, scoreLength } from './scores.ts'
 
 /** The rows of all sites in one step. */
 const stepRows = 4_096
-const hiddenUnits = 64
+/** Squares are for encrypted inference, where each unit costs much more. */
+const hiddenUnits: Readonly<Record<Activation, number>> = { relu: 64, square: 16 }
 const heldOutRowsMax = 20_000
 
 /** How the rows of a training of this size are divided. */
@@ -29,11 +31,15 @@ export interface FitPlan {
   readonly seed: number
   /** The noise with which one pass over all rows would use the rest of the budget. 0 without one. */
   readonly noise: number
+  /** With `none`, only the linear model is trained. */
+  readonly activation?: Activation | 'none' | undefined
 }
 
 /** A model in training, as JSON can hold it. */
 export interface Candidate {
   readonly hidden: number
+  /** ReLU if it is missing. */
+  readonly activation?: Activation
   /** The loss of all rows together grows by half of this times the squares of the weights. */
   readonly decay: number
   readonly weights: number[]
@@ -41,11 +47,14 @@ export interface Candidate {
   readonly squares: number[]
 }
 
-export function firstCandidates({ layout, rows, seed, noise }: FitPlan): Candidate[] {
+export function firstCandidates(plan: FitPlan): Candidate[] {
+  const { layout, rows, seed, noise, activation = 'relu' } = plan
   const decays = noise > 0 ? [] : rows > 5 * stepRows ? [1] : [1, 0.03]
   const kinds = [
     { hidden: 0, decay: 1 },
-    ...decays.map((decay) => ({ hidden: hiddenUnits, decay })),
+    ...(activation === 'none'
+      ? []
+      : decays.map((decay) => ({ hidden: hiddenUnits[activation], activation, decay }))),
   ]
   return kinds.map((kind, at) => {
     const { weights } = createNetwork(
@@ -108,7 +117,11 @@ export class Fit {
       const step = rounds * this.#roundSteps + at
       await this.#step([copy], { step, pace: falling(at / steps) / 2, isAll: true })
     }
-    return networkFromWeights(shapeOf(layout.schema, copy.hidden), Float32Array.from(copy.weights))
+    const { hidden, activation = 'relu', weights } = copy
+    return denseNetwork(
+      { shape: shapeOf(layout.schema, hidden), activation },
+      Float32Array.from(weights),
+    )
   }
 
   async #step(
@@ -146,12 +159,16 @@ export class Fit {
 }
 
 /** The part of a question that names networks. */
-export function asked(candidates: readonly Pick<Candidate, 'hidden' | 'weights'>[]): {
+export function asked(
+  candidates: readonly Pick<Candidate, 'activation' | 'hidden' | 'weights'>[],
+): {
   readonly hidden: string
   readonly numbers: Float64Array
 } {
   return {
-    hidden: candidates.map(({ hidden }) => hidden).join(),
+    hidden: candidates
+      .map(({ hidden, activation }) => `${hidden}${activation === 'square' ? 's' : ''}`)
+      .join(),
     numbers: Float64Array.from(candidates.flatMap(({ weights }) => weights)),
   }
 }

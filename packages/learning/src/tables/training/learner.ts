@@ -6,6 +6,7 @@ import { turn } from '../../models/model-layer.ts'
 import { vectorBackend } from '../../models/vector-backend.ts'
 import { layersOf, parameterCount } from '../../network.ts'
 import { inputCount, outputCount, type TableSchema } from '../schema.ts'
+import type { Activation } from '../table-model.ts'
 import { sliceRows } from './row-store.ts'
 
 export function shapeOf(schema: TableSchema, hidden: number): number[] {
@@ -28,12 +29,15 @@ export class Learner {
   /** What each layer gives. The last one ends up with the derivative of the loss. */
   readonly #outputs: readonly Float32Array[]
   readonly #scratch: Float32Array
+  /** With the activation `square`: the hidden values before it. */
+  readonly #roots: Float32Array | undefined
 
-  constructor(shape: readonly number[]) {
+  constructor(shape: readonly number[], activation: Activation = 'relu') {
     this.weights = new Float32Array(parameterCount(shape))
     this.#layers = layersOf(shape)
     this.#outputs = this.#layers.map(({ outputs }) => new Float32Array(sliceRows * outputs))
     this.#scratch = new Float32Array(this.weights.length + sliceRows * shape[1]!)
+    this.#roots = activation === 'square' ? new Float32Array(sliceRows * shape[1]!) : undefined
   }
 
   measure({ inputs, targets, count }: Slice): void {
@@ -43,10 +47,17 @@ export class Learner {
       const out = this.#outputs[index]!
       const b = weights.subarray(matrixAt)
       vectorBackend.multiply({ a, b, out, rows: count, inner, columns: outputs })
-      const low = index < this.#layers.length - 1 ? 0 : -Infinity
+      const isHidden = index < this.#layers.length - 1
+      const roots = this.#roots
+      const low = isHidden && roots === undefined ? 0 : -Infinity
       for (let row = 0, at = 0; row < count; row += 1)
         for (let unit = 0; unit < outputs; unit += 1, at += 1)
           out[at] = Math.max(low, out[at]! + weights[biasAt + unit]!)
+      if (isHidden && roots !== undefined)
+        for (let at = 0; at < count * outputs; at += 1) {
+          roots[at] = out[at]!
+          out[at]! *= out[at]!
+        }
       a = out
     }
     const { outputs } = this.#layers.at(-1)!
@@ -74,7 +85,9 @@ export class Learner {
       const out = this.#scratch.subarray(this.weights.length)
       const sizes = { rows: count, inner: second.outputs, columns: second.inputs }
       vectorBackend.multiply({ a: deltas, b, out, ...sizes })
-      for (let at = 0; at < count * second.inputs; at += 1) out[at]! *= Math.sign(hidden[at]!)
+      const roots = this.#roots
+      for (let at = 0; at < count * second.inputs; at += 1)
+        out[at]! *= roots === undefined ? Math.sign(hidden[at]!) : 2 * roots[at]!
       deltas = out
     }
     this.#addLayer(first, { a: slice.inputs, b: deltas, count }, sum)

@@ -95,7 +95,7 @@ export function questionOf({ parameters, weights }: Task, setup: string | undefi
     !numbers ||
     !isNoise ||
     !areCounts ||
-    !/^\d{1,3}(?:,\d{1,3}){0,3}$/.test(`${hidden}`)
+    !/^\d{1,3}s?(?:,\d{1,3}s?){0,3}$/.test(`${hidden}`)
   )
     throw new Refusal('the question is malformed')
   return { kind, numbers, noise, passes, hidden: `${hidden}`, part, isAll: isAll === true }

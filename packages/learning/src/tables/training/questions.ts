@@ -45,7 +45,7 @@ export interface Question {
   readonly noise?: number
   /** How many questions of this kind each row is about to get. They are paid at once. */
   readonly passes?: number
-  /** For gradients and scores: the hidden units of each network, with commas between them. */
+  /** For gradients and scores: the hidden units of each network, with commas between them. An `s` follows units that are squared. */
   readonly hidden?: string
   /** For gradients: the part of the rows, and whether held-out ones count. */
   readonly part?: number

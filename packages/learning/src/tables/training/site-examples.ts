@@ -124,13 +124,17 @@ export class SiteExamples implements Disposable {
   }
 
   #learnersFor({ hidden = '0', numbers }: Question): readonly Learner[] {
-    const shapes = hidden
-      .split(',', networksMax)
-      .map((units) => shapeOf(this.layout.schema, Number(units)))
+    const words = hidden.split(',', networksMax)
+    const shapes = words.map((word) => shapeOf(this.layout.schema, Number.parseInt(word, 10)))
     if (shapes.reduce((sum, shape) => sum + parameterCount(shape), 0) !== numbers.length)
       throw new SiteError('the weights do not fit the networks')
     if (this.#learners?.hidden !== hidden)
-      this.#learners = { hidden, all: shapes.map((shape) => new Learner(shape)) }
+      this.#learners = {
+        hidden,
+        all: shapes.map(
+          (shape, at) => new Learner(shape, words[at]!.endsWith('s') ? 'square' : 'relu'),
+        ),
+      }
     let at = 0
     for (const { weights } of this.#learners.all) {
       weights.set(numbers.subarray(at, at + weights.length))

@@ -9,7 +9,7 @@ import { quorumOf } from '../../quorum.ts'
 import { TaskAccount } from '../../task-account.ts'
 import { shown } from '../files/refusal.ts'
 import { inputCount } from '../schema.ts'
-import type { TableModel } from '../table-model.ts'
+import { type Activation, requireDenseForm, type TableModel } from '../table-model.ts'
 import type { TableReport, TableRound } from '../table-report.ts'
 import { tableModelToFile } from '../use/model-file.ts'
 import { asked, divisionOf, Fit, firstCandidates } from './fit.ts'
@@ -30,6 +30,7 @@ export interface TablePlan extends TargetWishes {
   readonly categorical: readonly string[]
   readonly isPrivate: boolean
   readonly epsilon?: number | undefined
+  readonly activation?: Activation | 'none' | undefined
 }
 
 export interface TableCoordinatorOptions extends Omit<RosterParts, 'wanted' | 'isPrivate'> {
@@ -166,7 +167,7 @@ async function train(parts: Parts): Promise<TableOutcome> {
   const { schema } = state.fit.layout
   const { epsilon, isPrivate } = plan
   const privacy = epsilon !== undefined && { privacy: { epsilon, delta: tableDelta } }
-  const report = { schema, shape: network.shape, rounds, sites, isPrivate, notes }
+  const report = { schema, shape: requireDenseForm(network).shape, rounds, sites, isPrivate, notes }
   return {
     model: { schema, network, ...privacy },
     report: { ...report, ...(quality && { quality }), ...privacy },
@@ -202,7 +203,8 @@ async function survey({ plan, roster, sum, random, account }: Parts): Promise<Ch
     throw unusable(`the columns make over ${networkUnitsMax} inputs; leave some out with --ignore`)
   if (!(rows >= 1)) throw unusable('the sites report no rows')
   const layout = { schema, ...divisionOf(rows, setup.hasBudget) }
-  const fit = { layout, rows, rounds: plan.rounds, seed, noise: setup.hasBudget ? take(left) : 0 }
+  const { rounds, activation } = plan
+  const fit = { layout, rows, rounds, seed, activation, noise: setup.hasBudget ? take(left) : 0 }
   return {
     ...{ setup: { ...setup, layout }, fit, candidates: firstCandidates(fit) },
     ...{ sites: namesOf(roster), marks: {}, rounds: [], notes: [...notes] },

@@ -15,11 +15,13 @@ import {
   encodeSafetensors,
   safetensorsMetadata,
 } from '../../tensors/safetensors.ts'
+import { shown } from '../files/refusal.ts'
 import { inputCount, outputCount } from '../schema.ts'
-import type { TableModel } from '../table-model.ts'
+import { denseFormOf, type TableModel } from '../table-model.ts'
 import { isBudget, parseJson, readSchema } from './stored-schema.ts'
 
-const formatVersion = 1
+/** Format 2 adds `model` and `shape`. Only a model that needs them has it, so older versions read all others. */
+const formatVersion = 2
 
 const faultTexts: Readonly<Record<NetworkFileFault, string>> = {
   tensors_header_malformed: 'it is not a safetensors file',
@@ -37,7 +39,8 @@ const faultTexts: Readonly<Record<NetworkFileFault, string>> = {
 export function tableModelToFile({ schema, network, privacy }: TableModel): Uint8Array {
   const bytes = encodeSafetensors(networkTensors(network), {
     format: 'pt',
-    table_model: `${formatVersion}`,
+    table_model: network.model === undefined ? '1' : '2',
+    ...(network.model !== undefined && { model: network.model, shape: network.shape.join('-') }),
     schema: JSON.stringify(schema),
     ...(privacy && { privacy: JSON.stringify({ epsilon: privacy.epsilon, delta: privacy.delta }) }),
   })
@@ -63,7 +66,11 @@ export function tableModelFromFile(bytes: Uint8Array): Result<TableModel, string
   const network = networkFromFile(bytes)
   if (!network.ok) return err(faultTexts[network.fault])
   const { shape, model } = network.value
-  if (model !== undefined) return err(faultTexts.network_layers_wrong)
+  if (model !== undefined && version === '1') return err(faultTexts.network_layers_wrong)
+  if (denseFormOf(network.value) === undefined)
+    return err(
+      `its layers ${shown(model ?? '')} are not dense ones with relu or square between them`,
+    )
   const [inputs, outputs] = [inputCount(schema.value), outputCount(schema.value)]
   if (shape[0] !== inputs || shape.at(-1) !== outputs)
     return err(

@@ -18,7 +18,7 @@ import {
   scaledMax,
   type TargetColumn,
 } from '../schema.ts'
-import type { TableModel } from '../table-model.ts'
+import { requireDenseForm, type TableModel } from '../table-model.ts'
 
 /** The operators for classical machine learning, which look up texts. */
 const textDomain = 'ai.onnx.ml'
@@ -151,11 +151,15 @@ function spellingsOf(label: string): readonly string[] {
   )
 }
 
-function writeLayers(graph: GraphWriter, { shape, weights }: Network, input: string): string {
+function writeLayers(graph: GraphWriter, network: Network, input: string): string {
+  const { weights } = network
+  const { shape, activation } = requireDenseForm(network)
+  const activate = (values: string) =>
+    activation === 'relu' ? graph.apply('Relu', [values]) : graph.apply('Mul', [values, values])
   return layersOf(shape).reduce((last, { inputs, outputs, matrixAt, biasAt }, at) => {
     const matrix = graph.constant(weights.subarray(matrixAt, biasAt), [inputs, outputs])
     const biases = graph.constant(weights.subarray(biasAt, biasAt + outputs), [outputs])
-    return graph.apply('Gemm', [at === 0 ? last : graph.apply('Relu', [last]), matrix, biases])
+    return graph.apply('Gemm', [at === 0 ? last : activate(last), matrix, biases])
   }, input)
 }
 

@@ -4,9 +4,16 @@ import { vectorBackend } from '../../models/vector-backend.ts'
 import { layersOf, type Network } from '../../network.ts'
 import { refusal, shown } from '../files/refusal.ts'
 import { tableOfRows } from '../files/table-of-rows.ts'
-import { coderOf, expand, inputCount, outputCount, type TargetColumn } from '../schema.ts'
+import {
+  coderOf,
+  expand,
+  inputCount,
+  outputCount,
+  type TableSchema,
+  type TargetColumn,
+} from '../schema.ts'
 import type { BatchOptions, RowBatch, Table } from '../table.ts'
-import type { TableModel } from '../table-model.ts'
+import { requireDenseForm, type TableModel } from '../table-model.ts'
 
 /** So many rows are computed at once: with the widest layer, they take 4 MiB. */
 const rowsAtOnce = 256
@@ -44,13 +51,32 @@ export interface PredictOptions extends BatchOptions {
  * number belongs.
  */
 export async function* predict(
-  model: TableModel,
+  { schema, network }: TableModel,
+  table: Table,
+  options: PredictOptions = {},
+): AsyncGenerator<PredictedBatch> {
+  yield* predictBy({ schema, rowsAtOnce, score: forwardPass(network) }, table, options)
+}
+
+/** Computes the outputs of a model, here or elsewhere. */
+export interface Scorer {
+  readonly schema: TableSchema
+  readonly rowsAtOnce: number
+  /** Takes and returns the numbers row by row. Both are valid until the next call. `lines` has the line of each row. */
+  score(
+    inputs: Float32Array,
+    rows: number,
+    lines: readonly number[],
+  ): Float32Array | Promise<Float32Array>
+}
+
+/** Does what `predict` does, with the outputs of a scorer. */
+export async function* predictBy(
+  { schema, rowsAtOnce, score }: Scorer,
   table: Table,
   { hasProbabilities = false, ...options }: PredictOptions = {},
 ): AsyncGenerator<PredictedBatch> {
-  const { schema, network } = model
-  const code = batchCoder(model, table)
-  const forward = forwardPass(network)
+  const code = batchCoder(schema, table)
   const read = outputReader(schema.target, hasProbabilities)
   const [stride, width] = [schema.inputs.length, outputCount(schema)]
   const inputs = new Float32Array(rowsAtOnce * inputCount(schema))
@@ -60,7 +86,7 @@ export async function* predict(
     for (let first = 0; first < batch.rows.length; first += rowsAtOnce) {
       const count = Math.min(rowsAtOnce, batch.rows.length - first)
       expand(schema, { codes: codes.subarray(first * stride), count, stride }, inputs)
-      const outputs = forward(inputs, count)
+      const outputs = await score(inputs, count, batch.lines.slice(first, first + count))
       for (let row = 0; row < count; row += 1) {
         const one = read(outputs.subarray(row * width, (row + 1) * width))
         if (one === undefined) {
@@ -99,7 +125,8 @@ export function classCell(label: string): number | string {
 
 type BatchCoder = (batch: RowBatch) => { codes: Float32Array; unknownCells: number[] }
 
-function batchCoder({ schema: { inputs } }: TableModel, { name, columns }: Table): BatchCoder {
+/** Finds the columns by their names, and refuses a table as `predict` does. */
+export function batchCoder({ inputs }: TableSchema, { name, columns }: Table): BatchCoder {
   const places = inputs.map((input) => columns.indexOf(input.name))
   const missing = inputs.filter((_, at) => places[at] === -1).map((input) => shown(input.name))
   if (missing.length > 0) {
@@ -132,12 +159,15 @@ function batchCoder({ schema: { inputs } }: TableModel, { name, columns }: Table
 
 /** The result of the function is valid until its next call. */
 function forwardPass(network: Network): (inputs: Float32Array, rows: number) => Float32Array {
-  const { shape, weights } = network
+  const { weights } = network
+  const { shape, activation } = requireDenseForm(network)
   const layers = layersOf(shape)
   const buffers = layers.map(({ outputs }) => new Float32Array(rowsAtOnce * outputs))
   return (first, rows) =>
     layers.reduce((a, { inputs: inner, outputs: columns, matrixAt, biasAt }, index) => {
-      if (index > 0) for (let at = 0; at < rows * inner; at += 1) if (a[at]! < 0) a[at] = 0
+      const values = index > 0 ? rows * inner : 0
+      if (activation === 'square') for (let at = 0; at < values; at += 1) a[at]! *= a[at]!
+      else for (let at = 0; at < values; at += 1) if (a[at]! < 0) a[at] = 0
       const out = buffers[index]!
       const biases = weights.subarray(biasAt, biasAt + columns)
       for (let row = 0; row < rows; row += 1) out.set(biases, row * columns)

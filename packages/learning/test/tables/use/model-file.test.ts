@@ -4,7 +4,7 @@ import { createNetwork, networkFromFile, networkToFile, SeededRandom } from '@my
 import { tableModelFromFile, tableModelToFile } from '../../../src/tables/use/model-file.ts'
 import { networkTensors } from '../../../src/tensors/network-file.ts'
 import { encodeSafetensors, safetensorsMetadata } from '../../../src/tensors/safetensors.ts'
-import { numberSchema, randomModel, schema } from './samples.ts'
+import { numberSchema, randomModel, schema, squareModel } from './samples.ts'
 
 const model = randomModel(schema, [5])
 
@@ -33,7 +33,17 @@ test('other files are named as what they are', () => {
   assert.match(faultOf(fileOf([4, 2])), /not the columns of a table/)
   assert.match(faultOf(new TextEncoder().encode('age,ward\n1,2\n')), /not a safetensors file/)
   assert.match(faultOf(tableModelToFile(model).subarray(0, -1)), /cut short/)
-  assert.match(faultWith({ table_model: '2', schema: 'other' }), /format 2, which is newer/)
+  assert.match(faultWith({ table_model: '3', schema: 'other' }), /format 3, which is newer/)
+})
+
+test('only a model with squares has format 2, and other layers are refused by name', () => {
+  const squares = squareModel(schema, 5)
+  const file = tableModelToFile(squares)
+  assert.deepEqual(tableModelFromFile(file), { ok: true, value: squares })
+  const formats = [file, tableModelToFile(model)].map((one) => safetensorsMetadata(one).table_model)
+  assert.deepEqual(formats, ['2', '1'])
+  const network = { ...squares.network, model: 'dense:5 gelu dense:3' }
+  assert.throws(() => tableModelToFile({ schema, network }), /gelu.* are not dense ones/)
 })
 
 test('damaged metadata is refused', () => {

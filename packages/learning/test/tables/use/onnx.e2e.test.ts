@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import { SeededRandom } from '@myelin/learning'
 import { patientMs, runTool } from '@myelin/testkit'
 import { predictRows, type TableSchema, tableModelToOnnx } from '../../../src/tables/index.ts'
-import { numberSchema, randomModel, schema } from './samples.ts'
+import { numberSchema, randomModel, schema, squareModel } from './samples.ts'
 
 /** Prints the names of the inputs, and the outputs. */
 const program = `
@@ -41,6 +41,7 @@ const odd: TableSchema = {
 
 const trials = [
   { title: 'a network for classes', model: randomModel(schema, [16, 8]) },
+  { title: 'a network with squares', model: squareModel(schema, 5) },
   { title: 'a linear model for a number', model: randomModel(numberSchema) },
   { title: 'columns with the names of its outputs', model: randomModel(odd) },
 ]

@@ -2,7 +2,7 @@
 
 import { createNetwork, SeededRandom } from '@myelin/learning'
 import { inputCount, outputCount, type TableSchema } from '../../../src/tables/schema.ts'
-import type { TableModel } from '../../../src/tables/table-model.ts'
+import { denseNetwork, type TableModel } from '../../../src/tables/table-model.ts'
 import type { TableReport } from '../../../src/tables/table-report.ts'
 
 export const schema: TableSchema = {
@@ -27,6 +27,11 @@ export function randomModel(of: TableSchema, hidden: readonly number[] = []): Ta
   for (const [at, weight] of network.weights.entries())
     if (weight === 0) network.weights[at] = 0.1 * random.normal()
   return { schema: of, network }
+}
+
+export function squareModel(of: TableSchema, hidden: number): TableModel {
+  const { shape, weights } = randomModel(of, [hidden]).network
+  return { schema: of, network: denseNetwork({ shape, activation: 'square' }, weights) }
 }
 
 /** days = 100 + 2 (age - 50), plus 20 in the north, and 40 for an empty age. */

@@ -58,6 +58,10 @@ export const keysSettings = group(
       default: undefined,
       form: secretPathForm,
     }),
+    postQuantum: choice(
+      'Create an ML-DSA key in the home that this agent proves in sessions. Peers pin it, so it stays in use once it exists.',
+      { choices: ['off', 'ml-dsa-65', 'ml-dsa-87'], default: 'off' },
+    ),
     hybridRecords: flag(
       'Create an ML-DSA-65 key in the home that signs the records of this agent, too. Peers remember it, so this cannot be undone.',
       { default: false },
@@ -92,6 +96,25 @@ export const certificatesSettings = group(
       default: ['member'],
       form: roleForm,
       itemsMax: 16,
+    }),
+    attestedRoles: texts(
+      'Roles that a peer has only while its certificate records evidence of trusted hardware.',
+      { default: [], form: roleForm, itemsMax: 16 },
+    ),
+    evidenceTcti: text('How to reach the TPM for evidence (default: as in TPM2TOOLS_TCTI).', {
+      default: undefined,
+    }),
+    evidenceCommand: text(
+      'Program that prints evidence other than of a TPM. Its arguments are the kind and the report data.',
+      { default: undefined, form: pathForm },
+    ),
+    evidenceChainFile: text('Certificates that go with the evidence, such as a VCEK (PEM).', {
+      default: undefined,
+      form: pathForm,
+    }),
+    evidenceCollateralFile: text("Intel's collateral that goes with the evidence (JSON).", {
+      default: undefined,
+      form: pathForm,
     }),
     network: text(
       'UUID of a neural network. If it is set, only certificates of this network are accepted.',
@@ -147,6 +170,29 @@ export const auditSettings = group(
       max: 32,
       unit: 'witnesses',
     }),
+    rekorUrl: text(
+      'A Rekor v2 log in which the running agent anchors its log, in public and for good.',
+      {
+        default: undefined,
+        form: { ...urlForm, says: 'a URL such as https://rekor.example', isPrivate: true },
+      },
+    ),
+    rekorKeyFile: text('The Ed25519 public key of that Rekor, in PEM.', {
+      default: undefined,
+      form: pathForm,
+    }),
+    timestampUrl: text('A time authority (RFC 3161) that stamps each anchor.', {
+      default: undefined,
+      form: { ...urlForm, says: 'a URL such as https://time.example', isPrivate: true },
+    }),
+    timestampRootFile: text('The root certificates of that time authority, in PEM.', {
+      default: undefined,
+      form: pathForm,
+    }),
+    anchorIntervalMs: integer(
+      'The time between two anchors. A log without new entries gets none.',
+      milliseconds(hour, second, 7 * 24 * hour),
+    ),
     keepDays: integer('Age at which entries move to the archive beside the log; 0 for never.', {
       default: 0,
       min: 0,

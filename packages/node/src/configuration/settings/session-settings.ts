@@ -83,7 +83,13 @@ export const sessionSettings = group('The encrypted session between two agents.'
   ),
   ciphers: selection('Ciphers that are offered and accepted, in order of preference.', {
     default: ['chacha20-poly1305+aes-256-gcm', 'aes-256-gcm', 'chacha20-poly1305'],
-    choices: ['chacha20-poly1305+aes-256-gcm', 'aes-256-gcm', 'chacha20-poly1305'],
+    choices: [
+      'chacha20-poly1305+aes-256-gcm',
+      'aes-256-gcm',
+      'chacha20-poly1305',
+      'aes-256-gcm+blake3',
+      'own',
+    ],
   }),
   cipherOrder: choice(
     'Prefer the cipher that is fastest on this machine (measured), or the first in the list (listed).',
@@ -103,6 +109,10 @@ export const sessionSettings = group('The encrypted session between two agents.'
   requireHybrid: flag('Refuse sessions without the post-quantum key exchange.', {
     default: true,
   }),
+  postQuantumPeers: choice(
+    'Pin the post-quantum key of each peer that proves one (pin), also refuse peers without one (require), or accept only keys that were given ahead or certified (require-known).',
+    { choices: ['pin', 'require', 'require-known'], default: 'pin' },
+  ),
   resumption: flag(
     'Resume sessions with agents that were connected in the last hour, without a new key exchange and signatures.',
     { default: true },

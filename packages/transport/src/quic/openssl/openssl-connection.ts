@@ -24,6 +24,8 @@ export interface ConnectionPlace {
   transmit(count: number): void
   /** The handshake is done. */
   opened(): void
+  /** This side closes. */
+  closing(): void
   /** The connection has ended with this reason, and is released. */
   ended(reason: string): void
 }
@@ -131,7 +133,7 @@ export class OpensslConnection implements StreamConnection {
 
   /**
    * Closes at once, and tells the peer. OpenSSL cannot send that while the network is full of
-   * earlier packets, so the connection may have to wait for an answer to them.
+   * earlier packets, so the place says it beside QUIC as well.
    */
   abort(): void {
     if (this.#isReleased || this.#isClosing) return
@@ -145,6 +147,7 @@ export class OpensslConnection implements StreamConnection {
     scratch.bytes.fill(0, 0, 16)
     this.openssl.SSL_shutdown_ex(this.#connection, closeAtOnce, scratch.address, 16n)
     this.#timer.clear()
+    this.#place.closing()
     setTimeout(() => this.end('closed'), quicShutdownMs).unref()
     this.turn()
   }
@@ -181,7 +184,7 @@ export class OpensslConnection implements StreamConnection {
     this.#isTurnDue = false
     if (this.#isReleased) return
     if (this.#isClosing) {
-      // The only packet that a closing connection sends is the one that says so.
+      // A closing connection has no more to send than one packet.
       if (this.#work()) this.end('closed')
       return
     }

@@ -5,6 +5,7 @@
 //   cookie    15 · 1 · id(8) · cookie(16)           the answer to a mark without a valid cookie
 //   question  15 · 2 · id(8) · nonce(16) · tag(16)  are you there, at this address?
 //   answer    15 · 3 · id(8) · nonce(16) · tag(16)
+//   goodbye   15 · 4 · id(8) · zeros(16) · tag(16)  the connection is closed
 //
 // A QUIC implementation that does not know the mark ignores it as a packet that it cannot decrypt
 // (§12.2). `id` is the connection id under which the receiver knows the connection.
@@ -15,8 +16,9 @@ import { equalConstantTime } from '@myelin/crypto'
 export const portMessageByte = 15
 export const idBytes = 8
 export const cookieBytes = 16
-const kinds = { mark: 0, cookie: 1, question: 2, answer: 3 } as const
-const nonceBytes = 16
+const kinds = { mark: 0, cookie: 1, question: 2, answer: 3, goodbye: 4 } as const
+const probeKinds = ['question', 'answer', 'goodbye'] as const
+export const nonceBytes = 16
 const tagBytes = 16
 export const markBytes = 4 + cookieBytes
 const cookieAt = 2 + idBytes
@@ -43,9 +45,9 @@ export function encodeCookie(id: Uint8Array, cookie: Uint8Array): Uint8Array {
   return Buffer.concat([Buffer.of(portMessageByte, kinds.cookie), id, cookie])
 }
 
-/** A question or an answer. */
+/** What only the two ends of a connection can write. */
 export interface Probe {
-  readonly kind: 'question' | 'answer'
+  readonly kind: (typeof probeKinds)[number]
   readonly nonce: Uint8Array
 }
 
@@ -60,14 +62,13 @@ export function decodePortMessage(packet: Uint8Array): PortMessage | undefined {
   if (packet[1] === kinds.cookie && packet.length === cookieAt + cookieBytes)
     return { kind: 'cookie', id, cookie: packet.subarray(cookieAt) }
   if (packet.length !== probeBytes) return undefined
-  const kind =
-    packet[1] === kinds.question ? 'question' : packet[1] === kinds.answer ? 'answer' : undefined
+  const kind = probeKinds.find((one) => kinds[one] === packet[1])
   if (kind === undefined) return undefined
   return { kind, id, nonce: packet.subarray(nonceAt, tagAt), tag: packet.subarray(tagAt) }
 }
 
 /**
- * Returns a question or an answer. `key` is exported from the connection, so nobody else can write
+ * Returns a probe. `key` is exported from the connection, so nobody else can write
  * one, and the side is part of the tag, so none can be sent back.
  */
 export function encodeProbe(

@@ -17,7 +17,14 @@ import {
   routeKeyAt,
   sourceOf,
 } from './packet-header.ts'
-import { encodeProbe, isProbeOf, markBytes, type PortMessage, type Probe } from './port-messages.ts'
+import {
+  encodeProbe,
+  isProbeOf,
+  markBytes,
+  nonceBytes,
+  type PortMessage,
+  type Probe,
+} from './port-messages.ts'
 import type { TlsContexts } from './tls-contexts.ts'
 
 /** The port of a route. */
@@ -140,6 +147,10 @@ export class QuicRoute implements ConnectionPlace {
     this.#port.opened(this, facts)
   }
 
+  closing(): void {
+    this.#probe({ kind: 'goodbye', nonce: new Uint8Array(nonceBytes) }, this.#peer)
+  }
+
   ended(reason: string): void {
     clearTimeout(this.#keepAlive)
     this.#port.ended(this, reason)
@@ -152,12 +163,16 @@ export class QuicRoute implements ConnectionPlace {
       this.#port.udp.send(Buffer.concat([packet, mark]), this.#peer)
   }
 
-  /** A question or an answer, from the peer or from someone who has recorded it. */
+  /** A probe, from the peer or from someone who has recorded it. */
   probed(message: PortMessage & Probe & { readonly tag: Uint8Array }, from: SocketName): void {
     const key = this.#probeKey
     if (key === undefined || !isProbeOf(message, key, !this.isServer)) return
     this.#hasHeard = true
-    if (message.kind === 'question') {
+    if (message.kind === 'goodbye') {
+      // What has arrived before it is read first.
+      this.connection.turn()
+      this.connection.end('closed by peer: 0')
+    } else if (message.kind === 'question') {
       this.#probe({ kind: 'answer', nonce: message.nonce.slice() }, from)
       if (!isSameSocketName(from, this.#peer)) this.#question(from)
     } else if (

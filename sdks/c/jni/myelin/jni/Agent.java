@@ -1,5 +1,6 @@
 package myelin.jni;
 
+import java.io.File;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -22,7 +23,12 @@ public final class Agent implements AutoCloseable {
         this.pointer = pointer;
     }
 
-    /** Starts an agent for this program, with the flags of the command myelin door. */
+    /** Starts an agent inside this program. It keeps its keys and mail in the folder. */
+    public static Agent embedded(File home, String name) throws AgentException {
+        return new Agent(embed(text(home.getPath()), text(name)));
+    }
+
+    /** Starts an agent in another process, with the flags of the command myelin door. */
     public static Agent start(String... flags) throws AgentException {
         byte[][] words = new byte[flags.length][];
         for (int i = 0; i < flags.length; i++) words[i] = text(flags[i]);
@@ -34,6 +40,21 @@ public final class Agent implements AutoCloseable {
         return new Agent(connect(text(path)));
     }
 
+    /** The agent id, by which peers know the agent. */
+    public synchronized String id() {
+        return id(open());
+    }
+
+    /** Stores a message, which the peer gets when it can be reached, also after a restart. */
+    public synchronized void mail(String peer, String type, byte[] payload) throws AgentException {
+        mail(open(), text(peer), text(type), payload);
+    }
+
+    /** Calls a method of the agent, such as "peers". The parameters and the result are JSON. */
+    public synchronized String call(String method, String parameters) throws AgentException {
+        return call(open(), text(method), text(parameters));
+    }
+
     public synchronized void send(String peer, String type, byte[] payload) throws AgentException {
         send(open(), text(peer), text(type), payload);
     }
@@ -43,12 +64,12 @@ public final class Agent implements AutoCloseable {
         return request(open(), text(peer), text(type), payload, timeoutMs);
     }
 
-    /** Handles messages and requests of the type. */
+    /** Handles messages, requests and mail of the type. */
     public synchronized void setCallback(String type, Handler handler) throws AgentException {
         setCallback(open(), text(type), handler);
     }
 
-    /** Returns a token with which one other agent can join this one. */
+    /** Returns a token with which one other agent can join this one. An embedded agent has none. */
     public synchronized String invite() throws AgentException {
         return new String(invite(open()), StandardCharsets.UTF_8);
     }
@@ -79,6 +100,14 @@ public final class Agent implements AutoCloseable {
     }
 
     private static native long create(byte[][] flags) throws AgentException;
+
+    private static native long embed(byte[] home, byte[] name) throws AgentException;
+
+    private static native String id(long agent);
+
+    private static native void mail(long agent, byte[] peer, byte[] type, byte[] payload) throws AgentException;
+
+    private static native String call(long agent, byte[] method, byte[] parameters) throws AgentException;
 
     private static native long connect(byte[] path) throws AgentException;
 

@@ -3,7 +3,7 @@
 import type { DefineCommand } from '@myelin/command'
 import { defineCommand, printableReason } from '@myelin/command'
 import type { TrainingHost } from '../../host.ts'
-import type { WorkerLine } from '../../swarm/events.ts'
+import { choiceText, type EngineLine, type WorkerLine } from '../../swarm/events.ts'
 import { orParentGone } from '../../swarm/parent.ts'
 import { workerOptions, workOnTraining } from '../../swarm/work-on-training.ts'
 
@@ -23,6 +23,11 @@ export const swarmWork = define({
       describes: 'Join token, or - to read it from the standard input.',
     },
     ...workerOptions,
+    gpu: {
+      kind: 'flag',
+      describes:
+        'With two servers, compute proofs on a GPU if it is measured to be faster. Secret shares reach its memory.',
+    },
     reverse: {
       kind: 'flag',
       describes: 'Send reversed updates, to see what the training withstands.',
@@ -30,16 +35,30 @@ export const swarmWork = define({
   },
   examples: ['myelin swarm work --token -', 'myelin swarm work --discovery mdns'],
   run: async ({ host, options, output, signal }) => {
-    const say = (line: WorkerLine) => output.record(line, () => printableReason(lineText(line)))
-    await workOnTraining(options, { host, say, output, signal: orParentGone(signal) })
+    const say = (line: WorkerLine | EngineLine) =>
+      output.record(line, () => printableReason(lineText(line)))
+    using gpu = options.gpu ? await gpuTelling(say) : undefined
+    await workOnTraining(options, { host, say, output, gpu, signal: orParentGone(signal) })
     return 0
   },
 })
 
+async function gpuTelling(say: (line: EngineLine) => void) {
+  const [{ systemClock }, { Prio3Gpu }] = await Promise.all([
+    import('@myelin/base/system'),
+    import('../../../index.ts'),
+  ])
+  return new Prio3Gpu({
+    clock: systemClock,
+    onChoice: (choice) => say({ event: 'engine', ...choice }),
+  })
+}
+
 /** The coordinator chooses the ids of tasks and its verdicts. */
-function lineText(line: WorkerLine): string {
+function lineText(line: WorkerLine | EngineLine): string {
   if (line.event === 'joined')
     return `joined as ${line.agent} in ${line.handshakeMs.toFixed(1)} ms (${line.security})`
+  if (line.event === 'engine') return `this worker ${choiceText(line)}`
   if (line.work.kind === 'update-confirmed')
     return `round ${line.work.round} counted this update, as one of ${line.work.participants}`
   if (line.work.kind === 'receipt-refused') return `a receipt is wrong: ${line.work.reason}`

@@ -1,0 +1,130 @@
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, test } from 'node:test'
+import { createAgent } from '@myelin/node'
+import { lint, toSarif } from '@myelin/node/lint'
+import { skipWithoutTool } from '@myelin/testkit'
+
+const folder = mkdtempSync(join(tmpdir(), 'myelin-lint-'))
+after(() => rmSync(folder, { recursive: true }))
+
+/** Lints a file of these lines. An issue is given as "line rule". */
+async function judge(name: string, lines: readonly string[], mode = 0o600) {
+  const path = join(folder, name)
+  writeFileSync(path, lines.join('\n'))
+  chmodSync(path, mode)
+  const results = await lint({ paths: [path] })
+  assert.doesNotMatch(JSON.stringify([results, toSarif(results)]), /hunter2/)
+  return {
+    found: results.issues.map(({ line, rule }) => `${line} ${rule}`).sort(),
+    statusOf: (id: string) => results.checks.find(({ rule }) => rule === id)?.status,
+  }
+}
+
+const service = (line: string) =>
+  judge('compose.yaml', ['services:', '  agent:', '    image: myelin', `    ${line}`])
+
+for (const [line, rule] of [
+  ['environment: { NODE_OPTIONS: --inspect }', 'unsafe-runtime'],
+  ['command: node --inspect=127.0.0.1:9229 /usr/bin/myelin up', 'unsafe-runtime'],
+  ['command: sh -c "NODE_TLS_REJECT_UNAUTHORIZED=0 myelin up"', 'unsafe-runtime'],
+  ['command: sh -c "MYELIN_SESSION__REQUIRE_HYBRID=false myelin up"', 'post-quantum-exchange'],
+  ['command: sh -c "export MYELIN_PASSPHRASE=hunter2; myelin up"', 'hard-coded-secret'],
+  ['command: myelin attest verify quote --allow debug', 'debug-evidence'],
+  ['command: myelin attest verify quote --allow tcb'],
+  ['command: myelin ca token a --attested tdx --allow debug', 'debug-evidence'],
+  ['command: myelin train --epsilon 11', 'epsilon-privacy-policy'],
+  ['command: myelin train --epsilon $LATER --epsilon 11', 'epsilon-privacy-policy'],
+  ['command: myelin train --epsilon 10'],
+] as const)
+  test(`${rule ?? 'no issue'} for ${line}`, async () =>
+    assert.deepEqual((await service(line)).found, rule === undefined ? [] : [`4 ${rule}`]))
+
+test('a value that is not known is no pass', async () => {
+  for (const [line, rule] of [
+    ['command: myelin train --epsilon many', 'epsilon-privacy-policy'],
+    ['command: myelin attest verify quote --allow $LATER', 'debug-evidence'],
+    ['command: myelin up $MORE', 'post-quantum-exchange'],
+    ['command: sh -c "NODE_OPTIONS=$LATER myelin up"', 'unsafe-runtime'],
+  ] as const)
+    assert.equal((await service(line)).statusOf(rule), 'not-checked', line)
+})
+
+test('a setting that FIPS mode excludes is invalid', async () => {
+  const lines = ['crypto.isFips = true', 'libp2p.isOn = true']
+  assert.deepEqual((await judge('fips.toml', lines)).found, ['2 invalid-setting'])
+})
+
+test('a .env file may hold a secret only if others cannot read it', async () => {
+  const lines = ['export MYELIN_ONION__HOPS="1"', 'MYELIN_PASSPHRASE=hunter2']
+  assert.deepEqual((await judge('.env', lines)).found, ['1 onion-hops'])
+  assert.deepEqual((await judge('.env', lines, 0o644)).found, ['1 onion-hops', '2 secret-readable'])
+})
+
+test('ConfigMaps and Secrets are read, as variables and as files', async () => {
+  const { found } = await judge('objects.yaml', [
+    ...['apiVersion: v1', 'kind: ConfigMap', 'data:', '  MYELIN_ONION__HOPS: "1"'],
+    ...['  myelin.toml: |', '    [mix]', '    delayMs = 0', '---'],
+    ...['apiVersion: v1', 'kind: Secret', 'data:', `  MYELIN_PASSPHRASE: ${btoa('hunter2')}`],
+  ])
+  assert.deepEqual(found, ['12 hard-coded-secret', '4 onion-hops', '7 mix-delay'])
+})
+
+test('a policy is judged', async () => {
+  const { found } = await judge('policy.toml', [
+    ...['[roles.guest]', 'sends = []', 'receives = []', 'lends = true'],
+    ...['[response]', 'onEvidence = "log"', 'blockedPercentMax = 100', 'unblockedMin = 0'],
+  ])
+  assert.deepEqual(found, ['4 stranger-rights', '6 abuse-tracking', '7 alarms-block-all'])
+})
+
+test('a short RSA key is found', { skip: skipWithoutTool('openssl') }, async () => {
+  for (const bits of [1024, 2048]) {
+    const words = `req -x509 -newkey rsa:${bits} -nodes -subj /CN=a -keyout a.key -out a.pem`
+    execFileSync('openssl', words.split(' '), { cwd: folder, stdio: 'ignore' })
+    chmodSync(join(folder, 'a.pem'), 0o600)
+    const { found } = await judge('tls.toml', ['tls.caFile = "a.pem"'])
+    assert.deepEqual(found, bits < 2048 ? ['1 weak-certificate'] : [])
+  }
+})
+
+test('a key file with less work than RFC 9106 §4 recommends is found', async () => {
+  const home = join(folder, 'home')
+  await (await createAgent({ home })).close()
+  const { issues } = await lint({ paths: [home] })
+  const file = issues.find(({ rule }) => rule === 'key-unencrypted')?.file ?? assert.fail()
+  const content = JSON.parse(readFileSync(file, 'utf8'))
+  for (const passes of [2, 3]) {
+    writeFileSync(file, JSON.stringify({ ...content, argon2id: { memoryKib: 65_536, passes } }))
+    const { checks } = await lint({ paths: [home] })
+    const { status } = checks.find(({ rule }) => rule === 'argon2id-parameters') ?? {}
+    assert.equal(status, passes < 3 ? 'failed' : 'passed')
+  }
+})
+
+test('a post-quantum key without a requirement is noted, and so is the reverse', async () => {
+  const [key, rule] = ['keys.postQuantum = "ml-dsa-65"', 'session.postQuantumPeers = "require"']
+  for (const lines of [[key], [rule], [key, rule]]) {
+    const { found } = await judge('quantum.toml', lines)
+    assert.deepEqual(found, lines.length === 1 ? ['1 post-quantum-authentication'] : [])
+  }
+})
+
+test('of an authority, the keys are judged, and its own files are no settings', async () => {
+  const authority = join(folder, 'site', 'ca')
+  mkdirSync(join(authority, 'keys'), { recursive: true })
+  writeFileSync(join(authority, 'register.sqlite'), '')
+  writeFileSync(join(authority, 'members.json'), '{ "home": "ann", "authority": "a" }')
+  writeFileSync(join(authority, 'keys', 'root-1.key'), '{}')
+  for (const mode of [0o600, 0o644]) {
+    chmodSync(join(authority, 'keys', 'root-1.key'), mode)
+    const { issues } = await lint({ paths: [join(folder, 'site')] })
+    assert.deepEqual(
+      issues.map(({ rule }) => rule),
+      mode === 0o600 ? [] : ['secret-readable'],
+    )
+  }
+})

@@ -1,0 +1,159 @@
+// Anchors a checkpoint in Rekor, and compares a log with the anchors that Rekor has.
+
+import { randomBytes } from 'node:crypto'
+import { equalBytes, hexEncode, utf8Encode } from '@myelin/base'
+import { merkleLeafHash, verifyMerkleInclusion } from '@myelin/crypto'
+import {
+  type AuditReader,
+  checkLog,
+  decodeNote,
+  type LogDamage,
+  type NoteKey,
+  openCheckpoint,
+} from '@myelin/guard/audit'
+import { der } from '@myelin/identity/x509'
+import { anchorsMax, answerBytesMax, stampBytesMax } from './limits.ts'
+import { bytesOf, decodeEntry, encodeEntryRequest, fieldOf, jsonOf } from './rekor-entry.ts'
+import { openRekorCheckpoint, type RekorOptions, searchRekor } from './rekor-log.ts'
+import { anchorError, ask } from './service.ts'
+import { encodeStampRequest, verifyStamp } from './time-stamp.ts'
+
+export { rekorKeyOf } from './rekor-log.ts'
+
+/** The services of anchors. None has a default. */
+export interface AnchorOptions {
+  readonly rekor: RekorOptions
+  /** The address of a time authority (RFC 3161). */
+  readonly timestampUrl?: string | undefined
+  /** Its roots in DER. Without any, it is not checked who has signed a time. */
+  readonly timestampRoots?: readonly Uint8Array[] | undefined
+  /** Ends `anchorCheckpoint`. Rekor may have the entry all the same. */
+  readonly signal?: AbortSignal | undefined
+}
+
+/** A checkpoint in Rekor. */
+export interface Anchor {
+  /** The number of its entry in Rekor. */
+  readonly index: number
+  /** The time of its stamp as Unix time in ms, if it has a valid one. */
+  readonly atMs: number | undefined
+}
+
+/** The result of `checkAnchors`. */
+export interface AnchorCheck {
+  /** True if the log has anchors and matches all, and the key has anchored no other log. */
+  readonly isAnchored: boolean
+  /** The largest anchor, with the number of entries that it covers. */
+  readonly largest: (Anchor & { readonly size: number }) | undefined
+  readonly damage: LogDamage | undefined
+  /** Names of further logs that the key has anchored, without those in `otherLogs`. */
+  readonly unexplained: readonly string[]
+  /** What could not be checked, in sentences. */
+  readonly cautions: readonly string[]
+}
+
+/** Publishes a signed checkpoint for good, and checks the answers. Throws `NODE_ANCHOR`. */
+export async function anchorCheckpoint(
+  checkpoint: string,
+  options: AnchorOptions,
+): Promise<Anchor & { readonly stamp: Uint8Array | undefined }> {
+  const { url, key, timeoutMs } = options.rekor
+  const note = utf8Encode(checkpoint)
+  if (!decodeNote(note).ok) throw anchorError('note_malformed', 'pass a signed checkpoint')
+  const { stamp, atMs } = await stampOf(note, options)
+  const body = await encodeEntryRequest({ note, stamp: stamp ?? new Uint8Array(0) })
+  const request = { url, path: 'api/v2/log/entries', post: { type: 'application/json', body } }
+  const bounds = { bytesMax: answerBytesMax, timeoutMs, signal: options.signal }
+  const bytes = await ask({ service: 'rekor', ...request, ...bounds })
+  if (bytes === undefined) throw anchorError('rekor_refused', 'there is no Rekor v2 at the address')
+  const answer = jsonOf(bytes)
+  const envelope = fieldOf(answer, 'inclusionProof.checkpoint.envelope')
+  const head = openRekorCheckpoint(typeof envelope === 'string' ? envelope : '', key)
+  const entry = bytesOf(fieldOf(answer, 'canonicalizedBody'))
+  const kept = decodeEntry(entry)
+  if (!kept || !equalBytes(kept.note, note) || !equalBytes(kept.stamp, stamp ?? new Uint8Array(0)))
+    throw anchorError('rekor_mismatch', 'it answered with another entry')
+  // Protocol Buffers leave out a zero and an empty list.
+  const number = fieldOf(answer, 'logIndex') ?? '0'
+  const hashes = fieldOf(answer, 'inclusionProof.hashes') ?? []
+  const index = typeof number === 'string' && /^\d{1,15}$/.test(number) ? Number(number) : -1
+  const isIncluded =
+    index >= 0 &&
+    Array.isArray(hashes) &&
+    verifyMerkleInclusion(index, merkleLeafHash(entry), head, hashes.map(bytesOf))
+  if (!isIncluded) throw anchorError('rekor_not_included', 'its proof does not hold')
+  return { index, atMs, stamp }
+}
+
+/**
+ * Looks in Rekor for all checkpoints that `key` has signed, from entry `from` on, and compares the log
+ * with them. `otherLogs` names logs of the key that you know of. Throws `NODE_ANCHOR`.
+ */
+export async function checkAnchors(
+  log: AuditReader,
+  options: AnchorOptions & {
+    readonly key: NoteKey
+    readonly from?: number | undefined
+    readonly otherLogs?: readonly string[] | undefined
+  },
+): Promise<AnchorCheck> {
+  const { key, rekor, timestampRoots: roots = [], otherLogs = [] } = options
+  const notes = new Map<string, string>()
+  const others = new Set<string>()
+  let largest: AnchorCheck['largest']
+  const { from } = await searchRekor(rekor, options.from, (entry, index) => {
+    const content = decodeEntry(entry)
+    if (content === undefined) return
+    const text = Buffer.from(content.note).toString()
+    const name = text.split('\n', 1)[0] ?? ''
+    const opened = openCheckpoint(content.note, { log: { ...key, name }, witnesses: [], quorum: 0 })
+    if (!opened.ok) return
+    if (notes.size + others.size >= anchorsMax)
+      throw anchorError('anchors_too_many', 'begin the search at a later entry')
+    if (name !== key.name) return void others.add(name)
+    const { size, root } = opened.value.checkpoint
+    notes.set(`${size} ${hexEncode(root)}`, text)
+    const isLarger = size > (largest?.size ?? 0)
+    if (!isLarger && (size !== largest?.size || largest.atMs !== undefined)) return
+    // A stranger can publish the checkpoint with a bad stamp, which must not make the log fail.
+    const time = verifyStamp(content.stamp, { data: content.note, roots })
+    if (isLarger || time.ok) largest = { size, index, atMs: time.ok ? time.value : undefined }
+  })
+  const policy = { log: key, witnesses: [], quorum: 0 }
+  const { damage, absent } = checkLog(log, { policy, checkpoints: [...notes.values()] })
+  const unexplained = [...others].filter((name) => !otherLogs.includes(name))
+  const newer = log.size - (largest?.size ?? log.size)
+  const cautions = [
+    ...anchorCautions(options, largest),
+    ...(from > 0 ? [`the first ${from} entries of Rekor were not searched`] : []),
+    ...(absent
+      ? [`the archived entries (${absent}) are not here; only their hashes were checked`]
+      : []),
+    ...(newer > 0 ? [`no anchor covers the newest entries (${newer})`] : []),
+  ]
+  const isAnchored = largest !== undefined && damage === undefined && unexplained.length === 0
+  return { isAnchored, largest, damage, unexplained, cautions }
+}
+
+/** What these options leave unchecked about an anchor, in sentences. */
+export function anchorCautions(options: AnchorOptions, anchor: Anchor | undefined): string[] {
+  const cautions = options.rekor.key ? [] : ["Rekor's signature was not checked: no key was given"]
+  if (anchor === undefined) return cautions
+  if (anchor.atMs === undefined) cautions.push('the anchor has no valid time stamp')
+  else if (!options.timestampRoots?.length)
+    cautions.push('anyone can have signed the time: no root of a time authority was given')
+  return cautions
+}
+
+async function stampOf(data: Uint8Array, options: AnchorOptions) {
+  const { timestampUrl: url, timestampRoots: roots, rekor } = options
+  if (url === undefined) return { stamp: undefined, atMs: undefined }
+  const nonce = der.integer(randomBytes(16))
+  const post = { type: 'application/timestamp-query', body: encodeStampRequest(data, nonce) }
+  const bounds = { bytesMax: stampBytesMax, timeoutMs: rekor.timeoutMs, signal: options.signal }
+  const stamp = await ask({ service: 'timestamp', url, post, ...bounds })
+  if (stamp === undefined) throw anchorError('timestamp_refused', 'check the address')
+  const time = verifyStamp(stamp, { data, nonce, roots })
+  if (!time.ok) throw anchorError(time.fault, 'the answer of the time authority is refused')
+  return { stamp, atMs: time.value }
+}

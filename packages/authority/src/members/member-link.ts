@@ -1,0 +1,137 @@
+// The calls from an authority to the agent through which it reaches its members. They are control
+// methods of that agent, so bytes are base64url, and serial numbers and hashes hexadecimal.
+
+import type { CertificateProfileName, NameFields, RevocationReason } from '@myelin/identity/x509'
+
+/** What a certificate says, apart from its key. */
+export interface Grant {
+  /** The family that signs. */
+  readonly issuer: string
+  readonly profile: CertificateProfileName
+  readonly subject: NameFields
+  /** The DER of each alternative name. */
+  readonly names: readonly string[]
+  readonly capabilities?: number | undefined
+  readonly lifetimeMs?: number | undefined
+}
+
+/** The `IssuerSettings` that members can check. */
+export interface SharedSettings {
+  readonly profile: 'root' | 'intermediate'
+  readonly subject: NameFields
+  readonly algorithm: string
+  readonly lifetimeMs: number
+  readonly capabilities: number
+  readonly pathLength?: number | undefined
+  readonly parent?: string | undefined
+  readonly policy: {
+    readonly organization?: string
+    readonly hosts?: readonly string[]
+    readonly lifetimeMsMax?: number
+  }
+}
+
+interface Once {
+  /** For a token it is the hash of its secret. */
+  readonly nonce: string
+  readonly expiresMs: number
+}
+
+/** What the members of an authority agree on before it has a key. */
+export interface Charter extends Once {
+  readonly kind: 'authority'
+  /** Agent ids. The first is the founder, which alone asks for signatures. */
+  readonly members: readonly string[]
+  readonly threshold: number
+  readonly url?: string | undefined
+  /** Those of the root. */
+  readonly settings: SharedSettings
+}
+
+/** What the founder asks the operators of the members to approve. */
+export type MemberRequest =
+  | Charter
+  /** All generations of a family. */
+  | { readonly kind: 'issuer'; readonly family: string; readonly settings: SharedSettings }
+  /** A certificate for one key, which is not known yet. */
+  | (Once & { readonly kind: 'token'; readonly grant: Grant })
+  /** A certificate for the key with this SHA-256. */
+  | (Once & { readonly kind: 'certificate'; readonly grant: Grant; readonly key: string })
+  /** Any number of certificates for the HTTPS server of the authority. */
+  | { readonly kind: 'server'; readonly grant: Grant }
+
+/** How far a request is. Members appear by their names. */
+export interface Proposal {
+  readonly id: string
+  readonly needed: number
+  readonly approved: readonly string[]
+  readonly waiting: readonly string[]
+}
+
+/** Why the members have not done something: a fixed word, and a sentence that names them. */
+export interface MemberRefusal {
+  readonly fault: string
+  readonly says: string
+}
+
+/** Why members should sign the certificate of an agent, client or server. */
+export interface Grounds {
+  /** The id of a request, or the hash of a token. */
+  readonly approval?: string | undefined
+  /** The certificate that is renewed, and the signature of its key. */
+  readonly renews?: string | undefined
+  readonly proof?: string | undefined
+}
+
+/** A revocation that a member insists on. */
+export interface KnownRevocation {
+  /** The fingerprint of the issuer's key. */
+  readonly key: string
+  readonly serialNumber: string
+  readonly revokedMs: number
+  readonly reason: RevocationReason
+}
+
+/** What members refuse to leave out of lists and bundles. */
+export interface MemberNews {
+  readonly revocations: readonly KnownRevocation[]
+  /** The fingerprints of keys. */
+  readonly distrusted: readonly string[]
+}
+
+interface Call<Params, Result> {
+  /** `authority` is the id of the charter. */
+  readonly params: Params & { readonly authority: string }
+  readonly result: Result | MemberRefusal
+}
+
+/** The methods by name. */
+export interface MemberMethods {
+  /** Approves a request here and shows it to the others. Repeat it to learn their answers. */
+  readonly 'threshold-propose': Call<{ readonly request: string }, Proposal>
+  /** Generates a key for the root or an approved request. The result is its SubjectPublicKeyInfo. */
+  readonly 'threshold-generate': Call<
+    { readonly label: string; readonly request?: string | undefined },
+    { readonly publicKey: string }
+  >
+  readonly 'threshold-sign': Call<
+    Grounds & { readonly key: string; readonly message: string },
+    { readonly signature: string }
+  >
+  /** With `isFresh`, the agent asks the other members first. */
+  readonly 'threshold-news': Call<{ readonly isFresh: boolean }, MemberNews>
+}
+
+/** The way from an authority to its members. */
+export interface MemberLink {
+  /** The id of the charter. */
+  readonly authority: string
+  call<Method extends keyof MemberMethods>(
+    method: Method,
+    params: MemberMethods[Method]['params'],
+  ): Promise<MemberMethods[Method]['result']>
+  /** Called when a request begins to wait for approvals, and when these change. */
+  waits?(proposal: Proposal): void
+  /** Ends the wait for approvals. */
+  readonly signal?: AbortSignal | undefined
+}

@@ -1,0 +1,65 @@
+// The file of an app's home, through crashes and damage.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { crc32 } from 'node:zlib'
+import { type Clock, utf8Decode, utf8Encode } from '@myelin/base'
+import { systemClock } from '@myelin/base/system'
+import { RecordFile } from '../src/embedded/record-file.ts'
+import { MemoryFile } from './node-host.ts'
+
+const clock: Clock = {
+  ...systemClock,
+  setTimer: (_, callback) => {
+    queueMicrotask(callback)
+    return { cancel() {} }
+  },
+}
+const open = (file: MemoryFile) => RecordFile.open(file, 'main', clock)
+const fileOf = (bytes?: Uint8Array) => Object.assign(new MemoryFile(), { bytes, isOpen: true })
+const changes = (all: Record<string, string | undefined>) =>
+  new Map(Object.entries(all).map(([key, text]) => [key, text ? utf8Encode(text) : undefined]))
+const textsOf = async (file: MemoryFile) =>
+  (await (await open(fileOf(file.bytes))).read('')).map(([key, all]) => key + utf8Decode(all))
+
+test('a crash at any step leaves all of a commit, or nothing of it', async () => {
+  for (const changesLeft of [0, 1, 2]) {
+    const file = new MemoryFile()
+    const records = await open(file)
+    await records.write(changes({ a: '1', b: '1' }))
+    file.changesLeft = changesLeft
+    const writes = [records.write(changes({ a: undefined })), records.write(changes({ c: '2' }))]
+    const isDone = (await Promise.allSettled(writes)).every((one) => one.status === 'fulfilled')
+    assert.equal(isDone, changesLeft === 2)
+    assert.deepEqual(await textsOf(file), isDone ? ['b1', 'c2'] : ['a1', 'b1'])
+    file.changesLeft = 10
+    if (!isDone) await assert.rejects(records.write(changes({ d: '3' })), /disk is full/)
+  }
+})
+
+test('every changed byte and every lost end is refused, and the file stays', async () => {
+  const file = new MemoryFile()
+  const records = await open(file)
+  await records.write(changes({ a: 'first' }))
+  await records.write(changes({ a: 'second' }))
+  const sound = Buffer.from(file.bytes as Uint8Array)
+  assert.equal(sound.readUInt32BE(12), crc32(sound.subarray(16)))
+  for (const [at, byte] of sound.entries())
+    for (const bytes of [sound.with(at, byte ^ 16), sound.subarray(0, at)]) {
+      const damaged = fileOf(bytes)
+      await assert.rejects(open(damaged), { code: 'EMBEDDED_DAMAGED' })
+      assert.deepEqual([damaged.bytes, damaged.isOpen], [bytes, false])
+    }
+})
+
+test('the file stays bounded, and what was deleted leaves it at the next start', async () => {
+  const file = new MemoryFile()
+  const records = await open(file)
+  for (let i = 0; i < 30; i += 1) await records.write(changes({ big: `${i}`.padEnd(50_000) }))
+  assert.ok((file.bytes?.length ?? 0) < 500_000)
+  await records.write(changes({ big: undefined, kept: '!', key: 'a used key' }))
+  await records.write(changes({ key: undefined }))
+  await open(file)
+  assert.ok(!Buffer.from(file.bytes ?? []).includes('a used key'))
+  assert.deepEqual(await textsOf(file), ['kept!'])
+})

@@ -1,0 +1,85 @@
+// The control methods for anonymous credentials.
+
+import { base64urlDecode, base64urlEncode, emptyBytes, ok } from '@myelin/base'
+import {
+  controlTextBytesMax,
+  controlTimeoutMsMax,
+  type FeatureCall,
+  type FeatureControl,
+  millisecondsCheck,
+  parameterFault,
+  payloadCheck,
+  registerBytes,
+} from '@myelin/feature'
+import type { AgentId, CapabilityName } from '@myelin/identity'
+import { checks, featureTypeProblem, isFeatureType } from '@myelin/wire'
+import type { OpenCredentials } from './open.ts'
+import type { HeldCredential } from './ports.ts'
+
+interface AnonymousRequest {
+  readonly to: string
+  readonly show: readonly string[]
+  readonly type: string
+  /** In base64url. */
+  readonly payload: string
+  readonly isCustom?: boolean | undefined
+  readonly timeoutMs?: number | undefined
+}
+
+interface Answer {
+  readonly from: AgentId
+  readonly type: string
+  readonly payload: string
+}
+
+export interface CredentialMethods {
+  'credential-fetch': { params: Record<never, never>; result: HeldCredential }
+  /** A method of its own, because an agent that ignored a parameter would send the request under its name. */
+  'request-anonymously': { params: AnonymousRequest; result: AsyncIterable<Answer> }
+}
+
+type Call = Pick<FeatureCall<OpenCredentials>, 'peers' | 'signal' | 'timeoutMs' | 'within'> & {
+  readonly slot: { open(): Promise<OpenCredentials> }
+}
+
+const text = checks.text(controlTextBytesMax)
+
+export const credentialControl: FeatureControl<CredentialMethods, Call> = {
+  schemas: {
+    'credential-fetch': {},
+    'request-anonymously': {
+      ...{ to: text, type: text, payload: payloadCheck, show: checks.listOf(text, 64) },
+      isCustom: checks.optional(checks.flag),
+      timeoutMs: checks.optional(millisecondsCheck(controlTimeoutMsMax)),
+    },
+  },
+  calls: {
+    'credential-fetch': async (_params, { slot }) => (await slot.open()).fetch(),
+    'request-anonymously': requestAnonymously,
+  },
+}
+
+async function* requestAnonymously(message: AnonymousRequest, call: Call): AsyncGenerator<Answer> {
+  const { type, timeoutMs = call.timeoutMs } = message
+  const to = call.peers.target(message.to)
+  const running = await call.slot.open()
+  const { fabric, clock } = running.parts.host
+  if (isFeatureType(fabric.types, type)) throw parameterFault(featureTypeProblem(type))
+  if (message.isCustom) registerBytes(fabric, type)
+  const bytes = base64urlDecode(message.payload)
+  if (bytes === undefined) throw parameterFault('payload is not base64url')
+  const decoded = fabric.types.get(type)?.decode(bytes) ?? ok(bytes)
+  if (!decoded.ok)
+    throw parameterFault(`the payload does not fit the type "${type}": ${decoded.fault}`)
+  const endMs = clock.monotonicMs() + timeoutMs
+  const show = message.show as readonly CapabilityName[]
+  await using visit = await call.within({ timeoutMs, what: `the visit at ${to}` }, (signal) =>
+    running.visit(to, { show, signal }),
+  )
+  const leftMs = Math.max(1, Math.ceil(endMs - clock.monotonicMs()))
+  const options = { timeoutMs: leftMs, signal: call.signal }
+  for await (const answer of visit.requestStream(type, decoded.value, options)) {
+    const payload = fabric.types.get(answer.type)?.encode(answer.payload) ?? emptyBytes
+    yield { from: answer.from, type: answer.type, payload: base64urlEncode(payload) }
+  }
+}

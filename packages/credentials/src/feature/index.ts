@@ -1,0 +1,42 @@
+// Anonymous credentials as a feature of an agent.
+
+import type { Feature } from '@myelin/feature'
+import { onionRoutes } from '@myelin/onion/feature'
+import type { CredentialMethods } from './control.ts'
+import type { OpenCredentials } from './open.ts'
+import type { AgentCredentials, CredentialCore, CredentialSettings } from './ports.ts'
+import { credentialSettings, walletName } from './settings.ts'
+
+export type { AgentCredentials, HeldCredential, Visit, VisitOptions } from './ports.ts'
+
+export interface CredentialNetwork {
+  /** Visits in which an agent proves capabilities without its name (docs/guides/anonymous-credentials.md). */
+  readonly credentials: AgentCredentials
+}
+
+interface Shape {
+  readonly attached: { readonly network: CredentialNetwork }
+  readonly core: CredentialCore
+  readonly methods: CredentialMethods
+}
+
+export const credentials: Feature<OpenCredentials, CredentialSettings, Shape> = {
+  name: 'credentials',
+  needs: [onionRoutes],
+  settings: { credentials: credentialSettings },
+  stores: [{ path: walletName, writers: 'several', save: 'copy', restore: 'goes on' }],
+  forOneCall: ({ credentials }) => ({ credentials: { ...credentials, accept: [] } }),
+  isConfigured: ({ settings }) => settings.credentials.accept.length > 0,
+  attach: (_host, slot) => ({
+    network: {
+      credentials: {
+        fetch: async () => (await slot.open()).fetch(),
+        visit: async (to, options) => (await slot.open()).visit(to, options),
+        shownBy: (from) => slot.running?.shownBy(from),
+      },
+    },
+  }),
+  open: async (host) => (await import('./open.ts')).OpenCredentials.open(host),
+  control: async () => (await import('./control.ts')).credentialControl,
+  commands: { credential: async () => (await import('./command.ts')).credential },
+}

@@ -1,0 +1,165 @@
+// Anonymous credentials in an agent once they are used: its wallet, its visits, and its visitors.
+
+import { hexEncode } from '@myelin/base'
+import { type Credential, CredentialScheme, dayMs } from '@myelin/bbs'
+import type { PeerTarget } from '@myelin/fabric'
+import { type HealthLine, peerFault, type RemainingParts } from '@myelin/feature'
+import {
+  type AgentId,
+  type CapabilityName,
+  capabilityBits,
+  capabilityMaskOf,
+  capabilityNames,
+} from '@myelin/identity'
+import type { Session } from '@myelin/session'
+import { CredentialError } from '../errors.ts'
+import type {
+  AgentCredentials,
+  CredentialHost,
+  HeldCredential,
+  Visit,
+  VisitOptions,
+} from './ports.ts'
+import { Reception } from './reception.ts'
+import { beginVisit, requireGranted, type VisitParts, visitOver } from './visit.ts'
+import { Wallet } from './wallet.ts'
+
+export class OpenCredentials implements AgentCredentials {
+  readonly parts: VisitParts
+  readonly #visits = new Set<Session>()
+  readonly #closing = new AbortController()
+  #reception: Reception | undefined
+
+  private constructor(host: CredentialHost) {
+    const scheme = new CredentialScheme()
+    this.parts = { host, scheme, wallet: new Wallet(host, scheme) }
+  }
+
+  static async open(host: CredentialHost): Promise<OpenCredentials> {
+    const opened = new OpenCredentials(host)
+    const { scheme, wallet } = opened.parts
+    try {
+      const isVerifier = host.settings.credentials.accept.length > 0
+      if (isVerifier) {
+        requireVerifiable(host)
+        await scheme.load()
+      }
+      if ((await wallet.load()) || isVerifier) wallet.keep()
+      if (isVerifier) opened.#reception = new Reception(opened.parts)
+      return opened
+    } catch (error) {
+      await opened.close()
+      throw error
+    }
+  }
+
+  async fetch(): Promise<HeldCredential> {
+    const { day, publicKey, capabilities } = await this.#fetch()
+    return {
+      day: new Date(day * dayMs).toISOString().slice(0, 10),
+      key: hexEncode(publicKey),
+      capabilities: capabilityNames(capabilities),
+    }
+  }
+
+  async visit(target: PeerTarget, options: VisitOptions): Promise<Visit> {
+    const { host, wallet } = this.parts
+    const shown = maskOf(options?.show)
+    const to = host.fabric.resolve(target)
+    if (to === host.fabric.id) throw badOption('an agent cannot visit itself; name another one')
+    if (!host.core.configuration.mesh.isOn) {
+      const message = 'a visit takes an onion route through a mesh; start the agent with --mesh'
+      throw new CredentialError('CREDENTIAL_ROUTE', message, { kind: 'usage' })
+    }
+    const signal = AbortSignal.any([this.#closing.signal, options.signal ?? []].flat())
+    signal.throwIfAborted()
+    requireGranted(wallet.of(wallet.today) ?? (await this.#fetch()), shown)
+    const ended = (session: Session) => void this.#visits.delete(session)
+    const session = await beginVisit(this.parts, { to, shown, signal, ended })
+    if (session.isOpen) this.#visits.add(session)
+    return visitOver(session, host)
+  }
+
+  shownBy(from: AgentId): readonly CapabilityName[] | undefined {
+    const visitor = this.#reception?.visitors.get(from)
+    return visitor && capabilityNames(visitor.shown)
+  }
+
+  health(): readonly HealthLine[] {
+    const { wallet } = this.parts
+    const { failure } = wallet
+    const [check, mend] = ['credential', 'myelin credential']
+    const reception = this.#reception
+    const figures = {
+      visitors: reception?.visitors.size ?? 0,
+      turned_away: reception?.turnedAway ?? 0,
+    }
+    if (wallet.of(wallet.today) === undefined) {
+      const state = reception !== undefined && failure !== undefined ? 'fault' : 'warning'
+      const says = `there is no credential for today, so no visit can begin: ${failure ?? 'none was fetched yet'}`
+      return [{ check, state, says, mend }]
+    }
+    if (failure !== undefined)
+      return [{ check, state: 'warning', says: `the last fetch has failed: ${failure}`, mend }]
+    return [{ check, state: 'ok', says: 'the credential of today is here', figures }]
+  }
+
+  /** A visitor cannot be recognised, so only its authority can shut it out. */
+  async forgetPeer(peer: AgentId): Promise<RemainingParts> {
+    for (const session of this.#visits) if (session.peer.agent === peer) void session.close()
+    const note =
+      'it can visit without its name until the end of the day on which its certificate is revoked; at the authority, run: myelin ca revoke NAME'
+    return { remaining: this.#reception ? [{ kind: 'anonymous visits', note }] : [], unchecked: [] }
+  }
+
+  end(): void {
+    if (this.#reception !== undefined)
+      throw peerFault(
+        'the agent takes visits; empty the setting credentials.accept, and restart it',
+      )
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort(new CredentialError('CREDENTIAL_ROUTE', 'the agent is closing'))
+    this.#reception?.[Symbol.dispose]()
+    await Promise.all(Array.from(this.#visits, (session) => session.close()))
+    await this.parts.wallet[Symbol.asyncDispose]()
+    await this.parts.scheme[Symbol.asyncDispose]()
+  }
+
+  async #fetch(): Promise<Credential> {
+    const { wallet } = this.parts
+    const credential = await wallet.fetch(wallet.today)
+    wallet.keep()
+    return credential
+  }
+}
+
+function maskOf(show: readonly CapabilityName[] | undefined): number {
+  const isName = (name: string) => Object.hasOwn(capabilityBits, name)
+  if (Array.isArray(show) && show.length > 0 && show.every(isName)) return capabilityMaskOf(show)
+  throw badOption(
+    `show at least one of ${Object.keys(capabilityBits).join(', ')}, and nothing else`,
+  )
+}
+
+function requireVerifiable({ core, guard, settings }: CredentialHost): void {
+  const { mesh, certificates } = core.configuration
+  if (!mesh.isOn) throw badOption('credentials.accept needs a mesh; start the agent with --mesh')
+  if (certificates.organizations.length > 0 || certificates.trustDomain !== undefined)
+    throw badOption(
+      'a credential names no organization or trust domain, so visitors would get around certificates.organizations and certificates.trustDomain; empty these or credentials.accept',
+    )
+  const unknown = settings.credentials.roles.find(
+    (role) => !Object.hasOwn(guard.rules.policy, role),
+  )
+  if (unknown === undefined) return
+  const roles = Object.keys(guard.rules.policy).join(', ')
+  throw badOption(
+    `credentials.roles names "${unknown}", which the policy lacks; use one of ${roles}`,
+  )
+}
+
+function badOption(message: string): CredentialError {
+  return new CredentialError('CREDENTIAL_OPTION', message, { kind: 'usage' })
+}

@@ -1,0 +1,143 @@
+// The credentials of an agent. The authority knows who fetches one and when, so the agent fetches that of the next day in
+// advance, at a random time: a visit that follows a fetch would give its name away.
+
+import {
+  askCredential,
+  decodeCredential,
+  encodeCredential,
+  loadHeld,
+} from '@myelin/authority/anonymous'
+import {
+  choreClock,
+  describeError,
+  parseBoundedJson,
+  type Timer,
+  utf8Decode,
+  utf8Encode,
+} from '@myelin/base'
+import { type Credential, type CredentialScheme, dayOf, earlyMs } from '@myelin/bbs'
+import { CredentialError } from '../errors.ts'
+import { retryMs, skewMs, spreadMs } from '../limits.ts'
+import type { CredentialHost } from './ports.ts'
+import { walletName } from './settings.ts'
+
+export class Wallet implements AsyncDisposable {
+  /** Why the last fetch has failed. */
+  failure: string | undefined
+  readonly #host: CredentialHost
+  readonly #scheme: CredentialScheme
+  readonly #held = new Map<number, Credential>()
+  readonly #fetching = new Map<number, Promise<Credential>>()
+  readonly #closing = new AbortController()
+  #saving: Promise<unknown> = Promise.resolve()
+  #timer: Timer | undefined
+  #aheadMs = 0
+
+  constructor(host: CredentialHost, scheme: CredentialScheme) {
+    this.#host = host
+    this.#scheme = scheme
+  }
+
+  get today(): number {
+    return dayOf(this.#host.clock.wallMs())
+  }
+
+  /** Returns whether the home has had credentials. What is damaged is fetched again. */
+  async load(): Promise<boolean> {
+    const bytes = await this.#host.home.store.get(walletName)
+    const parsed = parseBoundedJson((bytes && utf8Decode(bytes)) ?? '')
+    const listed = parsed.ok && Array.isArray(parsed.value) ? parsed.value : []
+    for (const credential of listed.map(decodeCredential))
+      if (credential !== undefined) this.#held.set(credential.day, credential)
+    return bytes !== undefined
+  }
+
+  of(day: number): Credential | undefined {
+    return this.#held.get(day)
+  }
+
+  /** Resolves when a fetch of that day is over, without beginning one. */
+  async settled(day: number): Promise<void> {
+    await this.#fetching.get(day)?.catch(() => {})
+  }
+
+  /** Asks the authority, also if there is a credential for that day. */
+  fetch(day: number): Promise<Credential> {
+    const fetching =
+      this.#fetching.get(day) ?? this.#fetch(day).finally(() => this.#fetching.delete(day))
+    this.#fetching.set(day, fetching)
+    return fetching
+  }
+
+  /** Fetches what is missing from now on. It looks every minute, because a machine may sleep or have its clock set. */
+  keep(): void {
+    if (this.#timer !== undefined || this.#closing.signal.aborted) return
+    const { clock, logger } = this.#host
+    if (this.#aheadMs === 0) this.#drawTime()
+    this.#timer = choreClock(clock).setTimer(retryMs, () => {
+      this.#timer = undefined
+      this.keep()
+    })
+    const days = [this.today, dayOf(clock.wallMs() + this.#aheadMs)]
+    const before = this.failure
+    const missing = days.filter((day) => !this.#held.has(day))
+    Promise.all(missing.map((day) => this.fetch(day))).catch(() => {
+      if (this.failure !== before && !this.#closing.signal.aborted)
+        logger.log('warn', 'credential-not-fetched', { reason: this.failure })
+    })
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#closing.abort()
+    this.#timer?.cancel()
+    await Promise.allSettled(this.#fetching.values())
+  }
+
+  async #fetch(day: number): Promise<Credential> {
+    try {
+      const credential = await this.#ask(day)
+      this.#held.set(day, credential)
+      await this.#save()
+      this.#drawTime()
+      this.failure = undefined
+      return credential
+    } catch (error) {
+      this.failure = describeError(error)
+      throw error
+    }
+  }
+
+  async #ask(day: number): Promise<Credential> {
+    const { home, clock } = this.#host
+    const held = (await loadHeld(home.store))?.held
+    if (held === undefined) {
+      const message =
+        'a credential comes from the authority at which the agent has enrolled; run: myelin enrol TOKEN'
+      throw new CredentialError('CREDENTIAL_MISSING', message, { kind: 'usage' })
+    }
+    using _key = held.key
+    await this.#scheme.load()
+    const credential = await askCredential(held, { day, clock, signal: this.#closing.signal })
+    // A proof that fails would mark its holder.
+    if (await this.#scheme.isCredential(credential)) return credential
+    const message = 'the credential of the authority has a wrong signature; tell its operator'
+    throw new CredentialError('CREDENTIAL_KEY', message, { kind: 'protocol' })
+  }
+
+  #save(): Promise<void> {
+    const { home, clock } = this.#host
+    const saved = this.#saving.then(() => {
+      const first = dayOf(clock.wallMs() - skewMs)
+      for (const day of this.#held.keys()) if (day < first) this.#held.delete(day)
+      const text = JSON.stringify(Array.from(this.#held.values(), encodeCredential))
+      return home.store.put(walletName, utf8Encode(`${text}\n`))
+    })
+    this.#saving = saved.catch(() => {})
+    return saved
+  }
+
+  #drawTime(): void {
+    const [part = 0] = this.#host.random.fill(new Uint8Array(1))
+    this.#aheadMs = earlyMs - skewMs - (part / 256) * spreadMs
+  }
+}

@@ -1,0 +1,12 @@
+/**
+ * What a feature needs to send and to refuse in a session that is not one of the agent's connections.
+ */
+export { failureNumbers } from './errors.ts'
+export {
+  ask,
+  encodePayload,
+  failureOf,
+  type OpenLink,
+  readAnswer,
+  requireAllowed,
+} from './messages/posting.ts'

@@ -1,0 +1,6 @@
+// The thread that commits, proves and verifies.
+
+import { serveWork } from '@myelin/base/work'
+import { scoreTasks } from './tasks.ts'
+
+serveWork(scoreTasks())

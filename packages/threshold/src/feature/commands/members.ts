@@ -1,0 +1,51 @@
+// myelin ca members: shows the authority of which this agent is a member, and what waits for approval.
+
+import { agentOptions, alignColumns, defineCommand, printable } from '@myelin/command'
+import type { MemberStatus, ThresholdMethods } from '../control.ts'
+import { requestLines } from './request-lines.ts'
+
+export const caMembers = defineCommand({
+  name: 'ca members',
+  summary: 'Show who shares the keys of an authority, and what waits for approval.',
+  details: [
+    "It asks the other members, and learns the founder's revocations, or after a restore those of all. The agent has to run.",
+  ],
+  options: {
+    resume: {
+      kind: 'flag',
+      describes: 'After a restore, sign again although too few members answer.',
+    },
+    ...agentOptions,
+  },
+  examples: ['myelin ca members'],
+  run: async ({ options, host, output, signal }) => {
+    await using control = await host.openDaemon<ThresholdMethods>(options)
+    const status = await control.call('threshold-status', { resume: options.resume }, signal)
+    output.result(status, () => [
+      ...authorityLines(status),
+      ...status.approved.flatMap((one) => ['', `approved: ${one.id}`, ...requestLines(one)]),
+      ...status.waiting.flatMap((one) => [
+        '',
+        `waits for: myelin ca approve ${one.id}`,
+        ...requestLines(one),
+      ]),
+    ])
+    return 0
+  },
+})
+
+function authorityLines({ authority }: MemberStatus): string[] {
+  if (authority === undefined) return ['this agent is no member of an authority']
+  const { id, threshold, members, keys, revocations, isRestored } = authority
+  const held = 'signs nothing until more members answer, or you add --resume'
+  return alignColumns([
+    ['authority', `${id}, in which ${threshold} of ${members.length} sign together`],
+    ...members.map(({ name, answers }, at) => [
+      at === 0 ? 'founder' : 'member',
+      `${printable(name)}${answers ? '' : ' (does not answer)'}`,
+    ]),
+    ['shares of', keys.join(', ') || 'no key yet'],
+    ['revocations', String(revocations)],
+    ...(isRestored ? [['restored', held]] : []),
+  ])
+}

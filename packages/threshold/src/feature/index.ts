@@ -1,0 +1,28 @@
+// Membership in an authority without a single key holder, as a feature of an agent.
+
+import type { Feature } from '@myelin/feature'
+import { callType, keyName, ledgerName } from '../names.ts'
+import type { ThresholdMethods } from './control.ts'
+import type { Membership } from './open.ts'
+
+export const threshold: Feature<
+  Membership,
+  Record<never, never>,
+  { readonly methods: ThresholdMethods }
+> = {
+  name: 'threshold',
+  partKind: 'authority',
+  messageTypes: [callType],
+  stores: [
+    { path: ledgerName, writers: 'one', save: 'copy', restore: 'catches up' },
+    { path: keyName, opensFeature: false, writers: 'several', save: 'copy', restore: 'goes on' },
+  ],
+  restore: async (restoring) =>
+    restoring.names.includes(ledgerName) ? (await import('./open.ts')).restore(restoring) : [],
+  open: async (host) => (await import('./open.ts')).openMembership(host),
+  control: async () => (await import('./control.ts')).thresholdControl,
+  commands: {
+    'ca members': async () => (await import('./commands/members.ts')).caMembers,
+    'ca approve': async () => (await import('./commands/approve.ts')).caApprove,
+  },
+}

@@ -1,0 +1,84 @@
+// A member inside an agent, and what the agent asks of it.
+
+import { fileStore, timeoutSignal } from '@myelin/base/system'
+import type { AllDuties, FeatureHost, HealthLine, Restoring } from '@myelin/feature'
+import type { AgentId } from '@myelin/identity'
+import { Founder } from '../founder.ts'
+import { Ledger, markRestored } from '../ledger.ts'
+import { revocationsMax } from '../limits.ts'
+import { Member } from '../member.ts'
+import { callType } from '../names.ts'
+
+export interface Membership {
+  readonly member: Member
+  readonly founder: Founder
+}
+
+export async function openMembership(host: FeatureHost): Promise<Membership & AllDuties> {
+  const { fabric, home, clock, random, logger } = host
+  const ledger = await Ledger.open({ store: home.store, passphrase: home.passphrase, random })
+  const member = new Member({
+    ...{ self: fabric.id, ledger, clock, random, logger },
+    request: async (to, call, timeoutMs) => {
+      const options = { timeoutMs, signal: timeoutSignal(timeoutMs) }
+      return (await fabric.request(to as AgentId, callType, call, options)).payload
+    },
+    isTrusted: (peer) => home.trust.get(peer as AgentId) !== undefined,
+    nameOf: (agent) => {
+      if (agent === fabric.id) return fabric.name
+      return (
+        home.trust.get(agent as AgentId)?.name ?? (fabric.known(agent as AgentId)?.name || agent)
+      )
+    },
+  })
+  const membership = { member, founder: new Founder(member) }
+  host.handle<Uint8Array>(callType, ({ from, payload }) => member.answer(from, payload))
+  return {
+    ...membership,
+    health: () => healthOf(membership, host),
+    forgetPeer: async (peer) => {
+      member.approvals.forget(peer)
+      const { authority } = ledger.state
+      if (!authority?.charter.members.includes(peer)) return { remaining: [], unchecked: [] }
+      const note = 'it keeps its shares, and members cannot change; create another authority'
+      return { remaining: [{ kind: 'authority', id: authority.id, note }], unchecked: [] }
+    },
+    end: () => {},
+    close: () => member[Symbol.dispose](),
+  }
+}
+
+export async function restore({ folder }: Restoring): Promise<readonly string[]> {
+  await markRestored(fileStore(folder))
+  return [
+    'This member of an authority signs nothing until it has learned the later revocations from the other members, and its approvals of tokens and certificates are void. When the others run, check it with "myelin ca members".',
+  ]
+}
+
+function healthOf({ member, founder }: Membership, { judge }: FeatureHost): HealthLine[] {
+  const { ledger, nameOf, self } = member.parts
+  const { authority, keys, revocations, isRestored } = ledger.state
+  const lines: HealthLine[] = []
+  const warn = (check: string, says: string) =>
+    lines.push({ check, state: 'warning', says, mend: 'myelin ca members' })
+  const { length } = member.approvals.waiting
+  // No warning: a request that enough others have approved stays here until it expires.
+  const waiting = `requests that wait in "myelin ca members": ${length}`
+  if (length > 0) lines.push({ check: 'approvals', state: 'ok', says: waiting })
+  if (authority === undefined) return lines
+  const { members, threshold } = authority.charter
+  if (isRestored) warn('restored', 'this member was restored, and has not heard from the others')
+  for (const agent of members)
+    if (agent !== self && !judge.of(agent as AgentId).isAdmitted)
+      warn('members', `the member ${nameOf(agent)} is not trusted here`)
+  for (const agent of member.absent)
+    if (members.includes(agent))
+      warn('members', `the member ${nameOf(agent)} did not answer the last call`)
+  for (const [agent, fault] of founder.troubles)
+    warn('members', `the last signature with ${nameOf(agent)} has failed: ${fault}`)
+  if (revocations.length > revocationsMax * 0.75)
+    warn('revocations', `${revocations.length} of at most ${revocationsMax} revocations are kept`)
+  const figures = { keys: Object.keys(keys).length, revocations: revocations.length }
+  const says = `member of an authority in which ${threshold} of ${members.length} sign together`
+  return [{ check: 'shares', state: 'ok', says, figures }, ...lines]
+}

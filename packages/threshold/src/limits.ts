@@ -1,0 +1,29 @@
+// The limits of a member.
+
+import { kib, mib } from '@myelin/base'
+
+const dayMs = 86_400_000
+
+export const membersMax = 16
+/** Shared keys of one authority, one for each generation of an issuer. */
+export const keysMax = 64
+/** Approvals that have not expired. */
+export const approvalsMax = 1024
+/** Requests of one peer that wait for the operator, and of all peers. */
+export const waitingOfPeerMax = 64
+export const waitingMax = 256
+/** Revocations that a member keeps. A root may add more, so that it can still revoke an issuer. */
+export const revocationsMax = 4096
+export const rootRevocationsMax = revocationsMax + 256
+/** Bytes of a call between members, or of its answer. */
+export const callBytesMax = mib
+/** Bytes of a request for approval. */
+export const requestBytesMax = 16 * kib
+/** How long a member has for an answer, in ms. */
+export const answerMs = 10_000
+/** Signatures between their two rounds, and how long each may stay there, in ms. */
+export const roundsMax = 64
+export const roundMs = 3 * answerMs
+/** The longest lifetimes of certificates that members sign. */
+export const leafLifetimeMsMax = 825 * dayMs
+export const issuerLifetimeMsMax = 30 * 365 * dayMs

@@ -1,0 +1,60 @@
+// Why a member does not do something. Only the fixed word travels between members.
+
+const advice = {
+  member_absent: 'a member does not answer; start its agent, and check that it trusts the others',
+  member_busy: 'a member has too much to do; try again',
+  member_restored: 'a restored member has to hear from the others first; see "myelin ca members"',
+  member_unknown: 'the caller is no member of this authority',
+  not_founder: 'only the founder of the authority can ask for this',
+  authority_unknown: 'the agent is no member of this authority',
+  authority_exists:
+    'an agent can be a member of one authority; "myelin end threshold" deletes its shares for good',
+  not_approved: 'the operator has not approved it; see "myelin ca members" at that member',
+  request_unknown: 'no request has this id; list them with "myelin ca members"',
+  request_malformed: 'the request is not valid',
+  request_expired: 'the request has expired, or a clock is wrong',
+  approvals_too_many: 'too many approvals are open; wait until some expire',
+  call_malformed: 'a call was not valid',
+  call_too_large: 'a call was too large',
+  answer_malformed: 'a member has sent an answer that is not valid',
+  message_unknown: 'members sign only certificates, lists, OCSP responses and trust bundles',
+  certificate_differs: 'the certificate is not the one that was approved',
+  issuer_not_shared: 'members certify only issuers whose key they share',
+  issuer_distrusted: 'the issuer is distrusted or revoked',
+  agent_not_approved: 'the operator has approved it for another agent',
+  agent_unsupported: 'only the approval of a token or of one certificate can name an agent',
+  token_used: 'the approval was used for another key',
+  renewal_unproven: 'the key of the present certificate has not signed the renewal',
+  time_wrong: 'the times are not those of now; check the clocks of the members',
+  revocation_dropped: 'a revocation that a member knows is missing',
+  distrust_dropped: 'a distrusted issuer that a member knows is missing',
+  revocations_too_many: 'the members keep no more revocations; create another authority',
+  key_unknown: 'the member has no share of this key',
+  keys_too_many: 'the members keep no more keys; create another authority',
+  round_unknown: 'the round is over, or has expired',
+  deals_differ: 'the members have not seen the same first round of key generation',
+  deal_invalid: 'a member has sent a wrong first round of key generation',
+  key_share_invalid: 'a member has sent a wrong share of a key',
+  commitment_invalid: 'a member has sent a wrong commitment',
+  share_invalid: 'a member has sent a wrong share of a signature',
+} as const
+
+export type Fault = keyof typeof advice
+
+export class Refusal extends Error {
+  /** One of `Fault`, or a fault of the issuer's policy. */
+  readonly fault: string
+  /** The id of the agent that has caused it, in the view of the member that refuses. */
+  readonly blames: string | undefined
+
+  constructor(fault: Fault | (string & {}), details: { blames?: string; says?: string } = {}) {
+    const known = Object.hasOwn(advice, fault) ? advice[fault as Fault] : 'a member has refused'
+    super(details.says === undefined ? known : `${known} (${details.says})`)
+    this.fault = fault
+    this.blames = details.blames
+  }
+}
+
+export function insist(condition: unknown, fault: Fault): asserts condition {
+  if (!condition) throw new Refusal(fault)
+}

@@ -1,0 +1,177 @@
+// What the operator of a member approves: its form, its id, and the words in which it is shown.
+
+import {
+  altNamesMax,
+  clockSkewMs,
+  type Grant,
+  type MemberRequest,
+  type SharedSettings,
+  tokenLifetimeMsMax,
+} from '@myelin/authority/members'
+import { hexEncode, utf8Length } from '@myelin/base'
+import { capabilityNames, capabilityText } from '@myelin/identity'
+import {
+  certificateProfiles,
+  DerReader,
+  type GeneralName,
+  postQuantumKeyIn,
+  readGeneralName,
+} from '@myelin/identity/x509'
+import { checks } from '@myelin/wire'
+import { agentId, base64, byKind, bytesOf, hash, matching, parsed, shape, within } from './forms.ts'
+import { issuerLifetimeMsMax, leafLifetimeMsMax, membersMax, requestBytesMax } from './limits.ts'
+import { insist } from './refusal.ts'
+
+const { optional, listOf, oneOf } = checks
+const text = checks.text(512)
+const family = matching(/^[a-z][a-z0-9-]{0,39}$/)
+const capabilities = within(0, 0xffffffff)
+const leafLifetime = optional(within(1, leafLifetimeMsMax))
+const nameFields = [
+  ...['country', 'state', 'locality', 'organization'],
+  ...['organizationalUnit', 'commonName', 'serialNumber'],
+]
+const subject = shape(Object.fromEntries(nameFields.map((name) => [name, optional(text)])))
+const grant = shape({
+  ...{ issuer: family, profile: oneOf('agent', 'spiffe', 'client', 'server'), subject },
+  names: listOf(base64, altNamesMax),
+  capabilities: optional(capabilities),
+  lifetimeMs: leafLifetime,
+})
+const settings = shape({
+  ...{ profile: oneOf('root', 'intermediate'), algorithm: oneOf('ed25519'), subject, capabilities },
+  lifetimeMs: within(1, issuerLifetimeMsMax),
+  pathLength: optional(within(0, 16)),
+  parent: optional(family),
+  policy: shape({
+    organization: optional(text),
+    hosts: optional(listOf(text, altNamesMax)),
+    lifetimeMsMax: leafLifetime,
+  }),
+})
+const once = { nonce: hash, expiresMs: checks.count }
+const requestForm = byKind<MemberRequest>({
+  authority: {
+    ...{ ...once, settings, url: optional(text) },
+    members: listOf(agentId, membersMax),
+    // With a threshold of one, each share would be the whole key.
+    threshold: within(2, membersMax),
+  },
+  issuer: { family, settings },
+  token: { ...once, grant },
+  certificate: { ...once, grant, key: hash },
+  server: { grant },
+})
+
+/** Throws `request_malformed` or `request_expired`. */
+export function readRequest(written: string, nowMs: number): MemberRequest {
+  const request = utf8Length(written) <= requestBytesMax ? parsed(written, requestForm) : undefined
+  insist(request !== undefined && isCoherent(request), 'request_malformed')
+  const isFar =
+    'expiresMs' in request && request.expiresMs > nowMs + tokenLifetimeMsMax + clockSkewMs
+  insist(!isFar && !hasExpired(request, nowMs), 'request_expired')
+  return request
+}
+
+function isCoherent(request: MemberRequest): boolean {
+  if (request.kind === 'authority') {
+    const { members, threshold, settings } = request
+    const isRoot = settings.profile === 'root' && settings.parent === undefined
+    return isRoot && new Set(members).size === members.length && threshold <= members.length
+  }
+  if (request.kind === 'issuer') {
+    const { profile, parent } = request.settings
+    return request.family !== 'root' && profile === 'intermediate' && parent !== undefined
+  }
+  const { profile, capabilities, names } = request.grant
+  if (request.kind === 'server' && (profile !== 'server' || capabilities !== undefined))
+    return false
+  return names.every((name) => {
+    const reader = new DerReader(bytesOf(name))
+    const read = readGeneralName(reader)
+    const isKnown =
+      ['dns', 'ip', 'uri', 'email'].includes(read.kind) || postQuantumKeyIn(read) !== undefined
+    return reader.isComplete && isKnown
+  })
+}
+
+export function hasExpired(request: MemberRequest, nowMs: number): boolean {
+  return 'expiresMs' in request && nowMs >= request.expiresMs
+}
+
+export function namesOf({ names }: Grant): GeneralName[] {
+  return names.map((name) => readGeneralName(new DerReader(bytesOf(name))))
+}
+
+/** Returns all that an approval allows, as pairs of a title and a text that is not safe to print. */
+export function describe(request: MemberRequest, nameOf: (agent: string) => string): string[][] {
+  switch (request.kind) {
+    case 'authority':
+      return [
+        ['asks for', `an authority in which ${request.threshold} members sign together`],
+        ...request.members.map((agent, at) => [
+          at === 0 ? 'founder' : 'member',
+          nameOf(agent) === agent ? agent : `${nameOf(agent)} ${agent}`,
+        ]),
+        ['address', request.url ?? 'none'],
+        ...describeSettings(request.settings),
+      ]
+    case 'issuer':
+      return [
+        ['asks for', `the issuer ${request.family} and its successors`],
+        ...describeSettings(request.settings),
+      ]
+    case 'server':
+      return [
+        ['asks for', 'any number of server certificates, and their renewals'],
+        ...describeGrant(request.grant),
+      ]
+    default: {
+      const key = request.kind === 'token' ? 'the first key with a token' : `the key ${request.key}`
+      return [
+        ['asks for', `a certificate for ${key}, and its renewals`],
+        ...describeGrant(request.grant),
+        ['ends', new Date(request.expiresMs).toISOString()],
+      ]
+    }
+  }
+}
+
+function describeGrant(grant: Grant): string[][] {
+  const { issuer, profile, subject, capabilities = 0, lifetimeMs } = grant
+  const shown = ({ kind, value }: GeneralName) =>
+    kind === 'ip' ? (value.length === 4 ? value.join('.') : hexEncode(value)) : String(value)
+  return [
+    ['subject', JSON.stringify(subject)],
+    ...namesOf(grant).map((name) => {
+      const key = postQuantumKeyIn(name)
+      return key === undefined ? [name.kind, shown(name)] : ['post-quantum key', key]
+    }),
+    ['profile', `${profile}, signed by ${issuer}`],
+    ['may', rightsOf(capabilities)],
+    ['valid for', hoursOf(lifetimeMs ?? certificateProfiles[profile].lifetimeMs)],
+  ]
+}
+
+function describeSettings(settings: SharedSettings): string[][] {
+  const { subject, parent, capabilities, lifetimeMs, pathLength, policy } = settings
+  return [
+    ['subject', JSON.stringify(subject)],
+    ['signed by', parent ?? 'itself'],
+    ['may grant', rightsOf(capabilities)],
+    ['valid for', hoursOf(lifetimeMs)],
+    ['path length', String(pathLength ?? 'any')],
+    ['policy', JSON.stringify(policy)],
+  ]
+}
+
+function hoursOf(ms: number): string {
+  const hours = ms / 3_600_000
+  if (hours < 1) return `${Math.ceil(ms / 60_000)}m`
+  return hours > 48 ? `${Math.ceil(hours / 24)}d` : `${Number(hours.toFixed(3))}h`
+}
+
+/** The mask is shown too, because it may have bits without a name. */
+function rightsOf(mask: number): string {
+  return `${capabilityNames(mask).join(', ') || 'nothing'} (${capabilityText(mask)})`
+}

@@ -1,0 +1,154 @@
+// The methods that a program calls at an embedded agent.
+
+import { withDeadline } from '@myelin/base'
+import { systemClock as clock } from '@myelin/base/system'
+import type { PeerInfo } from '@myelin/fabric'
+import { type CallBasics, parameterFault } from '@myelin/feature'
+import { jsonCall, packedCall } from '@myelin/feature/calls'
+import { groupControl } from '../../../packages/groups/src/feature/control.ts'
+import {
+  checkParams,
+  type ParameterChecks,
+} from '../../../packages/node/src/control/control-lines.ts'
+import { ownSchemas } from '../../../packages/node/src/control/own-schemas.ts'
+import type { AskedCall, PermittedMethod } from '../../../packages/node/src/door/door-calls.ts'
+import { forbidden, misuse } from '../../../packages/node/src/door/door-faults.ts'
+import { headBytes, packedFlag } from '../../../packages/node/src/door/door-frame.ts'
+import type { DoorRights } from '../../../packages/node/src/door/door-rights.ts'
+import { doorFrameBytesMax } from '../../../packages/node/src/door/limits.ts'
+import { vaultControl } from '../../../packages/vault/src/feature/control.ts'
+import type { AppAgent } from './app-agent.ts'
+
+/** As for a request. */
+const usualTimeoutMs = 60_000
+
+type Call = CallBasics & AppAgent
+type Method = (params: never, call: Call) => unknown
+
+const ownCalls = {
+  status: (_: object, { agent }: Call) => ({
+    agent: agent.id,
+    name: agent.name,
+    addresses: [],
+    peers: agent.peers().length,
+    traffic: agent.stats().traffic,
+  }),
+  peers: (_: object, call: Call) => ({ peers: call.agent.peers().map(describePeer) }),
+  join: async (
+    { token, roles, timeoutMs }: { token: string; roles?: string[]; timeoutMs?: number },
+    { agent, names, within }: Call,
+  ) => {
+    const issuer = await within({ timeoutMs, what: 'joining' }, (signal) =>
+      agent.join(token, { signal, ...(roles && { roles }) }),
+    )
+    const peer = agent.peers().find((one) => one.agent === issuer)
+    const name = peer?.name ?? agent.sessions.known(issuer)?.name ?? ''
+    await names.keep(issuer, name)
+    return { agent: issuer, name, ...(peer && describePeer(peer)) }
+  },
+  'trust-list': (_: object, { agent, names }: Call) => ({
+    entries: agent.trust.list().map((entry) => ({ ...entry, ownName: names.of(entry.agent) })),
+  }),
+  'trust-remove': async ({ agent: written }: { agent: string }, { agent, names }: Call) => {
+    const peer = names.find(written)
+    const entry = agent.trust.get(peer)
+    await agent.trust.remove(peer)
+    return { entry }
+  },
+} satisfies Partial<Record<keyof typeof ownSchemas, Method>>
+
+/** Those that programs have at any agent, and two by which a class that has only `call` sends and hears. */
+const groupNames = 'create list invite accept decline remove leave propose vote votes send next'
+const vaultNames = `list create join decline keys permit consents check prove forget clean open get updates
+  set delete add append transaction commit history changes ask`
+
+const methods = new Map([
+  ...Object.entries<Method>(ownCalls).map(
+    ([name, run]) =>
+      [name, { schema: Reflect.get(ownSchemas, name) as ParameterChecks, run }] as const,
+  ),
+  ...featureMethods('group', groupNames, groupControl, ({ agent }) => agent.groups),
+  ...featureMethods('vault', vaultNames, vaultControl, ({ agent }) => agent.vault),
+])
+
+function featureMethods(
+  kind: string,
+  names: string,
+  { schemas, calls }: { readonly schemas: object; readonly calls: object },
+  runningOf: (call: Call) => object,
+) {
+  return names.split(/\s+/).map((ending) => {
+    const name = `${kind}-${ending}`
+    // Programs have another form of some methods than commands.
+    const key = `door/${name}` in calls ? `door/${name}` : name
+    const run: Method = (params, call) => {
+      const slot = { open: async () => runningOf(call) }
+      return Reflect.get(calls, key)(params, { ...call, slot, host: { fabric: call.agent } })
+    }
+    return [name, { schema: Reflect.get(schemas, key) as ParameterChecks, run }] as const
+  })
+}
+
+/** Throws if there is no such method, or its parameters cannot be read. */
+export function methodFor(
+  app: AppAgent,
+  rights: DoorRights,
+  { type: name, flags, payload }: AskedCall,
+  connection: AbortSignal,
+): PermittedMethod {
+  const method = methods.get(name)
+  if (method === undefined) {
+    const known = [...methods.keys()].join(', ')
+    throw misuse(`an embedded agent has no call "${name.slice(0, 80)}"; use one of ${known}`)
+  }
+  const check = () => {
+    if (rights.isNarrowed) throw forbidden(`call "${name}"`)
+  }
+  check()
+  const { params, values, encode } = (flags & packedFlag ? packedCall : jsonCall)(payload)
+  return {
+    check,
+    run: async (signal) => {
+      const problem = checkParams(name, method.schema, params)
+      if (problem !== undefined) throw parameterFault(problem)
+      return await method.run(params as never, callOf(app, { signal, connection, values }))
+    },
+    encode: (result) => {
+      const bytes = encode(result)
+      if (bytes.length + headBytes <= doorFrameBytesMax) return bytes
+      throw misuse(`the result of "${name}" has ${bytes.length} bytes, which no frame holds`)
+    },
+  }
+}
+
+function callOf(app: AppAgent, own: Pick<CallBasics, 'signal' | 'connection' | 'values'>): Call {
+  const { agent, names } = app
+  return {
+    ...app,
+    ...own,
+    isOwner: true,
+    timeoutMs: usualTimeoutMs,
+    peers: {
+      // By its id, a member of a group or vault need not be an agent that this one has joined.
+      target: (written) => names.named(written),
+      member: (written) =>
+        written === agent.id || written === agent.name ? agent.id : names.named(written),
+      any: (written) => names.identify(written),
+      nameOf: (id) => names.of(id),
+    },
+    callMethod: (name) => Promise.reject(misuse(`an embedded agent has no method "${name}"`)),
+    within: async ({ timeoutMs = usualTimeoutMs, what }, work) => {
+      const stop = new AbortController()
+      try {
+        const running = work(AbortSignal.any([own.signal, stop.signal]))
+        return await withDeadline(running, { clock, timeoutMs, signal: own.signal, what })
+      } finally {
+        stop.abort()
+      }
+    },
+  }
+}
+
+function describePeer({ agent, name, roles, direction, transport, security }: PeerInfo): object {
+  return { agent, name, roles, direction, transport, security }
+}
