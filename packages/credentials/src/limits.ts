@@ -18,8 +18,10 @@ export const carriersMax = 1024
 
 /** By how much the day of a verifier may begin earlier or later, in ms. */
 export const skewMs = 300_000
-/** After a failed fetch, the next one in the background waits this long, in ms. */
+/** How often the wallet looks for missing credentials, in ms. */
 export const retryMs = 60_000
+/** After a failed fetch it looks sooner, because no visit can begin without the credential of today. */
+export const fetchBackoff = { firstMs: 1_000, maxMs: retryMs, jitter: 0.5 } as const
 /** The credential of the next day is fetched at a random time within this one, in ms. */
 export const spreadMs = 3_600_000
 

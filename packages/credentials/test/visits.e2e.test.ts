@@ -2,12 +2,13 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { encodeCredential } from '@myelin/authority/anonymous'
 import { utf8Decode, utf8Encode } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import { dayOf } from '@myelin/bbs'
 import type { AgentId } from '@myelin/identity'
 import { createAgent } from '@myelin/node'
-import { eventually, verifies } from '@myelin/testkit'
+import { eventually, VirtualClock, verifies } from '@myelin/testkit'
 import { issuingAuthority } from '../../authority/test/issuing-authority.ts'
 import { localControl } from '../../node/src/control/control-server.ts'
 import { credentials } from '../src/feature/index.ts'
@@ -179,6 +180,35 @@ test('the next day is fetched in advance, and a revoked member ends with its day
   await eva.network.credentials.fetch()
   await assert.rejects(ann.network.credentials.visit('eva', predicting), /certificate_revoked/)
   assert.match(JSON.stringify(await ann.features.health()), /no credential for today/)
+})
+
+test('an agent that starts while its authority is away asks again within seconds', async () => {
+  await using scene = await visitScene()
+  const { served, clock, parts } = scene
+  const virtual = new VirtualClock(clock.wallMs())
+  await using wallet = new Wallet({ ...parts.host, clock: virtual }, parts.scheme)
+  await served.stop()
+  wallet.keep()
+  await eventually(() => wallet.failure)
+  await served.restart()
+  await virtual.advance(3_000)
+  await wallet.settled(wallet.today)
+  assert.equal(wallet.of(wallet.today)?.day, dayOf(clock.wallMs()))
+})
+
+test('a stored credential whose signature is wrong is fetched again', async () => {
+  await using scene = await visitScene()
+  const { parts, stores } = scene
+  const { today } = parts.wallet
+  const real = await parts.wallet.fetch(today)
+  const changed = encodeCredential({ ...real, capabilities: real.capabilities ^ 0x02 })
+  await stores.ann.put('credentials.json', utf8Encode(JSON.stringify([changed])))
+  await using wallet = new Wallet(parts.host, parts.scheme)
+  assert.equal(await wallet.load(), true)
+  assert.equal(wallet.of(today), undefined)
+  wallet.keep()
+  await wallet.settled(today)
+  assert.deepEqual(wallet.of(today), real)
 })
 
 test('roles, the policy engine and the settings limit visitors further', async () => {

@@ -8,6 +8,7 @@ import {
   loadHeld,
 } from '@myelin/authority/anonymous'
 import {
+  backoffMs,
   choreClock,
   describeError,
   parseBoundedJson,
@@ -17,7 +18,7 @@ import {
 } from '@myelin/base'
 import { type Credential, type CredentialScheme, dayOf, earlyMs } from '@myelin/bbs'
 import { CredentialError } from '../errors.ts'
-import { retryMs, skewMs, spreadMs } from '../limits.ts'
+import { fetchBackoff, retryMs, skewMs, spreadMs } from '../limits.ts'
 import type { CredentialHost } from './ports.ts'
 import { walletName } from './settings.ts'
 
@@ -32,6 +33,8 @@ export class Wallet implements AsyncDisposable {
   #saving: Promise<unknown> = Promise.resolve()
   #timer: Timer | undefined
   #aheadMs = 0
+  /** Looks in a row at which a fetch has failed. */
+  #failedLooks = 0
 
   constructor(host: CredentialHost, scheme: CredentialScheme) {
     this.#host = host
@@ -48,7 +51,8 @@ export class Wallet implements AsyncDisposable {
     const parsed = parseBoundedJson((bytes && utf8Decode(bytes)) ?? '')
     const listed = parsed.ok && Array.isArray(parsed.value) ? parsed.value : []
     for (const credential of listed.map(decodeCredential))
-      if (credential !== undefined) this.#held.set(credential.day, credential)
+      if (credential !== undefined && (await this.#isSigned(credential).catch(() => false)))
+        this.#held.set(credential.day, credential)
     return bytes !== undefined
   }
 
@@ -71,26 +75,40 @@ export class Wallet implements AsyncDisposable {
 
   /** Fetches what is missing from now on. It looks every minute, because a machine may sleep or have its clock set. */
   keep(): void {
-    if (this.#timer !== undefined || this.#closing.signal.aborted) return
-    const { clock, logger } = this.#host
-    if (this.#aheadMs === 0) this.#drawTime()
-    this.#timer = choreClock(clock).setTimer(retryMs, () => {
-      this.#timer = undefined
-      this.keep()
-    })
-    const days = [this.today, dayOf(clock.wallMs() + this.#aheadMs)]
-    const before = this.failure
-    const missing = days.filter((day) => !this.#held.has(day))
-    Promise.all(missing.map((day) => this.fetch(day))).catch(() => {
-      if (this.failure !== before && !this.#closing.signal.aborted)
-        logger.log('warn', 'credential-not-fetched', { reason: this.failure })
-    })
+    if (this.#timer === undefined) this.#look()
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closing.abort()
     this.#timer?.cancel()
     await Promise.allSettled(this.#fetching.values())
+  }
+
+  #look(): void {
+    if (this.#closing.signal.aborted) return
+    const { clock, logger, random } = this.#host
+    if (this.#aheadMs === 0) this.#drawTime()
+    this.#lookIn(retryMs)
+    const days = [this.today, dayOf(clock.wallMs() + this.#aheadMs)]
+    const before = this.failure
+    const missing = days.filter((day) => !this.#held.has(day))
+    Promise.all(missing.map((day) => this.fetch(day))).then(
+      () => {
+        this.#failedLooks = 0
+      },
+      () => {
+        if (this.#closing.signal.aborted) return
+        this.#failedLooks += 1
+        this.#lookIn(backoffMs(this.#failedLooks, random, fetchBackoff))
+        if (this.failure !== before)
+          logger.log('warn', 'credential-not-fetched', { reason: this.failure })
+      },
+    )
+  }
+
+  #lookIn(delayMs: number): void {
+    this.#timer?.cancel()
+    this.#timer = choreClock(this.#host.clock).setTimer(delayMs, () => this.#look())
   }
 
   async #fetch(day: number): Promise<Credential> {
@@ -118,10 +136,15 @@ export class Wallet implements AsyncDisposable {
     using _key = held.key
     await this.#scheme.load()
     const credential = await askCredential(held, { day, clock, signal: this.#closing.signal })
-    // A proof that fails would mark its holder.
-    if (await this.#scheme.isCredential(credential)) return credential
+    if (await this.#isSigned(credential)) return credential
     const message = 'the credential of the authority has a wrong signature; tell its operator'
     throw new CredentialError('CREDENTIAL_KEY', message, { kind: 'protocol' })
+  }
+
+  /** A proof that fails would mark its holder. */
+  async #isSigned(credential: Credential): Promise<boolean> {
+    await this.#scheme.load()
+    return await this.#scheme.isCredential(credential)
   }
 
   #save(): Promise<void> {
