@@ -43,6 +43,16 @@ test('two Byzantine members add two agents at once', slow, async () => {
   assert.deepEqual((await done(fay.cluster.get('key')))?.value, value)
 })
 
+test('a Byzantine member that repeats a change in effect needs no second one', slow, async () => {
+  const { agents, done, cut } = await scene(5, 'lies')
+  const [ann, ben, cem, dan, eve] = agents
+  cut(eve)
+  await assert.rejects(done(remove(ben, eve)), saying('the change may still take effect'))
+  await done(remove(cem, eve))
+  await done(remove(ben, eve))
+  assert.deepEqual(await votersAt(ben), idsOf(ann, ben, cem, dan))
+})
+
 test('the last voter is not removed, also not by two members at once', slow, async () => {
   const { agents, done } = await scene(2)
   const [ann, ben] = agents
