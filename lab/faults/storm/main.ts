@@ -6,13 +6,14 @@
 //   npm run lab -- storm --minutes 30
 //     --minutes N     2 by default
 //     --engine NAME   nats (default) or redis
-//     --mail-only     only mail and certificates, without features and operator; CI runs this
+//     --mail-only     only mail and certificates, without features and operator
 //     --pace N        multiplies the rates of mail, items, guests and commands; lower it from 1 if the storm fills all cores
 //     --seed TEXT     chooses the events, though not how processes interleave; a random one by default
 //   With STORM_LOG=debug the agents log everything.
 
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
+import { skipWithoutTool } from '@myelin/testkit'
 import { canMount, reenter } from './disk.ts'
 import { storm } from './storm.ts'
 
@@ -31,6 +32,10 @@ if (!(minutes > 0 && pace > 0 && pace <= 1 && (engine === 'nats' || engine === '
   console.error(
     'usage: npm run lab -- storm [--minutes N] [--pace N] [--engine nats|redis] [--mail-only] [--seed TEXT]',
   )
+  process.exit(2)
+}
+if (skipWithoutTool(`${engine}-server`)) {
+  console.error(`there is no ${engine}-server; run: npm run install:servers`)
   process.exit(2)
 }
 const code = reenter()
