@@ -4,8 +4,9 @@ import { execFileSync } from 'node:child_process'
 import { cpSync, globSync, renameSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { versions } from './programs/versions.ts'
 
-const version = '0.18.1'
+const version = versions.cargo.prio
 
 /** The folder exists only if all went well. Throws if a step fails. */
 export function installVdafVectors(folder: string): void {

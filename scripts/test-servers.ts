@@ -7,11 +7,12 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, rmSync } from 'node:fs'
 import { delimiter, join, resolve } from 'node:path'
+import { type CondaPackage, fromConda, olderNats } from './programs/versions.ts'
 
 interface Subject {
   readonly name: string
   /** Of conda-forge, or a Go module with its version. */
-  readonly source: { readonly conda: string } | { readonly go: string }
+  readonly source: { readonly conda: CondaPackage } | { readonly go: string }
   readonly program: string
   readonly tests: readonly string[]
 }
@@ -33,7 +34,7 @@ const redisTests = [...engines, 'packages/engines/test/redis.e2e.test.ts', ...qu
 const subjects: readonly Subject[] = [
   {
     name: 'redis-8',
-    source: { conda: 'redis-server=8' },
+    source: { conda: 'redis-server' },
     program: 'redis-server',
     tests: redisTests,
   },
@@ -46,7 +47,7 @@ const subjects: readonly Subject[] = [
   },
   {
     name: 'nats-2.14',
-    source: { go: 'github.com/nats-io/nats-server/v2@v2.14.5' },
+    source: { go: olderNats },
     program: 'nats-server',
     tests: [...engines, 'packages/engines/test/nats.e2e.test.ts', ...queuesIn('nats')],
   },
@@ -96,7 +97,7 @@ function install({ name, source, program }: Subject): string | undefined {
   const [command, words] =
     'go' in source
       ? ['go', ['install', source.go]]
-      : ['micromamba', ['create', '-y', '-p', folder, '-c', 'conda-forge', source.conda]]
+      : ['micromamba', ['create', '-y', '-p', folder, '-c', 'conda-forge', fromConda(source.conda)]]
   const env = { ...process.env, GOBIN: programs }
   const { status } = spawnSync(command, words, { env, stdio: 'ignore', timeout: installMs })
   if (status !== 0 || !existsSync(join(programs, program))) return undefined

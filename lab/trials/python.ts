@@ -10,6 +10,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { createAgent } from '@myelin/node'
+import { fromConda } from '../../scripts/programs/versions.ts'
 import { layProgram } from '../../scripts/release/program.ts'
 import { ownTarget, workFolder } from '../../scripts/release/targets.ts'
 import { makeWheel } from '../../scripts/release/wheel.ts'
@@ -39,7 +40,7 @@ try {
   writeFileSync(join(folder, name), bytes)
   writeFileSync(join(folder, 'example.py'), example)
   const image = join(folder, 'image')
-  const words = ['create', '-y', '-q', '-p', image, '-c', 'conda-forge', 'python=3.12', 'pip']
+  const words = ['create', '-y', '-q', '-p', image, '-c', 'conda-forge', fromConda('python'), 'pip']
   execFileSync('micromamba', words, { stdio: ['ignore', 'ignore', 'inherit'] })
   assert.ok(!existsSync(join(image, 'bin/node')), 'the image has Node.js')
   const run = async (...all: string[]) => {

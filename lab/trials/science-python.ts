@@ -4,12 +4,18 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { toolsFolder } from '@myelin/testkit'
+import {
+  type CondaPackage,
+  fromConda,
+  fromPypi,
+  type PypiPackage,
+} from '../../scripts/programs/versions.ts'
 
 /** Returns the path of an interpreter that has these packages of conda-forge, and `wheels` of PyPI. */
 export function pythonWith(
   name: string,
-  packages: readonly string[],
-  wheels: readonly string[] = [],
+  packages: readonly CondaPackage[],
+  wheels: readonly PypiPackage[] = [],
 ): string {
   const folder = join(toolsFolder(), `python-${name}`)
   const python = join(folder, 'bin', 'python')
@@ -17,9 +23,11 @@ export function pythonWith(
   if (!existsSync(mark)) {
     console.log(`installing ${packages.join(', ')} with micromamba; this takes some minutes`)
     rmSync(folder, { recursive: true, force: true })
-    const words = ['create', '-q', '-y', '-p', folder, '-c', 'conda-forge', 'python=3.11', 'pip']
-    execFileSync('micromamba', [...words, ...packages], { stdio: ['ignore', 'ignore', 'inherit'] })
-    if (wheels.length > 0) execFileSync(python, ['-m', 'pip', 'install', '--quiet', ...wheels])
+    const words = ['create', '-q', '-y', '-p', folder, '-c', 'conda-forge', 'pip']
+    const pinned = (['python', ...packages] as const).map(fromConda)
+    execFileSync('micromamba', [...words, ...pinned], { stdio: ['ignore', 'ignore', 'inherit'] })
+    const install = ['-m', 'pip', 'install', '--quiet', ...wheels.map((wheel) => fromPypi(wheel))]
+    if (wheels.length > 0) execFileSync(python, install)
     writeFileSync(mark, '')
   }
   return python

@@ -14,8 +14,9 @@ import {
 } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { versions } from '../programs/versions.ts'
 
-const crate = { name: 'rquickjs-sys', version: '0.15.0' }
+const crate = { name: 'rquickjs-sys', version: versions.cargo['rquickjs-sys'] }
 const sha256 = 'a0204d8d85764c3e52c58764a91cfcd962d4f3eeb7cba6f37f570e86d4c3a940'
 const stem = `${crate.name}-${crate.version}`
 const sources = [

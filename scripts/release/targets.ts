@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { fromConda } from '../programs/versions.ts'
 
 export interface Target {
   /** In the names of the files that people download. */
@@ -90,7 +91,7 @@ export function fetchLibraries(conda: string): string {
   if (existsSync(folder)) return join(folder, 'lib')
   const partial = `${folder}.${process.pid}`
   const place = ['--platform', conda, '--prefix', partial, '--channel', 'conda-forge']
-  const words = ['create', '--yes', '--quiet', '--no-deps', ...place, 'libgcc']
+  const words = ['create', '--yes', '--quiet', '--no-deps', ...place, fromConda('libgcc')]
   try {
     const { error, status } = spawnSync('micromamba', words, {
       stdio: ['ignore', 'ignore', 'inherit'],

@@ -1,15 +1,26 @@
-// Builds what tests start or install: `command`, which starts three times as fast as its sources, or `package`.
+// Builds what tests start or install: `command`, which starts three times as fast as its sources, `package` or `linters`.
 
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, renameSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { bundlePrograms } from '../bundle.ts'
+import { installLinters } from '../programs/linters.ts'
 import { builtPaths } from './steps.ts'
 
 if (process.argv[2] === 'command') await buildCommand()
+else if (process.argv[2] === 'linters') buildLinters()
 else {
   const words = ['run', '-s', 'package', '--', '--pack-destination', 'dist']
   execFileSync('npm', words, { stdio: 'inherit', shell: process.platform === 'win32' })
+}
+
+/** Without them their tests are skipped aloud, which CI does not accept. */
+function buildLinters(): void {
+  try {
+    installLinters()
+  } catch (error) {
+    if (process.env.CI) throw error
+  }
 }
 
 /** The tests of another run may be starting the command meanwhile, so each file is replaced in one step, and none is removed. */

@@ -39,10 +39,12 @@ export const checks: Readonly<Record<string, Step>> = {
 export const builds: Readonly<Record<string, Step>> = {
   command: { command: [node, 'scripts/test/build.ts', 'command'], expectedMs: 2_000 },
   package: { command: [node, 'scripts/test/build.ts', 'package'], expectedMs: 8_000 },
+  linters: { command: [node, 'scripts/test/build.ts', 'linters'], expectedMs: 10_000 },
 }
 
 /** The builds that a test file needs. */
 export function buildsFor(file: string): readonly string[] {
+  if (file === 'sdks/python/test/lint.e2e.test.ts') return ['linters']
   const isInstalling =
     /^apps\/.*\/(?:package|package-inference|samples|samples-heavy|start-page)\.e2e/.test(file) ||
     file.startsWith('examples/model-workers/')

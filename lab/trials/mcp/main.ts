@@ -13,13 +13,14 @@ import { join, resolve } from 'node:path'
 import { toolsFolder } from '@myelin/testkit'
 import { commandWords } from '../../../apps/cli/test/command-words.ts'
 import { runMyelin, startMyelin } from '../../../apps/cli/test/run-myelin.ts'
+import { fromPypi } from '../../../scripts/programs/versions.ts'
 import { serveFixtures } from './fixture-server.ts'
 
 const programs = {
   conformance: ['@modelcontextprotocol/conformance', '0.2.0-alpha.12', 'dist/index.js'],
   inspector: ['@modelcontextprotocol/inspector', '2.12.0', 'clients/launcher/build/index.js'],
 } as const
-const pythonPackages = ['langchain-mcp-adapters==0.3.2', 'pydantic-ai-slim[mcp]==2.82.0']
+const pythonPackages = [fromPypi('langchain-mcp-adapters'), fromPypi('pydantic-ai-slim', 'mcp')]
 
 /** Arguments with which each tool answers without another assistant. */
 const trials: Readonly<Record<string, object>> = {

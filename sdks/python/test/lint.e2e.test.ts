@@ -1,26 +1,25 @@
 // What the linter says of all Python in the repository, and the type checker of the package.
 
 import assert from 'node:assert/strict'
+import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { test } from 'node:test'
-import { runTool, skipWithoutTool } from '@myelin/testkit'
+import { runTool } from '@myelin/testkit'
+import { lintersPython } from '../../../scripts/programs/linters.ts'
 
 const folder = resolve(import.meta.dirname, '..')
 const root = resolve(folder, '../..')
+const skip = !existsSync(lintersPython) && 'ruff and mypy need Python 3.11 with venv, and PyPI'
 
-test('ruff check finds nothing', { skip: skipWithoutTool('ruff') }, () =>
-  findsNothing('ruff', ['check', '--no-cache'], root),
+test('ruff check finds nothing', { skip }, () => findsNothing(root, 'ruff', 'check', '--no-cache'))
+
+test('ruff format finds nothing', { skip }, () =>
+  findsNothing(root, 'ruff', 'format', '--check', '--no-cache'),
 )
 
-test('ruff format finds nothing', { skip: skipWithoutTool('ruff') }, () =>
-  findsNothing('ruff', ['format', '--check', '--no-cache'], root),
-)
+test('mypy finds nothing', { skip }, () => findsNothing(folder, 'mypy'))
 
-test('mypy finds nothing', { skip: skipWithoutTool('mypy') }, () =>
-  findsNothing('mypy', [], folder),
-)
-
-async function findsNothing(tool: string, words: readonly string[], cwd: string): Promise<void> {
-  const { code, stdout, stderr } = await runTool(tool, words, { cwd })
+async function findsNothing(cwd: string, ...words: string[]): Promise<void> {
+  const { code, stdout, stderr } = await runTool(lintersPython, ['-I', '-m', ...words], { cwd })
   assert.equal(code, 0, stdout + stderr)
 }
