@@ -1,4 +1,4 @@
-// Looks at what we depend on, as CI does: licences, install scripts and digests by the lock file, then known weaknesses by
+// Looks at what we depend on: licences, install scripts and digests by the lock file, then known weaknesses by
 // `npm audit`, which asks the registry and is passed over aloud where that does not answer. Writes a bill of materials too.
 //
 //   npm run lab -- dependencies [--sbom FILE]     the bill of materials goes to dist/sbom.spdx.json, or to FILE

@@ -103,7 +103,8 @@ class BatchProcess {
       this.#fail({ file: this.#fileThatHolds(), title: '' }, this.#whatHolds())
     else if (code !== 0 && !this.#hasFailed)
       this.#fail(
-        { file: this.#file, title: '' },
+        // Any of the files may be the cause, so a second try of the last one would prove nothing.
+        { file: files.length > 1 ? `${files[0]} and others` : this.#file, title: '' },
         `The process of ${files.join(', ')} ended with ${code}, although no test failed.`,
       )
     else

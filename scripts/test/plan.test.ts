@@ -2,33 +2,52 @@ import assert from 'node:assert/strict'
 import { globSync, readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { test } from 'node:test'
+import { stages } from '../long/stages.ts'
 import { runsProduct } from './citations.ts'
 import { planTests, type Tier } from './plan.ts'
 import { type Job, runJobs } from './pool.ts'
-import { featurePaths, hasSlowTests, lab, solitary, testFiles } from './tiers.ts'
+import {
+  exclusive,
+  featurePaths,
+  gate,
+  hasSlowTests,
+  isApart,
+  lab,
+  solitary,
+  testFiles,
+} from './tiers.ts'
 
 const partsOf = (tier: Tier, ...words: string[]) =>
-  planTests(tier, words, 2).batches.flatMap(({ files, part }) =>
+  planTests(tier, { words, workers: 2 }).batches.flatMap(({ files, part }) =>
     files.map((file) => ({ file, part })),
   )
 
-test('quick, rest and lab run every test file of the repository whole', () => {
+/** The tiers that these lines run with all their files. */
+const tiersOf = (lines: readonly string[]) =>
+  lines.flatMap((line) => {
+    const called = /^npm (?:test|run -s test:(\w+))(?: -- --retry)?$/.exec(line)
+    return called ? [(called[1] ?? 'quick') as Tier] : []
+  })
+
+test('every test file of the repository runs whole in .ci/run or in .ci/long', () => {
   const exclude = (path: string) => /^(?:node_modules|dist|target)$/.test(basename(path))
   const everywhere = globSync('**/*.test.ts', { exclude }).map((path) => path.replaceAll('\\', '/'))
   assert.deepEqual(testFiles(), everywhere.sort())
-  const runs = Map.groupBy(
-    [...partsOf('quick'), ...partsOf('rest'), ...partsOf('lab')],
-    (one) => one.file,
+  const inGate = tiersOf(readFileSync('.ci/run', 'utf8').split('\n'))
+  assert.deepEqual(inGate, ['quick', 'gate'])
+  const inLong = tiersOf(Object.values(stages).map(({ command }) => command.join(' ')))
+  const whole = inLong.flatMap((tier) => partsOf(tier)).filter(({ part }) => part === 'all')
+  assert.deepEqual(whole.map(({ file }) => file).sort(), everywhere)
+})
+
+test('--memory leaves out the files with sockets and processes, and no others', () => {
+  const { batches } = planTests('full', { words: [], workers: 2, isMemoryOnly: true })
+  assert.deepEqual(
+    batches.flatMap(({ files }) => files).sort(),
+    partsOf('full')
+      .flatMap(({ file }) => (isApart(file) ? [] : [file]))
+      .sort(),
   )
-  for (const file of everywhere) {
-    const parts = runs
-      .get(file)
-      ?.map(({ part }) => part)
-      .join()
-    assert.match(parts ?? 'none', hasSlowTests(file) ? /all$/ : /^(?:all|quick)$/, file)
-  }
-  const whole = [...partsOf('full'), ...partsOf('lab')].map(({ file }) => file)
-  assert.deepEqual(whole.sort(), everywhere)
 })
 
 test('slow tests are tagged where the plan finds them', () => {
@@ -45,10 +64,10 @@ test('slow tests are tagged where the plan finds them', () => {
   }
 })
 
-test('the paths of the features and the files of the lab exist', () => {
+test('the files that the tiers list exist', () => {
   const files = new Set(testFiles())
-  for (const file of [...Object.values(featurePaths), ...Object.values(lab).flat(), ...solitary])
-    assert.ok(files.has(file), file)
+  const listed = [Object.values(featurePaths), gate, ...Object.values(lab), solitary, exclusive]
+  for (const file of listed.flat()) assert.ok(files.has(file), file)
 })
 
 test('a word finds the tests of a feature in every package, and says what it leaves out', () => {
@@ -59,7 +78,7 @@ test('a word finds the tests of a feature in every package, and says what it lea
   ])
     assert.ok(files.includes(file), file)
   assert.ok(files.every((file) => file.includes('vault')))
-  const { leftOut } = planTests('quick', ['node'], 2)
+  const { leftOut } = planTests('quick', { words: ['node'], workers: 2 })
   const chosen = partsOf('quick', 'node').map(({ file }) => file)
   assert.ok(leftOut.length > 0)
   assert.deepEqual(
@@ -82,6 +101,23 @@ test('the longest chain begins first, and what needs a failed job does not run',
   assert.deepEqual(
     notRun.map(({ name }) => name),
     ['victim'],
+  )
+})
+
+test('an exclusive job runs when no other does', async () => {
+  const events: string[] = []
+  const job = (name: string, isExclusive = false): Job => ({
+    ...{ name, isExclusive, needs: [], expectedMs: isExclusive ? 9 : 1 },
+    run: async () => {
+      events.push(`${name} begins`)
+      await Promise.resolve()
+      return events.push(`${name} ends`) > 0
+    },
+  })
+  await runJobs([job('x', true), job('y', true), job('a'), job('b')], 3)
+  assert.equal(
+    events.join(', '),
+    'a begins, b begins, a ends, b ends, x begins, x ends, y begins, y ends',
   )
 })
 

@@ -8,6 +8,7 @@ import {
   featurePaths,
   hasSlowTests,
   isApart,
+  isInGate,
   isInLab,
   isQuick,
   lab,
@@ -16,8 +17,15 @@ import {
 } from './tiers.ts'
 import { expectedMs } from './times.ts'
 
-/** `rest` is the files of `full` that `quick` does not run whole. */
-export type Tier = 'quick' | 'full' | 'rest' | 'lab'
+/** `gate` is the part of `full` that `.ci/run` runs after `quick`. */
+export type Tier = 'quick' | 'gate' | 'full' | 'lab'
+
+export interface Choice {
+  /** Packages, features and files. Without any, the whole tier runs. */
+  readonly words: readonly string[]
+  readonly workers: number
+  readonly isMemoryOnly?: boolean
+}
 
 export interface Plan {
   readonly batches: readonly Batch[]
@@ -36,7 +44,7 @@ const batchesPerWorker = 5
 const sharingMsMax = 5_000
 const processStartMs = 1_000
 
-export function planTests(tier: Tier, words: readonly string[], workers: number): Plan {
+export function planTests(tier: Tier, { words, workers, isMemoryOnly }: Choice): Plan {
   const named = words.filter((word) => word.endsWith('.ts')).map(namedFile)
   const topics = words.filter((word) => !word.endsWith('.ts'))
   const ofTier = testFiles().filter((file) => isInLab(file) === (tier === 'lab'))
@@ -44,10 +52,11 @@ export function planTests(tier: Tier, words: readonly string[], workers: number)
     words.length === 0 ? ofTier : topics.flatMap((word) => filesOf(word, ofTier)),
   )
   for (const file of named) matching.delete(file)
+  if (isMemoryOnly) for (const file of matching) if (isApart(file)) matching.delete(file)
   const parts = new Map<string, Part>(named.map((file) => [file, 'all']))
   for (const file of matching) {
     if (tier === 'full' || tier === 'lab') parts.set(file, 'all')
-    else if (tier === 'rest' && (!isQuick(file) || hasSlowTests(file))) parts.set(file, 'all')
+    else if (tier === 'gate' && isInGate(file)) parts.set(file, 'all')
     else if (tier === 'quick' && isQuick(file)) parts.set(file, 'quick')
   }
   if (tier !== 'quick' || topics.length === 0)
@@ -133,7 +142,7 @@ function batchesOf(
   const isAlone = (file: string, part: Part): boolean =>
     isInLab(file) ||
     solitary.includes(file) ||
-    buildsFor(file).includes('package') ||
+    buildsFor(file).some((build) => build !== 'command') ||
     (isApart(file) && (tier !== 'quick' || !isQuick(file) || expectedMs(file, part) > sharingMsMax))
   const allMs = totalMs(parts)
   const shareMs = Math.max(

@@ -5,6 +5,8 @@ export interface Job {
   readonly expectedMs: number
   /** It begins before all others, because its failure is worth hearing early. */
   readonly isUrgent?: boolean
+  /** It runs when no other job can. */
+  readonly isExclusive?: boolean
   /** Names of other jobs. */
   readonly needs: readonly string[]
   /** Resolves to whether the jobs that need it can run. */
@@ -24,8 +26,10 @@ export async function runJobs(jobs: readonly Job[], workers: number): Promise<re
   const succeeded = new Set<string>()
   const running = new Set<Promise<void>>()
   for (;;) {
-    const index = waiting.findIndex(({ needs }) => needs.every((name) => succeeded.has(name)))
-    const [job] = index >= 0 && running.size < workers ? waiting.splice(index, 1) : []
+    const ready = waiting.filter(({ needs }) => needs.every((name) => succeeded.has(name)))
+    const next = ready.find(({ isExclusive }) => !isExclusive) ?? ready[0]
+    const hasRoom = running.size < (next?.isExclusive ? 1 : workers)
+    const [job] = next !== undefined && hasRoom ? waiting.splice(waiting.indexOf(next), 1) : []
     if (job !== undefined) {
       const done: Promise<void> = job.run().then((isGood) => {
         if (isGood) succeeded.add(job.name)

@@ -1,5 +1,5 @@
 // Which rows of requirements.ts the tests have proved by running. Each run of a whole tier keeps its results, so that the
-// runs of CI can be judged together.
+// stages of .ci/long can be judged together.
 
 import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'

@@ -8,10 +8,12 @@ const slowestCount = 5
 const slowestMsMin = 1_000
 
 export class Report implements BatchListener {
-  readonly results: TestResult[] = []
-  readonly citations: Citation[] = []
+  results: TestResult[] = []
+  citations: Citation[] = []
   readonly fileMs = new Map<string, number>()
   readonly running = new Set<{ readonly name: string }>()
+  /** The failures of files that have passed at their second try. */
+  readonly #flaky: TestResult[] = []
   readonly #filesCount: number
   readonly #beganMs = performance.now()
   readonly #isTerminal = process.stdout.isTTY === true
@@ -37,6 +39,25 @@ export class Report implements BatchListener {
     this.fileMs.set(file, ms)
   }
 
+  /** Says how the rounds have gone so far, and counts the files anew. */
+  beginRound(name: string): void {
+    this.say(`${name}, after ${this.with('failed').length} failures`)
+    this.fileMs.clear()
+  }
+
+  /** The results of `runAgain` take the place of those of the file. Resolves to whether it has passed. */
+  async retry(file: string, runAgain: () => Promise<unknown>): Promise<boolean> {
+    const failures = () => this.with('failed').filter((result) => result.file === file)
+    const first = failures()
+    this.say(`running ${file} once more, alone`)
+    this.results = this.results.filter((result) => result.file !== file)
+    this.citations = this.citations.filter((citation) => citation.file !== file)
+    await runAgain()
+    if (failures().length > 0) return false
+    this.#flaky.push(...first)
+    return true
+  }
+
   say(text: string): void {
     console.log(this.#isTerminal ? `\r\x1b[K${text}` : text)
   }
@@ -55,6 +76,7 @@ export class Report implements BatchListener {
     for (const [file, ms] of slowest) this.say(`slowest: ${(ms / 1000).toFixed(1)} s ${file}`)
     for (const [reason, skips] of Map.groupBy(this.with('skipped'), ({ detail }) => detail))
       this.say(`skipped ${skips.length}: ${reason}`)
+    for (const failure of this.#flaky) this.say(`flaky: ${nameOf(failure)}`)
     for (const failure of this.with('failed')) this.say(`failed: ${nameOf(failure)}`)
     for (const note of notes) this.say(note)
     this.say(`took ${this.#seconds()} s`)

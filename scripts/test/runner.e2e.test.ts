@@ -18,16 +18,16 @@ writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
 const verifiesUrl = new URL('../../packages/testkit/src/verifies.ts', import.meta.url)
 let filesCount = 0
 
-function fileOf(body: string): string {
+function fileOf(body: string, suffix = 'test.ts'): string {
   filesCount += 1
-  const path = join(folder, `${filesCount}.test.ts`)
+  const path = join(folder, `${filesCount}.${suffix}`)
   const head = `import { before, suite, test } from 'node:test'\nimport { verifies } from '${verifiesUrl}'`
   writeFileSync(path, `${head}\n${body}`)
   return path
 }
 
 async function run(bodies: string[], { part = 'all' as 'all' | 'quick', limits = {} } = {}) {
-  const files = bodies.map(fileOf)
+  const files = bodies.map((body) => fileOf(body))
   const results: TestResult[] = []
   const citations: Citation[] = []
   const listener = {
@@ -179,6 +179,43 @@ test('a failure is shown with its error and what was printed', async () => {
   assert.equal(code, 1)
   assert.ok(stdout.includes(`${basename(file)} › breaks\n    Error: the cause`), stdout)
   assert.match(stdout, /a hint/)
+})
+
+/** A test that fails in these of its runs, counted from 1. */
+function failingAt(...runs: number[]): string {
+  const note = JSON.stringify(join(folder, `runs-${filesCount}`))
+  return `import { appendFileSync, statSync } from 'node:fs'
+  test('unlucky', () => {
+    appendFileSync(${note}, '.')
+    if (${JSON.stringify(runs)}.includes(statSync(${note}).size)) throw new Error('bad luck')
+  })`
+}
+
+test('--retry lists an end-to-end file that passes at its second try as flaky', async () => {
+  const file = fileOf(`${failingAt(1)}; ${fine}`, 'e2e.test.ts')
+  const { code, stdout } = await runner('--retry', file)
+  assert.equal(code, 0, stdout)
+  assert.match(stdout, /^flaky: .*e2e\.test\.ts › unlucky$/m)
+  assert.match(stdout, /\n2 passed, 0 failed, 0 skipped\n$/)
+})
+
+for (const [what, words, suffix, runs] of [
+  ['an end-to-end file gets no third try', ['--retry'], 'e2e.test.ts', [1, 2]],
+  ['an end-to-end file gets no second try without --retry', [], 'e2e.test.ts', [1]],
+  ['a test in memory gets no second try', ['--retry'], 'test.ts', [1]],
+  ['a simulation gets no second try', ['--retry'], 'sim.test.ts', [1]],
+] as const)
+  test(what, async () => {
+    const { code, stdout } = await runner(...words, fileOf(failingAt(...runs), suffix))
+    assert.equal(code, 1, stdout)
+    assert.doesNotMatch(stdout, /flaky/)
+    assert.match(stdout, /\n0 passed, 1 failed, 0 skipped\n$/)
+  })
+
+test('--repeat runs every round, and fails if one does', async () => {
+  const { code, stdout } = await runner('--repeat', '3', fileOf(failingAt(2)))
+  assert.equal(code, 1)
+  assert.match(stdout, /\n2 passed, 1 failed, 0 skipped\n$/)
 })
 
 test('a word that names no test is refused', async () => {

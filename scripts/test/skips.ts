@@ -1,6 +1,6 @@
-// The skips that CI accepts. Any other fails there: a program that was not installed must not turn its tests off unnoticed.
+// The skips that .ci/long accepts. Any other fails there: a program that was not installed must not turn its tests off unnoticed.
 
-/** The reason that a test gives, and why CI cannot run it either. */
+/** The reason that a test gives, and why .ci/long cannot run it either. */
 const acceptedSkips: readonly { readonly reason: RegExp; readonly why: string }[] = [
   {
     reason: /^(?:claude|codex|copilot|gemini|opencode) is not installed$/,
@@ -14,7 +14,7 @@ const acceptedSkips: readonly { readonly reason: RegExp; readonly why: string }[
     reason: /^npm run lab -- test-release makes the executable/,
     why: 'that command runs these tests before a release',
   },
-  { reason: /^no permission stops this user from writing$/, why: 'CI runs as root' },
+  { reason: /^no permission stops this user from writing$/, why: '.ci/long runs as root' },
   {
     reason: /^a browser does not tell its own address$/,
     why: 'this case of the compliance suite does not apply to the transport of web pages',

@@ -50,6 +50,15 @@ export const featurePaths: Readonly<Record<string, string>> = {
   vault: 'packages/vault/test/agents/vault.e2e.test.ts',
 }
 
+/**
+ * What `.ci/run` runs whole after `npm test`: the files of the stable core, of jobs and of clusters that find the most for
+ * their time. None needs a program of others.
+ */
+export const gate: readonly string[] = [
+  'apps/cli/test/cli.e2e.test.ts',
+  'scripts/test/runner.e2e.test.ts',
+]
+
 /** Outside the suite: `npm run test:lab -- floods` and so on. */
 export const lab: Readonly<Record<string, readonly string[]>> = {
   floods: ['lab/test/hostile.e2e.test.ts'],
@@ -85,6 +94,9 @@ export const solitary: readonly string[] = [
   'packages/testkit/test/eventually.test.ts',
 ]
 
+/** They start so many daemons that any other file beside them makes both miss their deadlines. */
+export const exclusive: readonly string[] = ['apps/cli/test/duties.e2e.test.ts']
+
 /** All of them, from the root of the repository, with slashes on every system. */
 export function testFiles(): readonly string[] {
   const patterns = [
@@ -98,6 +110,14 @@ export function testFiles(): readonly string[] {
 
 export function isInLab(path: string): boolean {
   return Object.values(lab).some((paths) => paths.includes(path))
+}
+
+export function isInGate(path: string): boolean {
+  return gate.includes(path)
+}
+
+export function isEndToEnd(path: string): boolean {
+  return path.endsWith('.e2e.test.ts')
 }
 
 /** Real sockets and processes, or a long computation: the file gets a process of its own. */

@@ -9,21 +9,19 @@ import { type TestContext, test } from 'node:test'
 import { runTool, skipWithoutTool, verifies } from '@myelin/testkit'
 import { goals } from '../../../scripts/coverage-goals.ts'
 import { dependencyFaults } from '../../../scripts/dependency-policy.ts'
+import { stages } from '../../../scripts/long/stages.ts'
 import type { Lock } from '../src/sbom/bill-of-materials.ts'
 
 const root = join(import.meta.dirname, '../../..')
 const { packages } = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')) as {
   readonly packages: Lock
 }
+const longCommands = Object.values(stages).map(({ command }) => command.join(' '))
 
 test('what we depend on keeps the policy, and what would break it is named', () => {
   verifies('R152')
   assert.deepEqual(dependencyFaults(packages, ['node', 'webgpu']), [])
-  assert.match(
-    readFileSync(join(root, '.ci/run'), 'utf8'),
-    /npm run -s lab -- dependencies/,
-    'CI looks',
-  )
+  assert.ok(longCommands.includes('npm run -s lab -- dependencies'), 'the long checks look')
   const integrity = 'sha512-AAAA'
   const faults = dependencyFaults(
     {
@@ -128,7 +126,7 @@ test('to import a package does nothing, so that bundlers may leave out what is n
 })
 
 test('CI measures what tests cover: all of the packets, most of what else is critical', () => {
-  assert.match(readFileSync(join(root, '.ci/run'), 'utf8'), /^npm run -s test:lab\b/m)
+  assert.ok(longCommands.includes('npm run -s test:lab'))
   const linesOf = (name: string) => goals[name]?.lines ?? 0
   assert.equal(linesOf('wire'), 100)
   assert.ok(linesOf('transport') > 90 && linesOf('base') >= 95)

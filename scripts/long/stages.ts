@@ -1,0 +1,70 @@
+// The stages of .ci/long, in the order in which they run.
+
+export interface Stage {
+  readonly summary: string
+  readonly command: readonly [program: string, ...words: string[]]
+  readonly environment?: Readonly<Record<string, string>>
+  /** Its failure is shown, and does not fail the run. */
+  readonly isAdvisory?: boolean
+}
+
+const script = (...words: string[]): Stage['command'] => ['npm', 'run', '-s', ...words]
+const lab = (...words: string[]): Stage['command'] => script('lab', '--', ...words)
+/** A program that was not installed must not turn its tests off unnoticed. */
+const strict = { TEST_STRICT: '1' } as const
+
+export const stages: Readonly<Record<string, Stage>> = {
+  programs: {
+    summary: 'installs the programs of others',
+    command: script('install:servers', '--', '--build'),
+  },
+  dependencies: {
+    summary: 'licences and known weaknesses of dependencies',
+    command: lab('dependencies'),
+  },
+  tests: {
+    summary: 'the checks and the whole suite, without a second try',
+    command: script('test:full'),
+    environment: strict,
+  },
+  lab: {
+    summary: 'floods, benches, long simulations, crashes and proofs',
+    command: script('test:lab'),
+    environment: strict,
+  },
+  proved: {
+    summary: 'each requirement that is done has a test that passed in the stages tests and lab',
+    command: ['node', 'scripts/check-requirements.ts', '--proved'],
+  },
+  future: {
+    summary: 'the quick tests in memory, with the clock two years ahead',
+    command: ['faketime', '-m', '-f', '+2y', 'npm', 'test', '--', '--memory'],
+    environment: { FAKETIME_DONT_FAKE_MONOTONIC: '1', NO_FAKE_STAT: '1' },
+  },
+  coverage: {
+    summary: 'what the tests in memory cover of all sources',
+    command: lab('unit-coverage'),
+  },
+  'mail-storm': {
+    summary: 'mail and certificates under kills, full disks and wrong clocks',
+    command: lab('storm', '--minutes', '2', '--mail-only'),
+  },
+  storm: {
+    summary: 'the same with every feature, restores and upgrades',
+    command: lab('storm', '--minutes', '5'),
+  },
+  speed: {
+    summary: 'a round trip beside that of the first release',
+    command: lab(
+      'bench-guard',
+      '--against',
+      '1d63b58',
+      '--only',
+      '1 KiB round trip',
+      '--rounds',
+      '2',
+    ),
+    // Timings of a shared machine prove little. What a message costs in counts is a test.
+    isAdvisory: true,
+  },
+}
