@@ -8,13 +8,13 @@
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
+import { freePort } from '@myelin/testkit'
 import { commandWords } from '../../apps/cli/test/command-words.ts'
 import { McpProgram } from '../../packages/assistants/test/commands/mcp-program.ts'
 
@@ -197,14 +197,6 @@ function take(letters: string): void {
     else if (seen.has(text)) repeated.push(text)
     seen.add(text)
   }
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1')
-  await new Promise((resolve) => server.once('listening', resolve))
-  const { port } = server.address() as { readonly port: number }
-  await new Promise((resolve) => server.close(resolve))
-  return port
 }
 
 const startMs = performance.now()

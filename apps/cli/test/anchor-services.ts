@@ -8,7 +8,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
-import { eventually, skipWithoutTool } from '@myelin/testkit'
+import { eventually, freePort, skipWithoutTool } from '@myelin/testkit'
 
 export const skipWithoutServices = skipWithoutTool('rekor-server') || skipWithoutTool('openssl')
 
@@ -18,11 +18,6 @@ export async function serve(listener?: RequestListener) {
   const { port } = server.address() as AddressInfo
   const close = () => void server.close().closeAllConnections()
   return { port, url: `http://127.0.0.1:${port}`, [Symbol.dispose]: close }
-}
-
-async function freePort(): Promise<number> {
-  using server = await serve()
-  return server.port
 }
 
 /** The folder has rekor.pem and root.pem, and other.pem and other-root.pem, which sign nothing. */

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { judgeDisk, loadConfiguration } from '@myelin/node'
+import { freePort } from '@myelin/testkit'
 import { runCli } from '../src/cli.ts'
 import type { Finding } from '../src/doctor/finding.ts'
 import { judgeClock, judgeNode } from '../src/doctor/machine.ts'
@@ -64,8 +65,8 @@ test('who reaches an agent follows from where it listens', () => {
 
 test('a port that is taken, or may not be listened on, is a fault', async () => {
   const server = createServer()
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  const { port } = server.address() as { port: number }
+  const port = await freePort()
+  await new Promise<void>((resolve) => server.listen(port, '127.0.0.1', resolve))
   const place = { host: '127.0.0.1', port }
   const taken = await listenFault(place)
   assert.deepEqual([taken, judgePort(place, taken).state], ['EADDRINUSE', 'fault'])

@@ -5,8 +5,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
-import { eventually } from '@myelin/testkit'
-import { freePort } from '../../../packages/engines/test/servers.ts'
+import { eventually, freePort } from '@myelin/testkit'
 import { type RunningMyelin, runMyelin, startMyelin } from './run-myelin.ts'
 
 /** The input is a script, so one worker serves all cases. */

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { joinRemotely, remoteOwner } from '@myelin/assistants/client'
 import { createAgent } from '@myelin/node'
 import { connectControl } from '@myelin/node/control'
+import { freePort } from '@myelin/testkit'
 import {
   advised,
   damage,
@@ -13,7 +14,6 @@ import {
   type Use,
   until,
 } from '../../../apps/cli/test/duties/index.ts'
-import { freePort } from '../../engines/test/servers.ts'
 
 async function seat(at: Machine, name: string) {
   await using undo = new AsyncDisposableStack()

@@ -6,7 +6,6 @@ import { createHash } from 'node:crypto'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { get as getPlain } from 'node:http'
 import { get } from 'node:https'
-import { type AddressInfo, createServer } from 'node:net'
 import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
@@ -21,7 +20,7 @@ import {
 import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
 import { AgentKeys, type KeyAlgorithm, MemoryKey } from '@myelin/identity'
 import { agentOf, encodePem, type GeneralName } from '@myelin/identity/x509'
-import { patientMs, runTool, skipWithoutTool, verifies } from '@myelin/testkit'
+import { freePort, patientMs, runTool, skipWithoutTool, verifies } from '@myelin/testkit'
 import { agentRequest, memoryKeys, testAuthority } from './test-authority.ts'
 
 const skip = skipWithoutTool('openssl')
@@ -210,16 +209,6 @@ test('agents of an issuer that is distrusted get another certificate by themselv
   )
   assert.deepEqual(issuers, ['europe-1', 'europe-2'])
 })
-
-function freePort(): Promise<number> {
-  const server = createServer()
-  return new Promise((resolve) => {
-    server.listen(0, host, () => {
-      const { port } = server.address() as AddressInfo
-      server.close(() => resolve(port))
-    })
-  })
-}
 
 test('an agent trusts nobody but the authority of its token', async () => {
   await using real = await serve()

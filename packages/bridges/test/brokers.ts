@@ -1,16 +1,8 @@
 // Brokers on loopback, for the tests of bridges.
 
 import { spawn } from 'node:child_process'
-import { connect, createServer } from 'node:net'
+import { connect } from 'node:net'
 import { eventually } from '@myelin/testkit'
-
-export async function freePort(): Promise<number> {
-  const server = createServer()
-  await new Promise<void>((done) => server.listen(0, '127.0.0.1', done))
-  const { port } = server.address() as { port: number }
-  await new Promise((done) => server.close(done))
-  return port
-}
 
 /** Starts a broker and waits until its port answers. */
 export async function startBroker(

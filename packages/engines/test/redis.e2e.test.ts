@@ -9,8 +9,8 @@ import { type Clock, silentLogger, utf8Encode } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { openEngine } from '@myelin/engines'
 import { AgentKeys } from '@myelin/identity'
-import { eventually, patientMs, skipWithoutTool } from '@myelin/testkit'
-import { freePort, redisServer, type Server, synced } from './servers.ts'
+import { eventually, freePort, patientMs, skipWithoutTool } from '@myelin/testkit'
+import { redisServer, type Server, synced } from './servers.ts'
 
 const skip = skipWithoutTool('redis-server')
 const engineAt = ({ url }: Pick<Server, 'url'>, clock: Clock = systemClock) =>

@@ -2,13 +2,17 @@
 
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { after, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { vaultKeys } from '@myelin/keystore/vault'
-import { eventually, keyProviderCompliance, patientMs, skipWithoutTool } from '@myelin/testkit'
+import {
+  eventually,
+  freePort,
+  keyProviderCompliance,
+  patientMs,
+  skipWithoutTool,
+} from '@myelin/testkit'
 
 const skip = skipWithoutTool('vault')
 const address = skip === false ? await startVault() : ''
@@ -36,10 +40,7 @@ test('a token that nobody uses for longer than it would live is valid on', { ski
 })
 
 async function startVault(): Promise<string> {
-  const probe = createServer().listen(0, '127.0.0.1')
-  await once(probe, 'listening')
-  const { port } = probe.address() as AddressInfo
-  probe.close()
+  const port = await freePort()
   const flags = ['-dev', '-dev-root-token-id=root', '-dev-no-store-token']
   const words = ['server', ...flags, `-dev-listen-address=127.0.0.1:${port}`]
   const env = { ...process.env, HOME: tmpdir() }

@@ -8,9 +8,9 @@ import { memoryStore, systemRandom } from '@myelin/base/system'
 import { fileKeys } from '@myelin/identity'
 import { networkUri } from '@myelin/identity/x509'
 import { createAgent, type NodeAgent } from '@myelin/node'
+import { freePort } from '@myelin/testkit'
 import { europeSettings, rootSettings } from '../../authority/test/test-authority.ts'
 import { network, nextEnd } from './certified-swarm.ts'
-import { freePort } from './free-port.ts'
 
 const host = '127.0.0.1'
 

@@ -1,7 +1,5 @@
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
@@ -20,7 +18,7 @@ import {
   type PartialConfiguration,
   startDaemon,
 } from '@myelin/node'
-import { verifies } from '@myelin/testkit'
+import { freePort, verifies } from '@myelin/testkit'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-daemon-'))
 after(() => rmSync(root, { recursive: true }))
@@ -258,14 +256,6 @@ test('metrics are served where the settings say so, and by the control socket', 
   assert.equal(families.find(({ name }) => name === 'myelin_peers')?.samples[0]?.value, 1)
   await assert.rejects(start({ metrics: { port } }), { code: 'NODE_CONFIGURATION' })
 })
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address() as AddressInfo
-  server.close()
-  return port
-}
 
 test('a second daemon is refused and the first goes on', async () => {
   const home = join(root, 'twice')

@@ -1,6 +1,5 @@
-import { patientMs } from '@myelin/testkit'
+import { freePort, patientMs } from '@myelin/testkit'
 import { type Use, withoutDuties } from '../../../apps/cli/test/duties/index.ts'
-import { freePort } from '../../engines/test/servers.ts'
 
 const noState = withoutDuties('It is a way to connect, and stores nothing.')
 

@@ -9,9 +9,8 @@ import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
 import { fileKeys } from '@myelin/identity'
 import { certificateProfiles, encodePem, networkUri } from '@myelin/identity/x509'
 import { createAgent, type NodeAgent } from '@myelin/node'
-import { patientMs, verifies } from '@myelin/testkit'
+import { freePort, patientMs, verifies } from '@myelin/testkit'
 import { network, nextEnd } from './certified-swarm.ts'
-import { freePort } from './free-port.ts'
 
 verifies('R176', 'R180', 'R184')
 

@@ -2,10 +2,9 @@
 // MYELIN_LIBSSL can name its library.
 
 import assert from 'node:assert/strict'
-import { createSocket } from 'node:dgram'
-import { once } from 'node:events'
 import { test } from 'node:test'
 import { createAgent } from '@myelin/node'
+import { freePort } from '@myelin/testkit'
 import { findQuicOpenssl } from '@myelin/transport'
 
 const { MYELIN_LIBSSL: opensslFile } = process.env
@@ -14,11 +13,7 @@ const skip = found.version === undefined && found.reasons.join('; ')
 const quic = { engine: 'openssl', ...(opensslFile === undefined ? {} : { opensslFile }) } as const
 
 test('agents talk over QUIC and in datagrams through one port', { skip }, async () => {
-  const socket = createSocket('udp4')
-  socket.bind(0, '127.0.0.1')
-  await once(socket, 'listening')
-  const { port } = socket.address()
-  await new Promise<void>((resolve) => socket.close(() => resolve()))
+  const port = await freePort()
   const udp = `/ip4/127.0.0.1/udp/${port}`
   await using alice = await createAgent({ quic, listen: [udp, `${udp}/quic-v1`] })
   await using bob = await createAgent({ quic, listen: ['/ip4/127.0.0.1/udp/0'] })

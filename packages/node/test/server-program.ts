@@ -3,10 +3,10 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { type AddressInfo, connect, createServer } from 'node:net'
+import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { eventually, patientMs } from '@myelin/testkit'
+import { eventually, freePort, patientMs } from '@myelin/testkit'
 
 export interface ServerSetup {
   readonly words: readonly string[]
@@ -18,14 +18,6 @@ export interface ServerSetup {
 export interface ServerProgram extends AsyncDisposable {
   readonly port: number
   readonly program: ChildProcessWithoutNullStreams
-}
-
-export async function freePort(): Promise<number> {
-  const probe = createServer().listen(0, '127.0.0.1')
-  await once(probe, 'listening')
-  const { port } = probe.address() as AddressInfo
-  await new Promise((resolve) => probe.close(resolve))
-  return port
 }
 
 /** Resolves when it listens. Rejects with what it has said if it ends before. */

@@ -11,6 +11,7 @@
  */
 export { type AeadSubject, aeadCompliance } from './aead-compliance.ts'
 export { type EventuallyOptions, eventually, patientMs } from './eventually.ts'
+export { freePort } from './free-port.ts'
 export {
   describeFailure,
   type FuzzOptions,

@@ -9,10 +9,9 @@ import { enrol, renewEnrolled } from '@myelin/authority'
 import { systemClock as clock } from '@myelin/base/system'
 import { MemoryKey } from '@myelin/identity'
 import { encodePem } from '@myelin/identity/x509'
-import { skipWithoutTool, verifies } from '@myelin/testkit'
+import { freePort, skipWithoutTool, verifies } from '@myelin/testkit'
 import { type Machine, until } from '../../../apps/cli/test/duties/index.ts'
 import { openScene } from '../../../apps/cli/test/duties/stage.ts'
-import { freePort } from '../../engines/test/servers.ts'
 
 verifies('R204')
 

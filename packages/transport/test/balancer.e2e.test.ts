@@ -4,12 +4,12 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { connect, createServer, type Socket } from 'node:net'
+import { connect, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { connect as connectTls } from 'node:tls'
-import { skipWithoutTool } from '@myelin/testkit'
+import { freePort, skipWithoutTool } from '@myelin/testkit'
 import { type ByteStream, type StreamTransport, tcp, tls, websocket } from '@myelin/transport'
 import { Authority, skipWithoutOpenssl } from './certificates.ts'
 
@@ -98,15 +98,6 @@ test('TLS begins behind the header', { skip: skipWithoutOpenssl }, async () => {
   assert.deepEqual([stream.remoteAddress, said], [`${caller}/tls`, 'hello'])
   secure.destroy()
 })
-
-async function freePort(): Promise<number> {
-  const probe = createServer().listen(0, '127.0.0.1')
-  await once(probe, 'listening')
-  const { port } = probe.address() as { readonly port: number }
-  probe.close()
-  await once(probe, 'close')
-  return port
-}
 
 test('HAProxy in front of a WebSocket listener passes on who calls, and finds it alive', {
   skip: skipWithoutTool('haproxy'),

@@ -3,7 +3,7 @@ import type { LookupFunction } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { test } from 'node:test'
 import { type Logger, silentLogger } from '@myelin/base'
-import { eventually, streamTransportCompliance, verifies } from '@myelin/testkit'
+import { eventually, freePort, streamTransportCompliance, verifies } from '@myelin/testkit'
 import { type ByteStream, type ByteStreamHandlers, TransportError, tcp } from '@myelin/transport'
 
 verifies('R011', 'R051', 'R208')
@@ -112,7 +112,7 @@ test('a name that does not resolve is unreachable', async () => {
 test('what fails to dial or listen says so with a code', async () => {
   await using listener = await tcp().listen('/ip4/127.0.0.1/tcp/0', () => {})
   const used = listener.addresses[0] ?? ''
-  const closing = await tcp().listen('/ip4/127.0.0.1/tcp/0', () => {})
+  const closing = await tcp().listen(`/ip4/127.0.0.1/tcp/${await freePort()}`, () => {})
   const free = closing.addresses[0] ?? ''
   await closing.close()
   await assert.rejects(tcp().dial(free), isCode('TRANSPORT_REFUSED'))

@@ -5,9 +5,9 @@ import { assistants } from '@myelin/assistants/feature'
 import type { LocalService } from '@myelin/assistants/http'
 import { systemClock } from '@myelin/base/system'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
+import { freePort } from '@myelin/testkit'
 import { featureDaemon } from '../../../node/src/daemon/feature-daemon.ts'
 import { runnerOf } from '../../../node/src/features/agent-features.ts'
-import { freePort } from '../../../node/test/free-port.ts'
 
 export interface Machine {
   readonly agent: NodeAgent

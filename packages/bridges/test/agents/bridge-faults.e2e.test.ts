@@ -12,9 +12,9 @@ import { systemClock } from '@myelin/base/system'
 import { type Bus, type BusMessage, bridgeBus, httpBridge, mqttBus, natsBus } from '@myelin/bridges'
 import { FabricError } from '@myelin/fabric'
 import { createAgent } from '@myelin/node'
-import { eventually, skipWithoutTool, VirtualClock } from '@myelin/testkit'
+import { eventually, freePort, skipWithoutTool, VirtualClock } from '@myelin/testkit'
 import { crossingOf } from '../../src/feature/bridge-agent.ts'
-import { freePort, startBroker } from '../brokers.ts'
+import { startBroker } from '../brokers.ts'
 
 const bytes = (text: string) => Buffer.from(text)
 const handled = { delivery: 'at-least-once' } as const

@@ -6,9 +6,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { skipWithoutTool, verifies } from '@myelin/testkit'
+import { freePort, skipWithoutTool, verifies } from '@myelin/testkit'
 import { runMyelin, startMyelin } from '../../../../apps/cli/test/run-myelin.ts'
-import { freePort, startBroker } from '../brokers.ts'
+import { startBroker } from '../brokers.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-bridges-'))
 const homeOf = (name: string) => [

@@ -5,8 +5,7 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { describe, test } from 'node:test'
 import { utf8Decode, utf8Encode } from '@myelin/base'
-import { eventually, verifies } from '@myelin/testkit'
-import { freePort } from '../../../node/test/free-port.ts'
+import { eventually, freePort, verifies } from '@myelin/testkit'
 import { freeArea, heardOf, loopback, onAir, radioAgent, trust } from './radio-scene.ts'
 
 describe('BitChat', { concurrency: true }, () => {

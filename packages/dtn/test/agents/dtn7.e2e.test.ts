@@ -4,7 +4,6 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
-import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
@@ -12,21 +11,12 @@ import { utf8Decode, utf8Encode } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { BundleNode, MemoryBundleStore, staticRouter } from '@myelin/dtn'
 import { BundleNetwork } from '@myelin/node/dtn'
-import { eventually, runTool, skipWithoutTool } from '@myelin/testkit'
+import { eventually, freePort, runTool, skipWithoutTool } from '@myelin/testkit'
 
 const skip = skipWithoutTool('dtnd')
 
 /** Their name of each layer, and ours. */
 const layers = { tcp: 'tcp/tcpcl', mtcp: 'tcp/mtcp', udp: 'udp/udpcl' } as const
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address() as AddressInfo
-  server.close()
-  await once(server, 'close')
-  return port
-}
 
 /** Their daemon with us as its neighbour; resolves when it answers. */
 async function theirs(t: TestContext, layer: string, neighbour: string) {

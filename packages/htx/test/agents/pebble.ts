@@ -2,7 +2,8 @@
 
 import { once } from 'node:events'
 import { get } from 'node:https'
-import { freePort, startServer } from '../../../node/test/server-program.ts'
+import { freePort } from '@myelin/testkit'
+import { startServer } from '../../../node/test/server-program.ts'
 import { authority, identity } from '../sites/htx-scene.ts'
 import { pebbleSetup, startNameServer } from './pebble-setup.ts'
 

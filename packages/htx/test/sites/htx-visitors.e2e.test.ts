@@ -19,7 +19,7 @@ import { connect } from 'node:tls'
 import { base64urlEncode } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
 import { createTicket, type GateKey } from '@myelin/htx'
-import { patientMs } from '@myelin/testkit'
+import { freePort, patientMs } from '@myelin/testkit'
 import { type ByteStream, tlsListener } from '@myelin/transport'
 import { siteProtocols, Visitors } from '../../src/feature/server/visitors.ts'
 import { webSite } from '../../src/feature/server/web-site.ts'
@@ -121,7 +121,7 @@ test('a silent visitor is left when the server of the site leaves, and an agent 
   timeout: patientMs(60_000),
 }, async () => {
   const server = createServer((socket) => socket.end('bye'))
-  await once(server.listen(0, '127.0.0.1'), 'listening')
+  await once(server.listen(await freePort(), '127.0.0.1'), 'listening')
   const site = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   await using listener = await openHtx({ site }).listen(anyPort, echo)
   const socket = connect({ host: '127.0.0.1', port: portOf(listener), ...anyCertificate })
