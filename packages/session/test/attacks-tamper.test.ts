@@ -6,6 +6,7 @@ import { test } from 'node:test'
 import { SessionError, type SessionErrorCode } from '@myelin/session'
 import { verifies } from '@myelin/testkit'
 import { encodePacket } from '@myelin/wire'
+import { decodeAlert } from '../src/handshake/alert.ts'
 import { type Direction, flip, type Rule, tamper } from './interceptor.ts'
 import { type Party, party } from './pair.ts'
 import { attempt, codeOf, scene } from './scene.ts'
@@ -327,10 +328,8 @@ test('a refusal in the session is the peer’s own word', async () => {
     assert.equal(codeOf(accepted), 'SESSION_NOT_TRUSTED')
     assert.equal(codeOf(dialed), 'SESSION_NOT_TRUSTED')
     assert.equal((dialed as SessionError).isUnauthenticated, false)
-    assert.equal(
-      middle.seen.toInitiator.some((packet) => packet.payload[0] === 0xff && packet.flags === 0),
-      false,
-    )
+    for (const { flags, payload } of middle.seen.toInitiator)
+      assert.equal(decodeAlert(flags, payload), undefined)
   }
   await unharmed()
 })
