@@ -17,6 +17,8 @@ verifies('R182')
 
 const bytes = (text: string) => new TextEncoder().encode(text)
 const secret = 'MARKER-of-what-the-agents-say'
+/** Names are searched for in ciphertext, where a short one turns up by chance. */
+const bobsName = 'bob-the-dialler'
 const tcp = { listen: ['/ip4/127.0.0.1/tcp/0'] }
 
 interface Scene extends AsyncDisposable {
@@ -32,8 +34,8 @@ interface Scene extends AsyncDisposable {
 
 async function scene(bobs: AgentOptions = {}): Promise<Scene> {
   const swarm = await CertifiedSwarm.open()
-  const alice = await swarm.agent('alice', tcp)
-  const bob = await swarm.agent('bob', { ...tcp, ...bobs })
+  const alice = await swarm.agent('alice-the-listener', tcp)
+  const bob = await swarm.agent(bobsName, { ...tcp, ...bobs })
   const heard: string[] = []
   alice.agent.handle('echo', ({ payload }) => {
     heard.push(Buffer.from(payload).toString())
@@ -147,7 +149,7 @@ test('forgery: an authority of the same name is not the same authority', async (
   await using it = await scene()
   await using forged = await CertifiedSwarm.open()
   const { anchors } = it.swarm
-  const mallory = await forged.agent('bob', { ...tcp, certificates: { anchors } })
+  const mallory = await forged.agent(bobsName, { ...tcp, certificates: { anchors } })
   await assert.rejects(mallory.agent.connect(it.address), { code: 'SESSION_CERTIFICATE' })
   assert.equal(counts(it.alice)['certificate-invalid'], 1)
 })
