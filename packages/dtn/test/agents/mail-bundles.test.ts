@@ -41,8 +41,8 @@ test('mail that no session and no relay can carry arrives once, and its receipt 
     got.push(utf8Decode(payload))
   })
   assert.equal(alice.mailbox.explain(bob.id).path, 'bundle')
-  const read = alice.send(bob.id, 'data', utf8Encode('one'), { receipt: 'read' })
-  await alice.send(bob.id, 'data', utf8Encode('two'), { receipt: 'stored' })
+  const read = alice.send(bob.id, 'data', utf8Encode('the first mail'), { receipt: 'read' })
+  await alice.send(bob.id, 'data', utf8Encode('the second mail'), { receipt: 'stored' })
   // The courier goes to and fro.
   await alice.connect(address)
   const kept = ({ bundles }: NodeAgent) => bundles?.node.usage.bundles
@@ -53,7 +53,7 @@ test('mail that no session and no relay can carry arrives once, and its receipt 
   // Only sealed mail has gone through the courier's hands.
   for (const held of courier.bundles?.node.held() ?? []) {
     const bytes = courier.bundles?.node.read(held.id) ?? new Uint8Array()
-    assert.equal(Buffer.from(bytes).includes('one'), false)
+    assert.equal(Buffer.from(bytes).includes('the first mail'), false)
   }
   await eventually(() => bob.bundles?.node.counts.sent !== 0)
   await bob.disconnect(courier.id)
@@ -61,5 +61,5 @@ test('mail that no session and no relay can carry arrives once, and its receipt 
   const receipt = await read
   assert.equal(receipt.signer, bob.id)
   assert.equal(receipt.level, 'read')
-  assert.deepEqual(got, ['one', 'two'])
+  assert.deepEqual(got, ['the first mail', 'the second mail'])
 })
