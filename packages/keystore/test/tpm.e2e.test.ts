@@ -183,6 +183,6 @@ function checkQuote(
   const files = ['-m', file('msg', quote.attest), '-s', file('sig', quote.signature)]
   const drawn = Buffer.from(nonce).toString('hex')
   run('checkquote', '-u', pem, ...files, '-g', 'sha256', '-q', drawn)
-  const wrong = `00${drawn.slice(2)}`
+  const wrong = drawn.replace(/^./, (digit) => (digit === '0' ? '1' : '0'))
   assert.throws(() => run('checkquote', '-u', pem, ...files, '-g', 'sha256', '-q', wrong))
 }
