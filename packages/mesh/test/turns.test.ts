@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { systemRandom } from '@myelin/base/system'
 import type { AgentId } from '@myelin/identity'
 import { type Balance, balances, type Member, Turns } from '@myelin/mesh'
 import { Simulation, verifies } from '@myelin/testkit'
@@ -10,9 +9,11 @@ verifies('R080')
 const memberOf = (name: string, roundTripMs: number) => ({ agent: name as AgentId, roundTripMs })
 const members = ['a', 'b', 'c', 'd'].map((name, i) => memberOf(name, i + 1) as unknown as Member)
 
+const seeded = (seed: number) => new Simulation({ seed }).random('turns')
+
 /** Asks so often; each answers after as many further questions as `slowness` says. */
 function askAll(balance: Balance, questions: number, slowness: Record<string, number> = {}) {
-  const turns = new Turns(systemRandom)
+  const turns = new Turns(seeded(1))
   const counts: Record<string, number> = { a: 0, b: 0, c: 0, d: 0 }
   const open: { readonly until: number; readonly asked: Disposable }[] = []
   for (let now = 0; now < questions; now += 1) {
@@ -45,7 +46,6 @@ test('the nearest gets all requests that are made one after the other', () => {
   assert.deepEqual(askAll('nearest', 10).counts, { a: 10, b: 0, c: 0, d: 0 })
 })
 
-const seeded = (seed: number) => new Simulation({ seed }).random('turns')
 const many = (count: number) =>
   Array.from({ length: count }, (_, i) => memberOf(`m${i}`, i + 1) as unknown as Member)
 
