@@ -64,8 +64,7 @@ test('with the state of the group from elsewhere, who was removed is refused, an
   await room.settle()
   for (const { faults } of [alice, bob]) assert.ok(faults.includes('group_commit_removed'))
   // Members of earlier versions took that commit. One of an admin on the same epoch comes before it, and takes them back.
-  await room.clock.advance(1)
-  await room.until(new Promise((resolve) => setTimeout(resolve, 50)))
+  await room.pass(1)
   await room.settle()
   assert.equal(groupOf(alice, id).epoch, epoch + 1n)
   assert.equal(groupOf(bob, id).authenticator, groupOf(alice, id).authenticator)
@@ -92,8 +91,7 @@ test('who leaves an open group by itself may come back', async () => {
   const [alice, , carol] = guests
   await groupOf(carol, id).leave()
   await room.settle()
-  await room.clock.advance(1)
-  await room.until(new Promise((resolve) => setTimeout(resolve, 20)))
+  await room.pass(1)
   await room.settle()
   assert.equal(groupOf(carol, id).isMember, false)
   await carol.groups.forget(groupOf(carol, id))

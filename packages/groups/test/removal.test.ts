@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { patientMs, verifies } from '@myelin/testkit'
+import { verifies } from '@myelin/testkit'
 import { encodeFrame } from '../src/messages/frame.ts'
 import { bytes, groupOf, Room, read } from './room.ts'
 
@@ -64,8 +64,7 @@ test('who leaves is taken out by one of the others', async () => {
   await room.settle()
   // The first in line is away; the next does it a little later.
   for (let i = 0; i < 4; i += 1) {
-    await room.clock.advance(5_000)
-    await room.until(new Promise((resolve) => setTimeout(resolve, patientMs(20))))
+    await room.pass(5_000)
     await room.settle()
   }
   assert.equal(groupOf(carol, id).isMember, false)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { eventually, patientMs } from '@myelin/testkit'
+import { eventually } from '@myelin/testkit'
 import { deliver, keyPackageOf, team, viewOf } from './liar.ts'
 import { bytes, type Guest, groupOf, Room, read } from './room.ts'
 
@@ -38,10 +38,7 @@ test('halves that were apart for hours find where they parted, and come together
   for (let i = 0; i < 8; i += 1) {
     await groupOf(alice, id).send('note', bytes(`a${i}`))
     await groupOf(carol, id).send('note', bytes(`c${i}`))
-    await room.settle()
-    await room.clock.advance(31_000)
-    await new Promise((resolve) => setTimeout(resolve, patientMs(20)))
-    await room.settle()
+    await room.reunite()
   }
   const groups = guests.map((guest) => groupOf(guest, id))
   assert.equal(new Set(groups.map(({ authenticator }) => authenticator)).size, 1)

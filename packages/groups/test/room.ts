@@ -117,12 +117,16 @@ export class Room {
   async reunite(rounds = 1): Promise<void> {
     for (let round = 0; round < rounds; round += 1) {
       await this.settle()
-      await this.clock.advance(31_000)
-      // This waits for the work that timers have begun.
-      for (const { groups } of this.guests.values())
-        for (const group of groups.list()) await group.keep()
+      await this.pass(31_000)
     }
     await this.settle()
+  }
+
+  /** Lets time pass, and waits for the work that timers have begun. */
+  async pass(ms: number): Promise<void> {
+    await this.clock.advance(ms)
+    for (const { groups } of this.guests.values())
+      for (const group of groups.list()) await group.keep()
   }
 
   /** Starts an agent again from what it had stored. */
