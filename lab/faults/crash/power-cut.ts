@@ -1,15 +1,18 @@
 // What a power cut does to a disk: an ext4 image that stops in the middle (EXT4_IOC_SHUTDOWN without flushing its
 // journal), so that whatever was not synced is gone. Needs root, loop devices, mkfs.ext4 and python3.
 
-import { execFileSync } from 'node:child_process'
+import { type ChildProcess, execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-/** `_IOR('X', 125, __u32)` with EXT4_GOING_FLAGS_NOLOGFLUSH. */
+/** `_IOR('X', 125, __u32)` with EXT4_GOING_FLAGS_NOLOGFLUSH, right after SIGKILL for the writer. */
 const shutdown = `
-import fcntl, os, struct, sys
-fcntl.ioctl(os.open(sys.argv[1], os.O_RDONLY), 0x8004587d, struct.pack('I', 2))
+import fcntl, os, signal, struct, sys
+disk = os.open(sys.argv[1], os.O_RDONLY)
+for writer in sys.argv[2:]:
+    os.kill(int(writer), signal.SIGKILL)
+fcntl.ioctl(disk, 0x8004587d, struct.pack('I', 2))
 `
 const python = process.env.PYTHON ?? 'python3'
 
@@ -36,9 +39,14 @@ export class CutDisk implements Disposable {
     }
   }
 
-  /** The disk ends now: writes fail, and what was not synced is lost. */
-  cut(): void {
-    run(python, '-c', shutdown, this.folder)
+  /**
+   * The disk ends now, and so does the process that writes to it: what was not synced is lost. The
+   * writer must not outlive the disk, because ext4 can report success for a sync that its shutdown
+   * has interrupted.
+   */
+  cut(writer?: ChildProcess): void {
+    const isAlive = writer?.exitCode === null && writer.signalCode === null
+    run(python, '-c', shutdown, this.folder, ...(isAlive ? [`${writer.pid}`] : []))
   }
 
   /** What a machine finds when it starts again. Nobody may have files open. */

@@ -84,7 +84,7 @@ function liveAndDie(
     const value = parse(line)
     if (value !== undefined) answers.push(value)
     timer ??= setTimeout(() => {
-      disk?.cut()
+      disk?.cut(child)
       child.kill('SIGKILL')
     }, Math.random() * lifeMsMax)
   })
