@@ -94,8 +94,8 @@ export class DarkCaller {
     }
   }
 
-  async #find(name: DarkName): Promise<Descriptor> {
-    const found = await this.#parts.directory.find(name)
+  async #find(name: DarkName, turn = 0): Promise<Descriptor> {
+    const found = await this.#parts.directory.find(name, turn)
     if (found.ok) return found.value
     throw new Error(faults[found.fault])
   }
@@ -136,7 +136,7 @@ export class DarkCaller {
           signal,
         )
         // The domain may have moved, or ask for more work.
-        descriptor = await this.#find(name).catch(() => descriptor)
+        descriptor = await this.#find(name, attempt + 1).catch(() => descriptor)
       }
     }
     throw new Error(`it does not answer: ${describeError(last)}`, { cause: last })

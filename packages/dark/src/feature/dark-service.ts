@@ -68,6 +68,8 @@ const lookMs = 15_000
 const retryMs = 2_000
 /** A descriptor lives for three hours. */
 const renewMs = 3_600_000
+/** How often a descriptor is sent again if a member has not taken it. Some never will. */
+const repeatsMax = 3
 const nothing = new Uint8Array(0)
 const cheapFaults: readonly string[] = ['call_malformed', 'call_work', 'call_repeated']
 const busy = { ok: false, fault: 'call_busy' } as const
@@ -80,7 +82,7 @@ export class DarkService implements Disposable {
   readonly #refused = new Map<string, number>()
   /** The newest first. Callers may still have the descriptor with the one before. */
   #sealKeys: readonly XWingKeyPair[]
-  #published = { atMs: Number.NEGATIVE_INFINITY, keepers: '', stored: 0 }
+  #published = { atMs: Number.NEGATIVE_INFINITY, keepers: '', stored: 0, repeats: 0 }
   #isStale = true
   /** In a small mesh there are fewer agents for introduction points. */
   #wanted = pointsWanted
@@ -277,10 +279,12 @@ export class DarkService implements Disposable {
     const days = periodsAround(nowMs).map((period) => {
       return { period, day: openDayKey(seed, publicKey, period) }
     })
-    const keepers = days.flatMap(({ day }) => directory.keepersOf(day.publicKey)).join()
-    const { atMs, keepers: before, stored: lately } = this.#published
+    const members = days.flatMap(({ day }) => directory.keepersOf(day.publicKey))
+    const keepers = members.join()
+    const { atMs, keepers: before, stored: lately, repeats } = this.#published
     const isOld = clock.monotonicMs() - atMs >= renewMs
-    if (!isOld && !this.#isStale && lately > 0 && keepers === before) return
+    const isRepeat = !isOld && !this.#isStale && lately > 0 && keepers === before
+    if (isRepeat && (lately === members.length || repeats === repeatsMax)) return
     if (isOld) this.#sealKeys = [this.#newSealKey(), ...this.#sealKeys.slice(0, 1)]
     this.#isStale = false
     const points = [...this.#points.values()].map(({ relay, key }) => {
@@ -294,7 +298,12 @@ export class DarkService implements Disposable {
       stored += await directory.store(day.publicKey, bytes)
       day[Symbol.dispose]()
     }
-    this.#published = { atMs: clock.monotonicMs(), keepers, stored }
+    this.#published = {
+      atMs: clock.monotonicMs(),
+      keepers,
+      stored,
+      repeats: isRepeat ? repeats + 1 : 0,
+    }
   }
 
   #newSealKey(): XWingKeyPair {

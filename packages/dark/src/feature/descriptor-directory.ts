@@ -45,13 +45,18 @@ export class DescriptorDirectory {
     return (await Promise.all(stored)).filter(Boolean).length
   }
 
-  /** Asks one member after another until one has a descriptor that can be read. */
-  async find(name: DarkName): Promise<Found> {
+  /**
+   * Asks one member after another until one has a descriptor that can be read. Each `turn` begins
+   * with the next member, because one may have missed the latest descriptor.
+   */
+  async find(name: DarkName, turn = 0): Promise<Found> {
     const nowMs = this.#parts.clock.wallMs()
     let fault: (Found & { readonly ok: false })['fault'] = 'descriptor_absent'
     for (const period of periodsAround(nowMs)) {
       const key = dayKeyOf(name.publicKey, period)
-      for (const agent of this.keepersOf(key)) {
+      const keepers = this.keepersOf(key)
+      const start = turn % keepers.length
+      for (const agent of [...keepers.slice(start), ...keepers.slice(0, start)]) {
         const bytes = await this.#fetchFrom(agent, key)
         if (bytes === undefined) continue
         const opened = openDescriptor(bytes, name, nowMs)
