@@ -1,5 +1,6 @@
 // Every feature, tried between a listener and a peer in every state, in both directions.
 
+import assert from 'node:assert/strict'
 import { setTimeout } from 'node:timers/promises'
 import { attempt, graceMs, insist, inTurns } from './attempts.ts'
 import { receiving, sending } from './features.ts'
@@ -41,7 +42,7 @@ export async function runFeatures(): Promise<FeatureCells> {
   for (const { direction, trial, word, ...cell } of tries) {
     const { fetched = [] } = states.find(({ name }) => name === cell.state) ?? {}
     const isFetched = direction === 'sending' && fetched.includes(cell.way)
-    const outcome = isFetched ? 'fetched' : (await trial.has(word)) ? 'heard' : 'refused'
+    const outcome = await (isFetched ? judgeFetched : judge)(trial, word)
     cells[direction].push({ ...cell, outcome })
   }
   return cells
@@ -87,4 +88,21 @@ async function carryOut({ trial, word, isExpected }: Try): Promise<void> {
   const [say, has] = [() => trial.say(word), () => trial.has(word)]
   await attempt(say, isExpected)
   if (isExpected) await insist(say, has)
+}
+
+async function judge(trial: Trial, word: string): Promise<FeatureCell['outcome']> {
+  return (await trial.has(word)) ? 'heard' : 'refused'
+}
+
+/** The word may be there already or not, depending on a timer, so sending and fetching are tried apart. */
+async function judgeFetched(trial: Trial, word: string): Promise<FeatureCell['outcome']> {
+  const { push, fetch } = trial.fetching ?? assert.fail('the feature fetches nothing')
+  const refusal = await push().then(
+    () => undefined,
+    (error) => error,
+  )
+  if (refusal === undefined) return 'heard'
+  assert.equal(refusal.code, 'FABRIC_FORBIDDEN')
+  await insist(fetch, () => trial.has(word))
+  return (await trial.has(word)) ? 'fetched' : 'refused'
 }

@@ -27,6 +27,13 @@ export interface Trial {
   /** Does everything that is needed for the word to arrive. It may be called again. */
   say(word: string): Promise<unknown>
   has(word: string): boolean | Promise<boolean>
+  /** For a feature whose receiver also asks for news, at times that it chooses. */
+  readonly fetching?: {
+    /** Sends a request of the feature to the receiver. Rejects if it is refused. */
+    push(): Promise<unknown>
+    /** Makes the receiver ask now. */
+    fetch(): Promise<unknown>
+  }
 }
 
 const narrow = ['echo', 'mesh-*', 'relay-*']

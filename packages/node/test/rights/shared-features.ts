@@ -2,8 +2,9 @@
 // gives a trial for either direction.
 
 import type { Assistant } from '@myelin/assistants'
-import { utf8Encode } from '@myelin/base'
+import { emptyBytes, utf8Encode } from '@myelin/base'
 import type { NodeAgent } from '@myelin/node'
+import { vaults } from '@myelin/vault/feature'
 import type { Feature, Pair, Trial } from './pair.ts'
 
 export type Direction = 'sending' | 'receiving'
@@ -60,6 +61,11 @@ const features: Readonly<Record<string, (ends: Ends) => Trial | Promise<Trial>>>
         copy = await vaultOf(to, pair)
       },
       has: (word) => copy?.isAwaitingContent === false && copy.get(word) !== undefined,
+      fetching: {
+        push: () => from.request(to.id, 'vault-parcel', emptyBytes),
+        // This duty compares the copies with all connected members, and closes nothing.
+        fetch: async () => (await to.features.open(vaults)).end(),
+      },
     }
   },
   cluster: async ({ from, to, pair }) => {
