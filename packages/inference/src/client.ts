@@ -23,6 +23,7 @@ import {
 } from './caller.ts'
 import { keysOf, rowsOf } from './ckks/layout.ts'
 import { frameAnswer } from './ckks/seal-form.ts'
+import { InferenceError } from './errors.ts'
 import { farewellMs, patienceMs, uploadsMax } from './limits.ts'
 import {
   type ClientRequest,
@@ -45,7 +46,8 @@ export interface EncryptedModel extends AsyncDisposable {
   readonly description: Description
   /**
    * Does what `predict` of `myelin/tables` does. It reads the table twice: nothing is sent unless the model can take
-   * every row. Throws `LEARNING_DATASET_INVALID` for a row that is too far from those of the training.
+   * every row. Throws `LEARNING_DATASET_INVALID` for a row that is too far from those of the training. After
+   * `INFERENCE_ANSWER_INVALID` the key is deleted, and every later call throws that error too.
    */
   predict(table: Table, options?: PredictOptions): AsyncGenerator<PredictedBatch>
 }
@@ -101,6 +103,7 @@ export class ModelClient implements EncryptedModel {
   /** Queries take turns, so that the keys are sent once for all of them. */
   #turn: Promise<unknown> = Promise.resolve()
   #hasSentKeys = false
+  #isRetired = false
 
   static async open(calling: Calling, start = ckksThread): Promise<ModelClient> {
     refuseInFipsMode('encrypted inference')
@@ -161,8 +164,26 @@ export class ModelClient implements EncryptedModel {
     }
   }
 
-  /** The thread gets no signal, because an abort would end it with the secret key. */
+  /**
+   * A server can craft an answer that is valid only if a guess about the key is right. Each query after an invalid
+   * answer would give it another guess, so the first one ends the thread with the key.
+   */
   async #score(inputs: Float32Array, rows: number, calling: Calling): Promise<Float32Array> {
+    if (this.#isRetired)
+      throw invalidAnswer('an earlier one was invalid, so the key is retired; use another server')
+    try {
+      return await this.#query(inputs, rows, calling)
+    } catch (error) {
+      if (error instanceof InferenceError && error.code === 'INFERENCE_ANSWER_INVALID') {
+        this.#isRetired = true
+        await this.#thread[Symbol.asyncDispose]()
+      }
+      throw error
+    }
+  }
+
+  /** The thread gets no signal, because an abort would end it with the secret key. */
+  async #query(inputs: Float32Array, rows: number, calling: Calling): Promise<Float32Array> {
     const query = this.#request('query', await this.#thread.run('encrypt', inputs))
     let answer = this.#hasSentKeys ? await call(calling, query) : undefined
     for (let uploads = 0; answer === undefined; uploads += 1) {

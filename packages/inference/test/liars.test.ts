@@ -123,11 +123,11 @@ test(
     await using server = await serverOf(lineModel)
     let lie = (answer: Uint8Array) => answer
     let requests = 0
-    await using client = await clientOf(async (bytes) => {
+    const caller = async (bytes: Uint8Array) => {
       requests += 1
       const answer = await server.answer('ann', bytes)
       return decodeRequest(bytes)?.kind === 'query' ? lie(answer) : answer
-    }, hurried())
+    }
     const lies: [typeof lie, RegExp][] = [
       [() => encodeAnswer('forgotten'), /forgets every key/],
       [() => encodeAnswer('busy'), /too many callers/],
@@ -138,6 +138,7 @@ test(
       [(answer) => answer.fill(255, 1000, 1100), /no ciphertext/],
     ]
     for (const [one, message] of lies) {
+      await using client = await clientOf(caller, hurried())
       lie = one
       requests = 0
       await assert.rejects(ask(client, [row]), message)
@@ -145,6 +146,30 @@ test(
     }
   },
 )
+
+test('after an invalid answer, no further query is made with that key', slow, async () => {
+  await using server = await serverOf(lineModel)
+  const lies: ((answer: Uint8Array) => Uint8Array)[] = [
+    (answer) => answer.fill(0, 1000, 1100),
+    (answer) => answer.subarray(0, -8),
+    () => encodeAnswer('malformed'),
+  ]
+  for (const lie of lies) {
+    let queries = 0
+    await using client = await clientOf(async (bytes) => {
+      const answer = await server.answer('ann', bytes)
+      if (decodeRequest(bytes)?.kind !== 'query') return answer
+      queries += 1
+      return queries === 1 ? lie(answer) : answer
+    })
+    const code = 'INFERENCE_ANSWER_INVALID'
+    // The second one waits for its turn while the first is answered.
+    await Promise.all([1, 2].map(() => assert.rejects(ask(client, [row]), { code })))
+    await assert.rejects(ask(client, [row]), { code, message: /key is retired/ })
+    assert.equal(queries, 1)
+  }
+  assert.equal(server.counts.clients, 0)
+})
 
 test(
   'oversize and misshapen keys and queries cause no work, and waiting work is bounded',
