@@ -2,10 +2,21 @@
 // use or delete the keys of another. Nothing else is kept about callers.
 
 import type { Clock, Timer } from '@myelin/base'
-import { clientsMax, keysKeptMs, peerClientsMax, yieldsAfterMs } from './limits.ts'
+import {
+  clientsMax,
+  keysKeptMs,
+  peerClientsMax,
+  visitorClientsMax,
+  yieldsAfterMs,
+} from './limits.ts'
 
-interface Held {
+export interface Sender {
   readonly peer: string
+  /** False for an anonymous visitor. */
+  readonly isNamed: boolean
+}
+
+interface Held extends Sender {
   readonly usedMs: number
   readonly expiry: Timer
 }
@@ -30,12 +41,12 @@ export class HeldClients {
   }
 
   /** Returns false if there is no room. Clients at work keep their place, or all would only ever send keys. */
-  use(peer: string, client: string): boolean {
-    if (!this.has(client) && !this.#makeRoom(peer)) return false
+  use(sender: Sender, client: string): boolean {
+    if (!this.has(client) && !this.#makeRoom(sender)) return false
     this.#held.get(client)?.expiry.cancel()
     this.#held.delete(client)
     const expiry = this.#clock.setTimer(keysKeptMs, () => this.forget(client))
-    this.#held.set(client, { peer, usedMs: this.#clock.monotonicMs(), expiry })
+    this.#held.set(client, { ...sender, usedMs: this.#clock.monotonicMs(), expiry })
     return true
   }
 
@@ -50,11 +61,19 @@ export class HeldClients {
       if (peer === undefined || held.peer === peer) this.forget(client)
   }
 
-  #makeRoom(peer: string): boolean {
+  #makeRoom({ peer, isNamed }: Sender): boolean {
     const all = [...this.#held]
     const own = all.filter(([, held]) => held.peer === peer)
-    if (own.length < peerClientsMax && all.length < clientsMax) return true
-    const [client, { usedMs }] = (own.length < peerClientsMax ? all : own)[0]!
+    const visitors = isNamed ? [] : all.filter(([, held]) => !held.isNamed)
+    // The narrowest share that is full has to give the place.
+    const shares = [
+      [own, peerClientsMax],
+      [visitors, visitorClientsMax],
+      [all, clientsMax],
+    ] as const
+    const full = shares.find(([clients, max]) => clients.length >= max)?.[0]
+    if (full === undefined) return true
+    const [client, { usedMs }] = full[0]!
     if (this.#clock.monotonicMs() - usedMs < yieldsAfterMs) return false
     this.forget(client)
     return true

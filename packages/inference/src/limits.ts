@@ -26,13 +26,16 @@ export const requestBytesMax = 5.25 * mib
 export const clientsMax = 16
 /** So many of them may belong to one agent. */
 export const peerClientsMax = 4
+/** So many of them may belong to visitors. A member can pose as any number of those, so they count together. */
+export const visitorClientsMax = 8
 /** A client that has been silent for so long makes room for a new one, in ms. */
 export const yieldsAfterMs = 10_000
 /** The keys of a silent client are deleted after this time, in ms. */
 export const keysKeptMs = 600_000
-/** Requests that the thread of a server has or that wait for it, in all and from one agent. */
+/** Requests that the thread of a server has or that wait for it, in all, from one agent, and from all visitors. */
 export const pendingMax = 8
 export const peerPendingMax = 2
+export const visitorPendingMax = 4
 
 /** How long a client tries one request if the server is busy or away, in ms. */
 export const patienceMs = 60_000
@@ -45,3 +48,8 @@ export const farewellMs = 2_000
 assert(requestBytesMax < packetPayloadBytesMax, 'a key must fit a message')
 assert(scoreErrorMax + 10 ** -scoreDecimals < 1e-4, 'scores are promised within 1e-4')
 assert(peerClientsMax < clientsMax && peerPendingMax < pendingMax, 'one agent must leave room')
+assert(
+  visitorClientsMax + peerClientsMax <= clientsMax &&
+    visitorPendingMax + peerPendingMax <= pendingMax,
+  'visitors must leave room for a caller with a name',
+)

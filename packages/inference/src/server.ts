@@ -9,8 +9,8 @@ import { type TableModel, tableModelToFile } from '@myelin/learning/tables'
 import { circuitOf } from './ckks/circuit.ts'
 import { frameKey, frameQuery } from './ckks/seal-form.ts'
 import { InferenceError } from './errors.ts'
-import { HeldClients } from './held-clients.ts'
-import { descriptionBytesMax, peerPendingMax, pendingMax } from './limits.ts'
+import { HeldClients, type Sender } from './held-clients.ts'
+import { descriptionBytesMax, peerPendingMax, pendingMax, visitorPendingMax } from './limits.ts'
 import {
   type ClientRequest,
   type Description,
@@ -36,10 +36,12 @@ export interface EncryptedService extends AsyncDisposable {
  * `INFERENCE_MODEL_UNFIT`, `INFERENCE_SERVED_ALREADY`, or `BASE_PACKAGE` if `node-seal` is missing.
  */
 export async function serveEncrypted(
-  agent: Pick<Agent, 'handle' | 'types'>,
+  agent: Pick<Agent, 'handle' | 'peers' | 'types'>,
   model: TableModel,
 ): Promise<EncryptedService> {
-  const server = await ModelServer.open(model)
+  // A visitor is never a peer. Asking whether it visits would miss one that has left since it sent its request.
+  const isNamed = (from: string) => agent.peers().some((peer) => peer.agent === from)
+  const server = await ModelServer.open(model, { isNamed })
   try {
     registerBytes(agent, inferenceType)
     server.own(
@@ -54,27 +56,34 @@ export async function serveEncrypted(
   }
 }
 
+interface ServerParts {
+  readonly clock: Clock
+  readonly start: typeof ckksThread
+  readonly isNamed: (peer: string) => boolean
+}
+
 export class ModelServer implements EncryptedService {
   readonly description: Description
   readonly #described: Uint8Array
   readonly #thread: CkksThread
   readonly #clients: HeldClients
+  readonly #isNamed: ServerParts['isNamed']
   readonly #owned = new DisposableStack()
   /** The sender of each request that the thread has not finished. */
-  readonly #pending: string[] = []
+  readonly #pending: Sender[] = []
   #queries = 0
   #busy = 0
 
   static async open(
     model: TableModel,
-    { clock = systemClock, start = ckksThread } = {},
+    { clock = systemClock, start = ckksThread, isNamed = () => true }: Partial<ServerParts> = {},
   ): Promise<ModelServer> {
     refuseInFipsMode('encrypted inference')
     const { layout, layers, normMax } = circuitOf(model)
     const { schema, privacy } = model
     const id = hexEncode(sha256(tableModelToFile(model)))
     const description = { model: id, layout, normMax, schema, ...(privacy && { privacy }) }
-    const server = new ModelServer(description, start({ layout, layers }), clock)
+    const server = new ModelServer(description, start({ layout, layers }), { clock, isNamed })
     await server.#thread.run('start', undefined).catch(async (error: unknown) => {
       await server[Symbol.asyncDispose]()
       throw error
@@ -82,7 +91,11 @@ export class ModelServer implements EncryptedService {
     return server
   }
 
-  private constructor(description: Description, thread: CkksThread, clock: Clock) {
+  private constructor(
+    description: Description,
+    thread: CkksThread,
+    { clock, isNamed }: Omit<ServerParts, 'start'>,
+  ) {
     this.description = description
     this.#described = encodeAnswer('ok', encodeDescription(description))
     if (this.#described.length > descriptionBytesMax) {
@@ -90,6 +103,7 @@ export class ModelServer implements EncryptedService {
       throw new InferenceError('INFERENCE_MODEL_UNFIT', message)
     }
     this.#thread = thread
+    this.#isNamed = isNamed
     // A thread that has failed or is closed has no keys.
     this.#clients = new HeldClients(
       clock,
@@ -140,10 +154,13 @@ export class ModelServer implements EncryptedService {
     if (framed === undefined) return 'malformed'
     if (!this.#clients.has(client) && (kind === 'query' || part > 0)) return 'forgotten'
     const pending = this.#pending
-    const own = pending.filter((one) => one === peer).length
-    if (pending.length >= pendingMax || own >= peerPendingMax) return 'busy'
-    if (!this.#clients.use(peer, client)) return 'busy'
-    pending.push(peer)
+    const sender = { peer, isNamed: this.#isNamed(peer) }
+    const own = pending.filter((one) => one.peer === peer).length
+    const visitors = sender.isNamed ? 0 : pending.filter((one) => !one.isNamed).length
+    if (pending.length >= pendingMax || own >= peerPendingMax || visitors >= visitorPendingMax)
+      return 'busy'
+    if (!this.#clients.use(sender, client)) return 'busy'
+    pending.push(sender)
     try {
       // No signal is passed on, because an abort would end the thread with the keys of all clients.
       return kind === 'key'
@@ -154,7 +171,7 @@ export class ModelServer implements EncryptedService {
       if (this.#owned.disposed) return 'busy'
       throw error
     } finally {
-      pending.splice(pending.indexOf(peer), 1)
+      pending.splice(pending.indexOf(sender), 1)
     }
   }
 }

@@ -2,12 +2,20 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { anonymousCallerOf, askAnonymously, openEncrypted, serveEncrypted } from '@myelin/inference'
+import {
+  anonymousCallerOf,
+  askAnonymously,
+  callerOf,
+  openEncrypted,
+  serveEncrypted,
+} from '@myelin/inference'
 import type { TableModel } from '@myelin/learning/tables'
 import { tableOfRows } from '@myelin/learning/tables'
 import { verifies } from '@myelin/testkit'
 import type { Visit } from '../../credentials/src/feature/index.ts'
 import { visitScene } from '../../credentials/test/scene.ts'
+import { decodeAnswer, decodeRequest } from '../src/protocol.ts'
+import { ask, clientOf } from './pair.ts'
 
 /** Each ten years above 50 add a day to eight. */
 const model: TableModel = {
@@ -45,4 +53,31 @@ test('a caller without a name is answered, also after its visit has ended', asyn
     [false, false, false],
   )
   await assert.rejects(caller(new Uint8Array(1), { timeoutMs: 1000 }), /disposed/)
+})
+
+test('visitors that take all their places leave room for callers with a name', {
+  tags: ['slow'],
+}, async () => {
+  await using scene = await visitScene()
+  const { ann, ben, eva } = scene
+  await using service = await serveEncrypted(eva, model)
+  const named = callerOf(ben, 'eva')
+  let key: Uint8Array = new Uint8Array(0)
+  await using client = await clientOf((bytes, options) => {
+    if (decodeRequest(bytes)?.kind === 'key') key = bytes
+    return named(bytes, options)
+  })
+  await ask(client, [{ age: 70 }])
+  for (const visit of [0, 1, 2, 3]) {
+    await using visitor = anonymousCallerOf(ann, 'eva')
+    // Byte 34 is the first of the client's id.
+    for (const id of [0, 1, 2, 3])
+      await visitor(key.with(34, 4 * visit + id), { timeoutMs: 60_000 })
+  }
+  // The visitors have 8 places, whether the later ones were refused or have replaced silent ones.
+  assert.equal(service.counts.clients, 9)
+  assert.equal(
+    decodeAnswer(await named(key.with(34, key[34]! ^ 1), { timeoutMs: 60_000 })).status,
+    'ok',
+  )
 })

@@ -243,12 +243,13 @@ test('the clients whose keys are held are bounded, and only silent ones make roo
   const clock = new VirtualClock()
   const deleted: string[] = []
   const held = new HeldClients(clock, (client) => deleted.push(client))
+  const use = (peer: string, client: string) => held.use({ peer, isNamed: true }, client)
   const admitted = (peers: string) =>
-    [...peers].filter((peer, at) => held.use(peer, `${peer}${at}`)).join('')
+    [...peers].filter((peer, at) => use(peer, `${peer}${at}`)).join('')
   assert.equal(admitted('aaaaabbbbccccdddde'), 'aaaabbbbccccdddd')
   await clock.advance(10_000)
-  held.use('a', 'a0')
-  assert.ok(held.use('e', 'e0') && held.use('d', 'd0'))
+  use('a', 'a0')
+  assert.ok(use('e', 'e0') && use('d', 'd0'))
   assert.deepEqual(deleted.splice(0), ['a1', 'd13'])
   held.forgetAll('b')
   assert.deepEqual(deleted.splice(0), ['b5', 'b6', 'b7', 'b8'])
@@ -256,4 +257,28 @@ test('the clients whose keys are held are bounded, and only silent ones make roo
   assert.equal(held.size, 3)
   await clock.advance(10_000)
   assert.deepEqual([held.size, deleted.length], [0, 12])
+})
+
+test('visitors get half of the places for keys and for work', slow, async () => {
+  await using honest = await serverOf(lineModel)
+  const { key } = await recorded(honest)
+  const gate = Promise.withResolvers<'ok'>()
+  const run = async (task: string) => (task === 'start' ? undefined : await gate.promise)
+  const start = () => ({ run: run as CkksThread['run'], [Symbol.asyncDispose]: async () => {} })
+  const clock = new VirtualClock()
+  // Capital letters have a name.
+  const isNamed = (peer: string) => peer < 'a'
+  await using server = await ModelServer.open(lineModel, { start, clock, isNamed })
+  const served = async (peers: string) => {
+    const statuses = [...peers].map((peer) => statusOf(server, peer, key))
+    gate.resolve('ok')
+    return (await Promise.all(statuses)).map((one, at) => (one === 'ok' ? peers[at] : '')).join('')
+  }
+  assert.equal(await served('abcdefghABCDE'), 'abcdABCD')
+  assert.equal(await served('efgh'), 'efgh')
+  assert.equal(await served('ijEFGH'), 'EFGH')
+  await clock.advance(10_000)
+  assert.equal(await served('abcd'), 'abcd')
+  assert.equal(await served('efgh'), 'efgh')
+  assert.equal(await served('iI'), 'I', 'a silent caller with a name yields to no ninth visitor')
 })

@@ -8,10 +8,10 @@ import { clientsMax } from '../limits.ts'
 import { type EncryptedService, serveEncrypted } from '../server.ts'
 
 export class Serving implements AllDuties {
-  readonly #agent: Pick<Agent, 'handle' | 'types'>
+  readonly #agent: Pick<Agent, 'handle' | 'peers' | 'types'>
   #service: EncryptedService | undefined
 
-  constructor(agent: Pick<Agent, 'handle' | 'types'>) {
+  constructor(agent: Pick<Agent, 'handle' | 'peers' | 'types'>) {
     this.#agent = agent
   }
 
