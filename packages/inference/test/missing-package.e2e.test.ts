@@ -1,0 +1,37 @@
+// Encrypted inference where `node-seal` is not installed: a copy of the package outside the checkout.
+
+import assert from 'node:assert/strict'
+import { cpSync, mkdirSync, mkdtempDisposableSync, symlinkSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { pathToFileURL } from 'node:url'
+import { serveEncrypted } from '@myelin/inference'
+import { createAgent } from '@myelin/node'
+import { optionalParts } from '../../../apps/cli/src/install/optional-parts.ts'
+import { lineModel } from './models.ts'
+
+test('without node-seal, server and client name the command that installs it', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-no-seal-'))
+  const own = join(import.meta.dirname, '..')
+  for (const name of ['src', 'package.json'])
+    cpSync(join(own, name), join(folder.path, name), { recursive: true })
+  mkdirSync(join(folder.path, 'node_modules'))
+  symlinkSync(join(own, '..'), join(folder.path, 'node_modules/@myelin'), 'junction')
+  const lacking: typeof import('../src/index.ts') = await import(
+    pathToFileURL(join(folder.path, 'src/index.ts')).href
+  )
+  const missing = {
+    code: 'BASE_PACKAGE',
+    kind: 'usage',
+    message: 'this needs the package node-seal; run: myelin install inference',
+  }
+  assert.deepEqual(optionalParts.inference, ['node-seal'])
+
+  await using bob = await createAgent({ name: 'bob', listen: ['/ip4/127.0.0.1/tcp/0'] })
+  await using ann = await createAgent({ name: 'ann' })
+  await ann.join(await bob.invite())
+  await assert.rejects(lacking.serveEncrypted(bob, lineModel), missing)
+  await using _service = await serveEncrypted(bob, lineModel)
+  await assert.rejects(lacking.askEncrypted(ann, 'bob', [{ x0: 2, x1: 0.5 }]), missing)
+})
