@@ -47,6 +47,8 @@ export class Owner implements AsyncDisposable {
   #model: CommittedModel | undefined
   #allowances: Allowances = new Map()
   #changing: Promise<unknown> = Promise.resolve()
+  /** Ends when the last proof in the queue does. */
+  #proving: Promise<unknown> = Promise.resolve()
 
   private constructor(parts: OwnerParts) {
     this.#parts = parts
@@ -147,24 +149,29 @@ export class Owner implements AsyncDisposable {
     }
   }
 
-  /** A proof that has begun is finished without its caller. Ending the thread would lose the compiled circuit. */
+  /**
+   * A proof that has begun is finished without its caller. The thread never gets the caller's signal, because an abort
+   * would end it with the compiled circuit. So proofs wait here, where one can leave the queue.
+   */
   async #prove(
     { weights, salt }: CommittedModel,
     words: readonly number[],
     { from, signal }: { readonly from: string; readonly signal: AbortSignal },
   ): Promise<Proved | Refusal> {
     const { logger, cache } = this.#parts
-    const waiting = new AbortController()
-    const leave = () => waiting.abort(signal.reason)
-    const onProgress = (stage: string) => {
-      signal.removeEventListener('abort', leave)
-      logger.log('info', 'score-proof', { peer: from, stage })
-    }
+    const onProgress = (stage: string) => logger.log('info', 'score-proof', { peer: from, stage })
+    const left = Promise.withResolvers<never>()
+    const leave = () => left.reject(signal.reason)
     try {
       signal.throwIfAborted()
       signal.addEventListener('abort', leave)
-      const order = { weights, salt, words, cache }
-      const proved = await this.#prover.run('prove', order, { signal: waiting.signal, onProgress })
+      const turn = this.#proving.then(() => {
+        signal.throwIfAborted()
+        signal.removeEventListener('abort', leave)
+        return this.#prover.run('prove', { weights, salt, words, cache }, { onProgress })
+      })
+      this.#proving = turn.catch(() => {})
+      const proved = await Promise.race([turn, left.promise])
       this.failure = undefined
       return proved
     } catch (error) {

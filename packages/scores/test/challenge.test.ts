@@ -1,14 +1,18 @@
 // An owner and a verifier in memory, of which one may lie. No proof is computed here.
 
 import assert from 'node:assert/strict'
+import { EventEmitter } from 'node:events'
 import { test } from 'node:test'
+import type { Worker } from 'node:worker_threads'
 import { silentLogger, utf8Decode, utf8Encode } from '@myelin/base'
 import { memoryStore, systemRandom as random } from '@myelin/base/system'
+import { WorkThread } from '@myelin/base/work'
 import { eventually } from '@myelin/testkit'
 import { encodeJson } from '../src/calls.ts'
 import { type ChallengeOptions, challenge } from '../src/challenge.ts'
 import { healthOf } from '../src/feature/open.ts'
 import { Owner } from '../src/owner.ts'
+import type { ScoreWorker } from '../src/proving/worker.ts'
 import { wordsOf } from '../src/statement.ts'
 import { levelModel, levelTable, otherProof, standIn } from './samples.ts'
 
@@ -132,11 +136,52 @@ test('a proof is paid on the disk first, and waiting proofs are bounded', async 
   const { prove, owner, open, tasks } = await scene(2, () => gate.promise)
   for (const peer of ['cem', 'dia', 'eva', 'fay']) await owner.allow(peer, 1)
   const answers = ['bob', 'bob', 'cem', 'dia', 'eva', 'fay'].map((peer) => prove(peer))
-  await eventually(() => tasks.length === 4)
+  await eventually(() => owner.status?.allowances.eva === undefined)
   assert.deepEqual((await open()).status?.allowances, { bob: 1, fay: 1 })
   gate.resolve()
   const faults = (await Promise.all(answers)).map(({ fault = 'proved' }) => fault)
   assert.deepEqual(faults, ['proved', 'busy', 'proved', 'proved', 'proved', 'busy'])
+  assert.equal(tasks.length, 4)
+})
+
+test('a challenger that leaves never ends the thread with the compiled circuit', async () => {
+  const { store, commitment, owner: first } = await scene(3)
+  await first.allow('cem', 3)
+  let [orders, ends] = [0, 0]
+  const thread = Object.assign(new EventEmitter(), {
+    postMessage() {
+      orders += 1
+    },
+    async terminate() {
+      ends += 1
+    },
+    ref() {},
+    unref() {},
+  })
+  const newWorker = (): ScoreWorker => new WorkThread(() => thread as unknown as Worker)
+  const parts = { store, random, newWorker, logger: silentLogger }
+  await using owner = await Owner.open({ ...parts, passphrase: undefined, cache: undefined })
+  const prove = (from: string) => {
+    const leaving = new AbortController()
+    const call = encodeJson({ commitment, words: wordsOf([]) })
+    return { leaving, answer: owner.answer(from, call, leaving.signal) }
+  }
+  // The thread has the order, and has reported nothing yet.
+  const running = prove('bob')
+  await eventually(() => orders === 1)
+  const waiting = prove('cem')
+  await eventually(() => owner.status?.allowances.cem === 2)
+  waiting.leaving.abort()
+  assert.deepEqual(await waiting.answer, encodeJson({ fault: 'proof_failed' }))
+  const next = prove('cem')
+  running.leaving.abort()
+  await eventually(() => owner.status?.allowances.cem === 1)
+  const result = { right: 0, proof: 'a proof' }
+  thread.emit('message', { result })
+  await running.answer
+  await eventually(() => orders === 2)
+  thread.emit('message', { result })
+  assert.deepEqual([await next.answer, orders, ends], [encodeJson(result), 2, 0])
 })
 
 test('the reason of a failed proof stays with the owner', async () => {
