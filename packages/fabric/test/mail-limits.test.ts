@@ -70,3 +70,18 @@ test('a dead letter stays if the outbox has no room to revive it', async () => {
   await assert.rejects(mailbox.revive(letters[0]?.number ?? 0), { code: 'FABRIC_OUTBOX_FULL' })
   assert.deepEqual(mailbox.deadLetters(), letters)
 })
+
+test('mail that expires before a full inbox says that the recipient has no room', async () => {
+  const world = new MailWorld({ inboxMessagesMax: 2 })
+  const { alice, bob, clock } = world
+  world.way(alice, bob)
+  const send = () => alice.mailbox.send(bob.keys.agent, 'data', payload, { ttlMs: 5000 })
+  const stored = send()
+  const refused = assert.rejects(send(), {
+    code: 'FABRIC_DELIVERY_TIMEOUT',
+    message: /the recipient has no room/,
+  })
+  await world.settle()
+  await clock.advance(6000)
+  await Promise.all([stored, refused])
+})

@@ -225,7 +225,7 @@ export class MailCarrier {
     let length = 0
     for (const mail of mails) {
       if (mail.type !== '' && mail.expiresMs <= nowMs) {
-        this.#parts.giveUp(lane, mail.sequence, expired())
+        this.#parts.giveUp(lane, mail.sequence, expired(lane))
         // Any remaining mail is read again.
         return mails.slice(0, length)
       }
@@ -367,9 +367,10 @@ function isSession({ name }: MailPath): boolean {
   return name === 'direct' || name === 'circuit'
 }
 
-export function expired(): FabricError {
-  const message =
-    'the mail expired before it got this far; raise ttlMs, or check that the peer can be reached'
+export function expired({ isCrowded }: Lane): FabricError {
+  const message = isCrowded
+    ? 'the mail expired because the recipient has no room; raise ttlMs'
+    : 'the mail expired before it got this far; raise ttlMs, or check that the peer can be reached'
   return new FabricError('FABRIC_DELIVERY_TIMEOUT', message, { kind: 'recoverable' })
 }
 

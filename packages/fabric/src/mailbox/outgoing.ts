@@ -299,7 +299,7 @@ export class OutgoingMail {
       for (const lane of lanes)
         for (const [sequence, waiters] of lane.waiters)
           for (const waiter of waiters)
-            if (waiter.untilMs <= nowMs) this.#giveUp(lane, sequence, expired())
+            if (waiter.untilMs <= nowMs) this.#giveUp(lane, sequence, expired(lane))
             else nextMs = Math.min(nextMs, waiter.untilMs)
     if (nextMs < Number.POSITIVE_INFINITY) this.#watchTime(nextMs)
   }

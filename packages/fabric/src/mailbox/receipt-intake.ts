@@ -65,6 +65,7 @@ export class ReceiptIntake {
       if (mark !== undefined && isReadable && !equalBytes(mark.digest, entry.digest))
         return 'receipt_other_mail'
       known += 1
+      if (isRecipient) lane.isCrowded = entry.reason === 'full'
       if (entry.reason === 'full') {
         lane.cursor = Math.min(lane.cursor, entry.sequence)
         isRoom = false

@@ -44,6 +44,8 @@ export interface Lane extends LaneName {
   cursor: number
   /** The highest number that is known to have left. */
   left: number
+  /** The latest answer of the recipient was that it has no room. */
+  isCrowded?: boolean
   readonly waiters: Map<number, Waiter[]>
   /** Mails that have left and for which further receipts are expected. */
   readonly marks: Map<number, Mark>
