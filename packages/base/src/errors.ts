@@ -65,5 +65,9 @@ export function describeError(error: unknown): string {
 
 /** The mailbox works again by itself when its disk does, or when another process lets go of it. */
 export function isMailboxAway(error: unknown): boolean {
-  return error instanceof MyelinError && error.code === 'NODE_MAILBOX' && error.kind !== 'fatal'
+  if (!(error instanceof MyelinError)) return false
+  const { code, kind } = error
+  return code === 'EMBEDDED_HOME'
+    ? kind === 'recoverable'
+    : code === 'NODE_MAILBOX' && kind !== 'fatal'
 }

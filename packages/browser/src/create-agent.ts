@@ -140,11 +140,13 @@ async function openParts(
     mail: {
       signer: keys,
       store: home.mailStore,
+      options: home.mailOptions,
       gateOf: (agent) => judge.gateOf(agent),
       isShut: (agent) => guard.isBlocked(agent),
     },
   })
   ends.push(() => fabric.close())
+  home.attend?.(fabric.mailbox)
   return { fabric, home, guard, judge, logger, ends }
 }
 

@@ -38,7 +38,7 @@ test('mail that was stored and not read is there after a restart, in order', asy
   await assert.rejects(second.connect(desk.id), /ECONNREFUSED/)
 })
 
-test('mail that the app cannot store stays with its sender until the next start', async (t) => {
+test('mail that the app cannot store stays with its sender also through a restart', async (t) => {
   const desk = await openDesk(t)
   const file = new MemoryFile()
   const first = await openApp(nodeHost(file))

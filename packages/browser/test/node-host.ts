@@ -9,6 +9,8 @@ export class MemoryFile implements HostFile {
   isOpen = false
   /** So many more changes succeed. */
   changesLeft = Number.POSITIVE_INFINITY
+  /** Whether the disk has room for a second copy of the file. */
+  hasRoomToReplace = true
 
   read(): Uint8Array | undefined {
     return this.bytes?.slice()
@@ -19,17 +21,22 @@ export class MemoryFile implements HostFile {
     const next = new Uint8Array(Math.max(old.length, offset + bytes.length))
     next.set(old)
     next.set(bytes, offset)
-    this.replace(next)
+    this.#change(next)
   }
 
   replace(bytes: Uint8Array): void {
-    this.changesLeft -= 1
-    if (this.changesLeft < 0) throw new Error('the disk is full')
-    this.bytes = bytes.slice()
+    if (!this.hasRoomToReplace) throw new Error('the disk is full')
+    this.#change(bytes.slice())
   }
 
   close(): void {
     this.isOpen = false
+  }
+
+  #change(bytes: Uint8Array): void {
+    this.changesLeft -= 1
+    if (this.changesLeft < 0) throw new Error('the disk is full')
+    this.bytes = bytes
   }
 }
 

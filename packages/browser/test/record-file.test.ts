@@ -8,14 +8,17 @@ import { systemClock } from '@myelin/base/system'
 import { RecordFile } from '../src/embedded/record-file.ts'
 import { MemoryFile } from './node-host.ts'
 
+/** A timer with a delay fires only when a test calls it. */
+const timers = new Set<() => void>()
 const clock: Clock = {
   ...systemClock,
-  setTimer: (_, callback) => {
-    queueMicrotask(callback)
-    return { cancel() {} }
+  setTimer: (delayMs, callback) => {
+    if (delayMs === 0) queueMicrotask(callback)
+    else timers.add(callback)
+    return { cancel: () => void timers.delete(callback) }
   },
 }
-const open = (file: MemoryFile) => RecordFile.open(file, 'main', clock)
+const open = (file: MemoryFile) => RecordFile.open(file, 'main', { clock })
 const fileOf = (bytes?: Uint8Array) => Object.assign(new MemoryFile(), { bytes, isOpen: true })
 const changes = (all: Record<string, string | undefined>) =>
   new Map(Object.entries(all).map(([key, text]) => [key, text ? utf8Encode(text) : undefined]))
@@ -33,7 +36,8 @@ test('a crash at any step leaves all of a commit, or nothing of it', async () =>
     assert.equal(isDone, changesLeft === 2)
     assert.deepEqual(await textsOf(file), isDone ? ['b1', 'c2'] : ['a1', 'b1'])
     file.changesLeft = 10
-    if (!isDone) await assert.rejects(records.write(changes({ d: '3' })), /disk is full/)
+    await records.write(changes({ d: '3' }))
+    assert.deepEqual(await textsOf(file), ['b1', 'c2', 'd3'])
   }
 })
 
@@ -62,4 +66,51 @@ test('the file stays bounded, and what was deleted leaves it at the next start',
   await open(file)
   assert.ok(!Buffer.from(file.bytes ?? []).includes('a used key'))
   assert.deepEqual(await textsOf(file), ['kept!'])
+})
+
+/** A file with outdated changes, as a killed app leaves it. */
+async function leftByKill(): Promise<MemoryFile> {
+  const file = new MemoryFile()
+  const records = await open(file)
+  await records.write(changes({ a: 'old' }))
+  await records.write(changes({ a: '1' }))
+  return fileOf(file.bytes)
+}
+
+test('a home opens on a full disk, and catches up by itself when there is room', async () => {
+  const file = Object.assign(await leftByKill(), { changesLeft: 0 })
+  timers.clear()
+  const records = await open(file)
+  assert.deepEqual(await records.get('a'), utf8Encode('1'))
+  await assert.rejects(records.write(changes({ b: '2' })), { code: 'EMBEDDED_HOME' })
+  assert.match(String(records.failure), /disk is full/)
+  assert.deepEqual(await textsOf(file), ['a1'])
+  file.changesLeft = 10
+  const recovered = new Promise<void>((resolve) => records.watchRecovery(resolve))
+  for (const fire of [...timers]) fire()
+  await recovered
+  assert.deepEqual([records.failure, await textsOf(file)], [undefined, ['a1', 'b2']])
+})
+
+test('a home without room for a second copy goes on in its file', async () => {
+  const file = Object.assign(await leftByKill(), { hasRoomToReplace: false })
+  const records = await open(file)
+  for (let i = 0; i < 30; i += 1) await records.write(changes({ big: `${i}`.padEnd(50_000) }))
+  await records.write(changes({ big: '!' }))
+  await records.close()
+  assert.deepEqual(await textsOf(file), ['a1', 'big!'])
+})
+
+test('a replacement that has failed after its rename damages nothing', async () => {
+  const file = await leftByKill()
+  const replace = file.replace.bind(file)
+  file.replace = (bytes) => {
+    replace(bytes)
+    throw new Error('the folder cannot be flushed')
+  }
+  const records = await open(file)
+  await assert.rejects(records.write(changes({ b: '2' })), /cannot be flushed/)
+  file.replace = replace
+  await records.write(changes({ c: '3' }))
+  assert.deepEqual(await textsOf(file), ['a1', 'b2', 'c3'])
 })

@@ -1,10 +1,17 @@
 // Puts the agent of web pages on a host: its home in the host's file, its sessions on the host's sockets.
 
 import { describeError } from '@myelin/base'
+import { systemClock } from '@myelin/base/system'
 import { Refusal, reply } from '@myelin/fabric'
 import { agentNameRule, readAgentName } from '@myelin/identity'
 import { jsonType } from '@myelin/wire'
-import { assembleAgent, type createAgent, type Platform } from '../create-agent.ts'
+import {
+  assembleAgent,
+  type createAgent,
+  type PageFeature,
+  type Platform,
+  type TrustedPeer,
+} from '../create-agent.ts'
 import { hostError } from './errors.ts'
 import type { Host } from './host.ts'
 import { openHostHome } from './host-home.ts'
@@ -31,11 +38,23 @@ export function embeddedIn(host: Host): Embedded {
       const name = options?.name ?? 'app'
       if (typeof name !== 'string' || readAgentName(name) === undefined)
         throw hostError(`the name of the agent is invalid; use ${agentNameRule}`)
-      return await assembleAgent({ ...options, name }, platform)
+      const features = [trusting(options?.trust), ...(options?.features ?? [])]
+      // The first feature adds no members, so the agent has those of the given ones.
+      return (await assembleAgent({ ...options, name, trust: [], features }, platform)) as never
     },
     Refusal,
     reply,
     jsonType,
+  }
+}
+
+/** Writes only the trust that the home lacks, so that the agent also starts on a full disk. */
+function trusting(trusted: readonly TrustedPeer[] = []): PageFeature {
+  return async ({ home: { trust } }) => {
+    for (const { agent, roles = ['member'] } of trusted)
+      if (JSON.stringify(trust.get(agent)?.roles) !== JSON.stringify(roles))
+        await trust.add({ agent, roles, source: 'manual', addedMs: systemClock.wallMs() })
+    return {}
   }
 }
 

@@ -3,11 +3,12 @@
 import { describeError, equalBytes, type Random, type Store, utf8Encode } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import { Ed25519KeyPair, encodeSpki, verifyEd25519, wipe, X25519KeyPair } from '@myelin/crypto'
-import { MemoryMailStore, readMailsKeptMax } from '@myelin/fabric'
+import { MemoryMailStore } from '@myelin/fabric'
 import { ProvidedAgentKeys, TrustStore } from '@myelin/identity'
 import type { Home, HomeParts } from '../home/home.ts'
 import { EmbeddedError, hostError } from './errors.ts'
 import type { Host, HostFile, HostIdentity } from './host.ts'
+import { homeShares, mailBounds, readKeptMax } from './limits.ts'
 import { RecordFile } from './record-file.ts'
 import { openRecordJournal } from './record-journal.ts'
 
@@ -22,17 +23,17 @@ const noFile: HostFile = { read: () => undefined, write() {}, replace() {}, clos
 export async function openHostHome(
   host: Host,
   name: string | undefined,
-  { random }: HomeParts,
+  { random, shares = homeShares }: HomeParts & { readonly shares?: typeof homeShares },
 ): Promise<Home> {
   if (host.identity !== undefined) await requireWorking(host.identity)
   const file = name === undefined ? noFile : await openFile(host, name)
-  const records = await RecordFile.open(file, name ?? '', systemClock)
+  const records = await RecordFile.open(file, name ?? '', { clock: systemClock, shares })
   try {
     const keys = await openKeys(records, host.identity, random)
     const store = storeOver(records)
     const trust = await TrustStore.open(store)
     const journal = name === undefined ? undefined : await openRecordJournal(records, random)
-    const mailStore = new MemoryMailStore(random, readMailsKeptMax, journal)
+    const mailStore = new MemoryMailStore(random, readKeptMax, journal)
     const close = async () => {
       try {
         await mailStore.close()
@@ -41,7 +42,8 @@ export async function openHostHome(
         await records.close()
       }
     }
-    return { keys, store, trust, mailStore, close, records: journal && records }
+    const lasting = journal && { records, attend: journal.attend }
+    return { keys, store, trust, mailStore, mailOptions: mailBounds, close, ...lasting }
   } catch (error) {
     await records.close()
     throw error

@@ -5,6 +5,8 @@
 //
 // A commit appends its changes and then rewrites the head, which lies in one sector. So whatever
 // follows `length` is what a crash has left, and any fault before it is damage, also a lost end.
+// The changes of a commit that fails stay in memory and go with the next one, so the file always has
+// the state of one moment, and a full disk ends nothing.
 
 import {
   ByteReader,
@@ -12,57 +14,82 @@ import {
   type Clock,
   concatBytes,
   describeError,
-  kib,
-  mib,
+  equalBytes,
+  type Timer,
   utf8Decode,
   utf8Encode,
 } from '@myelin/base'
-import type { RecordChanges, Records } from '../home/records.ts'
+import type { HomePart, RecordChanges, Records } from '../home/records.ts'
 import { EmbeddedError } from './errors.ts'
 import type { HostFile } from './host.ts'
+import { commitAgainMs, homeShares, rewriteAgainMs, slackBytes } from './limits.ts'
 
 const magic = 'myelin\0'
 const version = 1
 const headBytes = 16
 const deletion = 0xffff_ffff
-/** Outdated bytes that may stay in the file, beyond as many as the records have. */
-const slackBytes = 256 * kib
-/** All records are in memory, and a file of twice this size has to be read at once. */
-const recordsBytesMax = 512 * mib
+
+export interface RecordFileParts {
+  readonly clock: Clock
+  readonly shares?: typeof homeShares
+}
 
 export class RecordFile implements Records {
   readonly #file: HostFile
   readonly #home: string
   readonly #clock: Clock
+  readonly #shares: typeof homeShares
   readonly #records = new Map<string, Uint8Array>()
+  /** The bytes of the records, by the first segment of their keys. */
+  readonly #partBytes = new Map<string, number>()
+  readonly #recovered: (() => void)[] = []
   /** The length that the file would have without outdated changes. */
   #liveBytes = headBytes
+  /** The end of the changes in the file. It is 0 while nothing can be appended. */
   #length = 0
   #checksum = 0
-  /** The changes of the next commit. */
-  #growing: Map<string, Uint8Array | undefined> | undefined
+  #rewriteAtMs = Number.NEGATIVE_INFINITY
+  /** The changes that the file lacks, and that no commit is writing. */
+  #waiting = new Map<string, Uint8Array | undefined>()
+  #isPlanned = false
   #last: Promise<void> = Promise.resolve()
   #failure: EmbeddedError | undefined
+  #again: Timer | undefined
+  #isClosed = false
 
-  private constructor(file: HostFile, home: string, clock: Clock) {
+  private constructor(
+    file: HostFile,
+    home: string,
+    { clock, shares = homeShares }: RecordFileParts,
+  ) {
     this.#file = file
     this.#home = home
     this.#clock = clock
+    this.#shares = shares
   }
 
   /** Throws `EMBEDDED_HOME` or `EMBEDDED_DAMAGED`, and closes the file then. A damaged file stays as it is. */
-  static async open(file: HostFile, home: string, clock: Clock): Promise<RecordFile> {
-    const records = new RecordFile(file, home, clock)
+  static async open(file: HostFile, home: string, parts: RecordFileParts): Promise<RecordFile> {
+    const records = new RecordFile(file, home, parts)
     try {
       const bytes = await file.read()
-      if (bytes !== undefined) records.#load(bytes)
-      // Apps are mostly killed, so this is where deleted mail and used keys leave the file.
-      if (bytes?.length !== records.#liveBytes) await records.#rewrite()
+      if (bytes === undefined) await records.#rewrite()
+      else {
+        records.#load(bytes)
+        // Apps are mostly killed, so this is where deleted mail and used keys leave the file.
+        if (bytes.length !== records.#liveBytes) await records.#compact()
+      }
       return records
     } catch (cause) {
       await file.close()
-      throw cause instanceof EmbeddedError ? cause : records.#unusable(cause)
+      throw cause instanceof EmbeddedError
+        ? cause
+        : records.#unusable(cause, 'correct this, and start the agent again')
     }
+  }
+
+  get failure(): EmbeddedError | undefined {
+    return this.#failure
   }
 
   async get(key: string): Promise<Uint8Array | undefined> {
@@ -74,65 +101,119 @@ export class RecordFile implements Records {
     return keys.map((key) => [key, (this.#records.get(key) as Uint8Array).slice()])
   }
 
-  /** The writes of one turn are one commit. After a failure, all are refused. */
+  /** The writes of one turn are one commit. If it rejects, a later one stores them. */
   write(changes: RecordChanges): Promise<void> {
-    if (this.#failure !== undefined) return Promise.reject(this.#failure)
-    this.#growing ??= this.#begin()
+    if (this.#isClosed) return this.#last
     for (const [key, value] of changes) {
       const own = value && new Uint8Array(value)
       this.#set(key, own)
-      this.#growing.set(key, own)
+      this.#waiting.set(key, own)
     }
-    return this.#last
+    return this.#plan()
   }
 
+  /** Resolves when all changes so far survive a crash. After a failure, it tries again. */
+  settled(): Promise<void> {
+    return this.#failure === undefined || this.#isClosed ? this.#last : this.#plan()
+  }
+
+  watchRecovery(recovered: () => void): void {
+    this.#recovered.push(recovered)
+  }
+
+  shortageOf(part: HomePart, bytes: number): EmbeddedError | undefined {
+    if ((this.#partBytes.get(part) ?? 0) + bytes <= this.#shares[part]) return undefined
+    return this.#unusable(`it has no room for ${part}`, 'read or delete some of what it holds')
+  }
+
+  /** Changes that cannot be written even now are lost. Their callers have been told. */
   async close(): Promise<void> {
-    const isSound = this.#failure === undefined
-    this.#failure ??= new EmbeddedError('EMBEDDED_HOME', 'the agent is closed', { kind: 'usage' })
+    const last = this.settled().catch(() => {})
+    this.#isClosed = true
+    this.#again?.cancel()
+    this.#last = Promise.reject(
+      new EmbeddedError('EMBEDDED_HOME', 'the agent is closed', { kind: 'usage' }),
+    )
+    this.#last.catch(() => {})
     try {
-      if (!isSound) return
-      await this.#last
+      await last
       // If this fails, the file has all records nevertheless.
-      if (this.#length > this.#liveBytes) await this.#rewrite().catch(() => {})
+      if (this.#failure === undefined && this.#length > this.#liveBytes)
+        await this.#rewrite().catch(() => {})
     } finally {
       await this.#file.close()
     }
   }
 
-  #begin(): Map<string, Uint8Array | undefined> {
-    const changes = new Map<string, Uint8Array | undefined>()
-    this.#last = this.#last.then(async () => {
-      await new Promise<void>((go) => this.#clock.setTimer(0, go, { keepsAlive: true }))
-      this.#growing = undefined
-      await this.#commit(changes).catch((cause) => {
-        this.#failure = this.#unusable(cause)
-        throw this.#failure
-      })
-    })
+  #plan(): Promise<void> {
+    if (this.#isPlanned) return this.#last
+    this.#isPlanned = true
+    const attempt = () => this.#attempt()
+    this.#last = this.#last.then(attempt, attempt)
     this.#last.catch(() => {})
-    return changes
+    return this.#last
   }
 
-  async #commit(changes: RecordChanges): Promise<void> {
-    if (this.#liveBytes > recordsBytesMax) throw new Error('it holds more than 512 MiB')
-    if (this.#length > 2 * this.#liveBytes + slackBytes) return await this.#rewrite()
-    const bytes = encodeChanges(changes)
-    await this.#file.write(this.#length, bytes)
-    this.#length += bytes.length
-    this.#checksum = crc32(bytes, this.#checksum)
-    await this.#file.write(0, this.#head())
+  async #attempt(): Promise<void> {
+    await new Promise<void>((go) => this.#clock.setTimer(0, go, { keepsAlive: true }))
+    this.#isPlanned = false
+    this.#again?.cancel()
+    try {
+      await this.#commit()
+    } catch (cause) {
+      this.#failure = this.#unusable(cause, 'correct this, and the agent writes again by itself')
+      if (!this.#isClosed)
+        this.#again = this.#clock.setTimer(commitAgainMs, () => void this.#plan())
+      throw this.#failure
+    }
+    if (this.#failure === undefined) return
+    this.#failure = undefined
+    if (!this.#isClosed) for (const tell of this.#recovered) tell()
+  }
+
+  async #commit(): Promise<void> {
+    const changes = this.#waiting
+    this.#waiting = new Map()
+    try {
+      const isLoose = this.#length > 2 * this.#liveBytes + slackBytes
+      if (isLoose && this.#clock.monotonicMs() >= this.#rewriteAtMs && (await this.#compact()))
+        return
+      if (this.#length === 0) return await this.#rewrite()
+      const bytes = encodeChanges(changes)
+      if (bytes.length > 0) await this.#file.write(this.#length, bytes)
+      this.#length += bytes.length
+      this.#checksum = crc32(bytes, this.#checksum)
+    } catch (error) {
+      this.#waiting = new Map([...changes, ...this.#waiting])
+      throw error
+    }
+    // A head whose write fails may be on the disk nevertheless, so what it covers is never overwritten.
+    await this.#file.write(0, headOf(this.#length, this.#checksum))
+  }
+
+  /** Returns false if the file cannot be replaced, for which the disk needs room for a second copy. */
+  async #compact(): Promise<boolean> {
+    const length = this.#length
+    try {
+      await this.#rewrite()
+      return true
+    } catch {
+      this.#rewriteAtMs = this.#clock.monotonicMs() + rewriteAgainMs
+      // The file may have the new content without that being durable. Only the old one can be continued.
+      const head = (await this.#file.read())?.subarray(0, headBytes)
+      if (head !== undefined && equalBytes(head, headOf(length, this.#checksum)))
+        this.#length = length
+      return false
+    }
   }
 
   async #rewrite(): Promise<void> {
     const bytes = encodeChanges(this.#records)
-    this.#length = headBytes + bytes.length
-    this.#checksum = crc32(bytes, 0)
-    await this.#file.replace(concatBytes(this.#head(), bytes))
-  }
-
-  #head(): Uint8Array {
-    const writer = new ByteWriter().put(utf8Encode(magic)).u8(version)
-    return writer.u32(this.#length).u32(this.#checksum).finish()
+    const [length, checksum] = [headBytes + bytes.length, crc32(bytes, 0)]
+    this.#length = 0
+    await this.#file.replace(concatBytes(headOf(length, checksum), bytes))
+    this.#length = length
+    this.#checksum = checksum
   }
 
   #load(bytes: Uint8Array): void {
@@ -156,7 +237,10 @@ export class RecordFile implements Records {
   #set(key: string, value: Uint8Array | undefined): void {
     const keyBytes = utf8Encode(key).length
     const cost = (bytes?: Uint8Array) => (bytes === undefined ? 0 : 8 + keyBytes + bytes.length)
-    this.#liveBytes += cost(value) - cost(this.#records.get(key))
+    const growth = cost(value) - cost(this.#records.get(key))
+    const [part = ''] = key.split('/', 1)
+    this.#liveBytes += growth
+    this.#partBytes.set(part, (this.#partBytes.get(part) ?? 0) + growth)
     if (value === undefined) this.#records.delete(key)
     else this.#records.set(key, value)
   }
@@ -166,10 +250,14 @@ export class RecordFile implements Records {
     return new EmbeddedError('EMBEDDED_DAMAGED', message, { kind: 'fatal' })
   }
 
-  #unusable(cause: unknown): EmbeddedError {
-    const message = `the home "${this.#home}" cannot be used: ${describeError(cause)}; correct this, and start the agent again`
+  #unusable(cause: unknown, mend: string): EmbeddedError {
+    const message = `the home "${this.#home}" cannot be used: ${describeError(cause)}; ${mend}`
     return new EmbeddedError('EMBEDDED_HOME', message, { cause, kind: 'recoverable' })
   }
+}
+
+function headOf(length: number, checksum: number): Uint8Array {
+  return new ByteWriter().put(utf8Encode(magic)).u8(version).u32(length).u32(checksum).finish()
 }
 
 function encodeChanges(changes: RecordChanges): Uint8Array {

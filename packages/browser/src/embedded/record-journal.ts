@@ -2,14 +2,30 @@
 
 import { decode, encode } from '@msgpack/msgpack'
 import type { Random } from '@myelin/base'
-import { type MailEntry, type MailJournal, type MailKey, mailEpochBytes } from '@myelin/fabric'
+import {
+  type Fabric,
+  type MailEntry,
+  type MailJournal,
+  type MailKey,
+  mailEpochBytes,
+} from '@myelin/fabric'
+import { lettersBeyond } from './dead-letter-bound.ts'
+import { deadLetterBytesMax } from './limits.ts'
 import type { RecordFile } from './record-file.ts'
 
 const prefix = 'mail/'
 const epochKey = 'mail-epoch'
 
+export interface RecordJournal extends MailJournal {
+  /** Resumes the mailbox when a full disk has room again, and bounds its dead letters. */
+  attend(mailbox: Fabric['mailbox']): void
+}
+
 /** Opens the journal of a home, or begins one. */
-export async function openRecordJournal(records: RecordFile, random: Random): Promise<MailJournal> {
+export async function openRecordJournal(
+  records: RecordFile,
+  random: Random,
+): Promise<RecordJournal> {
   const known = await records.get(epochKey)
   const epoch = known ?? random.fill(new Uint8Array(mailEpochBytes))
   if (known === undefined) await records.write(new Map([[epochKey, epoch]]))
@@ -18,26 +34,45 @@ export async function openRecordJournal(records: RecordFile, random: Random): Pr
     value: decode(bytes),
   }))
   const writing = new Set<unknown>()
-  const watchers: ((error: Error) => void)[] = []
-  let last = Promise.resolve()
-  let failure: Error | undefined
-  const fail = (error: Error) => {
-    failure ??= error
-    for (const tell of watchers.splice(0)) tell(error)
+  /** Values whose commit has failed. The file writes them with a later one. */
+  const late: unknown[] = []
+  let mailbox: Fabric['mailbox'] | undefined
+  records.watchRecovery(() => {
+    for (const value of late.splice(0)) writing.delete(value)
+    mailbox?.pathsChanged()
+    mailbox?.handlersChanged()
+  })
+  let isTrimDue = false
+  const trim = () => {
+    isTrimDue = false
+    const letters = mailbox?.deadLetters(0, Number.POSITIVE_INFINITY) ?? []
+    // A deletion that cannot be stored now is stored later.
+    for (const number of lettersBeyond(letters, deadLetterBytesMax))
+      mailbox?.forget(number).catch(() => {})
   }
   return {
     epoch,
+    attend: (given) => {
+      mailbox = given
+    },
     takeEntries: () => entries.splice(0).sort(byKey),
     write: (key, value) => {
-      if (failure !== undefined) throw failure
       const bytes = value === undefined ? undefined : encode(value, { ignoreUndefined: true })
+      const written = records.write(new Map([[prefix + JSON.stringify(key), bytes]]))
+      if (typeof value !== 'object') return
+      if (key[0] === 'dead' && !isTrimDue) {
+        isTrimDue = true
+        void Promise.resolve().then(trim)
+      }
       writing.add(value)
-      last = records.write(new Map([[prefix + JSON.stringify(key), bytes]]))
-      last.then(() => writing.delete(value), fail)
+      written.then(
+        () => writing.delete(value),
+        () => late.push(value),
+      )
     },
     isWritten: (value) => !writing.has(value),
-    settled: () => last,
-    watchFailure: (failed) => void watchers.push(failed),
+    settled: () => records.settled(),
+    shortageOf: (bytes) => records.failure ?? records.shortageOf('mail', bytes),
   }
 }
 

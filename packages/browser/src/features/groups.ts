@@ -10,6 +10,7 @@ const prefix = 'groups/'
 /** Adds `agent.groups`, as an agent of Node.js has it. */
 export const groups: PageFeature<{ readonly groups: AgentGroups }> = async (parts) => {
   const records = recordsOf(parts.home)
+  let isOpen = false
   const running = await openPageGroups(
     featureHost(parts),
     records && {
@@ -19,9 +20,21 @@ export const groups: PageFeature<{ readonly groups: AgentGroups }> = async (part
           value,
         ]),
       write: (changes) =>
-        records.write(new Map([...changes].map(([key, value]) => [prefix + key, value]))),
+        records
+          .write(new Map([...changes].map(([key, value]) => [prefix + key, value])))
+          .catch((error) => {
+            // Groups tidy up while they open, which must not fail on a full disk. No frame can leave
+            // before these changes are stored, because mail is in the same records.
+            if (isOpen || records.watchRecovery === undefined) throw error
+          }),
+      // While there is one, frames wait in the inbox, whose quota then holds their senders back.
+      get failure() {
+        return records.failure ?? records.shortageOf?.('groups', 0)
+      },
+      ...(records.watchRecovery && { watchRecovery: records.watchRecovery.bind(records) }),
     },
   )
+  isOpen = true
   parts.ends.push(() => running.close())
   return { groups: running }
 }

@@ -2,7 +2,7 @@
 
 import type { Logger, Random, Store } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
-import { type MailStore, MemoryMailStore, readMailsKeptMax } from '@myelin/fabric'
+import { type Fabric, type MailStore, MemoryMailStore, readMailsKeptMax } from '@myelin/fabric'
 import { type ProvidedAgentKeys, TrustStore } from '@myelin/identity'
 import { BrowserError } from '../errors.ts'
 import { openAgentKeys } from './agent-keys.ts'
@@ -16,6 +16,10 @@ export interface Home {
   readonly store: Store
   readonly trust: TrustStore
   readonly mailStore: MailStore
+  /** Narrower limits than those of the mailbox, for a home that is small. */
+  readonly mailOptions?: { readonly inboxBytesMax: number; readonly outboxBytesMax: number }
+  /** Gives the home the mailbox over its store, once that is open. */
+  attend?(mailbox: Fabric['mailbox']): void
   /** Where features keep their state: a page has the first, and an app the second. */
   readonly database?: HomeDatabase | undefined
   readonly records?: Records | undefined

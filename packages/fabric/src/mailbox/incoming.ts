@@ -121,7 +121,7 @@ export class IncomingMail {
 
   #objection(lane: InboxLane, mail: Mail, judge: MailJudge): ReceiptReason {
     const { type, payload, sequence, createdMs, expiresMs } = mail
-    const { quota } = this.#parts
+    const { quota, store } = this.#parts
     const isEarly = sequence > lane.next
     if (isEarly && lane.held.size >= mailHeldMax) return 'full'
     // An empty type marks a mail that was given up. Receipts are for the mailbox itself.
@@ -136,7 +136,7 @@ export class IncomingMail {
     const hasRoom = isEarly
       ? quota.hasRoomToHold(lane.from, payload.length)
       : quota.hasRoom(lane.from, payload.length)
-    return hasRoom ? 'none' : 'full'
+    return hasRoom && !store.shortageOf?.(payload.length) ? 'none' : 'full'
   }
 
   /** Accepts the next mail in its sequence. */

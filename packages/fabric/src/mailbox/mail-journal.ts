@@ -35,6 +35,8 @@ export interface MailJournal {
   isWritten(value: object): boolean
   /** Resolves when everything written so far would survive a crash. */
   settled(): Promise<void>
-  /** Calls `failed` once when the journal accepts nothing more. */
-  watchFailure(failed: (error: Error) => void): void
+  /** Calls `failed` once when the journal accepts nothing more. One that catches up by itself lacks this. */
+  watchFailure?(failed: (error: Error) => void): void
+  /** Why a further mail of this size does not fit at present. */
+  shortageOf?(bytes: number): Error | undefined
 }

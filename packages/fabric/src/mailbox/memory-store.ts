@@ -51,12 +51,16 @@ export class MemoryMailStore implements MailStore {
     if (journal !== undefined) this.#restore(journal)
   }
 
+  shortageOf(bytes: number): Error | undefined {
+    return this.#journal?.shortageOf?.(bytes)
+  }
+
   settled(): Promise<void> {
     return this.#journal?.settled() ?? Promise.resolve()
   }
 
   watchFailure(failed: (error: Error) => void): void {
-    this.#journal?.watchFailure(failed)
+    this.#journal?.watchFailure?.(failed)
   }
 
   async close(): Promise<void> {

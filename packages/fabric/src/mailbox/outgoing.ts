@@ -202,7 +202,7 @@ export class OutgoingMail {
     const { ttlMs = this.#options.ttlMs, path, retries, idempotencyKey: key } = options
     requireOptions(ttlMs, retries, payload)
     const { agent: to } = recipient
-    this.requireRoom(to, payload)
+    this.requireRoom(to, payload, type)
     const createdMs = clock.wallMs()
     const sequence = lane.next
     const mail: Mail = {
@@ -243,7 +243,10 @@ export class OutgoingMail {
     throw new FabricError('FABRIC_FORBIDDEN', message)
   }
 
-  requireRoom(to: AgentId, payload: Uint8Array): void {
+  /** Receipts replace the notes that they are made of, so they need no further room in the store. */
+  requireRoom(to: AgentId, payload: Uint8Array, type?: string): void {
+    const shortage = type !== mailReceiptsTypeName && this.#parts.store.shortageOf?.(payload.length)
+    if (shortage) throw shortage
     const { messages, bytes } = this.#recipientOf(to)
     const { outboxMessagesMax, outboxBytesMax } = this.#options
     if (messages < outboxMessagesMax && bytes + payload.length <= outboxBytesMax) return

@@ -204,7 +204,8 @@ export interface UnreadPlace {
  * Stores the mail of one agent. Changes take effect at once and in order. Those of one turn of the
  * event loop survive a crash together or not at all. After a failed write, every change throws and
  * `settled` rejects. What is on disk is known only after the store is opened again, which it may do
- * itself.
+ * itself. A store in memory whose journal catches up keeps its changes instead: it can be read,
+ * and `settled` rejects until they are written.
  */
 export interface MailStore {
   /** Why the store cannot be used at the moment, if it can tell. */
@@ -220,6 +221,8 @@ export interface MailStore {
    * durable, or nothing and another epoch. A store without this method does not recover.
    */
   watchRecovery?(recovered: () => void): void
+  /** Why a further mail of this size does not fit at present. A store without this method has no limit of its own. */
+  shortageOf?(bytes: number): Error | undefined
   close(): Promise<void>
 
   /** Stores a short text under a key and replaces the previous one; undefined removes it. */

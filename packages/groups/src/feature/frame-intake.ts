@@ -1,7 +1,7 @@
 // Hands the frames that arrive as mail to the groups. A frame that cannot be taken yet waits, and the later
 // ones of its sender wait behind it: a message that is overtaken cannot be decrypted any more.
 
-import { sleep } from '@myelin/base'
+import { isMailboxAway, sleep } from '@myelin/base'
 import { type FeatureHost, type FeatureSlot, NodeError, registerBytes } from '@myelin/feature'
 import { isLapse } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
@@ -50,6 +50,8 @@ export function handleFrames(
       return true
     } catch (error) {
       if (error instanceof NodeError && error.code === 'NODE_GROUPS') return false
+      // In an app, groups and mail share one file.
+      if (Object(error).code === 'EMBEDDED_HOME' && isMailboxAway(error)) return false
       throw error
     }
   }
