@@ -7,8 +7,8 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { createInterface } from 'node:readline'
 import { test } from 'node:test'
+import { freePort } from '@myelin/testkit'
 import { bundleBrowser } from '../../../scripts/bundle-browser.ts'
-import { freePort } from '../../node/test/free-port.ts'
 import { inChromium, openBrowser } from './browser-scene.ts'
 
 const root = resolve(import.meta.dirname, '../../..')

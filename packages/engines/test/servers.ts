@@ -9,8 +9,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { eventually, freePort, runTool } from '@myelin/testkit'
 
-export { freePort }
-
 export interface Server extends AsyncDisposable {
   readonly url: string
   /** Its certificate (PEM), where it has one: it has signed that itself. */

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { systemRandom } from '@myelin/base/system'
 import { MeshKey } from '@myelin/identity'
-import { freePort } from '../../../../packages/engines/test/servers.ts'
+import { freePort } from '@myelin/testkit'
 import { Machine, until } from './machine.ts'
 import { type Play, type Scene, scenes } from './use.ts'
 

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createAgent, type NodeAgent } from '@myelin/node'
-import { eventually, skipWithoutTool } from '@myelin/testkit'
-import { etcdServer, freePort, natsServer, type Server } from '../../../engines/test/servers.ts'
+import { eventually, freePort, skipWithoutTool } from '@myelin/testkit'
+import { etcdServer, natsServer, type Server } from '../../../engines/test/servers.ts'
 import { take, told } from './store-scene.ts'
 
 const bytes = (value: string) => new TextEncoder().encode(value)

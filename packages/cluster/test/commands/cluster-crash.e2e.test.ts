@@ -6,10 +6,9 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { eventually, verifies } from '@myelin/testkit'
+import { eventually, freePort, verifies } from '@myelin/testkit'
 import { ClusterMember } from '../../../../lab/faults/crash/cluster/member.ts'
 import { clusterRounds, found } from '../../../../lab/faults/crash/cluster/rounds.ts'
-import { freePort } from '../../../engines/test/servers.ts'
 
 test('what clients of a cluster are told stays true although its members are killed', async () => {
   verifies('R043', 'R045')
