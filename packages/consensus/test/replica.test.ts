@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { silentLogger } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
-import { eventually } from '@myelin/testkit'
+import { eventually, patientMs } from '@myelin/testkit'
 import {
   lostReplica,
   memoryStorage,
@@ -50,7 +50,7 @@ class Cluster implements AsyncDisposable {
       clock: systemClock,
       random: systemRandom,
       logger: silentLogger,
-      options: { tickMs: 5, timeoutMs: 5000 },
+      options: { tickMs: 5, timeoutMs: patientMs(5000) },
     })
     this.replicas.set(id, replica)
   }

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { systemClock as clock } from '@myelin/base/system'
 import type { NodeAgent } from '@myelin/node'
-import { eventually } from '@myelin/testkit'
+import { eventually, patientMs } from '@myelin/testkit'
 import { openAgent } from '../../assistants/test/agents/assistants-scene.ts'
 import type { CallParts } from '../src/control/control-parts.ts'
 import { callControlMethod } from '../src/control/method-table.ts'
@@ -77,6 +77,6 @@ test('revoking in a vault says whether the agent had a right', slow, async (t) =
 
 test('nobody waits for a vault whose name cannot be valid', async (t) => {
   const [ann] = await openAgents(t, 1)
-  const signal = AbortSignal.timeout(2000)
+  const signal = AbortSignal.timeout(patientMs(2000))
   await assert.rejects(ann.vault.join('no name!', { signal }), /is no name for a vault/)
 })

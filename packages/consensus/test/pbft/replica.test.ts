@@ -3,7 +3,7 @@ import { generateKeyPairSync, hash, type KeyObject, sign, verify } from 'node:cr
 import { test } from 'node:test'
 import { silentLogger } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
-import { eventually, verifies } from '@myelin/testkit'
+import { eventually, patientMs, verifies } from '@myelin/testkit'
 import {
   CoordinationStore,
   decodeResult,
@@ -163,7 +163,7 @@ test('a member that alone asks for a change hears how many have to', {
   tags: ['slow'],
 }, async () => {
   await using cluster = new Cluster()
-  cluster.timeoutMs = 3_000
+  cluster.timeoutMs = patientMs(3_000)
   for (const id of members) await cluster.start(id)
   const replica = cluster.replicas.get('a') as PbftReplica
   await assert.rejects(replica.changeMembers([...members, 'e']), {
