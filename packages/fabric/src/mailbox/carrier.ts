@@ -368,9 +368,8 @@ function isSession({ name }: MailPath): boolean {
 }
 
 export function expired({ isCrowded }: Lane): FabricError {
-  const message = isCrowded
-    ? 'the mail expired because the recipient has no room; raise ttlMs'
-    : 'the mail expired before it got this far; raise ttlMs, or check that the peer can be reached'
+  const why = isCrowded ? 'because the recipient has no room' : 'before it got this far'
+  const message = `the mail expired ${why}; raise ttlMs, or check that the peer can be reached`
   return new FabricError('FABRIC_DELIVERY_TIMEOUT', message, { kind: 'recoverable' })
 }
 

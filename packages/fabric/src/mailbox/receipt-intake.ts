@@ -65,7 +65,7 @@ export class ReceiptIntake {
       if (mark !== undefined && isReadable && !equalBytes(mark.digest, entry.digest))
         return 'receipt_other_mail'
       known += 1
-      if (isRecipient) lane.isCrowded = entry.reason === 'full'
+      if (isRecipient) lane.isCrowded = !isRoom || entry.reason === 'full'
       if (entry.reason === 'full') {
         lane.cursor = Math.min(lane.cursor, entry.sequence)
         isRoom = false
