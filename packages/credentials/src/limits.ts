@@ -19,12 +19,12 @@ export const carriersMax = 1024
 /** By how much the day of a verifier may begin earlier or later, in ms. */
 export const skewMs = 300_000
 /** How often the wallet looks for missing credentials, in ms. */
-export const retryMs = 60_000
+export const lookMs = 60_000
 /** After a failed fetch it looks sooner, because no visit can begin without the credential of today. */
-export const fetchBackoff = { firstMs: 1_000, maxMs: retryMs, jitter: 0.5 } as const
+export const fetchBackoff = { firstMs: 1_000, maxMs: lookMs, jitter: 0.5 } as const
 /** The credential of the next day is fetched at a random time within this one, in ms. */
 export const spreadMs = 3_600_000
 
-assert(skewMs + spreadMs + retryMs < earlyMs, 'there is time to try again before midnight')
+assert(skewMs + spreadMs + lookMs < earlyMs, 'there is time to try again before midnight')
 assert(unprovedOfCarrierMax < unprovedMax, 'one member cannot take all places')
 assert(carrierRate.burst < visitRate.burst, 'one member cannot use up the rate of all')

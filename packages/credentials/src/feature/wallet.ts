@@ -18,7 +18,7 @@ import {
 } from '@myelin/base'
 import { type Credential, type CredentialScheme, dayOf, earlyMs } from '@myelin/bbs'
 import { CredentialError } from '../errors.ts'
-import { fetchBackoff, retryMs, skewMs, spreadMs } from '../limits.ts'
+import { fetchBackoff, lookMs, skewMs, spreadMs } from '../limits.ts'
 import type { CredentialHost } from './ports.ts'
 import { walletName } from './settings.ts'
 
@@ -88,7 +88,7 @@ export class Wallet implements AsyncDisposable {
     if (this.#closing.signal.aborted) return
     const { clock, logger, random } = this.#host
     if (this.#aheadMs === 0) this.#drawTime()
-    this.#lookIn(retryMs)
+    this.#lookIn(lookMs)
     const days = [this.today, dayOf(clock.wallMs() + this.#aheadMs)]
     const before = this.failure
     const missing = days.filter((day) => !this.#held.has(day))
