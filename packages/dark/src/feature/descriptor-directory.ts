@@ -60,7 +60,8 @@ export class DescriptorDirectory {
         const bytes = await this.#fetchFrom(agent, key)
         if (bytes === undefined) continue
         const opened = openDescriptor(bytes, name, nowMs)
-        // The domain itself wants no such caller, so the others have the same answer.
+        // The domain itself wants no such caller. Asking on could only find a descriptor from before a revocation,
+        // or from after an invitation, which the domain sends again to this member.
         if (opened.ok || opened.fault === 'descriptor_caller') return opened
         fault = opened.fault
       }
