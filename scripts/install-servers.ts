@@ -1,6 +1,6 @@
 // Installs the programs of others that tests use as judges and peers: from Debian, PyPI, npm, conda-forge or their
 // makers' source, whichever this machine can have. What is missing afterwards is said, and the tests that need it are skipped
-// aloud: this never fails, but `.ci/long` does then.
+// aloud: this fails only with TEST_STRICT=1, as in `.ci/long`.
 //
 //   npm run install:servers                what is ready to run
 //   npm run install:servers -- --build     what must be compiled, too: takes minutes, once for each user
@@ -54,7 +54,7 @@ const { values } = parseArgs({
     collector: { type: 'boolean' },
   },
 })
-process.env.PATH = [process.env.PATH, join(tools, 'bin')].join(delimiter)
+process.env.PATH = [join(tools, 'bin'), process.env.PATH].join(delimiter)
 const all = [...fromDebian, ...browsers, ...fromCondaForge, ...fromNpm, ...toBuild]
 all.push(fipsProvider, vdafVectors)
 if (values.newest) all.push(...newest)
@@ -78,6 +78,7 @@ for (const server of after) {
   console.log(`servers: no ${server.package} at its version${hint}; tests of ${server.for} need it`)
 }
 if (after.length === 0) console.log('servers: all are there')
+else if (process.env.TEST_STRICT === '1') process.exitCode = 1
 
 /** It is missing, or has another version than it should. */
 function isDue(server: Server): boolean {
@@ -145,7 +146,8 @@ function installFromConda(servers: typeof fromCondaForge): void {
   mkdirSync(join(tools, 'bin'), { recursive: true })
   for (const server of servers) {
     const { package: name, program, original = program } = server
-    const folder = join(tools, program)
+    // The version that is there stays in use if this one cannot be had.
+    const folder = join(tools, `${program}-${server.version}`)
     rmSync(folder, { recursive: true, force: true })
     if (!run('micromamba', ['create', '-y', '-p', folder, '-c', 'conda-forge', fromConda(name)]))
       continue

@@ -89,15 +89,16 @@ function test(subject: Subject): boolean {
 
 /** The folder of its programs. */
 function install({ name, source, program }: Subject): string | undefined {
-  const folder = join(cache, name)
+  const pinned = 'go' in source ? source.go : fromConda(source.conda)
+  const folder = join(cache, `${name}-${pinned.split(/@|==/).at(-1)}`)
   const programs = join(folder, 'bin')
   if (existsSync(join(programs, program))) return programs
   rmSync(folder, { recursive: true, force: true })
   mkdirSync(cache, { recursive: true })
   const [command, words] =
     'go' in source
-      ? ['go', ['install', source.go]]
-      : ['micromamba', ['create', '-y', '-p', folder, '-c', 'conda-forge', fromConda(source.conda)]]
+      ? ['go', ['install', pinned]]
+      : ['micromamba', ['create', '-y', '-p', folder, '-c', 'conda-forge', pinned]]
   const env = { ...process.env, GOBIN: programs }
   const { status } = spawnSync(command, words, { env, stdio: 'ignore', timeout: installMs })
   if (status !== 0 || !existsSync(join(programs, program))) return undefined

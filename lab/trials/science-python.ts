@@ -19,14 +19,15 @@ export function pythonWith(
 ): string {
   const folder = join(toolsFolder(), `python-${name}`)
   const python = join(folder, 'bin', 'python')
-  const mark = join(folder, 'complete')
+  const pinned = (['python', ...packages] as const).map(fromConda)
+  const pinnedWheels = wheels.map((wheel) => fromPypi(wheel))
+  const mark = join(folder, [...pinned, ...pinnedWheels].join(','))
   if (!existsSync(mark)) {
     console.log(`installing ${packages.join(', ')} with micromamba; this takes some minutes`)
     rmSync(folder, { recursive: true, force: true })
     const words = ['create', '-q', '-y', '-p', folder, '-c', 'conda-forge', 'pip']
-    const pinned = (['python', ...packages] as const).map(fromConda)
     execFileSync('micromamba', [...words, ...pinned], { stdio: ['ignore', 'ignore', 'inherit'] })
-    const install = ['-m', 'pip', 'install', '--quiet', ...wheels.map((wheel) => fromPypi(wheel))]
+    const install = ['-m', 'pip', 'install', '--quiet', ...pinnedWheels]
     if (wheels.length > 0) execFileSync(python, install)
     writeFileSync(mark, '')
   }

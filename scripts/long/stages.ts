@@ -17,6 +17,7 @@ export const stages: Readonly<Record<string, Stage>> = {
   programs: {
     summary: 'installs the programs of others',
     command: script('install:servers', '--', '--build'),
+    environment: strict,
   },
   dependencies: {
     summary: 'licences and known weaknesses of dependencies',
@@ -37,8 +38,8 @@ export const stages: Readonly<Record<string, Stage>> = {
     command: ['node', 'scripts/check-requirements.ts', '--proved'],
   },
   future: {
-    summary: 'the quick tests in memory, with the clock two years ahead',
-    command: ['faketime', '-m', '-f', '+2y', 'npm', 'test', '--', '--memory'],
+    summary: 'the tests in memory, with the clock two years ahead',
+    command: ['faketime', '-m', '-f', '+2y', ...script('test:full', '--', '--memory')],
     environment: { FAKETIME_DONT_FAKE_MONOTONIC: '1', NO_FAKE_STAT: '1' },
   },
   coverage: {

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { fromConda } from '../programs/versions.ts'
+import { fromConda, versions } from '../programs/versions.ts'
 
 export interface Target {
   /** In the names of the files that people download. */
@@ -87,7 +87,7 @@ export function fetchPackage(name: string, version: string): string {
 
 /** Returns the folder with `libatomic.so.1` of that system, from conda-forge. */
 export function fetchLibraries(conda: string): string {
-  const folder = join(workFolder, 'packages', `libgcc-${conda}`)
+  const folder = join(workFolder, 'packages', `libgcc-${versions.conda.libgcc}-${conda}`)
   if (existsSync(folder)) return join(folder, 'lib')
   const partial = `${folder}.${process.pid}`
   const place = ['--platform', conda, '--prefix', partial, '--channel', 'conda-forge']

@@ -39,13 +39,13 @@ export function toolsFolder(): string {
 
 /**
  * Returns the value for the `skip` option of a test: false if the program exists, else the reason.
- * It also adds the programs of `toolsFolder` to the search path of this process, after those of the
- * system.
+ * It also adds the programs of `toolsFolder` to the search path of this process, before those of
+ * the system, whose versions are not pinned.
  */
 export function skipWithoutTool(name: string): string | false {
   const folders = process.env.PATH?.split(delimiter) ?? []
   const ours = join(toolsFolder(), 'bin')
-  if (!folders.includes(ours)) process.env.PATH = [...folders, ours].join(delimiter)
+  if (!folders.includes(ours)) process.env.PATH = [ours, ...folders].join(delimiter)
   const { error } = spawnSync(name, ['version'], { stdio: 'ignore' })
   return error === undefined ? false : `${name} is not installed`
 }
