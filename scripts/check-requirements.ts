@@ -3,7 +3,7 @@
 //
 //   node scripts/check-requirements.ts             reads the sources of the tests
 //   node scripts/check-requirements.ts --json      lists the rows with their tests
-//   node scripts/check-requirements.ts --proved    after all tiers have run: each `done` row has a test that passed
+//   node scripts/check-requirements.ts --proved    after test:full and test:lab: each `done` row has a test that passed
 
 import { existsSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'

@@ -7,7 +7,7 @@ import { readCommandLine } from './test/command-line.ts'
 import { Pace, Watchdog } from './test/pace.ts'
 import { expectedMsOf } from './test/plan.ts'
 import { type Job, runJobs } from './test/pool.ts'
-import { forgetRuns, keepRun } from './test/proofs.ts'
+import { keepRun } from './test/proofs.ts'
 import { Report } from './test/report.ts'
 import { isAcceptedSkip } from './test/skips.ts'
 import { builds, buildsFor, builtPaths, checks, type Step } from './test/steps.ts'
@@ -27,14 +27,14 @@ const report = new Report(plan.batches.flatMap(({ files }) => files).length)
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, interrupt)
 process.stdout.on('error', interrupt)
 
-if (isWhole && hasChecks) forgetRuns()
 const notRun = await runJobs([...stepJobs(), ...plan.batches.map(batchJob)], workers)
 if (run.mayRetry) await retryFailedFiles()
 for (let round = 2; round <= rounds && notRun.length === 0; round += 1) {
   report.beginRound(`round ${round} of ${rounds}`)
   await runJobs(plan.batches.map(batchJob).map(withoutNeeds), workers)
 }
-if (isWhole) keepRun(tier, { results: report.results, citations: report.citations })
+if (isWhole && (tier === 'full' || tier === 'lab'))
+  keepRun(tier, { results: report.results, citations: report.citations })
 if (run.recordsTimes) recordTimes(fileTimes())
 const faults = [...faultsOfRun()]
 report.close([...notes(), ...faults])

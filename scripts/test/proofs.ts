@@ -1,7 +1,9 @@
-// Which rows of requirements.ts the tests have proved by running. Each run of a whole tier keeps its results, so that the
+// Which rows of requirements.ts the tests have proved by running. Each whole run of the suite or of the lab keeps its results, so that the
 // stages of .ci/long can be judged together.
 
-import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { hash } from 'node:crypto'
+import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { Citation, TestResult } from './events.ts'
 
@@ -10,22 +12,27 @@ export interface KeptRun {
   readonly citations: readonly Citation[]
 }
 
-const folder = resolve(import.meta.dirname, '../../dist/test-runs')
+const root = resolve(import.meta.dirname, '../..')
+const folder = join(root, 'dist/test-runs')
 
 export function keepRun(name: string, run: KeptRun): void {
   mkdirSync(folder, { recursive: true })
-  writeFileSync(join(folder, `${name}.json`), JSON.stringify(run))
+  writeFileSync(join(folder, `${name}.json`), JSON.stringify({ ...run, sources: sourcesDigest() }))
 }
 
-/** Results from before a change prove nothing about it. */
-export function forgetRuns(): void {
-  rmSync(folder, { recursive: true, force: true })
-}
-
+/** Results from before a change prove nothing about it, so only those of the present sources count. */
 export function keptRuns(): readonly KeptRun[] {
-  return globSync('*.json', { cwd: folder }).map((name) =>
-    JSON.parse(readFileSync(join(folder, name), 'utf8')),
-  )
+  const present = sourcesDigest()
+  return globSync('*.json', { cwd: folder })
+    .map((name) => JSON.parse(readFileSync(join(folder, name), 'utf8')))
+    .filter(({ sources }) => sources === present)
+}
+
+/** Of the commit, and of the changes to its files. */
+function sourcesDigest(): string {
+  const git = (...words: string[]): string =>
+    `${spawnSync('git', words, { cwd: root, maxBuffer: Number.POSITIVE_INFINITY }).stdout}`
+  return hash('sha256', git('rev-parse', 'HEAD') + git('diff', 'HEAD'))
 }
 
 /** A citation counts if its test has passed, or all tests of its suite or file have. */
