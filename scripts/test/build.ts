@@ -14,7 +14,7 @@ else {
   execFileSync('npm', words, { stdio: 'inherit', shell: process.platform === 'win32' })
 }
 
-/** Without them their tests are skipped aloud, which CI does not accept. */
+/** Without them their tests are skipped aloud, which the gate does not accept: it has to check the Python, too. */
 function buildLinters(): void {
   try {
     installLinters()

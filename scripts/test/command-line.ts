@@ -66,6 +66,7 @@ function read(): Run {
   const rounds = Number(values.repeat)
   if (values.retry && rounds > 1)
     throw new UsageError('--repeat looks for the rare failures that --retry excuses: give one')
+  if (values.record && rounds > 1) throw new UsageError('--record takes the times of one round')
   // Outside the quick tier many tests wait for programs or timers, which leaves room for one more.
   const isWaiting = tier !== 'quick' && !values.memory
   const workers = Number(values.workers ?? availableParallelism() + (isWaiting ? 1 : 0))

@@ -12,6 +12,7 @@ import {
   gate,
   hasSlowTests,
   isApart,
+  isEndToEnd,
   lab,
   solitary,
   testFiles,
@@ -48,6 +49,12 @@ test('--memory leaves out the files with sockets and processes, and no others', 
       .flatMap(({ file }) => (isApart(file) ? [] : [file]))
       .sort(),
   )
+})
+
+test('files that may get a second try share no process with tests in memory', () => {
+  for (const tier of ['quick', 'gate'] as const)
+    for (const { files } of planTests(tier, { words: [], workers: 2 }).batches)
+      assert.equal(new Set(files.map(isEndToEnd)).size, 1, files.join(', '))
 })
 
 test('slow tests are tagged where the plan finds them', () => {

@@ -8,6 +8,7 @@ import {
   featurePaths,
   hasSlowTests,
   isApart,
+  isEndToEnd,
   isInGate,
   isInLab,
   isQuick,
@@ -132,7 +133,8 @@ function fillUp(parts: Map<string, Part>, files: ReadonlySet<string>): void {
 
 /**
  * Files share a process with their neighbours, since loading their modules takes longer than most of them. Those with sockets do
- * so only in the quick tier, and only if they are short.
+ * so only in the quick tier, and only if they are short. They never share one with tests in memory, whose late errors their
+ * second try would hide.
  */
 function batchesOf(
   parts: ReadonlyMap<string, Part>,
@@ -150,16 +152,17 @@ function batchesOf(
     Math.min(batchMs.most, allMs / workers / batchesPerWorker),
   )
   const batches: Batch[] = []
-  const filling = new Map<Part, Batch & { readonly files: string[] }>()
+  const filling = new Map<string, Batch & { readonly files: string[] }>()
   for (const [file, part] of [...parts].sort()) {
-    const open = isAlone(file, part) ? undefined : filling.get(part)
+    const kind = `${part} ${isEndToEnd(file)}`
+    const open = isAlone(file, part) ? undefined : filling.get(kind)
     if (open !== undefined && expectedMsOf(open) + expectedMs(file, part) <= shareMs) {
       open.files.push(file)
       continue
     }
     const batch = { files: [file], part, isLong: isInLab(file) }
     batches.push(batch)
-    if (!isAlone(file, part)) filling.set(part, batch)
+    if (!isAlone(file, part)) filling.set(kind, batch)
   }
   return batches
 }

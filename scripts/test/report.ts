@@ -53,6 +53,9 @@ export class Report implements BatchListener {
     this.results = this.results.filter((result) => result.file !== file)
     this.citations = this.citations.filter((citation) => citation.file !== file)
     await runAgain()
+    // A test that gives up at its second try has not passed.
+    const skipped = this.with('skipped').filter((result) => result.file === file)
+    this.results.push(...first.filter(({ title }) => skipped.some((one) => one.title === title)))
     if (failures().length > 0) return false
     this.#flaky.push(...first)
     return true

@@ -212,6 +212,14 @@ for (const [what, words, suffix, runs] of [
     assert.match(stdout, /\n0 passed, 1 failed, 0 skipped\n$/)
   })
 
+test('a test that is skipped at its second try has failed', async () => {
+  const body = failingAt(1).replace(`'unlucky', () => {`, `'unlucky', (t) => {`)
+  const givingUp = body.replace(`('bad luck')`, `('bad luck'); t.skip('not now')`)
+  const { code, stdout } = await runner('--retry', fileOf(givingUp, 'e2e.test.ts'))
+  assert.equal(code, 1, stdout)
+  assert.match(stdout, /once more, alone/)
+})
+
 test('--repeat runs every round, and fails if one does', async () => {
   const { code, stdout } = await runner('--repeat', '3', fileOf(failingAt(2)))
   assert.equal(code, 1)
