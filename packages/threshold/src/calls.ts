@@ -33,7 +33,8 @@ interface Calls {
   /** The two rounds of a signature. */
   commit: [Grounds & { round: string; key: string; message: string }, Omit<Commitment, 'member'>]
   sign: [{ round: string; commitments: readonly Commitment[] }, { share: string }]
-  news: [object, MemberNews]
+  /** `isRestored`: the member may have forgotten some of what it has signed. */
+  news: [object, MemberNews & { isRestored?: boolean | undefined }]
 }
 
 export type CallKind = keyof Calls
@@ -81,6 +82,7 @@ const answerForms: { readonly [Kind in CallKind]: Check<AnswerOf<Kind>> } = {
   news: shape({
     revocations: listOf(revocation, rootRevocationsMax),
     distrusted: listOf(hash, keysMax),
+    isRestored: optional(checks.flag),
   }),
 }
 const refusalForm = shape<{ fault: string; blames?: string }>({

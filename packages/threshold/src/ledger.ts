@@ -153,9 +153,7 @@ export class Ledger {
 /** The backup does not know which approvals were used or withdrawn since, nor what was revoked. */
 export async function markRestored(store: Store): Promise<void> {
   const state = await readState(store)
-  const lasting = Object.entries(state.approvals).filter(([, one]) => one.request.kind === 'issuer')
-  const approvals = Object.fromEntries(lasting)
-  await store.put(ledgerName, encodeJson({ ...state, approvals, isRestored: true }))
+  await store.put(ledgerName, encodeJson({ ...state, approvals: {}, isRestored: true }))
 }
 
 async function readState(store: Store): Promise<LedgerState> {

@@ -109,15 +109,17 @@ export class Member implements Disposable {
     const others = members.filter((agent) => agent !== self)
     const { isRestored } = ledger.state
     const heard: string[] = []
+    const remembering: string[] = []
     const hear = async (agent: string) => {
       const news = await this.ask(agent, { kind: 'news' })
       if (believesAll || isRestored || agent === members[0]) learn(ledger, news, clock.wallMs())
       heard.push(agent)
+      if (!news.isRestored) remembering.push(agent)
     }
     await Promise.allSettled(others.map(hear))
     // So many include another signer of each list that this member has signed. The founder is one,
     // but may lie, so it counts only where it may be the only one.
-    const witnesses = heard.filter((agent) => threshold === 2 || agent !== members[0])
+    const witnesses = remembering.filter((agent) => threshold === 2 || agent !== members[0])
     if (witnesses.length > members.length - threshold) this.resume()
     await ledger.durable()
     return heard
@@ -142,7 +144,8 @@ export class Member implements Disposable {
     const charter = this.charterOf(call.authority)
     const [caller, member] = [from, self].map((agent) => charter.members.indexOf(agent) + 1)
     insist(caller && member, 'member_unknown')
-    if (call.kind === 'news') return newsOf(ledger, clock.wallMs())
+    if (call.kind === 'news')
+      return { ...newsOf(ledger, clock.wallMs()), isRestored: ledger.state.isRestored }
     const { round } = call
     if (call.kind === 'secret')
       return { secret: this.#generations.get(round).secretFor(caller, call.digest) }

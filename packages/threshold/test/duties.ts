@@ -53,7 +53,7 @@ export const uses: readonly Use[] = [
       },
       backup: { says: 'Saves the shares, encrypted like the other keys of the home.' },
       restore: {
-        says: 'Signs nothing until it has learned the later revocations. Approvals of tokens and certificates are void.',
+        says: 'Signs nothing until it has learned the later revocations. Its approvals are void.',
         outcome: 'catches up',
         alone: async ({ bob }) => assert.match(await bob.ok('ca', 'members'), /signs nothing/),
         follow: ({ bob }) =>

@@ -273,6 +273,31 @@ describe('a founder that lies', slow, () => {
     assert.equal((await council.send('ann', 'bob', drop)).fault, 'revocation_dropped')
   })
 
+  test('cannot have two restored members vouch for each other, with 3 of 5', async () => {
+    using council = await Council.open(['ann', 'bob', 'cem', 'dia', 'eva'], 3)
+    const { charter } = council.charter
+    const root = await council.founder.generate(charter, 'root-1')
+    for (const name of ['bob', 'cem']) {
+      const store = council.stores.get(name)
+      assert.ok(store)
+      await markRestored(store)
+      await council.start(name)
+    }
+    const commit = { kind: 'commit', round: newId(), ...(await rootList(root, [])) }
+    assert.equal((await council.send('ann', 'bob', commit)).fault, 'member_restored')
+  })
+
+  test('cannot use an approval that was withdrawn after a backup', async () => {
+    using scene = await founded()
+    const store = scene.council.stores.get('bob')
+    assert.ok(store)
+    const approvals = async () =>
+      Object.keys(JSON.parse(`${Buffer.from((await store.get('threshold.json')) ?? [])}`).approvals)
+    assert.notDeepEqual(await approvals(), [])
+    await markRestored(store)
+    assert.deepEqual(await approvals(), [])
+  })
+
   test('cannot take back a revocation or a distrust, or have other bytes signed', async () => {
     using scene = await founded()
     const { council, authority, issuer, root, ask, holder } = scene
