@@ -85,13 +85,13 @@ test('agents enrol with an authority, and TLS has only approved groups', slow, a
   const [address, port] = listening.exec(await daemon.line(listening)) ?? []
   assert.match(await alice.done(`request ${address} echo hello ${accept}`), /hello/)
 
-  const greet = async (...words: string[]) => {
-    const connect = ['s_client', '-brief', '-connect', `127.0.0.1:${port}`]
-    return (await runTool('openssl-hybrid', [...connect, ...words])).stderr
-  }
-  for (const group of ['SecP384r1MLKEM1024', 'SecP256r1MLKEM768'])
-    assert.match(await greet('-groups', `X25519:${group}`), new RegExp(`group: ${group}`))
   const chacha = ['-tls1_3', '-ciphersuites', 'TLS_CHACHA20_POLY1305_SHA256', '-groups', 'P-256']
-  for (const words of [['-groups', 'X25519'], ['-groups', 'X25519MLKEM768'], chacha])
-    assert.match(await greet(...words), /handshake failure/)
+  for (const host of [`127.0.0.1:${port}`, new URL(url ?? '').host]) {
+    const greet = async (...words: string[]) =>
+      (await runTool('openssl-hybrid', ['s_client', '-brief', '-connect', host, ...words])).stderr
+    for (const group of ['SecP384r1MLKEM1024', 'SecP256r1MLKEM768'])
+      assert.match(await greet('-groups', `X25519:${group}`), new RegExp(`group: ${group}`))
+    for (const words of [['-groups', 'X25519'], ['-groups', 'X25519MLKEM768'], chacha])
+      assert.match(await greet(...words), /handshake failure/)
+  }
 })

@@ -4,6 +4,7 @@
 import { request as httpsRequest, type RequestOptions } from 'node:https'
 import type { TLSSocket } from 'node:tls'
 import { parseBoundedJson, utf8Decode } from '@myelin/base'
+import { fipsTlsOptions } from '@myelin/base/fips-tls'
 import { readHttpBody } from '@myelin/base/http'
 import { nodeHttp } from '@myelin/base/system'
 import { AuthorityError } from './errors.ts'
@@ -42,7 +43,8 @@ export function askHttp(url: string, options: HttpRequestOptions = {}): Promise<
     }
     // Each request has its own connection, because an open one may still use a certificate that was
     // replaced.
-    const request = send(url, { method, headers, ...tls, agent: false, signal: ends }, (answer) => {
+    const how = { method, headers, ...fipsTlsOptions(), ...tls, agent: false, signal: ends }
+    const request = send(url, how, (answer) => {
       const { statusCode: status = 0, headers: received } = answer
       readHttpBody(answer, options.bytesMax ?? answerBytesMax).then((read) => {
         if (read === undefined) fail(new Error('the answer is too large'))

@@ -1,6 +1,7 @@
 // The certificate of the authority's own HTTPS server. The authority signs it, and its key is only
 // in this process.
 
+import { fipsTlsOptions } from '@myelin/base/fips-tls'
 import { MemoryKey } from '@myelin/identity'
 import { chainForTls, type GeneralName, hasHybridKey } from '@myelin/identity/x509'
 import type { CertificateAuthority } from '../certificate-authority.ts'
@@ -12,6 +13,7 @@ export interface ServerContext {
   readonly cert: string
   /** The authorities whose client certificates are accepted. */
   readonly ca: string
+  readonly ecdhCurve?: string
 }
 
 /**
@@ -43,7 +45,12 @@ export async function makeServerContext(
       roots.map((root) => root.certificate.encoded).filter((root) => !hasHybridKey(root)),
     )
     const renewMs = (certificate.notBeforeMs + certificate.notAfterMs) / 2
-    const context = { key: key.exportPem(), cert: pemOf(chainForTls(chain)), ca }
+    const context = {
+      key: key.exportPem(),
+      cert: pemOf(chainForTls(chain)),
+      ca,
+      ...fipsTlsOptions(),
+    }
     return { context, renewMs, issuer: issued.value.issuer }
   }
   throw issuerError(`no issuer can sign the certificate of the HTTPS server (${faults.join(', ')})`)

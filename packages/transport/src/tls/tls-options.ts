@@ -1,8 +1,9 @@
 // The TLS options and the accepted algorithms: five cipher suites and two groups, of which the
 // post-quantum hybrid comes first. A peer that supports none of them is refused.
 
-import { constants, createPrivateKey, getFips, X509Certificate } from 'node:crypto'
+import { constants, createPrivateKey, X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls'
+import { fipsTlsGroups } from '@myelin/base/fips-tls'
 import { optionError } from '../errors.ts'
 import type { HandshakeOptions } from '../handshake-gate.ts'
 import type { TlsVerifier } from './tls-peer.ts'
@@ -27,9 +28,7 @@ export const tlsGroups = ['X25519MLKEM768', 'X25519'] as const
 
 /** Returns the groups of this process. With a FIPS provider they have only NIST curves. */
 export function presentTlsGroups(): readonly string[] {
-  return getFips() === 1
-    ? ['SecP384r1MLKEM1024', 'SecP256r1MLKEM768', 'secp384r1', 'prime256v1']
-    : tlsGroups
+  return fipsTlsGroups() ?? tlsGroups
 }
 
 const certificatePattern = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g
