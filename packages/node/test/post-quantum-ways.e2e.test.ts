@@ -1,7 +1,7 @@
 // Post-quantum keys together with certificates, the neural network protocol and workers.
 
 import assert from 'node:assert/strict'
-import { mkdtempDisposable } from 'node:fs/promises'
+import { mkdtempDisposable, readdir } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -106,6 +106,23 @@ test('with workers, a pin outlasts a lapse of trust, and no removal', async () =
     [lapsed, removed].map((agent) => bob.security.access.isRemoved(agent)),
     [false, true],
   )
+})
+
+test('a fingerprint that workers are given replaces the pin in their home', async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'myelin-post-quantum-'))
+  const home = join(folder.path, 'bob')
+  const trusting = (key: string) => ({ home, trust: [{ agent: keys.agent, postQuantumKey: key }] })
+  await (await createAgent(trusting('aa'.repeat(32)))).close()
+  await (await startAgentWorkers({ ...trusting(postQuantumKey), module, workers: 1 })).close()
+  await using bob = await createAgent({ home })
+  assert.equal(bob.security.access.postQuantum.pins.get(keys.agent)?.key, postQuantumKey)
+})
+
+test('workers in FIPS mode leave no home if the provider is missing', async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'myelin-post-quantum-'))
+  const options = { home: join(folder.path, 'bob'), module, workers: 1, crypto: { isFips: true } }
+  await assert.rejects(startAgentWorkers(options), { code: 'CRYPTO_FIPS_PROVIDER' })
+  assert.deepEqual(await readdir(folder.path), [])
 })
 
 test('workers keep out a removed agent, which has lost its pin but not its certificate', async () => {

@@ -19,6 +19,7 @@ import { hybridPinsFolder } from '../admission/hybrid-pins.ts'
 import { PostQuantumPins, postQuantumPinsForm } from '../admission/post-quantum-pins.ts'
 import { removalReason, revokedAgentsForm } from '../admission/revoked-agents.ts'
 import type { CreateAgentOptions } from '../agent/create-options.ts'
+import { checkFipsMode } from '../agent/fips-start.ts'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { keyFileName, staticKeyFileName } from '../home/agent-keys.ts'
 import { type Home, openHome } from '../home/home.ts'
@@ -95,6 +96,7 @@ export async function startAgentWorkers(options: AgentWorkersOptions): Promise<A
   checkOptions(count, configuration.listen ?? [])
   checkAudit(configuration.audit?.mode)
   checkCipher(configuration.cipher)
+  checkFipsMode(configuration.crypto?.isFips ?? false)
   const { provider = 'file', label = 'agent' } = configuration.keys ?? {}
   const home = await openHome({
     path: configuration.home,

@@ -1,12 +1,13 @@
 // The thread of one worker: an agent like any other, with the keys and the trust store that it was
 // given, on a port that it shares with the other workers.
 
+import { isDeepStrictEqual } from 'node:util'
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads'
 import { describeError, MyelinError } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
 import type { AgentId, TrustEntry } from '@myelin/identity'
 import { tcp } from '@myelin/transport'
-import { PostQuantumPins } from '../admission/post-quantum-pins.ts'
+import { type PostQuantumPin, PostQuantumPins } from '../admission/post-quantum-pins.ts'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { createAgent } from '../create-agent.ts'
 import type { AgentWorkerModule } from './agent-workers.ts'
@@ -15,8 +16,8 @@ import type { FromWorker, ToWorker, TrustChange, WorkerStart } from './worker-me
 const port = parentPort as MessagePort
 const start = workerData as WorkerStart
 const tell = (message: FromWorker) => port.postMessage(message)
-/** The agents that were pinned at the start. */
-const given = new Set<AgentId>()
+/** The pins that the main thread had at the start. */
+const given = new Map<AgentId, PostQuantumPin>()
 /** True while a pin of the main thread is applied, which need not be told to it. */
 let isObeying = false
 
@@ -24,8 +25,9 @@ try {
   const agent = await open(start)
   const { pins } = agent.security.access.postQuantum
   const tellPin = (id: AgentId) => tell({ kind: 'pin', agent: id, pin: pins.get(id) })
-  // The agent listens already, and may have met a peer.
-  for (const { agent: id } of pins.list()) if (!given.has(id)) tellPin(id)
+  // The agent listens already, and may have met a peer. Its options may have replaced a pin, too.
+  for (const pin of pins.list())
+    if (!isDeepStrictEqual(given.get(pin.agent), pin)) tellPin(pin.agent)
   pins.watch((id) => void (isObeying || tellPin(id)))
   port.on('message', (message: ToWorker) => void obey(agent, message))
   agent.trust.watch((id) => tell({ kind: 'trust', agent: id, entry: agent.trust.get(id) }))
@@ -40,7 +42,7 @@ async function open(parts: WorkerStart): Promise<NodeAgent> {
   const { index, count, module, configuration, policy, passphrase, documents } = parts
   const store = memoryStore()
   for (const [key, bytes] of documents) await store.put(key, bytes)
-  for (const { agent } of (await PostQuantumPins.open(store)).list()) given.add(agent)
+  for (const pin of (await PostQuantumPins.open(store)).list()) given.set(pin.agent, pin)
   const { setup } = (await import(module)) as AgentWorkerModule
   return await createAgent({
     ...configuration,
