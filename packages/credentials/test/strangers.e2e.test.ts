@@ -4,8 +4,9 @@ import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { concatBytes, emptyBytes } from '@myelin/base'
 import type { Credential } from '@myelin/bbs'
+import { AgentKeys } from '@myelin/identity'
 import type { Session, SessionStream } from '@myelin/session'
-import { eventually, verifies } from '@myelin/testkit'
+import { eventually, SeededRandom, verifies } from '@myelin/testkit'
 import { dialVisit } from '../src/feature/visit.ts'
 import { unprovedBytesMax, unprovedOfCarrierMax } from '../src/limits.ts'
 import { bindingOf, decodeOffer, proofType, termsType } from '../src/visit-messages.ts'
@@ -62,6 +63,17 @@ test('nothing is taken before the proof, and no more bytes than it needs', async
   await assert.rejects(short.request(proofType, emptyBytes), invalid)
   const large = parts.host.random.fill(new Uint8Array(unprovedBytesMax))
   await assert.rejects((await greeted()).request(proofType, large), ended)
+})
+
+test('a visitor cannot use the id of an agent whose post-quantum key is pinned', async () => {
+  const { agent } = AgentKeys.generate(new SeededRandom(7))
+  const host = { ...parts.host, random: new SeededRandom(7) }
+  await eva.security.access.postQuantum.pins.put({ agent, key: 'ab'.repeat(32), source: 'manual' })
+  const visit = dialVisit(host, { to: eva.id, shown: 1, signal, ended: () => {} })
+  await assert.rejects(
+    visit.then((session) => session.request(termsType, emptyBytes)),
+    { code: 'SESSION_NOT_TRUSTED' },
+  )
 })
 
 test('a proof of another day is refused', async () => {

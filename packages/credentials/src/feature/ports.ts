@@ -8,6 +8,8 @@ import type { credentialSettings } from './settings.ts'
 
 export interface CredentialCore {
   readonly environment: SessionEnvironment
+  /** Whether the post-quantum key of an agent is known here. */
+  isPinned(agent: AgentId): boolean
   readonly configuration: {
     readonly mesh: { readonly isOn: boolean }
     readonly certificates: {

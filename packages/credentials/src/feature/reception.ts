@@ -109,7 +109,10 @@ export class Reception implements Disposable {
     const { core, home, fabric, judge } = this.#parts.host
     // Handlers decide by the id, and the handshake of a visit checks no certificate or post-quantum key for it.
     const isKnown = (id: AgentId) =>
-      id === fabric.id || (home.trust.get(id) ?? fabric.known(id)) !== undefined || judge.isShut(id)
+      id === fabric.id ||
+      (home.trust.get(id) ?? fabric.known(id)) !== undefined ||
+      judge.isShut(id) ||
+      core.isPinned(id)
     return {
       ...core.environment,
       ...{ resumptions: undefined, releases: undefined, newest: new NewestRecords() },

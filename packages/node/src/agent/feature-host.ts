@@ -89,6 +89,7 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
     issueJoinToken: (options: JoinTokenOptions) => issueJoinToken(joining, options),
     useJoinToken: (token: string, options: JoinOptions) => join(joining, token, options),
     wouldAdmit: (peer: AgentId) => access.judge.grantOf(peer) !== undefined,
+    isPinned: (peer: AgentId) => access.judge.postQuantum.pins.get(peer) !== undefined,
     openTlsFiles: async () => {
       const choice = { settings: configuration.tls, hasIdentity: false, hasAuthorities: false }
       return (await import('../certificates/tls-files.ts')).openTlsFiles(state.certificates, choice)
