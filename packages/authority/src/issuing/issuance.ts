@@ -65,6 +65,14 @@ export type RenewalFault =
   /** The old certificate belongs to another agent. */
   | 'agent_mismatch'
 
+/** What a certificate rests on, which may be gone by the time that it is signed. */
+interface IssuanceBasis<Fault> {
+  /** The serial number of the previous certificate. */
+  readonly renews?: string
+  /** Runs in the transaction that stores the new certificate. After a fault, it is dropped. */
+  confirm(serialNumber: Uint8Array): Fault | undefined
+}
+
 /** Returns the issuer that a request names, or the only one that signs leaves. */
 export function issuerFor({ issuers }: IssuingParts, family?: string): Issuer | undefined {
   if (family !== undefined) return issuers.active(family)
@@ -73,15 +81,12 @@ export function issuerFor({ issuers }: IssuingParts, family?: string): Issuer | 
   return families.size === 1 && only !== undefined ? issuers.active(only) : undefined
 }
 
-/**
- * Resolves when the certificate is durable and in the audit log. `renews` is the serial number of
- * the previous one.
- */
-export async function issueCertificate(
+/** Resolves when the certificate is durable and in the audit log. */
+export async function issueCertificate<Fault extends string = never>(
   parts: IssuingParts,
   request: IssuanceRequest,
-  renews?: string,
-): Promise<Result<IssuedCertificate, IssuanceFault>> {
+  basis?: IssuanceBasis<Fault>,
+): Promise<Result<IssuedCertificate, IssuanceFault | NoInfer<Fault>>> {
   const issuer = issuerFor(parts, request.issuer)
   if (issuer === undefined) return err('issuer_unknown')
   const fault = checkIssuance(request, issuer)
@@ -102,15 +107,21 @@ export async function issueCertificate(
   const attested = request.attestation && { attested: attestationText(request.attestation) }
   const event = { ...entry, ...attested, capabilities, serialNumber: serialText(serialNumber) }
   try {
-    await parts.register.write(() => {
-      const issuedMs = parts.clock.wallMs()
+    const refusal = await parts.register.write((): Fault | 'issuer_unknown' | undefined => {
+      // Evidence, grants and signing can take seconds, and any process may revoke in that time.
+      if (parts.issuers.byLabel(issuer.label)?.distrustedMs !== undefined) return 'issuer_unknown'
+      const lapse = basis?.confirm(serialNumber)
+      if (lapse !== undefined) return lapse
+      const [issuedMs, renews] = [parts.clock.wallMs(), basis?.renews]
       parts.register.addCertificate({ ...entry, serialNumber, certificate: signed.value, issuedMs })
       parts.outbox.put({ kind: 'certificate-issued', ...event, ...(renews && { renews }) })
+      return undefined
     })
+    if (refusal !== undefined) return err(refusal)
   } catch (error) {
     // The same random number was drawn twice out of 2^126. This certificate was not published, so
     // another number is used.
-    if (isDuplicate(error)) return issueCertificate(parts, request, renews)
+    if (isDuplicate(error)) return issueCertificate(parts, request, basis)
     throw error
   }
   await parts.outbox.deliver()
@@ -158,14 +169,17 @@ export async function renewCertificate(
     lifetimeMs: before.notAfterMs - before.notBeforeMs - clockSkewMs,
   }
   const holder = serialText(serialNumber)
-  if (!before.extensions.has(attestationOid)) return issueCertificate(parts, request, holder)
+  const isRevoked = () => parts.register.certificate(serialNumber)?.revokedMs !== undefined
+  const basis: IssuanceBasis<CertificateFault> = {
+    renews: holder,
+    confirm: () => (isRevoked() ? 'certificate_revoked' : undefined),
+  }
+  if (!before.extensions.has(attestationOid)) return issueCertificate(parts, request, basis)
   const policy = attestationOf(before)?.policy ?? ''
   const named = agentNamed('agent', publicKey, agentBinding)
   const proven = await parts.evidence.judge({ holder, policy, publicKey, agent: named, shown })
   if (!proven.ok) return proven
-  if (parts.register.certificate(serialNumber)?.revokedMs !== undefined)
-    return err('certificate_revoked')
-  return issueCertificate(parts, { ...request, attestation: proven.value }, holder)
+  return issueCertificate(parts, { ...request, attestation: proven.value }, basis)
 }
 
 async function sign(
