@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { decodeEnrolmentToken, type EnrolmentFault, type EnrolmentGrant } from '@myelin/authority'
+import {
+  decodeEnrolmentToken,
+  type EnrolmentFault,
+  type EnrolmentGrant,
+  useGrants,
+} from '@myelin/authority'
 import { utf8Encode } from '@myelin/base'
 import { type KeyAlgorithm, MemoryKey } from '@myelin/identity'
 import {
@@ -110,4 +115,38 @@ test('the text of a token has one form, and says where it is broken', async () =
   const middle = text.length >> 1
   const other = text[middle] === 'A' ? 'B' : 'A'
   assert.equal(faultOf(text.slice(0, middle) + other + text.slice(middle + 1)), 'token_checksum')
+})
+
+test('a request that gets no certificate does not use up the token', async () => {
+  let meanwhile = async (): Promise<void> => {}
+  using authority = await testAuthority({
+    readGrants: () => meanwhile().then(() => ({ cluster: 'first', owner: '', grants: [] })),
+  })
+  await useGrants(authority, { name: 'lab' })
+  const secret = await secretOf(authority)
+  const withNewKey = async () => {
+    const issued = await authority.tokens.redeem(secret, await requestWith())
+    return issued.ok || issued.fault
+  }
+  meanwhile = () => Promise.reject(new Error('the member does not run'))
+  assert.equal(await withNewKey(), 'grants_unreadable')
+  meanwhile = () => authority.distrust('europe-1')
+  assert.equal(await withNewKey(), 'issuer_unknown')
+  meanwhile = async () => {}
+  assert.equal(await withNewKey(), true)
+  assert.equal(await withNewKey(), 'token_used')
+})
+
+test('requests that use one token at once get one certificate', async () => {
+  using authority = await testAuthority()
+  const secret = await secretOf(authority)
+  const requests = [await requestWith(), await requestWith()]
+  const answers = await Promise.all(
+    [...requests, ...requests].map((request) => authority.tokens.redeem(secret, request)),
+  )
+  const said = answers.map((one) => (one.ok ? one.value.certificate.serialNumber : one.fault))
+  const [held, ...more] = authority.validCertificatesOf('lab-7')
+  assert.equal(more.length, 0)
+  assert.deepEqual(said.slice(0, 2), said.slice(2))
+  assert.deepEqual(new Set(said.slice(0, 2)), new Set([held?.serialNumber, 'token_used']))
 })

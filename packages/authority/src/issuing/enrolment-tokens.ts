@@ -1,6 +1,7 @@
 // The authority's join tokens, stored with what each one grants, by the hash of its secret. A token
 // is valid for one key. The same key may use it again until it expires, and gets the same
-// certificate. So a lost answer does not need a new token.
+// certificate. So a lost answer does not need a new token. A token is bound to its key in the
+// transaction that stores the certificate, so a refusal does not use it up.
 
 import {
   base64urlDecode,
@@ -88,6 +89,12 @@ interface StoredGrant extends Omit<EnrolmentGrant, 'altNames'> {
   readonly attested?: { readonly policy: string; readonly issuer: string }
 }
 
+interface FoundToken {
+  readonly grant: EnrolmentGrant
+  /** That of its certificate, if it has one. */
+  readonly serialNumber: Uint8Array | undefined
+}
+
 export class EnrolmentTokens {
   readonly #parts: IssuingParts
 
@@ -151,35 +158,39 @@ export class EnrolmentTokens {
     encoded: Uint8Array,
     evidence?: unknown,
   ): Promise<Result<IssuedCertificate, EnrolmentFault>> {
-    const { register } = this.#parts
+    const { register, members } = this.#parts
     const request = decodeCertificateRequest(encoded)
     if (!request.ok) return request
     const { publicKey } = request.value
-    const hash = sha256(secret)
+    const [hash, keyHash] = [sha256(secret), sha256(publicKey)]
     const proven = await this.#prove(hash, request.value, evidence)
     if (!proven.ok) return proven
-    const claimed = await register.write(() => this.#claim(hash, sha256(publicKey)))
-    if (!claimed.ok) return claimed
-    const { grant, serialNumber } = claimed.value
+    // Each member binds its approval to the first key that it sees, so all must see the same one.
+    const found = members
+      ? await register.write(() => this.#claim(hash, keyHash))
+      : this.#find(hash, keyHash)
+    if (!found.ok) return found
+    const { grant, serialNumber } = found.value
     if (serialNumber !== undefined) return this.#again(serialNumber)
     const asked = askedBy(request.value, grant)
     if (asked === undefined) return err('token_exceeded')
     const agentBinding = request.value.extensions.get(myelinOids().agentBinding)?.value
-    const issued = await issueCertificate(this.#parts, {
-      ...{ ...grant, ...proven.value, publicKey, agentBinding },
-      capabilities: asked,
-      grounds: { token: hash },
-    })
-    if (issued.ok) {
-      const { serialNumber: own } = issued.value.certificate
-      await register.write(() =>
-        register.run('UPDATE tokens SET serial = ? WHERE hash = ?', own, hash),
-      )
+    const confirm = (own: Uint8Array): EnrolmentFault | undefined => {
+      const claimed = this.#claim(hash, keyHash)
+      if (!claimed.ok) return claimed.fault
+      const sql = 'UPDATE tokens SET serial = ? WHERE hash = ? AND serial IS NULL'
+      return register.run(sql, own, hash) > 0 ? undefined : 'token_used'
     }
-    return issued
+    const wanted = { ...grant, ...proven.value, publicKey, agentBinding, capabilities: asked }
+    const grounds = { token: hash }
+    const issued = await issueCertificate(this.#parts, { ...wanted, grounds }, { confirm })
+    if (issued.ok || issued.fault !== 'token_used') return issued
+    // Another request was faster. If it had the same key, both get its certificate.
+    const after = this.#find(hash, keyHash)
+    return after.ok && after.value.serialNumber ? this.#again(after.value.serialNumber) : issued
   }
 
-  /** This comes before the token is bound to a key, so that refused evidence does not use it up. */
+  /** Judges the evidence, if the token demands any and has no certificate yet. */
   async #prove(
     hash: Uint8Array,
     { publicKey, extensions }: CertificateRequest,
@@ -203,18 +214,22 @@ export class EnrolmentTokens {
     return proven.ok ? ok({ issuer, attestation: proven.value }) : proven
   }
 
-  /** Binds the token to the first key that uses it. */
-  #claim(
-    hash: Uint8Array,
-    keyHash: Uint8Array,
-  ): Result<{ grant: EnrolmentGrant; serialNumber: Uint8Array | undefined }, EnrolmentFault> {
+  /** Binds the token to the first key that uses it. Call this inside `register.write`. */
+  #claim(hash: Uint8Array, keyHash: Uint8Array): Result<FoundToken, EnrolmentFault> {
+    const found = this.#find(hash, keyHash)
+    if (found.ok)
+      this.#parts.register.run('UPDATE tokens SET used_by = ? WHERE hash = ?', keyHash, hash)
+    return found
+  }
+
+  /** Returns the token if this key may use it. */
+  #find(hash: Uint8Array, keyHash: Uint8Array): Result<FoundToken, EnrolmentFault> {
     const { register, clock } = this.#parts
     const row = register.get('SELECT * FROM tokens WHERE hash = ?', hash)
     if (row === undefined) return err('token_unknown')
     if (clock.wallMs() >= Number(row.expires_ms)) return err('token_expired')
     const usedBy = row.used_by as Uint8Array | null
     if (usedBy !== null && !equalBytes(usedBy, keyHash)) return err('token_used')
-    register.run('UPDATE tokens SET used_by = ? WHERE hash = ?', keyHash, hash)
     const { names, attested: _, ...grant } = JSON.parse(String(row.grants)) as StoredGrant
     const altNames = names.map(storedName)
     const serialNumber = (row.serial as Uint8Array | null) ?? undefined
