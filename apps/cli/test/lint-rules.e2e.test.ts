@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { createAgent } from '@myelin/node'
-import { lint, toSarif } from '@myelin/node/lint'
+import { lint, passes, toSarif } from '@myelin/node/lint'
 import { skipWithoutTool } from '@myelin/testkit'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-lint-'))
@@ -19,6 +19,7 @@ async function judge(name: string, lines: readonly string[], mode = 0o600) {
   const results = await lint({ paths: [path] })
   assert.doesNotMatch(JSON.stringify([results, toSarif(results)]), /hunter2/)
   return {
+    results,
     found: results.issues.map(({ line, rule }) => `${line} ${rule}`).sort(),
     statusOf: (id: string) => results.checks.find(({ rule }) => rule === id)?.status,
   }
@@ -51,6 +52,17 @@ test('a value that is not known is no pass', async () => {
     ['command: sh -c "NODE_OPTIONS=$LATER myelin up"', 'unsafe-runtime'],
   ] as const)
     assert.equal((await service(line)).statusOf(rule), 'not-checked', line)
+})
+
+test('a finding does not hide that a part of its rule was not checked', async () => {
+  const lines = ['MYELIN_KEYS__ADDRESS=$VAULT', 'MYELIN_TRACES__URL=http://collector:4318']
+  const { results } = await judge('.env', lines)
+  const own = results.checks.filter(({ rule }) => rule === 'cleartext-service')
+  assert.deepEqual(
+    own.map(({ status }) => status),
+    ['failed', 'not-checked'],
+  )
+  assert.equal(passes(results, { failOn: 'critical', isStrict: true }), false)
 })
 
 test('a setting that FIPS mode excludes is invalid', async () => {

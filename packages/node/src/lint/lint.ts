@@ -66,8 +66,11 @@ export async function lint(options: LintOptions): Promise<LintResults> {
       const check = { rule: rule.id, subject: subject.name, file: subject.place.file }
       if (status !== 'failed' || excused.includes(undefined))
         checks.push({ ...check, status, evidence })
-      else if (gap !== undefined) checks.push({ ...check, status: 'not-checked', evidence: gap })
-      else checks.push({ ...check, status: 'waived', evidence: excused[0]?.reason ?? '' })
+      else if (gap === undefined)
+        checks.push({ ...check, status: 'waived', evidence: excused[0]?.reason ?? '' })
+      // A finding may be too mild to fail the run, so it must not hide what was left unchecked.
+      if (status === 'failed' && gap !== undefined)
+        checks.push({ ...check, status: 'not-checked', evidence: gap })
     }
   issues.push(...waivers.flatMap((one) => (used.has(one) ? [] : unusedIssue(one, checks))))
   const executed = checks.filter(

@@ -33,7 +33,7 @@ export interface WaivedIssue extends LintIssue {
 /** `not-applicable`: there is nothing to judge. `not-checked`: there is, but the evidence is missing. */
 export type CheckStatus = 'passed' | 'failed' | 'waived' | 'not-checked' | 'not-applicable'
 
-/** The outcome of one rule for one subject. */
+/** The outcome of one rule for one subject. A rule that failed can also have a `not-checked` one. */
 export interface LintCheck {
   readonly rule: string
   readonly subject: string
