@@ -70,6 +70,29 @@ test('a setting that FIPS mode excludes is invalid', async () => {
   assert.deepEqual((await judge('fips.toml', lines)).found, ['2 invalid-setting'])
 })
 
+test('a role that the policy lacks is invalid where an agent refuses it', async () => {
+  await judge('roles.toml', ['[roles.proven]', 'sends = []', 'receives = []'])
+  const [admits, visits] = [
+    'certificates.admission = "accept"',
+    'credentials.accept = ["real-time"]',
+  ]
+  const [own, absent] = ['access.policyFile = "roles.toml"', 'access.policyFile = "absent.toml"']
+  for (const [lines, isInvalid] of [
+    [['certificates.attestedRoles = ["hunter2"]', admits], true],
+    [['certificates.attestedRoles = ["member"]', admits], false],
+    [['certificates.attestedRoles = ["proven"]', admits, own], false],
+    [['certificates.attestedRoles = ["proven"]', admits, absent], false],
+    [['credentials.roles = ["hunter2"]', visits], true],
+    [['credentials.roles = ["hunter2"]'], false],
+    [['credentials.roles = ["proven"]', visits, own], false],
+    [[visits, own], true],
+  ] as const) {
+    const { found } = await judge('myelin.toml', lines)
+    const invalid = found.filter((one) => one.endsWith('invalid-setting'))
+    assert.deepEqual(invalid, isInvalid ? ['1 invalid-setting'] : [], lines.join())
+  }
+})
+
 test('a .env file may hold a secret only if others cannot read it', async () => {
   const lines = ['export MYELIN_ONION__HOPS="1"', 'MYELIN_PASSPHRASE=hunter2']
   assert.deepEqual((await judge('.env', lines)).found, ['1 onion-hops'])

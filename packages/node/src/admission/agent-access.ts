@@ -144,10 +144,15 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
 
 /** A misspelt role would leave the real one open to all. */
 function checkAttestedRoles({ certificates }: Configuration, policy: Policy): void {
-  const unknown = certificates.attestedRoles.find((role) => !Object.hasOwn(policy, role))
+  const unknown = unknownRole(certificates.attestedRoles, policy)
   if (unknown === undefined) return
   const message = `certificates.attestedRoles names "${unknown}", which the policy lacks; use one of ${Object.keys(policy).join(', ')}`
   throw new NodeError('NODE_CONFIGURATION', message, { kind: 'usage' })
+}
+
+/** Returns the first of these roles that the policy lacks. */
+export function unknownRole(roles: readonly string[], policy: Policy): string | undefined {
+  return roles.find((role) => !Object.hasOwn(policy, role))
 }
 
 /** Undefined if certificates are ignored. */

@@ -4,7 +4,7 @@
 import { isAbsolute, join } from 'node:path'
 import { expandHome } from '@myelin/feature'
 import { defaultRules, type Rules, readPolicyDocument } from '@myelin/guard'
-import { rulesOf } from '../../admission/agent-access.ts'
+import { rulesOf, unknownRole } from '../../admission/agent-access.ts'
 import type { ConfigurationFault, Origin } from '../../configuration/config-faults.ts'
 import type { Configuration, PartialConfiguration } from '../../configuration/config-settings.ts'
 import { expectation } from '../../configuration/config-values.ts'
@@ -12,6 +12,7 @@ import { environmentName, mergeConfiguration } from '../../configuration/configu
 import type { LintPlace } from '../model/results.ts'
 import {
   type LintDocument,
+  NoVerdict,
   notApplicable,
   notChecked,
   type PlacedText,
@@ -38,6 +39,12 @@ type PolicyParts = Pick<Subject, 'rules' | 'policyPlaceOf' | 'documents'>
 
 /** The settings that become rules, unless a policy file replaces them. */
 const ruleSettings = /^(?:access\.(?:allow|deny)|response\.(?!isWatching)\w+)$/
+
+/** Lists of roles that an agent compares with its policy when it starts, unless `usedBy` is empty. */
+const roleSettings: readonly { readonly setting: string; readonly usedBy: string }[] = [
+  { setting: 'certificates.attestedRoles', usedBy: 'certificates.attestedRoles' },
+  { setting: 'credentials.roles', usedBy: 'credentials.accept' },
+]
 
 export async function settingsSubject(
   reading: Reading,
@@ -78,6 +85,7 @@ export async function settingsSubject(
   }
   const subject = { name, place, lookUp, placeOf, pathOf: sources.pathOf }
   const policy = await policyOf(reading, subject, value)
+  addUnknownRoles(reading, { ...subject, rules: policy.rules })
   const rules = () => {
     for (const path of origins.keys()) if (ruleSettings.test(path)) lookUp(path)
     return policy.rules()
@@ -143,6 +151,28 @@ function policyIn(reading: Reading, document: LintDocument, base: Rules): Policy
     policyPlaceOf: (path) =>
       valueAt(content, path.slice(0, 2)) === undefined ? undefined : document.placeOf(path),
     documents: [document],
+  }
+}
+
+function addUnknownRoles(
+  reading: Reading,
+  subject: Pick<Subject, 'name' | 'place' | 'lookUp' | 'placeOf' | 'rules'>,
+): void {
+  const listAt = (path: string) => subject.lookUp(path) as readonly string[]
+  for (const { setting, usedBy } of roleSettings) {
+    try {
+      if (listAt(usedBy).length === 0) continue
+      if (unknownRole(listAt(setting), subject.rules().policy) === undefined) continue
+    } catch (error) {
+      if (error instanceof NoVerdict) continue
+      throw error
+    }
+    reading.faults.push({
+      ...{ rule: 'invalid-setting', subject: subject.name, setting },
+      place: subject.placeOf(setting) ?? subject.placeOf(usedBy) ?? subject.place,
+      message: `The policy lacks a role of ${setting}.`,
+      mend: 'Name only roles of the policy, or add the role to it.',
+    })
   }
 }
 
