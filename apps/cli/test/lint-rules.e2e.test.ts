@@ -99,6 +99,54 @@ test('a .env file may hold a secret only if others cannot read it', async () => 
   assert.deepEqual((await judge('.env', lines, 0o644)).found, ['1 onion-hops', '2 secret-readable'])
 })
 
+const pod = (value: string) =>
+  judge('pod.yaml', [
+    ...['apiVersion: v1', 'kind: Pod', 'spec:', '  containers:', '  - image: myelin'],
+    `    env: [{ name: MYELIN_PASSPHRASE, value: "${value}" }]`,
+  ])
+const secretPlaces = {
+  Kubernetes: pod,
+  Compose: (value: string) => service(`environment: { MYELIN_PASSPHRASE: "${value}" }`),
+  'a shell': (value: string) => service(`command: sh -c "MYELIN_PASSPHRASE=${value} myelin up"`),
+  'a URL': (value: string) => service(`environment: ["MYELIN_JOBS__AT=rediss://me:${value}@a"]`),
+  'an option': (value: string) => service(`command: myelin up -s jobs.at=rediss://me:${value}@a`),
+  '.env': (value: string) => judge('.env', [`MYELIN_PASSPHRASE=${value}`], 0o644),
+}
+
+for (const [where, judgeValue] of Object.entries(secretPlaces))
+  test(`a secret beside a reference is found in ${where}`, async () => {
+    const rule = where === '.env' ? 'secret-readable' : 'hard-coded-secret'
+    for (const [value, status] of [
+      ['hunter2$word', 'failed'],
+      [`\${PASS:-hunter2}`, 'failed'],
+      [`\${PASS-\${OTHER:-hunter2}}`, 'failed'],
+      ['$word', where === 'Kubernetes' ? 'failed' : 'passed'],
+      ['$(PASS)', 'passed'],
+      [`\${PASS}`, 'passed'],
+      [`\${PASS:?missing}`, 'passed'],
+      [`\${PASS:-\${OTHER}}`, 'passed'],
+    ] as const)
+      assert.equal((await judgeValue(value)).statusOf(rule), status, value)
+  })
+
+test('a secret in a comment is found, but prose and waivers are none', async () => {
+  const { found } = await judge('comments.toml', [
+    '# password = "hunter2"',
+    'name = "a" # old.token: hunter2',
+    '## keys = { pin = "hunter2" }',
+    '# export MYELIN_PASSPHRASE=hunter2',
+    '# Token: ask the operator for one',
+    '# password = ""',
+    '# myelin-lint waive hard-coded-secret: sample',
+    'log.level = "info" # secret = "hunter2"',
+    '# secret = "hunter2" # myelin-lint waive hard-coded-secret: sample',
+  ])
+  assert.deepEqual(
+    found,
+    [1, 2, 3, 4].map((line) => `${line} hard-coded-secret`),
+  )
+})
+
 test('ConfigMaps and Secrets are read, as variables and as files', async () => {
   const { found } = await judge('objects.yaml', [
     ...['apiVersion: v1', 'kind: ConfigMap', 'data:', '  MYELIN_ONION__HOPS: "1"'],

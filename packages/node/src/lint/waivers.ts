@@ -69,7 +69,9 @@ function commentsIn(file: string, text: string): Waiver[] {
     const match = comment.exec(line)
     if (match === null) continue
     const [, rule = '', reason = ''] = match
-    found.push({ rule, reason, place: { file, line: at + 1 }, line: next })
+    // What stands before a waiver may be a secret that was commented out.
+    const isAlone = line.slice(0, match.index).trim() === ''
+    found.push({ rule, reason, place: { file, line: at + 1 }, line: isAlone ? next : at + 1 })
   }
   return found.reverse()
 }

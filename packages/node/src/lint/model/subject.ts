@@ -21,6 +21,8 @@ export interface LintDocument {
 /** A variable or a word of a command line. Its text is undefined if it is filled in later. */
 export interface PlacedText {
   readonly text: string | undefined
+  /** Of a variable that is filled in later: its value with the references still in it. */
+  readonly template?: string | undefined
   readonly place: LintPlace
 }
 

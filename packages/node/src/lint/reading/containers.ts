@@ -11,7 +11,7 @@ import {
   type PlacedText,
   valueAt,
 } from '../model/subject.ts'
-import { isFilledLater } from './launches.ts'
+import { isFilledLater, variableAt } from './launches.ts'
 import { isFenced } from './network-policies.ts'
 import type { Reading } from './reading.ts'
 
@@ -103,7 +103,7 @@ function containersOf(object: Part, objects: readonly unknown[]): Candidate[] {
       const variables = new Map(
         partsOf(container, 'env').map((entry) => {
           const value = at(entry, 'valueFrom') === undefined ? (at(entry, 'value') ?? '') : null
-          return [textOf(at(entry, 'name')), variableOf(value, entry)]
+          return [textOf(at(entry, 'name')), variableOf(value, entry, isFilledInPod)]
         }),
       )
       const names = [at(object, 'metadata', 'name'), at(container, 'name')].map(shownName)
@@ -179,7 +179,7 @@ function candidate(
   for (const word of outerWords) {
     const [, name, value = ''] = /^([A-Z][A-Z0-9_]*)=(.*)$/s.exec(word.text ?? '') ?? []
     if (name === undefined) continue
-    variables.set(name, { text: isFilledLater(value) ? undefined : value, place: word.place })
+    variables.set(name, variableAt(word.place, value))
   }
   return { name: title, place, launch: { ...launch, variables, words, outerWords }, isMyelin }
 }
@@ -196,9 +196,15 @@ function addScript(commands: PlacedText[][], script: string, place: LintPlace): 
   }
 }
 
-function variableOf(value: unknown, entry: Part): PlacedText {
-  const isKnown = value !== null && value !== undefined && !isFilledLater(textOf(value))
-  return { text: isKnown ? textOf(value) : undefined, place: placeOf(entry) }
+function variableOf(value: unknown, entry: Part, isLater = isFilledLater): PlacedText {
+  const [text, place] = [textOf(value), placeOf(entry)]
+  if (value === null || value === undefined) return { text: undefined, place }
+  return variableAt(place, text, isLater(text))
+}
+
+/** Kubernetes expands `$(NAME)`, and a tool such as envsubst `${NAME}`. `$NAME` stays as it is. */
+function isFilledInPod(text: string): boolean {
+  return /\$[({]/.test(text.replaceAll('$$', ''))
 }
 
 function at({ document, path }: Part, ...below: KeyPath): unknown {

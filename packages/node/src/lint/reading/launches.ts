@@ -21,6 +21,23 @@ export function isFilledLater(text: string): boolean {
   return /\$[{(A-Za-z_]/.test(text.replaceAll('$$', ''))
 }
 
+/** The value of a variable, which is known unless it has references. */
+export function variableAt(
+  place: LintPlace,
+  value: string,
+  isLater = isFilledLater(value),
+): PlacedText {
+  return isLater ? { text: undefined, template: value, place } : { text: value, place }
+}
+
+/** What is written out in a text: each reference becomes its default, or else a lone `$`. */
+export function withoutReferences(template: string): string {
+  const parts = /([$\\]\$)|(\$\{\w+:?[-+=]|\})|\$(?:\{[^}]*\}?|\([^)]*\)?|[A-Za-z_]\w*)/g
+  return template.replace(parts, (_, escaped?: string, aroundDefault?: string) =>
+    aroundDefault === undefined ? (escaped ?? '$') : '',
+  )
+}
+
 /** Returns the value of each use of an option, written as `--name value` or `--name=value`. */
 export function optionValues(words: readonly PlacedText[], ...names: string[]): PlacedText[] {
   return words.flatMap(({ text = '', place }, at) => {
@@ -76,10 +93,9 @@ export function variablesIn(
     const place = { file, line, column: 1 }
     line += whole.split('\n').length
     const value = double?.replace(/\\(["\\])/g, '$1') ?? bare?.replace(/\s#.*/, '').trim()
-    if (name !== undefined) {
-      const isKnown = value !== undefined && !isFilledLater(value)
-      variables.set(name, { text: isKnown ? value : single, place })
-    } else if (/^\s*(?:export\s+)?MYELIN_/.test(whole)) faulty ??= place
+    if (name !== undefined)
+      variables.set(name, value === undefined ? { text: single, place } : variableAt(place, value))
+    else if (/^\s*(?:export\s+)?MYELIN_/.test(whole)) faulty ??= place
   }
   return { variables, faulty }
 }

@@ -7,9 +7,24 @@ import { shellWord } from '@myelin/base'
 import { keyFileName, staticKeyFileName } from '../../home/agent-keys.ts'
 import { argon2idCostMin, secretsShownMax } from '../model/limits.ts'
 import type { Finding, Rule } from '../model/rule.ts'
-import { type Judged, notApplicable, notChecked, valueAt } from '../model/subject.ts'
+import {
+  type Judged,
+  notApplicable,
+  notChecked,
+  type PlacedText,
+  valueAt,
+} from '../model/subject.ts'
+import { withoutReferences } from '../reading/launches.ts'
 import { eachFile, requireModes, textOf } from './named-files.ts'
 
+const secretName = String.raw`(?:password|passphrase|secret|token|\bpin)["']?\s{0,9}`
+const valueStart = String.raw`[^\s"'#$\{[]`
+const assignments: readonly string[] = [
+  String.raw`^[^#]{0,200}?\b\w{0,40}${secretName}[=:]\s{0,9}["']?${valueStart}`,
+  // A comment may also be prose or a waiver. So its value is quoted, or it has only a name and a word.
+  String.raw`#[^#]{0,200}?${secretName}=\s{0,9}["']${valueStart}`,
+  String.raw`#[\s"'-]{0,40}(?:export )?[\w.-]{0,80}${secretName}[=:]\s{0,9}(?:["']${valueStart}|${valueStart}\S{0,256}\s{0,9}(?:#|$))`,
+]
 /** Every repetition is bounded, so a long line costs no more than its length. */
 const secretForms: readonly (readonly [what: string, form: RegExp])[] = [
   ['a private key', /-----BEGIN [A-Z0-9 ]{0,30}PRIVATE KEY-----/],
@@ -17,10 +32,7 @@ const secretForms: readonly (readonly [what: string, form: RegExp])[] = [
   ['a token of Myelin', /\bmyelin-(?:join|ca|team)-[\w-]{60}/],
   ['a token of HashiCorp Vault', /\bhv[sbr]\.[\w-]{20}/],
   ['a password in a URL', /:\/\/[^\s"'/:@]{0,128}:(?![$<{*]|\d{1,5}\/)[^\s"'@]{1,256}@/],
-  [
-    'a password or token',
-    /^[^#]{0,200}?\b\w{0,40}(?:password|passphrase|secret|token|\bpin)["']?\s{0,9}[=:]\s{0,9}["']?[^\s"'#${[]/i,
-  ],
+  ...assignments.map((form) => ['a password or token', new RegExp(form, 'i')] as const),
 ]
 const secretVariables = ['MYELIN_PASSPHRASE', 'MYELIN_PIN', 'VAULT_TOKEN']
 const secretFileSettings = [
@@ -112,14 +124,15 @@ function secretsInDocuments({ documents, launch, saw }: Judged): Finding[] {
 function secretsInLaunch({ launch, variablesFile, saw }: Judged): Finding[] {
   if (launch === undefined || variablesFile !== undefined) notApplicable('it is no manifest')
   saw('searched its variables and its command line')
-  const variables = [...launch.variables].flatMap(([name, { text = '', place }]) => {
+  const variables = [...launch.variables].flatMap(([name, value]) => {
+    const [text, { place }] = [writtenIn(value), value]
     if (secretVariables.includes(name))
       return text === '' ? [] : [{ message: `The value of ${name} is written here.`, place }]
     const what = name.startsWith('MYELIN_') ? secretIn(text) : undefined
     return what === undefined ? [] : [{ message: `This variable holds ${what}.`, place }]
   })
   const words = launch.words.flatMap(({ text = '', place }) => {
-    const what = secretIn(text)
+    const what = secretIn(text) ?? secretIn(withoutReferences(text))
     return what === undefined ? [] : [{ message: `The command line holds ${what}.`, place }]
   })
   return [...variables, ...words]
@@ -127,12 +140,19 @@ function secretsInLaunch({ launch, variablesFile, saw }: Judged): Finding[] {
 
 async function openVariablesFile({ variablesFile: file, launch }: Judged) {
   if (file === undefined) notApplicable('it is no file of variables')
-  const secret = [...(launch?.variables ?? [])].find(
-    ([name, { text = '' }]) => text !== '' && (secretVariables.includes(name) || secretIn(text)),
-  )
+  const secret = [...(launch?.variables ?? [])].find(([name, value]) => {
+    const text = writtenIn(value)
+    return text !== '' && (secretVariables.includes(name) || secretIn(text))
+  })
   if (secret === undefined) return undefined
   requireModes()
   return ((await stat(file)).mode & 0o004) !== 0 && { ...readable(file), place: secret[1].place }
+}
+
+/** Empty if the value has nothing but references and the signs between them. */
+function writtenIn({ text, template = '' }: PlacedText): string {
+  const written = withoutReferences(template)
+  return text ?? (/[\p{L}\p{N}]/u.test(written) ? written : '')
 }
 
 async function openFilesOfHome({
