@@ -39,6 +39,11 @@ export async function verifyEvidence(
   if (!verdict.ok) return verdict
   const otherKind = judgeKind(verdict.value.kind, policy)
   if (otherKind !== undefined) return otherKind
+  if (evidence.eventLog !== undefined && verdict.value.kind !== 'tpm')
+    return refuse(
+      'evidence_event_log',
+      `no event log is replayed for the kind ${verdict.value.kind}; require a claim`,
+    )
   const refusal = judge(verdict.value, policy)
   return refusal === undefined ? verdict : { ...refusal, found: verdict.value }
 }

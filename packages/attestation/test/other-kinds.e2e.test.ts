@@ -56,3 +56,9 @@ test('a root counts for one kind, and a key is never ignored', withOpenssl, asyn
   assert.equal(await said(evidence, { ...policy, kind: 'android' }), 'evidence_kind')
   assert.equal(await said(evidence, { roots: [root] }), 'evidence_kind')
 })
+
+test('an event log is never ignored', withOpenssl, async () => {
+  const { report, vcek, root } = amdChip()
+  const evidence = { report: report(nonce), certificates: [vcek], eventLog: new Uint8Array(0) }
+  assert.equal(await said(evidence, { roots: [root], kind: 'sev-snp' }), 'evidence_event_log')
+})

@@ -63,7 +63,7 @@ export async function requirementsFrom({ allow: named, claim, root, key }: Writt
     throw usageError(`--allow takes ${weaknesses.join(', ')}`)
   return {
     allow,
-    claims: Object.fromEntries(claim.map(claimOf)),
+    claims: claimsOf(claim),
     roots: root.length > 0 ? await readAll(root, certificatesIn) : undefined,
     keys: await readAll(key, (pem) => [
       createPublicKey(pem).export({ type: 'spki', format: 'der' }),
@@ -95,6 +95,18 @@ export function certificatesIn(bytes: Buffer): Uint8Array[] {
     .toString('latin1')
     .match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)
   return (blocks ?? [bytes]).map((one) => new Uint8Array(new X509Certificate(one).raw))
+}
+
+function claimsOf(written: readonly string[]): Record<string, string> {
+  const claims = new Map<string, string>()
+  for (const [name, value] of written.map(claimOf)) {
+    if (claims.has(name))
+      throw usageError(
+        `--claim names ${JSON.stringify(name.slice(0, 40))} twice; give each claim one value`,
+      )
+    claims.set(name, value)
+  }
+  return Object.fromEntries(claims)
 }
 
 function claimOf(written: string): [string, string] {

@@ -50,8 +50,8 @@ export async function preparePolicy(policy: AttestationPolicy): Promise<StoredPo
     throw unusable(
       'any program can act as a TPM; name the root of its maker, or its endorsement key',
     )
-  if ((kind === 'psa' || kind === 'cca') && keys === undefined)
-    throw unusable('evidence of Arm has no root; name the attestation key of the device')
+  if ((kind === 'psa' || kind === 'cca') && (keys === undefined || roots !== undefined))
+    throw unusable('evidence of Arm has no root; name only the attestation key of the device')
   if (keys !== undefined && !['tpm', 'psa', 'cca'].includes(kind))
     throw unusable('only a TPM or an Arm device is named by its key; require a claim instead')
   if (!areRegisters(registers)) throw unusable('a TPM has the registers 0 to 23; name some of them')

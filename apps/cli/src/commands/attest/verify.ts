@@ -36,6 +36,13 @@ export const attestVerify = defineCommand({
     const { evidenceKinds, verifyEvidence } = await import('@myelin/attestation')
     const kind = evidenceKinds.find((one) => one === options.kind)
     if (kind !== options.kind) throw usageError(`--kind takes ${evidenceKinds.join(', ')}`)
+    // The verifier cannot refuse this, because enrolment passes the roots of a TPM's maker on.
+    const isByKey =
+      kind === undefined ? options.key.length > 0 : ['tpm', 'psa', 'cca'].includes(kind)
+    if (isByKey && options.root.length > 0)
+      throw usageError(
+        '--root has no effect on tpm, psa and cca, which are checked by --key; leave it out, or name another --kind',
+      )
     const requirements = await requirementsFrom(options)
     const nonce = options.nonce === undefined ? undefined : hexDecode(options.nonce)
     if (options.nonce !== undefined && !nonce?.length)

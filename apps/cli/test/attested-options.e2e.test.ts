@@ -1,0 +1,31 @@
+// Options about evidence that would have no effect are refused.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { testAuthority } from '../../../packages/authority/test/test-authority.ts'
+import { runMyelin } from './run-myelin.ts'
+
+async function refuses(options: string, says: RegExp): Promise<void> {
+  const { code, stderr } = await runMyelin(`attest verify absent ${options}`.split(' '))
+  assert.match(stderr, says)
+  assert.equal(code, 2)
+}
+
+test('a claim cannot be given twice', () =>
+  refuses('--claim pcr1=A --claim pcr1=B', /--claim names "pcr1" twice/))
+
+test('a root is refused for evidence that is checked by its key', { tags: ['slow'] }, async () => {
+  for (const options of ['--kind tpm', '--kind psa', '--kind cca', '--key absent'])
+    await refuses(`${options} --root absent`, /--root has no effect/)
+})
+
+test('a token for an Arm device takes no root', async () => {
+  using authority = await testAuthority()
+  const grant = { profile: 'agent', subject: { commonName: 'lab-7' } } as const
+  const trusted = { keys: [Uint8Array.of(1)], roots: [Uint8Array.of(2)] }
+  for (const kind of ['psa', 'cca'] as const) {
+    const attested = { kind, measurements: ['ab'.repeat(32)], ...trusted }
+    const made = authority.tokens.create({ grant, url: 'https://ca.example.org', attested })
+    await assert.rejects(made, /has no root/)
+  }
+})
