@@ -133,6 +133,21 @@ test('anchors are found deep in a log, and forged tiles and proofs are refused',
   }
 })
 
+test('a checkpoint is anchored without its cosignatures', async () => {
+  const mock = new MockRekor()
+  using server = await serve(async (request, response) =>
+    response.end(JSON.stringify(mock.add(await json(request)))),
+  )
+  const rekor = { url: server.url }
+  const text = `log\n1\n${hash().toString('base64')}\n\n`
+  const by = (name: string) => `— ${name} ${Buffer.alloc(68).toString('base64')}\n`
+  await anchorCheckpoint(text + by('log'), { rekor })
+  const anchor = await anchorCheckpoint(text + by('witness') + by('log'), { rekor })
+  assert.equal(anchor.checkpoint, text + by('log'))
+  await assert.rejects(anchorCheckpoint(text + by('witness'), { rekor }), /note_malformed/)
+  assert.equal(mock.entries.length, 2)
+})
+
 test('an agent closes while Rekor is silent, and ends its request', {
   tags: ['slow'],
 }, async () => {

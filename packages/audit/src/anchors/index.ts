@@ -7,6 +7,7 @@ import {
   type AuditReader,
   checkLog,
   decodeNote,
+  encodeNote,
   type LogDamage,
   type NoteKey,
   openCheckpoint,
@@ -52,14 +53,17 @@ export interface AnchorCheck {
   readonly cautions: readonly string[]
 }
 
-/** Publishes a signed checkpoint for good, and checks the answers. Throws `NODE_ANCHOR`. */
+/**
+ * Publishes a signed checkpoint for good, without its cosignatures, and checks the answers. The result
+ * has the text that was published, which is also what the stamp covers. Throws `NODE_ANCHOR`.
+ */
 export async function anchorCheckpoint(
-  checkpoint: string,
+  signed: string,
   options: AnchorOptions,
-): Promise<Anchor & { readonly stamp: Uint8Array | undefined }> {
+): Promise<Anchor & { readonly checkpoint: string; readonly stamp: Uint8Array | undefined }> {
   const { url, key, timeoutMs } = options.rekor
+  const checkpoint = withoutCosignatures(signed)
   const note = utf8Encode(checkpoint)
-  if (!decodeNote(note).ok) throw anchorError('note_malformed', 'pass a signed checkpoint')
   const { stamp, atMs } = await stampOf(note, options)
   const body = await encodeEntryRequest({ note, stamp: stamp ?? new Uint8Array(0) })
   const request = { url, path: 'api/v2/log/entries', post: { type: 'application/json', body } }
@@ -82,7 +86,7 @@ export async function anchorCheckpoint(
     Array.isArray(hashes) &&
     verifyMerkleInclusion(index, merkleLeafHash(entry), head, hashes.map(bytesOf))
   if (!isIncluded) throw anchorError('rekor_not_included', 'its proof does not hold')
-  return { index, atMs, stamp }
+  return { index, atMs, checkpoint, stamp }
 }
 
 /**
@@ -143,6 +147,15 @@ export function anchorCautions(options: AnchorOptions, anchor: Anchor | undefine
   else if (!options.timestampRoots?.length)
     cautions.push('anyone can have signed the time: no root of a time authority was given')
   return cautions
+}
+
+/** Cosignatures can be larger than an entry of Rekor may be. */
+function withoutCosignatures(checkpoint: string): string {
+  const note = decodeNote(utf8Encode(checkpoint))
+  const [origin] = checkpoint.split('\n', 1)
+  const signatures = note.ok ? note.value.signatures.filter(({ name }) => name === origin) : []
+  if (note.ok && signatures.length > 0) return encodeNote({ ...note.value, signatures })
+  throw anchorError('note_malformed', 'pass a checkpoint that its log has signed')
 }
 
 async function stampOf(data: Uint8Array, options: AnchorOptions) {

@@ -9,13 +9,7 @@ import {
   rekorKeyOf,
 } from '@myelin/audit/anchors'
 import { backoffBoundMs, describeError, hexEncode, type Timer, utf8Encode } from '@myelin/base'
-import {
-  type AuditLog,
-  type AuditStore,
-  decodeCheckpoint,
-  decodeNote,
-  encodeNote,
-} from '@myelin/guard/audit'
+import { type AuditLog, type AuditStore, decodeCheckpoint, decodeNote } from '@myelin/guard/audit'
 import { decodePemChain } from '@myelin/identity/x509'
 import {
   type AnchorState,
@@ -107,12 +101,11 @@ class AnchorKeeper implements AuditAnchors {
 
   async #publish(): Promise<Required<Pick<AnchorState, 'size' | 'index' | 'root'>>> {
     const services = await this.#services()
-    const note = decodeNote(utf8Encode(await this.#log.checkpoint()))
+    const checkpoint = await this.#log.checkpoint()
+    const note = decodeNote(utf8Encode(checkpoint))
     const head = note.ok ? decodeCheckpoint(note.value.text) : note
-    if (!note.ok || !head.ok) throw new Error('the checkpoint of the log cannot be read')
-    // Cosignatures can be larger than an entry of Rekor may be.
-    const signatures = note.value.signatures.filter(({ name }) => name === head.value.origin)
-    const anchor = await anchorCheckpoint(encodeNote({ ...note.value, signatures }), services)
+    if (!head.ok) throw new Error('the checkpoint of the log cannot be read')
+    const anchor = await anchorCheckpoint(checkpoint, services)
     this.#cautions = anchorCautions(services, anchor)
     return { size: head.value.size, index: anchor.index, root: hexEncode(head.value.root) }
   }

@@ -28,19 +28,21 @@ export const auditAnchor = defineCommand({
         `there is no folder ${folder}; create it, or name another with --output`,
       )
     const services = { ...(await readAnchorOptions(options)), timestampUrl: options.timestamp }
-    const { checkLog, decodeNote, encodeNote } = await import('@myelin/guard/audit')
+    const { checkLog } = await import('@myelin/guard/audit')
     const { anchorCautions, anchorCheckpoint } = await import('@myelin/node/audit')
     using source = await openLogSource({ options, environment })
     const notes = source.log.checkpoints()
     const policy = await trustPolicy({ key: options.key, witness: [], quorum: undefined }, notes)
     const { damage, checkpoint, refused } = checkLog(source.log, { policy })
-    const note = decodeNote(Buffer.from(notes.at(-1) ?? ''))
-    if (damage !== undefined || checkpoint === undefined || refused.length > 0 || !note.ok)
+    const note = notes.at(-1)
+    if (
+      damage !== undefined ||
+      checkpoint === undefined ||
+      refused.length > 0 ||
+      note === undefined
+    )
       throw new CliError('CLI_INPUT', 'the log is not intact; run "myelin audit verify"')
-    // Cosignatures can be larger than an entry of Rekor may be.
-    const signatures = note.value.signatures.filter(({ name }) => name === policy.log.name)
-    const signed = encodeNote({ ...note.value, signatures })
-    const { stamp, ...anchor } = await anchorCheckpoint(signed, services)
+    const { stamp, checkpoint: signed, ...anchor } = await anchorCheckpoint(note, services)
     const cautions = anchorCautions(services, anchor)
     output.result({ ...anchor, size: checkpoint.size, cautions }, () => [
       `anchored the log up to size ${checkpoint.size} as entry ${anchor.index} of Rekor`,
