@@ -66,7 +66,8 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'packages/authority/src/issuing/issuer-maker.ts': 'public keys',
   'packages/authority/src/server/enrolment-routes.ts': 'certificates',
   'packages/browser/src/embedded/host-home.ts': 'public keys',
-  'packages/browser/src/embedded/record-file.ts': 'the length and checksum at the head of the own file',
+  'packages/browser/src/embedded/record-file.ts':
+    'the length and checksum at the head of the own file',
   'packages/bridges/src/mqtt-inbox.ts': 'a message and its repetition, both from the broker',
   'packages/browser/src/home/mail-journal.ts': 'the id of the own store',
   'packages/consensus/src/pbft/members-command.ts': 'the mark of a command',
