@@ -2,9 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { execFile, spawnSync } from 'node:child_process'
+import { globSync } from 'node:fs'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import { after, test } from 'node:test'
 import { promisify } from 'node:util'
 import { patientMs, verifies } from '@myelin/testkit'
@@ -47,17 +48,19 @@ async function python(words: readonly string[], cwd = folder): Promise<string> {
   return stdout + stderr
 }
 
-test('the tests of the Python package pass', {
-  tags: ['slow'],
-  skip: skipWithoutPython,
-}, async (t) => {
-  verifies('R052', 'R053')
-  const said = await python(['-m', 'unittest', 'discover', '--verbose', '-t', '.', 'tests'])
-  assert.match(said, /\nOK/)
-  // What Python skips is a skip of this run too.
-  for (const [, name = '', skip = ''] of said.matchAll(/^(.*) \.\.\. skipped ['"](.*)['"]$/gm))
-    await t.test(name, { skip }, () => {})
-})
+// Each module has the time limit to itself, which all of them together would nearly use up.
+for (const file of globSync('tests/test*.py', { cwd: folder }).sort())
+  test(`the Python tests in ${basename(file)} pass`, {
+    tags: ['slow'],
+    skip: skipWithoutPython,
+  }, async (t) => {
+    verifies('R052', 'R053')
+    const said = await python(['-m', 'unittest', '--verbose', file])
+    assert.match(said, /^Ran [1-9]\d* tests?.*\n\nOK/m)
+    // What Python skips is a skip of this run too.
+    for (const [, name = '', skip = ''] of said.matchAll(/^(.*) \.\.\. skipped ['"](.*)['"]$/gm))
+      await t.test(name, { skip }, () => {})
+  })
 
 test('the examples of its README run', { skip: skipWithoutPython }, async (t) => {
   const readme = await readFile(join(folder, 'README.md'), 'utf8')
