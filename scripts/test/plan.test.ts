@@ -77,6 +77,11 @@ test('the files that the tiers list exist', () => {
   for (const file of listed.flat()) assert.ok(files.has(file), file)
 })
 
+test('no file of the gate asks for a program of others', () => {
+  for (const file of gate)
+    assert.doesNotMatch(readFileSync(file, 'utf8'), /skipWithoutTool\(/, file)
+})
+
 test('a word finds the tests of a feature in every package, and says what it leaves out', () => {
   const files = partsOf('quick', 'vault').map(({ file }) => file)
   for (const file of [

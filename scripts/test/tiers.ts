@@ -54,10 +54,35 @@ export const featurePaths: Readonly<Record<string, string>> = {
  * What `.ci/run` runs whole after `npm test`: the files of the stable core, of jobs and of clusters that find the most for
  * their time. None needs a program of others.
  */
-export const gate: readonly string[] = [
-  'apps/cli/test/cli.e2e.test.ts',
-  'scripts/test/runner.e2e.test.ts',
-]
+export const gate: readonly string[] = Object.entries({
+  'apps/cli/test': [
+    ...['anycast.e2e', 'backup.e2e', 'cli.e2e', 'command', 'help', 'jobs.e2e', 'mailbox.e2e'],
+    ...['request.e2e', 'running.e2e', 'secrets.e2e', 'topics.e2e'],
+  ],
+  'packages/browser/test': ['bundle-size'],
+  'packages/cluster/test/agents': [
+    ...['cluster-changes', 'cluster-disks.e2e', 'cluster-homes.e2e', 'cluster-identity'],
+    ...['cluster-liars', 'cluster-life', 'cluster-lock', 'cluster-members', 'cluster-return'],
+    ...['cluster-strangers', 'cluster.e2e'],
+  ],
+  'packages/consensus/test': ['coordination-store', 'pbft/liars', 'pbft/replica', 'replica'],
+  'packages/fabric/test': ['relay'],
+  'packages/jobs/test': ['liars', 'line', 'meeting', 'overview', 'restarts'],
+  'packages/mailbox/test': ['mail-store.fuzz'],
+  'packages/node/test': [
+    ...['anycast', 'architecture.e2e', 'audience', 'backup', 'control.e2e', 'door-jobs.e2e'],
+    ...['door-order.e2e', 'door-requests.e2e', 'door-rights.e2e', 'exports', 'home-database'],
+    ...['log', 'mail-rows.e2e', 'outbox-rights', 'recipient-takes-less.e2e', 'relay.e2e'],
+    ...['removed-mail', 'restore-after', 'services', 'topics'],
+  ],
+  'packages/session/test': [
+    ...['flow', 'hostile-peer', 'lane-secrets', 'model.fuzz', 'secrets.e2e', 'window'],
+    'wiped-keys.e2e',
+  ],
+  'packages/transport/test': ['ipc.e2e', 'tcp.e2e'],
+  'scripts/test': ['plan', 'runner.e2e'],
+  'sdks/python/test': ['jobs.e2e', 'python.e2e', 'requests.e2e'],
+}).flatMap(([folder, names]) => names.map((name) => `${folder}/${name}.test.ts`))
 
 /** Outside the suite: `npm run test:lab -- floods` and so on. */
 export const lab: Readonly<Record<string, readonly string[]>> = {
