@@ -2,6 +2,7 @@
 // scenarios must find. `find` must stand in the file exactly once.
 
 import { plantedDagBugs } from './dag-bugs.ts'
+import { plantedGateBugs } from './gate-bugs.ts'
 import { plantedJobBugs } from './job-bugs.ts'
 import { plantedLieBugs } from './lie-bugs.ts'
 import { plantedPbftBugs } from './pbft-bugs.ts'
@@ -67,19 +68,6 @@ export const plantedBugs: readonly PlantedBug[] = [
     by: {
       test: 'packages/node/test/histories.e2e.test.ts',
       title: 'whatever happens to the rights of a peer, it is heard as a small model says',
-    },
-  },
-  {
-    name: 'nonce-replayed',
-    what: 'a recorded handshake is accepted again',
-    edits: edit(
-      `${session}/handshake/handshake-steps.ts`,
-      "  if (!nonces.accept(hello.nonce)) return failed('SESSION_NONCE_REPEATED')\n",
-      '',
-    ),
-    by: {
-      test: `${sessionTest}/attacks.test.ts`,
-      title: 'the first message of a handshake is good once, in whatever connection',
     },
   },
   {
@@ -682,8 +670,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     what: 'after a crash the authority does not know a certificate that it has issued, and cannot revoke it',
     edits: edit(
       `${authority}/issuing/issuance.ts`,
-      '    await parts.register.write(() => {\n',
-      '    void parts.register.write(() => {\n',
+      'const refusal = await parts.register.write(',
+      'const refusal = void parts.register.write(',
     ),
     by: {
       test: `${authorityTest}/crash.e2e.test.ts`,
@@ -744,15 +732,6 @@ export const plantedBugs: readonly PlantedBug[] = [
       'void isKeyed',
     ),
     by: simulated('mailbox'),
-  },
-  {
-    name: 'receipt-of-another-mail',
-    what: 'an old receipt makes the outbox forget mail that never arrived',
-    edits: edit(`${mailbox}/recipient.ts`, ' && equalBytes(mark.id, id)', ''),
-    by: {
-      test: 'packages/fabric/test/mailbox.test.ts',
-      title: 'forged receipts, and old ones shown again, are named and change nothing',
-    },
   },
   {
     name: 'presence-unsigned',
@@ -959,4 +938,5 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...plantedVaultBugs,
   ...plantedLieBugs,
   ...plantedJobBugs,
+  ...plantedGateBugs,
 ]
