@@ -10,7 +10,7 @@ import { type Job, runJobs } from './test/pool.ts'
 import { keepRun } from './test/proofs.ts'
 import { Report } from './test/report.ts'
 import { isAcceptedSkip } from './test/skips.ts'
-import { builds, buildsFor, builtPaths, checks, type Step } from './test/steps.ts'
+import { builds, buildsFor, builtPaths, checks, gateChecks, type Step } from './test/steps.ts'
 import { exclusive, isEndToEnd } from './test/tiers.ts'
 import { type FileTime, recordTimes } from './test/times.ts'
 
@@ -65,6 +65,7 @@ function interrupt(): void {
 function stepJobs(): readonly Job[] {
   const needed = new Set(plan.batches.flatMap(needsOf))
   const steps = Object.entries(builds).filter(([name]) => needed.has(name))
+  if (isWhole && tier === 'gate') steps.push(...Object.entries(gateChecks))
   if (!hasChecks) return steps.map(stepJob)
   // Two compilers must not write the same files.
   const afterTypes = ([name, step]: readonly [string, Step]) =>
@@ -76,7 +77,7 @@ function stepJob([name, { command, needs = [], expectedMs }]: readonly [string, 
   return job({ name, needs, expectedMs, isUrgent: true }, async () => {
     const child = new Child(command)
     using watchdog = new Watchdog(pace, () => child.stop())
-    watchdog.allow(name, limitsMs.slowTest)
+    watchdog.allow(name, limitsMs.slowTest + 4 * expectedMs)
     const code = await child.ended
     if (code === 0) return true
     const detail = child.takeOutput() || `It ended with ${code}.`

@@ -20,7 +20,7 @@ export interface Run {
 }
 
 const usage = `npm test [-- WORD|FILE …]            the checks and the quick tests, or the tests of a package or feature
-npm run test:gate [-- WORD …]        what .ci/run runs after npm test
+npm run test:gate [-- WORD …]        the lint of the package, and the tests that .ci/run adds to npm test
 npm run test:full [-- WORD …]        the checks and the whole suite
 npm run test:lab [-- WORD …]         floods, benches, simulations, crashes, proofs, coverage
   --memory       only the tests in memory

@@ -36,6 +36,11 @@ export const checks: Readonly<Record<string, Step>> = {
   exports: { command: [node, 'scripts/check-exports.ts'], expectedMs: 300 },
 }
 
+/** Those of `npm run test:gate`. This one keeps a single core busy for minutes, so the tests run beside it. */
+export const gateChecks: Readonly<Record<string, Step>> = {
+  'lint-package': { command: [node, 'scripts/lint-package.ts'], expectedMs: 180_000 },
+}
+
 export const builds: Readonly<Record<string, Step>> = {
   command: { command: [node, 'scripts/test/build.ts', 'command'], expectedMs: 2_000 },
   package: { command: [node, 'scripts/test/build.ts', 'package'], expectedMs: 8_000 },
