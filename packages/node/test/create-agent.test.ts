@@ -7,8 +7,10 @@ const bytes = (text: string) => new TextEncoder().encode(text)
 
 test('an agent joins by token, asks and is answered', async () => {
   verifies('R049')
-  await using alice = await createAgent({ name: 'alice', listen: ['/memory/alice'] })
-  await using bob = await createAgent({ name: 'bob' })
+  // By default a measurement orders the ciphers, and a busy machine can turn it around.
+  const session = { cipherOrder: 'listed' } as const
+  await using alice = await createAgent({ name: 'alice', listen: ['/memory/alice'], session })
+  await using bob = await createAgent({ name: 'bob', session })
   alice.handle('echo', ({ payload }) => payload)
   const issuer = await bob.join(await alice.issueJoinToken())
   assert.equal(issuer, alice.id)
