@@ -19,6 +19,8 @@ export interface Batch {
   readonly part: Part
   /** All of its tests have the time of a slow one. */
   readonly isLong: boolean
+  /** The recorded time of its longest file. */
+  readonly longestMs?: number
 }
 
 export interface BatchListener {
@@ -33,6 +35,8 @@ export interface BatchListener {
  */
 export const limitsMs = { test: 40_000, slowTest: 300_000, exit: 30_000 } as const
 
+/** A test may take this many times the recorded time of its file before it counts as hanging. */
+const headroom = 4
 const noTest = 0
 
 const filters: Readonly<Record<Part, readonly string[]>> = {
@@ -138,7 +142,9 @@ class BatchProcess {
 
   /** Each test has a limit of its own. One that consists of subtests has the time of a slow one for all of them. */
   #began({ id, file, title, isSlow }: Extract<TestEvent, { kind: 'began' }>): void {
-    const { test, slowTest } = this.#limitsMs
+    const { slowTest } = this.#limitsMs
+    const { longestMs = 0 } = this.#batch
+    const test = Math.max(this.#limitsMs.test, Math.min(slowTest, headroom * longestMs))
     for (const [number, other] of this.#running) {
       if (other.hasSubtests || !title.startsWith(`${other.title} > `)) continue
       other.hasSubtests = true

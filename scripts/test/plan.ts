@@ -164,5 +164,8 @@ function batchesOf(
     batches.push(batch)
     if (!isAlone(file, part)) filling.set(kind, batch)
   }
-  return batches
+  return batches.map((batch) => ({
+    ...batch,
+    longestMs: Math.max(...batch.files.map((file) => expectedMs(file, batch.part))),
+  }))
 }
