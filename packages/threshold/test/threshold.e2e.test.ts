@@ -157,7 +157,7 @@ test('three agents run an authority of which none has the keys', {
     await bob.up()
     await until(() => refused(ann, 'ca crl europe-1 --new', /bob: member_restored/))
     await cem.up()
-    await until(async () => assert.match(await bob.ok('ca', 'members'), /revocations +[13]\n\n/))
+    await until(async () => assert.match(await bob.ok('ca', 'members'), /revocations +[13]\n$/))
     await cem.kill()
     await done(ann, [bob], 'ca issue lab-9')
     assert.match(await verify('lab-9.pem'), /^lab-9.pem: OK/)
