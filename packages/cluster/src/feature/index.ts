@@ -37,7 +37,7 @@ const methods = [
 export interface AgentCluster
   extends Pick<Cluster, (typeof methods)[number] | 'isMember'>,
     Pick<ClusterListeners, 'judge' | 'watch'> {
-  /** Reads each change of the values in order, or a reset (docs/reference/watching.md). */
+  /** Reads each change of the values in order, or a reset (docs/guides/watching.md). */
   changes(options?: ChangesOptions): AsyncGenerator<ClusterChange>
 }
 

@@ -75,7 +75,7 @@ interface OwnTypes {
 export interface OwnNetwork {
   /** The agents that this one has found, by all ways of finding agents. */
   readonly discovery: AgentDiscovery
-  /** Asks which agents serve which topics and message types (docs/reference/anycast.md). */
+  /** Asks which agents serve which topics and message types (docs/guides/anycast.md). */
   services(options?: ServicesOptions): Promise<Services>
   /** Mail for agents that are away (docs/guides/relays-and-brokers.md). */
   readonly relay: AgentRelay | undefined

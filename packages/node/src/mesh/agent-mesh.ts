@@ -224,7 +224,7 @@ export class AgentMesh implements AsyncDisposable {
    * Sends a request to one subscriber of a topic, and to another if that one cannot take it. Throws
    * `FABRIC_NO_SUBSCRIBER` if none can be reached.
    *
-   * @see docs/reference/anycast.md
+   * @see docs/guides/anycast.md
    */
   anycast(
     topic: string,
