@@ -106,7 +106,7 @@ function* checkLinks(): Generator<string> {
   }
 }
 
-/** Pages that comments name, such as `docs/guides/mail.md#receipts`. */
+/** Pages that comments name, such as `docs/guides/mail.md#limits`. */
 function* checkComments(): Generator<string> {
   for (const source of globSync('{packages,apps,lab}/*/src/**/*.ts')) {
     const named = readFileSync(source, 'utf8').matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)

@@ -6,6 +6,7 @@
 //
 // The table below has the others.
 
+import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { skipWithoutTool } from '@myelin/testkit'
@@ -28,6 +29,19 @@ const needs: Readonly<Record<string, Need>> = {
       terminal.run(['nats-server', '-js', '-a', '127.0.0.1', '-sd', 'nats'], ({ stderr }) =>
         stderr.includes('Server is ready'),
       ),
+  },
+  'a Redis server that syncs each write': {
+    skip: () => skipWithoutOwnNetwork || skipWithoutTool('redis-server'),
+    provide: (terminal) =>
+      terminal.run(
+        ['redis-server', '--bind', '127.0.0.1', '--appendonly', 'yes', '--appendfsync', 'always'],
+        ({ stdout }) => stdout.includes('Ready to accept connections'),
+      ),
+  },
+  'a key in jobs.key': {
+    skip: () => false,
+    provide: async ({ folder }) =>
+      writeFileSync(join(folder, 'jobs.key'), randomBytes(32).toString('hex'), { mode: 0o600 }),
   },
   'a SoftHSM token "authority", and its PIN in MYELIN_PIN': {
     skip: () =>
