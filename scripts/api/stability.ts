@@ -109,14 +109,14 @@ const marks: Readonly<Record<string, EntryMark>> = {
   ),
   'myelin/vault': experimental('[vaults](../guides/crdt-vaults.md), the CRDT store'),
   'myelin/consensus': internal('the protocol cores of Raft, PBFT and the DAG'),
-  'myelin/crypto': internal(
+  'myelin/crypto': experimental(
     'ciphers, Noise and post-quantum keys ([introduction](../../packages/crypto/README.md))',
   ),
   'myelin/crypto/vrf': internal('a verifiable random function'),
   'myelin/devices': experimental('[training on devices](../guides/training-on-devices.md)'),
-  'myelin/dtn': internal('the codecs of Bundle Protocol 7 and BitChat'),
+  'myelin/dtn': experimental('Bundle Protocol 7 and BitChat, without an agent'),
   'myelin/groups/protocol': internal('the protocol core of groups'),
-  'myelin/mesh': internal('the protocol cores of membership and discovery'),
+  'myelin/mesh': experimental('membership, discovery and signed lists of members'),
   'myelin/node/dtn': internal("the daemon's bundle node"),
   'myelin/node/mailbox': internal("the daemon's mail store"),
   'myelin/privacy/tls': internal('the TLS client for HTTPS camouflage'),
@@ -125,7 +125,9 @@ const marks: Readonly<Record<string, EntryMark>> = {
   ),
   'myelin/transport/browser': internal('the WebSocket client of web pages'),
   'myelin/wire': {
-    ...internal('packets, compression and codecs ([introduction](../../packages/wire/README.md))'),
+    ...experimental(
+      'packets, compression and codecs ([introduction](../../packages/wire/README.md))',
+    ),
     stable: names('jsonType JsonTypeOptions MessageType schemaType'),
   },
 }
