@@ -32,7 +32,8 @@ const stabilityPage = 'docs/reference/stability.md'
 const dutiesPage = 'docs/reference/duties.md'
 const languagesPage = 'docs/reference/languages.md'
 const architecturePage = 'ARCHITECTURE.md'
-const threatsPage = 'THREAT_MODEL.md'
+const threatPages = ['THREAT_MODEL.md', ...globSync('docs/threats/*.md')]
+const threatTestsPage = join('docs', 'evidence', 'threat-tests.md')
 const pages = [
   ...globSync('*.md'),
   ...globSync('{docs,examples,lab,packages/*,apps/*,sdks/*}/**/*.md', {
@@ -213,7 +214,7 @@ function* checkLayerDiagram(): Generator<string> {
 
 /** Tests that pages cite as `path › "title"` are there. Those of the threats have a check of their own. */
 function* checkCitations(): Generator<string> {
-  for (const page of pages.filter((one) => one !== threatsPage)) {
+  for (const page of pages.filter((one) => one !== threatTestsPage)) {
     const cited = readFileSync(page, 'utf8').matchAll(/`(\S+\.test\.ts) › "(.+?)"`/g)
     for (const [, path = '', title = ''] of cited)
       if (!testTitles(path).has(title)) yield `${page}: no test of ${path} is "${title}"`
@@ -222,20 +223,22 @@ function* checkCitations(): Generator<string> {
 
 /** Each threat of the model stands on a test at least, each test that it cites is there, and each defence. */
 function* checkThreats(): Generator<string> {
-  const text = readFileSync(threatsPage, 'utf8')
-  const untested = new Set([...text.matchAll(/^\| (T\d+) /gm)].map(([, threat]) => threat))
+  const model = threatPages.map((page) => readFileSync(page, 'utf8')).join('\n')
+  const text = readFileSync(threatTestsPage, 'utf8')
+  const untested = new Set([...model.matchAll(/^## (T\d+) /gm)].map(([, threat]) => threat))
   const threats = new Set(untested)
-  if (threats.size === 0) yield `${threatsPage} has no threat that this check can find`
+  if (threats.size === 0) yield 'docs/threats has no threat that this check can find'
   for (const line of text.split('\n').filter((one) => one.includes('›'))) {
     const [, threat, path = '', title = ''] = /^- (T\d+) `(\S+) › "(.+)"`$/.exec(line) ?? []
-    if (!threats.has(threat)) yield `${threatsPage} cites a test for no threat: ${line}`
-    else if (!testTitles(path).has(title)) yield `${threatsPage}: no test of ${path} is "${title}"`
+    if (!threats.has(threat)) yield `${threatTestsPage} cites a test for no threat: ${line}`
+    else if (!testTitles(path).has(title))
+      yield `${threatTestsPage}: no test of ${path} is "${title}"`
     untested.delete(threat)
   }
-  for (const threat of untested) yield `${threatsPage} cites no test for ${threat}`
-  for (const [, part, file] of text.matchAll(/`([a-z]+)\/([a-z0-9/-]+\.ts)`/g))
+  for (const threat of untested) yield `${threatTestsPage} cites no test for ${threat}`
+  for (const [, part, file] of model.matchAll(/`([a-z]+)\/([a-z0-9/-]+\.ts)`/g))
     if (!existsSync(`packages/${part}/src/${file}`) && !existsSync(`${part}/${file}`))
-      yield `${threatsPage} names ${part}/${file}: no such file`
+      yield `the threat model names ${part}/${file}: no such file`
 }
 
 /** The titles of a file's tests, with `…` where a template has a value. None where there is no file. */
