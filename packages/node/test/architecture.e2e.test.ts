@@ -1,4 +1,4 @@
-// ARCHITECTURE.md lists the functions through which a message, a mail and a connection pass. Here they pass, between two agents of
+// ARCHITECTURE.md lists the functions through which a message, a mail, a job and a connection pass. Here they pass, between two agents of
 // this process, and the debugger notes which of these functions run, and in which order.
 
 import assert from 'node:assert/strict'
@@ -18,6 +18,12 @@ Object.assign(globalThis, { [hopsName]: hops })
 const paths: Readonly<Record<string, (alice: NodeAgent, bob: NodeAgent) => Promise<unknown>>> = {
   'The path of a message': (alice, bob) => alice.send(bob.id, 'data', Uint8Array.of(1)),
   'The path of mail': (alice, bob) => alice.mail.send(bob.id, 'data', Uint8Array.of(1)),
+  'The path of a job': async (alice, bob) => {
+    const worker = bob.jobs.work('shout', () => 'HELLO')
+    const job = await alice.jobs.submit('shout', 'hello')
+    await job.result()
+    await worker.close()
+  },
   'The path of an incoming connection': async (alice, bob) => {
     // An agent may dial again by itself before this resolves.
     await alice.disconnect(bob.id)
@@ -87,7 +93,7 @@ async function watchCalls(debug: Session, functions: ReadonlySet<string>): Promi
   return found
 }
 
-test('messages, mail and connections pass through the functions that the architecture lists', async () => {
+test('messages, mail, jobs and connections pass through the functions that the architecture lists', async () => {
   using debug = Object.assign(new Session(), { [Symbol.dispose]: () => debug.disconnect() })
   debug.connect()
   await debug.post('Profiler.enable')
