@@ -67,6 +67,22 @@ const stubs: readonly Stub[] = [
     part: /^ {4}(?:async )?\*?(?:appendBuffer|decodeMulti|decode\w*(?:Async|Stream))\([\s\S]*?^ {4}\}$/gm,
     code: '',
   },
+  // Texts of MessagePack are converted by the engine, short ones too.
+  {
+    path: /msgpack.dist\.esm.utils.utf8\.mjs$/,
+    code: `const encoder = new TextEncoder(), decoder = new TextDecoder('utf-8', { ignoreBOM: true })
+      export const utf8Count = (text) => encoder.encode(text).length
+      export const utf8Encode = (text, bytes, at) => bytes.set(encoder.encode(text), at)
+      export const utf8Decode = (bytes, at, length) => decoder.decode(bytes.subarray(at, at + length))`,
+  },
+  // Myelin brings its own codec of extensions.
+  { path: /msgpack.dist\.esm.ExtensionCodec\.mjs$/, code: 'export const ExtensionCodec = {}' },
+  // Nothing calls these methods of points, and a bundler keeps all methods of a class.
+  {
+    path: /curves.abstract.edwards\.js$/,
+    part: /^ {8}(?:assertValidity|toMontgomery|toMontgomerySecret)\([\s\S]*?^ {8}\},?$/gm,
+    code: '',
+  },
   // Ed25519 brings its own square root, and X25519 needs none.
   {
     path: /curves.abstract.modular\.js$/,
