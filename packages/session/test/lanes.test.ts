@@ -198,7 +198,7 @@ test('resets and stops reach the other side over the lane', async () => {
   there.write(Uint8Array.of(2))
   stream.stop()
   await stream.closed()
-  await there.closed()
+  await assert.rejects(there.closed(), { code: 'SESSION_STREAM_RESET', remoteCode: 7 })
   assert.ok(near.isOpen && far.isOpen)
 })
 

@@ -218,7 +218,16 @@ function checkWhole(
   assert.equal(end.waiting, 0, `${what}: a writer waits for nothing`)
   const own = model.direction(id, side)
   const isClosed = (isOver(own) && isOver(direction)) || isUnheard(model, link, id)
-  assert.equal(end.closed, isClosed ? 'closed' : undefined, `${what}: closed`)
+  // A reset or a stop of the peer goes unnoticed if that direction had ended before.
+  const isResetSeen = end.reading.end === 'SESSION_STREAM_RESET'
+  const isStopSeen = own.isStopped && !own.isFinished && !own.isReset
+  const outcomes = [
+    ...(isReset ? ['SESSION_STREAM_RESET'] : []),
+    ...(own.isStopped && !isResetSeen ? ['SESSION_STREAM_STATE'] : []),
+    ...(isResetSeen || isStopSeen ? [] : ['closed']),
+  ]
+  const allowed: (string | undefined)[] = isClosed ? outcomes : [undefined]
+  assert.ok(allowed.includes(end.closed), `${what}: closed gave ${end.closed}, not ${allowed}`)
   if (isReset || isStopped) {
     assert.ok(end.reading.end !== undefined || isUnheard(model, link, id), `${what}: never ended`)
   } else {
