@@ -23,7 +23,7 @@ const main: EntryMark = {
   about: 'agents: `createAgent`, its options and its members',
   stable:
     names(`createAgent CreateAgentOptions TrustedPeer Configuration PartialConfiguration inMesh
-    jsonType NodeAgent AgentMembers AgentMail AgentTopics AgentSessions AgentStats AgentNetwork
+    jsonType SessionStream NodeAgent AgentMembers AgentMail AgentTopics AgentSessions AgentStats AgentNetwork
     AgentDiscovery JoinOptions JoinTokenOptions NodeError NodeErrorCode`),
   internal: names(`AgentKeyPlace ControlHeard ControlParts ControlServer PeerKeeper PeerKeeperParts
     PeerMemory PrivateAgentOptions ReadConfigurationFile ReadPolicyFile RememberedPeer Home HomeOptions
@@ -138,6 +138,7 @@ export const stableMembers: Readonly<Record<string, readonly string[]>> = {
     names(`id name addresses configuration types send sendMany request stream broadcast handle
     handleStream messages invite join connect disconnect peers stats close mail topics sessions network
     trust`),
+  SessionStream: names('type readable writable write drained finish delivered closed reset stop'),
   AgentMail: names('send inbox explain'),
   AgentNetwork: names('discovery'),
   AgentDiscovery: names('whenPeer'),

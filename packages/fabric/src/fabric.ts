@@ -45,6 +45,7 @@ import type {
 } from './messages/message.ts'
 import { askUnguarded, encodePayload, requireMailAllowed } from './messages/posting.ts'
 import type { Shedding } from './messages/shedding.ts'
+import { withReasons } from './messages/stream-refusal.ts'
 import { Messenger } from './messenger.ts'
 import type {
   PublicationHandler,
@@ -325,7 +326,7 @@ export class Fabric implements Agent {
   }
 
   stream(to: PeerTarget, type: string, options: PathOptions = {}): Promise<SessionStream> {
-    return this.#messenger.stream(to, type, options)
+    return this.#messenger.stream(to, type, options).then(withReasons)
   }
 
   async broadcast(

@@ -82,7 +82,7 @@ export function intake(parts: IntakeParts): SessionHandlers {
     },
     stream: (stream, session) => {
       const link = connections().links.of(session)
-      if (link === undefined) stream.reset()
+      if (link === undefined) void stream[Symbol.asyncDispose]()
       else dispatcher.dispatchStream(stream, session.peer.agent, link.gate)
     },
     drain: (session) => {

@@ -84,6 +84,7 @@ export type {
   ProvedScore,
   VerifiedProof,
 } from '@myelin/scores/feature'
+export type { SessionStream } from '@myelin/session'
 export type {
   AgentVaults,
   JoinVaultOptions,

@@ -33,7 +33,7 @@ export interface Deliverable
 }
 
 /** The texts that a peer gets. They do not reveal internal details. */
-const failureTexts: Readonly<Record<FailureCode, string>> = {
+export const failureTexts: Readonly<Record<FailureCode, string>> = {
   FABRIC_HANDLER_FAILED: 'the handler failed',
   FABRIC_NO_HANDLER: 'the agent has no handler for this type',
   FABRIC_FORBIDDEN: 'your role may not send this type',

@@ -10,9 +10,9 @@ import type { MessageType, MessageTypes } from '@myelin/wire'
 import {
   FabricError,
   type FailureCode,
-  failureNumbers,
   failureOfVerdict,
   isStreamReset,
+  Refusal,
 } from '../errors.ts'
 import { handledTypesMax, readerQueueMax } from '../limits.ts'
 import { answerFailure, type Deliverable, notStartedText } from './deliverable.ts'
@@ -21,6 +21,7 @@ import { type DispatchCounts, HandlerRuns } from './handler-runs.ts'
 import type { Handler, HandlerInput } from './message.ts'
 import { type HeldMax, RunningHandlers } from './running-handlers.ts'
 import type { Shedding } from './shedding.ts'
+import { refuseStream } from './stream-refusal.ts'
 
 /** Stands for all types that have neither a handler nor a reader of their own. */
 const anyType = '*'
@@ -208,19 +209,19 @@ export class Dispatcher {
     const code = this.#refusalOf(stream, from, gate)
     if (handler === undefined || code !== undefined) {
       this.counts.refused += 1
-      const number = failureNumbers[code ?? 'FABRIC_NO_HANDLER']
-      stream.reset(number)
-      stream.stop(number)
+      refuseStream(stream, code ?? 'FABRIC_NO_HANDLER')
       return
     }
     this.#running.begin()
     this.#running.hold(from, messagesOfStream, 0)
     Promise.resolve()
       .then(() => handler(stream, from))
+      .then(() => stream.handled())
       .catch((error: unknown) => {
+        if (error instanceof Refusal) return refuseStream(stream, 'FABRIC_HANDLER_REFUSED')
         // A peer that cancels its stream has not found a fault.
         if (!isStreamReset(error)) this.#runs.failed(stream.type, from, error)
-        stream.reset(failureNumbers.FABRIC_HANDLER_FAILED)
+        refuseStream(stream, 'FABRIC_HANDLER_FAILED')
       })
       .finally(() => {
         this.#running.hold(from, -messagesOfStream, 0)

@@ -10,6 +10,7 @@ import {
   type MessageStreamNames,
   TransportError,
 } from '@myelin/transport'
+import { isStreamReset } from '../errors.ts'
 import type { TunnelReader } from './tunnel-head.ts'
 
 const inOrder = 1_000
@@ -18,8 +19,8 @@ const broken = 1_006
 /** What a tunnel needs of the stream below it. */
 export type TunnelBase = Pick<
   SessionStream,
-  'closed' | 'drained' | 'finish' | 'queuedBytes' | 'reset' | 'stop' | 'write'
->
+  'closed' | 'drained' | 'finish' | 'queuedBytes' | 'reset' | 'stop'
+> & { write(bytes: Uint8Array): boolean }
 
 export function tunnelStream(
   stream: TunnelBase,
@@ -38,6 +39,10 @@ function socketOf(
   events: MessageEvents,
 ): MessageSocket {
   const fail = (cause: unknown) => events.closed(broken, brokenError(cause))
+  // The reader reports a reset, after the bytes that came before it.
+  const closed = stream.closed().catch((cause: unknown) => {
+    if (!isStreamReset(cause)) throw cause
+  })
   let isPaused = true
   let isReading = false
   const read = async () => {
@@ -48,7 +53,7 @@ function socketOf(
         const bytes = await reader.next()
         events.message(bytes ?? emptyBytes)
         if (bytes !== undefined) continue
-        await stream.closed()
+        await closed
         events.closed(inOrder)
         return
       }
@@ -58,7 +63,7 @@ function socketOf(
     }
   }
   // This also works while the program does not read.
-  stream.closed().catch(fail)
+  closed.catch(fail)
   return {
     get bufferedAmount() {
       return stream.queuedBytes

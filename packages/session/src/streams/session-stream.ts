@@ -1,13 +1,16 @@
 // One stream of a session: a sequence of bytes in each direction, with its own flow control, so
 // that a blocked stream does not slow down others. Read it with `for await`. `write` tells when to
-// wait.
+// wait. The peer's reader sees a clean end only after `finish` and all bytes before it.
 
 import { AsyncQueue } from '@myelin/base'
-import { SessionError, type SessionErrorCode } from '../errors.ts'
+import type { SessionError, SessionErrorCode } from '../errors.ts'
 import { dataWindowBytes, streamHighWaterBytes } from '../limits.ts'
 import { ReceiveCredit, SendCredit } from '../messages/credit.ts'
 import type { AdaptiveWindow } from '../messages/window.ts'
 import type { Lane } from './lane.ts'
+import { bytesOfChunk } from './stream-chunk.ts'
+import { endedHere, StreamOutcome } from './stream-outcome.ts'
+import { readableOf, writableOf } from './web-streams.ts'
 
 /** What a stream needs from the table that contains it. */
 export interface StreamHost {
@@ -19,15 +22,11 @@ export interface StreamHost {
   taken(stream: SessionStream, bytes: number, streamLimit: number): void
   sendReset(stream: SessionStream, code: number): void
   sendStop(stream: SessionStream, code: number): void
+  sendReceipt(stream: SessionStream): void
   /** Called when both directions have ended. */
   finished(stream: SessionStream): void
   /** Returns the window for the received bytes. */
   window(): AdaptiveWindow
-}
-
-interface Waiter {
-  readonly resolve: () => void
-  readonly reject: (error: unknown) => void
 }
 
 // There is one chunk per frame, with at least one byte. The flow control limits the bytes.
@@ -44,14 +43,23 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   readonly #receiveCredit: ReceiveCredit
   readonly #chunks: Uint8Array[] = []
   #queuedBytes = 0
-  #drainWaiters: Waiter[] = []
-  #closeWaiters: Waiter[] = []
+  readonly #outcome = new StreamOutcome()
+  readonly #waiters: (() => void)[] = []
   #sendState: 'open' | 'finishing' | 'done' = 'open'
+  #isFinishCalled = false
+  #isFinSent = false
   #isReceiveDone = false
-  #failure: SessionError | undefined
+  #isFinReceived = false
   #isStopped = false
-  /** The code with which the peer has stopped reading. */
-  #peerStopCode: number | undefined
+  /** Whether `stop` has dropped bytes, or came before the end. */
+  #isReadCut = false
+  /** Whether this side has opened the stream, and nothing of the peer's handler has come yet. */
+  #isUnanswered: boolean
+  #isHandled = false
+  /** Whether the program has used a call that reports the outcome. */
+  #isWatched = false
+  #readable: ReadableStream<Uint8Array> | undefined
+  #writable: WritableStream<Uint8Array | string> | undefined
   /** Whether the opening frame has still to be sent. */
   isOpening: boolean
   /** The code of a `stop` that was called before the opening frame was sent, and follows it. */
@@ -66,6 +74,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
     this.id = id
     this.type = type
     this.isOpening = isOpening
+    this.#isUnanswered = isOpening
     this.#receiveCredit = new ReceiveCredit(host.window())
     this.#inbox = new AsyncQueue(chunksMax, (chunk) => {
       host.taken(
@@ -81,23 +90,40 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
     return this.#queuedBytes
   }
 
+  /** What the peer writes, as a web stream. Cancelling it calls `stop`. */
+  get readable(): ReadableStream<Uint8Array> {
+    this.#readable ??= readableOf(
+      async () => {
+        const next = await this.#next()
+        if (next.done && this.#isReadCut) throw endedHere('cancelled')
+        return next
+      },
+      () => this.stop(),
+    )
+    return this.#readable
+  }
+
   /**
-   * Queues bytes, which belong to the stream from then on. Returns false if the buffer is above its
-   * high-water mark; then wait for `drained()`. Throws `SESSION_STREAM_STATE` after `finish` and
-   * when the peer has stopped reading, or the error that has ended the stream.
+   * The sending direction as a web stream, for `pipeline` and `pipeTo`. Closing it calls `finish`
+   * and waits for `delivered`. Aborting it calls `reset`.
    */
-  write(bytes: Uint8Array): boolean {
-    if (this.#failure !== undefined) throw this.#failure
-    if (this.#peerStopCode !== undefined) {
-      const message = `the peer has cancelled the stream with code ${this.#peerStopCode}, and reads no more`
-      throw new SessionError('SESSION_STREAM_STATE', message, { kind: 'recoverable' })
-    }
-    if (this.#sendState !== 'open') {
-      throw new SessionError(
-        'SESSION_STREAM_STATE',
-        'the stream is finished; open another to send more',
-        { kind: 'usage' },
-      )
+  get writable(): WritableStream<Uint8Array | string> {
+    this.#writable ??= writableOf(this)
+    return this.#writable
+  }
+
+  /**
+   * Queues text as UTF-8, or bytes, which belong to the stream from then on. Returns false if the
+   * buffer is above its high-water mark; then wait for `drained()`. Throws `SESSION_STREAM_STATE`
+   * after `finish` and when the peer has stopped reading, or the error that has ended the stream.
+   */
+  write(chunk: Uint8Array | string): boolean {
+    const bytes = bytesOfChunk(chunk)
+    const outcome = this.#outcome
+    if (outcome.failure !== undefined || this.#sendState !== 'open') {
+      this.#isWatched = true
+      const isByPeer = outcome.stopCode !== undefined && !this.#isFinishCalled
+      throw outcome.failure ?? (isByPeer ? outcome.stopError : endedHere('finished'))
     }
     if (bytes.length > 0) {
       this.#chunks.push(bytes)
@@ -109,16 +135,16 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
 
   /**
    * Resolves when the buffer is below its high-water mark, or was dropped by a reset. Rejects if
-   * the session ends before.
+   * the session has ended, or the peer has stopped reading with a code other than 0.
    */
-  drained(): Promise<void> {
-    if (this.#failure !== undefined) return Promise.reject(this.#failure)
-    if (this.#queuedBytes < streamHighWaterBytes) return Promise.resolve()
-    return new Promise((resolve, reject) => this.#drainWaiters.push({ resolve, reject }))
+  async drained(): Promise<void> {
+    while (this.#queuedBytes >= streamHighWaterBytes) await this.#change()
+    if (this.#outcome.failure !== undefined || this.#outcome.stopCode) this.#report()
   }
 
   /** Ends the sending direction. What is queued is still sent. */
   finish(): void {
+    this.#isFinishCalled = true
     if (this.#sendState !== 'open') return
     this.#sendState = 'finishing'
     this.#host.ready(this)
@@ -143,9 +169,10 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   /** Asks the peer to stop sending. What still arrives is dropped. */
   stop(code = 0): void {
     const isReceiving = !this.#isReceiveDone
+    this.#isReadCut ||= isReceiving || this.#inbox.size > 0
     if (isReceiving) {
       this.#host.sendStop(this, code)
-      this.#isStopped = true
+      this.#isStopped = this.#outcome.failure === undefined
     }
     // This also applies after the end: bytes that will not be read must not use up the session's
     // credit.
@@ -153,16 +180,35 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
     if (isReceiving) this.#finishReceiving()
   }
 
-  /** Resolves when both directions have ended. Rejects if the stream or its session has failed. */
-  closed(): Promise<void> {
-    if (this.#failure !== undefined) return Promise.reject(this.#failure)
-    if (this.#isOver) return Promise.resolve()
-    return new Promise((resolve, reject) => this.#closeWaiters.push({ resolve, reject }))
+  /**
+   * Resolves when all bytes before `finish` are sent. On a stream that you have opened, it also waits
+   * until the peer's handler has returned, finished or begun to answer. Rejects like `closed`, and
+   * after your own `reset`.
+   */
+  async delivered(): Promise<void> {
+    for (;;) {
+      this.#report()
+      if (this.#sendState === 'done') {
+        if (!this.#isFinSent && this.#outcome.stopCode === undefined) throw endedHere('cancelled')
+        if (!this.#isUnanswered || this.#isReceiveDone) return
+      }
+      await this.#change()
+    }
+  }
+
+  /**
+   * Resolves when both directions have ended. Rejects if the session has ended before, or if the
+   * peer has refused or reset the stream, or has stopped reading while bytes were queued.
+   */
+  async closed(): Promise<void> {
+    this.#isWatched = true
+    while (!this.#isOver && this.#outcome.failure === undefined) await this.#change()
+    this.#report()
   }
 
   [Symbol.asyncIterator](): AsyncIterator<Uint8Array> {
     return {
-      next: () => this.#inbox.next(),
+      next: () => this.#next(),
       return: () => {
         this.stop()
         return Promise.resolve({ done: true, value: undefined })
@@ -170,17 +216,66 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
     }
   }
 
+  /**
+   * Stops reading, and resets the stream unless `finish` was called. After `finish` it waits until
+   * all is sent, and throws if bytes were lost and no other call could report it.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
-    this.finish()
+    const isSilent = this.#isWatched || !this.#isFinishCalled
+    if (!this.#isFinishCalled) this.reset()
     this.stop()
-    await this.closed().catch(() => {})
+    await this.closed().catch((error: unknown) => {
+      const isLost = !this.#isFinSent || Boolean(this.#outcome.stopCode)
+      if (isLost && !isSilent) throw error
+    })
+  }
+
+  /** A direction that was cut fails every read after its last bytes, not only the first. */
+  async #next(): Promise<IteratorResult<Uint8Array>> {
+    this.#isWatched = true
+    const next = await this.#inbox.next()
+    if (!next.done || this.#isFinReceived || this.#isStopped) return next
+    const error = this.#outcome.resetError ?? this.#outcome.failure
+    if (error !== undefined) throw error
+    return next
+  }
+
+  #change(): Promise<void> {
+    return new Promise((resolve) => this.#waiters.push(resolve))
+  }
+
+  #wake(): void {
+    if (this.#waiters.length > 0) for (const wake of this.#waiters.splice(0)) wake()
+  }
+
+  #report(): void {
+    const { error } = this.#outcome
+    if (error === undefined) return
+    this.#isWatched = true
+    throw error
   }
 
   get #isOver(): boolean {
     return this.#sendState === 'done' && this.#isReceiveDone
   }
 
-  // The following members are for the stream table only.
+  // The following members are for the stream table and the agent only.
+
+  /** Gives the codes of the peer a text in errors. */
+  explainCodes(explain: (code: number) => string | undefined): this {
+    this.#outcome.explain = explain
+    return this
+  }
+
+  /**
+   * Called when the handler has returned, which may have passed the stream on to write later. So
+   * its direction stays open, and credit of 0 bytes tells the peer that its own has arrived.
+   */
+  handled(): void {
+    this.#isHandled = true
+    if (this.#isReceiveDone && this.#sendState === 'open' && this.#outcome.failure === undefined)
+      this.#host.sendReceipt(this)
+  }
 
   /** Whether there is something to send, if credit allows. */
   get hasOutput(): boolean {
@@ -218,15 +313,22 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
       rest -= part.length
     }
     this.#sendCredit.use(bytes)
+    const wasFull = this.#queuedBytes >= streamHighWaterBytes
     this.#queuedBytes -= bytes
-    if (this.#queuedBytes < streamHighWaterBytes && this.#drainWaiters.length > 0) {
-      for (const waiter of this.#drainWaiters.splice(0)) waiter.resolve()
-    }
+    if (wasFull && this.#queuedBytes < streamHighWaterBytes) this.#wake()
   }
 
   /** Called when the frame with the end has been written. */
   finSent(): void {
+    this.#isFinSent = true
     this.#finishSending()
+  }
+
+  /** Called when the peer's handler has written or returned. */
+  answered(): void {
+    if (!this.#isUnanswered) return
+    this.#isUnanswered = false
+    this.#wake()
   }
 
   raiseSendLimit(limit: number): void {
@@ -244,7 +346,9 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
     if (this.#isReceiveDone) return 'SESSION_PROTOCOL'
     if (!this.#receiveCredit.receive(payload.length)) return 'SESSION_FLOW_CONTROL'
     if (payload.length > 0) this.#inbox.push(payload)
+    this.answered()
     if (isLast) {
+      this.#isFinReceived = true
       this.#inbox.close()
       this.#finishReceiving()
     }
@@ -253,37 +357,37 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
 
   /** Called when the peer reads no more. */
   stoppedByPeer(code: number): void {
-    if (this.#sendState === 'open') this.#peerStopCode = code
+    // After its own reset, this side has nothing left that the peer could refuse.
+    if (this.#sendState === 'done' && !this.#isFinSent) return
+    this.#outcome.stopCode = code
+    this.#outcome.hasLostBytes = this.#queuedBytes > 0
     this.reset(code)
+    this.#wake()
   }
 
   /** Called when the peer has cancelled its direction. */
   resetByPeer(code: number): void {
     if (this.#isReceiveDone) return
-    const message = `the peer reset the stream with code ${code}`
-    const error = new SessionError('SESSION_STREAM_RESET', message, { kind: 'recoverable' })
-    this.#inbox.close(Object.assign(error, { remoteCode: code }))
+    this.#outcome.resetCode = code
+    this.#inbox.close()
     this.#finishReceiving()
   }
 
   /** Called when the session has ended. */
   fail(error: SessionError): void {
-    if (this.#failure !== undefined || this.#isOver) return
-    this.#failure = error
-    // This comes before the output is dropped, which lets waiting writers continue.
-    for (const waiter of [...this.#drainWaiters.splice(0), ...this.#closeWaiters.splice(0)])
-      waiter.reject(error)
+    if (this.#outcome.failure !== undefined || this.#isOver) return
+    this.#outcome.failure = error
     this.#dropOutput()
     // Incomplete data is dropped. A slow reader would otherwise keep it in memory, session after
     // session.
     if (!this.#isReceiveDone) while (this.#inbox.size > 0) void this.#inbox.next()
-    this.#inbox.close(error)
+    this.#inbox.close()
   }
 
   #dropOutput(): void {
     this.#chunks.length = 0
     this.#queuedBytes = 0
-    for (const waiter of this.#drainWaiters.splice(0)) waiter.resolve()
+    this.#wake()
   }
 
   #finishSending(): void {
@@ -294,11 +398,11 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   #finishReceiving(): void {
     this.#isReceiveDone = true
     this.#settle()
+    if (this.#isHandled) this.handled()
   }
 
   #settle(): void {
-    if (!this.#isOver) return
-    this.#host.finished(this)
-    for (const waiter of this.#closeWaiters.splice(0)) waiter.resolve()
+    if (this.#isOver) this.#host.finished(this)
+    this.#wake()
   }
 }

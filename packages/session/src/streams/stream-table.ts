@@ -189,7 +189,8 @@ export class StreamTable implements StreamHost {
   }
 
   raiseStreamLimit(id: number, limit: number): SessionErrorCode | undefined {
-    this.#streams.get(id)?.raiseSendLimit(limit)
+    if (limit === 0) this.#streams.get(id)?.answered()
+    else this.#streams.get(id)?.raiseSendLimit(limit)
     return this.#knownOrOver(id)
   }
 
@@ -244,6 +245,11 @@ export class StreamTable implements StreamHost {
   sendStop(stream: SessionStream, code: number): void {
     if (stream.isOpening) stream.stopCodeDue = code
     else this.#control(stream, encodeFrame.streamStop(stream.id, code))
+  }
+
+  /** Limits only rise, so a peer that does not know this receipt ignores it. */
+  sendReceipt(stream: SessionStream): void {
+    this.#control(stream, encodeFrame.maxStreamData(stream.id, 0))
   }
 
   window(): AdaptiveWindow {

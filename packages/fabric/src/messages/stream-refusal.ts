@@ -1,0 +1,19 @@
+// Why an agent ends a stream: the failure numbers of requests, as the codes of reset and stop.
+
+import type { SessionStream } from '@myelin/session'
+import { type FailureCode, failureNumbers, failureOfNumber } from '../errors.ts'
+import { failureTexts } from './deliverable.ts'
+
+/** Ends both directions, so that the peer learns the reason whether it reads or writes. */
+export function refuseStream(stream: SessionStream, code: FailureCode): void {
+  stream.reset(failureNumbers[code])
+  stream.stop(failureNumbers[code])
+}
+
+/** Lets the errors of a stream that this agent has opened name the reason. */
+export function withReasons(stream: SessionStream): SessionStream {
+  return stream.explainCodes((number) => {
+    const code = failureOfNumber(number)
+    return failureNumbers[code] === number ? `${code}: ${failureTexts[code]}` : undefined
+  })
+}

@@ -1,0 +1,120 @@
+// Streams between two agents: `pipeline`, web streams, and what each side learns of the other's failure.
+
+import assert from 'node:assert/strict'
+import { Duplex, PassThrough, Readable } from 'node:stream'
+import { text } from 'node:stream/consumers'
+import { pipeline } from 'node:stream/promises'
+import { after, test } from 'node:test'
+import { createGunzip, createGzip } from 'node:zlib'
+import { Refusal, type SessionStream } from '@myelin/node'
+import { eventually } from '@myelin/testkit'
+import { openPair } from './request-world.ts'
+
+const pair = await openPair()
+after(() => pair[Symbol.asyncDispose]())
+
+const large = new Uint8Array(4_000_000)
+let types = 0
+
+function open(handler?: (stream: SessionStream) => unknown): Promise<SessionStream> {
+  types += 1
+  if (handler !== undefined) pair.worker.handleStream(`type-${types}`, handler)
+  return pair.caller.stream('worker', `type-${types}`)
+}
+
+async function ends(): Promise<[near: SessionStream, far: SessionStream]> {
+  const far = Promise.withResolvers<SessionStream>()
+  return [await open(far.resolve), await far.promise]
+}
+
+test('a pipeline into a stream ends when the handler has returned, also without finish', async () => {
+  let got = ''
+  await using stream = await open(async (stream) => {
+    got = await pipeline(stream, createGunzip(), text)
+  })
+  await pipeline(Readable.from(['grü', 'ße']), createGzip(), stream.writable)
+  assert.equal(got, 'grüße')
+})
+
+test('a stream is a pair of web streams', async () => {
+  const echo = (stream: SessionStream) => stream.readable.pipeTo(stream.writable)
+  assert.equal(await text(new Blob(['there']).stream().pipeThrough(await open(echo))), 'there')
+  assert.equal(
+    await pipeline(Readable.from('back'), Duplex.fromWeb(await open(echo)), text),
+    'back',
+  )
+})
+
+test('a handler that has returned can still answer', async () => {
+  const [near, far] = await ends()
+  await pipeline(Readable.from('question'), near.writable)
+  far.write(`${await text(far)}?`)
+  far.finish()
+  assert.equal(await text(near), 'question?')
+})
+
+const failures = {
+  FABRIC_NO_HANDLER: undefined,
+  FABRIC_HANDLER_REFUSED: () => Promise.reject(new Refusal('no')),
+  FABRIC_HANDLER_FAILED: () => Promise.reject(new Error('secret')),
+}
+
+for (const [code, handler] of Object.entries(failures))
+  test(`a writer learns of ${code}, however much it writes`, async () => {
+    const reason = new RegExp(code)
+    for (const chunk of ['', 'little', large]) {
+      await assert.rejects(pipeline(Readable.from([chunk]), (await open(handler)).writable), reason)
+      await assert.rejects(async () => {
+        const stream = await open(handler)
+        stream.write(chunk)
+        stream.finish()
+        await stream.closed()
+      }, reason)
+    }
+    await assert.rejects(async () => {
+      await using stream = await open(handler)
+      stream.write(large)
+      stream.finish()
+    }, reason)
+  })
+
+test('a writer learns that a reader has left before the end', async () => {
+  const [near, far] = await ends()
+  near.write(large)
+  near.finish()
+  far.finish()
+  far.stop()
+  await assert.rejects(near.closed(), { code: 'SESSION_STREAM_STATE' })
+})
+
+test('every read of an abandoned stream fails', async () => {
+  const [near, far] = await ends()
+  near.write('half')
+  await near[Symbol.asyncDispose]()
+  await assert.rejects(text(far), { code: 'SESSION_STREAM_RESET' })
+  await assert.rejects(text(far.readable), { code: 'SESSION_STREAM_RESET' })
+})
+
+test('an abort does not wait for a peer that does not read', async () => {
+  const [near, far] = await ends()
+  const writer = near.writable.getWriter()
+  const writing = writer.write(large)
+  await eventually(() => near.queuedBytes > 0)
+  await Promise.all([writer.abort(), writing])
+  await assert.rejects(text(far), { code: 'SESSION_STREAM_RESET' })
+})
+
+test('a pipeline from a stream that this side stops does not end cleanly', async () => {
+  const [, far] = await ends()
+  const piping = pipeline(far, new PassThrough())
+  far.stop()
+  await assert.rejects(piping, { code: 'SESSION_STREAM_STATE' })
+})
+
+test('what is neither bytes nor text is refused', async () => {
+  const [near, far] = await ends()
+  for (const value of [7, null, undefined, [1], { length: 1 }, '\ud83d'])
+    assert.throws(() => near.write(value as never), { code: 'SESSION_OPTION' })
+  await assert.rejects(near.writable.getWriter().write({} as never), { code: 'SESSION_OPTION' })
+  await assert.rejects(text(far), { code: 'SESSION_STREAM_RESET' })
+})
