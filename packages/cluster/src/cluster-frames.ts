@@ -72,6 +72,8 @@ export class ClusterFrames {
           if (bytes > streamBytesMax) return drop(stream)
           chunks.push(chunk)
         }
+        // A stream that a newer one has replaced was stopped, and is not whole.
+        if (arriving.get(from) !== stream) return
       } finally {
         if (arriving.get(from) === stream) arriving.delete(from)
       }
