@@ -30,6 +30,7 @@ export const op = {
   follow: 18,
   cancel: 19,
   part: 20,
+  confirm: 21,
 } as const
 
 /** On `call` and `follow`: parameters and results are MessagePack. */

@@ -9,7 +9,7 @@ import { agentNumberMin, type DoorFrame, FrameReader, op } from './door-frame.ts
 import { readOptions } from './door-options.ts'
 import { DoorOutput } from './door-output.ts'
 import { request } from './door-requests.ts'
-import { accept, openStream } from './door-streams.ts'
+import { accept, confirm, openStream } from './door-streams.ts'
 import { runDeclared } from './feature-operations.ts'
 import { inbox, listen, subscribe } from './incoming.ts'
 import {
@@ -47,6 +47,7 @@ const operations: Readonly<Record<number, Operation>> = {
   [op.subscribe]: subscribe,
   [op.inbox]: inbox,
   [op.stream]: openStream,
+  [op.confirm]: confirm,
   [op.call]: call,
   [op.follow]: follow,
 }
@@ -152,7 +153,7 @@ export class DoorProgram {
     else if (code === op.cancel) entry?.cancel?.()
     else {
       this.#entries.delete(id)
-      entry?.close()
+      entry?.close(number)
     }
   }
 
@@ -241,6 +242,7 @@ export class DoorProgram {
       write: this.#write,
       gather: this.#output.gather,
       open: this.#open,
+      find: (number) => this.#entries.get(number),
       forget: (number) => void this.#entries.delete(number),
       finish: this.#finish,
     }

@@ -1,15 +1,16 @@
 // Streams between a program and a peer. Both directions have a window of their own, so a slow reader
 // holds up nobody else.
 
+import { failureNumbers } from '@myelin/fabric/lone-session'
 import type { SessionStream } from '@myelin/session'
 import { misuse } from './door-faults.ts'
-import { type DoorFrame, headBytes, op } from './door-frame.ts'
+import { agentNumberMin, type DoorFrame, headBytes, op } from './door-frame.ts'
 import { readOptions } from './door-options.ts'
 import { openChannel } from './incoming.ts'
 import { Inflow } from './inflow.ts'
 import { doorCreditBytes } from './limits.ts'
 import type { PermittedStream } from './narrowed-agent.ts'
-import type { ProgramParts } from './program-parts.ts'
+import type { Entry, ProgramParts } from './program-parts.ts'
 
 /** Opens a stream to a peer under the number of the frame. */
 export async function openStream(
@@ -17,7 +18,7 @@ export async function openStream(
   parts: ProgramParts,
 ): Promise<void> {
   const opened = await parts.agent.stream(peer, type)
-  void carry(opened.stream, enter(opened, id, parts), id, parts)
+  void new ProgramStream(opened, id, parts).carry()
 }
 
 /** Gives the program the streams that peers open with a type. */
@@ -26,60 +27,98 @@ export function accept({ id, type, options }: DoorFrame, parts: ProgramParts): v
   readOptions('accept', options)
   const channel = agent.handleStream(type, (opened) => {
     const number = questions.nextNumber()
-    const inflow = enter(opened, number, parts)
+    const stream = new ProgramStream(opened, number, parts)
     write({ op: op.stream, id: number, number: id, peer: opened.peer, type })
-    return carry(opened.stream, inflow, number, parts)
+    return stream.carry()
   })
   openChannel(id, undefined, parts, channel)
 }
 
-/** Gives a stream its number. If that fails, the stream is cancelled and the error thrown. */
-function enter({ stream, check }: PermittedStream, id: number, parts: ProgramParts): Inflow {
-  const { write } = parts
-  const inflow = new Inflow(doorCreditBytes, write)
-  const outflow = new Outflow(stream, (bytes) => write({ op: op.credit, id, number: bytes }))
-  let isFinished = false
-  const close = () => {
-    inflow.close()
-    // What the program has finished still arrives.
-    if (!isFinished) stream.reset()
-    stream.stop()
-  }
-  const end = () => {
-    isFinished = true
-    stream.finish()
-  }
-  try {
-    check()
-    parts.open(id, {
-      grant: (bytes) => inflow.grant(bytes),
-      data: (payload) => outflow.take(payload),
-      end,
-      review: check,
-      close,
-    })
-  } catch (error) {
-    close()
-    throw error
-  }
-  return inflow
+/** Waits until the stream `number` is delivered. If it is gone, its failure was sent before. */
+export async function confirm({ number }: DoorFrame, { find }: ProgramParts): Promise<void> {
+  await find(number)?.delivered?.()
 }
 
-/** Carries the bytes of the peer to the program, and waits until both directions have ended. */
-async function carry(
-  stream: SessionStream,
-  inflow: Inflow,
-  id: number,
-  { write, finish, forget }: ProgramParts,
-): Promise<void> {
-  try {
-    for await (const payload of stream) await inflow.deliver({ op: op.data, id, payload })
-    if (inflow.isClosed) return
-    write({ op: op.end, id })
-    await stream.closed()
-    if (!inflow.isClosed) forget(id)
-  } catch (error) {
-    if (!inflow.isClosed) finish(id, error)
+/** A stream under its number. Its failure ends it alone, never the program's connection. */
+class ProgramStream implements Entry {
+  readonly review: () => void
+  readonly #stream: SessionStream
+  readonly #id: number
+  readonly #parts: ProgramParts
+  readonly #inflow: Inflow
+  readonly #outflow: Outflow
+  #isFinished = false
+  #isOver = false
+
+  /** If the stream cannot get its number, it is cancelled and the error thrown. */
+  constructor({ stream, check }: PermittedStream, id: number, parts: ProgramParts) {
+    this.review = check
+    this.#stream = stream
+    this.#id = id
+    this.#parts = parts
+    this.#inflow = new Inflow(doorCreditBytes, parts.write)
+    const grant = (number: number) => parts.write({ op: op.credit, id, number })
+    this.#outflow = new Outflow(stream, grant, this.#fail)
+    try {
+      check()
+      parts.open(id, this)
+    } catch (error) {
+      this.close()
+      throw error
+    }
+  }
+
+  /** Carries the bytes of the peer to the program, and waits until both directions have ended. */
+  async carry(): Promise<void> {
+    const id = this.#id
+    try {
+      for await (const payload of this.#stream)
+        await this.#inflow.deliver({ op: op.data, id, payload })
+      if (this.#inflow.isClosed) return
+      this.#parts.write({ op: op.end, id })
+      await this.#stream.closed()
+      this.#isOver = true
+      this.#forgetIfDone()
+    } catch (error) {
+      this.#fail(error)
+    }
+  }
+
+  grant(bytes: number): void {
+    this.#inflow.grant(bytes)
+  }
+
+  data(payload: Buffer): void {
+    this.#outflow.take(payload)
+  }
+
+  end(): void {
+    this.#isFinished = true
+    this.#stream.finish()
+    this.#forgetIfDone()
+  }
+
+  delivered(): Promise<void> {
+    return this.#stream.delivered()
+  }
+
+  close(given?: number): void {
+    const { FABRIC_HANDLER_FAILED: failed, FABRIC_HANDLER_REFUSED: refused } = failureNumbers
+    const hasHandlerFailed = this.#id >= agentNumberMin && !this.#isFinished
+    const code = given === refused ? refused : hasHandlerFailed || given === failed ? failed : 0
+    this.#inflow.close()
+    // What the program has finished still arrives.
+    if (!this.#isFinished) this.#stream.reset(code)
+    this.#stream.stop(code)
+  }
+
+  /** A program that has not finished may still write, and has to learn that nobody reads it. */
+  #forgetIfDone(): void {
+    if (this.#isOver && this.#isFinished && !this.#inflow.isClosed) this.#parts.forget(this.#id)
+  }
+
+  readonly #fail = (error: unknown): void => {
+    if (!this.#inflow.isClosed) this.#parts.finish(this.#id, error)
   }
 }
 
@@ -87,13 +126,19 @@ async function carry(
 class Outflow {
   readonly #stream: SessionStream
   readonly #grant: (bytes: number) => void
+  readonly #fail: (error: unknown) => void
   #openBytes = 0
   #takenBytes = 0
   #isWaiting = false
 
-  constructor(stream: SessionStream, grant: (bytes: number) => void) {
+  constructor(
+    stream: SessionStream,
+    grant: (bytes: number) => void,
+    fail: (error: unknown) => void,
+  ) {
     this.#stream = stream
     this.#grant = grant
+    this.#fail = fail
   }
 
   take(payload: Buffer): void {
@@ -101,10 +146,18 @@ class Outflow {
     if (this.#openBytes >= doorCreditBytes) throw misuse('the program sent more than its credit')
     this.#openBytes += bytes
     this.#takenBytes += bytes
+    try {
+      this.#write(payload)
+    } catch (error) {
+      this.#fail(error)
+    }
+  }
+
+  #write(payload: Buffer): void {
     if (this.#stream.write(payload)) this.#return()
     else if (!this.#isWaiting) {
       this.#isWaiting = true
-      this.#stream.drained().then(this.#drained, () => {})
+      this.#stream.drained().then(this.#drained, this.#fail)
     }
   }
 

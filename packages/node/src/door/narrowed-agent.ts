@@ -17,6 +17,7 @@ import type {
   TakenMail,
 } from '@myelin/fabric'
 import { FabricError, reply } from '@myelin/fabric'
+import { failureNumbers } from '@myelin/fabric/lone-session'
 import { type AnyFeature, type DoorOperation, registerBytes } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { SessionStream } from '@myelin/session'
@@ -273,8 +274,8 @@ export class NarrowedAgent {
     const registration = this.#agent.handleStream(type, (stream, peer) => {
       if (this.#rights.allowsPeer(peer))
         return take({ stream, peer, check: () => this.#require(peer, type) })
-      stream.reset()
-      stream.stop()
+      stream.reset(failureNumbers.FABRIC_NO_HANDLER)
+      stream.stop(failureNumbers.FABRIC_NO_HANDLER)
       return undefined
     })
     return channel(registration, () => this.#requireType(type))

@@ -12,12 +12,14 @@ export interface Entry {
   data?(payload: Buffer): void
   /** The end of the program's direction of a stream. */
   end?(): void
+  /** Settles when the peer has taken what the program has written to a stream, or has not. */
+  delivered?(): Promise<void>
   /** The program gives up its request. */
   cancel?(): void
   /** The program has lost rights. Throws `NODE_DOOR_FORBIDDEN` if this has to end. */
   review(): void
-  /** The program wants no more of it, or has gone. */
-  close(): void
+  /** The program wants no more of it, or has gone. The peer of a stream learns `code`. */
+  close(code?: number): void
 }
 
 export interface ProgramParts {
@@ -31,6 +33,7 @@ export interface ProgramParts {
   gather(parts: FrameParts): number
   /** Adds an entry. Throws `NODE_DOOR` if the number is taken. */
   open(id: number, entry: Entry): void
+  find(id: number): Entry | undefined
   /** Forgets an entry. Nothing is called. */
   forget(id: number): void
   /** Ends an entry from this side, and tells the program, with the reason if it failed. */
