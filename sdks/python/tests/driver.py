@@ -130,6 +130,9 @@ class Driver:
     async def end(self):
         self.open.finish()
 
+    async def abandon(self) -> None:
+        await self.open.__aexit__(OSError, OSError(), None)
+
     async def read(self):
         return describe(await self.open.read())
 

@@ -48,6 +48,8 @@ class Link(Connection):
         self.failed: Callable[[MyelinError, str, str], None] = lambda error, peer, type: None
         self.has_requests = False
         """Whether the agent knows cancellation and streamed answers, which release 0.1 does not."""
+        self.has_streams = False
+        """Whether the agent confirms the delivery of a stream."""
 
     async def call(
         self,
@@ -58,6 +60,7 @@ class Link(Connection):
         payload: f.Buffer = b"",
         *,
         flags: int = 0,
+        number: int = 0,
         channel: Channel | None = None,
     ) -> tuple[int, Answer]:
         """Sends an operation and waits for its answer. Returns its number with it."""
@@ -70,7 +73,7 @@ class Link(Connection):
             # Credit wakes all that wait, and those before may have used it up.
             while self._window <= 0 and op != f.HELLO:
                 await self._room(answer)
-            frame = f.head(op, self._next, 0, peer, type, options, len(payload), flags)
+            frame = f.head(op, self._next, number, peer, type, options, len(payload), flags)
             id = self._next
             self._next = id + 1 if id < 0x7FFF_FFFF else 1
             self._calls[id] = answer
@@ -149,9 +152,9 @@ class Link(Connection):
     def credit(self, id: int, size: int) -> None:
         self.tell(f.head(f.CREDIT, id, size))
 
-    def close_channel(self, id: int) -> None:
+    def close_channel(self, id: int, code: int = 0) -> None:
         if self._channels.pop(id, None) is not None:
-            self.tell(f.head(f.CLOSE, id))
+            self.tell(f.head(f.CLOSE, id, code))
 
     def add_channel(self, id: int, channel: Channel) -> None:
         channel.id = id
@@ -230,6 +233,7 @@ class Link(Connection):
     def greeted(self, window: int, extensions: Collection[str] = ()) -> None:
         self._window, self._is_greeted = window, True
         self.has_requests = "requests" in extensions
+        self.has_streams = "streams" in extensions
         self.watchdog.running()
 
     def pause_writing(self) -> None:

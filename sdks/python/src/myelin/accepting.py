@@ -10,7 +10,8 @@ from typing import Any
 
 from . import _frames as f
 from ._link import Link
-from .channels import Stream
+from .errors import Refused
+from .streams import Stream
 
 log = logging.getLogger("myelin")
 
@@ -33,7 +34,7 @@ class Accepting:
     def arrived(
         self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer, size: int
     ) -> None:
-        stream = Stream(self.link, type, peer)
+        stream = Stream(self.link, type, peer, is_accepted=True)
         self.link.add_channel(number, stream)
         task = asyncio.ensure_future(self._run(stream))
         self._tasks.add(task)
@@ -45,6 +46,8 @@ class Accepting:
                 result = self._handler(stream)
                 if inspect.isawaitable(result):
                     await result
+        except Refused:
+            pass
         except Exception as error:
             log.error("the handler of streams of type %r failed", stream.type, exc_info=error)
 

@@ -1,4 +1,4 @@
-"""Channels on which messages arrive, and streams."""
+"""Channels on which messages arrive."""
 
 from __future__ import annotations
 
@@ -10,43 +10,14 @@ from collections.abc import Awaitable, Callable
 from typing import Any, Generic, TypeVar
 
 from . import _frames as f
+from ._change import Change as Change
 from ._link import CREDIT_PART, Link
-from .errors import AgentGone, MyelinError
+from .errors import AgentGone
 from .messages import Mail, Message, Publication
+from .streams import Stream as Stream
 
 Handler = Callable[[Message], Any | Awaitable[Any]]
 Item = TypeVar("Item", bound=Message)
-
-
-class Change:
-    """Wakes the tasks that wait for something to happen on a link."""
-
-    def __init__(self, link: Link) -> None:
-        self._link = link
-        self._waiters: list[asyncio.Future[bool]] = []
-
-    async def wait(self, timeout: float | None = None) -> bool:
-        """False if nothing happens in time. Unlike ``wait_for``, it takes nothing that could be lost."""
-        link = self._link
-        link.check()
-        waiter: asyncio.Future[bool] = link.loop.create_future()
-        timer = None if timeout is None else link.loop.call_later(timeout, _settle, waiter, False)
-        self._waiters.append(waiter)
-        try:
-            return await waiter
-        finally:
-            self._waiters.remove(waiter)
-            if timer is not None:
-                timer.cancel()
-
-    def wake(self) -> None:
-        for waiter in self._waiters:
-            _settle(waiter, True)
-
-
-def _settle(waiter: asyncio.Future[bool], has_changed: bool) -> None:
-    if not waiter.done():
-        waiter.set_result(has_changed)
 
 
 async def next_in(arrived: asyncio.Queue[Any], link: Link) -> Message:
@@ -196,111 +167,3 @@ class Inbox(Reader[Mail]):
     def ended(self, error: Exception | None) -> None:
         # An inbox has no end, but an agent of release 0.1 reports one when it stops.
         super().ended(error or AgentGone("the agent is stopping; start() connects again"))
-
-
-class Stream:
-    """Bytes in order, in both directions, between this program and a peer."""
-
-    def __init__(self, link: Link, type: str, peer: str = "") -> None:
-        self.peer = peer
-        self.type = type
-        self.id = 0
-        self._link = link
-        self._chunks: deque[f.Buffer] = deque()
-        self._credit = 1 << 20
-        self._owed = 0
-        self._changed = Change(link)
-        self._turn = asyncio.Lock()
-        self._end: Exception | None = None
-        self._is_sent = False
-
-    async def write(self, data: f.Buffer) -> None:
-        """Sends bytes, and waits while the peer does not read. Cancelling it halfway cancels the stream,
-        so that the peer cannot take a part for the whole."""
-        view, sent = memoryview(data).cast("B"), 0
-        self._link.check()
-        async with self._turn:
-            try:
-                while sent < len(view):
-                    self._require_open()
-                    if self._credit <= 0:
-                        await self._changed.wait()
-                    elif self._link.is_full:
-                        await self._link.drain()
-                    else:
-                        # The frame leaves later, and the caller may reuse its memory by then.
-                        part = bytes(view[sent : sent + (1 << 18)])
-                        self._credit -= self._link.write(
-                            f.head(f.DATA, self.id, payload_bytes=len(part)), part
-                        )
-                        sent += len(part)
-            except asyncio.CancelledError:
-                if sent > 0:
-                    self._link.close_channel(self.id)
-                    self.ended(MyelinError("SESSION_STREAM_RESET", "a write was cancelled halfway", "usage"))
-                raise
-
-    def finish(self) -> None:
-        """Says that nothing more will be written. Reading goes on."""
-        if not self._is_sent:
-            self._is_sent = True
-            self._link.write(f.head(f.END, self.id))
-            self._changed.wake()
-
-    def __aiter__(self) -> Stream:
-        return self
-
-    async def __anext__(self) -> f.Buffer:
-        while not self._chunks:
-            if self._end is not None:
-                raise self._end
-            await self._changed.wait()
-        chunk = self._chunks.popleft()
-        self._owed += len(chunk) + 20
-        if self._owed >= CREDIT_PART and self._end is None:
-            self._link.credit(self.id, self._owed)
-            self._owed = 0
-        return chunk
-
-    async def read(self) -> bytes:
-        """Everything until the peer has finished."""
-        return b"".join([chunk async for chunk in self])
-
-    async def aclose(self) -> None:
-        """Stops reading, and cancels what has not been finished."""
-        if self._end is None or not self._is_sent:
-            self._link.close_channel(self.id)
-            self.ended(None)
-
-    async def __aenter__(self) -> Stream:
-        return self
-
-    async def __aexit__(self, kind: object, *_: object) -> None:
-        if kind is None and not self._is_sent:
-            self.finish()
-        if kind is not None or self._end is None:
-            await self.aclose()
-
-    def arrived(
-        self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer, size: int
-    ) -> None:
-        if op == f.DATA:
-            self._chunks.append(payload)
-        elif op == f.CREDIT:
-            self._credit += number
-        elif op == f.END:
-            self._end = StopAsyncIteration()
-        self._changed.wake()
-
-    def ended(self, error: Exception | None) -> None:
-        self._is_sent = True
-        if not isinstance(self._end, StopAsyncIteration):
-            self._end = error or StopAsyncIteration()
-        self._changed.wake()
-
-    def _require_open(self) -> None:
-        if not self._is_sent:
-            return
-        if self._end is not None and not isinstance(self._end, StopAsyncIteration):
-            raise self._end
-        raise ValueError("the stream is finished; open another to send more")

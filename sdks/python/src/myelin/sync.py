@@ -33,6 +33,7 @@ from ._sync_jobs import Jobs
 from ._sync_jobs import Worker as Worker
 from ._sync_mesh import Mesh
 from ._sync_state import Claims, Cluster, Vaults
+from ._sync_streams import Stream as Stream
 from ._twin import Bridge, Twin, blocking, declare
 from .channels import Handler, Item
 from .errors import AgentGone, MyelinError
@@ -91,14 +92,6 @@ class Reader(Twin[channels.Reader[Item]], Generic[Item], of=channels.Reader):
 
     def __exit__(self, *_: object) -> None:
         self.close()
-
-
-class Stream(Twin[channels.Stream], of=channels.Stream):
-    """Bytes in order, in both directions."""
-
-    write = blocking(channels.Stream.write)
-    finish = blocking(channels.Stream.finish)
-    read = blocking(channels.Stream.read)
 
 
 class Agent(Twin[asynchronous.Agent]):
