@@ -982,7 +982,7 @@ int myelin_write(myelin *m, uint32_t stream, const void *bytes, size_t size) {
 
 int myelin_end(myelin *m, uint32_t stream) {
   entry *one = find(m, stream);
-  if (one == NULL) return fail_stream(m, one);
+  if (one == NULL || one->code[0] != 0) return fail_stream(m, one);
   if (one->is_written) return succeed(m);
   one->is_written = 1;
   parts p = {END, stream, 0, NULL, NULL, NULL, NULL, 0, 0};

@@ -52,7 +52,15 @@ const behaviours: Readonly<Record<string, Behaviour>> = {
     stream.finish()
     return outcomeOf(readAll(stream).then(describe))
   },
+  verdict: async () => {
+    const outcome = await verdict.promise
+    verdict = Promise.withResolvers()
+    return outcome
+  },
 }
+
+/** How the next stream of the type `judged` ends. */
+let verdict = Promise.withResolvers<string>()
 
 const streams: Readonly<Record<string, (stream: SessionStream) => unknown>> = {
   pipe: async (stream) => {
@@ -69,6 +77,7 @@ const streams: Readonly<Record<string, (stream: SessionStream) => unknown>> = {
     await write(stream, expand(`*${await readAll(stream)}`))
     stream.finish()
   },
+  judged: (stream) => verdict.resolve(outcomeOf(readAll(stream).then(describe))),
   torn: (stream) => {
     stream.reset()
     stream.stop()

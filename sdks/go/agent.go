@@ -272,8 +272,10 @@ func (a *Agent) accept(f *frame) {
 	stream := newStream(a, f.id, f.peer)
 	a.entries[f.id] = stream
 	go func() {
-		defer stream.Close()
+		// A handler that panics has not written everything.
+		defer stream.Reset()
 		listener.handler(stream)
+		_ = stream.Close()
 	}()
 }
 

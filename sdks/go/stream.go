@@ -26,6 +26,8 @@ type Stream struct {
 	handled int
 	// isWritten means that no more bytes are sent.
 	isWritten bool
+	// failure is why the stream has ended before its time.
+	failure error
 }
 
 func newStream(agent *Agent, id uint32, peer string) *Stream {
@@ -113,6 +115,16 @@ func (s *Stream) Write(bytes []byte) (int, error) {
 	return written, nil
 }
 
+// ReadFrom writes all of source, and io.Copy calls it. If the source fails, the stream is reset, so
+// that a deferred Close cannot make a part look like the whole.
+func (s *Stream) ReadFrom(source io.Reader) (int64, error) {
+	count, err := io.Copy(struct{ io.Writer }{s}, source)
+	if err != nil {
+		_ = s.Reset()
+	}
+	return count, err
+}
+
 func (s *Stream) writeFailure() error {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
@@ -125,14 +137,17 @@ func (s *Stream) writeFailure() error {
 	return s.err
 }
 
-// CloseWrite tells the peer that no more bytes come. Reading goes on.
+// CloseWrite tells the peer that no more bytes come. Reading goes on. It fails if the stream has failed.
 func (s *Stream) CloseWrite() error {
 	s.mutex.Lock()
-	wasWritten, isOver := s.isWritten, s.err != nil
+	wasWritten, isOver, failure := s.isWritten, s.err != nil, s.failure
 	s.isWritten = true
 	s.mutex.Unlock()
 	if wasWritten {
 		return nil
+	}
+	if failure != nil {
+		return failure
 	}
 	if isOver {
 		s.agent.remove(s.id)
@@ -140,7 +155,8 @@ func (s *Stream) CloseWrite() error {
 	return s.agent.write(&frame{op: opEnd, id: s.id})
 }
 
-// Close stops reading. What was written still arrives.
+// Close calls CloseWrite and stops reading. What was written still arrives, and the peer takes it for
+// the whole; where you may leave early, defer Reset instead.
 func (s *Stream) Close() error {
 	if err := s.CloseWrite(); err != nil {
 		return err
@@ -181,7 +197,7 @@ func (s *Stream) end(reason error) {
 		reason = &Error{Code: CodeClosed, Message: "the peer closed the stream", Kind: "recoverable"}
 	}
 	if s.err == nil || !s.isWritten {
-		s.err = reason
+		s.err, s.failure = reason, reason
 	}
 	// A writer that waits finds out why it may not write.
 	s.room.grant(creditBytes)

@@ -255,6 +255,7 @@ static int run(const char *name, char **w, char *rest) {
     if (opened > 0) stream = (uint32_t)opened;
     return opened < 0 ? -1 : 0;
   }
+  if (strcmp(name, "abandon") == 0) return myelin_close(agent, stream);
   if (strcmp(name, "end") == 0) return myelin_end(agent, stream);
   if (strcmp(name, "read") == 0) return read_stream();
   text payload = read_text(rest);
@@ -268,7 +269,7 @@ static int words_of(const char *name) {
   static const char *const three[] = {"connect", "burst", "mail", "request", NULL};
   static const char *const two[] = {"send", "deliver", "stream", "ask", "ask-stream", "serve", "anycast", "submit", "job",
                                     "work", NULL};
-  static const char *const none[] = {"start", "write", "end", "read", "next", "release", "close", NULL};
+  static const char *const none[] = {"start", "write", "end", "abandon", "read", "next", "release", "close", NULL};
   static const char *const *const lists[] = {none, two, three};
   static const int counts[] = {0, 2, 3};
   for (int i = 0; i < 3; i++)

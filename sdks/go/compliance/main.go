@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"testing/iotest"
 	"time"
 
 	"myelin"
@@ -126,6 +127,11 @@ var commands = map[string]command{
 	"write": {0, func(d *driver, _ context.Context, _ []string, text []byte) (string, error) {
 		_, err := d.stream.Write(text)
 		return "", err
+	}},
+	"abandon": {0, func(d *driver, _ context.Context, _ []string, _ []byte) (string, error) {
+		defer d.stream.Close()
+		_, _ = io.Copy(d.stream, iotest.ErrReader(io.ErrUnexpectedEOF))
+		return "", nil
 	}},
 	"end": {0, func(d *driver, _ context.Context, _ []string, _ []byte) (string, error) {
 		return "", d.stream.CloseWrite()

@@ -126,6 +126,13 @@ public final class Driver {
             case "release" -> release.countDown();
             case "stream" -> stream = wait(agent.openStream(words[0], words[1]));
             case "write" -> stream.output().write(payload);
+            case "abandon" -> {
+                try (Stream left = stream) {
+                    throw new ArithmeticException(left.peer());
+                } catch (ArithmeticException expected) {
+                    stream = null;
+                }
+            }
             case "end" -> stream.output().close();
             case "read" -> {
                 return describe(stream.input().readAllBytes());

@@ -8,8 +8,8 @@ use std::sync::{Arc, Condvar, Mutex, PoisonError};
 /// The most that one frame carries.
 const CHUNK_BYTES: usize = 64 * 1024;
 
-/// Bytes in order, in both directions, between this program and a peer. Dropping it stops reading; what was
-/// written still arrives.
+/// Bytes in order, in both directions, between this program and a peer. Dropping it stops reading, and
+/// aborts it unless you have called `finish`. Only the stream of a handler that does not panic finishes by itself.
 pub struct Stream {
     /// The other side.
     pub peer: String,
@@ -19,6 +19,7 @@ pub struct Stream {
     chunk: (Vec<u8>, usize),
     read_bytes: usize,
     is_written: bool,
+    finishes_on_drop: bool,
 }
 
 /// What the connection changes.
@@ -51,6 +52,8 @@ impl Stream {
             chunk,
             read_bytes: 0,
             is_written: false,
+            // Only a stream that a peer has opened has its id from the start.
+            finishes_on_drop: id != 0,
         };
         (stream, taker)
     }
@@ -60,6 +63,11 @@ impl Stream {
         if !std::mem::replace(&mut self.is_written, true) {
             self.link.send(&Frame::about(END, self.id));
         }
+    }
+
+    /// Ends both directions. Unless you have called `finish`, the peer's reader gets an error.
+    pub fn abort(mut self) {
+        self.finishes_on_drop = false;
     }
 }
 
@@ -113,6 +121,12 @@ impl Read for Stream {
 impl Write for Stream {
     /// Waits while the peer does not read.
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if self.is_written {
+            return Err(io::Error::new(
+                io::ErrorKind::BrokenPipe,
+                "the stream is finished",
+            ));
+        }
         let payload = bytes[..bytes.len().min(CHUNK_BYTES)].to_vec();
         let count = payload.len();
         let frame = Frame {
@@ -143,9 +157,11 @@ impl Write for Stream {
 
 impl Drop for Stream {
     fn drop(&mut self) {
-        self.finish();
-        let is_read = lock(&self.shared.state).is_read;
-        if self.link.remove(self.id) && !is_read {
+        if self.finishes_on_drop && !std::thread::panicking() {
+            self.finish();
+        }
+        let is_over = self.is_written && lock(&self.shared.state).is_read;
+        if self.link.remove(self.id) && !is_over {
             self.link.send(&Frame::about(CLOSE, self.id));
         }
     }

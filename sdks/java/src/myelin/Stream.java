@@ -33,6 +33,7 @@ public final class Stream implements AutoCloseable {
     private int readBytes;
     private boolean isRead;
     private boolean isWritten;
+    private boolean hasBytes;
     private MyelinException failure;
 
     Stream(Link link, int id, String peer) {
@@ -61,11 +62,25 @@ public final class Stream implements AutoCloseable {
         return output;
     }
 
-    /** Stops reading. What was written still arrives. */
+    /** Tells the peer that no more bytes come, as closing the output does. Reading goes on. */
+    public void finish() {
+        output.close();
+    }
+
+    /**
+     * Stops reading. What was finished still arrives. Otherwise the stream is aborted, because an exception
+     * may have ended the block.
+     *
+     * @throws IllegalStateException if bytes were written and not finished
+     */
     @Override
     public void close() {
-        output.close();
+        boolean isCut;
+        synchronized (this) {
+            isCut = hasBytes && !isWritten && failure == null;
+        }
         abort();
+        if (isCut) throw new IllegalStateException("the stream was aborted; call finish() before close()");
     }
 
     /** Ends both directions at once. What was written can be lost, unless the output was closed before. */
@@ -77,9 +92,10 @@ public final class Stream implements AutoCloseable {
     void use(StreamHandler handler) {
         try {
             handler.handle(this);
-            close();
+            finish();
         } catch (Exception error) {
             // Without an end, the peer learns that something is missing.
+        } finally {
             abort();
         }
     }
@@ -164,6 +180,7 @@ public final class Stream implements AutoCloseable {
                     if (failure != null) throw new IOException(failure);
                     if (isWritten) throw new IOException("the stream is closed for writing");
                     room -= frame.size();
+                    hasBytes = true;
                 }
                 link.send(frame);
             }

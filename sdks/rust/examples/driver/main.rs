@@ -100,6 +100,7 @@ impl Driver {
             }
             "leave" if !self.listeners.contains_key(line) => self.long_work.worker = None,
             "leave" => drop(self.listeners.remove(line)),
+            "abandon" => self.stream = None,
             "write" | "end" | "read" => return self.use_stream(name, line),
             _ => return self.operate(name, &words),
         }
