@@ -75,8 +75,27 @@ const stubs: readonly Stub[] = [
       export const utf8Encode = (text, bytes, at) => bytes.set(encoder.encode(text), at)
       export const utf8Decode = (bytes, at, length) => decoder.decode(bytes.subarray(at, at + length))`,
   },
-  // Myelin brings its own codec of extensions.
-  { path: /msgpack.dist\.esm.ExtensionCodec\.mjs$/, code: 'export const ExtensionCodec = {}' },
+  // Messages have a codec of extensions of their own, and the records of a home contain no extension.
+  {
+    path: /msgpack.dist\.esm.ExtensionCodec\.mjs$/,
+    code: 'export const ExtensionCodec = { defaultCodec: { tryToEncode: () => null } }',
+  },
+  {
+    path: /msgpack.dist\.esm.DecodeError\.mjs$/,
+    code: 'export class DecodeError extends Error {}',
+  },
+  // Each value has an encoder and a decoder of its own, so none is entered twice and cloned.
+  {
+    path: /msgpack.dist\.esm.Encoder\.mjs$/,
+    part: /^( +)(?:clone\(|encode\(|if \(this\.entered\))[\s\S]*?^\1\}$/gm,
+    code: '',
+  },
+  // No caller gives the decoder limits, and no length exceeds its defaults. The scan of wire has the limits.
+  {
+    path: /msgpack.dist\.esm.Decoder\.mjs$/,
+    part: /^( +)(?:clone\(|readArraySize\(|if \(this\.entered\)|if \(\w+ > this\.max)[\s\S]*?^\1\}$|^ +(?:this\.)?max\w+Length\b.*;$/gm,
+    code: '',
+  },
   // Nothing calls these methods of points, and a bundler keeps all methods of a class.
   {
     path: /curves.abstract.edwards\.js$/,
@@ -144,8 +163,10 @@ const stubs: readonly Stub[] = [
 const stubbing: Plugin = {
   name: 'stubs',
   transform: (source, path) => {
-    const stub = stubs.find((stub) => stub.path.test(path))
-    return stub?.part === undefined ? stub?.code : source.replace(stub.part, stub.code)
+    let result: string | undefined
+    for (const { part, code } of stubs.filter((stub) => stub.path.test(path)))
+      result = part === undefined ? code : (result ?? source).replace(part, code)
+    return result
   },
 }
 
