@@ -6,6 +6,7 @@ import type { Gate, Guard, SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage } from '@myelin/session'
 import type { MessageTypes } from '@myelin/wire'
+import { withoutTextMark } from '@myelin/wire/values'
 import type { Connections } from './connections/connections.ts'
 import type { Link } from './connections/links.ts'
 import { type FailureCode, failureNumbers, failureOfNumber, failureOfVerdict } from './errors.ts'
@@ -59,7 +60,8 @@ export function agentMailbox(parts: AgentMailParts): Mailbox {
     },
     decode: ({ type, payload }) => {
       // A reader of all mail also gets types that are not registered here. Their payload is bytes.
-      const decoded = types.get(type)?.decode(payload) ?? ok(payload)
+      const bytes = withoutTextMark(types, type, payload)
+      const decoded = types.get(type)?.decode(bytes) ?? ok(bytes)
       return decoded.ok ? { payload: decoded.value } : undefined
     },
     suspect: (agent, fault) =>

@@ -7,6 +7,7 @@ import { containedFault, type Gate, type SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { Priority, SessionStream } from '@myelin/session'
 import type { MessageType, MessageTypes } from '@myelin/wire'
+import { withoutTextMark } from '@myelin/wire/values'
 import {
   FabricError,
   type FailureCode,
@@ -197,7 +198,7 @@ export class Dispatcher {
   /** A codec must not throw, but that of a program may, and the peer chooses what it gets. */
   #decode(type: MessageType, payload: Uint8Array, from: AgentId): Result<unknown> {
     try {
-      return type.decode(payload)
+      return type.decode(withoutTextMark(this.#parts.types, type.name, payload))
     } catch (error) {
       this.#parts.log.record(containedFault('codec', error, from))
       return err('codec_threw')

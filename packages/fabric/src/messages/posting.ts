@@ -5,6 +5,7 @@ import type { Gate, Verdict } from '@myelin/guard'
 import { type AgentId, capabilityText } from '@myelin/identity'
 import { type IncomingMessage, RequestFailure, type RequestOptions } from '@myelin/session'
 import type { MessageTypes } from '@myelin/wire'
+import { withoutTextMark } from '@myelin/wire/values'
 import type { Link } from '../connections/links.ts'
 import { FabricError, failureOfNumber, failureOfVerdict } from '../errors.ts'
 import { batchBytesMax, batchMessagesMax } from '../limits.ts'
@@ -132,7 +133,7 @@ export function readAnswer(
   types: MessageTypes,
 ): Received {
   const { type, kind, timestampMs, priority } = response
-  const decoded = types.get(type)?.decode(response.payload)
+  const decoded = types.get(type)?.decode(withoutTextMark(types, type, response.payload))
   if (decoded?.ok !== true) {
     const fault = decoded?.fault ?? 'its type is not registered'
     throw new FabricError('FABRIC_PAYLOAD', `cannot decode the answer of type ${type}: ${fault}`)

@@ -9,6 +9,7 @@ import type {
   WantedReceipt,
 } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
+import { withoutTextMark } from '@myelin/wire/values'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { targetOf } from './control-targets.ts'
 import { knownName } from './known-name.ts'
@@ -206,6 +207,6 @@ function describe(agent: NodeAgent, mail: InboxMail & { readonly isRead: boolean
     priority,
     createdMs,
     isRead,
-    payload: base64urlEncode(mail.payload),
+    payload: base64urlEncode(withoutTextMark(agent.types, type, mail.payload)),
   }
 }

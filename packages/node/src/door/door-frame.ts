@@ -39,6 +39,9 @@ export const packedFlag = 2
 /** On `request`: the caller reads a streamed answer. */
 export const streamedFlag = 4
 
+/** From the agent: the payload is text, although it looks like JSON. */
+export const textFlag = 8
+
 /** Numbers that the agent chooses begin here, so that they never meet those of the program. */
 export const agentNumberMin = 2 ** 31
 

@@ -2,7 +2,14 @@
 // messages costs few writes; large payloads are passed on without a copy.
 
 import type { ByteStream } from '@myelin/transport'
-import { encodeFrame, type FrameParts, frameHeadBytes, writeFrameHead } from './door-frame.ts'
+import { wasMarkedAsText } from '@myelin/wire/values'
+import {
+  encodeFrame,
+  type FrameParts,
+  frameHeadBytes,
+  textFlag,
+  writeFrameHead,
+} from './door-frame.ts'
 import { doorBlockBytes } from './limits.ts'
 
 /** Payloads from this size on are written by themselves. */
@@ -24,8 +31,10 @@ export class DoorOutput {
   }
 
   /** Queues a frame and returns its length. The payload belongs to the door from then on. */
-  write(parts: FrameParts): number {
-    const { payload } = parts
+  write(given: FrameParts): number {
+    const { payload } = given
+    const isText = payload !== undefined && wasMarkedAsText(payload)
+    const parts = isText ? { ...given, flags: (given.flags ?? 0) | textFlag } : given
     const payloadBytes = payload?.length ?? 0
     const bytes = frameHeadBytes(parts) + payloadBytes
     if (payloadBytes >= largeBytes) {

@@ -33,6 +33,7 @@ import {
   topicId,
   type Verdict,
 } from '@myelin/mesh'
+import { withoutTextMark } from '@myelin/wire/values'
 import type { AgentCore } from '../core.ts'
 import type { Home } from '../home/home.ts'
 import { AuthorGates } from './author-gates.ts'
@@ -248,7 +249,8 @@ export class MeshGossip implements Disposable {
     validate: NonNullable<MeshSubscribeOptions['validate']>,
   ): Verdict | Promise<Verdict> {
     const { type, timestampMs } = envelope
-    const decoded = this.#parts.agent.fabric.types.get(type)?.decode(envelope.payload)
+    const { types } = this.#parts.agent.fabric
+    const decoded = types.get(type)?.decode(withoutTextMark(types, type, envelope.payload))
     if (decoded === undefined) return 'ignore'
     if (!decoded.ok) return 'reject'
     const payload = decoded.value

@@ -11,8 +11,13 @@ import {
   utf8Decode,
   utf8EncodePooled,
 } from '@myelin/base'
+import { refusedField } from '../encoding/refused-field.ts'
 import { WireError } from '../errors.ts'
 import type { MessageType } from './message-types.ts'
+import { markReaders, textMark } from './text-payload.ts'
+
+/** Without the mark, this is broken JSON and no text. */
+const jsonStart = /^[ \t\r\n\ufeff]*(?:["[{]|$)/
 
 /** Options of `jsonType`. */
 export interface JsonTypeOptions<Payload> {
@@ -26,29 +31,39 @@ export interface JsonTypeOptions<Payload> {
 
 /**
  * Makes a message type whose payload is encoded with `JSON.stringify` and `JSON.parse`. Arrays and
- * objects can be nested 256 deep.
+ * objects can be nested 256 deep. Text that a program in another language sends arrives as a string.
  */
 export function jsonType<Payload = unknown>({
   name,
   accepts = (_value): _value is Payload => true,
 }: JsonTypeOptions<Payload>): MessageType<Payload> {
+  const decode = (bytes: Uint8Array): Result<Payload, string> => {
+    const text = utf8Decode(bytes)
+    if (text === undefined) return err('json_malformed')
+    // All languages know that the type `json` is JSON.
+    const takesText = name !== 'json'
+    if (takesText && text.endsWith(textMark)) {
+      const marked = text.slice(0, -textMark.length)
+      if (accepts(marked)) return ok(marked)
+    }
+    const parsed = parseBoundedJson(text)
+    if (!parsed.ok) return takesText && !jsonStart.test(text) && accepts(text) ? ok(text) : parsed
+    return accepts(parsed.value) ? ok(parsed.value) : err('json_not_accepted')
+  }
+  markReaders.add(decode)
   return {
     name,
+    decode,
     encode: (payload) => {
-      const text = accepts(payload) ? textOf(payload) : undefined
+      let text = textOf(payload)
+      // The receiver checks what `toJSON` has made of the value.
+      if (text !== undefined && !accepts(payload) && !accepts(JSON.parse(text))) text = undefined
       if (text !== undefined && !isJsonTooDeep(text)) return utf8EncodePooled(text)
       const depth = text === undefined ? '' : `, nested at most ${jsonDepthMax} deep`
       throw new WireError(
         'WIRE_PAYLOAD_INVALID',
-        `the value is not a valid payload of ${name}; send plain JSON that the type accepts${depth}`,
+        `the value is not a valid payload of ${name}${refusedField(payload, JSON.stringify)}; send plain JSON that the type accepts${depth}`,
       )
-    },
-    decode: (bytes): Result<Payload, string> => {
-      const text = utf8Decode(bytes)
-      if (text === undefined) return err('json_malformed')
-      const parsed = parseBoundedJson(text)
-      if (!parsed.ok) return parsed
-      return accepts(parsed.value) ? ok(parsed.value) : err('json_not_accepted')
     },
   }
 }

@@ -1,0 +1,3 @@
+/** What the layers above need to pass the values of programs on. */
+export { refusedField } from './encoding/refused-field.ts'
+export { wasMarkedAsText, withoutTextMark } from './message-types/text-payload.ts'
