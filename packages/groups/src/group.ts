@@ -132,6 +132,10 @@ export class Group {
 
   /** Sends a message to all members. Resolves with its id when it is on its way to each of them. */
   async send(type: string, payload: Uint8Array): Promise<string> {
+    if (!ArrayBuffer.isView(payload)) {
+      const message = 'the payload must be a Uint8Array; use utf8Encode for text'
+      throw new GroupError('GROUP_INPUT', message, { kind: 'usage' })
+    }
     const size = utf8Encode(type).length
     if (size === 0 || size > messageTypeBytesMax || payload.length > messageBytesMax) {
       const message = `a message can have a type of up to ${messageTypeBytesMax} bytes and a payload of up to ${messageBytesMax}`

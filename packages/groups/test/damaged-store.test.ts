@@ -26,6 +26,7 @@ test('a group goes on without the records that it can spare', async () => {
     assert.ok(room.logged.some(({ record }) => record === key))
   }
   await groupOf(alice, id).update()
+  await assert.rejects(groupOf(alice, id).send('note', 'text' as never), { code: 'GROUP_INPUT' })
   await groupOf(alice, id).send('note', bytes('still here'))
   await room.settle()
   assert.deepEqual(await read(bob, id), ['still here'])
