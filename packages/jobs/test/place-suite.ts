@@ -133,12 +133,12 @@ export function placeSuite(
   }) => {
     hand.jobs.work('final', ({ input }) => {
       if (input === 'refuse') throw new Refusal('not mine')
-      return input === 'large' ? new Uint8Array(8 * 2 ** 20) : new Date()
+      return input === 'large' ? new Uint8Array(8 * 2 ** 20) : new Map()
     })
     for (const [input, message] of Object.entries({
       refuse: /: not mine$/,
       large: /limit is 8 MiB/,
-      date: /class/,
+      map: /class/,
     })) {
       const job = await jobs.submit('final', input)
       await assert.rejects(job.result(), { code: 'JOB_DEAD', message })
