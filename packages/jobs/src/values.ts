@@ -3,6 +3,7 @@
 
 import { describeError, emptyBytes, mib } from '@myelin/base'
 import { decodeExactMsgpack, decodeWholeMsgpack, encodeExactMsgpack } from '@myelin/wire'
+import { refusedField } from '@myelin/wire/values'
 import { jobError } from './errors.ts'
 import { checkpointBytesMax, partBytesMax, reasonLengthMax, valueBytesMax } from './limits.ts'
 
@@ -29,16 +30,27 @@ export class EncodedValue {
 /** Deeper values are refused, and those that contain themselves. */
 const depthMax = 40
 
-/** Throws `JOB_INPUT` for a value that is too large, or would not come back the same. */
+/** Throws `JOB_INPUT` for a value that is too large, or that MessagePack cannot express after `toJSON`. */
 export function encodeValue(kind: ValueKind, value: unknown): Uint8Array {
   if (value === undefined) return emptyBytes
   let bytes: Uint8Array
+  let plain: unknown = value
+  let isPlain = false
   try {
-    bytes =
-      value instanceof EncodedValue ? value.bytes : encodeExactMsgpack(withoutUndefined(value, 0))
+    plain = plainOf(value, '', 0)
+    isPlain = true
+    bytes = plain instanceof EncodedValue ? plain.bytes : encodeExactMsgpack(plain)
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : describeError(cause)
-    throw jobError('JOB_INPUT', `the ${kind} cannot be stored: ${reason}`, cause)
+    const place = refusedField(
+      plain,
+      isPlain ? encodeExactMsgpack : (field) => plainOf(field, '', 0),
+    )
+    throw jobError(
+      'JOB_INPUT',
+      `the ${kind} cannot be stored: ${place && `${place.trim()}, `}${reason}`,
+      cause,
+    )
   }
   if (bytes.length <= bytesMax[kind]) return bytes
   const limit = `the limit is ${bytesMax[kind] / mib} MiB`
@@ -69,21 +81,42 @@ export function reasonOf(error: unknown): string {
   }
 }
 
-/** A field that is left out reads as `undefined` too. Copies only what has such a field. */
-function withoutUndefined(value: unknown, depth: number): unknown {
-  if (!hasUndefined(value, depth)) return value
-  if (Array.isArray(value)) return value.map((item) => withoutUndefined(item, depth + 1))
-  const copy: Record<string, unknown> = { ...(value as object) }
-  for (const [key, item] of Object.entries(copy))
-    if (item === undefined) delete copy[key]
-    else copy[key] = withoutUndefined(item, depth + 1)
-  return copy
+/**
+ * Calls `toJSON` and leaves out fields that are `undefined`, as `JSON.stringify` does. Bytes stay
+ * bytes. Copies only what changes.
+ */
+function plainOf(given: unknown, key: string | number, depth: number): unknown {
+  if (typeof given !== 'object' || given === null || given instanceof Uint8Array) return given
+  if (depth > depthMax) throw new Error('it has too many levels, or contains itself')
+  const { toJSON } = given as { readonly toJSON?: unknown }
+  const value: unknown = typeof toJSON === 'function' ? toJSON.call(given, String(key)) : given
+  if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) return plainList(value, depth + 1)
+  const prototype: unknown = Object.getPrototypeOf(value)
+  return prototype === Object.prototype || prototype === null
+    ? plainFields(value, depth + 1)
+    : value
 }
 
-function hasUndefined(value: unknown, depth: number): boolean {
-  if (typeof value !== 'object' || value === null) return false
-  if (depth > depthMax) throw new Error('it has too many levels, or contains itself')
-  if (Array.isArray(value)) return value.some((item) => hasUndefined(item, depth + 1))
-  if (Object.getPrototypeOf(value) !== Object.prototype) return false
-  return Object.values(value).some((item) => item === undefined || hasUndefined(item, depth + 1))
+function plainList(list: readonly unknown[], depth: number): readonly unknown[] {
+  let copy: unknown[] | undefined
+  for (let at = 0; at < list.length; at += 1) {
+    const item = plainOf(list[at], at, depth)
+    if (Object.is(item, list[at])) continue
+    copy ??= list.slice()
+    copy[at] = item
+  }
+  return copy ?? list
+}
+
+function plainFields(fields: object, depth: number): object {
+  let copy: Record<string, unknown> | undefined
+  for (const [key, given] of Object.entries(fields)) {
+    const item = plainOf(given, key, depth)
+    if (item !== undefined && Object.is(item, given)) continue
+    copy ??= { ...fields }
+    if (item === undefined) delete copy[key]
+    else copy[key] = item
+  }
+  return copy ?? fields
 }
