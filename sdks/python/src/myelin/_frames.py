@@ -20,10 +20,15 @@ CANCEL, PART, CONFIRM = 19, 20, 21
 GROUP_FLAG = 1
 PACKED_FLAG = 2
 STREAMED_FLAG = 4
+TEXT_FLAG = 8
 HEAD = struct.Struct(">IBBHIIHH")
 FRAME_BYTES_MAX = 16_842_752
 
 Buffer: TypeAlias = "bytes | bytearray | memoryview"
+
+
+class Text(bytes):
+    """A payload that is text, although it looks like JSON."""
 
 
 def head(
@@ -77,7 +82,7 @@ class FrameProtocol(asyncio.Protocol):
         end = len(data)
         unpack, texts, received = HEAD.unpack_from, self._texts, self.frame_received
         while end - at >= 20:
-            length, op, _, p, id, number, t, o = unpack(data, at)
+            length, op, flags, p, id, number, t, o = unpack(data, at)
             type_at = at + 20 + p
             options_at = type_at + t
             payload_at = options_at + o
@@ -89,7 +94,7 @@ class FrameProtocol(asyncio.Protocol):
                 if payload_at > end or frame_end - payload_at < 16384:
                     break
                 names = data[at + 20 : type_at], data[type_at:options_at], data[options_at:payload_at]
-                self._large = (op, id, number, *names, length + 4)
+                self._large = (op, flags, id, number, *names, length + 4)
                 self._payload = bytearray(frame_end - payload_at)
                 self._filled = 0
                 self._fill(data, payload_at)
@@ -103,7 +108,7 @@ class FrameProtocol(asyncio.Protocol):
                 texts.get(peer) or self._text(peer),
                 texts.get(type) or self._text(type),
                 data[options_at:payload_at] if o else b"",
-                data[payload_at:frame_end],
+                Text(data[payload_at:frame_end]) if flags & TEXT_FLAG else data[payload_at:frame_end],
                 length + 4,
             )
             at = frame_end
@@ -124,8 +129,9 @@ class FrameProtocol(asyncio.Protocol):
     def payload_filled(self, count: int) -> None:
         self._filled += count
         if self._filled == len(self._payload) and self._large is not None:
-            op, id, number, peer, type, options, size = self._large
-            payload, self._large, self._payload = self._payload, None, bytearray()
+            op, flags, id, number, peer, type, options, size = self._large
+            payload = Text(self._payload) if flags & TEXT_FLAG else self._payload
+            self._large, self._payload = None, bytearray()
             self.frame_received(op, id, number, self._text(peer), self._text(type), options, payload, size)
 
     def _text(self, encoded: bytes) -> str:

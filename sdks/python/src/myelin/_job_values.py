@@ -7,6 +7,7 @@ from typing import Any, Literal
 
 from ._calls import exact, milliseconds
 from ._msgpack import Packed, encode
+from ._plain import plain, refused_field
 from .errors import MyelinError
 
 Kind = Literal["input", "part", "checkpoint", "result"]
@@ -16,16 +17,26 @@ _MIB_MAX: dict[Kind, int] = {"input": 8, "part": 1, "checkpoint": 4, "result": 8
 
 
 def pack(kind: Kind, value: Any) -> Packed:
-    """Raises ``JOB_INPUT`` for a value that is too large, or would not come back the same."""
+    """Raises ``JOB_INPUT`` for a value that is too large, or has no plain form."""
     try:
-        data = encode(exact(value))
+        data = _encode(value)
     except (TypeError, ValueError) as error:
-        raise MyelinError("JOB_INPUT", f"the {kind} cannot be stored: {error}", "usage") from None
+        place = refused_field(value, lambda field: exact(plain(field, is_converted=True)))
+        place = place or refused_field(value, _encode)
+        reason = f"{place}, {error}" if place else f" {error}"
+        raise MyelinError("JOB_INPUT", f"the {kind} cannot be stored:{reason}", "usage") from None
     if len(data) > _MIB_MAX[kind] << 20:
         mend = "yield it in parts" if kind == "result" else "split it, or pass where it is stored"
         message = f"the {kind} has {len(data)} bytes, and the limit is {_MIB_MAX[kind]} MiB; {mend}"
         raise MyelinError("JOB_INPUT", message, "usage")
     return Packed(data)
+
+
+def _encode(value: Any) -> bytes:
+    try:
+        return encode(exact(value))
+    except TypeError:
+        return encode(exact(plain(value)))
 
 
 def span(seconds: float | None) -> int | None:

@@ -13,6 +13,13 @@ if TYPE_CHECKING:
     from .agent import Agent
 
 
+class _Heard(Reader[Message]):
+    def _item(self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer) -> Message:
+        message = Message(peer, type, payload)
+        message._is_raw = type != "json"
+        return message
+
+
 class Group:
     """A group that this agent is a member of."""
 
@@ -24,12 +31,13 @@ class Group:
     async def send(self, type: str, value: Any = b"") -> None:
         """Sends a message to all members. It waits for those that are away."""
         type = payloads.type_name(type)
-        payload = payloads.encode(type, value)
+        # The payloads of groups are bytes in all languages.
+        payload = payloads.encode(type, value, marks_text=False)
         await self._agent.link.call(f.MESSAGE, self.id, type, payload=payload, flags=f.GROUP_FLAG)
 
     async def messages(self) -> Reader[Message]:
         """Reads what other members send. The next message arrives when you have read this one."""
-        reader: Reader[Message] = Reader(self._agent.link)
+        reader = _Heard(self._agent.link)
         await self._agent.link.call(f.HEAR, self.id, channel=reader)
         return reader
 

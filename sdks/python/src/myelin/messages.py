@@ -8,7 +8,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
 from . import payloads, tensors
-from ._frames import Buffer
+from ._frames import Buffer, Text
 from .signals import Signal
 
 if TYPE_CHECKING:
@@ -22,6 +22,7 @@ class Message:
 
     _options = b""
     _arrived = 0.0
+    _is_raw = False
 
     def __init__(
         self, sender: str, type: str, buffer: Buffer, is_request: bool = False, options: bytes = b""
@@ -75,11 +76,16 @@ class Message:
 
     @property
     def text(self) -> str:
-        return self.payload.decode()
+        """The payload as UTF-8, or the text within it if it is a JSON string."""
+        if self._is_raw or isinstance(self.buffer, Text):
+            return self.payload.decode()
+        return payloads.text_of(self.type, self.payload)
 
     @cached_property
     def value(self) -> Any:
-        """The payload as Python values: MessagePack of a built-in type, otherwise JSON."""
+        """The payload as Python values: MessagePack of a built-in type, otherwise JSON or text."""
+        if isinstance(self.buffer, Text):
+            return self.text
         return payloads.decode(self.type, self.payload)
 
     def tensors(self) -> dict[str, np.ndarray]:

@@ -2,11 +2,17 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
-from typing import Any
+import re
+from collections.abc import Callable
+from typing import Any, TypeVar
 
 from . import _msgpack, tensors
 from ._frames import Buffer
+from ._plain import converted, plain, refused_field
+
+Encoded = TypeVar("Encoded")
 
 BUILT_IN = frozenset(
     (
@@ -26,15 +32,23 @@ BUILT_IN = frozenset(
 )
 """Message types whose payload is a MessagePack map with the fields of docs/reference/session-protocol.md."""
 
+# Text that could be taken for JSON ends with a mark (docs/reference/sdk-protocol.md, "Text").
+_TEXT_MARK = " \t\t \t  \t\t\t \t   \t"
+_JSON_START = re.compile(r'[ \t\r\n\ufeff]*(?:["[{]|\Z)')
+_JSON_WORD = re.compile(r"[ \t\r\n\ufeff]*(?:-?[0-9][0-9.eE+-]*|true|false|null|NaN|-?Infinity)[ \t\r\n]*")
+_OF_BYTES = ("data", "echo")
+
+_to_json = json.JSONEncoder(separators=(",", ":"), default=converted).encode
+
 
 def type_name(name: str) -> str:
     """Message types have names in kebab-case. Python names, such as ``task_assignment``, stand for them."""
     return name.replace("_", "-")
 
 
-def encode(type: str, value: Any) -> Buffer:
+def encode(type: str, value: Any, *, marks_text: bool = True) -> Buffer:
     """Bytes stay as they are, and text becomes UTF-8. Arrays become safetensors. Everything else
-    becomes MessagePack for a built-in type, and JSON for any other."""
+    becomes MessagePack for a built-in type, and JSON for any other. A refusal names the field."""
     if isinstance(value, (bytes, bytearray)):
         return value
     if isinstance(value, memoryview):
@@ -42,16 +56,53 @@ def encode(type: str, value: Any) -> Buffer:
     if value is None:
         return b""
     if type in BUILT_IN:
-        return _msgpack.encode(value)
+        return _naming_field(_to_msgpack, value)
     if isinstance(value, str) and type != "json":
-        return value.encode()
+        is_marked = marks_text and type not in _OF_BYTES and _needs_mark(value)
+        return (value + _TEXT_MARK if is_marked else value).encode()
     if hasattr(value, "__array__"):
         return tensors.pack({"": value})
     if isinstance(value, dict) and value and all(hasattr(item, "__array__") for item in value.values()):
         return tensors.pack(value)
-    return json.dumps(value, separators=(",", ":")).encode()
+    return _naming_field(_to_json, value).encode()
 
 
 def decode(type: str, payload: bytes) -> Any:
-    """The value of a payload of a built-in type, or of JSON. Raises ValueError if it is neither."""
-    return _msgpack.decode(payload) if type in BUILT_IN else json.loads(payload)
+    """The value of a payload of a built-in type, of JSON or of text. Raises ValueError for anything else."""
+    if type in BUILT_IN:
+        return _msgpack.decode(payload)
+    try:
+        return json.loads(payload)
+    except ValueError:
+        text = payload.decode()
+        if type == "json" or _JSON_START.match(text):
+            raise
+        return text
+
+
+def text_of(type: str, payload: bytes) -> str:
+    """A sender whose type is JSON has put its text in quotes."""
+    text = payload.decode()
+    if text.startswith('"') and type not in _OF_BYTES:
+        with contextlib.suppress(ValueError):
+            return str(json.loads(text))
+    return text
+
+
+def _needs_mark(text: str) -> bool:
+    return bool(_JSON_START.match(text) or _JSON_WORD.fullmatch(text)) or text.endswith(_TEXT_MARK)
+
+
+def _to_msgpack(value: Any) -> bytes:
+    try:
+        return _msgpack.encode(value)
+    except TypeError:
+        return _msgpack.encode(plain(value, is_converted=True))
+
+
+def _naming_field(encode: Callable[[Any], Encoded], value: Any) -> Encoded:
+    try:
+        return encode(value)
+    except (TypeError, ValueError, OverflowError) as error:
+        kind = next(kind for kind in (TypeError, ValueError, OverflowError) if isinstance(error, kind))
+        raise kind(f"the value cannot be sent{refused_field(value, encode)}: {error}") from None
