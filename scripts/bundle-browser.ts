@@ -123,13 +123,62 @@ const stubs: readonly Stub[] = [
     part: /^ {2}#withoutOwn\([\s\S]*?^ {2}\}$/m,
     code: '#withoutOwn(_agent, addresses) { return addresses }',
   },
-  // Nor does anyone call it, so it has no handshakes of callers to limit.
+  // Nor does anyone call it, so it needs nothing of the side that answers a handshake.
   {
-    path: /packages.fabric.*handshake-limiter\.ts$/,
-    code: `export class HandshakeLimiter {
+    path: /packages.fabric.*reception\.ts$/,
+    code: `export class Reception {
+      addresses = []
       counts = { silent: 0, greeted: 0, admitted: 0, evicted: 0, refused: 0 }
-      close() {}
+      async listen() { throw new Error('not in a page') }
+      async close() {}
     }`,
+  },
+  // Errors of the system reach no page, and a bundler keeps a table with a spread in it.
+  {
+    path: /packages.transport.src.errors\.ts$/,
+    part: /^(const (?:systemFaults|faultFamilies)\b[^=]*=) ([\s\S]*?^\]\)?)$/gm,
+    code: '$1 /* @__PURE__ */ (() => $2)()',
+  },
+  // Sessions use three patterns of Noise.
+  {
+    path: /packages.crypto.*patterns\.ts$/,
+    part: /^ {2}(?!XK:|XX:|NN:)[A-Z1]+: '.*',$/gm,
+    code: '',
+  },
+  // An agent in a page offers no datagrams, shows no access token, and has no mesh or gateway.
+  {
+    path: /packages.fabric.src.fabric\.ts$/,
+    part: /^ {2}(?:async )?(?:datagrams|handleDatagrams|multicastGroup|joinMulticastGroup|showAccessToken|introduce|receiveStream|move|beforeLookup|findBy|findOtherwise|hideBy|sessionsWith)\([\s\S]*?^ {2}\}$/gm,
+    code: '',
+  },
+  {
+    path: /packages.fabric.*connections\.ts$/,
+    part: /^ {2}async move\([\s\S]*?^ {2}\}$/m,
+    code: '',
+  },
+  // Its handshakes make new keys and count their nonces themselves.
+  {
+    path: /packages.crypto.*(?:mlkem|cipher-state)\.ts$/,
+    part: /^ {2}(?:static fromDecapsulationKey|setNonce|encryptWithAd)\([\s\S]*?^ {2}\}$/gm,
+    code: '',
+  },
+  // Addresses are only read and written whole.
+  {
+    path: /multiaddr.dist.src.(?:multiaddr|registry)\.js$/,
+    part: /^ {4}(?:encapsulate|decapsulate|decapsulateCode|equals|removeProtocol)\([\s\S]*?^ {4}\}$/gm,
+    code: '',
+  },
+  // No transport takes the addresses of Tor.
+  {
+    path: /multiaddr.dist.src.utils\.js$/,
+    part: /^(export function (?:onion3?2bytes|bytes2onion))\([\s\S]*?^\}$/gm,
+    code: `$1() { throw new Error('not in a page') }`,
+  },
+  // Of the variants of these two encodings, addresses use one each.
+  {
+    path: /multiformats.dist.src.bases.base(?:32|64)\.js$/,
+    part: /rfc4648\(/g,
+    code: '/* @__PURE__ */ rfc4648(',
   },
   // The suites of groups run on what a page has in place of node:crypto.
   {
@@ -190,7 +239,11 @@ export function pageInput(input: Readonly<Record<string, string>>): InputOptions
     optimization: { inlineConst: { mode: 'all', pass: 3 } },
     // Nothing of these modules may be left after what no page uses is dropped.
     external: /^node:/,
-    treeshake: { moduleSideEffects: [{ external: true, sideEffects: false }] },
+    treeshake: {
+      moduleSideEffects: [{ external: true, sideEffects: false }],
+      // The rules for the options of a call go when the call does.
+      manualPureFunctions: ['guarantee', 'is'],
+    },
   }
 }
 
