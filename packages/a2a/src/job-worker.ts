@@ -4,6 +4,7 @@
 import { TaskState } from '@a2a-js/sdk'
 import { TaskNotCancelableError, UnsupportedOperationError } from '@a2a-js/sdk/errors'
 import { describeError, MyelinError, sleep } from '@myelin/base'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { JobOutput, type OutputEvent } from './job-output.ts'
 import { jobInputOf, partOf, repeats } from './job-parts.ts'
 import { jobRetryMs } from './limits.ts'
@@ -40,6 +41,15 @@ export interface ServedJob {
   cancel(): Promise<boolean>
 }
 
+const jobWorkerRules: OptionRules<JobWorkerOptions> = {
+  at: is.text,
+  priority: is.number,
+  attempts: is.number,
+  backoffMs: is.number,
+  timeLimitMs: is.number,
+  keepMs: is.number,
+}
+
 /**
  * Makes each message a job in a queue of `agent.jobs`. Its parts stream as the artifact `output`,
  * and its result is the artifact `result`. A task goes on after a restart of a server with a home.
@@ -49,6 +59,7 @@ export function jobWorker(
   queue: string,
   options: JobWorkerOptions = {},
 ): A2aWorker {
+  checkOptions('jobWorker', options, jobWorkerRules)
   const running = new Map<string, TaskHandle>()
   const jobOf = async ({ id, book, task }: TaskHandle): Promise<ServedJob> => {
     const known = book.database.marked(`job ${id}`)?.value

@@ -30,6 +30,7 @@ import {
   utf8Decode,
 } from '@myelin/base'
 import { readHttpBody } from '@myelin/base/http'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import type { HealthLine } from '@myelin/feature'
 import { GatewayError } from '@myelin/gateway'
 import { inexactNumber } from './exact-numbers.ts'
@@ -68,6 +69,14 @@ interface Link {
   readonly look: (signal: AbortSignal) => Promise<RemoteTrouble | undefined>
 }
 
+const remoteAgentRules: OptionRules<RemoteAgentOptions> = {
+  url: is.text,
+  token: is.text,
+  clock: is.object,
+  fetch: is.callback,
+  logger: is.object,
+}
+
 export class RemoteAgent {
   readonly card: AgentCard
   readonly #client: Client
@@ -80,13 +89,9 @@ export class RemoteAgent {
   }
 
   /** Reads the card. Rejects with `GATEWAY_REMOTE`. */
-  static async open({
-    url,
-    token,
-    clock,
-    fetch: ask = fetch,
-    logger = silentLogger,
-  }: RemoteAgentOptions) {
+  static async open(options: RemoteAgentOptions) {
+    checkOptions('RemoteAgent.open', options, remoteAgentRules)
+    const { url, token, clock, fetch: ask = fetch, logger = silentLogger } = options
     const { origin } = new URL(url)
     const state = new RemoteState(origin, logger)
     // The error of `Headers` would show the token.
@@ -160,12 +165,14 @@ export class RemoteAgent {
   /** Sends a text and waits for the result. Rejects with `GATEWAY_REMOTE` if there is none. */
   async ask(
     text: string,
-    {
-      contextId = '',
-      taskId = '',
-      signal,
-    }: { contextId?: string; taskId?: string; signal?: AbortSignal } = {},
+    options: { contextId?: string; taskId?: string; signal?: AbortSignal } = {},
   ): Promise<RemoteAnswer> {
+    checkOptions('RemoteAgent.ask', options, {
+      contextId: is.text,
+      taskId: is.text,
+      signal: is.signal,
+    })
+    const { contextId = '', taskId = '', signal } = options
     const message: Message = {
       messageId: randomUUID(),
       contextId,
@@ -177,9 +184,9 @@ export class RemoteAgent {
       referenceTaskIds: [],
     }
     const request = { tenant: '', message, configuration: undefined, metadata: undefined }
-    const options = signal === undefined ? {} : { signal }
+    const limits = signal === undefined ? {} : { signal }
     try {
-      const answer = await this.#client.sendMessage(request, options)
+      const answer = await this.#client.sendMessage(request, limits)
       if ('messageId' in answer)
         return { ...contentOf(answer.parts), contextId: answer.contextId, taskId: '' }
       const finished = await this.#finished(answer, signal).catch((cause: unknown) => {

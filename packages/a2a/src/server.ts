@@ -5,6 +5,7 @@ import { lookup } from 'node:dns/promises'
 import type { IncomingMessage } from 'node:http'
 import { join } from 'node:path'
 import type { Clock, Logger } from '@myelin/base'
+import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
 import type { Agent } from '@myelin/fabric'
 import { agentCard, type CardParts } from './agent-card.ts'
 import { CardKey } from './card-key.ts'
@@ -51,8 +52,25 @@ export interface A2aServerOptions
   readonly begin?: ((book: TaskBook) => void | Promise<void>) | undefined
 }
 
+const a2aServerRules: OptionRules<A2aServerOptions> = {
+  agents: is.list,
+  clock: is.object,
+  logger: is.object,
+  home: is.text,
+  publicUrl: is.text,
+  callerOf: guarantee(is.callback),
+  sessions: is.object,
+  hooks: is.object,
+  begin: is.callback,
+  host: is.text,
+  port: is.number,
+  names: is.list,
+  tls: guarantee(is.object),
+}
+
 /** Resolves when the server answers. */
 export async function serveA2a(options: A2aServerOptions): Promise<A2aHttpServer> {
+  checkOptions('serveA2a', options, a2aServerRules)
   const { agents, clock, logger, home, publicUrl, callerOf = () => 'local', begin } = options
   const { sessions } = options
   await using open = new AsyncDisposableStack()

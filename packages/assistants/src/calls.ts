@@ -99,8 +99,8 @@ const assistantCalls: Calls<Assistant> = {
   ),
   read: call(
     { ids, isPeek: optional(flag) },
-    (assistant: Assistant, params: { ids: string[]; isPeek?: boolean }) =>
-      assistant.read(params.ids, params),
+    (assistant: Assistant, { ids, ...options }: { ids: string[]; isPeek?: boolean }) =>
+      assistant.read(ids, options),
   ),
   shown: call({ ids }, (assistant: Assistant, params: { ids: string[] }) =>
     assistant.shown(params.ids),

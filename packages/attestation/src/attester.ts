@@ -5,6 +5,7 @@ import { execFile } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { base64Encode, describeError, hexEncode, utf8Encode } from '@myelin/base'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { endorsedTpm } from '@myelin/keystore/tpm'
 import { AttestationError } from './errors.ts'
 import type { Evidence, EvidenceKind } from './evidence.ts'
@@ -49,8 +50,16 @@ export interface AttesterOptions {
   readonly collateralFile?: string | undefined
 }
 
+const attesterRules: OptionRules<AttesterOptions> = {
+  tcti: is.text,
+  command: is.text,
+  chainFile: is.text,
+  collateralFile: is.text,
+}
+
 /** Returns the attester of this machine. It throws `ATTESTATION_EVIDENCE`. */
 export function machineAttester(options: AttesterOptions = {}): Attester {
+  checkOptions('machineAttester', options, attesterRules)
   return (demand) =>
     explained(demand, async () => {
       const { chainFile, collateralFile } = options

@@ -1,6 +1,7 @@
 // Finds the kind of evidence, checks that it is genuine, and then applies the policy.
 
 import { hexEncode, latin1Decode } from '@myelin/base'
+import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
 import { readAndroid } from './android.ts'
 import { readCca, readPsa } from './arm.ts'
 import {
@@ -10,6 +11,7 @@ import {
   type EvidencePolicy,
   type EvidenceRefusal,
   type EvidenceVerdict,
+  evidenceKinds,
   malformed,
   refuse,
   weaknesses,
@@ -21,11 +23,23 @@ import { readSevSnp } from './sev-snp.ts'
 import { decodeSign1, mapOf, untagged } from './signatures.ts'
 import { readTpm } from './tpm.ts'
 
+const evidencePolicyRules: OptionRules<EvidencePolicy> = {
+  kind: is.oneOf(...evidenceKinds),
+  atMs: is.number,
+  nonce: guarantee(is.bytes),
+  measurements: guarantee(is.list),
+  claims: guarantee(is.object),
+  roots: is.list,
+  keys: is.list,
+  allow: is.list,
+}
+
 /** Verifies evidence without using the network. Throws `ATTESTATION_PACKAGE` if Intel's verifier is missing. */
 export async function verifyEvidence(
   evidence: Evidence,
   policy: EvidencePolicy = {},
 ): Promise<EvidenceVerdict> {
+  checkOptions('verifyEvidence', policy, evidencePolicyRules)
   const { report, collateral = '', certificates = [] } = evidence
   if (
     report.length > reportBytesMax ||

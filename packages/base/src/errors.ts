@@ -41,6 +41,7 @@ export class MyelinError<Code extends string = string> extends Error {
 export type BaseErrorCode =
   | 'BASE_ASSERTION'
   | 'BASE_DEADLINE'
+  | 'BASE_OPTION'
   | 'BASE_PACKAGE'
   | 'BASE_STORE'
   | 'BASE_THREAD'

@@ -25,3 +25,9 @@ export const metricSeriesMax = 1000
 export const jsonDepthMax = 256
 
 assert(recordBytesMax <= packetPayloadBytesMax, 'a record must fit a packet')
+
+/** Characters of a mistyped name that are compared with the known ones. */
+export const comparedLengthMax = 60
+
+/** Warnings about options that a process remembers, so that it gives each only once. */
+export const optionWarningsMax = 1024

@@ -7,6 +7,7 @@
 
 import { assert } from './errors.ts'
 import { metricSeriesMax } from './limits.ts'
+import { checkOptions, is, type OptionRules } from './options.ts'
 
 /** The kinds of metrics. */
 export type MetricKind = 'counter' | 'gauge' | 'histogram'
@@ -87,12 +88,23 @@ interface Family {
   samples(): MetricSample[]
 }
 
+const metricRules: OptionRules<MetricOptions> = {
+  name: is.text,
+  help: is.text,
+  labels: is.list,
+  unit: is.text,
+  seriesMax: is.number,
+}
+
+const histogramRules: OptionRules<HistogramOptions> = { ...metricRules, buckets: is.list }
+
 /** The metrics of one process. */
 export class Metrics {
   readonly #families = new Map<string, Family>()
 
   /** Creates a counter. */
   counter(options: MetricOptions): Counter {
+    checkOptions('metrics.counter', options, metricRules)
     const series = new Series(options, () => ({ value: 0 }))
     this.#add('counter', options, () => series.samples(({ value }) => [['_total', value]]))
     return {
@@ -105,6 +117,7 @@ export class Metrics {
 
   /** Creates a gauge. */
   gauge(options: MetricOptions): Gauge {
+    checkOptions('metrics.gauge', options, metricRules)
     const series = new Series(options, () => ({ value: 0 }))
     this.#add('gauge', options, () => series.samples(({ value }) => [['', value]]))
     return {
@@ -116,6 +129,7 @@ export class Metrics {
 
   /** Creates a histogram. */
   histogram(options: HistogramOptions): Histogram {
+    checkOptions('metrics.histogram', options, histogramRules)
     const { name, buckets } = options
     assert(
       buckets.every((bound, i) => Number.isFinite(bound) && bound > (buckets[i - 1] ?? 0)),
@@ -150,6 +164,7 @@ export class Metrics {
    * metrics are read.
    */
   read(kind: 'counter' | 'gauge', options: MetricOptions, reading: () => Reading): void {
+    checkOptions('metrics.read', options, metricRules)
     this.#add(kind, options, () => {
       const series = new Series(options, () => ({ value: 0 }))
       for (const [labels, value] of reading()) series.of(labels).value += value

@@ -2,6 +2,7 @@
 // key, and peers give it a role. What that role may not do, nobody behind the bridge can do.
 
 import { type Err, MyelinError, ok } from '@myelin/base'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { type Agent, Refusal } from '@myelin/fabric'
 import { GatewayError } from '@myelin/gateway'
 import { type AgentId, readAgentId } from '@myelin/identity'
@@ -60,6 +61,14 @@ export interface CrossingOptions {
   readonly mail?: CrossingMail | undefined
 }
 
+const crossingRules: OptionRules<CrossingOptions> = {
+  agent: is.object,
+  types: is.list,
+  nameOf: is.callback,
+  peerOf: is.callback,
+  mail: is.object,
+}
+
 export class Crossing {
   readonly #options: CrossingOptions
   /** The types that programs have made up, the one that was used last at the end. */
@@ -69,6 +78,7 @@ export class Crossing {
   #underway = 0
 
   constructor(options: CrossingOptions) {
+    checkOptions('Crossing', options, crossingRules)
     this.#options = options
     for (const type of options.types) {
       requireFree(options.agent, type)
@@ -83,6 +93,7 @@ export class Crossing {
     payload: Uint8Array,
     limits: { readonly ttlMs?: number; readonly signal?: AbortSignal } = {},
   ): Promise<void> {
+    checkOptions('crossing.send', limits, { ttlMs: is.number, signal: is.signal })
     const { agent } = this.#options
     const options = { delivery: 'at-least-once', ttlMs: answerMs, ...limits } as const
     await this.#counted(() =>

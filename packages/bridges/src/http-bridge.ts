@@ -19,6 +19,7 @@ import {
   withDeadline,
 } from '@myelin/base'
 import { type HttpHandler, readHttpBody, serveHttp, visitorFault } from '@myelin/base/http'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import type { HealthLine } from '@myelin/feature'
 import { BridgeState } from './bridge-state.ts'
 import { type Arrival, bridgeError, type Crossing } from './crossing.ts'
@@ -70,8 +71,19 @@ const statuses: Readonly<Record<string, number>> = {
   WIRE_TYPE_INVALID: 400,
 }
 
+const httpBridgeRules: OptionRules<HttpBridgeOptions> = {
+  crossing: is.object,
+  clock: is.object,
+  host: is.text,
+  port: is.number,
+  names: is.list,
+  admits: is.callback,
+  logger: is.object,
+}
+
 /** Resolves when the bridge answers. Rejects with the error of the system if the port is taken. */
 export async function httpBridge(options: HttpBridgeOptions): Promise<HttpBridge> {
+  checkOptions('httpBridge', options, httpBridgeRules)
   const {
     crossing,
     clock,

@@ -1,6 +1,7 @@
 // The composition root of an agent in a page: wires home, session, guard, transport and fabric.
 
 import { type Logger, silentLogger } from '@myelin/base'
+import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
 import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
 import { Fabric } from '@myelin/fabric'
 import { Guard, type Policy, SecurityLog } from '@myelin/guard'
@@ -67,13 +68,23 @@ export interface Platform {
   readonly listenAdvice: string
 }
 
+const createAgentRules: OptionRules<CreateAgentOptions> = {
+  name: is.text,
+  home: is.text,
+  trust: is.list,
+  policy: guarantee(is.object),
+  logger: is.object,
+  features: is.list,
+}
+
 /**
  * Creates an agent in this page. It connects to the agents that it has joined earlier. Throws
  * `BROWSER_HOME` if the home is open in another tab.
  */
-export function createAgent<const Features extends readonly PageFeature[] = []>(
+export async function createAgent<const Features extends readonly PageFeature[] = []>(
   options: CreateAgentOptions<Features> = {},
 ): Promise<BrowserAgent & MembersOf<Features>> {
+  checkOptions('createAgent', options, createAgentRules)
   return assembleAgent(options, {
     openHome,
     transport: websocketClient(),

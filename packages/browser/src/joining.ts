@@ -2,6 +2,7 @@
 // with a link that carries the token behind its `#`.
 
 import type { Clock, Store } from '@myelin/base'
+import { checkOptions, is, rolesRule } from '@myelin/base/options'
 import type { Fabric } from '@myelin/fabric'
 import { type AgentId, decodeJoinToken, type TrustStore } from '@myelin/identity'
 import type { StreamTransport } from '@myelin/transport'
@@ -27,8 +28,10 @@ export interface JoiningParts {
 export async function join(
   { fabric, trust, store, clock, transport, listenAdvice }: JoiningParts,
   text: string,
-  { roles, signal }: JoinOptions = {},
+  options: JoinOptions = {},
 ): Promise<AgentId> {
+  checkOptions('join', options, { roles: rolesRule, signal: is.signal })
+  const { roles, signal } = options
   const decoded = decodeJoinToken(tokenOf(text))
   if (!decoded.ok) throw unusable(`it cannot be read (${decoded.fault}); copy it whole`)
   const { issuer, staticKey, expiresMs, secret } = decoded.value

@@ -1,5 +1,6 @@
 // Who belongs to a cluster, and what it takes to remove a member.
 
+import { type OptionCheck, optionCheck } from '@myelin/base/options'
 import { faultyMax, type Membership, quorumOf } from '@myelin/consensus'
 import { NodeError, type RemainingPart } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
@@ -60,3 +61,6 @@ export function removalOf(peer: AgentId, status: ClusterStatus): RemainingPart {
 export function clusterFault(message: string): NodeError {
   return new NodeError('NODE_CLUSTER', message, { kind: 'usage' })
 }
+
+/** Throws `NODE_CLUSTER`. */
+export const checkOptions: OptionCheck = optionCheck(clusterFault)

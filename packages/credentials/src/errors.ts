@@ -1,6 +1,7 @@
 // The errors of this package. docs/reference/errors.md lists all codes with their remedies.
 
 import { MyelinError } from '@myelin/base'
+import { type OptionCheck, optionCheck } from '@myelin/base/options'
 
 export type CredentialErrorCode =
   | 'CREDENTIAL_KEY'
@@ -11,3 +12,8 @@ export type CredentialErrorCode =
 
 /** An error of an anonymous credential or visit. */
 export class CredentialError extends MyelinError<CredentialErrorCode> {}
+
+/** Throws `CREDENTIAL_OPTION`. */
+export const checkOptions: OptionCheck = optionCheck(
+  (message) => new CredentialError('CREDENTIAL_OPTION', message, { kind: 'usage' }),
+)

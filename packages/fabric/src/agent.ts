@@ -144,7 +144,11 @@ export interface Agent extends AsyncDisposable {
   ): AsyncIterableIterator<Received<AnswerOf<Type>>>
 
   /** Opens a stream to the peer's stream handler for the type. */
-  stream(to: PeerTarget, type: string, options?: PathOptions): Promise<SessionStream>
+  stream(
+    to: PeerTarget,
+    type: string,
+    options?: PathOptions & Pick<DeliveryOptions, 'signal'>,
+  ): Promise<SessionStream>
 
   /** The UDP addresses on which this agent receives datagrams. */
   readonly datagramAddresses: readonly string[]

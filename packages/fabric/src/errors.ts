@@ -1,6 +1,7 @@
 // The errors of this package, and the numbers by which a peer learns why its request failed.
 
 import { MyelinError } from '@myelin/base'
+import { type OptionCheck, optionCheck } from '@myelin/base/options'
 import type { Verdict } from '@myelin/guard'
 import { SessionError } from '@myelin/session'
 
@@ -110,3 +111,8 @@ export function isStreamReset(error: unknown): boolean {
   if (!(error instanceof SessionError) || error.kind !== 'recoverable') return false
   return error.code === 'SESSION_STREAM_RESET' || error.code === 'SESSION_STREAM_STATE'
 }
+
+/** Throws `FABRIC_OPTION`. */
+export const checkOptions: OptionCheck = optionCheck(
+  (message) => new FabricError('FABRIC_OPTION', message, { kind: 'usage' }),
+)

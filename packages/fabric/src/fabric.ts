@@ -2,11 +2,19 @@
 // through `Messenger` and arrive through `Dispatcher`; peers come in through `Reception`. The file
 // stays whole because it is one table: each member of the interface, and the part that serves it.
 
+import { is } from '@myelin/base/options'
 import type { Gate } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { RequestOptions, Session, SessionErrorCode, SessionStream } from '@myelin/session'
 import { accessTypeName, introductionsTypeName, type MessageTypes } from '@myelin/wire'
 import type { Agent } from './agent.ts'
+import {
+  checkSendOptions,
+  connectRules,
+  deliveryRules,
+  groupRules,
+  publishRules,
+} from './call-options.ts'
 import type { KnownPeer, PeerTarget } from './connections/address-book.ts'
 import type { CircuitState } from './connections/circuit-breaker.ts'
 import type { ConnectOptions } from './connections/dialer.ts'
@@ -22,8 +30,9 @@ import type {
   OwnedGroup,
 } from './datagrams/ports.ts'
 import type { DeliveryCounts } from './delivery/delivery-receiver.ts'
-import { FabricError } from './errors.ts'
+import { checkOptions, FabricError } from './errors.ts'
 import { assemble, type FabricParts, type FabricWorks, shutDown } from './fabric-parts.ts'
+import type { MailOptions } from './mailbox/mail-options.ts'
 import type { Mailbox } from './mailbox/mailbox.ts'
 import type { PathExplanation } from './mailbox/path-choice.ts'
 import type { MailReader, ReaderOptions } from './mailbox/reader.ts'
@@ -172,8 +181,10 @@ export class Fabric implements Agent {
 
   async datagrams(
     to: PeerTarget,
-    { type = 'data', signal }: { type?: string; signal?: AbortSignal } = {},
+    options: { type?: string; signal?: AbortSignal } = {},
   ): Promise<DatagramChannel<never>> {
+    checkOptions('udp.open', options, { type: is.text, signal: is.signal })
+    const { type = 'data', signal } = options
     const channel = await this.#parts.targets.through(to, { signal }, (link) =>
       this.#parts.datagrams.open(link, type, signal),
     )
@@ -186,6 +197,7 @@ export class Fabric implements Agent {
   }
 
   async multicastGroup(options: GroupOptions): Promise<OwnedGroup<never>> {
+    checkOptions('udp.createGroup', options, groupRules)
     this.#requireOpen()
     const group = await this.#parts.datagrams.createGroup(options)
     return group as unknown as OwnedGroup<never>
@@ -196,6 +208,7 @@ export class Fabric implements Agent {
     name: string,
     options: { isListener?: boolean; signal?: AbortSignal } = {},
   ): Promise<MulticastGroup<never>> {
+    checkOptions('udp.joinGroup', options, { isListener: is.flag, signal: is.signal })
     const { signal } = options
     const group = await this.#parts.targets.through(owner, { signal }, (link) =>
       this.#parts.datagrams.joinGroup(link, name, options),
@@ -273,12 +286,27 @@ export class Fabric implements Agent {
     payload: unknown,
     options: SendOptions | MailSendOptions = {},
   ): Promise<unknown> {
-    if (!('receipt' in options)) {
-      if (options.path !== 'mix') return this.#messenger.send(to, type, payload, options)
-      const { delivery, ...mail } = options
+    try {
+      if (Object(options) === options && 'receipt' in options)
+        return this.sendMail(to, type, payload, options)
+      const plain = options as SendOptions
+      if (plain.path !== 'mix') return this.#messenger.send(to, type, payload, plain)
+      const { delivery, isRepeatable: _, ...mail } = plain
+      checkSendOptions({ delivery })
       const receipt = delivery === 'at-least-once' ? 'read' : 'none'
-      return this.send(to, type, payload, { ...mail, receipt }).then(() => undefined)
+      return this.sendMail(to, type, payload, { ...mail, receipt }).then(() => undefined)
+    } catch (error) {
+      return Promise.reject(error)
     }
+  }
+
+  /** @internal */
+  sendMail(
+    to: PeerTarget,
+    type: string,
+    payload: unknown,
+    options: MailOptions = {},
+  ): Promise<Receipt | undefined> {
     // The mailbox returns a promise already, so `async` is not needed.
     try {
       const agent = this.#parts.targets.other(to)
@@ -325,7 +353,11 @@ export class Fabric implements Agent {
     return this.#messenger.requestStream(to, type, payload, options) as AsyncIterableIterator<never>
   }
 
-  stream(to: PeerTarget, type: string, options: PathOptions = {}): Promise<SessionStream> {
+  stream(
+    to: PeerTarget,
+    type: string,
+    options: PathOptions & Pick<DeliveryOptions, 'signal'> = {},
+  ): Promise<SessionStream> {
     return this.#messenger.stream(to, type, options).then(withReasons)
   }
 
@@ -334,6 +366,7 @@ export class Fabric implements Agent {
     payload: unknown,
     options: DeliveryOptions = {},
   ): Promise<BroadcastOutcome> {
+    checkOptions('broadcast', options, deliveryRules)
     this.shedding.requireRoom(options.priority, () => false)
     return await this.audience.broadcast(type, encodePayload(this.types, type, payload), options)
   }
@@ -349,6 +382,7 @@ export class Fabric implements Agent {
 
   publish(topic: string, payload: unknown, options: PublishOptions = {}): Promise<PublishOutcome> {
     try {
+      checkOptions('topics.publish', options, publishRules)
       this.#requireOpen()
       this.shedding.requireRoom(options.priority, () => false)
       const { type = 'data' } = options
@@ -366,9 +400,10 @@ export class Fabric implements Agent {
     use: PublicationHandler<never> | { readonly signal?: AbortSignal } = {},
   ): Subscription | TopicReader<never> {
     this.#requireOpen()
-    if (typeof use !== 'function')
-      return this.#parts.subscriptions.read(topic, use.signal) as TopicReader<never>
-    return this.#parts.subscriptions.subscribe(topic, use as PublicationHandler<unknown>)
+    if (typeof use === 'function')
+      return this.#parts.subscriptions.subscribe(topic, use as PublicationHandler<unknown>)
+    checkOptions('topics.subscribe', use, { signal: is.signal })
+    return this.#parts.subscriptions.read(topic, use.signal) as TopicReader<never>
   }
 
   /** From now on the peer is called only at these addresses; without any, at all that are known. */
@@ -377,6 +412,7 @@ export class Fabric implements Agent {
   }
 
   async connect(to: PeerTarget, options: ConnectOptions = {}): Promise<PeerInfo> {
+    checkOptions('connect', options, connectRules)
     return infoOf(await this.#parts.connections.link(this.#parts.targets.other(to), options, true))
   }
 
@@ -389,14 +425,16 @@ export class Fabric implements Agent {
   }
 
   keep(to: PeerTarget, options: KeepOptions = {}): Disposable {
+    checkOptions('sessions.keep', options, { attemptsMax: is.number })
     return this.#parts.connections.keep(this.#parts.targets.other(to), options)
   }
 
   async showAccessToken(
     to: PeerTarget,
     token: Uint8Array,
-    options: ConnectOptions & RequestOptions = {},
+    options: Pick<RequestOptions, 'signal' | 'timeoutMs'> = {},
   ): Promise<void> {
+    checkOptions('security.show', options, { signal: is.signal, timeoutMs: is.number })
     await this.#parts.targets.through(to, options, (link) =>
       askUnguarded(link, accessTypeName, token, options, this.types),
     )

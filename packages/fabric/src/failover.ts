@@ -72,7 +72,7 @@ export class Failover {
   ) {
     using counted = new DisposableStack()
     try {
-      const ask = async (peer: AgentId, limits: FailoverOptions) => {
+      const ask = async (peer: AgentId, { isRepeatable: _, ...limits }: FailoverOptions) => {
         const values = this.#fabric.requestStream(peer, choice.subject.type, payload, limits)
         return { values, first: await values.next() }
       }

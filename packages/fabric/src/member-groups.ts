@@ -95,7 +95,7 @@ export interface AgentStats {
 export function mailOf(fabric: Fabric): AgentMail {
   return {
     send: ((to: PeerTarget, type: string, payload: unknown, options?: Partial<MailSendOptions>) =>
-      fabric.send(to, type, payload, { receipt: 'stored', ...options })) as AgentMail['send'],
+      fabric.sendMail(to, type, payload, options)) as AgentMail['send'],
     inbox: (options) => fabric.inbox(options),
     explain: (to) => fabric.explain(to),
     box: fabric.mailbox,

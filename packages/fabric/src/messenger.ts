@@ -3,13 +3,25 @@
 
 import { type Clock, withDeadline } from '@myelin/base'
 import type { Guard } from '@myelin/guard'
-import { AnswerReader, type RequestOptions, type SessionStream } from '@myelin/session'
+import {
+  AnswerReader,
+  type IncomingMessage,
+  type RequestOptions,
+  type SessionStream,
+} from '@myelin/session'
 import type { MessageTypes } from '@myelin/wire'
+import {
+  checkSendOptions,
+  requestRules,
+  requestStreamRules,
+  sendManyRules,
+  streamRules,
+} from './call-options.ts'
 import type { Connections } from './connections/connections.ts'
 import type { Link } from './connections/links.ts'
 import type { Targets } from './connections/targets.ts'
 import type { DeliverySender } from './delivery/delivery-sender.ts'
-import { FabricError } from './errors.ts'
+import { checkOptions, FabricError } from './errors.ts'
 import type { CircuitPath } from './messages/circuit-path.ts'
 import { offerEarly } from './messages/early.ts'
 import type {
@@ -52,18 +64,15 @@ export class Messenger {
     this.#parts = parts
   }
 
-  /** Most messages find an open session with room. They need no promise of their own. */
+  /** Most messages find an open session with room. They need no promise, so this also throws. */
   send(to: string, type: string, payload: unknown, options: SendOptions): Promise<void> {
+    checkSendOptions(options)
     const isPlain = options.path !== 'circuit' && options.delivery !== 'at-least-once'
     const link = isPlain ? this.#parts.connections.openLink(to) : undefined
     if (link === undefined) return this.#send(to, type, payload, options)
-    try {
-      this.requireMemory(to, options)
-      const hasRoom = post(link, type, encodePayload(this.#parts.types, type, payload), options)
-      return hasRoom ? sent : this.#room(link, options.signal)
-    } catch (error) {
-      return Promise.reject(error)
-    }
+    this.requireMemory(to, options)
+    const hasRoom = post(link, type, encodePayload(this.#parts.types, type, payload), options)
+    return hasRoom ? sent : this.#room(link, options.signal)
   }
 
   async #send(
@@ -91,6 +100,7 @@ export class Messenger {
     payloads: readonly unknown[],
     options: DeliveryOptions & PathOptions = {},
   ): Promise<void> {
+    checkOptions('sendMany', options, sendManyRules)
     const { types, targets, connections } = this.#parts
     this.requireMemory(to, options)
     if (isHidden(options)) await this.#hide(to, options)
@@ -112,12 +122,13 @@ export class Messenger {
     options: MessageOptions & PathOptions & RequestOptions = {},
   ): Promise<Received<never>> {
     const { types, connections } = this.#parts
-    if (isHidden(options)) {
-      const ask = () => this.request(to, type, payload, { ...options, path: undefined })
-      return this.#hide(to, options).then(ask)
-    }
     // There is no `async` here because it would cost more than everything else in this function.
     try {
+      checkOptions('request', options, requestRules)
+      if (isHidden(options)) {
+        const ask = () => this.request(to, type, payload, { ...options, path: undefined })
+        return this.#hide(to, options).then(ask)
+      }
       this.requireMemory(to, options)
       const bytes = encodePayload(types, type, payload)
       const link = connections.openLink(to)
@@ -140,9 +151,15 @@ export class Messenger {
   ): AsyncIterableIterator<Received> {
     const { clock, types, targets } = this.#parts
     let used: Link
+    const decode = (part: IncomingMessage) => readAnswer(used, part, types)
+    try {
+      checkOptions('requestStream', options, requestStreamRules)
+    } catch (error) {
+      return new AnswerReader({}, { clock, decode, ask: () => Promise.reject(error) })
+    }
     return new AnswerReader(options, {
       clock,
-      decode: (part) => readAnswer(used, part, types),
+      decode,
       ask: async (limits, sink) => {
         this.requireMemory(to, options)
         const bytes = encodePayload(types, type, payload)
@@ -158,9 +175,14 @@ export class Messenger {
     })
   }
 
-  async stream(to: string, type: string, options: PathOptions = {}): Promise<SessionStream> {
+  async stream(
+    to: string,
+    type: string,
+    options: PathOptions & Pick<DeliveryOptions, 'signal'> = {},
+  ): Promise<SessionStream> {
+    checkOptions('stream', options, streamRules)
     if (isHidden(options)) await this.#hide(to, options)
-    return await this.#parts.targets.through(to, {}, (link) => {
+    return await this.#parts.targets.through(to, options, (link) => {
       requireAllowed(link, type)
       return link.session.openStream(type)
     })
@@ -231,12 +253,8 @@ export class Messenger {
     await deliverySender.send(agent, type, bytes, { ttlMs, signal })
   }
 
-  async #hide(to: string, { path, signal }: Pick<SendOptions, 'path' | 'signal'>): Promise<void> {
-    if (path === 'circuit')
-      return await this.#parts.circuitPath.open(this.#parts.targets.other(to), signal)
-    const message =
-      'only send takes the path "mix"; use the path "circuit", or agent.network.mix.request'
-    throw new FabricError('FABRIC_OPTION', message, { kind: 'usage' })
+  async #hide(to: string, { signal }: DeliveryOptions): Promise<void> {
+    await this.#parts.circuitPath.open(this.#parts.targets.other(to), signal)
   }
 
   async #room(link: Link, signal: AbortSignal | undefined): Promise<void> {
@@ -251,7 +269,7 @@ function requireStreamedAnswers({ session }: Link): void {
   throw new FabricError('FABRIC_PEER_OUTDATED', message)
 }
 
-/** What asks for one of these paths must never leave on another. */
+/** What asks for this path must never leave on another. */
 function isHidden({ path }: Pick<SendOptions, 'path'>): boolean {
-  return path === 'circuit' || path === 'mix'
+  return path === 'circuit'
 }

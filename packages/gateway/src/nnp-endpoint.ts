@@ -3,6 +3,7 @@
 // as messages of sessions.
 
 import { type Logger, silentLogger } from '@myelin/base'
+import { checkOptions, is } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
 import { type ByteStream, type TlsTransportOptions, type TlsVerifier, tls } from '@myelin/transport'
 import { NnpDecoder, type NnpPayloads, nnpHandshakeBytesMax } from '@myelin/wire'
@@ -116,6 +117,7 @@ export function nnpEndpoint(options: NnpEndpointOptions): NnpEndpoint {
       listeners.push(await transport.listen(address, (stream) => void connectionOf(stream, false)))
     },
     connect: async (address, dialOptions) => {
+      checkOptions('nnp.connect', dialOptions, { signal: is.signal })
       const connection = connectionOf(await transport.dial(address, dialOptions), true)
       if (connection !== undefined) return await connection.ready
       const message = 'the endpoint is closed, or has no room for one more connection'

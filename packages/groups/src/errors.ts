@@ -2,6 +2,7 @@
 // `Result`.
 
 import { MyelinError } from '@myelin/base'
+import { type OptionCheck, optionCheck } from '@myelin/base/options'
 
 /** The codes of `GroupError`. */
 export type GroupErrorCode =
@@ -15,3 +16,8 @@ export type GroupErrorCode =
 
 /** An error when using groups. */
 export class GroupError extends MyelinError<GroupErrorCode> {}
+
+/** Throws `GROUP_INPUT`. */
+export const checkOptions: OptionCheck = optionCheck(
+  (message) => new GroupError('GROUP_INPUT', message, { kind: 'usage' }),
+)

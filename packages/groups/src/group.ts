@@ -1,13 +1,14 @@
 // One group, as the program of a member uses it.
 
 import { hexEncode, type Result, utf8Encode } from '@myelin/base'
+import { guarantee, is, type OptionRules } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
 import type { ClientState } from 'ts-mls/clientState.js'
 import { type CiphersuiteImpl, ciphersuites } from 'ts-mls/crypto/ciphersuite.js'
 import type { WelcomeOrigin } from './branches/second-welcome.ts'
 import type { Change } from './epochs/change.ts'
 import type { Charter } from './epochs/charter.ts'
-import { GroupError } from './errors.ts'
+import { checkOptions, GroupError } from './errors.ts'
 import type { InviteOptions } from './joining/invitation-book.ts'
 import { messageBytesMax, messageTypeBytesMax, removedMax } from './limits.ts'
 import { Listeners, shielded } from './listeners.ts'
@@ -37,6 +38,14 @@ export type LetterHandler = (
   message: GroupMessage,
   isRoster: (agents: readonly AgentId[]) => boolean,
 ) => void
+
+const amendRules: OptionRules<Partial<Charter>> = {
+  name: is.text,
+  admins: guarantee(is.list),
+  invites: is.oneOf('admins', 'members'),
+  isOpen: is.flag,
+  removed: is.list,
+}
 
 /** A group with end-to-end encrypted messages. */
 export class Group {
@@ -156,11 +165,11 @@ export class Group {
    * Reads the messages of other members, with one reader at a time. They wait in the store. Each is
    * deleted when you ask for the next one or leave the loop.
    */
-  messages({
-    signal,
-  }: {
-    readonly signal?: AbortSignal
-  } = {}): AsyncGenerator<GroupMessage, void, void> {
+  messages(
+    options: { readonly signal?: AbortSignal } = {},
+  ): AsyncGenerator<GroupMessage, void, void> {
+    checkOptions('group.messages', options, { signal: is.signal })
+    const { signal } = options
     const done = (key: string) =>
       this.#membership.line.run(async () => {
         const changes: Changes = new Map()
@@ -186,6 +195,7 @@ export class Group {
 
   /** Invites an agent, or a member that has lost the group. It is added when it has accepted. */
   async invite(agent: AgentId, options?: InviteOptions): Promise<void> {
+    checkOptions('group.invite', options, { text: is.text, lifetimeMs: is.number })
     await this.#invite(this, agent, options)
   }
 
@@ -226,6 +236,7 @@ export class Group {
    * full.
    */
   async amend(charter: Partial<Charter>): Promise<void> {
+    checkOptions('group.amend', charter, amendRules)
     const before = this.charter
     const wanted = { ...before, ...charter }
     if (charter.isOpen === true && wanted.removed.length >= removedMax) {

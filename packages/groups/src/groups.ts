@@ -12,6 +12,7 @@ import {
   type Result,
   utf8Encode,
 } from '@myelin/base'
+import { guarantee, is, type OptionRules } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
 import { type ClientState, createGroup } from 'ts-mls/clientState.js'
 import type { CiphersuiteImpl } from 'ts-mls/crypto/ciphersuite.js'
@@ -19,7 +20,7 @@ import { Entrance, successorType } from './admission/entrance.ts'
 import { Host } from './admission/host.ts'
 import { type CreateGroupOptions, encodeCharter } from './epochs/charter.ts'
 import { clientConfig } from './epochs/client-config.ts'
-import { GroupError } from './errors.ts'
+import { checkOptions, GroupError } from './errors.ts'
 import type { Group } from './group.ts'
 import { type Book, readBook, writeBook } from './group-book.ts'
 import { agentSuites, defaultSuite, GroupShelf } from './group-shelf.ts'
@@ -38,6 +39,14 @@ import {
   noEpoch,
 } from './messages/frame.ts'
 import type { GroupParts } from './ports.ts'
+
+const createGroupRules: OptionRules<CreateGroupOptions> = {
+  suite: guarantee(is.number),
+  admins: guarantee(is.list),
+  invites: is.oneOf('admins', 'members'),
+  isOpen: is.flag,
+  removed: is.list,
+}
 
 /** The groups of an agent. */
 export class Groups implements AsyncDisposable {
@@ -117,6 +126,7 @@ export class Groups implements AsyncDisposable {
 
   /** Creates a group whose only member and first admin is this agent. */
   async create(name: string, options: CreateGroupOptions = {}): Promise<Group> {
+    checkOptions('groups.create', options, createGroupRules)
     const {
       suite: number = defaultSuite,
       admins = [],
@@ -151,6 +161,7 @@ export class Groups implements AsyncDisposable {
    * you leave it.
    */
   async renew(group: Group, options: CreateGroupOptions = {}): Promise<Group> {
+    checkOptions('groups.renew', options, createGroupRules)
     if (!group.isAdmin)
       throw new GroupError('GROUP_FORBIDDEN', 'only admins of the group may renew it')
     const { name, ...charter } = group.charter
@@ -178,11 +189,13 @@ export class Groups implements AsyncDisposable {
    */
   async accept(
     id: string,
-    {
-      signal,
-      from: inviter,
-    }: { readonly signal?: AbortSignal | undefined; readonly from?: AgentId | undefined } = {},
+    options: {
+      readonly signal?: AbortSignal | undefined
+      readonly from?: AgentId | undefined
+    } = {},
   ): Promise<Group> {
+    checkOptions('groups.join', options, { signal: is.signal, from: guarantee(is.text) })
+    const { signal, from: inviter } = options
     const invitation = this.#invitations.find(id, inviter)
     const { group, from, name } = invitation
     if (
@@ -207,8 +220,10 @@ export class Groups implements AsyncDisposable {
   async enter(
     group: string,
     via: AgentId,
-    { signal }: { readonly signal?: AbortSignal } = {},
+    options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<Group> {
+    checkOptions('groups.enter', options, { signal: is.signal })
+    const { signal } = options
     if (hexDecode(group)?.length !== 16)
       throw new GroupError(
         'GROUP_INPUT',

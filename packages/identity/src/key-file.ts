@@ -3,6 +3,7 @@
 // atomically with mode 0600.
 
 import { concatBytes, type Random, type Store, utf8Encode } from '@myelin/base'
+import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
 import { Ed25519KeyPair, isFipsMode, isP256Static, wipe } from '@myelin/crypto'
 import { AgentKeys, staticKeyKind } from './agent-key.ts'
 import { IdentityError } from './errors.ts'
@@ -37,6 +38,13 @@ export interface KeyFileOptions {
 
 const defaultPath = 'agent.key'
 
+const keyFileRules: OptionRules<KeyFileOptions> = {
+  store: is.object,
+  path: is.text,
+  passphrase: guarantee(is.text),
+  random: is.object,
+}
+
 /**
  * Writes the keys. An existing file is replaced atomically. With `isNew` it is kept, and this
  * throws `IDENTITY_KEY_EXISTS`.
@@ -45,6 +53,7 @@ export async function saveAgentKeys(
   keys: AgentKeys,
   options: KeyFileOptions & WriteKeyOptions,
 ): Promise<void> {
+  checkOptions('saveAgentKeys', options, { ...keyFileRules, isNew: guarantee(is.flag) })
   const { store, path = defaultPath, passphrase, random, isNew } = options
   const { seed, staticSecret } = keys.exportSecrets()
   const secrets = concatBytes(seed, staticSecret)
@@ -66,6 +75,7 @@ export async function saveAgentKeys(
  * `IDENTITY_PASSPHRASE`.
  */
 export async function loadAgentKeys(options: KeyFileOptions): Promise<AgentKeys | undefined> {
+  checkOptions('loadAgentKeys', options, keyFileRules)
   const { store, path = defaultPath, passphrase } = options
   const file = await readKeyDocument(store, path, formatName)
   if (file === undefined) return undefined

@@ -85,10 +85,10 @@ async function swarm({
 
 function outcome(
   holders: readonly Holder[],
-  options: Partial<CertificateVerifierOptions> & { readonly root: Holder },
+  { root, ...options }: Partial<CertificateVerifierOptions> & { readonly root: Holder },
   how?: VerifyOptions,
 ): string {
-  const anchors = [options.root.certificate.encoded]
+  const anchors = [root.certificate.encoded]
   const verifier = new CertificateVerifier({ clock, anchors, ...options })
   const result = verifier.verify(
     holders.map(({ certificate }) => certificate.encoded),

@@ -1,6 +1,7 @@
 // Asks a peer's model about rows that the peer cannot read. The rows are preprocessed here, by the schema of the model.
 
 import { hexEncode } from '@myelin/base'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { refuseInFipsMode } from '@myelin/crypto'
 import type { Agent, PeerTarget } from '@myelin/fabric'
@@ -52,6 +53,12 @@ export interface EncryptedModel extends AsyncDisposable {
   predict(table: Table, options?: PredictOptions): AsyncGenerator<PredictedBatch>
 }
 
+const askEncryptedRules: OptionRules<EncryptedOptions & { readonly hasProbabilities?: boolean }> = {
+  timeoutMs: is.number,
+  signal: is.signal,
+  hasProbabilities: is.flag,
+}
+
 /** Returns what `predictRows` of `myelin/tables` returns for the model that the peer serves. Each call makes new keys. */
 export async function askEncrypted(
   agent: Pick<Agent, 'request' | 'types'>,
@@ -59,6 +66,7 @@ export async function askEncrypted(
   rows: Iterable<object>,
   options: EncryptedOptions & { readonly hasProbabilities?: boolean } = {},
 ): Promise<Prediction[]> {
+  checkOptions('askEncrypted', options, askEncryptedRules)
   return await askThrough(callerOf(agent, peer), rows, options)
 }
 
@@ -69,6 +77,7 @@ export async function askAnonymously(
   rows: Iterable<object>,
   options: EncryptedOptions & { readonly hasProbabilities?: boolean } = {},
 ): Promise<Prediction[]> {
+  checkOptions('askAnonymously', options, askEncryptedRules)
   await using caller = anonymousCallerOf(agent, peer)
   return await askThrough(caller, rows, options)
 }
@@ -76,11 +85,12 @@ export async function askAnonymously(
 async function askThrough(
   caller: InferenceCaller,
   rows: Iterable<object>,
-  options: EncryptedOptions,
+  { timeoutMs, signal, hasProbabilities = false }: EncryptedOptions & PredictOptions,
 ): Promise<Prediction[]> {
   const objects = [...rows]
   if (objects.length === 0) return []
-  await using model = await openEncrypted(caller, options)
+  await using model = await openEncrypted(caller, { timeoutMs, signal })
+  const options = { signal, hasProbabilities }
   const all: Prediction[] = []
   for await (const { predictions } of model.predict(tableOfRows('rows', objects), options))
     for (const one of predictions) all.push(one)
@@ -90,8 +100,10 @@ async function askThrough(
 /** Gets the description of the model. Throws `INFERENCE_UNAVAILABLE` if the peer serves none. */
 export async function openEncrypted(
   caller: InferenceCaller,
-  { timeoutMs = patienceMs, signal }: EncryptedOptions = {},
+  options: EncryptedOptions = {},
 ): Promise<EncryptedModel> {
+  checkOptions('openEncrypted', options, { timeoutMs: is.number, signal: is.signal })
+  const { timeoutMs = patienceMs, signal } = options
   return await ModelClient.open({ caller, clock: systemClock, timeoutMs, signal })
 }
 
@@ -120,6 +132,11 @@ export class ModelClient implements EncryptedModel {
   }
 
   async *predict(table: Table, options: PredictOptions = {}): AsyncGenerator<PredictedBatch> {
+    checkOptions('predict', options, {
+      hasProbabilities: is.flag,
+      signal: is.signal,
+      keepsTexts: is.flag,
+    })
     const { schema, layout } = this.description
     const signal = AbortSignal.any(
       [this.#calling.signal, options.signal].filter((one) => one !== undefined),

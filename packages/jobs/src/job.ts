@@ -1,8 +1,9 @@
 // The handle of a job. It holds no state of the job, so any number of handles can exist, in any process.
 
+import { is, type OptionRules } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
 import { cancelledJob, hasCode, JobError, jobError } from './errors.ts'
-import { checkOptions, type Rules, text, type WaitOptions, waitRules } from './options.ts'
+import { checkOptions, text, type WaitOptions, waitRules } from './options.ts'
 import type { Patience } from './patience.ts'
 import type { JobEnd, JobPlace, JobStatus, Page, Position } from './place.ts'
 import { checkResult } from './result-proof.ts'
@@ -47,13 +48,13 @@ export interface JobParts {
 
 const cursorPattern = /^(\d{1,15})\.(\d{1,15})$/
 const { signal } = waitRules
-const eventRules: Rules<EventOptions> = {
+const eventRules: OptionRules<EventOptions> = {
   signal,
   after: text('the cursor of an event of this job', cursorPattern),
 }
-const partRules: Rules<PartOptions> = {
+const partRules: OptionRules<PartOptions> = {
   signal,
-  onRewind: { expects: 'a function', accepts: (value) => typeof value === 'function' },
+  onRewind: is.callback,
 }
 /** How long a wait that has timed out asks why, in ms. */
 const explanationMs = 500
@@ -80,7 +81,7 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
 
   /** The same, with the worker that has signed the result. */
   async signedResult(options: WaitOptions = {}): Promise<SignedResult<Result>> {
-    checkOptions(waitRules, options)
+    checkOptions('job.result', options, waitRules)
     try {
       let end = this.#done
       while (end === undefined) end = (await this.#read(undefined, options)).end
@@ -94,7 +95,7 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
 
   /** Yields each part once, from the first. Ends with the job, and throws what `result` would. */
   async *parts(options: PartOptions = {}): AsyncGenerator<Part, void> {
-    checkOptions(partRules, options)
+    checkOptions('job.parts', options, partRules)
     const { signal, onRewind } = options
     for await (const { page, read } of this.#pages({ fence: 0, index: 0 }, signal)) {
       const { index } = page.from
@@ -125,7 +126,7 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
     job: Job,
     options: EventOptions,
   ): AsyncGenerator<readonly JobEvent<Uint8Array>[], void> {
-    checkOptions(eventRules, options)
+    checkOptions('job.events', options, eventRules)
     const [, fence = 0, index = 0] = cursorPattern.exec(options.after ?? '') ?? []
     const start = { fence: Number(fence), index: Number(index) }
     for await (const { page, read } of job.#pages(start, options.signal)) {
@@ -186,7 +187,7 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
   }
 
   async #call(method: 'status' | 'cancel' | 'retry', options: WaitOptions): Promise<JobStatus> {
-    checkOptions(waitRules, options)
+    checkOptions(`job.${method}`, options, waitRules)
     const { id, place, patience } = this.#parts
     return await patience.call(() => place[method](id), options)
   }

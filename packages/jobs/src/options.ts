@@ -2,6 +2,13 @@
 // ignored in silence.
 
 import { utf8Length } from '@myelin/base'
+import {
+  is,
+  type OptionCheck,
+  type OptionRule,
+  type OptionRules,
+  optionCheck,
+} from '@myelin/base/options'
 import { jobError } from './errors.ts'
 import { jobIdPattern } from './job-rules.ts'
 import * as limits from './limits.ts'
@@ -54,22 +61,15 @@ export interface ListOptions extends PlaceOptions, WaitOptions {
   readonly limit?: number | undefined
 }
 
-interface Rule {
-  readonly expects: string
-  accepts(value: unknown): boolean
-}
-
-export type Rules<Options> = { readonly [Name in keyof Options]-?: Rule }
-
 export const queuePattern = /^[\p{L}\p{N}_][\p{L}\p{M}\p{N}_.:/-]*$/u
 export const tracePattern = /^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$/
 
-export const whole = (min: number, max: number): Rule => ({
+export const whole = (min: number, max: number): OptionRule => ({
   expects: `a whole number from ${min} to ${max}`,
   accepts: (value) => Number.isInteger(value) && Number(value) >= min && Number(value) <= max,
 })
 
-export const text = (expects: string, pattern: RegExp, bytesMax = 2048): Rule => ({
+export const text = (expects: string, pattern: RegExp, bytesMax = 2048): OptionRule => ({
   expects,
   accepts: (value) =>
     typeof value === 'string' && utf8Length(value) <= bytesMax && pattern.test(value),
@@ -84,15 +84,15 @@ const queue = text(
 )
 export const span = whole(0, limits.spanMsMax)
 
-export const waitRules: Rules<WaitOptions> = {
-  signal: { expects: 'an AbortSignal', accepts: (value) => value instanceof AbortSignal },
+export const waitRules: OptionRules<WaitOptions> = {
+  signal: is.signal,
   timeoutMs: span,
 }
 
 const at = text('an agent, or the address of a broker', /^.+$/)
-export const callRules: Rules<PlaceOptions & WaitOptions> = { ...waitRules, at }
+export const callRules: OptionRules<PlaceOptions & WaitOptions> = { ...waitRules, at }
 
-export const submitRules: Rules<SubmitOptions> = {
+export const submitRules: OptionRules<SubmitOptions> = {
   ...callRules,
   priority: whole(-limits.priorityMax, limits.priorityMax),
   delayMs: span,
@@ -105,35 +105,25 @@ export const submitRules: Rules<SubmitOptions> = {
   trace: text('the value of a header traceparent', tracePattern),
 }
 
-export const workRules: Rules<WorkOptions> = {
+export const workRules: OptionRules<WorkOptions> = {
   at,
   concurrency: whole(1, limits.concurrencyMax),
   graceMs: span,
 }
 
-export const listRules: Rules<ListOptions> = {
+export const listRules: OptionRules<ListOptions> = {
   ...callRules,
   queue,
-  state: text(`one of ${jobStates.join(', ')}`, new RegExp(`^(?:${jobStates.join('|')})$`)),
+  state: is.oneOf(...jobStates),
   before: id,
   limit: whole(1, limits.listedMax),
 }
 
 /** Throws `JOB_INPUT`, as do the next two. */
-export function checkOptions<Options extends object>(
-  rules: Rules<Options>,
-  options: Options,
-): void {
-  if (typeof options !== 'object' || options === null)
-    throw jobError('JOB_INPUT', 'the options must be an object')
-  for (const [name, value] of Object.entries(options)) {
-    if (!Object.hasOwn(rules, name)) {
-      const known = Object.keys(rules).sort().join(', ')
-      throw jobError('JOB_INPUT', `"${name}" is not an option here; use ${known}`)
-    }
-    if (value !== undefined) check(name, rules[name as keyof Options], value)
-  }
-}
+export const checkOptions: OptionCheck = optionCheck(
+  (message) => jobError('JOB_INPUT', message),
+  true,
+)
 
 export function checkQueue(name: unknown): void {
   check('the queue', queue, name)
@@ -143,6 +133,6 @@ export function checkId(given: unknown): void {
   check('the id', id, given)
 }
 
-function check(name: string, { accepts, expects }: Rule, value: unknown): void {
+function check(name: string, { accepts, expects }: OptionRule, value: unknown): void {
   if (!accepts(value)) throw jobError('JOB_INPUT', `${name} must be ${expects}`)
 }

@@ -178,7 +178,7 @@ test('wrong names and options are refused by name', async (t) => {
     })
   assert.throws(
     () => jobs.work('a', () => {}, { concurency: 2 } as object),
-    /"concurency" is not an option/,
+    /no option "concurency"; did you mean "concurrency"/,
   )
   await assert.rejects(jobs.get('1'), { code: 'JOB_INPUT' })
   assert.deepEqual(await jobs.queues(), [])

@@ -3,6 +3,7 @@
 // @myelin/identity.
 
 import { MyelinError } from '@myelin/base'
+import { type OptionCheck, optionCheck } from '@myelin/base/options'
 import { IdentityError } from '@myelin/identity'
 
 /** The codes of `KeystoreError`. */
@@ -36,3 +37,8 @@ export function keyGone(label: string): IdentityError {
   const message = `the key "${label}" does not exist any more; restore it, or create a new one`
   return new IdentityError('IDENTITY_KEY', message, { kind: 'usage' })
 }
+
+/** Throws `KEYSTORE_OPTION`. */
+export const checkOptions: OptionCheck = optionCheck(
+  (message) => new KeystoreError('KEYSTORE_OPTION', message, { kind: 'usage' }),
+)

@@ -3,10 +3,11 @@
 // and the noise of a scanner. Digit i of a seed uses random stream i alone, so any range can be
 // generated without the rest.
 
+import { is } from '@myelin/base/options'
 import type { Dataset } from './dataset.ts'
 import { appendStroke, blur, createPolyline, drawLine, type Polyline } from './digit-raster.ts'
 import { digitStyles, type Style } from './digit-styles.ts'
-import { demand } from './errors.ts'
+import { checkOptions, demand } from './errors.ts'
 import { datasetExamplesMax, digitClasses, digitPixels, digitSide } from './limits.ts'
 import { SeededRandom } from './seeded-random.ts'
 
@@ -67,6 +68,7 @@ const polylinePointsMax = 512
  * `LEARNING_OPTION_INVALID` for wrong options.
  */
 export function generateDigits(options: DigitsOptions): Dataset {
+  checkOptions('generateDigits', options, { seed: is.number, count: is.number, start: is.number })
   const { seed, count, start = 0 } = options
   const isCount = Number.isInteger(count) && count > 0 && count <= datasetExamplesMax
   demand(

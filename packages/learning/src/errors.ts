@@ -2,6 +2,7 @@
 // with a fault.
 
 import { type ErrorDetails, MyelinError } from '@myelin/base'
+import { type OptionCheck, optionCheck } from '@myelin/base/options'
 
 /** The codes of `LearningError`. */
 export type LearningErrorCode =
@@ -32,3 +33,12 @@ export function demand(
 ): asserts condition {
   if (!condition) throw new LearningError(code, message)
 }
+
+const optionError = (message: string): LearningError =>
+  new LearningError('LEARNING_OPTION_INVALID', message)
+
+/** Throws `LEARNING_OPTION_INVALID`. */
+export const checkOptions: OptionCheck = optionCheck(optionError)
+
+/** Also refuses every unknown name, since its owner may rely on a limit that is misplaced. */
+export const checkOptionsStrictly: OptionCheck = optionCheck(optionError, true)

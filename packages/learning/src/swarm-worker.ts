@@ -2,6 +2,7 @@
 // or takes part in private rounds.
 
 import type { Clock, Logger, Random, Store } from '@myelin/base'
+import { guarantee, is, type OptionRules } from '@myelin/base/options'
 import {
   type Agent,
   type BackoffOptions,
@@ -13,7 +14,7 @@ import type { AgentId } from '@myelin/identity'
 import type { NeuralUpdate, TaskAssignment } from '@myelin/wire'
 import { ErrorFeedback } from './compression/error-feedback.ts'
 import type { Dataset } from './dataset.ts'
-import { demand, LearningError } from './errors.ts'
+import { checkOptions, demand, LearningError } from './errors.ts'
 import { farewellKind } from './farewell.ts'
 import { digitClasses } from './limits.ts'
 import { encodeSum, sumEncoding } from './noisy-updates.ts'
@@ -81,11 +82,31 @@ export interface WorkerPrivacy {
   readonly isRequired: boolean
 }
 
+const swarmWorkerRules: OptionRules<SwarmWorkerOptions> = {
+  agent: is.object,
+  coordinator: is.either(is.text, is.callback),
+  clock: is.object,
+  random: is.object,
+  logger: is.object,
+  signal: is.signal,
+  whole: is.object,
+  backoff: is.object,
+  privacy: guarantee(is.object),
+  secondServer: is.text,
+  gpu: is.object,
+  budget: is.object,
+  fellows: guarantee(is.list),
+  store: is.object,
+  tamper: is.callback,
+  onEvent: is.callback,
+}
+
 /**
  * Works for the coordinator until the signal aborts. With a `budget`, it throws `LEARNING_TASK_INVALID`
  * at the first task that is beyond it; close the agent then, so that another worker gets that task.
  */
 export async function runSwarmWorker(options: SwarmWorkerOptions): Promise<void> {
+  checkOptions('runSwarmWorker', options, swarmWorkerRules)
   if (options.budget === undefined) return await work(options)
   // A task that failed on such a label would tell the coordinator in which shard it is.
   const areDigits = options.whole?.labels.every((label) => label < digitClasses) ?? true

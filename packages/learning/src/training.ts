@@ -4,9 +4,10 @@
 // worker can repeat a training task.
 
 import type { Random } from '@myelin/base'
+import { guarantee, is, type OptionRules } from '@myelin/base/options'
 import type { Dataset } from './dataset.ts'
 import { createBench, hiddenSteps, type Totals, trainBatch } from './dense-trainer.ts'
-import { demand } from './errors.ts'
+import { checkOptions, demand } from './errors.ts'
 import { taskBatchSizeMax, taskEpochsMax, taskLearningRateMax } from './limits.ts'
 import { ModelTrainer } from './model-trainer.ts'
 import type { Backend } from './models/backend.ts'
@@ -81,12 +82,29 @@ export interface TrainingReport {
 
 const stepsPerYieldDefault = 8
 
+const trainRules: OptionRules<TrainingOptions & { readonly shouldStop?: () => boolean }> = {
+  epochs: is.number,
+  batchSize: is.number,
+  learningRate: is.number,
+  momentum: is.number,
+  random: is.object,
+  examples: is.object,
+  stepsPerYield: is.number,
+  proximal: is.number,
+  privacy: guarantee(is.object),
+  optimiser: is.oneOf('adamw', 'sgd'),
+  backend: is.object,
+  correction: is.object,
+  shouldStop: is.callback,
+}
+
 /** Trains `network.weights` in place, until the end or until `shouldStop` returns true. */
 export function train(
   network: Network,
   data: Dataset,
   options: TrainingOptions & { readonly shouldStop?: () => boolean },
 ): TrainingReport {
+  checkOptions('train', options, trainRules)
   const steps = trainSteps(network, data, options)
   for (;;) {
     const next = steps.next(options.shouldStop?.() ?? false)

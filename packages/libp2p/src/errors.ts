@@ -2,6 +2,7 @@
 // docs/reference/errors.md lists all codes and what to do about each.
 
 import { MyelinError } from '@myelin/base'
+import { type OptionCheck, optionCheck } from '@myelin/base/options'
 
 /** The codes of `Libp2pError`. */
 export type Libp2pErrorCode =
@@ -58,3 +59,8 @@ export async function loadLibp2p<Module>(
     throw new Libp2pError('LIBP2P_PACKAGE', message, { cause, kind: 'usage' })
   }
 }
+
+/** Throws `LIBP2P_OPTION`. */
+export const checkOptions: OptionCheck = optionCheck(
+  (message) => new Libp2pError('LIBP2P_OPTION', message, { kind: 'usage' }),
+)

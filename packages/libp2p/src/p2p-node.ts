@@ -6,11 +6,12 @@ import type { Connection } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { describeError, type Logger, silentLogger, type Timer } from '@myelin/base'
+import { is } from '@myelin/base/options'
 import type { AgentId, SigningKey } from '@myelin/identity'
 import type { Discovery } from '@myelin/mesh'
 import type { StreamTransport } from '@myelin/transport'
 import { dhtDiscovery } from './dht-discovery.ts'
-import { Libp2pError } from './errors.ts'
+import { checkOptions, Libp2pError } from './errors.ts'
 import { bootstrapRetryMs, peersWanted } from './limits.ts'
 import type { NatStatus } from './nat-status.ts'
 import { checkP2PConfig, type P2PConfig } from './p2p-config.ts'
@@ -143,12 +144,14 @@ export class P2PNode implements AsyncDisposable {
    */
   async dial(
     target: string,
-    { signal }: { readonly signal?: AbortSignal | undefined } = {},
+    options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<P2PPeer> {
+    checkOptions('libp2p.dial', options, { signal: is.signal })
+    const { signal } = options
     const address = parseTarget(target)
     const signals = signal === undefined ? [] : [signal]
-    const options = { signal: AbortSignal.any([this.#closing.signal, ...signals]) }
-    const attempt = () => this.swarm.dial(address, options)
+    const limits = { signal: AbortSignal.any([this.#closing.signal, ...signals]) }
+    const attempt = () => this.swarm.dial(address, limits)
     try {
       // The relay may have accepted a connection to the peer while the peer's own connection was
       // ending.

@@ -48,10 +48,10 @@ export function createAgent<const Features extends readonly AnyFeature[]>(
  */
 export function createAgent(options?: CreateAgentOptions): Promise<NodeAgent>
 export async function createAgent(options: CreateAgentOptions = {}): Promise<NodeAgent> {
+  const settings = configurationOf(options)
   const { logger = silentLogger, random = systemRandom } = options
   const { passphrase } = options
   const { clock, log } = containFaults(options.clock ?? systemClock, logger)
-  const settings = configurationOf(options)
   checkFipsMode(settings.configuration.crypto.isFips, options)
   const schemes = await schemesOf(settings.configuration, options)
   // If anything fails from here on, nothing stays open.

@@ -18,6 +18,7 @@
  */
 
 export type { AgentAssistants, Newcomer } from '@myelin/assistants/feature'
+export { nearestName } from '@myelin/base/options'
 export type { AgentClaims, ClaimsStatus, Spending } from '@myelin/claims/feature'
 export type {
   ClusterLock,
@@ -123,7 +124,6 @@ export {
   type ConfigurationFault,
   describeFault,
   describeOrigin,
-  nearestName,
   type Origin,
 } from './configuration/config-faults.ts'
 export { type ReadConfigurationFile, readConfigurationFile } from './configuration/config-file.ts'

@@ -89,7 +89,10 @@ test('roles that are not understood let no member in', async () => {
   await using bob = await listening('bob')
   await using host = await listening('host')
   const token = await bob.invite()
-  const refusal = { code: 'NODE_JOIN', message: /roles as a list/ }
+  const refusal = {
+    code: 'NODE_JOIN',
+    message: /did you mean "roles"|roles must be a list|an object with roles/,
+  }
   for (const slip of [{ role: 'observer' }, { roles: 'observer' }, 'observer', ['observer']]) {
     await assert.rejects(host.invite(slip as never), refusal)
     await assert.rejects(host.join(token, slip as never), refusal)
@@ -108,5 +111,5 @@ test('another unknown option of a token is named in a warning', async () => {
   await using host = await listening('host')
   const warned = once(process, 'warning')
   await host.invite({ lifetime: 60 } as never)
-  assert.match((await warned)[0].message, /invite ignores the option "lifetime"; .*lifetimeMs/)
+  assert.match((await warned)[0].message, /invite has no option "lifetime"; .*lifetimeMs/)
 })

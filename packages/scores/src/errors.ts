@@ -1,4 +1,5 @@
 import { type ErrorKind, MyelinError } from '@myelin/base'
+import { type OptionCheck, optionCheck } from '@myelin/base/options'
 
 export type ScoreErrorCode =
   | 'SCORE_BACKEND'
@@ -17,3 +18,8 @@ export function scoreError(
 ): ScoreError {
   return new ScoreError(code, message, { kind })
 }
+
+/** Throws `SCORE_OPTION`. */
+export const checkOptions: OptionCheck = optionCheck(
+  (message) => new ScoreError('SCORE_OPTION', message, { kind: 'usage' }),
+)

@@ -2,6 +2,7 @@
 // or yours. A transport that passes can carry sessions. The tests themselves are in the folder
 // transport.
 
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { backpressureTests } from './transport/backpressure.ts'
 import { type DatagramSubject, datagramTests } from './transport/datagrams.ts'
 import { deliveryTests } from './transport/delivery.ts'
@@ -24,11 +25,14 @@ export interface ComplianceOptions {
 
 export type { DatagramSubject, StreamSubject }
 
+const complianceRules: OptionRules<ComplianceOptions> = { test: is.callback, name: is.text }
+
 /** Registers the tests of a stream transport. `factory` is called once for each test. */
 export function streamTransportCompliance(
   factory: () => Promise<StreamSubject>,
   options: ComplianceOptions,
 ): void {
+  checkOptions('streamTransportCompliance', options, complianceRules)
   for (const tests of [deliveryTests, lifecycleTests, backpressureTests, listenerTests, dialTests])
     register(factory, tests, options)
 }
@@ -38,6 +42,7 @@ export function datagramTransportCompliance(
   factory: () => Promise<DatagramSubject>,
   options: ComplianceOptions,
 ): void {
+  checkOptions('datagramTransportCompliance', options, complianceRules)
   register(factory, datagramTests, options)
 }
 

@@ -2,6 +2,7 @@
 // `Result`.
 
 import { MyelinError } from '@myelin/base'
+import { type OptionCheck, optionCheck } from '@myelin/base/options'
 
 export type VaultErrorCode =
   /** This agent may not do that in the vault. */
@@ -21,3 +22,8 @@ export function unreadable(): VaultError {
   const message = 'this agent cannot read the vault, or its keys have not arrived yet'
   return new VaultError('VAULT_UNKNOWN', message)
 }
+
+/** Throws `VAULT_INPUT`. */
+export const checkOptions: OptionCheck = optionCheck(
+  (message) => new VaultError('VAULT_INPUT', message, { kind: 'usage' }),
+)

@@ -2,6 +2,7 @@
 // which it can read and change without a connection.
 
 import { type Clock, hexEncode, type Random } from '@myelin/base'
+import { is } from '@myelin/base/options'
 import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import type { Batch, SeenBatch } from './batches/batch.ts'
@@ -15,7 +16,7 @@ import {
   readableValue,
   updatesOf,
 } from './entry-value.ts'
-import { unreadable, VaultError } from './errors.ts'
+import { checkOptions, unreadable, VaultError } from './errors.ts'
 import { KeyIndex } from './keys/key-index.ts'
 import { cutsMax } from './limits.ts'
 import type { StoredBatch, VaultSigner, VaultStore } from './ports.ts'
@@ -139,7 +140,9 @@ export class Vault implements AsyncDisposable {
   }
 
   /** The keys with a prefix, sorted. For pages, pass a `limit`, and the last key of a page as `after`. */
-  keys(prefix = '', { after, limit }: VaultKeysOptions = {}): readonly string[] {
+  keys(prefix = '', options: VaultKeysOptions = {}): readonly string[] {
+    checkOptions('vault.keys', options, { after: is.text, limit: is.number })
+    const { after, limit } = options
     this.#requireKeys()
     if (limit !== undefined && !(Number.isSafeInteger(limit) && limit >= 0))
       throw new VaultError('VAULT_INPUT', `the limit ${limit} is no whole number from 0 on`)
@@ -187,6 +190,7 @@ export class Vault implements AsyncDisposable {
    * call on or behind the cursor `after`. If some are gone, a `reset` and all entries take their place.
    */
   changes(options: VaultChangesOptions = {}): AsyncGenerator<WatchedVaultChange> {
+    checkOptions('vault.changes', options, { prefix: is.text, after: is.text, signal: is.signal })
     return this.feed.changes(options)
   }
 
@@ -216,8 +220,10 @@ export class Vault implements AsyncDisposable {
    */
   async changesAfter(
     after: number,
-    { signal }: { readonly signal?: AbortSignal } = {},
+    options: { readonly signal?: AbortSignal } = {},
   ): Promise<{ readonly changes: readonly VaultChange[]; readonly after: number }> {
+    checkOptions('vault.changesAfter', options, { signal: is.signal })
+    const { signal } = options
     this.#requireKeys()
     return await this.feed.batchesAfter(after, signal)
   }

@@ -109,7 +109,9 @@ export async function runDaemon(settings: AgentSettings, run: DaemonRun): Promis
   using _room = keepHeapRoomy(configuration.limits.memoryBytesMax)
   const down = new AbortController()
   const daemon = await startDaemon({
-    ...settings,
+    configuration: settings.configuration,
+    home: settings.home,
+    passphrase: settings.passphrase,
     logger,
     stop: () => down.abort(),
     logFile: configuration.log.file ?? fileBehind(stdout),

@@ -2,6 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { equalBytes, hexEncode, utf8Encode } from '@myelin/base'
+import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
 import { merkleLeafHash, verifyMerkleInclusion } from '@myelin/crypto'
 import {
   type AuditReader,
@@ -53,6 +54,13 @@ export interface AnchorCheck {
   readonly cautions: readonly string[]
 }
 
+const anchorRules: OptionRules<AnchorOptions> = {
+  rekor: is.object,
+  timestampUrl: is.text,
+  timestampRoots: is.list,
+  signal: is.signal,
+}
+
 /**
  * Publishes a signed checkpoint for good, without its cosignatures, and checks the answers. The result
  * has the text that was published, which is also what the stamp covers. Throws `NODE_ANCHOR`.
@@ -61,6 +69,7 @@ export async function anchorCheckpoint(
   signed: string,
   options: AnchorOptions,
 ): Promise<Anchor & { readonly checkpoint: string; readonly stamp: Uint8Array | undefined }> {
+  checkOptions('anchorCheckpoint', options, anchorRules)
   const { url, key, timeoutMs } = options.rekor
   const checkpoint = withoutCosignatures(signed)
   const note = utf8Encode(checkpoint)
@@ -101,6 +110,12 @@ export async function checkAnchors(
     readonly otherLogs?: readonly string[] | undefined
   },
 ): Promise<AnchorCheck> {
+  checkOptions('checkAnchors', options, {
+    ...anchorRules,
+    key: is.object,
+    from: guarantee(is.number),
+    otherLogs: is.list,
+  })
   const { key, rekor, timestampRoots: roots = [], otherLogs = [] } = options
   const notes = new Map<string, string>()
   const others = new Set<string>()

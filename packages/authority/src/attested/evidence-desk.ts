@@ -114,10 +114,11 @@ export class EvidenceDesk {
     if (!report || !certificates || !(collateral === undefined || typeof collateral === 'string'))
       return this.#refuse(asked, 'evidence_malformed')
     const { verifyEvidence } = await import('@myelin/attestation')
+    const { registers: _, ...demands } = policy
     const verdict = await verifyEvidence(
       { report, certificates, collateral },
       {
-        ...policy,
+        ...demands,
         nonce: reportDataOf(open.nonce, asked.publicKey, asked.agent),
         keys: open.key === undefined ? policy.keys : [open.key],
       },

@@ -14,7 +14,8 @@ import {
   type Timer,
   utf8Decode,
 } from '@myelin/base'
-import { type KeyAlgorithm, MemoryKey } from '@myelin/identity'
+import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
+import { type KeyAlgorithm, keyAlgorithms, MemoryKey } from '@myelin/identity'
 import { type AgentBindingSigner, type Certificate, decodeCertificate } from '@myelin/identity/x509'
 import { bundlePath, listUrlsOf } from '../authority-urls.ts'
 import {
@@ -78,6 +79,19 @@ export interface KeeperOptions {
   readonly followsLists?: boolean
 }
 
+const keeperRules: OptionRules<KeeperOptions> = {
+  store: is.object,
+  clock: is.object,
+  random: is.object,
+  log: is.object,
+  agent: is.object,
+  attester: guarantee(is.callback),
+  algorithm: is.oneOf(...keyAlgorithms),
+  events: is.object,
+  remote: is.object,
+  followsLists: is.flag,
+}
+
 /** Holds and renews the certificate of an agent. */
 export class CertificateKeeper implements AsyncDisposable {
   readonly #options: KeeperOptions
@@ -106,6 +120,7 @@ export class CertificateKeeper implements AsyncDisposable {
 
   /** Opens the state in the store. Throws `AUTHORITY_STORE` if it is damaged. */
   static async open(options: KeeperOptions): Promise<CertificateKeeper> {
+    checkOptions('CertificateKeeper.open', options, keeperRules)
     return new CertificateKeeper(options, await loadHeld(options.store))
   }
 

@@ -5,6 +5,7 @@
 import { checkServerIdentity, type TLSSocket } from 'node:tls'
 import type { Attester } from '@myelin/attestation'
 import { base64urlEncode, type Clock, equalBytes, hexEncode, utf8Decode } from '@myelin/base'
+import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
 import { decodeSpki, sha256 } from '@myelin/crypto'
 import { agentIdOf, type MemoryKey, type SigningKey } from '@myelin/identity'
 import {
@@ -56,11 +57,21 @@ export interface EnrolOptions {
   readonly attester?: Attester | undefined
 }
 
+const enrolRules: OptionRules<EnrolOptions> = {
+  token: is.text,
+  key: is.object,
+  agent: is.object,
+  clock: is.object,
+  signal: is.signal,
+  attester: guarantee(is.callback),
+}
+
 /**
  * Gets the first certificate. Throws `AUTHORITY_REMOTE` if the token is malformed, the authority is
  * another one, or it refuses the request.
  */
 export async function enrol(options: EnrolOptions): Promise<Enrolled> {
+  checkOptions('enrol', options, enrolRules)
   const { token, key, agent, clock, signal } = options
   const decoded = decodeEnrolmentToken(token.trim())
   if (!decoded.ok)

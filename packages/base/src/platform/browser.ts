@@ -82,3 +82,9 @@ export const deferLast: ((callback: () => void) => void) | undefined = undefined
 export function utf8EncodePooled(text: string): Uint8Array {
   return new TextEncoder().encode(text)
 }
+
+/** An engine inside an app may have no console. */
+export function warn(code: string, message: string): void {
+  // biome-ignore lint/suspicious/noConsole: it is the standard error of a page
+  globalThis.console?.warn(`[${code}] MyelinWarning: ${message}`)
+}

@@ -76,3 +76,8 @@ export function utf8EncodePooled(text: string): Uint8Array {
   const { buffer, byteOffset, length } = Buffer.from(text)
   return new Uint8Array(buffer, byteOffset, length)
 }
+
+/** Tells the programmer of a mistake that does not stop the call. */
+export function warn(code: string, message: string): void {
+  process.emitWarning(message, { type: 'MyelinWarning', code })
+}

@@ -2,6 +2,7 @@
 // them together, without a leader.
 
 import { describeError } from '@myelin/base'
+import { guarantee, is, type OptionRules, optionCheck } from '@myelin/base/options'
 import type { ClaimOptions, StoredDecision } from '@myelin/consensus'
 import type { FeatureDuties, FeatureHost, HealthLine, RemainingParts } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
@@ -16,6 +17,10 @@ type ClaimsHost = FeatureHost<object, ClaimsCore>
 
 /** A signature has 7 KB, and each certificate those of most members. */
 const postQuantumMembersMax = 16
+
+const checkOptions = optionCheck(claimFault)
+
+const claimRules: OptionRules<ClaimOptions> = { timeoutMs: is.number, signal: is.signal }
 
 export function openClaims(host: ClaimsHost): Claims {
   const claims = new Claims(host)
@@ -46,6 +51,11 @@ export class Claims implements FeatureDuties {
    * Starts a register with other agents. Call this at each of them, with the same members and options. For other members, see `handOver`.
    */
   async start(members: readonly AgentId[], options: RegisterOptions = {}): Promise<void> {
+    checkOptions('claims.start', options, {
+      isPostQuantum: guarantee(is.flag),
+      name: is.text,
+      after: is.list,
+    })
     if (options.name !== undefined && options.after !== undefined)
       throw claimFault('a successor takes no name')
     const all = new Set([this.#host.fabric.id, ...members])
@@ -76,16 +86,19 @@ export class Claims implements FeatureDuties {
    * members answer in time; the claim may still succeed then.
    */
   async take(name: string, options?: ClaimOptions): Promise<AgentId> {
+    checkOptions('claims.take', options, claimRules)
     return await (await this.#agreed(options)).take(name, options)
   }
 
   /** Gives up a name of this agent, or of one that is no member, so that others can take it. */
   async release(name: string, options?: ClaimOptions): Promise<void> {
+    checkOptions('claims.release', options, claimRules)
     await (await this.#agreed(options)).release(name, options)
   }
 
   /** Opens a budget from which all members can spend, or changes the total of one that this agent has opened. */
   async fund(budget: string, total: number, options?: ClaimOptions): Promise<BudgetHolding> {
+    checkOptions('claims.fund', options, claimRules)
     return await (await this.#agreed(options)).fund(budget, total, options)
   }
 
@@ -98,6 +111,11 @@ export class Claims implements FeatureDuties {
     amount: number,
     options?: ClaimOptions & { readonly note?: string | undefined },
   ): Promise<Spending> {
+    checkOptions('claims.spend', options, {
+      timeoutMs: is.number,
+      signal: is.signal,
+      note: is.text,
+    })
     return await (await this.#agreed(options)).spend(budget, amount, options)
   }
 

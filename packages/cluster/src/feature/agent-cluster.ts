@@ -1,6 +1,7 @@
 // The cluster of an agent: a few agents that agree on values, locks and decisions, as long as a
 // majority of them is there. The protocols are loaded when the agent takes part in one.
 
+import { guarantee, is, type OptionRules } from '@myelin/base/options'
 import type { AgentClaims } from '@myelin/claims/feature'
 import type {
   GrantChange,
@@ -19,7 +20,7 @@ import {
 } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { lineageOfName } from '../cluster-lineage.ts'
-import { clusterFault, refusal } from '../cluster-members.ts'
+import { checkOptions, clusterFault, refusal } from '../cluster-members.ts'
 import type {
   AgreedGrants,
   DecideOptions,
@@ -37,7 +38,7 @@ import { isAboutQueue, LockQueue } from '../locks/lock-queue.ts'
 import { ownCopy } from '../own-copy.ts'
 import { type ChangesOptions, type ClusterChange, readChanges } from '../watch/change-feed.ts'
 import { AgreedDecisions } from './agreed-decisions.ts'
-import { checkedAgents, checkedCondition, checkedText, requireOneOf } from './cluster-input.ts'
+import { checkedAgents, checkedCondition, checkedText } from './cluster-input.ts'
 import { ClusterLife } from './cluster-life.ts'
 import { ClusterNews, copyOfDecision } from './cluster-news.ts'
 import { forgetMember } from './departures.ts'
@@ -55,6 +56,13 @@ export interface ClusterParts extends FeatureHost<object, ClusterNeeds> {
 
 const lockTtlMs = 10_000
 const decideMs = 10_000
+
+const startRules: OptionRules<StartOptions> = {
+  tolerates: guarantee(is.oneOf('byzantine', 'crashes', 'lies')),
+  at: is.text,
+  from: guarantee(is.list),
+  name: is.text,
+}
 
 export function openCluster(parts: ClusterParts): Cluster {
   const cluster = new Cluster(parts)
@@ -113,11 +121,9 @@ export class Cluster implements FeatureDuties {
    * With `at`, this agent becomes a member of the cluster at that address, and `founders` do not
    * matter. Throws `CONSENSUS_NO_QUORUM` if the store there does not answer.
    */
-  async start(
-    founders: readonly AgentId[],
-    { tolerates: faults = 'crashes', at, from, name }: StartOptions = {},
-  ): Promise<void> {
-    requireOneOf('tolerates', faults, ['crashes', 'byzantine', 'lies'])
+  async start(founders: readonly AgentId[], options: StartOptions = {}): Promise<void> {
+    checkOptions('cluster.start', options, startRules)
+    const { tolerates: faults = 'crashes', at, from, name } = options
     const members = at === undefined ? checkedAgents('members', founders) : founders
     const tolerates = faults === 'byzantine' ? 'lies' : faults
     if (tolerates === 'lies' && at !== undefined) {
@@ -146,7 +152,9 @@ export class Cluster implements FeatureDuties {
    * Has the cluster remove this agent, and deletes its copy; it can then found or join another one.
    * With `isForced` it also leaves without a quorum, and cannot return until the others have removed it.
    */
-  async leave({ isForced = false }: ForceOptions = {}): Promise<Departure> {
+  async leave(options: ForceOptions = {}): Promise<Departure> {
+    checkOptions('cluster.leave', options, { isForced: is.flag })
+    const { isForced = false } = options
     return await this.#life.leave(isForced)
   }
 
@@ -155,7 +163,9 @@ export class Cluster implements FeatureDuties {
    * of its copy. What that lacks is lost. Rejects while there is a quorum, and without `isForced`
    * also if a member that answers has a later copy.
    */
-  async recover({ isForced = false }: ForceOptions = {}): Promise<Recovery> {
+  async recover(options: ForceOptions = {}): Promise<Recovery> {
+    checkOptions('cluster.recover', options, { isForced: is.flag })
+    const { isForced = false } = options
     return await this.#life.recover(isForced)
   }
 
@@ -207,7 +217,7 @@ export class Cluster implements FeatureDuties {
    * exist. The result says whether it was stored.
    */
   async put(key: string, value: Uint8Array, options: { readonly if?: number } = {}) {
-    const request = { op: 'put', value, ...checkedCondition(key, options) } as const
+    const request = { op: 'put', value, ...checkedCondition('cluster.put', key, options) } as const
     const store = await this.#cluster
     // Raft has always taken values of other types too.
     const isLoose = store.copy !== undefined && store.level === 'raft' && value !== undefined
@@ -217,11 +227,16 @@ export class Cluster implements FeatureDuties {
   }
 
   async delete(key: string, options: { readonly if?: number } = {}) {
-    return await this.#command({ op: 'delete', ...checkedCondition(key, options) })
+    return await this.#command({
+      op: 'delete',
+      ...checkedCondition('cluster.delete', key, options),
+    })
   }
 
   /** Waits until this agent has the lock. Agents get it in turn, and callers of one agent in order. */
-  async lock(key: string, { ttlMs = lockTtlMs, signal }: LockOptions = {}): Promise<ClusterLock> {
+  async lock(key: string, options: LockOptions = {}): Promise<ClusterLock> {
+    checkOptions('cluster.lock', options, { ttlMs: is.number, signal: is.signal })
+    const { ttlMs = lockTtlMs, signal } = options
     signal?.throwIfAborted()
     const wish = { key: checkedText('key', key), ttlMs, signal: this.#until(signal) }
     return await this.#locks.take(wish)
@@ -231,12 +246,12 @@ export class Cluster implements FeatureDuties {
    * Asks all members for a decision. Resolves when a majority is for it, or cannot be any more.
    * Throws `NODE_CLUSTER` if the cluster cannot give the level.
    */
-  async propose(
-    topic: string,
-    value: Uint8Array,
-    { timeoutMs = decideMs, level = 'agreed' }: DecideOptions = {},
-  ): Promise<Decision> {
-    requireOneOf('level', level, ['agreed', 'raft', 'pbft', 'dag', 'gossip'])
+  async propose(topic: string, value: Uint8Array, options: DecideOptions = {}): Promise<Decision> {
+    checkOptions('cluster.propose', options, {
+      timeoutMs: is.number,
+      level: guarantee(is.oneOf('agreed', 'dag', 'gossip', 'pbft', 'raft')),
+    })
+    const { timeoutMs = decideMs, level = 'agreed' } = options
     if (level === 'gossip')
       return { ...(await this.#gossip.propose(topic, value, timeoutMs)), level }
     if (level === 'dag')

@@ -8,7 +8,6 @@ import { clusterFault, refusal } from '../cluster-members.ts'
 import type { AgreedGrants } from '../cluster-options.ts'
 import type { ClusterStore } from '../cluster-store.ts'
 import { grantRetriesMax, grantRetryMs } from '../limits.ts'
-import { requireOneOf } from './cluster-input.ts'
 
 export async function readGrants(
   store: ClusterStore,
@@ -59,7 +58,8 @@ function listsOf({ grants, level }: ClusterStore, name: string) {
 }
 
 function checkedChange(change: GrantChange): GrantChange {
-  requireOneOf('action', change.action, ['create', 'grant', 'withdraw', 'hand-over'])
+  const actions = ['create', 'grant', 'withdraw', 'hand-over']
+  if (!actions.includes(change.action)) throw refusal('action', `pass one of ${actions.join(', ')}`)
   if (change.action === 'create') return { action: 'create' }
   const { action, agent } = change
   if (typeof agent !== 'string' || !parseAgentId(agent).ok) throw refusal('agent', 'pass its id')

@@ -1,7 +1,14 @@
 // Refuses what the stores of a cluster would keep under another name, or treat differently.
 
+import type { OptionRule } from '@myelin/base/options'
 import { type AgentId, parseAgentId } from '@myelin/identity'
-import { refusal } from '../cluster-members.ts'
+import { checkOptions, refusal } from '../cluster-members.ts'
+
+const condition: OptionRule = {
+  expects: 'a revision, or 0 for a key that must not exist',
+  accepts: (value) => Number.isSafeInteger(value) && Number(value) >= 0,
+  guarantee: (name) => /^if|^rev|^expect|^when/i.test(name),
+}
 
 /** Half of a surrogate pair has no UTF-8, so two such texts would become one. */
 export function checkedText(what: string, text: string): string {
@@ -10,21 +17,15 @@ export function checkedText(what: string, text: string): string {
 }
 
 export function checkedCondition(
+  call: string,
   key: string,
-  { if: expected, ...others }: { readonly if?: number | undefined },
+  options: { readonly if?: number | undefined },
 ): { readonly key: string; readonly if?: number } {
+  checkOptions(call, options, { if: condition })
   checkedText('key', key)
-  // A misspelt condition must not become none.
-  const misspelt = Object.keys(others).find((name) => /^if|^rev|^expect|^when/i.test(name))
-  if (misspelt !== undefined) throw refusal(`option "${misspelt}"`, 'a condition is called "if"')
-  if (expected === undefined) return { key }
-  if (Number.isSafeInteger(expected) && expected >= 0) return { key, if: expected }
-  throw refusal('condition', '"if" is a revision, or 0 for a key that must not exist')
-}
-
-/** A misspelt guarantee must not become a weaker one. */
-export function requireOneOf(what: string, given: string, known: readonly string[]): void {
-  if (!known.includes(given)) throw refusal(`option "${what}"`, `pass one of ${known.join(', ')}`)
+  // A revision that was not found must not become no condition.
+  if (options.if === null) throw refusal('condition', `"if" is ${condition.expects}`)
+  return options.if === undefined ? { key } : { key, if: options.if }
 }
 
 /** Each id once, because a member that is named twice would count twice and vote once. */

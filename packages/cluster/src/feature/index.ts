@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { stoppable } from '@myelin/base'
+import { checkOptions, is } from '@myelin/base/options'
 import { claims } from '@myelin/claims/feature'
 import { type Feature, type FeatureHost, forwardTo } from '@myelin/feature'
 import type { ChangesOptions, ClusterChange } from '../watch/change-feed.ts'
@@ -101,8 +102,14 @@ export const clusters: Feature<Cluster, Record<never, never>, Shape> = {
       // The caller may change its bytes while the feature is still loading.
       put: (key, value, options) => calls.put(key, copied(value), options),
       propose: (topic, value, options) => calls.propose(topic, copied(value), options),
-      changes: (options) =>
-        stoppable((signal) => whenOpen(follow({ ...options, signal })), options?.signal),
+      changes: (options) => {
+        checkOptions('cluster.changes', options, {
+          prefix: is.text,
+          after: is.text,
+          signal: is.signal,
+        })
+        return stoppable((signal) => whenOpen(follow({ ...options, signal })), options?.signal)
+      },
       judge: (topic, judge) => listeners.judge(topic, judge),
       watch: (watcher) => listeners.watch(watcher),
     }

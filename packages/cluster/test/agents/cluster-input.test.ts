@@ -17,13 +17,16 @@ async function alone() {
 test('a misspelt tolerance or level, and names in place of ids, are refused', async () => {
   const { id, cluster, done } = await alone()
   const ben = 'ben' as AgentId
-  await assert.rejects(done(cluster.start([id], { tolerates: 'bft' as never })), /"tolerates"/)
+  await assert.rejects(
+    done(cluster.start([id], { tolerates: 'bft' as never })),
+    /tolerates must be one of/,
+  )
   await assert.rejects(done(cluster.start([id, ben])), /not their names/)
   await assert.rejects(done(cluster.start([], { from: [ben] })), /not their names/)
   assert.equal(cluster.isMember, false)
   await done(cluster.start([id]))
   const proposing = cluster.propose('rate', Uint8Array.of(1), { level: 'bft' as never })
-  await assert.rejects(done(proposing), /"level"/)
+  await assert.rejects(done(proposing), /level must be one of/)
 })
 
 test('a founder that is named several times counts once', async () => {

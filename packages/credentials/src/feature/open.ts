@@ -1,6 +1,7 @@
 // Anonymous credentials in an agent once they are used: its wallet, its visits, and its visitors.
 
 import { hexEncode } from '@myelin/base'
+import { is } from '@myelin/base/options'
 import { type Credential, CredentialScheme, dayMs } from '@myelin/bbs'
 import type { PeerTarget } from '@myelin/fabric'
 import { type HealthLine, peerFault, type RemainingParts } from '@myelin/feature'
@@ -12,7 +13,7 @@ import {
   capabilityNames,
 } from '@myelin/identity'
 import type { Session } from '@myelin/session'
-import { CredentialError } from '../errors.ts'
+import { CredentialError, checkOptions } from '../errors.ts'
 import type {
   AgentCredentials,
   CredentialHost,
@@ -63,6 +64,7 @@ export class OpenCredentials implements AgentCredentials {
   }
 
   async visit(target: PeerTarget, options: VisitOptions): Promise<Visit> {
+    checkOptions('credentials.visit', options, { show: is.list, signal: is.signal })
     const { host, wallet } = this.parts
     const shown = maskOf(options?.show)
     const to = host.fabric.resolve(target)

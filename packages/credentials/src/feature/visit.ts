@@ -2,8 +2,10 @@
 // settings, so it shows no name, address, certificate, release or choice of ciphers.
 
 import { concatBytes, describeError, emptyBytes, equalBytes, withDeadline } from '@myelin/base'
+import { guarantee, is, type OptionRules } from '@myelin/base/options'
 import { type Credential, type CredentialScheme, dayOf } from '@myelin/bbs'
 import type { DeliveryOptions } from '@myelin/fabric'
+import { mailPriorities } from '@myelin/fabric'
 import {
   ask,
   encodePayload,
@@ -31,7 +33,7 @@ import {
   type SessionStream,
   sessionEnvironment,
 } from '@myelin/session'
-import { CredentialError } from '../errors.ts'
+import { CredentialError, checkOptions } from '../errors.ts'
 import { proofMs, skewMs } from '../limits.ts'
 import { bindingOf, decodeOffer, digestOf, proofType, termsType } from '../visit-messages.ts'
 import type { CredentialHost, Visit } from './ports.ts'
@@ -99,6 +101,13 @@ export async function dialVisit(host: CredentialHost, call: Call): Promise<Sessi
   })
 }
 
+const requestRules: OptionRules<DeliveryOptions & RequestOptions> = {
+  priority: is.oneOf(...mailPriorities),
+  signal: is.signal,
+  timeoutMs: is.number,
+  isJoined: guarantee(is.flag),
+}
+
 export function visitOver(session: Session, { fabric, guard, clock }: CredentialHost): Visit {
   const { types } = fabric
   const { roles, capabilities, expiresMs, peer } = session
@@ -113,10 +122,13 @@ export function visitOver(session: Session, { fabric, guard, clock }: Credential
     get isOpen() {
       return session.isOpen
     },
-    request: async (type: string, payload: unknown, options: Options = {}) =>
-      (await ask(link, type, encodePayload(types, type, payload), options, types)) as never,
-    requestStream: (type: string, payload: unknown, options: Options = {}) =>
-      new AnswerReader(options, {
+    request: async (type: string, payload: unknown, options: Options = {}) => {
+      checkOptions('visit.request', options, requestRules)
+      return (await ask(link, type, encodePayload(types, type, payload), options, types)) as never
+    },
+    requestStream: (type: string, payload: unknown, options: Options = {}) => {
+      checkOptions('visit.requestStream', options, requestRules)
+      return new AnswerReader(options, {
         clock,
         decode: (part) => readAnswer(link, part, types) as never,
         ask: async (limits, sink) => {
@@ -126,7 +138,8 @@ export function visitOver(session: Session, { fabric, guard, clock }: Credential
             .request(type, bytes, { ...options, ...limits }, sink)
             .catch((error: unknown) => Promise.reject(failureOf(type, error)))
         },
-      }),
+      })
+    },
     stream: (type): SessionStream => {
       requireAllowed(link, type)
       return session.openStream(type)

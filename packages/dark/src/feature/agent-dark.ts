@@ -4,6 +4,7 @@
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describeError, RecentMap } from '@myelin/base'
+import { checkOptions } from '@myelin/base/options'
 import { fileNameFault, fileStore } from '@myelin/base/system'
 import { FabricError } from '@myelin/fabric'
 import type { FeatureHost, IsolatedCalls, Isolation } from '@myelin/feature'
@@ -20,6 +21,7 @@ import {
 } from '../address.ts'
 import type { CarriedDomain, DomainCore } from './dark-domain.ts'
 import type { DarkDomainOptions, DarkDomains, DarkResolution, DomainAgent } from './dark-domains.ts'
+import { domainRules } from './dark-domains.ts'
 import type { DarkNetwork } from './dark-network.ts'
 import { DarkTransport } from './dark-transport.ts'
 import type { Callers } from './domain-file.ts'
@@ -80,6 +82,7 @@ export class AgentDark implements DarkDomains<DomainAgent>, AsyncDisposable {
   }
 
   async open(options: DarkDomainOptions<DomainAgent>): Promise<CarriedDomain> {
+    checkOptions('dark.open', options, domainRules)
     const {
       home: { path: home, passphrase },
       core,

@@ -1,6 +1,7 @@
 // What programs see of dark domains (docs/guides/onion-services.md). `Member` is the agent as programs see it.
 
 import type { Clock, Logger, Random, Store } from '@myelin/base'
+import { guarantee, is, type OptionRules, rolesRule } from '@myelin/base/options'
 import type { HealthLine } from '@myelin/feature'
 import type { Policy } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
@@ -101,4 +102,20 @@ export interface DarkDomains<Member, Settings = AnySettings> {
   remove(name: string): Promise<void>
   /** Looks up a domain by its dark name without calling it. */
   resolve(address: string): Promise<DarkResolution>
+}
+
+/** The agent of the domain checks what its settings contain. */
+export const domainRules: OptionRules<DarkDomainOptions<DomainAgent>> = {
+  ...(Object.fromEntries(
+    domainSettings.map((name) => [name, is.object]),
+  ) as OptionRules<AnySettings>),
+  name: is.text,
+  isPrivate: guarantee(is.flag),
+  roles: rolesRule,
+  policy: guarantee(is.object),
+  logger: is.object,
+  clock: is.object,
+  random: is.object,
+  store: is.object,
+  prepare: is.callback,
 }

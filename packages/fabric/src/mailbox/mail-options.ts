@@ -1,10 +1,11 @@
 // The options for one mail, and their checks.
 
+import { guarantee, is, type OptionRules } from '@myelin/base/options'
 import type { Priority } from '@myelin/session'
 import { FabricError } from '../errors.ts'
 import * as limits from './limits.ts'
 import type { PathWish } from './path-choice.ts'
-import type { WantedReceipt } from './ports.ts'
+import { mailPathNames, mailPriorities, receiptLevels, type WantedReceipt } from './ports.ts'
 
 /** Options for one mail. */
 export interface MailOptions {
@@ -32,11 +33,16 @@ export interface MailOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** Programs in JavaScript, and those that Node.js runs without checking types, can pass any word. */
-export function requireOneOf(option: string, word: string, words: readonly string[]): void {
-  if (words.includes(word)) return
-  const message = `${option} must be one of ${words.join(', ')}, not "${word}"`
-  throw new FabricError('FABRIC_OPTION', message, { kind: 'usage' })
+export const mailRules: OptionRules<MailOptions & { readonly delivery?: unknown }> = {
+  receipt: guarantee(is.oneOf(...receiptLevels)),
+  path: guarantee(is.oneOf('auto', ...mailPathNames)),
+  priority: is.oneOf(...mailPriorities),
+  ttlMs: is.number,
+  retries: is.number,
+  idempotencyKey: { ...is.text, guarantee: true },
+  signal: is.signal,
+  // Mail gives this guarantee whether it is asked for or not.
+  delivery: is.oneOf('at-least-once'),
 }
 
 export function requireOptions(

@@ -2,8 +2,10 @@
 // added with `addPath` and pass the mail that they receive to `take`.
 
 import { equalBytes, RecentMap } from '@myelin/base'
+import { guarantee, is } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
 import { mailReceiptsTypeName } from '@myelin/wire'
+import { checkOptions } from '../errors.ts'
 import type { SenderFilter } from './backlog.ts'
 import { type Contents, type MailboxParts, readContents } from './contents.ts'
 import type { MailCounts, MailJudge } from './incoming.ts'
@@ -169,6 +171,7 @@ export class Mailbox {
 
   /** Reads mail at the pace of the program. */
   reader(options: ReaderOptions = {}): MailReader {
+    checkOptions('mail.inbox', options, { types: is.list, from: guarantee(is.callback) })
     const { store, clock, decode } = this.#parts
     const state = {
       mailDispatcher: () => this.#contents.mailDispatcher,

@@ -6,20 +6,14 @@ import type { Clock, Logger, Random, Timer } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import { mailReceiptsTypeName } from '@myelin/wire'
-import { FabricError } from '../errors.ts'
+import { checkOptions, FabricError } from '../errors.ts'
 import { expired, MailCarrier, type MailRefusal } from './carrier.ts'
 import type { DeadLetters } from './dead-letters.ts'
 import * as limits from './limits.ts'
 import { mailIdBytes } from './mail-codec.ts'
-import { type MailOptions, requireOneOf, requireOptions } from './mail-options.ts'
+import { type MailOptions, mailRules, requireOptions } from './mail-options.ts'
 import type { PathChoice, PathWish } from './path-choice.ts'
-import {
-  type Mail,
-  type MailStore,
-  mailPriorities,
-  receiptLevels,
-  type WantedReceipt,
-} from './ports.ts'
+import type { Mail, MailStore, WantedReceipt } from './ports.ts'
 import type { Receipt } from './receipt.ts'
 import { failure, ReceiptIntake } from './receipt-intake.ts'
 import type { ReceiptFault, ReceiptSigner } from './receipts.ts'
@@ -141,9 +135,8 @@ export class OutgoingMail {
     payload: Uint8Array,
     options: MailOptions,
   ): Promise<Receipt | undefined> {
+    checkOptions('mail.send', options, mailRules)
     const { receipt = 'stored', priority = 'normal', idempotencyKey: key, signal } = options
-    requireOneOf('receipt', receipt, receiptLevels)
-    requireOneOf('priority', priority, mailPriorities)
     this.#closing.signal.throwIfAborted()
     signal?.throwIfAborted()
     this.requireRecipient(to)

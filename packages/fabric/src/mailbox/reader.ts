@@ -3,8 +3,10 @@
 // again.
 
 import { type Clock, hexEncode, withDeadline } from '@myelin/base'
+import { is } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
 import type { Priority } from '@myelin/session'
+import { checkOptions } from '../errors.ts'
 import type { GivenMail, MailDispatcher } from './mail-dispatcher.ts'
 import type { InboxMail, MailStore } from './ports.ts'
 
@@ -91,7 +93,9 @@ export class MailReader implements AsyncIterable<TakenMail>, Disposable {
    * Returns the oldest mail of the highest priority. Resolves with undefined if none arrives in
    * time or the reader is closed.
    */
-  async next({ signal, timeoutMs }: NextOptions = {}): Promise<TakenMail | undefined> {
+  async next(options: NextOptions = {}): Promise<TakenMail | undefined> {
+    checkOptions('inbox.next', options, { signal: is.signal, timeoutMs: is.number })
+    const { signal, timeoutMs } = options
     signal?.throwIfAborted()
     const { clock } = this.#parts
     for (;;) {

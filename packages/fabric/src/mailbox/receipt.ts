@@ -5,6 +5,7 @@
 //   ‖ signature(64)
 
 import { ByteReader, concatBytes, equalBytes, err, hexEncode, ok, type Result } from '@myelin/base'
+import { guarantee, is } from '@myelin/base/options'
 import {
   ed25519SignatureBytes,
   merkleHashBytes,
@@ -14,8 +15,10 @@ import {
   verifyEd25519,
 } from '@myelin/crypto'
 import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
+import { checkOptions } from '../errors.ts'
 import { receiptProofHashesMax, receiptsSignedMax } from './limits.ts'
 import type { Mail, ReceiptLevel } from './ports.ts'
+import { receiptLevels } from './ports.ts'
 import {
   agentBytes,
   contextBytes,
@@ -150,6 +153,11 @@ export function verifyReceipt(
   bytes: Uint8Array,
   terms: ReceiptTerms = {},
 ): Result<Receipt, ReceiptFault> {
+  checkOptions('verifyReceipt', terms, {
+    mail: is.object,
+    level: guarantee(is.oneOf(...receiptLevels)),
+    keepers: guarantee(is.list),
+  })
   const receipt = openReceipt(bytes)
   const fault = receipt.ok ? objection(receipt.value, terms) : undefined
   return fault === undefined ? receipt : err(fault)

@@ -96,11 +96,9 @@ export class RunningGroups implements AgentGroups {
   async enter(
     group: string,
     via: AgentId,
-    { signal }: { readonly signal?: AbortSignal | undefined } = {},
+    options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<Group> {
-    return await this.#listed(
-      this.#groups.enter(group, via, signal === undefined ? {} : { signal }),
-    )
+    return await this.#listed(this.#groups.enter(group, via, options))
   }
 
   async decline(group: string): Promise<void> {

@@ -11,6 +11,7 @@ import {
   type Timer,
   utf8Encode,
 } from '@myelin/base'
+import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
 import type { TreeHead } from '@myelin/crypto'
 import { GuardError } from '../errors.ts'
 import { type AuditRecord, auditRecordText } from './audit-record.ts'
@@ -45,6 +46,21 @@ interface Waiting {
   readonly reject: (reason: GuardError) => void
 }
 
+const auditLogRules: OptionRules<AuditLogOptions> = {
+  random: is.object,
+  personalFields: guarantee(is.list),
+  stopped: is.callback,
+  resumed: is.callback,
+  store: is.object,
+  clock: is.object,
+  signer: is.object,
+  logger: is.object,
+  checkpointEntries: is.number,
+  checkpointIntervalMs: is.number,
+  witnesses: guarantee(is.list),
+  quorum: guarantee(is.number),
+}
+
 /** Appends records to a Merkle tree whose checkpoints are signed. */
 export class AuditLog implements AsyncDisposable {
   readonly #store: AuditStore
@@ -64,6 +80,7 @@ export class AuditLog implements AsyncDisposable {
 
   /** The caller closes the store after the log. */
   constructor(options: AuditLogOptions) {
+    checkOptions('AuditLog', options, auditLogRules)
     this.#store = options.store
     this.#clock = options.clock
     this.#random = options.random

@@ -19,6 +19,7 @@ import {
   type Result,
   utf8Encode,
 } from '@myelin/base'
+import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
 import { verifyEd25519 } from '@myelin/crypto'
 import type { AgentId, KeyAlgorithm } from '@myelin/identity'
 import { GuardError } from '../errors.ts'
@@ -64,11 +65,22 @@ const keyBytes = 32
 const signatureBytes = 64
 const label = utf8Encode('myelin access token v1\0')
 
+const accessTermsRules: OptionRules<AccessTerms> = {
+  holder: is.text,
+  audience: guarantee(is.text),
+  roles: guarantee(is.list),
+  capabilities: guarantee(is.number),
+  resource: guarantee(is.text),
+  notBeforeMs: is.number,
+  expiresMs: is.number,
+}
+
 /** Creates a token, signed by the agent that gives the rights. Throws `GUARD_TOKEN`. */
 export async function issueAccessToken(
   signer: TokenSigner,
   terms: AccessTerms,
 ): Promise<Uint8Array> {
+  checkOptions('issueAccessToken', terms, accessTermsRules)
   const issuer = keyOf(signer)
   const writer = new ByteWriter().u8(version).put(issuer).u8(1)
   return await addBlock(writer, signer, issuer, terms)
@@ -83,6 +95,7 @@ export async function lendAccessToken(
   signer: TokenSigner,
   terms: AccessTerms,
 ): Promise<Uint8Array> {
+  checkOptions('lendAccessToken', terms, accessTermsRules)
   const read = readToken(token)
   if (!read.ok) throw misuse(`cannot decode the token: ${read.fault}`)
   const { blocks } = read.value

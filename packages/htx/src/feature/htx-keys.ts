@@ -4,6 +4,7 @@
 // Each key is derived from one secret of the home and its id, so the list on disk contains no private key.
 
 import { type Clock, hexDecode, hexEncode, type Random, type Store, utf8Encode } from '@myelin/base'
+import { checkOptions, is } from '@myelin/base/options'
 import { hkdf, wipe, X25519KeyPair } from '@myelin/crypto'
 import { NodeError } from '@myelin/feature'
 import { encodeCode, ticketKeyIdBytes, ticketWorkBitsMax } from '@myelin/transport/site-address'
@@ -117,7 +118,9 @@ export class HtxKeys implements AgentHtx {
     return this.#valid().map((key) => this.#describe(key))
   }
 
-  async issue(name: string, { lifetimeMs, workBits = 0 }: HtxKeyOptions = {}): Promise<HtxKey> {
+  async issue(name: string, options: HtxKeyOptions = {}): Promise<HtxKey> {
+    checkOptions('htx.issue', options, { lifetimeMs: is.number, workBits: is.number })
+    const { lifetimeMs, workBits = 0 } = options
     if (!nameForm.test(name))
       throw refusal('a key needs a name of 1 to 64 letters, digits, ".", "_" or "-"')
     if (!isWorkBits(workBits)) throw refusal(`the work of a key is 0 to ${ticketWorkBitsMax} bits`)
@@ -130,11 +133,9 @@ export class HtxKeys implements AgentHtx {
     return this.#describe(keys.at(-1) as OpenKey)
   }
 
-  async rotate({
-    graceMs = weekMs,
-  }: {
-    readonly graceMs?: number | undefined
-  } = {}): Promise<HtxKey> {
+  async rotate(options: { readonly graceMs?: number | undefined } = {}): Promise<HtxKey> {
+    checkOptions('htx.rotate', options, { graceMs: is.number })
+    const { graceMs = weekMs } = options
     const expiresMs = this.#endOf(graceMs)
     const [own] = await this.#change(({ keys: [before, ...others], held }) => {
       const old = graceMs > 0 ? [{ ...(before as Entry), expiresMs }] : []

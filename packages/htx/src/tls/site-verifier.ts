@@ -15,7 +15,11 @@ export interface SiteVerifierOptions {
 export function siteVerifier(options: SiteVerifierOptions) {
   // Authorities of the web and private ones issue certificates that the strict rules do not allow.
   const policy = { profile: 'plain', isStrict: false } as const
-  const verifier = new CertificateVerifier({ ...options, policy })
+  const verifier = new CertificateVerifier({
+    clock: options.clock,
+    anchors: options.anchors,
+    policy,
+  })
   return ({ chain, host, ocsp }: ShownServer): string | undefined => {
     const staples = ocsp === undefined ? [] : [ocsp]
     const verified = verifier.verify(chain, { purpose: 'server', ocsp: staples })

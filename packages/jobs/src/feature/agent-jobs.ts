@@ -129,7 +129,7 @@ export class Jobs {
     options: PlaceOptions & WaitOptions = {},
   ): Promise<Job<Result, Part>> {
     checkId(id)
-    checkOptions(callRules, options)
+    checkOptions('jobs.get', options, callRules)
     const place = await this.#places.of(options.at)
     const { queue } = await this.#patience.call(() => place.status(id), options)
     return new Job({ id, queue, task: undefined, place, patience: this.#patience })
@@ -142,14 +142,14 @@ export class Jobs {
   /** What a handle needs, without asking the keeper. */
   async partsOf(id: string, options: PlaceOptions & WaitOptions): Promise<JobParts> {
     checkId(id)
-    checkOptions(callRules, options)
+    checkOptions('jobs.get', options, callRules)
     const place = await this.#places.of(options.at)
     return { id, queue: '', task: undefined, place, patience: this.#patience }
   }
 
   /** The newest first. */
   async list(options: ListOptions = {}): Promise<readonly JobStatus[]> {
-    checkOptions(listRules, options)
+    checkOptions('jobs.list', options, listRules)
     const { queue, state, before, limit = limits.listedDefault } = options
     const place = await this.#places.of(options.at)
     return await this.#patience.call(() => place.list({ queue, state, before, limit }), options)
@@ -157,7 +157,7 @@ export class Jobs {
 
   /** The queues with their counts and workers. */
   async queues(options: PlaceOptions & WaitOptions = {}): Promise<readonly QueueStatus[]> {
-    checkOptions(callRules, options)
+    checkOptions('jobs.queues', options, callRules)
     const place = await this.#places.of(options.at)
     return await this.#patience.call(() => place.queues(), options)
   }
@@ -217,7 +217,7 @@ export class Jobs {
 
   #orderOf(queue: string, input: unknown, options: SubmitOptions): JobOrder {
     checkQueue(queue)
-    checkOptions(submitRules, options)
+    checkOptions('jobs.submit', options, submitRules)
     const { fabric, clock, random, settings } = this.#host
     const { idempotencyKey: key, timeLimitMs, trace } = options
     return {

@@ -30,7 +30,7 @@ const programRules = { ...workRules, leaseMs: whole(programLeaseMsMin, spanMsMax
 
 const calls: MethodCalls<JobMethods, Call> = {
   'job-place': async ({ at, keyFile }, call) => {
-    checkOptions(callRules, { at })
+    checkOptions('jobs', { at }, callRules)
     if (keyFile !== undefined) requireKeyFile(keyFile, at, call)
     return { isOwn: await (await call.slot.open()).isOwn(at), isLent: lending.isOn }
   },
@@ -69,7 +69,7 @@ const calls: MethodCalls<JobMethods, Call> = {
   }),
   'job-work': async ({ queue, ...given }, call) => {
     checkQueue(queue)
-    checkOptions(programRules, given)
+    checkOptions('jobs.work', given, programRules)
     const { leaseMs, signal: _, ...options } = permitted(given, call)
     return await new ProgramWorker(await call.slot.open(), call, { queue, options, leaseMs }).open()
   },
@@ -94,7 +94,7 @@ const calls: MethodCalls<JobMethods, Call> = {
     return {}
   },
   'job-drain': async ({ worker, drainMs = drainMsDefault }, call) => {
-    checkOptions({ drainMs: span }, { drainMs })
+    checkOptions('worker.close', { drainMs }, { drainMs: span })
     await workerOf(worker, call).drain(drainMs)
     return {}
   },

@@ -21,11 +21,11 @@ export function startWorker(
 ): JobWorker {
   const { queue, handler, options } = given
   checkQueue(queue)
-  checkOptions(workRules, options)
+  checkOptions('jobs.work', options, workRules)
   if (typeof handler !== 'function') throw jobError('JOB_INPUT', 'the handler must be a function')
   const starting = open().then((jobs) => jobs.startWorker(queue, handler, options))
   const close: JobWorker['close'] = async (terms = {}) => {
-    checkOptions({ drainMs: span }, terms)
+    checkOptions('worker.close', terms, { drainMs: span })
     const started = await starting.catch(() => undefined)
     await started?.close(terms.drainMs ?? drainMsDefault)
   }

@@ -8,6 +8,7 @@
 import { randomBytes } from 'node:crypto'
 import { isMainThread, type Worker } from 'node:worker_threads'
 import { type Timer, utf8Encode } from '@myelin/base'
+import { is } from '@myelin/base/options'
 import { startThread, systemClock } from '@myelin/base/system'
 import {
   checkKeyLabel,
@@ -19,7 +20,7 @@ import {
   type SigningKey,
 } from '@myelin/identity'
 import { CallLimit } from '../call-limit.ts'
-import { KeystoreError, type KeystoreErrorCode, providerClosed } from '../errors.ts'
+import { checkOptions, KeystoreError, type KeystoreErrorCode, providerClosed } from '../errors.ts'
 import { tokenTimeoutMs } from '../limits.ts'
 import type { TokenKey } from './token.ts'
 import type {
@@ -42,6 +43,11 @@ export interface Pkcs11Options {
 
 /** Logs in to a token. Throws `KEYSTORE_UNAVAILABLE`, `KEYSTORE_PLACE` or `KEYSTORE_LOGIN`. */
 export async function pkcs11Keys(options: Pkcs11Options): Promise<KeyProvider> {
+  checkOptions('pkcs11Keys', options, {
+    modulePath: is.text,
+    tokenLabel: is.text,
+    pin: is.callback,
+  })
   const keys = new Pkcs11Keys(options)
   try {
     await keys.connect()

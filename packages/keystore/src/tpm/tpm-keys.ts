@@ -4,6 +4,7 @@
 
 import { createHash } from 'node:crypto'
 import type { Store } from '@myelin/base'
+import { is } from '@myelin/base/options'
 import {
   checkKeyLabel,
   type KeyAlgorithm,
@@ -11,7 +12,7 @@ import {
   type KeyProvider,
   type SigningKey,
 } from '@myelin/identity'
-import { algorithmMissing, KeystoreError, providerClosed } from '../errors.ts'
+import { algorithmMissing, checkOptions, KeystoreError, providerClosed } from '../errors.ts'
 import { pcrsMax, quoteNonceBytesMax, quoteNonceBytesMin, tpmSecretBytesMax } from '../limits.ts'
 import type { PcrValue, Quote } from './quote.ts'
 import { type TpmObject, TpmObjects } from './tpm-objects.ts'
@@ -69,6 +70,7 @@ const digestBytes = 32
  * TPM.
  */
 export async function tpmKeys(options: TpmOptions): Promise<TpmKeys> {
+  checkOptions('tpmKeys', options, { store: is.object, tcti: is.text })
   const tools = await TpmTools.open(options)
   try {
     await tools.exclusive(() => tools.run(['getrandom', '--hex', '8']))
@@ -79,7 +81,7 @@ export async function tpmKeys(options: TpmOptions): Promise<TpmKeys> {
   }
 }
 
-class Tpm implements TpmKeys {
+export class Tpm implements TpmKeys {
   readonly name = 'tpm'
   readonly algorithms = algorithms
   readonly #tools: TpmTools
@@ -118,7 +120,9 @@ class Tpm implements TpmKeys {
     return await this.#objects.remove('signing', label)
   }
 
-  async quote({ nonce, pcrs, label = 'attestation' }: QuoteOptions): Promise<Quote> {
+  async quote(options: QuoteOptions): Promise<Quote> {
+    checkOptions('quote', options, { nonce: is.bytes, pcrs: is.list, label: is.text })
+    const { nonce, pcrs, label = 'attestation' } = options
     this.#check(label)
     checkQuote(nonce, pcrs)
     const key = await this.#attestation(label)

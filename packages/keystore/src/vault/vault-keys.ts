@@ -6,6 +6,7 @@
 
 import { createHash, createPublicKey } from 'node:crypto'
 import type { Clock } from '@myelin/base'
+import { is, type OptionRules } from '@myelin/base/options'
 import { systemClock } from '@myelin/base/system'
 import { encodeSpki } from '@myelin/crypto'
 import {
@@ -15,7 +16,14 @@ import {
   type KeyProvider,
   type SigningKey,
 } from '@myelin/identity'
-import { algorithmMissing, KeystoreError, keyExists, keyGone, providerClosed } from '../errors.ts'
+import {
+  algorithmMissing,
+  checkOptions,
+  KeystoreError,
+  keyExists,
+  keyGone,
+  providerClosed,
+} from '../errors.ts'
 import { keysMax, vaultMessageBytesMax } from '../limits.ts'
 import { VaultClient, type VaultClientOptions, type VaultData } from './vault-client.ts'
 
@@ -49,11 +57,21 @@ interface TransitKey {
   readonly publicKey: Uint8Array
 }
 
+const vaultRules: OptionRules<VaultOptions> = {
+  mount: is.text,
+  clock: is.object,
+  address: is.text,
+  token: is.callback,
+  namespace: is.text,
+  ca: is.text,
+}
+
 /**
  * Finds the server. Whether the token may use a key is only known when it does. Throws
  * `KEYSTORE_PLACE` or `KEYSTORE_OPTION`.
  */
 export async function vaultKeys(options: VaultOptions): Promise<KeyProvider> {
+  checkOptions('vaultKeys', options, vaultRules)
   const keys = new VaultKeys(options)
   await keys.connect()
   return keys

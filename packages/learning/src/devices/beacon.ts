@@ -3,10 +3,10 @@
 // weights as soon as it reports.
 
 import { err, ok } from '@myelin/base'
-import { demand } from '../errors.ts'
-import { checkOptionNames } from '../option-names.ts'
+import { is, type OptionRules } from '@myelin/base/options'
+import { checkOptionsStrictly, demand } from '../errors.ts'
 import { FederatedRound } from '../sessions/federated-round.ts'
-import { Channel, roleOptionNames, type SessionAgent } from './channel.ts'
+import { Channel, roleRules, type SessionAgent } from './channel.ts'
 import type { GatheredResult } from './coordinator.ts'
 import { beaconShare, roundMsMax, taskShareMin } from './limits.ts'
 import { type GatheringOptions, Members, updateBounds } from './members.ts'
@@ -23,6 +23,15 @@ export interface RunBeaconOptions extends ParticipantOptions, GatheringOptions {
   readonly rmsMax?: number
 }
 
+const runBeaconRules: OptionRules<RunBeaconOptions> = {
+  ...roleRules,
+  admits: is.callback,
+  minParticipants: is.number,
+  examplesMax: is.number,
+  rmsMax: is.number,
+  device: is.callback,
+}
+
 /**
  * Speaks in a session for the devices and beacons that join this agent, and passes the result on to them. Throws
  * `LEARNING_SWARM_FAILED` if the session fails, refuses the beacon or stays silent.
@@ -31,10 +40,7 @@ export async function runBeacon(
   agent: SessionAgent,
   options: RunBeaconOptions,
 ): Promise<GatheredResult> {
-  checkOptionNames('runBeacon', options, [
-    ...roleOptionNames,
-    ...['device', 'admits', 'minParticipants', 'examplesMax', 'rmsMax'],
-  ])
+  checkOptionsStrictly('runBeacon', options, runBeaconRules)
   using channel = new Channel(agent, options)
   const members = new Members(channel, options)
   const participant = new Participant(channel, options, gathering(channel, members, options))

@@ -2,6 +2,7 @@
 // fails, it goes as mail, which takes relays, bundles and radios and outlasts outages. So it may arrive twice, and counts once.
 
 import { type Clock, hexEncode, MyelinError, type Random, RecentMap } from '@myelin/base'
+import { is } from '@myelin/base/options'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { type Agent, Refusal } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
@@ -50,16 +51,16 @@ export interface SessionRoleOptions {
 }
 
 /** The options that no role refuses, so that a program can have one object for all its roles. */
-export const roleOptionNames = [
-  'sessionId',
-  'onEvent',
-  'signal',
-  'clock',
-  'random',
-  'coordinator',
-  'store',
-  'patienceSec',
-]
+export const roleRules = {
+  sessionId: is.text,
+  onEvent: is.callback,
+  signal: is.signal,
+  clock: is.object,
+  random: is.object,
+  coordinator: is.text,
+  store: is.object,
+  patienceSec: is.number,
+} as const
 
 /** What a session needs of an agent. It takes the agent's handler for `coordination`. */
 export type SessionAgent = Pick<

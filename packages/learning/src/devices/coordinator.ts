@@ -1,16 +1,16 @@
 // Runs a `FederatedSession` between agents. Its participants are devices, beacons that speak for many, or both.
 
 import { hexEncode } from '@myelin/base'
+import { is, type OptionRules } from '@myelin/base/options'
 import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
-import { demand, LearningError } from '../errors.ts'
+import { checkOptionsStrictly, demand, LearningError } from '../errors.ts'
 import { weightsToBytes } from '../federated.ts'
 import { networkParametersMax } from '../limits.ts'
-import { checkOptionNames } from '../option-names.ts'
 import { FederatedSession, type FLConfig, type FLSession } from '../sessions/federated-session.ts'
 import { strategies } from '../sessions/server-optimiser.ts'
 import type { Attempt } from './attempt.ts'
-import { Channel, roleOptionNames, type SessionAgent, type SessionRoleOptions } from './channel.ts'
+import { Channel, roleRules, type SessionAgent, type SessionRoleOptions } from './channel.ts'
 import { defaultAttemptsMax, failureLengthMax, reportShare, roundMsMax } from './limits.ts'
 import { type GatheringOptions, Members, updateBounds } from './members.ts'
 import { isDownward } from './messages.ts'
@@ -49,6 +49,20 @@ export interface GatheredResult extends SessionResult {
 /** These keep something for each participant, which a beacon cannot pass on. */
 const localStrategies: readonly string[] = ['scaffold', 'fedbuff']
 
+const runSessionRules: OptionRules<RunSessionOptions> = {
+  ...roleRules,
+  weights: is.object,
+  config: is.object,
+  convergenceThreshold: is.number,
+  attemptsMax: is.number,
+  vault: is.object,
+  targetParticipants: is.number,
+  minParticipants: is.number,
+  maxRounds: is.number,
+  roundTimeoutSec: is.number,
+  admits: is.callback,
+}
+
 /**
  * Coordinates a session until it has converged or finished its rounds, and sends all members the result. Throws
  * `LEARNING_SWARM_FAILED` with the reasons if a round has too few participants again and again.
@@ -57,6 +71,7 @@ export async function runSession(
   agent: SessionAgent,
   options: RunSessionOptions,
 ): Promise<GatheredResult> {
+  checkOptionsStrictly('runSession', options, runSessionRules)
   const session = sessionOf(options)
   using channel = new Channel(agent, options)
   const members = new Members(channel, options)
@@ -101,19 +116,19 @@ interface Run {
 }
 
 function sessionOf(options: RunSessionOptions): FederatedSession {
-  checkOptionNames('runSession', options, [
-    ...roleOptionNames,
-    ...['weights', 'config', 'targetParticipants', 'minParticipants', 'maxRounds'],
-    ...['roundTimeoutSec', 'convergenceThreshold', 'attemptsMax', 'vault', 'admits'],
-  ])
   const { sessionId, targetParticipants, minParticipants, maxRounds, roundTimeoutSec } = options
   const { weights, config = {}, convergenceThreshold = 0, attemptsMax = 1 } = options
-  checkOptionNames('config', config, ['strategy', 'limits', 'examplesMax', 'rmsMax'])
-  checkOptionNames('config.limits', config.limits ?? {}, [
-    'batteryMin',
-    'memoryBytesMin',
-    'transferSecMax',
-  ])
+  checkOptionsStrictly('config', config, {
+    strategy: is.text,
+    limits: is.object,
+    examplesMax: is.number,
+    rmsMax: is.number,
+  })
+  checkOptionsStrictly('config.limits', config.limits ?? {}, {
+    batteryMin: is.number,
+    memoryBytesMin: is.number,
+    transferSecMax: is.number,
+  })
   const { strategy = 'fedavg' } = config
   const { batteryMin = 0, memoryBytesMin = 0, transferSecMax = Infinity } = config.limits ?? {}
   const check = (isRight: boolean, mend: string) => demand(isRight, 'LEARNING_OPTION_INVALID', mend)

@@ -2,13 +2,13 @@
 // the clipped change (the Gaussian mechanism, as in McMahan et al. 2018, "Learning Differentially Private Recurrent Language
 // Models", but on the device).
 
-import { demand } from '../errors.ts'
+import { is, type OptionRules } from '@myelin/base/options'
+import { checkOptionsStrictly, demand } from '../errors.ts'
 import { checkUpdate, type WeightUpdate } from '../federated.ts'
-import { checkOptionNames } from '../option-names.ts'
 import { GaussianNoise } from '../privacy/gaussian-noise.ts'
 import { ChangeClip } from '../robust/change-clip.ts'
 import type { DeviceState } from '../sessions/device.ts'
-import { Channel, roleOptionNames, type SessionAgent } from './channel.ts'
+import { Channel, roleRules, type SessionAgent } from './channel.ts'
 import { isDownward } from './messages.ts'
 import {
   Participant,
@@ -34,6 +34,14 @@ export interface JoinSessionOptions extends ParticipantOptions {
   readonly noise?: number
 }
 
+const joinSessionRules: OptionRules<JoinSessionOptions> = {
+  ...roleRules,
+  device: is.callback,
+  train: is.callback,
+  clip: is.number,
+  noise: is.number,
+}
+
 /**
  * Takes part in a session as a device, and resolves to its result. Throws what `train` or `device` throws, and
  * `LEARNING_SWARM_FAILED` if the session fails, refuses the device or stays silent.
@@ -42,10 +50,7 @@ export async function joinSession(
   agent: SessionAgent,
   options: JoinSessionOptions,
 ): Promise<SessionResult> {
-  checkOptionNames('joinSession', options, [
-    ...roleOptionNames,
-    ...['device', 'train', 'clip', 'noise'],
-  ])
+  checkOptionsStrictly('joinSession', options, joinSessionRules)
   const { device = () => unreported } = options
   using channel = new Channel(agent, options)
   const participant = new Participant(channel, { ...options, device }, workOf(options, channel))

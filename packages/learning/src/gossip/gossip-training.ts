@@ -3,12 +3,12 @@
 // models than it has asked for, and goes on from these.
 
 import type { Clock } from '@myelin/base'
+import { is, type OptionRules } from '@myelin/base/options'
 import { systemClock } from '@myelin/base/system'
 import type { Agent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
-import { demand } from '../errors.ts'
+import { checkOptionsStrictly, demand } from '../errors.ts'
 import { gossipTimeoutMsDefault, gossipWaitMsDefault, modelDeadlineMsMax } from '../limits.ts'
-import { checkOptionNames } from '../option-names.ts'
 import { combineRobustly, updatesMin } from '../robust/rules.ts'
 import { type Exchanged, exchange } from './exchange.ts'
 import { linger } from './linger.ts'
@@ -43,6 +43,21 @@ export interface GossipOptions extends GossipTerms {
   readonly clock?: Clock
 }
 
+const gossipRules: OptionRules<GossipOptions> = {
+  train: is.callback,
+  onRound: is.callback,
+  waitMs: is.number,
+  timeoutMs: is.number,
+  signal: is.signal,
+  clock: is.object,
+  members: is.list,
+  liars: is.number,
+  rounds: is.number,
+  weights: is.object,
+  rule: is.text,
+  name: is.text,
+}
+
 /**
  * Takes part in a training without a coordinator (docs/guides/training-without-coordinator.md). All members call it
  * with the same terms. It handles the agent's `coordination` messages until it ends. Rejects with
@@ -52,10 +67,7 @@ export async function trainByGossip(
   agent: Pick<Agent, 'id' | 'connect' | 'request' | 'handle' | 'closeSignal'>,
   options: GossipOptions,
 ): Promise<GossipOutcome> {
-  checkOptionNames('trainByGossip', options, [
-    ...['members', 'liars', 'rounds', 'weights', 'rule', 'name'],
-    ...['train', 'onRound', 'waitMs', 'timeoutMs', 'signal', 'clock'],
-  ])
+  checkOptionsStrictly('trainByGossip', options, gossipRules)
   const { waitMs = gossipWaitMsDefault, clock = systemClock } = options
   const signal = AbortSignal.any([agent.closeSignal, ...(options.signal ? [options.signal] : [])])
   const { timeoutMs = Math.max(gossipTimeoutMsDefault, waitMs) } = options

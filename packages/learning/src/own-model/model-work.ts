@@ -8,10 +8,11 @@ import {
   type Random,
   utf8Decode,
 } from '@myelin/base'
+import { guarantee, is, type OptionRules } from '@myelin/base/options'
 import { type PeerTarget, type WorkerAgent, workLoop } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { Coordination, TaskAssignment } from '@myelin/wire'
-import { LearningError } from '../errors.ts'
+import { checkOptions, LearningError } from '../errors.ts'
 import { farewellKind } from '../farewell.ts'
 import { stepOf } from '../secure-aggregation/member-steps.ts'
 import type { StatementSigner } from '../statement-signer.ts'
@@ -59,12 +60,30 @@ export interface ModelWorkerOptions extends WorkerDemands {
   }>
 }
 
+const modelWorkerRules: OptionRules<ModelWorkerOptions> = {
+  isPrivate: guarantee(is.flag),
+  fellows: guarantee(is.list),
+  epsilon: guarantee(is.number),
+  agent: is.object,
+  coordinator: is.text,
+  signer: is.object,
+  clock: is.object,
+  random: is.object,
+  logger: is.object,
+  signal: is.signal,
+  patienceMs: is.number,
+  train: is.callback,
+  evaluate: is.callback,
+  store: is.object,
+}
+
 /**
  * Works for a coordinator of your own model until the training ends or the signal aborts, with masks and noise where
  * the training has them. Rejects if the training fails, an update or a task is refused, a function of yours throws,
  * or the coordinator stays away.
  */
 export async function runModelWorker(options: ModelWorkerOptions): Promise<void> {
+  checkOptions('runModelWorker', options, modelWorkerRules)
   const onNote = (note: string) => options.logger.log('warn', 'update-unusable', { note })
   using guard = await UpdateGuard.open({ ...options, onNote })
   const over = new AbortController()

@@ -1,8 +1,9 @@
 // Trains a network whose layers are computed by several agents. Each batch is cut into parts, which pass the
 // stages one behind the other: while a stage works on one part, the next stage has the part before.
 
+import { is, type OptionRules } from '@myelin/base/options'
 import type { Dataset } from '../dataset.ts'
-import { demand } from '../errors.ts'
+import { checkOptions, demand } from '../errors.ts'
 import { softmaxLoss } from '../layer-kernels.ts'
 import { layersOf, type Network, type NetworkShape, networkFromWeights } from '../network.ts'
 import type { SeededRandom } from '../seeded-random.ts'
@@ -30,6 +31,18 @@ export interface PipelineOptions {
 
 const batchesPerSyncDefault = 16
 
+const pipelineRules: OptionRules<PipelineOptions> = {
+  stages: is.list,
+  data: is.object,
+  epochs: is.number,
+  batchSize: is.number,
+  parts: is.number,
+  learningRate: is.number,
+  random: is.object,
+  batchesPerSync: is.number,
+  onBatch: is.callback,
+}
+
 /** Returns the parameters of each layer, to give them to stages. */
 export function splitWeights({ shape, weights, model }: Network): StageWeights[] {
   const mend = 'only multilayer perceptrons can be split; create the network without a model'
@@ -55,6 +68,7 @@ export async function joinWeights(shape: NetworkShape, stages: readonly Stage[])
 
 /** Trains the layers where they are. Batches that are not whole are left out. */
 export async function trainPipeline(options: PipelineOptions): Promise<void> {
+  checkOptions('trainPipeline', options, pipelineRules)
   const { stages, data, epochs, batchSize, parts, random, onBatch } = options
   const { batchesPerSync = batchesPerSyncDefault } = options
   const isDivisible =

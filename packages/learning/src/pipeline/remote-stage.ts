@@ -3,9 +3,10 @@
 // lost one was.
 
 import { describeError } from '@myelin/base'
+import { is, type OptionRules } from '@myelin/base/options'
 import { type Agent, FabricError, type PeerTarget } from '@myelin/fabric'
 import type { BackwardData, ForwardData, WeightSync } from '@myelin/wire'
-import { demand, LearningError } from '../errors.ts'
+import { checkOptions, demand, LearningError } from '../errors.ts'
 import type { StageWeights } from './dense-stage.ts'
 
 /** A layer, wherever it is. */
@@ -53,6 +54,16 @@ const finalCodes = new Set(['FABRIC_FORBIDDEN', 'FABRIC_INCAPABLE'])
  */
 const holders = new WeakMap<object, Map<string, symbol>>()
 
+const remoteStageRules: OptionRules<RemoteStageOptions> = {
+  agent: is.object,
+  servers: is.list,
+  layer: is.number,
+  weights: is.object,
+  signal: is.signal,
+  timeoutMs: is.number,
+  onReplaced: is.callback,
+}
+
 /** Has a layer computed by the first of several agents that is there. */
 export class RemoteStage implements Stage {
   readonly #options: RemoteStageOptions
@@ -67,6 +78,7 @@ export class RemoteStage implements Stage {
   #learningRate: number | undefined
 
   constructor(options: RemoteStageOptions) {
+    checkOptions('RemoteStage', options, remoteStageRules)
     const mend = `layer ${options.layer} has no servers; name at least one`
     demand(options.servers.length > 0, 'LEARNING_OPTION_INVALID', mend)
     this.#options = options

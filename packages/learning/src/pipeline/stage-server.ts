@@ -4,10 +4,11 @@
 // The answer to a new layer has the learning rate as its only bias. Servers of version 0.1 leave it out.
 
 import type { Result } from '@myelin/base'
+import { guarantee, is } from '@myelin/base/options'
 import { type Agent, type Received, Refusal, reply } from '@myelin/fabric'
 import { parseAgentId } from '@myelin/identity'
 import type { BackwardData, ForwardData, WeightSync } from '@myelin/wire'
-import { demand } from '../errors.ts'
+import { checkOptions, demand } from '../errors.ts'
 import { stagesServedMax } from '../limits.ts'
 import {
   checkStageOptions,
@@ -27,6 +28,11 @@ export interface ServeStagesOptions extends StageOptions {
 
 /** Serves layers until it is disposed. Each peer has its own, which are lost when the agent ends. */
 export function serveStages(agent: Pick<Agent, 'handle'>, options: ServeStagesOptions): Disposable {
+  checkOptions('serveStages', options, {
+    learningRate: is.number,
+    owners: guarantee(is.list),
+    parts: is.number,
+  })
   checkStageOptions(options)
   const { owners } = options
   const areIds =

@@ -7,8 +7,9 @@
 // the numbers, so an attacker must not be able to measure the client.
 
 import { concatBytes, equalBytes, err, ok, type Result } from '@myelin/base'
+import { is, type OptionRules } from '@myelin/base/options'
 import { wipe } from '@myelin/crypto'
-import { demand } from '../errors.ts'
+import { checkOptions, demand } from '../errors.ts'
 import { BitEncoding } from './bit-encoding.ts'
 import { BitProof } from './bit-proof.ts'
 import { runOnCpu } from './engines/cpu.ts'
@@ -90,6 +91,15 @@ interface Variant {
 const regular: Variant = { field: field128, algorithm: 3, proofs: 1 }
 const short: Variant = { field: field64, algorithm: 0xff_ff_ff_ff, proofs: 3 }
 
+const sumVecRules: OptionRules<SumVecOptions> = {
+  servers: is.number,
+  length: is.number,
+  numberMax: is.number,
+  chunk: is.number,
+  context: is.bytes,
+  isShort: is.flag,
+}
+
 /** One way of adding up lists. It has no state, so clients and servers can each have their own. */
 export class Prio3SumVec {
   readonly #options: SumVecOptions
@@ -99,6 +109,7 @@ export class Prio3SumVec {
   readonly #encoding: BitEncoding
 
   constructor(options: SumVecOptions) {
+    checkOptions('Prio3SumVec', options, sumVecRules)
     const { servers, length, numberMax, isShort = false, context } = options
     const areCounts = [servers, length, numberMax, options.chunk ?? 1].every(
       (count) => Number.isInteger(count) && count > 0,

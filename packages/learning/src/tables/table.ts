@@ -1,5 +1,8 @@
 // A table, as training and prediction read it: in batches, and as often as they need.
 
+import { is } from '@myelin/base/options'
+import { checkOptions } from '../errors.ts'
+
 /** `null` is an empty cell. A number is finite, and a text has no spaces at its ends. */
 export type Cell = number | string | null
 
@@ -29,4 +32,10 @@ export interface Table {
   readonly columns: readonly string[]
   /** Reads all rows from the first one. Throws `LEARNING_DATASET_INVALID` with the line and the column. */
   batches(options?: BatchOptions): AsyncIterable<RowBatch>
+}
+
+/** Returns the options of `batches` once they are checked. */
+export function checkedBatchOptions(options: BatchOptions): BatchOptions {
+  checkOptions('batches', options, { signal: is.signal, keepsTexts: is.flag })
+  return options
 }

@@ -9,6 +9,7 @@ import {
   type Result,
   sleep,
 } from '@myelin/base'
+import { is, type OptionRules } from '@myelin/base/options'
 import {
   type Agent,
   type BackoffOptions,
@@ -18,6 +19,7 @@ import {
   Refusal,
 } from '@myelin/fabric'
 import type { Coordination } from '@myelin/wire'
+import { checkOptions } from '../errors.ts'
 import type { StatementSigner } from '../statement-signer.ts'
 import { beginMessage, checkMessage, keyMessage, totalMessage, uploadActions } from './messages.ts'
 import { SecondServer } from './second-server.ts'
@@ -39,8 +41,20 @@ export interface SecondServerOptions {
 
 const retry: Required<Pick<BackoffOptions, 'firstMs'>> = { firstMs: 500 }
 
+const secondServerRules: OptionRules<SecondServerOptions> = {
+  agent: is.object,
+  signer: is.object,
+  coordinator: is.text,
+  clock: is.object,
+  random: is.object,
+  logger: is.object,
+  signal: is.signal,
+  onReady: is.callback,
+}
+
 /** Works until the signal aborts. */
 export async function runSecondServer(options: SecondServerOptions): Promise<void> {
+  checkOptions('runSecondServer', options, secondServerRules)
   const { agent, signer, clock, random, logger, signal, onReady } = options
   using server = new SecondServer(random)
   const metadata = keyMessage.encode(await server.key(signer))

@@ -2,6 +2,7 @@
 // watches the whole network cannot tell whose mail arrives where. This file joins the parts.
 
 import { describeError, emptyBytes } from '@myelin/base'
+import { checkOptions, is } from '@myelin/base/options'
 import type { PeerTarget } from '@myelin/fabric'
 import { type HealthLine, registerBytes } from '@myelin/feature'
 import { type AgentId, agentIdOf, type MailKeys } from '@myelin/identity'
@@ -152,6 +153,7 @@ export class AgentMix implements Disposable {
     payload: Uint8Array,
     options: AnonymousRequestOptions = {},
   ): Promise<Uint8Array> {
+    checkOptions('mix.request', options, { answerBytesMax: is.number, signal: is.signal })
     const peer = this.#parts.agent.fabric.resolve(to)
     return await this.#requests.request({ peer, service, payload }, options)
   }

@@ -4,8 +4,10 @@
 
 import { randomUUID } from 'node:crypto'
 import { MyelinError } from '@myelin/base'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { timeoutSignal } from '@myelin/base/system'
 import type { PeerTarget } from '@myelin/fabric'
+import { mailPriorities } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { Priority } from '@myelin/session'
 import { checks, schemaType } from '@myelin/wire'
@@ -63,6 +65,13 @@ const envelopeType = schemaType<Envelope>({
 
 export interface AgentFabric extends AdapterOf<BuiltInFeature> {}
 
+const fabricDeliveryRules: OptionRules<FabricDeliveryOptions> = {
+  transport: is.oneOf('auto', 'mail', 'rpc'),
+  priority: is.oneOf(...mailPriorities),
+  timeoutMs: is.number,
+  isConfirmed: is.flag,
+}
+
 // biome-ignore lint/suspicious/noUnsafeDeclarationMerging: the constructor adds the members of the features.
 export class AgentFabric {
   readonly agent: NodeAgent
@@ -96,6 +105,7 @@ export class AgentFabric {
     message: FabricMessage,
     options: FabricDeliveryOptions = {},
   ): Promise<FabricResponse> {
+    checkOptions('sendMessage', options, fabricDeliveryRules)
     const { transport = 'auto', timeoutMs = timeoutMsDefault, priority = 'normal' } = options
     const envelope = { metadata: {}, ...message, id: randomUUID() }
     const signal = timeoutSignal(timeoutMs)

@@ -5,6 +5,7 @@ import { randomUUID } from 'node:crypto'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { AsyncQueue } from '@myelin/base'
+import { checkOptions, is } from '@myelin/base/options'
 import type { PeerTarget, Received } from '@myelin/fabric'
 import type { RequestOptions } from '@myelin/session'
 import { ipcAddress } from '@myelin/transport'
@@ -122,6 +123,11 @@ export class NeuralComm implements AsyncDisposable {
     data: unknown,
     options: RequestOptions = {},
   ): Promise<Received> {
+    checkOptions('sendMessage', options, {
+      timeoutMs: is.number,
+      signal: is.signal,
+      isJoined: is.flag,
+    })
     return await this.agent.request(target, messageType, data, options)
   }
 

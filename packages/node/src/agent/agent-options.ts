@@ -1,6 +1,7 @@
 // Turns the options of `createAgent` into a validated configuration, and handles what programs pass
 // as text instead of files.
 
+import { guarantee, is, type OptionRules, optionCheck, rolesRule } from '@myelin/base/options'
 import { NodeError } from '@myelin/feature'
 import type { CertificateMaterial } from '../certificates/certificate-material.ts'
 import { describeFault } from '../configuration/config-faults.ts'
@@ -8,7 +9,41 @@ import type { Configuration } from '../configuration/config-settings.ts'
 import { loadConfiguration } from '../configuration/configuration.ts'
 import { codeOptions } from '../configuration/declared-settings.ts'
 import type { TlsMaterial } from './agent-transports.ts'
-import type { CreateAgentOptions } from './create-options.ts'
+import type { CreateAgentOptions, TrustedPeer } from './create-options.ts'
+
+type CodeOptions = Pick<CreateAgentOptions, (typeof codeOptions)[number]>
+
+const checkOptions = optionCheck(
+  (message) => new NodeError('NODE_CONFIGURATION', message, { kind: 'usage' }),
+)
+
+/** The options that are no settings. */
+const codeRules: OptionRules<CodeOptions> = {
+  features: is.list,
+  passphrase: is.text,
+  trust: is.list,
+  policy: is.object,
+  policyEngine: is.object,
+  logger: is.object,
+  clock: is.object,
+  random: is.object,
+  store: is.object,
+  mailStore: is.object,
+  discoveries: is.list,
+  transports: is.list,
+  datagramTransport: is.object,
+  cipher: is.object,
+  isolation: is.object,
+  control: is.flag,
+  prepare: is.callback,
+}
+
+const trustedRules: OptionRules<TrustedPeer> = {
+  agent: is.text,
+  name: is.text,
+  roles: rolesRule,
+  postQuantumKey: guarantee(is.text),
+}
 
 /** Throws `NODE_CONFIGURATION` with all errors at once. */
 export function configurationOf(options: CreateAgentOptions): {
@@ -17,6 +52,14 @@ export function configurationOf(options: CreateAgentOptions): {
   readonly certificateMaterial: CertificateMaterial
   readonly meshKey: string | undefined
 } {
+  const given: CodeOptions = Object.fromEntries(codeOptions.map((name) => [name, options[name]]))
+  checkOptions('createAgent', given, codeRules)
+  checkOptions(
+    'createAgent',
+    { mesh: options.mesh, tls: options.tls, certificates: options.certificates },
+    { mesh: is.object, tls: is.object, certificates: is.object },
+  )
+  for (const peer of options.trust ?? []) checkOptions('an entry of trust', peer, trustedRules)
   const { features, mesh = {}, tls = {}, certificates = {} } = options
   const isSetting = ([name]: [string, unknown]) => !codeOptions.some((option) => option === name)
   const code = Object.fromEntries(Object.entries(options).filter(isSetting))

@@ -1,6 +1,7 @@
 // One agent of this process: it holds its fabric and what belongs to it, and closes all of it in the reverse order of opening.
 
 import type { Metrics } from '@myelin/base'
+import { checkOptions, is } from '@myelin/base/options'
 import {
   type Agent,
   type AgentMail,
@@ -247,8 +248,9 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
     return this.#opened.use(resource)
   }
 
-  close({ drainMs }: { readonly drainMs?: number } = {}): Promise<void> {
-    this.#drainMs ??= drainMs
+  close(options: { readonly drainMs?: number } = {}): Promise<void> {
+    checkOptions('close', options, { drainMs: is.number })
+    this.#drainMs ??= options.drainMs
     this.#closing ??= this.#close()
     return this.#closing
   }

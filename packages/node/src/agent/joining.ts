@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { type Clock, MyelinError, type Random } from '@myelin/base'
+import { is, optionCheck, rolesRule } from '@myelin/base/options'
 import type { Fabric } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
 import { blockOf } from '@myelin/guard'
@@ -46,6 +47,10 @@ export interface JoiningParts {
   readonly random: Random
 }
 
+const checkOptions = optionCheck(
+  (message) => new NodeError('NODE_JOIN', message, { kind: 'usage' }),
+)
+
 const tokenMends: Readonly<Record<JoinTokenFault, string>> = {
   token_text: 'copy it whole, from "myelin-join-" on',
   token_checksum: 'a letter is missing or changed: copy it whole',
@@ -57,7 +62,12 @@ export async function issueJoinToken(
   { fabric, home, configuration, clock, random }: JoiningParts,
   options: JoinTokenOptions = {},
 ): Promise<string> {
-  checkOptions('invite', options, ['roles', 'lifetimeMs', 'addresses', 'isSwarm'])
+  checkOptions('invite', options, {
+    roles: rolesRule,
+    lifetimeMs: is.number,
+    addresses: is.list,
+    isSwarm: is.flag,
+  })
   const { roles = ['member'], lifetimeMs, isSwarm } = options
   const { addresses = [...configuration.announce, ...fabric.addresses] } = options
   return await home.tokens.issue({
@@ -81,7 +91,7 @@ export async function join(
   text: string,
   options: JoinOptions = {},
 ): Promise<AgentId> {
-  checkOptions('join', options, ['roles', 'signal'])
+  checkOptions('join', options, { roles: rolesRule, signal: is.signal })
   const { roles, signal } = options
   const { fabric, home, memory, access, clock } = parts
   const decoded = decodeJoinToken(text.trim())
@@ -115,29 +125,6 @@ export async function join(
   }
   await memory.remember(fabric.known(issuer) ?? { agent: issuer, addresses }, { isJoined: true })
   return issuer
-}
-
-/**
- * Roles that are not understood would leave a `member`, who may do everything. Other stray options
- * have always been passed over, so they only warn. So does `role: 'member'`, which gets no more than it asks for.
- */
-function checkOptions(call: string, options: JoinOptions, known: readonly string[]): void {
-  const isObject = typeof options === 'object' && !Array.isArray(options)
-  const strays = Object.entries(isObject ? options : {})
-    .filter(([name, value]) => value !== undefined && !known.includes(name))
-    .map(([name]) => name)
-  const isList = isObject && (options.roles === undefined || Array.isArray(options.roles))
-  const { role } = Object(options) as { readonly role?: unknown }
-  const isHarmless = (name: string) => name === 'role' && role === 'member'
-  if (!isList || strays.some((name) => /^role/i.test(name) && !isHarmless(name))) {
-    const message = `${call} takes roles as a list in its options, such as { roles: ['worker'] }`
-    throw new NodeError('NODE_JOIN', message, { kind: 'usage' })
-  }
-  for (const name of strays)
-    process.emitWarning(`${call} ignores the option "${name}"; it knows ${known.join(', ')}`, {
-      type: 'MyelinWarning',
-      code: 'OPTION_UNKNOWN',
-    })
 }
 
 function requireNotRemoved({ access }: JoiningParts, issuer: AgentId): void {

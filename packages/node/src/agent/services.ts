@@ -2,6 +2,7 @@
 // may send it. Peers with which an agent hides that it talks are neither asked nor listed.
 
 import { type Clock, MyelinError, withDeadline } from '@myelin/base'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import {
   Refusal,
   requireTopic,
@@ -55,6 +56,14 @@ const answerMs = 3000
 const askingMax = 64
 const askedMax = 1024
 
+const servicesRules: OptionRules<ServicesOptions> = {
+  type: is.text,
+  topic: is.text,
+  agents: is.list,
+  timeoutMs: is.number,
+  signal: is.signal,
+}
+
 /** Answers the peers that ask and may receive `mesh-services`. */
 export function tellServices(agent: ServingAgent): void {
   const { fabric, access } = agent
@@ -76,6 +85,7 @@ export async function listServices(
   clock: Clock,
   options: ServicesOptions,
 ): Promise<Services> {
+  checkOptions('network.services', options, servicesRules)
   const { fabric, trust, mesh } = agent
   const { type, topic, signal, timeoutMs = answerMs } = options
   if (topic !== undefined) requireTopic(topic)

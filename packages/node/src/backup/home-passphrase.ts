@@ -17,16 +17,16 @@ export async function hasPassphrase(folder: string): Promise<boolean> {
 /** A backup with a mistyped passphrase could never be restored. Throws `IDENTITY_PASSPHRASE`. */
 export async function checkPassphrase(
   folder: string,
-  options: { readonly passphrase: string; readonly random: Random },
+  { passphrase, random }: { readonly passphrase: string; readonly random: Random },
 ): Promise<void> {
   const name = await sealedKeyOf(folder)
   if (name === undefined) return
   const store = fileStore(folder)
   if (name === keyFileName) {
-    using _keys = await loadAgentKeys({ ...options, store })
+    using _keys = await loadAgentKeys({ passphrase, random, store })
     return
   }
-  await using keys = fileKeys({ ...options, store })
+  await using keys = fileKeys({ passphrase, random, store })
   await keys.open(name.slice('keys/'.length, -'.key'.length))
 }
 

@@ -8,6 +8,7 @@ import { join, resolve, sep } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { originName } from '@myelin/audit'
 import { type Clock, describeError, type Random } from '@myelin/base'
+import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import type { AnyFeature } from '@myelin/feature'
 import { NodeError } from '@myelin/feature'
@@ -77,8 +78,20 @@ export interface RestoredFolder extends BackupManifest {
 
 type Effects = Omit<RestoredFolder, keyof BackupManifest | 'putBack'>
 
+const restoreRules: OptionRules<RestoreOptions> = {
+  from: is.text,
+  folder: is.text,
+  isWholeCluster: is.flag,
+  passphrase: guarantee(is.text),
+  after: is.text,
+  features: is.list,
+  clock: is.object,
+  random: is.object,
+}
+
 /** Resolves when the folder is on disk. Throws `NODE_BACKUP` or `NODE_HOME`, and leaves no folder in that case. */
 export async function restoreFolder(options: RestoreOptions): Promise<RestoredFolder> {
+  checkOptions('restoreFolder', options, restoreRules)
   const { from } = options
   const folder = resolve(options.folder)
   refuseDeepHome(folder)

@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join, posix, resolve } from 'node:path'
 import { type Clock, describeError, type Random } from '@myelin/base'
+import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { type AnyFeature, NodeError } from '@myelin/feature'
 import { featureList } from '../features/feature-list.ts'
@@ -63,11 +64,23 @@ const unrepeatable = /^witness\//
 const upstream = [/^(?:bundles\b|mail\/relay\.db$)/, /^mail\//, /^/]
 const roundsMax = 16
 
+const saveRules: OptionRules<SaveOptions> = {
+  folder: is.text,
+  target: is.text,
+  elsewhere: is.object,
+  settings: is.list,
+  passphrase: guarantee(is.text),
+  features: is.list,
+  clock: is.object,
+  random: is.object,
+}
+
 /**
  * Resolves when the backup is on disk. Throws `NODE_BACKUP` or `IDENTITY_PASSPHRASE`, and leaves no
  * folder in that case.
  */
 export async function saveFolder(options: SaveOptions): Promise<SavedFolder> {
+  checkOptions('saveFolder', options, saveRules)
   const { folder, passphrase, random = systemRandom } = options
   const target = resolve(options.target)
   if (isInside(folder, target))

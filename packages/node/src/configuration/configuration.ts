@@ -3,10 +3,11 @@
 // environment. Errors of all sources are reported together, also in values that a later source
 // overrides, because they would cause trouble later.
 
+import { checkOptions, is, nearestName, type OptionRules } from '@myelin/base/options'
 import type { AnyFeature } from '@myelin/feature'
 import { type Group, quote } from '@myelin/feature'
 import { featureList } from '../features/feature-list.ts'
-import { type ConfigurationFault, FaultList, nearestName, type Origin } from './config-faults.ts'
+import { type ConfigurationFault, FaultList, type Origin } from './config-faults.ts'
 import type { Configuration, PartialConfiguration } from './config-settings.ts'
 import { checkValue, checkWrittenValue, type Verdict } from './config-values.ts'
 import { type DeclaredSettings, declaredSettings } from './declared-settings.ts'
@@ -63,8 +64,17 @@ interface Draft extends DeclaredSettings {
 
 const defaultOrigin: Origin = { kind: 'default', name: '' }
 
+const configurationSourcesRules: OptionRules<ConfigurationSources> = {
+  files: is.list,
+  environment: is.object,
+  flags: is.object,
+  code: is.object,
+  features: is.list,
+}
+
 /** Merges and checks all sources. Throws only for an invalid feature. The configuration is frozen. */
 export function loadConfiguration(sources: ConfigurationSources = {}): LoadedConfiguration {
+  checkOptions('loadConfiguration', sources, configurationSourcesRules)
   const { value, origins, faults } = mergeConfiguration(sources)
   return faults.length > 0 ? { ok: false, faults } : { ok: true, value, origins }
 }

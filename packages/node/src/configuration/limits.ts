@@ -22,6 +22,3 @@ export const listItemsMax = 1024
 
 /** Length of a text value in characters. */
 export const textLengthMax = 4 * kib
-
-/** Characters of a mistyped name that are compared with the known ones. */
-export const comparedLengthMax = 60

@@ -43,6 +43,11 @@ export async function send(
     )
     return answer === undefined ? sent : { ...sent, receipt: describeReceipt(answer) }
   }
+  const isMailPath = !['auto', 'direct', 'circuit'].includes(path ?? 'auto')
+  if (isMailPath || message.idempotencyKey !== undefined)
+    throw parameterFault(
+      `${isMailPath ? `the path ${path}` : 'idempotencyKey'} is for mail; add a receipt`,
+    )
   return await within(parts, { timeoutMs, what: `the connection to ${target}` }, async (signal) => {
     const { name } = await connectBy(agent, target, { path, signal })
     const sent = { agent: target, name, bytes: payload.bytes.length }
@@ -52,7 +57,9 @@ export async function send(
       await agent.send(target, type, payload.value, { receipt: 'stored' })
       return { ...sent, isInInbox: true }
     }
-    await agent.send(target, type, payload.value, { signal, delivery })
+    const terms =
+      delivery === 'at-least-once' ? { ttlMs: message.ttlMs } : { priority: message.priority }
+    await agent.send(target, type, payload.value, { ...terms, signal, delivery })
     // Records arrive in order, so the pong proves that the peer has the message.
     if (delivery === 'at-most-once') await agent.sessions.ping(target)
     return sent

@@ -2,6 +2,7 @@
 // The calling process handles signals and exit codes.
 
 import { type Clock, type Logger, MyelinError, type Random } from '@myelin/base'
+import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { type Received, reply } from '@myelin/fabric'
 import { type AnyFeature, NodeError } from '@myelin/feature'
@@ -72,8 +73,25 @@ export interface Daemon extends AsyncDisposable {
   close(): Promise<void>
 }
 
+const daemonRules: OptionRules<DaemonOptions> = {
+  configuration: is.object,
+  home: is.text,
+  passphrase: guarantee(is.text),
+  features: is.list,
+  logger: is.object,
+  clock: is.object,
+  random: is.object,
+  prepare: is.callback,
+  show: is.callback,
+  create: is.callback,
+  readAgain: is.callback,
+  stop: is.callback,
+  logFile: is.text,
+}
+
 /** Starts the agent. Resolves when it listens. Throws `NODE_DAEMON_RUNS` if one is running in this home. */
 export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
+  checkOptions('startDaemon', options, daemonRules)
   const { configuration, home, passphrase, logger } = options
   const { clock = systemClock, random = systemRandom } = options
   await requireFree(home)

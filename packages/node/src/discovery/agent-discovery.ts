@@ -11,6 +11,7 @@ import {
   type Timer,
   withDeadline,
 } from '@myelin/base'
+import { checkOptions, is } from '@myelin/base/options'
 import { peerFault } from '@myelin/feature'
 import { type AgentId, parseAgentId, type TrustStore } from '@myelin/identity'
 import type {
@@ -108,8 +109,10 @@ export class AgentDiscovery implements AsyncDisposable {
    */
   async whenPeer(
     who: string,
-    { signal }: { readonly signal?: AbortSignal | undefined } = {},
+    options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<AgentId> {
+    checkOptions('whenPeer', options, { signal: is.signal })
+    const { signal } = options
     const { agent, clock } = this.#parts
     for (;;) {
       const { promise, resolve } = Promise.withResolvers<void>()

@@ -1,6 +1,7 @@
 // The options of frames: JSON objects, mostly absent. Checked strictly, like all parameters. Pure.
 
 import { parseBoundedJson } from '@myelin/base'
+import { optionCheck } from '@myelin/base/options'
 import {
   type MailSendOptions,
   mailPathNames,
@@ -55,6 +56,8 @@ export interface DoorOptions {
   inbox: Credit & { readonly types?: string[] | undefined }
 }
 
+const checkOptions = optionCheck(misuse, true)
+
 const { flag, listOf, oneOf, optional } = checks
 const text = checks.text(controlTextBytesMax)
 const priority = optional(oneOf(...mailPriorities))
@@ -108,12 +111,7 @@ export function readOptions<Name extends keyof DoorOptions>(
     throw misuse(`the options of ${name} must be a JSON object`)
   const schema: Readonly<Record<string, Check<unknown>>> = schemas[kind]
   const given = value as Readonly<Record<string, unknown>>
-  const unknown = Object.keys(given).find((key) => !Object.hasOwn(schema, key))
-  if (unknown !== undefined) throw misuse(`${name} has no option ${JSON.stringify(unknown)}`)
-  for (const [key, check] of Object.entries(schema)) {
-    if (given[key] === undefined && check.isOptional) continue
-    if (!check.accepts(given[key])) throw misuse(`${name}: ${key} must be ${check.expects}`)
-  }
+  checkOptions(name, given, schema)
   return { credit: doorCreditBytes, ...given } as DoorOptions[Name] & { credit: number }
 }
 

@@ -163,12 +163,13 @@ export class NarrowedAgent {
 
   async request(to: string, parcel: Parcel, options: RequestOptions): Promise<Arrival> {
     const { type } = parcel
-    const topic = this.#poolOf(to, type, options)
+    const { topic, ...rest } = options
+    this.#requireDestination(to, type, options)
     const answer =
       topic === undefined
         ? this.#agent.request(this.#target(to), type, this.#decode(parcel), options)
         : requireMesh(this.#agent).anycast(topic, type, this.#decode(parcel), {
-            ...options,
+            ...rest,
             isFor: this.#rights.allowsPeer,
           })
     return this.#readAnswer(type, await answer)
@@ -177,9 +178,10 @@ export class NarrowedAgent {
   requestStream(to: string, parcel: Parcel, options: RequestOptions): PermittedAnswer {
     const { type } = parcel
     const read = (value: Received) => this.#readAnswer(type, value)
-    const topic = this.#poolOf(to, type, options)
+    const { topic, ...rest } = options
+    this.#requireDestination(to, type, options)
     if (topic !== undefined) {
-      const pool = { ...options, isFor: this.#rights.allowsPeer }
+      const pool = { ...rest, isFor: this.#rights.allowsPeer }
       const values = requireMesh(this.#agent).anycastStream(topic, type, this.#decode(parcel), pool)
       return { values, read, check: () => this.#requirePublication(topic, type) }
     }
@@ -223,14 +225,13 @@ export class NarrowedAgent {
     throw new FabricError('FABRIC_NO_SUBSCRIBER', message, { kind: 'recoverable' })
   }
 
-  /** Returns the topic if the request is an anycast. */
-  #poolOf(to: string, type: string, { topic, balance, key }: PoolOptions): string | undefined {
+  /** A request goes to a peer, or as an anycast to a topic. */
+  #requireDestination(to: string, type: string, { topic, balance, key }: PoolOptions): void {
     if (topic === undefined) {
       if ((balance ?? key) !== undefined) throw misuse('the options balance and key need a topic')
     } else if (to !== '')
       throw misuse('a request goes to a peer or to a topic; leave out one of them')
     else this.#requirePublication(topic, type)
-    return topic
   }
 
   async stream(to: string, type: string): Promise<PermittedStream> {

@@ -1,7 +1,9 @@
 // What a program sends: messages, mail and publications.
 
 import { utf8Encode } from '@myelin/base'
+import type { MailSendOptions, SendOptions } from '@myelin/fabric'
 import { describeReceipt } from '../control/control-receipt.ts'
+import { misuse } from './door-faults.ts'
 import type { DoorFrame } from './door-frame.ts'
 import { readOptions } from './door-options.ts'
 import type { ProgramParts } from './program-parts.ts'
@@ -19,20 +21,15 @@ export async function send(frame: DoorFrame, parts: ProgramParts): Promise<Answe
     await agent.send(frame.peer, frame)
     return {}
   }
-  const {
-    credit: _,
-    receipt,
-    path,
-    idempotencyKey,
-    ...options
-  } = readOptions('message', frame.options)
+  const { credit: _, receipt, ...options } = readOptions('message', frame.options)
   if (receipt === undefined) {
-    await agent.send(frame.peer, frame, { ...options, signal })
+    if (options.idempotencyKey !== undefined)
+      throw misuse('idempotencyKey is for mail; add a receipt')
+    // The agent refuses the paths that only mail takes.
+    await agent.send(frame.peer, frame, { ...options, signal } as SendOptions)
     return {}
   }
-  const { priority, ttlMs } = options
-  const mail = { receipt, path, idempotencyKey, priority, ttlMs }
-  const signed = await agent.mail(frame.peer, frame, mail)
+  const signed = await agent.mail(frame.peer, frame, { ...options, receipt } as MailSendOptions)
   return signed === undefined ? {} : json(describeReceipt(signed))
 }
 

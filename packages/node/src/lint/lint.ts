@@ -1,6 +1,7 @@
 // One run of the linter: reads what it was given, applies every rule to every subject, and then the waivers.
 
 import { resolve } from 'node:path'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { type AnyFeature, NodeError } from '@myelin/feature'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import type { PartialConfiguration } from '../configuration/config-settings.ts'
@@ -42,11 +43,23 @@ const optionNames: Readonly<Record<keyof LintOptions, true>> = {
   ...{ betanet: true, waivers: true, features: true, nowMs: true },
 }
 
+const lintRules: OptionRules<LintOptions> = {
+  paths: is.list,
+  sources: is.object,
+  configuration: is.object,
+  agent: is.object,
+  betanet: is.flag,
+  waivers: is.object,
+  features: is.list,
+  nowMs: is.number,
+}
+
 /**
  * Judges settings, homes and running agents. What cannot be read becomes an issue. Throws
  * `NODE_CONFIGURATION` if the options name nothing to judge.
  */
 export async function lint(options: LintOptions): Promise<LintResults> {
+  checkOptions('lint', options, lintRules)
   const reading = await readAll(options)
   const { waivers, faults } = readWaivers(reading.texts, options.waivers ?? {})
   const files = new Set([...reading.texts.keys()].map((file) => resolve(file)))

@@ -3,6 +3,7 @@
 
 import { isAbsolute, relative, resolve, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { checkOptions, is } from '@myelin/base/options'
 import { ownVersion } from '../agent/own-version.ts'
 import type { LintIssue, LintPlace, LintResults, Severity, WaivedIssue } from './model/results.ts'
 import { lintRules } from './rules/all-rules.ts'
@@ -23,7 +24,9 @@ const ratings: Readonly<Record<Severity, { readonly level: string; readonly scor
 }
 
 /** Returns a log with one run, ready for `JSON.stringify`. */
-export function toSarif(results: LintResults, { root = '.' }: SarifOptions = {}): object {
+export function toSarif(results: LintResults, options: SarifOptions = {}): object {
+  checkOptions('toSarif', options, { root: is.text })
+  const { root = '.' } = options
   const { issues, waived, checks, skipped, filesChecked, rulesExecuted } = results
   const rules = lintRules.map(({ id, severity, summary, mend }) => ({
     id,

@@ -3,6 +3,7 @@
 // first message, and the pool closes it when it is no longer needed.
 
 import { type Clock, choreClock, ok, type Random, RecentMap } from '@myelin/base'
+import type { PublicationHandler } from '@myelin/fabric'
 import {
   type BroadcastOutcome,
   type Handler,
@@ -31,6 +32,7 @@ import type { Home } from '../home/home.ts'
 import { type AgentTopology, keepTopology, ownPosition } from './agent-topology.ts'
 import { Anycast, type AnycastOptions } from './anycast.ts'
 import { LossySender } from './lossy-sender.ts'
+import type { MeshSubscribeOptions } from './mesh-gossip.ts'
 import { MeshGossip } from './mesh-gossip.ts'
 import { readMesh } from './mesh-metrics.ts'
 import { MeshPapers } from './mesh-papers.ts'
@@ -216,8 +218,12 @@ export class AgentMesh implements AsyncDisposable {
   }
 
   /** Subscribes to a topic, until disposed. */
-  subscribe(...listening: Parameters<MeshGossip['subscribe']>): Disposable {
-    return this.#gossip.subscribe(...listening)
+  subscribe(
+    topic: string,
+    handler: PublicationHandler<never>,
+    options?: MeshSubscribeOptions,
+  ): Disposable {
+    return this.#gossip.subscribe(topic, handler, options)
   }
 
   /**

@@ -2,11 +2,13 @@
 // subscribers, and `Failover` decides when another one may be asked.
 
 import type { Clock, Random } from '@myelin/base'
+import { guarantee, is, type OptionRules, optionCheck } from '@myelin/base/options'
 import {
   type Fabric,
   FabricError,
   Failover,
   type MessageOptions,
+  mailPriorities,
   type PeerChoice,
   type Received,
   requireTopic,
@@ -38,6 +40,19 @@ export interface AnycastParts {
   subscribers(topic: string): readonly Member[]
 }
 
+const checkOptions = optionCheck(misuse)
+
+const anycastRules: OptionRules<AnycastOptions> = {
+  timeoutMs: is.number,
+  signal: is.signal,
+  priority: is.oneOf(...mailPriorities),
+  balance: is.oneOf(...balances),
+  key: guarantee(is.text),
+  isFor: guarantee(is.callback),
+  isRepeatable: is.flag,
+  isJoined: guarantee(is.flag),
+}
+
 export class Anycast {
   readonly #parts: AnycastParts
   readonly #turns: Turns
@@ -57,7 +72,7 @@ export class Anycast {
   ): Promise<Received> {
     const choice = this.#choice(topic, type, options)
     const { timeoutMs = this.#parts.timeoutMs } = options
-    return await this.#failover.request(choice, payload, { ...options, timeoutMs })
+    return await this.#failover.request(choice, payload, { ...forRequest(options), timeoutMs })
   }
 
   stream(
@@ -66,10 +81,11 @@ export class Anycast {
     payload: unknown,
     options: AnycastOptions,
   ): AsyncGenerator<Received> {
-    return this.#failover.stream(this.#choice(topic, type, options), payload, options)
+    return this.#failover.stream(this.#choice(topic, type, options), payload, forRequest(options))
   }
 
   #choice(topic: string, type: string, options: AnycastOptions): PeerChoice {
+    checkOptions('mesh.anycast', options, anycastRules)
     requireTopic(topic)
     const { key, isFor = () => true, timeoutMs = Infinity } = options
     const balance = balanceOf(options)
@@ -107,14 +123,17 @@ function doubtOf({ state }: Member): number {
   return state === 'suspect' ? 1 : 0
 }
 
+/** Leaves out the options that choose the peer. */
+function forRequest(options: AnycastOptions): AnycastOptions {
+  const { timeoutMs, signal, priority, isRepeatable, isJoined } = options
+  return { timeoutMs, signal, priority, isRepeatable, isJoined }
+}
+
 function balanceOf({ key, balance }: AnycastOptions): Balance {
-  if (balance !== undefined && !balances.includes(balance))
-    throw misuse(`balance must be one of ${balances.join(', ')}`)
   if (key === undefined) {
     if (balance === 'consistent-hash') throw misuse('the balance consistent-hash needs a key')
     return balance ?? 'nearest'
   }
-  if (typeof key !== 'string') throw misuse('key must be a string')
   if (balance === undefined || balance === 'consistent-hash') return 'consistent-hash'
   throw misuse(`a key chooses the subscriber by itself; leave out the balance ${balance}`)
 }

@@ -3,6 +3,7 @@
 // author had sent them in a session, and each member sends them only to those that may receive them.
 
 import { type Clock, choreClock, ok, type Random, type Rate, RecentMap } from '@myelin/base'
+import { checkOptions, guarantee, is } from '@myelin/base/options'
 import {
   FabricError,
   type Publication,
@@ -171,8 +172,14 @@ export class MeshGossip implements Disposable {
   subscribe(
     topic: string,
     handler: PublicationHandler<never>,
-    { validate, rate, serves }: MeshSubscribeOptions = {},
+    options: MeshSubscribeOptions = {},
   ): Disposable {
+    checkOptions('mesh.subscribe', options, {
+      validate: guarantee(is.callback),
+      rate: is.object,
+      serves: is.either(is.text, is.oneOf(false)),
+    })
+    const { validate, rate, serves } = options
     requireTopic(topic)
     const tag = tagOf(topicId(topic))
     const about = resourceOfTopic(topic)

@@ -10,6 +10,7 @@
 import { availableParallelism } from 'node:os'
 import type { Worker } from 'node:worker_threads'
 import { type Timer, utf8Encode } from '@myelin/base'
+import { checkOptions, is } from '@myelin/base/options'
 import { startThread, systemClock, systemRandom } from '@myelin/base/system'
 import type { PeerInfo, Traffic } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
@@ -18,6 +19,7 @@ import { homeLookMs } from '../admission/home-watch.ts'
 import { hybridPinsFolder } from '../admission/hybrid-pins.ts'
 import { PostQuantumPins, postQuantumPinsForm } from '../admission/post-quantum-pins.ts'
 import { removalReason, revokedAgentsForm } from '../admission/revoked-agents.ts'
+import { configurationOf } from '../agent/agent-options.ts'
 import type { CreateAgentOptions } from '../agent/create-options.ts'
 import { checkFipsMode } from '../agent/fips-start.ts'
 import type { NodeAgent } from '../agent/node-agent.ts'
@@ -93,7 +95,14 @@ export async function startAgentWorkers(options: AgentWorkersOptions): Promise<A
     policy,
     ...configuration
   } = options
-  checkOptions(count, configuration.listen ?? [])
+  checkOptions(
+    'startAgentWorkers',
+    { module, workers: count },
+    { module: is.either(is.object, is.text), workers: is.number },
+  )
+  // Each worker checks the settings too, but by then the home has been changed.
+  configurationOf({ ...configuration, passphrase, policy })
+  checkWorkers(count, configuration.listen ?? [])
   checkAudit(configuration.audit?.mode)
   checkCipher(configuration.cipher)
   checkFipsMode(configuration.crypto?.isFips ?? false)
@@ -158,7 +167,7 @@ export async function startAgentWorkers(options: AgentWorkersOptions): Promise<A
   }
 }
 
-function checkOptions(count: number, listen: readonly string[]): void {
+function checkWorkers(count: number, listen: readonly string[]): void {
   if (!Number.isInteger(count) || count < 1 || count > workersMax) {
     const message = `${count} workers are not possible; choose 1 to ${workersMax}`
     throw new NodeError('NODE_CONFIGURATION', message, { kind: 'usage' })
@@ -308,8 +317,9 @@ class WorkerGroup implements AgentWorkers {
     return all.flatMap(({ peers }, worker) => peers.map((peer) => ({ ...peer, worker })))
   }
 
-  close({ drainMs = 10_000 }: { readonly drainMs?: number } = {}): Promise<void> {
-    this.#closed ??= this.#end(drainMs)
+  close(options: { readonly drainMs?: number } = {}): Promise<void> {
+    checkOptions('workers.close', options, { drainMs: is.number })
+    this.#closed ??= this.#end(options.drainMs ?? 10_000)
     return this.#closed
   }
 

@@ -1,11 +1,12 @@
 // The owner and the verifier inside an agent, and what the agent asks of them.
 
 import { join } from 'node:path'
+import { guarantee, is } from '@myelin/base/options'
 import type { AllDuties, FeatureHost, HealthLine } from '@myelin/feature'
 import { type AgentId, parseAgentId } from '@myelin/identity'
 import type { Table, TableModel } from '@myelin/learning/tables'
 import { type ChallengeOptions, challenge, type ProvedScore } from '../challenge.ts'
-import { scoreError } from '../errors.ts'
+import { checkOptions, scoreError } from '../errors.ts'
 import { proofTimeoutMs } from '../limits.ts'
 import { cacheName, callType } from '../names.ts'
 import { type ModelCommitment, Owner } from '../owner.ts'
@@ -43,10 +44,21 @@ export async function openScores(host: FeatureHost): Promise<Scores & AllDuties>
   const closing = new AbortController()
   host.handle(callType, ({ from, payload, signal }) => owner.answer(from, payload, signal))
   return {
-    commit: (model, { replace = false } = {}) => owner.commit(model, replace),
+    async commit(model, options = {}) {
+      checkOptions('scores.commit', options, { replace: is.flag })
+      return await owner.commit(model, options.replace ?? false)
+    },
     allow: async (peer, proofs) => await owner.allow(requireAgentId(peer), proofs),
     commitment: async () => owner.status,
     async challenge(peer, table, options) {
+      checkOptions('scores.challenge', options, {
+        atLeast: is.number,
+        samples: is.number,
+        commitment: guarantee(is.text),
+        target: is.text,
+        signal: is.signal,
+        onProgress: is.callback,
+      })
       const signal = AbortSignal.any([closing.signal, options?.signal ?? closing.signal])
       await using worker = scoreWorker()
       const ask = (call: Uint8Array, isProof: boolean) =>

@@ -2,7 +2,9 @@
 
 import type { LookupFunction, Socket } from 'node:net'
 import { silentLogger } from '@myelin/base'
+import { guarantee, is, type OptionRules, optionCheck } from '@myelin/base/options'
 import { tcpEndpoint } from '../address.ts'
+import { optionError } from '../errors.ts'
 import type { ByteStream, DialOptions, Listener, StreamTransport } from '../ports.ts'
 import { type ListenerOptions, listenerBounds } from './net-listener.ts'
 import { NetStream } from './net-stream.ts'
@@ -19,11 +21,24 @@ export interface TcpOptions extends ListenerOptions {
   readonly reusePort?: boolean
 }
 
+const checkOptions = optionCheck(optionError)
+
+const tcpRules: OptionRules<TcpOptions> = {
+  backlog: is.number,
+  lookup: is.callback,
+  reusePort: is.flag,
+  connectionsMax: is.number,
+  logger: is.object,
+  admits: guarantee(is.callback),
+  balancers: is.list,
+}
+
 /**
  * Makes a transport for TCP. It dials and listens on /ip4|ip6/…/tcp/…, and also dials
  * /dns|dns4|dns6/…/tcp/….
  */
 export function tcp(options: TcpOptions = {}): StreamTransport {
+  checkOptions('tcp', options, tcpRules)
   const bounds = listenerBounds(options)
   const { logger = silentLogger, lookup, reusePort = false } = options
   return {

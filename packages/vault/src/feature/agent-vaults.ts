@@ -1,11 +1,13 @@
 // The vaults of an agent. Their files are opened when there is one, or when one is first used.
 
 import { describeError, hexEncode, type Timer } from '@myelin/base'
+import { guarantee, is } from '@myelin/base/options'
 import { wipe } from '@myelin/crypto'
 import type { Received } from '@myelin/fabric'
 import type { FeatureDuties, FeatureHost, HealthLine, RemainingParts } from '@myelin/feature'
 import { NodeError } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
+import { checkOptions } from '../errors.ts'
 import type { ProvenEntry } from '../receipts/proof.ts'
 import { verifyProof } from '../receipts/proof.ts'
 import type { VaultLack } from '../replica/lacks.ts'
@@ -131,7 +133,9 @@ export class Vaults implements FeatureDuties {
    * here yet. Throws `NODE_VAULT` if several fit. If another vault has the name, it keeps it.
    * If the content does not come in time, the copy has `isAwaitingContent`, and reads throw.
    */
-  async join(name: string, { from, signal }: JoinVaultOptions = {}): Promise<Vault> {
+  async join(name: string, options: JoinVaultOptions = {}): Promise<Vault> {
+    checkOptions('vault.join', options, { from: guarantee(is.text), signal: is.signal })
+    const { from, signal } = options
     if (from !== undefined) requireAgentId(from)
     const shelf = await this.#load()
     for (;;) {
@@ -155,7 +159,9 @@ export class Vaults implements FeatureDuties {
   }
 
   /** Deletes an offer, by name or id, and never a copy. Its founder is not told. */
-  async decline(name: string, { from }: Pick<JoinVaultOptions, 'from'> = {}): Promise<VaultOffer> {
+  async decline(name: string, options: Pick<JoinVaultOptions, 'from'> = {}): Promise<VaultOffer> {
+    checkOptions('vault.decline', options, { from: guarantee(is.text) })
+    const { from } = options
     if (from !== undefined) requireAgentId(from)
     const offer = await (await this.#load()).decline(name, from)
     return { id: offer.id, name: offer.name, from: offer.founder }
@@ -204,10 +210,9 @@ export class Vaults implements FeatureDuties {
    * Looks whether the copy of this agent was changed from outside, and repairs it with what connected
    * members have.
    */
-  async check(
-    name: string,
-    { signal }: { readonly signal?: AbortSignal } = {},
-  ): Promise<VaultCheck> {
+  async check(name: string, options: { readonly signal?: AbortSignal } = {}): Promise<VaultCheck> {
+    checkOptions('vault.check', options, { signal: is.signal })
+    const { signal } = options
     const copy = await (await this.#load()).get(name)
     const { vault, exchange, store } = copy
     if (vault.lack !== undefined) await copy.meetConnected()

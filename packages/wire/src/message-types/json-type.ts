@@ -11,6 +11,7 @@ import {
   utf8Decode,
   utf8EncodePooled,
 } from '@myelin/base'
+import { checkOptions, guarantee, is } from '@myelin/base/options'
 import { refusedField } from '../encoding/refused-field.ts'
 import { WireError } from '../errors.ts'
 import type { MessageType } from './message-types.ts'
@@ -33,10 +34,11 @@ export interface JsonTypeOptions<Payload> {
  * Makes a message type whose payload is encoded with `JSON.stringify` and `JSON.parse`. Arrays and
  * objects can be nested 256 deep. Text that a program in another language sends arrives as a string.
  */
-export function jsonType<Payload = unknown>({
-  name,
-  accepts = (_value): _value is Payload => true,
-}: JsonTypeOptions<Payload>): MessageType<Payload> {
+export function jsonType<Payload = unknown>(
+  options: JsonTypeOptions<Payload>,
+): MessageType<Payload> {
+  checkOptions('jsonType', options, { name: is.text, accepts: guarantee(is.callback) })
+  const { name, accepts = (_value): _value is Payload => true } = options
   const decode = (bytes: Uint8Array): Result<Payload, string> => {
     const text = utf8Decode(bytes)
     if (text === undefined) return err('json_malformed')

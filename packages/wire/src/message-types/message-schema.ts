@@ -4,6 +4,7 @@
 // in the envelope.
 
 import { err, ok, type Result, utf8Length } from '@myelin/base'
+import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
 import { decodeMsgpack, encodeMsgpack } from '../encoding/msgpack.ts'
 import { WireError } from '../errors.ts'
 import type { MessageType } from './message-types.ts'
@@ -36,10 +37,20 @@ export interface SchemaTypeOptions<Payload> {
   readonly relate?: (payload: Payload) => string | undefined
 }
 
+const schemaTypeRules: OptionRules<SchemaTypeOptions<object>> = {
+  name: is.text,
+  id: is.number,
+  capabilities: guarantee(is.number),
+  resource: guarantee(is.callback),
+  schema: is.object,
+  relate: guarantee(is.callback),
+}
+
 /** Makes a message type whose payload is a map with the fields of a schema. */
 export function schemaType<Payload extends object>(
   options: SchemaTypeOptions<Payload>,
 ): MessageType<Payload> {
+  checkOptions('schemaType', options, schemaTypeRules)
   const { name, id, capabilities, resource, schema, relate } = options
   const fields = Object.entries<Check<unknown>>(schema).map(([field, check]) => {
     return { field, wireName: snakeCase(field), check }

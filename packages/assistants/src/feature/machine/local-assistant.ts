@@ -2,6 +2,7 @@
 // for the same name get different ones.
 
 import type { Clock, Timer, Tracer, TraceSpan } from '@myelin/base'
+import { checkOptions, is } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
 import type {
   Assistant,
@@ -126,7 +127,9 @@ export class LocalAssistant implements Assistant {
     return sent
   }
 
-  async inbox({ after = 0, limit = 20, isAll = false } = {}): ReturnType<Assistant['inbox']> {
+  async inbox(options: Parameters<Assistant['inbox']>[0] = {}): ReturnType<Assistant['inbox']> {
+    checkOptions('assistant.inbox', options, { after: is.number, isAll: is.flag, limit: is.number })
+    const { after = 0, limit = 20, isAll = false } = options
     checkAssistantCall('inbox', { after, limit, isAll })
     this.#called()
     return this.#inbox.list({ after, limit, isAll })
@@ -134,8 +137,10 @@ export class LocalAssistant implements Assistant {
 
   async read(
     ids: readonly string[],
-    { isPeek = false }: Parameters<Assistant['read']>[1] = {},
+    options: Parameters<Assistant['read']>[1] = {},
   ): Promise<readonly LetterText[]> {
+    checkOptions('assistant.read', options, { isPeek: is.flag })
+    const { isPeek = false } = options
     checkAssistantCall('read', { ids, isPeek })
     this.#called()
     return this.#inbox.read(ids, { isPeek })
@@ -147,6 +152,11 @@ export class LocalAssistant implements Assistant {
   }
 
   async wait(options: Parameters<Assistant['wait']>[0]): ReturnType<Assistant['wait']> {
+    checkOptions('assistant.wait', options, {
+      waitMs: is.number,
+      listener: is.text,
+      signal: is.signal,
+    })
     checkAssistantCall('wait', options)
     return await this.#inbox.wait(options)
   }
@@ -200,11 +210,9 @@ export class LocalAssistant implements Assistant {
     return await this.#parts.leases.look(await this.#parts.workplace.refresh())
   }
 
-  async status({
-    task,
-    done = [],
-    sent: asked,
-  }: Parameters<Assistant['status']>[0] = {}): Promise<AssistantStatus> {
+  async status(options: Parameters<Assistant['status']>[0] = {}): Promise<AssistantStatus> {
+    checkOptions('assistant.status', options, { task: is.text, done: is.list, sent: is.list })
+    const { task, done = [], sent: asked } = options
     checkAssistantCall('status', { task, done, sent: asked })
     this.#called()
     const { database, directory, owner } = this.#parts

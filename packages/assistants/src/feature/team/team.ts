@@ -2,6 +2,7 @@
 // machines of them all. The book decides; the assistants, the trust store and the sessions follow it.
 
 import { choreClock, describeError, type Timer } from '@myelin/base'
+import { checkOptions, is } from '@myelin/base/options'
 import type { Received } from '@myelin/fabric'
 import type { HealthLine, RemainingParts } from '@myelin/feature'
 import { type AgentId, parseAgentId } from '@myelin/identity'
@@ -104,6 +105,7 @@ export class Team implements MachineTeam, AsyncDisposable {
   }
 
   async invite(options: Parameters<MachineTeam['invite']>[0] = {}): Promise<TeamInvitation> {
+    checkOptions('team.invite', options, { lifetimeMs: is.number })
     const invitation = await invite(this.#parts, options.lifetimeMs)
     // The colleague will get the other machines of this owner in the first answer.
     this.#plan(soonMs)
@@ -111,6 +113,7 @@ export class Team implements MachineTeam, AsyncDisposable {
   }
 
   async join(token: string, options: Parameters<MachineTeam['join']>[1] = {}): Promise<TeamMember> {
+    checkOptions('team.join', options, { signal: is.signal })
     if (typeof token !== 'string') throw teamError('the invitation has to be a text')
     const { owner, ownerName } = await join(this.#parts, token, options.signal)
     return memberOf(owner, ownerName)

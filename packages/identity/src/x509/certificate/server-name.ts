@@ -2,6 +2,7 @@
 // subject alternative names count, never the common name.
 
 import { equalBytes } from '@myelin/base'
+import { checkOptions, is } from '@myelin/base/options'
 import type { Certificate } from './certificate.ts'
 import type { GeneralName } from './general-name.ts'
 
@@ -32,8 +33,10 @@ export interface ServerNameOptions {
 export function isForServer(
   { subjectAltNames = [] }: Certificate,
   { kind, value }: ServerName,
-  { isPublicSuffix }: ServerNameOptions = {},
+  options: ServerNameOptions = {},
 ): boolean {
+  checkOptions('isForServer', options, { isPublicSuffix: is.callback })
+  const { isPublicSuffix } = options
   const names = subjectAltNames.filter((name) => name.kind === kind)
   if (kind === 'ip') {
     const address = ipBytes(value)

@@ -6,6 +6,7 @@
 // certificate of the path, or when the next revocation list is due. Refusals are not stored.
 
 import { type Clock, emptyBytes, ok, type Result } from '@myelin/base'
+import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
 import { myelinOids } from '../../der/oids.ts'
 import { IdentityError } from '../../errors.ts'
 import { anchorsMax, verifiedCertificateMs, verifiedCertificatesMax } from '../../limits.ts'
@@ -62,6 +63,14 @@ interface Kept {
   readonly untilMs: number
 }
 
+const certificateVerifierRules: OptionRules<CertificateVerifierOptions> = {
+  clock: is.object,
+  anchors: is.list,
+  intermediates: is.list,
+  policy: guarantee(is.object),
+  revocation: guarantee(is.oneOf('hard', 'off', 'soft')),
+}
+
 /** Verifies certificate chains against trust anchors, revocation lists and a policy. */
 export class CertificateVerifier {
   readonly #clock: Pick<Clock, 'wallMs'>
@@ -79,6 +88,7 @@ export class CertificateVerifier {
 
   /** Throws `IDENTITY_CERTIFICATE` if an anchor or intermediate is not a certificate. */
   constructor(options: CertificateVerifierOptions) {
+    checkOptions('CertificateVerifier', options, certificateVerifierRules)
     const { clock, anchors, intermediates = [], policy = {}, revocation = 'soft' } = options
     this.#clock = clock
     this.#trust = {
@@ -103,8 +113,13 @@ export class CertificateVerifier {
    */
   verify(
     chain: readonly Uint8Array[],
-    { purpose = 'session', ocsp: staples = [] }: VerifyOptions = {},
+    options: VerifyOptions = {},
   ): Result<VerifiedCertificate, CertificateFault> {
+    checkOptions('verify', options, {
+      purpose: guarantee(is.oneOf('any', 'client', 'server', 'session')),
+      ocsp: is.list,
+    })
+    const { purpose = 'session', ocsp: staples = [] } = options
     const nowMs = this.#clock.wallMs()
     const key = [purpose, ...[chain[0] ?? emptyBytes, ...staples].map(digestOf)].join(' ')
     const kept = this.#results.get(key)

@@ -44,7 +44,7 @@ export async function withJobs<Value>(
   { host, options, signal }: Reaching,
   use: (calls: JobCalls) => Promise<Value>,
 ): Promise<Value> {
-  checkOptions(callRules, { at: options.at })
+  checkOptions('jobs', { at: options.at }, callRules)
   return await inTurn(signal, async () => {
     await using calls = await withGivenSettings(await host.openAgent(options), host, options)
     return await use(calls)

@@ -2,8 +2,9 @@
 // ones only if it gave the same bytes in clearly less time. Whatever goes wrong with it, the processor computes instead.
 
 import { type Clock, describeError, MyelinError, withDeadline } from '@myelin/base'
+import { is } from '@myelin/base/options'
 import { equalConstantTime, wipe } from '@myelin/crypto'
-import { LearningError } from '../../errors.ts'
+import { checkOptions, LearningError } from '../../errors.ts'
 import { gpuAnswerMsMax, gpuSizesMax, gpuTimeShareMax } from '../../limits.ts'
 import { runOnCpu } from './cpu.ts'
 import type { FieldProgram, GpuDevice, Prio3Engine } from './program.ts'
@@ -36,6 +37,11 @@ export class Prio3Gpu implements Prio3Engine, Disposable {
   #isOff = false
 
   constructor(options: Prio3GpuOptions) {
+    checkOptions('Prio3Gpu', options, {
+      clock: is.object,
+      onChoice: is.callback,
+      open: is.callback,
+    })
     this.#options = options
   }
 

@@ -1,5 +1,7 @@
 // Opens a file as a table. Its first bytes say what it is, whatever its name.
 
+import { is, type OptionRules } from '@myelin/base/options'
+import { checkOptions } from '../../errors.ts'
 import type { Table } from '../table.ts'
 import { refusal } from './refusal.ts'
 import { TableFile } from './table-file.ts'
@@ -21,12 +23,21 @@ const otherFormats: readonly (readonly [RegExp, string])[] = [
   [/^(?:fffe0000|0000feff)/, 'UTF-32. Save the file as CSV UTF-8.'],
 ]
 
+const tableRules: OptionRules<TableOptions> = {
+  decimal: is.oneOf(',', '.'),
+  delimiter: is.text,
+  encoding: is.text,
+  headerLine: is.number,
+  missing: is.list,
+}
+
 /**
  * Opens a CSV, TSV or Parquet file, and recognises its encoding, delimiter, header and decimal mark. The
  * table holds no file open. Throws `LEARNING_DATASET_INVALID` for what is broken or ambiguous, here or when
  * the rows are read.
  */
 export async function openTable(path: string, options: TableOptions = {}): Promise<Table> {
+  checkOptions('openTable', options, tableRules)
   checkTableOptions(options)
   const file = await TableFile.at(path)
   const start = Buffer.from(await file.slice(0, 16)).toString('hex')

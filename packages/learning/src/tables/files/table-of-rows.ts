@@ -2,6 +2,7 @@
 
 import { setImmediate } from 'node:timers/promises'
 import type { BatchOptions, Cell, RowBatch, Table } from '../table.ts'
+import { checkedBatchOptions } from '../table.ts'
 import { columnName, markersOf } from './cell-text.ts'
 import { batchCells } from './limits.ts'
 import { demandDistinct, refusal } from './refusal.ts'
@@ -52,8 +53,9 @@ interface RowRange {
 export async function* batchesOf(
   { first, count, total, width }: RowRange,
   rowAt: (index: number) => readonly Cell[],
-  { signal, keepsTexts }: BatchOptions = {},
+  wanted: BatchOptions = {},
 ): AsyncGenerator<RowBatch> {
+  const { signal, keepsTexts } = checkedBatchOptions(wanted)
   const step = Math.ceil(batchCells / Math.max(1, width))
   for (let start = 0; start < count; start += step) {
     await setImmediate()

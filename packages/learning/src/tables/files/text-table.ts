@@ -1,6 +1,7 @@
 // A CSV or TSV file as a table. Only one piece of the file is in memory at a time.
 
 import type { BatchOptions, Cell, RowBatch, Table } from '../table.ts'
+import { checkedBatchOptions } from '../table.ts'
 import { DecimalMarks } from './decimal-marks.ts'
 import { readText } from './file-text.ts'
 import { type Layout, layoutOf, type Start } from './layout.ts'
@@ -25,7 +26,8 @@ export async function openTextTable(file: TableFile, options: TableOptions): Pro
   }
   const marks = new DecimalMarks({ name, columns, delimiter, records }, options)
 
-  async function* batches({ signal, keepsTexts }: BatchOptions = {}): AsyncGenerator<RowBatch> {
+  async function* batches(wanted: BatchOptions = {}): AsyncGenerator<RowBatch> {
+    const { signal, keepsTexts } = checkedBatchOptions(wanted)
     const totals = new TotalRow()
     for await (const { records: texts, lines, progress } of records()) {
       signal?.throwIfAborted()

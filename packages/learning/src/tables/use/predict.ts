@@ -1,5 +1,7 @@
 // Applies a model to the rows of a table, batch by batch. The columns are found by their names.
 
+import { is } from '@myelin/base/options'
+import { checkOptions } from '../../errors.ts'
 import { vectorBackend } from '../../models/vector-backend.ts'
 import { layersOf, type Network } from '../../network.ts'
 import { refusal, shown } from '../files/refusal.ts'
@@ -55,6 +57,11 @@ export async function* predict(
   table: Table,
   options: PredictOptions = {},
 ): AsyncGenerator<PredictedBatch> {
+  checkOptions('predict', options, {
+    hasProbabilities: is.flag,
+    signal: is.signal,
+    keepsTexts: is.flag,
+  })
   yield* predictBy({ schema, rowsAtOnce, score: forwardPass(network) }, table, options)
 }
 
@@ -109,6 +116,7 @@ export async function predictRows(
   rows: Iterable<object>,
   options: Omit<PredictOptions, 'keepsTexts'> = {},
 ): Promise<Prediction[]> {
+  checkOptions('predictRows', options, { signal: is.signal, hasProbabilities: is.flag })
   const objects = [...rows]
   if (objects.length === 0) return []
   const all: Prediction[] = []

@@ -1,6 +1,8 @@
 // What the linter reports. No text in it comes from a value of a file, because any value may be a
 // secret that was pasted into the wrong place.
 
+import { checkOptions, is } from '@myelin/base/options'
+
 /** From the mildest to the worst. */
 export const severities = ['info', 'warning', 'error', 'critical'] as const
 export type Severity = (typeof severities)[number]
@@ -74,6 +76,10 @@ export const readingRuleIds: readonly string[] = ['unreadable', 'invalid-setting
 
 /** Whether the results are acceptable. What could not be read never is. */
 export function passes({ issues, checks }: LintResults, options: PassOptions = {}): boolean {
+  checkOptions('passes', options, {
+    failOn: is.oneOf('critical', 'error', 'info', 'warning'),
+    isStrict: is.flag,
+  })
   const { failOn = 'error', isStrict = false } = options
   if (isStrict && checks.some(({ status }) => status === 'not-checked')) return false
   return issues.every(

@@ -1,0 +1,197 @@
+// The check of options that every public call makes before it has any effect
+// (docs/reference/api.md#options). Programs in JavaScript, and those that Node.js runs without
+// checking types, can pass anything.
+//
+// A wrong value is refused, and so is an unknown name that asks for a guarantee. Other unknown
+// names get one warning, because released programs may pass them. Valid options cost no allocation.
+
+import { warn } from '#platform'
+import { BaseError } from './errors.ts'
+import { optionWarningsMax } from './limits.ts'
+import { nearestName } from './nearest-name.ts'
+import { RecentMap } from './recent-map.ts'
+
+export { nearestName }
+
+/** What one option takes. */
+export interface OptionRule {
+  /** Completes the sentence "NAME must be …". */
+  readonly expects: string
+  accepts(value: unknown): boolean
+  /** Whether JavaScript converts this wrong value, so that a program may have worked with it. */
+  readonly converts?: (value: unknown) => boolean
+  /** Set for a guarantee. A function decides which unknown options are meant to be this one. */
+  readonly guarantee?: true | ((name: string, value: unknown) => boolean)
+}
+
+/** A rule for each option, so that a new option does not compile without one. */
+export type OptionRules<Options> = { readonly [Name in keyof Options]-?: OptionRule }
+
+/** Throws for options that are refused. `call` is the name of the call as its user writes it. */
+export type OptionCheck = <Options extends object>(
+  call: string,
+  options: Options | undefined,
+  rules: NoInfer<OptionRules<Options>>,
+) => void
+
+type Rules = Readonly<Record<string, OptionRule>>
+
+const ofType = (type: string, expects: string): OptionRule => ({
+  expects,
+  accepts: (value) => typeof value === type,
+})
+
+/** The usual rules. The code that uses a number checks its range. */
+export const is = {
+  text: {
+    ...ofType('string', 'text'),
+    // Numbers, URLs and Buffers have a text of their own.
+    converts: (value) =>
+      /^(number|bigint)$/.test(typeof value) || (isRecord(value) && 'toJSON' in value),
+  } as OptionRule,
+  callback: ofType('function', 'a function'),
+  object: { expects: 'an object', accepts: (value) => Object(value) === value } as OptionRule,
+  list: {
+    expects: 'a list',
+    accepts: (value) => typeof value === 'object' && Symbol.iterator in Object(value),
+  } as OptionRule,
+  bytes: { expects: 'bytes', accepts: ArrayBuffer.isView } as OptionRule,
+  signal: {
+    expects: 'an AbortSignal',
+    // A signal may come from another realm.
+    accepts: (value) => typeof (value as AbortSignal | null)?.aborted === 'boolean',
+  } as OptionRule,
+  flag: {
+    ...ofType('boolean', 'true or false'),
+    converts: (value) => value === 0 || value === 1 || value === 'true',
+  } as OptionRule,
+  number: {
+    expects: 'a number',
+    accepts: (value) => typeof value === 'number' && !Number.isNaN(value),
+    converts: (value) =>
+      value instanceof Date || (typeof value === 'string' && /^[\d.]+$/.test(value)),
+  } as OptionRule,
+  oneOf: (...words: readonly unknown[]): OptionRule => ({
+    expects: `one of ${words.join(', ')}`,
+    accepts: (value) => words.includes(value),
+  }),
+  either: (...rules: readonly OptionRule[]): OptionRule => ({
+    expects: rules.map(({ expects }) => expects).join(' or '),
+    accepts: (value) => rules.some((rule) => rule.accepts(value)),
+  }),
+} as const
+
+/** Roles that are not understood would leave a `member`, who may do everything. */
+export const rolesRule: OptionRule = {
+  expects: "a list, such as ['worker']",
+  accepts: Array.isArray,
+  guarantee: (name, value) =>
+    (/^role/i.test(name) || nearestName(name, ['roles']) !== undefined) && value !== 'member',
+}
+
+/** Guarantees of some calls that no other call may ignore, with the values that ask for them. */
+const guarantees: Readonly<Record<string, RegExp>> = {
+  path: /^(circuit|onion|mix|relay|bundle|group)$/i,
+  delivery: /least|exact/i,
+  receipt: /^(sent|stored|delivered|read|true)$/,
+  idempotencyKey: /./,
+  if: /./,
+  ifUnheard: /^fail$/,
+  isFor: /^function$/,
+  isAnonymous: /^true$/,
+  isPostQuantum: /^true$/,
+}
+
+const warned = new RecentMap<string, true>(optionWarningsMax)
+
+/** Marks an option that its caller relies on: a misspelling of its name is refused. */
+export function guarantee(
+  { expects, accepts }: OptionRule,
+  isMeant: NonNullable<OptionRule['guarantee']> = true,
+): OptionRule {
+  return { expects, accepts, guarantee: isMeant }
+}
+
+/**
+ * Makes the check for calls that have an error code of their own. A strict one refuses all that
+ * others only warn of.
+ */
+export function optionCheck(refusal: (message: string) => Error, isStrict = false): OptionCheck {
+  const report = (code: string, message: string, isRefused: boolean): void => {
+    if (isStrict || isRefused) throw refusal(message)
+    warnOnce(code, message)
+  }
+  return (call, options: unknown, rules: Rules) => {
+    if (options === undefined) return
+    if (!isRecord(options)) {
+      const message = `${call} takes its options as an object with ${Object.keys(rules).join(', ')}`
+      report('OPTION_VALUE', message, options !== null && mayBeGuarantee(options, rules))
+      return
+    }
+    for (const name in options) {
+      const value = options[name]
+      if (value === undefined || (value === null && !isStrict)) continue
+      const rule = Object.hasOwn(rules, name) ? rules[name] : undefined
+      if (rule === undefined) report('OPTION_UNKNOWN', ...unknownName(call, name, value, rules))
+      else if (!rule.accepts(value))
+        report(
+          'OPTION_VALUE',
+          `${call}: ${name} must be ${wanted(rule, value)}`,
+          !rule.converts?.(value),
+        )
+    }
+  }
+}
+
+/** The check for calls without an error code of their own. Throws `BASE_OPTION`. */
+export const checkOptions: OptionCheck = optionCheck(
+  (message) => new BaseError('BASE_OPTION', message, { kind: 'usage' }),
+)
+
+/** Warns of an option that has no effect, once in a process. */
+export function warnOnce(code: string, message: string): void {
+  warned.take(message, () => {
+    warn(code, message)
+    return true
+  })
+}
+
+/** Only a word is quoted. Any other value may be a secret. */
+function wanted({ expects }: OptionRule, value: unknown): string {
+  const isWord = expects.startsWith('one of') && typeof value === 'string' && value.length < 32
+  return isWord ? `${expects}, not ${JSON.stringify(value)}` : expects
+}
+
+function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return (
+    typeof value === 'object' && value !== null && !Array.isArray(value) && !('aborted' in value)
+  )
+}
+
+/** Such as the revision in `cluster.put(key, value, 7)`. */
+function mayBeGuarantee(value: unknown, rules: Rules): boolean {
+  const fits = (rule: OptionRule) => typeof value === 'string' || rule.accepts(value)
+  return Object.values(rules).some((rule) => rule.guarantee && fits(rule))
+}
+
+/** Returns the message, and whether the option asks for a guarantee. */
+function unknownName(call: string, name: string, value: unknown, rules: Rules): [string, boolean] {
+  const names = Object.keys(rules)
+  const nearest = nearestOption(name, names)
+  const meant = names.find((known) => {
+    const { guarantee } = rules[known] as OptionRule
+    return guarantee === true ? known === nearest : guarantee?.(name, value)
+  })
+  const shown = Object(value) === value ? typeof value : String(value)
+  const isForeign = guarantees[nearestName(name, Object.keys(guarantees)) ?? '']?.test(shown)
+  const right = meant ?? nearest
+  const advice = right ? `did you mean "${right}"?` : `it has ${names.join(', ')}`
+  const message = `${call} has no option ${JSON.stringify(name)}; ${advice}`
+  return [message, meant !== undefined || isForeign === true]
+}
+
+/** Also finds `ttlMs` for `ttl`, and `isForced` for `force`. */
+function nearestOption(name: string, names: readonly string[]): string | undefined {
+  const isPart = (known: string) => known.toLowerCase().includes(name.toLowerCase())
+  return nearestName(name, names) ?? (name.length > 2 ? names.find(isPart) : undefined)
+}

@@ -1,0 +1,83 @@
+// The options that each call of an agent takes.
+
+import { guarantee, is, type OptionRule, type OptionRules, warnOnce } from '@myelin/base/options'
+import type { RequestOptions } from '@myelin/session'
+import type { ConnectOptions } from './connections/dialer.ts'
+import type { GroupOptions } from './datagrams/ports.ts'
+import { checkOptions } from './errors.ts'
+import { mailPriorities } from './mailbox/ports.ts'
+import type {
+  DeliveryOptions,
+  MessageOptions,
+  PathOptions,
+  SendOptions,
+} from './messages/message.ts'
+import type { PublishOptions } from './topics/ports.ts'
+
+const { flag, number, signal, text } = is
+
+/** Mail has the word `direct` for a session, which these calls take anyway. */
+const pathOf = (...paths: readonly string[]): OptionRule =>
+  guarantee({ ...is.oneOf(...paths, 'direct'), expects: is.oneOf(...paths).expects })
+
+const path: OptionRule = {
+  ...pathOf('auto', 'circuit'),
+  expects: 'auto or circuit; only send takes the path "mix", as does agent.network.mix.request',
+}
+
+export const deliveryRules: OptionRules<DeliveryOptions> = {
+  priority: is.oneOf(...mailPriorities),
+  signal,
+}
+
+export const sendManyRules: OptionRules<DeliveryOptions & PathOptions> = { ...deliveryRules, path }
+
+const sendRules: OptionRules<SendOptions> = {
+  ...deliveryRules,
+  isRepeatable: flag,
+  path: pathOf('auto', 'circuit', 'mix'),
+  delivery: guarantee(is.oneOf('at-most-once', 'at-least-once')),
+  ttlMs: number,
+}
+
+const answerRules: OptionRules<RequestOptions> = {
+  timeoutMs: number,
+  signal,
+  isJoined: guarantee(flag),
+}
+
+export const requestStreamRules: OptionRules<DeliveryOptions & PathOptions & RequestOptions> = {
+  ...sendManyRules,
+  ...answerRules,
+}
+
+export const requestRules: OptionRules<MessageOptions & PathOptions & RequestOptions> = {
+  ...requestStreamRules,
+  isRepeatable: flag,
+}
+
+export const streamRules = { path, signal } as const
+
+export const connectRules: OptionRules<ConnectOptions> = { signal, token: is.bytes }
+
+export const publishRules: OptionRules<PublishOptions> = {
+  ...deliveryRules,
+  type: text,
+  ifUnheard: is.oneOf('fail', 'ignore'),
+  isFor: guarantee(is.callback),
+}
+
+export const groupRules: OptionRules<GroupOptions> = {
+  name: text,
+  address: text,
+  type: text,
+  allow: guarantee(is.callback),
+  membersMax: number,
+}
+
+/** Checks the options of a `send` that is no mail. */
+export function checkSendOptions(options: SendOptions): void {
+  checkOptions('send', options, sendRules)
+  if (options.ttlMs !== undefined && options.delivery !== 'at-least-once')
+    warnOnce('OPTION_VALUE', 'send: ttlMs has an effect only with delivery "at-least-once"')
+}

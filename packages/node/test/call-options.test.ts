@@ -1,0 +1,80 @@
+// What becomes of options that a call does not have. call-options.e2e.test.ts tries every call.
+
+import assert from 'node:assert/strict'
+import { type TestContext, test } from 'node:test'
+import { systemClock } from '@myelin/base/system'
+import { createAgent, localControl } from '@myelin/node'
+
+async function scene(t: TestContext) {
+  const ann = await createAgent({ name: 'ann', listen: [`/memory/options-${t.name.length}`] })
+  const bob = await createAgent()
+  t.after(() => Promise.all([ann.close(), bob.close()]))
+  await bob.join(await ann.invite())
+  const heard: unknown[] = []
+  ann.handle('*', ({ payload }) => void heard.push(payload))
+  const warnings: string[] = []
+  t.mock.method(process, 'emitWarning', (text: string) => void warnings.push(text))
+  return { ann, bob, heard, warnings }
+}
+
+test('nothing is sent without a guarantee that was asked for', async (t) => {
+  const { ann, bob, heard } = await scene(t)
+  const calls = {
+    send: (options: never) => bob.send(ann.id, 'json', 1, options),
+    sendMany: (options: never) => bob.sendMany(ann.id, 'json', [1], options),
+    request: (options: never) => bob.request(ann.id, 'json', 1, options),
+    requestStream: (options: never) => bob.requestStream(ann.id, 'json', 1, options).next(),
+    stream: (options: never) => bob.stream(ann.id, 'json', options),
+    broadcast: (options: never) => bob.broadcast('json', 1, options),
+  }
+  const wishes = [
+    { path: 'onion' },
+    { Path: 'circuit' },
+    { idempotencyKey: 'a' },
+    { delivery: 'exactly-once' },
+    { reciept: 'stored' },
+    { isFor: () => false },
+  ]
+  for (const [name, call] of Object.entries(calls))
+    for (const wish of wishes)
+      await assert.rejects(
+        call(wish as never),
+        { code: 'FABRIC_OPTION' },
+        `${name} ${Object.keys(wish)}`,
+      )
+  await assert.rejects(
+    bob.mail.send(ann.id, 'json', 1, { idempotency_key: 'a' } as never),
+    /did you mean "idempotencyKey"/,
+  )
+  await assert.rejects(bob.mail.send(ann.id, 'json', 1, { path: 'tor' } as never), /path must be/)
+  await using control = localControl({ agent: bob, clock: systemClock })
+  for (const wish of [{ path: 'onion' }, { idempotencyKey: 'a' }] as const)
+    await assert.rejects(
+      control.call('send', { to: ann.id, type: 'data', payload: '', ...wish }),
+      /add a receipt/,
+    )
+  await bob.sessions.ping(ann.id)
+  assert.deepEqual(heard, [])
+})
+
+test('another unknown name gets one warning, and the call goes on', async (t) => {
+  const { ann, bob, heard, warnings } = await scene(t)
+  for (const round of [1, 2]) await bob.request(ann.id, 'json', round, { timeout: 1 } as never)
+  assert.deepEqual(heard, [1, 2])
+  assert.deepEqual(warnings, ['request has no option "timeout"; did you mean "timeoutMs"?'])
+})
+
+test('what a call has always understood still works', async (t) => {
+  const { ann, bob, heard, warnings } = await scene(t)
+  await bob.send(ann.id, 'json', 1, { path: 'direct', signal: null, other: undefined } as never)
+  await bob.mail.send(ann.id, 'json', 2, { delivery: 'at-least-once', receipt: 'read' } as never)
+  assert.deepEqual([heard, warnings], [[1, 2], []])
+  await Promise.all([ann.id].map(bob.connect as never))
+  assert.match(warnings.join(), /^connect takes its options as an object/)
+})
+
+test('a misspelt role makes no member', async () => {
+  await using other = await createAgent()
+  const trust = [{ agent: other.id, role: 'worker' }]
+  await assert.rejects(createAgent({ trust }), /did you mean "roles"/)
+})
