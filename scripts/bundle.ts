@@ -148,10 +148,13 @@ export async function write(
     comments: { legal: true, annotation: true, jsdoc: false },
     entryFileNames: '[name].mjs',
     chunkFileNames: ({ moduleIds }) => `${placeOf(moduleIds.at(-1) ?? '')}-[hash].mjs`,
-    // Every agent loads the names of all features, and each would be a file of a few lines.
+    // Every agent loads the names of all features and the printer of exceptions, and each would be a file of a few lines.
     codeSplitting: {
       groups: [
-        { name: 'names', test: /[\\/](?:src[\\/]feature|threshold[\\/]src)[\\/]names\.ts$/ },
+        {
+          name: 'names',
+          test: /[\\/](?:src[\\/]feature|threshold[\\/]src)[\\/]names\.ts$|base.src.exceptions\.ts$/,
+        },
       ],
     },
     ...output,

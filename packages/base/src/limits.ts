@@ -31,3 +31,9 @@ export const comparedLengthMax = 60
 
 /** Warnings about options that a process remembers, so that it gives each only once. */
 export const optionWarningsMax = 1024
+
+/** Causes of an exception that are shown with it. */
+export const shownCausesMax = 4
+
+/** Exceptions that an agent without a logger prints. A peer decides how often a handler runs. */
+export const printedExceptions = { perSecond: 1, burst: 50 } as const

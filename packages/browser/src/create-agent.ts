@@ -1,6 +1,7 @@
 // The composition root of an agent in a page: wires home, session, guard, transport and fabric.
 
-import { type Logger, silentLogger } from '@myelin/base'
+import type { Logger } from '@myelin/base'
+import { exceptionPrinter } from '@myelin/base/exceptions'
 import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
 import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
 import { Fabric } from '@myelin/fabric'
@@ -126,7 +127,7 @@ async function openParts(
   { openHome, transport }: Platform,
   ends: (() => unknown)[],
 ): Promise<PageParts> {
-  const { name = 'page', logger = silentLogger, policy } = options
+  const { name = 'page', logger = exceptionPrinter(clock), policy } = options
   const home = await openHome(options.home, { random, logger })
   ends.push(() => home.close())
   const { keys, trust } = home

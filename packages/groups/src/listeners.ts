@@ -1,7 +1,8 @@
 // The listeners of a program. What one of them throws is logged, and does not interrupt the work
 // that has caused the event.
 
-import { describeError, type Logger } from '@myelin/base'
+import type { Logger } from '@myelin/base'
+import { exceptionFields } from '@myelin/base/exceptions'
 
 export class Listeners<Event> {
   readonly #logger: Logger
@@ -25,6 +26,6 @@ export function shielded(logger: Logger, call: () => void): void {
   try {
     call()
   } catch (error) {
-    logger.log('warn', 'group-listener-failed', { reason: describeError(error) })
+    logger.log('warn', 'group-listener-failed', exceptionFields(error))
   }
 }

@@ -8,6 +8,7 @@ import {
   type Tracer,
   type TraceSpan,
 } from '@myelin/base'
+import { exceptionFields } from '@myelin/base/exceptions'
 import { Refusal } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { AttemptReports, type Ending } from './attempt-reports.ts'
@@ -108,6 +109,11 @@ export class Attempt {
       )
     const ending = await this.#work().catch((error: unknown): Ending => {
       const isFinal = error instanceof Refusal
+      if (!isFinal && this.#aborted === undefined) {
+        const { logger, queue } = this.#parts
+        const { id: job, attempt } = this.#lease
+        logger.log('warn', 'job-handler-failed', { queue, job, attempt, ...exceptionFields(error) })
+      }
       return {
         outcome: isFinal ? 'refused' : 'failed',
         error: isFinal ? reasonOf(error.message) : reasonOf(error),

@@ -1,6 +1,7 @@
 // The composition root of one agent: wires identity, session, guard, transport and fabric by a configuration.
 
 import { silentLogger } from '@myelin/base'
+import { exceptionPrinter } from '@myelin/base/exceptions'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { type FabricParts, HolePorts, HoleTransport, Tunnels } from '@myelin/fabric'
 import type { AnyFeature, Group, GroupMembers, PartialValueOf } from '@myelin/feature'
@@ -20,6 +21,7 @@ import { withEarlierNames } from './agent/earlier-names.ts'
 import { checkFipsMode } from './agent/fips-start.ts'
 import type { NodeAgent } from './agent/node-agent.ts'
 import { startAgent } from './agent/start-agent.ts'
+import type { ConfiguredLogger } from './configuration/log-setup.ts'
 import { openOwnControl } from './control/own-control.ts'
 import { Introductions } from './discovery/introductions.ts'
 import { featureList } from './features/feature-list.ts'
@@ -49,13 +51,16 @@ export function createAgent<const Features extends readonly AnyFeature[]>(
 export function createAgent(options?: CreateAgentOptions): Promise<NodeAgent>
 export async function createAgent(options: CreateAgentOptions = {}): Promise<NodeAgent> {
   const settings = configurationOf(options)
-  const { logger = silentLogger, random = systemRandom } = options
-  const { passphrase } = options
-  const { clock, log } = containFaults(options.clock ?? systemClock, logger)
-  checkFipsMode(settings.configuration.crypto.isFips, options)
-  const schemes = await schemesOf(settings.configuration, options)
+  const { passphrase, random = systemRandom } = options
   // If anything fails from here on, nothing stays open.
   await using opened = new AsyncDisposableStack()
+  const chosen =
+    options.logger ?? (options.log && opened.use(await openLog(settings.configuration)).logger)
+  const logger = chosen ?? exceptionPrinter(systemClock)
+  const isHeard = chosen !== undefined && chosen !== silentLogger
+  const { clock, log } = containFaults(options.clock ?? systemClock, logger, isHeard)
+  checkFipsMode(settings.configuration.crypto.isFips, options)
+  const schemes = await schemesOf(settings.configuration, options)
   const creation = { ...settings, options, clock, random, logger, log, opened, agent: () => agent }
   const belongings = await openBelongings(creation)
   const admits = (address: string) => belongings.access.guard.admitsAddress(address)
@@ -139,6 +144,12 @@ export async function createAgent(options: CreateAgentOptions = {}): Promise<Nod
     await agent.close({ drainMs: 0 })
     throw error
   }
+}
+
+/** Standard output belongs to the program. */
+async function openLog(configuration: Creation['configuration']): Promise<ConfiguredLogger> {
+  const { configureLogger } = await import('./configuration/log-setup.ts')
+  return configureLogger(configuration, { stdout: process.stderr, stderr: process.stderr })
 }
 
 function fabricParts(

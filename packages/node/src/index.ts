@@ -143,6 +143,11 @@ export {
   loadConfiguration,
 } from './configuration/configuration.ts'
 export { parseJson } from './configuration/json.ts'
+export {
+  type ConfiguredLogger,
+  configureLogger,
+  type LogStreams,
+} from './configuration/log-setup.ts'
 export { parseToml, type TomlOptions } from './configuration/toml.ts'
 export { parseYaml } from './configuration/yaml.ts'
 export { controlAddress } from './control/control-address.ts'
@@ -172,11 +177,6 @@ export { createAgent } from './create-agent.ts'
 export { type Daemon, type DaemonOptions, startDaemon } from './daemon/daemon.ts'
 export { type FirewallFormat, type FirewallOptions, firewallRules } from './daemon/firewall.ts'
 export { keepHeapRoomy } from './daemon/heap-room.ts'
-export {
-  type ConfiguredLogger,
-  configureLogger,
-  type LogStreams,
-} from './daemon/log-setup.ts'
 export { type PrivateAgentOptions, servePrivately } from './daemon/private-agent.ts'
 export { progressTopic, shareProgress } from './daemon/shared-progress.ts'
 export {

@@ -57,7 +57,7 @@ async function logFileOf(
   if (file === undefined) {
     const redirected =
       status === undefined ? ', and a file into which that goes is known only while it runs' : ''
-    const problem = `the agent in ${home} has no log file: it logs to the output of "myelin up"${redirected}`
+    const problem = `the agent in ${home} has no log file: it logs to the output of "myelin up" or of its program${redirected}`
     throw new CliError('CLI_INPUT', `${problem}; set log.file, or run: myelin service install`)
   }
   if (mayCome || existsSync(file) || existsSync(`${file}.1`)) return file

@@ -64,7 +64,10 @@ async function start(sample: Sample, terminal: Terminal): Promise<void> {
   if (sample.isFragment) return
   const stated = sample.output.join('\n')
   assert.ok(isStated(printed), `it printed\n${printed.stdout}\nbut the page says\n${stated}`)
-  assert.equal(printed.stderr, '', `it complained:\n${printed.stderr}`)
+  const report = /^myelin: .*\n(.*)\n(?: +at .*\n)+/gm
+  const reported = new Set([...printed.stderr.matchAll(report)].map(([, text]) => text))
+  assert.deepEqual([...reported], sample.reports, `it complained:\n${printed.stderr}`)
+  assert.equal(printed.stderr.replace(report, ''), '', `it complained:\n${printed.stderr}`)
 }
 
 /** Returns the command that runs the file. Its lines have the numbers that they have in the page. */

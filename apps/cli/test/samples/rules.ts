@@ -45,7 +45,7 @@ export function* faultsOfSample(sample: Sample): Generator<string> {
 }
 
 function* faultsOfMarkers(sample: Sample): Generator<string> {
-  const known = /^(?:Fragment: \S|Needs: \S|prints: |Runs until you stop it\.$)/
+  const known = /^(?:Fragment: \S|Needs: \S|prints: |reports: |Runs until you stop it\.$)/
   const similar = /^(?:\w+:|fragment\b|needs\b|prints\b|runs until\b)/i
   for (const [, text = ''] of sample.code.matchAll(/(?:^| )(?:\/\/|#) (.*)$/gm)) {
     if (similar.test(text) && !known.test(text)) yield `"${text}" is no known marker`

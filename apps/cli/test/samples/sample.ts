@@ -1,6 +1,7 @@
 // A block of code, with what its comments promise to the reader:
 //
 //   // prints: Hello, …          a line of the output, in order; … stands for anything
+//   // reports: Error: a crash   the agent prints this exception of a handler to standard error
 //   // Needs: the package mqtt   something that the package does not bring (needs.ts)
 //   // Runs until you stop it.   it is stopped when it has printed its output
 //   // This takes a few seconds. it runs in the full tier
@@ -23,6 +24,7 @@ export interface Sample extends Block {
   readonly isLong: boolean
   readonly needs: readonly string[]
   readonly output: readonly string[]
+  readonly reports: readonly string[]
 }
 
 /** Whether the samples of a language are run here. The tests of each SDK run the program of its own page. */
@@ -51,6 +53,7 @@ export function samplesOf(page: Page): Sample[] {
       isService: /^(?:\/\/|#) Runs until you stop it\.$/m.test(code),
       isLong: /^(?:\/\/|#) This takes a few seconds\.$/m.test(code),
       needs: [...code.matchAll(/^(?:\/\/|#) Needs: (.*)$/gm)].map(([, need = '']) => need),
+      reports: [...code.matchAll(/\/\/ reports: (.*)$/gm)].map(([, text = '']) => text),
       output: commented.length > 0 ? commented : outputBehind(block, blocks[at + 1]),
     }
   })

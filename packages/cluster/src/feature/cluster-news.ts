@@ -1,6 +1,7 @@
 // Tells the watchers and judges of a program what has happened, after the state machine has returned.
 
 import { describeError, type Logger } from '@myelin/base'
+import { exceptionFields } from '@myelin/base/exceptions'
 import type { StoredDecision, StoreEvent } from '@myelin/consensus'
 import type { AgentId } from '@myelin/identity'
 import { ownCopy } from '../own-copy.ts'
@@ -33,6 +34,10 @@ export class ClusterNews {
     if (judge === undefined || !isDue || id in decision.votes) return
     Promise.resolve()
       .then(() => judge(ownCopy(decision.value), decision.by as AgentId))
+      .catch((error: unknown) => {
+        logger.log('error', 'cluster-judge-failed', exceptionFields(error))
+        throw error
+      })
       .then((isFor) => cast(isFor === true))
       .catch((error) => {
         const reason = describeError(error)
@@ -43,7 +48,7 @@ export class ClusterNews {
   #deliver(): void {
     const { listeners, logger } = this.#parts
     const failed = (error: unknown) =>
-      logger.log('warn', 'cluster-watcher-failed', { reason: describeError(error) })
+      logger.log('warn', 'cluster-watcher-failed', exceptionFields(error))
     for (const event of this.#events.splice(0))
       for (const watcher of listeners.watchers) {
         try {

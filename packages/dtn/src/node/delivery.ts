@@ -2,7 +2,8 @@
 // calls the handler of their endpoint. A bundle is kept until its handler has finished, so after a
 // crash the handler may get it again.
 
-import { backoffBoundMs, type Clock, describeError, type Logger } from '@myelin/base'
+import { backoffBoundMs, type Clock, type Logger } from '@myelin/base'
+import { exceptionFields } from '@myelin/base/exceptions'
 import { removeConfidentiality } from '../bpsec/confidentiality.ts'
 import { checkIntegrity } from '../bpsec/integrity.ts'
 import type { SecurityKeys } from '../bpsec/security-block.ts'
@@ -166,7 +167,7 @@ export class Deliveries {
   #retry(held: HeldBundle, error: unknown): void {
     const { clock, logger, undeliverable } = this.#parts
     const attempts = (this.#attempts.get(held.id) ?? 0) + 1
-    const fields = { id: held.id, attempts, reason: describeError(error) }
+    const fields = { id: held.id, attempts, ...exceptionFields(error) }
     logger.log('warn', 'bundle-handler-failed', fields)
     if (attempts >= deliveryAttemptsMax) {
       this.#attempts.delete(held.id)

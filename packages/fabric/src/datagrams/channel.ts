@@ -7,7 +7,8 @@
 // address, that address is challenged, and becomes the peer's address when it has answered (RFC
 // 9000 §9).
 
-import { type Clock, describeError, type Logger, type Random, type Timer } from '@myelin/base'
+import type { Clock, Logger, Random, Timer } from '@myelin/base'
+import { exceptionFields } from '@myelin/base/exceptions'
 import type { Gate, TokenBucket } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import { DatagramOpener, DatagramSealer, type PlainSuite } from '@myelin/session'
@@ -285,7 +286,7 @@ export function begin(channel: Channel, handler: (channel: Channel) => void, log
   try {
     handler(channel)
   } catch (error) {
-    log.log('error', 'datagram-handler-failed', { reason: describeError(error) })
+    log.log('error', 'datagram-handler-failed', exceptionFields(error))
     channel.close()
   }
 }

@@ -1,7 +1,8 @@
 // Holds received datagrams for the program: in a bounded queue, or by calling a handler. Senders do
 // not wait, so datagrams that find no room are dropped and the caller counts them.
 
-import { AsyncQueue, describeError, type Logger } from '@myelin/base'
+import { AsyncQueue, type Logger } from '@myelin/base'
+import { exceptionFields } from '@myelin/base/exceptions'
 import { FabricError } from '../errors.ts'
 import { datagramsWaitingMax, waitingBytesMax } from './limits.ts'
 
@@ -25,7 +26,7 @@ export class Inbox<Item> {
     try {
       handler(item)
     } catch (error) {
-      this.#logger.log('error', 'datagram-handler-failed', { reason: describeError(error) })
+      this.#logger.log('error', 'datagram-handler-failed', exceptionFields(error))
     }
     return true
   }

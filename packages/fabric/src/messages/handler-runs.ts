@@ -1,6 +1,7 @@
 // Calls a handler, and tells the sender how it has ended. However that is, the message is released.
 
-import { type Clock, describeError, type Logger } from '@myelin/base'
+import type { Clock, Logger } from '@myelin/base'
+import { exceptionFields } from '@myelin/base/exceptions'
 import type { AgentId } from '@myelin/identity'
 import type { MessageTypes } from '@myelin/wire'
 import { FabricError, Refusal } from '../errors.ts'
@@ -150,6 +151,6 @@ export class HandlerRuns {
 
   failed(type: string, from: AgentId, error: unknown): void {
     this.#counts.failed += 1
-    this.#parts.logger.log('error', 'handler-failed', { type, from, reason: describeError(error) })
+    this.#parts.logger.log('error', 'handler-failed', { type, from, ...exceptionFields(error) })
   }
 }

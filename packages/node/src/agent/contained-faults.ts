@@ -12,9 +12,13 @@ const faults = channel('myelin.fault')
  * Makes the security log of an agent, and the clock for all its timers. A program that brings its
  * own clock calls the timers itself, and gets what they throw.
  */
-export function containFaults(given: Clock, logger: Logger): { clock: Clock; log: SecurityLog } {
+export function containFaults(
+  given: Clock,
+  logger: Logger,
+  isHeard: boolean = logger !== silentLogger,
+): { clock: Clock; log: SecurityLog } {
   const log = new SecurityLog(given, logger)
-  let isUnheard = logger === silentLogger
+  let isUnheard = !isHeard
   log.follow((event) => {
     if (event.kind !== containedFaultKind) return
     faults.publish(event)

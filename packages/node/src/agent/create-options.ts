@@ -33,6 +33,7 @@ export interface CreateAgentOptions extends PartialConfiguration {
   readonly policy?: Policy | undefined
   /** Has the last word on each session, instead of Cedar policies of the configuration. */
   readonly policyEngine?: PolicyEngine | undefined
+  /** Gets every event. Without it and without the settings `log`, only the exceptions of your handlers are printed, to standard error. */
   readonly logger?: Logger
   readonly clock?: Clock
   readonly random?: Random

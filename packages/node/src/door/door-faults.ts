@@ -44,7 +44,9 @@ export function programGone(): FabricError {
 export function failureOf(payload: Uint8Array): Error {
   const { code, message } = readFault(payload)
   if (code === 'FABRIC_ANSWER_STREAMED') return new FabricError(code, message)
-  return code === 'FABRIC_HANDLER_REFUSED' ? new Refusal(message) : new Error(`${code}: ${message}`)
+  if (code === 'FABRIC_HANDLER_REFUSED') return new Refusal(message)
+  // The program has the stack that matters.
+  return Object.assign(new Error(`${code}: ${message}`), { stack: '' })
 }
 
 /** Reads the payload of a `fail` frame. It comes from a program, so it may be anything. */

@@ -2,6 +2,7 @@
 // that its founder sends.
 
 import { type Clock, describeError, type Logger, type Random } from '@myelin/base'
+import { exceptionFields } from '@myelin/base/exceptions'
 import type { Agent } from '@myelin/fabric'
 import type { FeatureHome } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
@@ -62,7 +63,7 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
     }
     const shared = { store, keys, clock, random, keepKeys }
     const watcherFailed = (error: unknown) =>
-      logger.log('error', 'vault-watcher-failed', { vault: vault.id, reason: describeError(error) })
+      logger.log('error', 'vault-watcher-failed', { vault: vault.id, ...exceptionFields(error) })
     const vault: Vault = new SharedVault({ ...shared, id, founder, signer, watcherFailed })
     const network = new AgentNetwork(agent, parts.peers)
     this.#network = network

@@ -1,6 +1,7 @@
 // What the person who owns this machine sees and decides.
 
-import { type Clock, describeError, type Logger, type Timer } from '@myelin/base'
+import type { Clock, Logger, Timer } from '@myelin/base'
+import { exceptionFields } from '@myelin/base/exceptions'
 import type { AgentId } from '@myelin/identity'
 import type { LetterText, SentLetter } from '../../assistant.ts'
 import { checkOwnerCall } from '../../calls.ts'
@@ -69,9 +70,7 @@ export class LocalOwner implements MachineOwner {
         try {
           tell()
         } catch (error) {
-          this.#parts.logger.log('warn', 'assistants-watcher-failed', {
-            reason: describeError(error),
-          })
+          this.#parts.logger.log('warn', 'assistants-watcher-failed', exceptionFields(error))
         }
       }
     })

@@ -3,7 +3,7 @@
 import { resolve } from 'node:path'
 import type { Logger, LogLevel } from '@myelin/base'
 import { createLogger, type LogSink, type LogStream, rotatingFile, streamSink } from '@myelin/logs'
-import type { Configuration } from '../configuration/config-settings.ts'
+import type { Configuration } from './config-settings.ts'
 
 export interface LogStreams {
   /** Where the lines go if no file is configured. Commands that print results use stderr. */

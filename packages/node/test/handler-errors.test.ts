@@ -1,0 +1,83 @@
+// Where the exception of a handler is seen.
+
+import assert from 'node:assert/strict'
+import { mkdtempDisposableSync, readFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type TestContext, test } from 'node:test'
+import { silentLogger } from '@myelin/base'
+import { exceptionFields, exceptionPrinter } from '@myelin/base/exceptions'
+import { Refusal } from '@myelin/fabric'
+import { type CreateAgentOptions, createAgent } from '@myelin/node'
+import { eventually } from '@myelin/testkit'
+
+function callModel(what: string): never {
+  throw new Error(`${what} failed`, { cause: new Error('https://me:hunter2@example.org refuses') })
+}
+
+function printedIn(t: TestContext): string[] {
+  const printed: string[] = []
+  t.mock.method(console, 'error', (text: string) => void printed.push(text))
+  return printed
+}
+
+let scenes = 0
+async function scene(t: TestContext, options: CreateAgentOptions = {}) {
+  scenes += 1
+  const server = await createAgent({ listen: [`/memory/handler-errors-${scenes}`], ...options })
+  const caller = await createAgent()
+  t.after(() => Promise.all([server.close(), caller.close()]))
+  await caller.join(await server.invite())
+  server.handle<string>('json', ({ payload }) => {
+    if (payload === 'refuse') throw new Refusal('no')
+    callModel(payload)
+  })
+  const ask = (what: string) => caller.request(server.id, 'json', what).catch((error) => error)
+  return { server, caller, ask }
+}
+
+test('the program of a handler sees its exception with the stack, and the caller does not', async (t) => {
+  const printed = printedIn(t)
+  const { server, caller, ask } = await scene(t)
+  await ask('refuse')
+  assert.equal(printed.length, 0)
+  const { code, message } = await ask('question')
+  assert.equal(code, 'FABRIC_HANDLER_FAILED')
+  assert.doesNotMatch(message, /question|callModel/)
+  assert.match(printed.join(), /question failed\n +at callModel.*caused by.*\*@example.org/s)
+
+  await caller.mail.send(server.id, 'json', 'mail')
+  server.handleStream('data', () => callModel('stream'))
+  ;(await caller.stream(server.id, 'data')).finish()
+  await server.topics.subscribe('news', () => callModel('topic')).ready
+  await caller.topics.publish('news', new Uint8Array(1))
+  server.jobs.work('queue', () => callModel('job'))
+  await server.jobs.submit('queue', 1, { attempts: 1 })
+  for (const what of ['mail', 'stream', 'topic', 'job'])
+    await eventually(() => printed.some((text) => text.includes(`${what} failed\n`)))
+  assert.doesNotMatch(printed.join(), /hunter2/)
+})
+
+test('a logger or a log file takes the place of standard error', async (t) => {
+  const printed = printedIn(t)
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-log-'))
+  const file = join(folder.path, 'agent.log')
+  for (const options of [{ logger: silentLogger }, { log: { file } }]) {
+    const { server, ask } = await scene(t, options)
+    await ask('question')
+    await server.close()
+  }
+  assert.deepEqual(printed, [])
+  assert.match(readFileSync(file, 'utf8'), /handler-failed.*question failed.*at callModel/)
+})
+
+test('a peer can neither flood nor control the terminal, whatever is thrown', (t) => {
+  const printed = printedIn(t)
+  let nowMs = 0
+  const logger = exceptionPrinter({ monotonicMs: () => nowMs })
+  const thrown = [undefined, null, Object.create(null), Symbol('odd'), { message: 'plain' }]
+  for (let i = 0; i < 60; i += 1) logger.log('error', 'failed', exceptionFields(thrown[i % 5]))
+  nowMs = 1000
+  logger.log('error', 'failed', exceptionFields('\x1b[2J'))
+  assert.deepEqual(printed.slice(50), ['myelin: failed {"skipped":10}\n?[2J'])
+})
