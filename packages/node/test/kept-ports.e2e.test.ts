@@ -1,13 +1,16 @@
-// An agent with `keepsPorts` over restarts.
+// The ports of an agent over restarts.
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
+import { mkdtempDisposableSync } from 'node:fs'
 import { createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import { utf8Encode } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
 import { decodeJoinToken } from '@myelin/identity'
-import { type CreateAgentOptions, createAgent } from '@myelin/node'
+import { type CreateAgentOptions, createAgent, startAgentWorkers } from '@myelin/node'
 
 const listen = ['/ip4/127.0.0.1/tcp/0']
 
@@ -45,4 +48,30 @@ test('an announced address comes first in join tokens', async () => {
   await using agent = await createAgent({ listen, announce: ['example.org:4001'] })
   const token = decodeJoinToken(await agent.invite())
   assert.equal(token.ok && token.value.addresses[0], '/dns/example.org/tcp/4001')
+})
+
+test('an agent with a home has the same addresses after a restart, also on threads', async () => {
+  using home = mkdtempDisposableSync(join(tmpdir(), 'myelin-ports-'))
+  const all = [...listen, `${listen[0]}/ws`, '/ip4/127.0.0.1/udp/0/quic-v1']
+  const module = new URL('data:text/javascript,export function setup() {}')
+  for (const start of [
+    () => createAgent({ home: home.path, listen: all }),
+    () => startAgentWorkers({ home: home.path, listen, module, workers: 1 }),
+  ]) {
+    const addresses = async () => {
+      await using agent = await start()
+      return agent.addresses
+    }
+    assert.deepEqual(await addresses(), await addresses())
+  }
+})
+
+test('a port that was named is replaced only on request', async () => {
+  await using other = await createAgent({ listen })
+  const taken = {
+    store: memoryStore(),
+    listen: [...listen, other.addresses[0]?.split('/p2p')[0] ?? ''],
+  }
+  await assert.rejects(createAgent(taken), { code: 'TRANSPORT_IN_USE' })
+  assert.equal((await run(taken)).warnings.length, 1)
 })

@@ -1,4 +1,4 @@
-// Listens on the same TCP ports at every start, so that peers find the agent again without multicast.
+// Listens on the same TCP and QUIC ports at every start, so that peers find the agent again without multicast.
 // If a port is taken, the agent runs on another one and says so. It tries the first one again at its
 // next start, because firewall rules and join tokens name that.
 
@@ -10,6 +10,8 @@ import { listenOnAll } from './own-listeners.ts'
 export interface KeptPortParts {
   readonly agent: { readonly addresses: readonly string[]; listen(address: string): Promise<void> }
   readonly addresses: readonly string[]
+  /** Whether another port stands in also for one that the address names. */
+  readonly movesNamedPorts: boolean
   readonly store: Store
   readonly logger: Logger
 }
@@ -18,7 +20,8 @@ export interface KeptPortParts {
 type Ports = Record<string, readonly number[]>
 
 const fileName = 'ports.json'
-const tcpForm = /^(\/ip[46]\/[^/]+\/tcp\/)(\d+)$/
+/** The port of plain UDP is told in each session, so it may change. */
+const portForm = /(?<=^\/ip[46]\/[^/]+\/tcp\/)\d+|(?<=^\/ip[46]\/[^/]+\/udp\/)\d+(?=\/quic-v1)/
 
 /** Returns a warning for each address at which peers will not find the agent. */
 export async function listenOnKeptPorts(parts: KeptPortParts): Promise<HealthLine[]> {
@@ -28,12 +31,17 @@ export async function listenOnKeptPorts(parts: KeptPortParts): Promise<HealthLin
   const lines: HealthLine[] = []
   const open = new Set<string>()
   const listen = async (address: string) => {
-    const [, head, given] = tcpForm.exec(address) ?? []
+    const given = Number(portForm.exec(address)?.[0])
     const [kept, ...spare] = before[address] ?? []
-    const wanted = Number(given) || kept
-    if (head === undefined) await agent.listen(address)
+    const wanted = given || kept
+    const mayMove = given === 0 || (parts.movesNamedPorts && address.endsWith(`/tcp/${given}`))
+    if (!mayMove) await agent.listen(address)
     else {
-      const port = await listenOnFirst(agent, head, wanted === undefined ? [] : [wanted, ...spare])
+      const port = await listenOnFirst(
+        agent,
+        address,
+        wanted === undefined ? [] : [wanted, ...spare],
+      )
       const isMoved = wanted !== undefined && port !== wanted
       after[address] = isMoved ? [wanted, port] : [port]
       if (isMoved) {
@@ -56,21 +64,23 @@ export async function listenOnKeptPorts(parts: KeptPortParts): Promise<HealthLin
 /** Takes any free port if all of these are taken. */
 async function listenOnFirst(
   agent: KeptPortParts['agent'],
-  head: string,
+  address: string,
   ports: readonly number[],
 ): Promise<number> {
   for (const port of ports) {
     try {
-      await agent.listen(`${head}${port}`)
+      await agent.listen(address.replace(portForm, `${port}`))
       return port
     } catch (error) {
-      if (!(error instanceof TransportError) || error.code !== 'TRANSPORT_IN_USE') throw error
+      if (!(error instanceof TransportError)) throw error
+      // A system can also reserve a port that it once gave out. Other faults recur with port 0.
+      if (error.code !== 'TRANSPORT_IN_USE' && portForm.exec(address)?.[0] !== '0') throw error
     }
   }
   const known = new Set(agent.addresses)
-  await agent.listen(`${head}0`)
-  const added = agent.addresses.find((address) => !known.has(address))
-  return Number(/\/tcp\/(\d+)/.exec(added ?? '')?.[1] ?? 0)
+  await agent.listen(address.replace(portForm, '0'))
+  const added = agent.addresses.find((one) => !known.has(one))
+  return Number(/\/(?:tcp|udp)\/(\d+)/.exec(added ?? '')?.[1] ?? 0)
 }
 
 /** A damaged file costs only the ports. */

@@ -44,9 +44,19 @@ export async function startAgent(parts: StartParts): Promise<void> {
   if (configuration.quic.fallBackToTcp)
     agent.use(new TcpFallback({ agent: agent.fabric, clock, logger, isTcpFaster: usesBbr }))
   const listening = { addresses: configuration.listen, logger }
-  if (configuration.keepsPorts) {
+  const { keepsPorts: movesNamedPorts } = configuration
+  const hasHome = (configuration.home ?? options.store) !== undefined
+  if (
+    movesNamedPorts ||
+    (hasHome && configuration.listen.some((one) => /p\/0(?:\/|$)/.test(one)))
+  ) {
     const { listenOnKeptPorts } = await import('./kept-ports.ts')
-    agent.portHealth = await listenOnKeptPorts({ ...listening, agent, store: home.store })
+    agent.portHealth = await listenOnKeptPorts({
+      ...listening,
+      agent,
+      movesNamedPorts,
+      store: home.store,
+    })
   } else await listenOnAll({ ...listening, listen: (address) => agent.listen(address) })
   const { isolated, offers } = agent.features
   if (isolated !== undefined) await agent.listen(isolated.address)

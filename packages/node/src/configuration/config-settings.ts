@@ -59,7 +59,7 @@ export const ownSettings = {
     itemsMax: 64,
   }),
   keepsPorts: flag(
-    'Listen on the same TCP ports at every start, also where listen names port 0. If one is taken, use another and report it.',
+    'If a TCP port that listen names is taken, use another, keep it as the spare one, and report it. Where listen names port 0, an agent with a home keeps its port without this setting.',
     { default: false },
   ),
   announce: texts(

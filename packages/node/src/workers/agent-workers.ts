@@ -34,6 +34,7 @@ import type {
   WorkerStart,
   WorkerStatus,
 } from './worker-messages.ts'
+import { withKeptPorts } from './worker-ports.ts'
 
 /** The exports of a worker module. */
 export interface AgentWorkerModule {
@@ -156,8 +157,10 @@ export async function startAgentWorkers(options: AgentWorkersOptions): Promise<A
     })
   try {
     // The first worker determines the ports that the system chooses.
-    const addresses = await startOne(0, configuration.listen ?? [])
-    const listen = boundAs(configuration.listen ?? [], addresses)
+    const { listen: given = [] } = configuration
+    const asked = configuration.home === undefined ? given : await withKeptPorts(given, home.store)
+    const addresses = await startOne(0, asked)
+    const listen = boundAs(asked, addresses)
     await Promise.all(Array.from({ length: count - 1 }, (_, i) => startOne(i + 1, listen)))
     group.addresses = addresses
     return group
