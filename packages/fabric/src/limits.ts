@@ -94,6 +94,9 @@ export const healthStalledBytesMax = 4096
 /** How long a replaced session may take to hand over. An unhealthy one gets less time. */
 export const handoverMs = 30_000
 export const handoverUnhealthyMs = 5_000
+
+/** The pause between attempts to replace an unhealthy session whose requests still wait, in ms. */
+export const unhealthyRedialMs = 30_000
 /**
  * How long a session may be silent after its peer has come back from another network: this time, or
  * so many round trips if that is longer.

@@ -9,7 +9,7 @@ import { type ErrorDetails, MyelinError } from '@myelin/base'
 export const closeCodes = {
   /** One side closed the session on purpose. */
   SESSION_CLOSED: 1,
-  /** The peer is shutting down. Try again later or at another address. */
+  /** One side is shutting down, or has no further use for the session. Try again later or at another address. */
   SESSION_GOING_AWAY: 2,
   /** The peer broke the protocol. */
   SESSION_PROTOCOL: 3,
@@ -105,7 +105,7 @@ export function codeOfNumber(number: number): SessionErrorCode {
 /** Explains each refusal to the reader of an error or a log, with a remedy if there is one. */
 export const explanations: Readonly<Partial<Record<SessionErrorCode, string>>> = {
   SESSION_CLOSED: 'the session was closed',
-  SESSION_GOING_AWAY: 'the peer is shutting down; connect again later',
+  SESSION_GOING_AWAY: 'one side has ended the session; try again later',
   SESSION_PROTOCOL: 'the peer broke the protocol',
   SESSION_RECORD_OPEN: 'a record was altered, replayed or reordered on the way',
   SESSION_PEER_DEAD: 'the peer has not answered for too long',

@@ -26,7 +26,7 @@ import { AddressBook } from './address-book.ts'
 import type { CircuitOptions, CircuitState } from './circuit-breaker.ts'
 import { holeTransportName, isIndirect } from './detours.ts'
 import { Dialer, type LinkOptions } from './dialer.ts'
-import { leave, retire } from './handover.ts'
+import { endUnhealthy, leave, retire } from './handover.ts'
 import type { HealthFault } from './health.ts'
 import { Keeper, type KeepOptions } from './keeper.ts'
 import { Link, Links } from './links.ts'
@@ -104,7 +104,7 @@ export class Connections {
       links,
       options: parts.pool,
       isNeeded: (agent) => this.keeper.isKept(agent) || parts.isNeeded(agent),
-      replace: (link) => this.#replace(link),
+      replace: (link) => void this.#replace(link),
       unhealthy: (link, fault) => this.#unhealthy(link, fault),
       retire: (link) => retire(link),
     })
@@ -335,12 +335,16 @@ export class Connections {
     this.#parts.changed(agent)
   }
 
-  #replace(link: Link): void {
-    if (this.#handOver(link)) return
-    this.#dialer.succeed(link.session.peer.agent).catch(() => {
+  /** Resolves to the error if no other session could be opened. */
+  async #replace(link: Link): Promise<unknown> {
+    try {
+      if (!this.#handOver(link)) await this.#dialer.succeed(link.session.peer.agent)
+      return undefined
+    } catch (error) {
       // The session stays in use; the next check tries again.
       if (!link.isUnhealthy) link.isReplaced = link.isLeftByPeer
-    })
+      return error
+    }
   }
 
   #unhealthy(link: Link, fault: HealthFault): void {
@@ -352,10 +356,7 @@ export class Connections {
     link.isUnhealthy = canDial
     this.events.tell({ kind: 'unhealthy', agent, fault, roundTripMs })
     if (!canDial) return
-    this.#replace(link)
-    clock.setTimer(limits.handoverUnhealthyMs, () => {
-      if (link.session.isOpen) void link.session.close('SESSION_GOING_AWAY', `unhealthy: ${fault}`)
-    })
+    endUnhealthy(link, fault, clock, () => this.#replace(link))
   }
 
   /**

@@ -3,6 +3,8 @@
 import { type Clock, emptyBytes, type Timer } from '@myelin/base'
 import type { SessionError } from '@myelin/session'
 import { handoverTypeName } from '@myelin/wire'
+import { handoverUnhealthyMs, unhealthyRedialMs } from '../limits.ts'
+import type { HealthFault } from './health.ts'
 import type { Link } from './links.ts'
 
 /**
@@ -43,4 +45,33 @@ export function retire(link: Link): void {
   const { session, isLeft, isLeftByPeer, isQuiet } = link
   if (session.isInitiator && session.isOpen && isLeft && isLeftByPeer && isQuiet)
     void session.close('SESSION_GOING_AWAY', 'replaced')
+}
+
+/**
+ * Ends an unhealthy session, but not before its requests have: a handler that blocks its process
+ * answers no ping either. The system of such a peer still takes TCP connections, and that of a dead
+ * one does not. `replace` resolves to the error of an attempt to open another session.
+ */
+export function endUnhealthy(
+  link: Link,
+  fault: HealthFault,
+  clock: Clock,
+  replace: () => Promise<unknown>,
+): void {
+  const { session } = link
+  const takesConnections = session.isInitiator && session.transport === 'tcp'
+  let isDead = false
+  const call = async (): Promise<void> => {
+    if (!session.isOpen || link.isRetiring) return
+    const { code } = Object(await replace())
+    isDead = takesConnections && /^TRANSPORT_|^FABRIC_UNREACHABLE/.test(code)
+    if (session.isOpen) clock.setTimer(unhealthyRedialMs, call)
+  }
+  const check = (): void => {
+    if (!session.isOpen) return
+    if (session.stats.requestsPending > 0 && !isDead) clock.setTimer(handoverUnhealthyMs, check)
+    else void session.close('SESSION_GOING_AWAY', `unhealthy: ${fault}`)
+  }
+  void call()
+  clock.setTimer(handoverUnhealthyMs, check)
 }

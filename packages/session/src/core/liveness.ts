@@ -12,6 +12,7 @@ import {
   roundTripBytesMax,
   windowDrainMs,
 } from '../limits.ts'
+import type { Requests } from '../messages/requests.ts'
 import type { RoundTrips } from '../messages/round-trips.ts'
 import type { AdaptiveWindow } from '../messages/window.ts'
 import type { RecordWriter } from '../records/record-writer.ts'
@@ -24,6 +25,7 @@ export interface LivenessParts {
   readonly lifecycle: Pick<Lifecycle, 'isOpen' | 'isConfirmed' | 'requireOpen' | 'control' | 'fail'>
   readonly writer: Pick<RecordWriter, 'lastWriteMs' | 'rekeyIfOld' | 'flush'>
   readonly receiver: { readonly receivedBytes: number }
+  readonly requests: Pick<Requests, 'awaitsSince'>
   readonly roundTrips: RoundTrips
   readonly window: AdaptiveWindow
 }
@@ -34,6 +36,7 @@ export class Liveness {
   settingsMs: number
   readonly #parts: LivenessParts
   readonly #pings: Pings
+  #beatMs: number
   #heldBackMs: number | undefined
   #firstPing: Timer | undefined
 
@@ -43,6 +46,7 @@ export class Liveness {
     this.#pings = new Pings(clock)
     this.lastHeardMs = clock.monotonicMs()
     this.settingsMs = this.lastHeardMs
+    this.#beatMs = this.lastHeardMs
   }
 
   /** Whether no ping is under way or planned. */
@@ -78,7 +82,15 @@ export class Liveness {
     const { clock, heartbeatIntervalMs, heartbeatMissesMax } = this.#parts.environment
     const nowMs = clock.monotonicMs()
     const silentMs = nowMs - this.lastHeardMs
-    if (silentMs >= heartbeatIntervalMs * heartbeatMissesMax) {
+    // A process that was blocked runs its timers before it reads what has arrived meanwhile.
+    const wasBlocked = nowMs - this.#beatMs > 1.5 * heartbeatIntervalMs
+    this.#beatMs = nowMs
+    if (
+      silentMs >= heartbeatIntervalMs * heartbeatMissesMax &&
+      !wasBlocked &&
+      // A handler that blocks its process answers no ping, and its caller has said how long it may take.
+      !this.#parts.requests.awaitsSince(this.lastHeardMs + 1.5 * heartbeatIntervalMs)
+    ) {
       this.#parts.lifecycle.fail(
         'SESSION_PEER_DEAD',
         `it was silent for ${Math.round(silentMs / 1000)} s`,

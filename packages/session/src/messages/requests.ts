@@ -4,7 +4,7 @@
 
 import type { Clock, Timer } from '@myelin/base'
 import { encodeFrame, requestNotes } from '@myelin/wire'
-import { refusal, SessionError } from '../errors.ts'
+import { SessionError } from '../errors.ts'
 import {
   noDeadline,
   partCreditBytes,
@@ -70,6 +70,13 @@ export class Requests {
 
   get isFull(): boolean {
     return this.pendingCount >= requestsPendingMax
+  }
+
+  /** Whether a request that was made by `madeMs` still has time, and not for ever. */
+  awaitsSince(madeMs: number): boolean {
+    for (const { dueMs, timeoutMs } of this.#pending?.values() ?? [])
+      if (timeoutMs !== Infinity && dueMs - timeoutMs <= madeMs) return true
+    return false
   }
 
   /** Waits for the response to the message `id`. */
@@ -144,7 +151,9 @@ export class Requests {
     this.#timer?.cancel()
     this.#timerMs = Number.POSITIVE_INFINITY
     for (const id of [...(this.#pending?.keys() ?? [])]) {
-      this.#settle(id)?.reject(refusal(error.code, { cause: error, kind: 'recoverable' }))
+      this.#settle(id)?.reject(
+        new SessionError(error.code, error.message, { cause: error, kind: 'recoverable' }),
+      )
     }
   }
 
