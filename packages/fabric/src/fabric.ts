@@ -23,6 +23,7 @@ import type { KeepOptions } from './connections/keeper.ts'
 import { infoOf } from './connections/peer-events.ts'
 import type { PeerEvent, PeerInfo, Traffic } from './connections/peer-info.ts'
 import type { PoolStats } from './connections/pool.ts'
+import type { Targets } from './connections/targets.ts'
 import type {
   DatagramChannel,
   GroupOptions,
@@ -94,6 +95,8 @@ export class Fabric implements Agent {
   readonly shedding: Shedding
   /** The peers that may get what is not addressed to them. */
   readonly audience: Audience
+  /** @internal */
+  readonly targets: Targets
   readonly #parts: FabricWorks
   readonly #messenger: Messenger
   readonly #gateOfAbsent: FabricParts['gateOfAbsent']
@@ -110,6 +113,7 @@ export class Fabric implements Agent {
     const works = assemble(parts, this.#closing.signal)
     this.#parts = works
     this.#messenger = new Messenger(works)
+    this.targets = works.targets
     this.mailbox = works.mailbox
     this.shedding = works.shedding
     this.audience = new Audience({ clock: works.clock, connections: works.connections })
@@ -185,7 +189,8 @@ export class Fabric implements Agent {
   ): Promise<DatagramChannel<never>> {
     checkOptions('udp.open', options, { type: is.text, signal: is.signal })
     const { type = 'data', signal } = options
-    const channel = await this.#parts.targets.through(to, { signal }, (link) =>
+    await this.targets.whenResolved(to, { signal })
+    const channel = await this.targets.through(to, { signal }, (link) =>
       this.#parts.datagrams.open(link, type, signal),
     )
     // The codec of the type ensures that the payload fits.
@@ -210,7 +215,8 @@ export class Fabric implements Agent {
   ): Promise<MulticastGroup<never>> {
     checkOptions('udp.joinGroup', options, { isListener: is.flag, signal: is.signal })
     const { signal } = options
-    const group = await this.#parts.targets.through(owner, { signal }, (link) =>
+    await this.targets.whenResolved(owner, { signal })
+    const group = await this.targets.through(owner, { signal }, (link) =>
       this.#parts.datagrams.joinGroup(link, name, options),
     )
     return group as unknown as MulticastGroup<never>
@@ -228,7 +234,7 @@ export class Fabric implements Agent {
 
   /** Returns the agent id that a target stands for. Throws `FABRIC_PEER_UNKNOWN`. */
   resolve(to: PeerTarget): AgentId {
-    return this.#parts.targets.resolve(to)
+    return this.targets.resolve(to)
   }
 
   /**
@@ -236,17 +242,17 @@ export class Fabric implements Agent {
    * name.
    */
   beforeLookup(learnName: (name: string) => void): void {
-    this.#parts.targets.learnName = learnName
+    this.targets.learnName = learnName
   }
 
   /** Asks `find` first which agent a target stands for. It returns undefined for targets that are not its own. */
   findBy(find: (target: string) => AgentId | undefined): void {
-    this.#parts.targets.finders.push(find)
+    this.targets.finders.push(find)
   }
 
   /** Asks `find` about names that no peer has. */
   findOtherwise(find: (name: string) => AgentId | undefined): void {
-    this.#parts.targets.findOtherwise = find
+    this.targets.findOtherwise = find
   }
 
   /** Gives this agent the routes that the path `circuit` takes. */
@@ -305,21 +311,38 @@ export class Fabric implements Agent {
     to: PeerTarget,
     type: string,
     payload: unknown,
-    options: MailOptions = {},
+    options?: MailOptions,
   ): Promise<Receipt | undefined> {
     // The mailbox returns a promise already, so `async` is not needed.
     try {
-      const agent = this.#parts.targets.other(to)
-      const gate = this.#parts.connections.links.any(agent)?.gate ?? this.#gateOfAbsent?.(agent)
-      if (gate !== undefined) requireMailAllowed(gate, agent, type)
-      return this.mailbox.send(agent, type, encodePayload(this.types, type, payload), options)
+      const bytes = encodePayload(this.types, type, payload)
+      const finding = this.targets.whenResolved(to, {
+        signal: options?.signal,
+        path: options?.path,
+        isDurable: true,
+      })
+      if (finding === undefined) return this.#mail(to, type, bytes, options ?? {})
+      const copy = new Uint8Array(bytes)
+      return finding.then(() => this.#mail(to, type, copy, options ?? {}))
     } catch (error) {
       return Promise.reject(error)
     }
   }
 
+  #mail(
+    to: PeerTarget,
+    type: string,
+    bytes: Uint8Array,
+    options: MailOptions,
+  ): Promise<Receipt | undefined> {
+    const agent = this.targets.other(to)
+    const gate = this.#parts.connections.links.any(agent)?.gate ?? this.#gateOfAbsent?.(agent)
+    if (gate !== undefined) requireMailAllowed(gate, agent, type)
+    return this.mailbox.send(agent, type, bytes, options)
+  }
+
   explain(to: PeerTarget): PathExplanation {
-    return this.mailbox.explain(this.#parts.targets.other(to))
+    return this.mailbox.explain(this.targets.other(to))
   }
 
   inbox(options?: ReaderOptions): MailReader {
@@ -377,7 +400,7 @@ export class Fabric implements Agent {
    */
   async tell(to: AgentId, type: string, bytes: Uint8Array, options: TellOptions): Promise<void> {
     this.#messenger.requireMemory(to, options)
-    await this.audience.tell(this.#parts.targets.other(to), type, bytes, options)
+    await this.audience.tell(this.targets.other(to), type, bytes, options)
   }
 
   publish(topic: string, payload: unknown, options: PublishOptions = {}): Promise<PublishOutcome> {
@@ -413,7 +436,9 @@ export class Fabric implements Agent {
 
   async connect(to: PeerTarget, options: ConnectOptions = {}): Promise<PeerInfo> {
     checkOptions('connect', options, connectRules)
-    return infoOf(await this.#parts.connections.link(this.#parts.targets.other(to), options, true))
+    const finding = this.targets.whenResolved(to, { signal: options.signal })
+    if (finding !== undefined) await finding
+    return infoOf(await this.#parts.connections.link(this.targets.other(to), options, true))
   }
 
   /**
@@ -421,12 +446,12 @@ export class Fabric implements Agent {
    * which replaces the one in use. If no address answers, the old session stays in use.
    */
   async move(to: PeerTarget, addresses: readonly string[]): Promise<PeerInfo> {
-    return infoOf(await this.#parts.connections.move(this.#parts.targets.other(to), addresses))
+    return infoOf(await this.#parts.connections.move(this.targets.other(to), addresses))
   }
 
   keep(to: PeerTarget, options: KeepOptions = {}): Disposable {
     checkOptions('sessions.keep', options, { attemptsMax: is.number })
-    return this.#parts.connections.keep(this.#parts.targets.other(to), options)
+    return this.#parts.connections.keep(this.targets.other(to), options)
   }
 
   async showAccessToken(
@@ -435,7 +460,9 @@ export class Fabric implements Agent {
     options: Pick<RequestOptions, 'signal' | 'timeoutMs'> = {},
   ): Promise<void> {
     checkOptions('security.show', options, { signal: is.signal, timeoutMs: is.number })
-    await this.#parts.targets.through(to, options, (link) =>
+    const finding = this.targets.whenResolved(to, options)
+    if (finding !== undefined) await finding
+    await this.targets.through(to, options, (link) =>
       askUnguarded(link, accessTypeName, token, options, this.types),
     )
   }
@@ -492,7 +519,9 @@ export class Fabric implements Agent {
   }
 
   async ping(to: PeerTarget): Promise<number> {
-    const link = await this.#parts.connections.link(this.#parts.targets.other(to), {})
+    const finding = this.targets.whenResolved(to, {})
+    if (finding !== undefined) await finding
+    const link = await this.#parts.connections.link(this.targets.other(to), {})
     return await link.session.ping()
   }
 

@@ -179,3 +179,6 @@ export const pacedSessionsMax = 256
 /** How long a caller tries again while its peer has too many handshakes, and the pauses in between. */
 export const busyRetryMs = 20_000
 export const busyBackoff = { firstMs: 150, maxMs: 3_000, jitter: 2 / 3 } as const
+
+/** The default time limit of a request, in ms, which is also that of a session. */
+export const requestTimeoutMs = 60_000

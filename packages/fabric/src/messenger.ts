@@ -22,6 +22,7 @@ import type { Link } from './connections/links.ts'
 import type { Targets } from './connections/targets.ts'
 import type { DeliverySender } from './delivery/delivery-sender.ts'
 import { checkOptions, FabricError } from './errors.ts'
+import { requestTimeoutMs } from './limits.ts'
 import type { CircuitPath } from './messages/circuit-path.ts'
 import { offerEarly } from './messages/early.ts'
 import type {
@@ -81,8 +82,15 @@ export class Messenger {
     payload: unknown,
     options: SendOptions,
   ): Promise<undefined> {
-    this.requireMemory(to, options)
     const bytes = encodePayload(this.#parts.types, type, payload)
+    const { signal, path, delivery } = options
+    const finding = this.#parts.targets.whenResolved(to, {
+      signal,
+      path,
+      isDurable: delivery === 'at-least-once',
+    })
+    if (finding !== undefined) await finding
+    this.requireMemory(to, options)
     if (isHidden(options)) await this.#hide(to, options)
     if (options.delivery === 'at-least-once') {
       await this.#sendAcknowledged(to, type, bytes, options)
@@ -102,9 +110,12 @@ export class Messenger {
   ): Promise<void> {
     checkOptions('sendMany', options, sendManyRules)
     const { types, targets, connections } = this.#parts
+    const encoded = payloads.map((payload) => encodePayload(types, type, payload))
+    const finding = targets.whenResolved(to, options)
+    if (finding !== undefined) await finding
     this.requireMemory(to, options)
     if (isHidden(options)) await this.#hide(to, options)
-    for (const batch of batchesOf(payloads.map((payload) => encodePayload(types, type, payload)))) {
+    for (const batch of batchesOf(encoded)) {
       options.signal?.throwIfAborted()
       const open = connections.openLink(to)
       const full =
@@ -125,13 +136,9 @@ export class Messenger {
     // There is no `async` here because it would cost more than everything else in this function.
     try {
       checkOptions('request', options, requestRules)
-      if (isHidden(options)) {
-        const ask = () => this.request(to, type, payload, { ...options, path: undefined })
-        return this.#hide(to, options).then(ask)
-      }
-      this.requireMemory(to, options)
       const bytes = encodePayload(types, type, payload)
-      const link = connections.openLink(to)
+      const link = isHidden(options) ? undefined : connections.openLink(to)
+      if (link !== undefined) this.requireMemory(to, options)
       // The codec of the type ensures that the payload fits.
       return (
         link === undefined
@@ -160,9 +167,11 @@ export class Messenger {
     return new AnswerReader(options, {
       clock,
       decode,
-      ask: async (limits, sink) => {
-        this.requireMemory(to, options)
+      ask: async (given, sink) => {
         const bytes = encodePayload(types, type, payload)
+        const finding = targets.whenResolved(to, { ...given, path: options.path })
+        const limits = finding === undefined ? given : shortened(given, await finding)
+        this.requireMemory(to, options)
         if (isHidden(options)) await this.#hide(to, { ...options, ...limits })
         await targets.through(to, limits, (link) => {
           used = link
@@ -181,6 +190,8 @@ export class Messenger {
     options: PathOptions & Pick<DeliveryOptions, 'signal'> = {},
   ): Promise<SessionStream> {
     checkOptions('stream', options, streamRules)
+    const finding = this.#parts.targets.whenResolved(to, options)
+    if (finding !== undefined) await finding
     if (isHidden(options)) await this.#hide(to, options)
     return await this.#parts.targets.through(to, options, (link) => {
       requireAllowed(link, type)
@@ -217,17 +228,22 @@ export class Messenger {
     if (full !== undefined) await this.#room(full, signal)
   }
 
-  #askLater(
+  async #askLater(
     to: string,
     type: string,
     bytes: Uint8Array,
-    options: MessageOptions & RequestOptions,
+    given: MessageOptions & PathOptions & RequestOptions,
   ): Promise<Received> {
+    const { signal, path, timeoutMs = requestTimeoutMs } = given
+    const finding = this.#parts.targets.whenResolved(to, { signal, path, timeoutMs })
+    const options = finding === undefined ? given : shortened(given, await finding)
+    this.requireMemory(to, options)
+    if (isHidden(options)) await this.#hide(to, options)
     const { guard, types, targets } = this.#parts
-    const { signal, priority, isRepeatable } = options
+    const { priority, isRepeatable } = options
     const message = { type, payload: bytes, isRequest: true, priority }
     const early = isRepeatable ? offerEarly(guard, targets.other(to), message, options) : undefined
-    return targets.through(to, { signal, early: early?.offer }, (link) => {
+    return await targets.through(to, { signal, early: early?.offer }, (link) => {
       const response = early?.takenIn(link)?.response
       return response === undefined
         ? ask(link, type, bytes, options, types)
@@ -272,4 +288,10 @@ function requireStreamedAnswers({ session }: Link): void {
 /** What asks for this path must never leave on another. */
 function isHidden({ path }: Pick<SendOptions, 'path'>): boolean {
   return path === 'circuit'
+}
+
+/** Returns the options with the time that is left after the wait for a name. */
+function shortened<Options extends RequestOptions>(options: Options, waitedMs: number): Options {
+  const { timeoutMs = requestTimeoutMs } = options
+  return { ...options, timeoutMs: Math.max(1, Math.ceil(timeoutMs - waitedMs)) }
 }

@@ -13,7 +13,10 @@ test('a peer of release 0.1 is not asked for a streamed answer', async () => {
     clock: new VirtualClock(),
     types: builtInMessageTypes(),
     shedding: { pressure: 'none' },
-    targets: { through: (_to: string, _options: object, use: (one: object) => void) => use(link) },
+    targets: {
+      whenResolved: () => undefined,
+      through: (_to: string, _options: object, use: (one: object) => void) => use(link),
+    },
   } as unknown as MessengerParts)
   await assert.rejects(messenger.requestStream('old', 'json', 1).next(), {
     code: 'FABRIC_PEER_OUTDATED',

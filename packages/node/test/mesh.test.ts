@@ -84,7 +84,7 @@ test('a name means a member that we have no session with, unless another claims 
     source: 'manual',
     addedMs: 0,
   })
-  assert.throws(() => agent.resolve('bob'), /no peer has this name/)
+  assert.equal(agent.resolve('bob'), ids[0])
 })
 
 test('one that crashes is noticed, and is a member again when it is back at another address', async () => {

@@ -67,6 +67,7 @@ export class OpenCredentials implements AgentCredentials {
     checkOptions('credentials.visit', options, { show: is.list, signal: is.signal })
     const { host, wallet } = this.parts
     const shown = maskOf(options?.show)
+    await host.fabric.targets.whenResolved(target, { signal: options?.signal, path: 'circuit' })
     const to = host.fabric.resolve(target)
     if (to === host.fabric.id) throw badOption('an agent cannot visit itself; name another one')
     if (!host.core.configuration.mesh.isOn) {

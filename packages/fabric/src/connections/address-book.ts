@@ -162,8 +162,8 @@ export class AddressBook {
       const message = `"${target}" is not a valid agent id; copy all of its 52 characters`
       throw new FabricError('FABRIC_PEER_UNKNOWN', message, { kind: 'usage' })
     }
-    const named = [...this.#peers.values()].filter((peer) => peer.name === target)
-    if (named.length === 1 && named[0] !== undefined) return named[0].agent
+    const named = this.named((name) => name === target)
+    if (named.length === 1 && named[0] !== undefined) return named[0]
     const found = named.length === 0 ? otherwise?.(target) : undefined
     if (found !== undefined) return found
     const fault = named.length === 0 ? 'no peer has this name' : 'several peers have this name'
@@ -172,6 +172,11 @@ export class AddressBook {
       `"${target}": ${fault}; give an agent id or an address with /p2p/`,
       { kind: 'usage' },
     )
+  }
+
+  /** Returns the peers whose name `matches`. */
+  named(matches: (name: string | undefined) => boolean): AgentId[] {
+    return [...this.#peers.values()].filter(({ name }) => matches(name)).map(({ agent }) => agent)
   }
 
   #mayLeadTo(address: string, news: KnownPeer, known: KnownPeer | undefined): boolean {

@@ -1,6 +1,6 @@
 // Finds the agent that a name, an id or an address stands for, and a session with it.
 
-import { type AgentId, parseAgentId } from '@myelin/identity'
+import { type AgentId, readAgentId } from '@myelin/identity'
 import { FabricError } from '../errors.ts'
 import type { Connections } from './connections.ts'
 import type { LinkOptions } from './dialer.ts'
@@ -8,11 +8,36 @@ import type { Link } from './links.ts'
 
 type Finder = (target: string) => AgentId | undefined
 
+/** How a call waits for the agent that has a name. */
+export interface NameWait {
+  readonly signal?: AbortSignal | undefined
+  readonly timeoutMs?: number | undefined
+  /** The call reaches a peer that is away, so the only agent with the name need not answer. */
+  readonly isDurable?: boolean
+  /** With a path of its own, the call must not cause a direct connection. */
+  readonly path?: string | undefined
+}
+
+/** Knows more about names than the address book: who is trusted, who lives, and who may yet be found. */
+export interface NameResolver {
+  /** Undefined if no agent has the name. Throws if several have. */
+  resolve(name: string): AgentId | undefined
+  /** The agents that the name may stand for. */
+  candidates(name: string): AgentId[]
+  /** Every agent that has the name or has had it, or only those that were given it. */
+  claimants(name: string): AgentId[]
+  /** Resolves to the ms that it took until the name was pending no more. Callers of one name go on in their order. */
+  whenResolved(name: string, wait: NameWait): Promise<number>
+  /** Whether `resolve` may know better after a search. */
+  isPending(name: string, wait: NameWait): boolean
+}
+
 export class Targets {
   /** They are asked first, `findOtherwise` last, and `learnName` before a name is looked up. */
   readonly finders: Finder[] = []
   learnName: ((name: string) => void) | undefined
   findOtherwise: Finder | undefined
+  names: NameResolver | undefined
   readonly #id: AgentId
   readonly #connections: Pick<Connections, 'book' | 'through'>
   readonly #closing: AbortSignal
@@ -29,9 +54,30 @@ export class Targets {
       const found = find(to)
       if (found !== undefined) return found
     }
-    const isId = () => book.get(to as AgentId) !== undefined || parseAgentId(to).ok
-    if (this.learnName !== undefined && !to.startsWith('/') && !isId()) this.learnName(to)
-    return book.resolve(to, this.findOtherwise)
+    if (!this.#isName(to)) return book.resolve(to)
+    this.learnName?.(to)
+    return this.names?.resolve(to) ?? book.resolve(to, this.findOtherwise)
+  }
+
+  /** Undefined if there is nothing to wait for, so that most calls lose no turn. */
+  whenResolved(to: string, wait: NameWait): Promise<number> | undefined {
+    return this.isPending(to, wait) ? this.names?.whenResolved(to, wait) : undefined
+  }
+
+  isPending(to: string, wait: NameWait): boolean {
+    const isOpen = this.#isName(to) && this.finders.every((find) => find(to) === undefined)
+    return isOpen && this.names?.isPending(to, wait) === true
+  }
+
+  /** The agents in the address book that have a name which `matches`. */
+  named(matches: (name: string | undefined) => boolean): AgentId[] {
+    return this.#connections.book.named(matches)
+  }
+
+  /** An id, even an invalid one, is never taken for a name. */
+  #isName(to: string): boolean {
+    const isKnown = this.#connections.book.get(to as AgentId) !== undefined
+    return !isKnown && !to.startsWith('/') && readAgentId(to) === undefined
   }
 
   /** Returns the agent id that a target stands for, which must not be this agent. */

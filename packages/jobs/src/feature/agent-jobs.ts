@@ -98,7 +98,7 @@ export class Jobs {
     options: SubmitOptions = {},
   ): Promise<Job<Result, Part>> {
     const { id, ...order } = this.#orderOf(queue, input, options)
-    const place = await this.#places.of(options.at)
+    const place = await this.#places.of(options.at, options)
     const attributes = spanFacts(queue, id)
     const span = this.#tracing.tracer.begin(`send ${queue}`, {
       kind: 'producer',
@@ -130,7 +130,7 @@ export class Jobs {
   ): Promise<Job<Result, Part>> {
     checkId(id)
     checkOptions('jobs.get', options, callRules)
-    const place = await this.#places.of(options.at)
+    const place = await this.#places.of(options.at, options)
     const { queue } = await this.#patience.call(() => place.status(id), options)
     return new Job({ id, queue, task: undefined, place, patience: this.#patience })
   }
@@ -143,7 +143,7 @@ export class Jobs {
   async partsOf(id: string, options: PlaceOptions & WaitOptions): Promise<JobParts> {
     checkId(id)
     checkOptions('jobs.get', options, callRules)
-    const place = await this.#places.of(options.at)
+    const place = await this.#places.of(options.at, options)
     return { id, queue: '', task: undefined, place, patience: this.#patience }
   }
 
@@ -151,14 +151,14 @@ export class Jobs {
   async list(options: ListOptions = {}): Promise<readonly JobStatus[]> {
     checkOptions('jobs.list', options, listRules)
     const { queue, state, before, limit = limits.listedDefault } = options
-    const place = await this.#places.of(options.at)
+    const place = await this.#places.of(options.at, options)
     return await this.#patience.call(() => place.list({ queue, state, before, limit }), options)
   }
 
   /** The queues with their counts and workers. */
   async queues(options: PlaceOptions & WaitOptions = {}): Promise<readonly QueueStatus[]> {
     checkOptions('jobs.queues', options, callRules)
-    const place = await this.#places.of(options.at)
+    const place = await this.#places.of(options.at, options)
     return await this.#patience.call(() => place.queues(), options)
   }
 

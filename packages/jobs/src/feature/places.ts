@@ -4,6 +4,7 @@ import { describeError } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { closed, jobError } from '../errors.ts'
 import type { OwnPlace } from '../keeper/own-place.ts'
+import type { WaitOptions } from '../options.ts'
 import type { JobPlace } from '../place.ts'
 import { BrokerPlaces, isBrokerAddress } from './broker-places.ts'
 import type { JobsHost } from './host.ts'
@@ -23,11 +24,15 @@ export class Places {
   }
 
   /** Throws `JOB_INPUT` for a place that is unknown. */
-  async of(at: string | undefined = this.#host.settings.jobs.at): Promise<JobPlace> {
+  async of(
+    at: string | undefined = this.#host.settings.jobs.at,
+    wait: WaitOptions = {},
+  ): Promise<JobPlace> {
     if (this.#isClosed) throw closed('agent')
     if (at === undefined) return this.#own
     if (isBrokerAddress(at)) return await this.brokers.of(at)
-    const keeper = this.#resolve(at)
+    const keeper = await this.#resolve(at, wait)
+    if (this.#isClosed) throw closed('agent')
     if (keeper === this.#host.fabric.id) return this.#own
     const place = this.#others.get(keeper) ?? new PeerPlace(this.#host, keeper)
     this.#others.set(keeper, place)
@@ -40,11 +45,14 @@ export class Places {
     await Promise.all(places.map((place) => place.close()))
   }
 
-  #resolve(at: string): AgentId {
+  async #resolve(at: string, { signal, timeoutMs }: WaitOptions): Promise<AgentId> {
     const { fabric } = this.#host
     try {
-      return at === fabric.name ? fabric.id : fabric.resolve(at)
+      if (at === fabric.name) return fabric.id
+      await fabric.targets.whenResolved(at, { signal, timeoutMs, isDurable: true })
+      return fabric.resolve(at)
     } catch (cause) {
+      signal?.throwIfAborted()
       throw jobError('JOB_INPUT', `"at" names no place of queues: ${describeError(cause)}`, cause)
     }
   }

@@ -154,7 +154,9 @@ export class AgentMix implements Disposable {
     options: AnonymousRequestOptions = {},
   ): Promise<Uint8Array> {
     checkOptions('mix.request', options, { answerBytesMax: is.number, signal: is.signal })
-    const peer = this.#parts.agent.fabric.resolve(to)
+    const { fabric } = this.#parts.agent
+    await fabric.targets.whenResolved(to, { signal: options?.signal, path: 'mix' })
+    const peer = fabric.resolve(to)
     return await this.#requests.request({ peer, service, payload }, options)
   }
 

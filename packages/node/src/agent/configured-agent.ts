@@ -33,6 +33,7 @@ import { watchExpiry } from '../certificates/certificate-expiry.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { AgentCore } from '../core.ts'
 import { AgentDiscovery } from '../discovery/agent-discovery.ts'
+import { NameSearch } from '../discovery/name-search.ts'
 import { FeatureRunner } from '../features/agent-features.ts'
 import { Contacts } from '../health/contacts.ts'
 import type { PeerMemory } from '../home/peer-memory.ts'
@@ -133,6 +134,7 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
       random,
       logger,
     })
+    fabric.targets.names = this.#nameSearch()
     this.#homeWatch = opened.use(
       new HomeWatch({
         ...state,
@@ -268,6 +270,29 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
     await using _rest = this.#opened
     this.fabric.abortHandlers()
     await this.features.close(this.#drainMs ?? drainMsByDefault)
+  }
+
+  #nameSearch(): NameSearch {
+    const {
+      access,
+      clock,
+      configuration,
+      home: { trust },
+      meshTrust,
+    } = this.#state
+    const { certificates, discovery, mesh } = configuration
+    // Only the handshake shows a pass or a certificate.
+    const admitsOthers = meshTrust !== undefined || certificates.admission !== 'ignore'
+    const searches = mesh.isOn || discovery.use.some((way) => way !== 'static')
+    return new NameSearch({
+      agent: this,
+      trust,
+      clock,
+      mayBeTrusted: (id) =>
+        (admitsOthers || trust.get(id) !== undefined || this.fabric.isConnected(id)) &&
+        !access.isRemoved(id),
+      isDiscovering: () => searches || trust.list().some(({ swarm }) => swarm === 'host'),
+    })
   }
 
   #networkMembers(): OwnNetwork {

@@ -29,11 +29,11 @@ import { statusOf } from './control-status.ts'
 import {
   anyAgent,
   areLocal,
+  awaitTarget,
   parsePeer,
   requireAddress,
   requireName,
   requireRoles,
-  targetOf,
 } from './control-targets.ts'
 import { knownName } from './known-name.ts'
 
@@ -116,7 +116,7 @@ export const ownCalls: MethodCalls<OwnMethods, CallParts> = {
   'request-stream': requestStream,
   ping: async ({ to, timeoutMs }, parts) => {
     const { agent } = parts
-    const target = targetOf(agent, to)
+    const target = await awaitTarget(agent, to, { signal: parts.signal, timeoutMs })
     return await within(parts, { timeoutMs, what: `the ping to ${target}` }, async (signal) => {
       await agent.connect(target, { signal })
       return { agent: target, roundTripMs: await agent.sessions.ping(target) }

@@ -6,7 +6,7 @@ import { within } from './control-deadline.ts'
 import type { CallParts } from './control-parts.ts'
 import type { ControlMethods } from './control-protocol.ts'
 import { connectBy, payloadOf } from './control-send.ts'
-import { targetOf } from './control-targets.ts'
+import { awaitTarget } from './control-targets.ts'
 
 type Params = ControlMethods['request']['params']
 type Answer = ControlMethods['request']['result']
@@ -39,9 +39,13 @@ export function describeAnswer(
 async function prepare(message: Params, parts: CallParts) {
   const { agent, clock, signal } = parts
   const { type, path, timeoutMs = agent.configuration.request.timeoutMs } = message
-  const target = targetOf(agent, message.to)
   const { value } = payloadOf(agent, message)
   const startMs = clock.monotonicMs()
+  const target = await awaitTarget(agent, message.to, {
+    signal,
+    path,
+    timeoutMs: message.timeoutMs,
+  })
   await within(parts, { timeoutMs, what: `the connection to ${target}` }, (signal) =>
     connectBy(agent, target, { path, signal }),
   )

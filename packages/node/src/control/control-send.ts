@@ -12,7 +12,7 @@ import { within } from './control-deadline.ts'
 import type { CallParts } from './control-parts.ts'
 import type { ControlMessage, ControlMethods } from './control-protocol.ts'
 import { describeReceipt } from './control-receipt.ts'
-import { targetOf } from './control-targets.ts'
+import { awaitTarget } from './control-targets.ts'
 import { knownName } from './known-name.ts'
 import { handlerPatienceMs } from './limits.ts'
 
@@ -27,8 +27,9 @@ export async function send(
 ): Promise<ControlMethods['send']['result']> {
   const { agent } = parts
   const { type, path, timeoutMs } = message
-  const target = targetOf(agent, message.to)
   const payload = payloadOf(agent, message)
+  const wait = { signal: parts.signal, timeoutMs, path, isDurable: wanted !== undefined }
+  const target = await awaitTarget(agent, message.to, wait)
   // Mixes carry only mail.
   const receipt = wanted ?? (path === 'mix' ? 'stored' : undefined)
   if (receipt !== undefined) {

@@ -1,6 +1,7 @@
 // Interprets the parameters of control methods: agents, roles and addresses. An invalid parameter
 // is a `NODE_CONTROL` of kind usage. A valid one that leads to no agent is a `NODE_PEER`.
 
+import type { Fabric } from '@myelin/fabric'
 import { parameterFault, peerFault, quoted } from '@myelin/feature'
 import {
   type AgentId,
@@ -11,9 +12,10 @@ import {
   readAgentName,
 } from '@myelin/identity'
 import { addressProblem, parseAddress, readAddress, splitPeer } from '@myelin/transport'
-import { isDarkPeer } from '@myelin/transport/hidden-address'
 import { parseSiteAddress } from '@myelin/transport/site-address'
 import type { NodeAgent } from '../agent/node-agent.ts'
+import type { AgentCore } from '../core.ts'
+import type { NameWait } from '../discovery/name-search.ts'
 import { runnerOf } from '../features/agent-features.ts'
 import { knownName } from './known-name.ts'
 
@@ -30,13 +32,13 @@ export function targetOf(agent: NodeAgent, written: string): AgentId {
   const own = isAddress ? undefined : idIn(written)
   const isName = !isAddress && own === undefined
   const to = own ?? (isAddress ? (readAddress(written) ?? written) : agentNameText(written))
-  const named = isName ? agentNamed(agent, to) : undefined
+  const named = isName ? onlyOne(to, targetsOf(agent).names?.candidates(to)) : undefined
   if (isName && named === undefined && to === agent.name) {
     throw peerFault(
       `"${to}" is this agent itself; name another agent, or choose another sender with --home`,
     )
   }
-  const id = named ?? agent.sessions.resolve(to)
+  const id = agent.sessions.resolve(to)
   // If certificates admit agents, only the handshake can tell.
   const mayBeCertified = agent.configuration.certificates.admission !== 'ignore'
   const { trust, network, mesh } = agent
@@ -53,25 +55,37 @@ export function memberOf(agent: NodeAgent, written: string): AgentId {
   return written === agent.id || written === agent.name ? agent.id : targetOf(agent, written)
 }
 
-/**
- * Finds the agent with a name. Names in the trust store come first. The names that agents give
- * themselves prove nothing, so if two use the same one, the user has to decide. Returns undefined
- * if no agent has the name.
- */
-function agentNamed(agent: NodeAgent, written: string): AgentId | undefined {
-  const name = agentNameText(written)
-  // Names that look the same count as the same, however their letters are encoded.
-  const isIt = (one: string | undefined) => one !== undefined && agentNameText(one) === name
-  const entries = agent.trust.list()
-  const ours = entries.filter((entry) => isIt(entry.name) && entry.source !== 'token')
-  const claimed = [
-    // An agent that joined with a token has brought its own name.
-    ...entries.filter((entry) => isIt(entry.name) || isIt(agent.sessions.known(entry.agent)?.name)),
-    // A dark domain is called by its address. It must not take the place of a peer by its name.
-    ...agent.peers().filter((peer) => isIt(peer.name) && !isDarkPeer(agent.sessions, peer.agent)),
-    ...(agent.mesh?.members() ?? []).filter((one) => isIt(one.name) && one.state === 'alive'),
-  ]
-  const found = [...new Set((ours.length > 0 ? ours : claimed).map((one) => one.agent))]
+/** Like `targetOf`, once discovery has had its time to find a name. */
+export async function awaitTarget(
+  agent: NodeAgent,
+  written: string,
+  wait: NameWait,
+): Promise<AgentId> {
+  if (isNamePending(agent, written, wait)) await targetsOf(agent).whenResolved(written, wait)
+  return targetOf(agent, written)
+}
+
+/** Whether a call should wait for the agent with this name. */
+export function isNamePending(agent: NodeAgent, written: string, wait: NameWait = {}): boolean {
+  const isOther = !hasPeer(written) && written !== agent.name && !runnerOf(agent).isKeyName(written)
+  return isOther && targetsOf(agent).isPending(written, wait)
+}
+
+function targetsOf(agent: NodeAgent): Fabric['targets'] {
+  return (agent as NodeAgent & Pick<AgentCore, 'fabric'>).fabric.targets
+}
+
+/** A decision about an agent may be meant for one that has gone, so every trusted claimant counts. */
+function agentNamed(agent: NodeAgent, name: string): AgentId | undefined {
+  const isCurrent = (id: AgentId) =>
+    agent.trust.get(id) !== undefined ||
+    agent.mesh?.member(id)?.state === 'alive' ||
+    agent.peers().some((peer) => peer.agent === id)
+  return onlyOne(name, targetsOf(agent).names?.claimants(name).filter(isCurrent))
+}
+
+/** The names that agents give themselves prove nothing, so the user has to decide between several. */
+function onlyOne(name: string, found: readonly AgentId[] = []): AgentId | undefined {
   if (found.length < 2) return found[0]
   const mend =
     'use the agent id, or give them different names with: myelin trust add AGENT --name NAME'

@@ -24,7 +24,7 @@ import type {
 } from '@myelin/mesh'
 import { Directory } from '@myelin/mesh/basics'
 import { splitPeer, tunnelTarget } from '@myelin/transport'
-import { isDarkPeer, withoutOnions } from '@myelin/transport/hidden-address'
+import { withoutOnions } from '@myelin/transport/hidden-address'
 import type { MeshTrust } from '../admission/mesh-trust.ts'
 import type { AgentCore } from '../core.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
@@ -69,7 +69,6 @@ export class AgentDiscovery implements AsyncDisposable {
     this.#directory = new Directory(parts.clock)
     this.#directory.watch((event) => this.#changed(event))
     const { agent } = parts
-    agent.fabric.beforeLookup((name) => this.#learnName(name))
     this.#sessions = agent.fabric.watchPeers((event) => {
       if (event.kind === 'connected') {
         const { agent: id } = event.peer
@@ -119,30 +118,28 @@ export class AgentDiscovery implements AsyncDisposable {
       using _found = this.#directory.watch(() => resolve())
       using _peers = agent.fabric.watchPeers(({ kind }) => kind === 'connected' && resolve())
       using _members = agent.mesh?.watch(() => resolve())
-      const [found, ...others] = this.#present(who)
-      if (others.length > 0) {
-        const ids = [found, ...others].join(', ')
-        throw peerFault(`several agents are called "${who}" (${ids}); use the agent id`)
-      }
-      if (found !== undefined) return found
+      await agent.fabric.targets.whenResolved(who, { signal, timeoutMs: Infinity, isDurable: true })
+      const found = this.#agentOf(who)
+      if (
+        found &&
+        (agent.fabric.isConnected(found) || agent.mesh?.member(found)?.state === 'alive')
+      )
+        return found
       await withDeadline(promise, { clock, signal, what: who })
     }
   }
 
-  /** An id is never taken for a name, and names in the trust store come first. */
-  #present(who: string): AgentId[] {
-    const { agent, trust } = this.#parts
-    const members = agent.mesh?.members() ?? []
-    const alive = members.filter(({ state }) => state === 'alive')
-    const present = new Map(alive.map(({ agent: id, name }) => [id, name]))
-    // A dark domain is called by its address. It must not take the place of a peer by its name.
-    for (const { agent: id, name } of agent.fabric.peers())
-      present.set(id, isDarkPeer(agent.fabric, id) ? '' : name)
+  /** An id is never taken for a name. */
+  #agentOf(who: string): AgentId | undefined {
     const id = parseAgentId(who)
-    if (id.ok) return present.has(id.value) ? [id.value] : []
-    const ours = trust.list().filter(({ name, source }) => name === who && source !== 'token')
-    if (ours.length > 0) return ours.map((one) => one.agent).filter((one) => present.has(one))
-    return [...present].filter(([, name]) => name === who).map(([one]) => one)
+    const { fabric } = this.#parts.agent
+    if (id.ok) return id.value
+    const candidates = fabric.targets.names?.candidates(who) ?? []
+    if (candidates.length < 2) return fabric.targets.names?.resolve(who)
+    if (!candidates.some((one) => fabric.isConnected(one))) return undefined
+    throw peerFault(
+      `several agents are called "${who}" (${candidates.join(', ')}); use the agent id`,
+    )
   }
 
   watch(watcher: (event: DiscoveryEvent) => void): Disposable {
@@ -223,20 +220,6 @@ export class AgentDiscovery implements AsyncDisposable {
     agent.fabric.learn({ agent: id, addresses, record, staticKey: record?.staticKey })
     if (!isCalled(found)) this.#drop(id)
     else if (isFirstContact(found)) this.#keep(found)
-  }
-
-  /**
-   * Finds members by their names before there is a session. A name in the trust store always refers
-   * to its own agent.
-   */
-  #learnName(name: string): void {
-    const { agent, trust } = this.#parts
-    const others = trust.list().filter((entry) => entry.name === name)
-    for (const { agent: id, name: own, state } of agent.mesh?.members() ?? []) {
-      if (own !== name || state !== 'alive' || agent.fabric.known(id)?.name !== undefined) continue
-      if (others.every((entry) => entry.agent === id))
-        agent.fabric.learn({ agent: id, addresses: [], name })
-    }
   }
 
   #keep(found: FoundAgent): void {

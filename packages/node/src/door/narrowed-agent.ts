@@ -43,7 +43,8 @@ export interface NarrowedAgentParts {
   readonly agent: DoorAgent
   readonly shared: SharedTypes
   readonly rights: DoorRights
-  readonly targets: Pick<Targets, 'find' | 'identify' | 'named'>
+  readonly targets: Pick<Targets, 'find' | 'identify' | 'named'> &
+    Partial<Pick<Targets, 'isPending'>>
   readonly runner: {
     readonly features: readonly AnyFeature[]
     open(feature: AnyFeature): Promise<object>
@@ -189,7 +190,7 @@ export class NarrowedAgent {
     return {
       values: this.#agent.requestStream(target, parcel.type, this.#decode(parcel), options),
       read,
-      check: () => this.#require(target, parcel.type),
+      check: () => this.#require(this.#idOf(target), parcel.type),
     }
   }
 
@@ -235,9 +236,10 @@ export class NarrowedAgent {
   }
 
   async stream(to: string, type: string): Promise<PermittedStream> {
-    const peer = this.#target(to)
+    const target = this.#target(to)
     this.#register(type)
-    const stream = await this.#agent.stream(peer, type)
+    const stream = await this.#agent.stream(target, type)
+    const peer = this.#idOf(target)
     return { stream, peer, check: () => this.#require(peer, type) }
   }
 
@@ -362,11 +364,22 @@ export class NarrowedAgent {
   // ── Checks ─────────────────────────────────────────────────────────────────────────────────────────────
 
   /** A program that is limited to some peers learns nothing about others, not even from an error. */
-  #target(written: string): AgentId {
+  #target(written: string): string {
     if (this.#rights.limitsPeers) this.#requirePeer(this.#targets.identify(written))
+    // The agent waits for such a name, and keeps the order of the calls.
+    else if (this.#targets.isPending?.(written)) return written
     const target = this.#targets.find(written)
     this.#requirePeer(target)
     return target
+  }
+
+  /** A name that stands for nobody matches no agent that the rights name. */
+  #idOf(target: string): AgentId {
+    try {
+      return this.#targets.named(target)
+    } catch {
+      return target as AgentId
+    }
   }
 
   #decode({ type, payload }: Parcel): unknown {

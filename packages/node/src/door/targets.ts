@@ -2,7 +2,7 @@
 
 import { type AgentId, readAgentId } from '@myelin/identity'
 import type { NodeAgent } from '../agent/node-agent.ts'
-import { anyAgent, parsePeer, targetOf } from '../control/control-targets.ts'
+import { anyAgent, isNamePending, parsePeer, targetOf } from '../control/control-targets.ts'
 import { runnerOf } from '../features/agent-features.ts'
 import { doorTargetsMax } from './limits.ts'
 
@@ -25,6 +25,11 @@ export class Targets {
       this.#known.set(written, target)
     }
     return target
+  }
+
+  /** Whether the text is a name whose agent has still to be found. */
+  isPending(written: string): boolean {
+    return !this.#known.has(written) && isNamePending(this.#agent, written)
   }
 
   /** Says whom a text means, without teaching the agent an address. Undefined if that is not clear. */
