@@ -37,6 +37,8 @@ import { Subscriptions } from './topics/subscriptions.ts'
 
 /** Everything that an agent is made of. `createAgent` of `myelin` provides it. */
 export interface FabricParts {
+  /** The time limit of a request that has none of its own, in ms. */
+  readonly requestTimeoutMs?: number | undefined
   readonly name: string
   readonly environment: SessionEnvironment
   readonly guard: Guard

@@ -112,7 +112,7 @@ export class Fabric implements Agent {
     this.types = types
     const works = assemble(parts, this.#closing.signal)
     this.#parts = works
-    this.#messenger = new Messenger(works)
+    this.#messenger = new Messenger({ ...works, requestTimeoutMs: parts.requestTimeoutMs })
     this.targets = works.targets
     this.mailbox = works.mailbox
     this.shedding = works.shedding

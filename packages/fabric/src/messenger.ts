@@ -47,6 +47,7 @@ import type { Shedding } from './messages/shedding.ts'
 
 export interface MessengerParts {
   readonly clock: Clock
+  readonly requestTimeoutMs?: number | undefined
   readonly guard: Pick<Guard, 'gate'>
   readonly types: MessageTypes
   readonly targets: Targets
@@ -130,12 +131,14 @@ export class Messenger {
     to: string,
     type: string,
     payload: unknown,
-    options: MessageOptions & PathOptions & RequestOptions = {},
+    given: MessageOptions & PathOptions & RequestOptions = {},
   ): Promise<Received<never>> {
-    const { types, connections } = this.#parts
+    const { types, connections, requestTimeoutMs: timeoutMs = requestTimeoutMs } = this.#parts
     // There is no `async` here because it would cost more than everything else in this function.
     try {
-      checkOptions('request', options, requestRules)
+      checkOptions('request', given, requestRules)
+      const isUsual = timeoutMs === requestTimeoutMs || given.timeoutMs !== undefined
+      const options = isUsual ? given : { ...given, timeoutMs }
       const bytes = encodePayload(types, type, payload)
       const link = isHidden(options) ? undefined : connections.openLink(to)
       if (link !== undefined) this.requireMemory(to, options)

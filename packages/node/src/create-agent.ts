@@ -182,6 +182,7 @@ function fabricParts(
     pool,
     circuits: { failuresMax: circuitFailuresMax, openMs: circuitOpenMs },
     delivery: configuration.delivery,
+    requestTimeoutMs: configuration.request.timeoutMs,
     mail: {
       signer: home.keys,
       store: mailStore,

@@ -1,6 +1,7 @@
 // What becomes of options that a call does not have. call-options.e2e.test.ts tries every call.
 
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { type TestContext, test } from 'node:test'
 import { systemClock } from '@myelin/base/system'
 import { createAgent, localControl } from '@myelin/node'
@@ -11,7 +12,8 @@ async function scene(t: TestContext) {
   t.after(() => Promise.all([ann.close(), bob.close()]))
   await bob.join(await ann.invite())
   const heard: unknown[] = []
-  ann.handle('*', ({ payload }) => void heard.push(payload))
+  ann.handle('json', ({ payload }) => void heard.push(payload))
+  ann.handle('data', ({ payload }) => void heard.push(payload))
   const warnings: string[] = []
   t.mock.method(process, 'emitWarning', (text: string) => void warnings.push(text))
   return { ann, bob, heard, warnings }
@@ -77,4 +79,12 @@ test('a misspelt role makes no member', async () => {
   await using other = await createAgent()
   const trust = [{ agent: other.id, role: 'worker' }]
   await assert.rejects(createAgent({ trust }), /did you mean "roles"/)
+})
+
+test('the setting request.timeoutMs limits the requests of a program', async (t) => {
+  const { ann } = await scene(t)
+  await using hasty = await createAgent({ request: { timeoutMs: 5 } })
+  await hasty.join(await ann.invite())
+  ann.handle('echo', ({ signal }) => once(signal, 'abort'))
+  await assert.rejects(hasty.request(ann.id, 'echo', new Uint8Array(1)), /no response within 5 ms/)
 })
