@@ -1,7 +1,9 @@
 // docs/start/getting-started.md as a new user follows it: in an empty folder, with the package and not the
 // checkout, each command as it is printed. Two machines that exist only here are in one network.
+// After each step, all that runs on either is stopped and started again, and the step must still hold.
 
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import {
   cpSync,
   existsSync,
@@ -23,6 +25,8 @@ const page = readFileSync(join(root, 'docs/start/getting-started.md'), 'utf8')
 const folder = mkdtempSync(join(tmpdir(), 'myelin-start-'))
 after(() => rmSync(folder, { recursive: true, force: true }))
 
+const controlC = '\x03'
+
 const quoted = (words: string) => `'${words.replaceAll("'", `'\\''`)}'`
 
 /** The blocks of a section, in order. */
@@ -36,6 +40,8 @@ function blocksOf(section: string, language: string): string[] {
 class Desk {
   readonly #machine: Machine
   readonly #environment: Readonly<Record<string, string | undefined>>
+  /** The commands that go on, each with the way to stop it. */
+  readonly #services = new Map<string, () => Promise<unknown>>()
   readonly place: string
   shown = ''
 
@@ -48,17 +54,25 @@ class Desk {
     this.#environment = { PATH: path, HOME: home, TERM: 'dumb' }
   }
 
-  /** Resolves at the end of the command; for one that goes on, when it shows something. */
+  /** Resolves at the end of the command; for one that goes on, when it is ready. */
   async type(command: string): Promise<string> {
     const isService = /^(?:npx myelin up|node reviewer)/.test(command)
     const words = ['-qefc', command, '/dev/null']
-    const child = this.#machine.start('script', words, { cwd: this.place, env: this.#environment })
+    const how = { cwd: this.place, env: this.#environment }
+    const child = this.#machine.steer('script', words, how)
+    const ended = once(child, 'exit')
+    if (!isService) child.stdin.end()
+    else
+      this.#services.set(command, () => {
+        child.stdin.write(controlC)
+        return ended
+      })
     let written = ''
     const isReady = Promise.withResolvers<void>()
     child.stdout.on('data', (chunk: Buffer) => {
       written += chunk
       this.shown += chunk
-      if (isService) isReady.resolve()
+      if (isService && /\/p2p\/|waiting for texts/.test(written)) isReady.resolve()
     })
     child.on('exit', (code) => {
       if (code === 0) isReady.resolve()
@@ -66,6 +80,13 @@ class Desk {
     })
     await isReady.promise
     return written
+  }
+
+  /** Stops what runs, clears the screen, and types the same commands again. */
+  async restart(): Promise<void> {
+    for (const stop of this.#services.values()) await stop()
+    this.shown = ''
+    for (const command of [...this.#services.keys()]) await this.type(command)
   }
 
   async see(text: string): Promise<void> {
@@ -80,7 +101,7 @@ class Desk {
 test('the page for beginners works as it is printed', {
   tags: ['slow'],
   skip: skipWithoutNamespaces || (!existsSync('/usr/bin/script') && 'script is not installed'),
-  timeout: 180_000,
+  timeout: 600_000,
 }, async (t) => {
   const first = join(folder, 'first')
   mkdirSync(first)
@@ -90,10 +111,21 @@ test('the page for beginners works as it is printed', {
   await using lan = new Networks('lan')
   const desk = new Desk(lan.machine('first', { lan: '10.34.1.1' }), 'first')
   const other = new Desk(lan.machine('second', { lan: '10.34.1.2' }), 'second')
+  /** The last line of a section is the one that sends. */
+  const holdsAfterRestarts = async (sender: Desk, section: string, text: string) => {
+    const send = blocksOf(section, 'sh').join('\n').split('\n').at(-1) ?? ''
+    for (const side of [desk, other]) {
+      await side.restart()
+      desk.shown = ''
+      await sender.type(send)
+      await desk.see(text)
+    }
+  }
 
   await t.test('two agents on one machine', async () => {
     for (const command of blocksOf('Two agents', 'sh')) await desk.type(command)
     for (const line of blocksOf('Two agents', 'text')) await desk.see(line)
+    await holdsAfterRestarts(desk, 'Two agents', 'hello bob')
   })
 
   await t.test('two machines', async () => {
@@ -101,14 +133,19 @@ test('the page for beginners works as it is printed', {
     const key = /myelin-mesh-\S+/.exec(await desk.type(print))?.[0] ?? ''
     for (const command of use.split('\n')) await other.type(command.replace(/myelin-mesh-…/, key))
     await desk.see('hello from here')
+    await holdsAfterRestarts(other, 'Two machines', 'hello from here')
   })
 
   await t.test('an invited agent', async () => {
     const [invite = '', enter = ''] = blocksOf('Invite an agent', 'sh')
     const token = /myelin-join-\S+/.exec(await desk.type(invite))?.[0] ?? ''
+    await desk.restart()
     for (const command of enter.split('\n'))
       await other.type(command.replace(/myelin-join-…/, token))
     await desk.see('hello from carol')
+    await holdsAfterRestarts(other, 'Invite an agent', 'hello from carol')
+    await other.type('npx myelin up')
+    await holdsAfterRestarts(other, 'Invite an agent', 'hello from carol')
   })
 
   await t.test('programs', async () => {
@@ -118,6 +155,11 @@ test('the page for beginners works as it is printed', {
       writeFileSync(join(first, name), code)
     for (const command of blocksOf('A program', 'sh')) await desk.type(command)
     for (const line of blocksOf('A program', 'text')) await desk.see(line)
+    cpSync(join(first, 'author.mjs'), join(other.place, 'author.mjs'))
+    for (const side of [desk, other]) {
+      await side.restart()
+      assert.match(await side.type('node author.mjs'), /6\S* words/)
+    }
   })
 
   await t.test('a service', async (t) => {
