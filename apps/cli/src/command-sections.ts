@@ -13,8 +13,8 @@ export interface CommandSection {
 /** What each level promises, in the words of the help, the API pages and the types. */
 export const promises: Readonly<Record<Stability, string>> = {
   stable: 'It keeps working in later releases.',
-  experimental: 'It may change in a later release.',
-  internal: 'It is meant for Myelin itself, and may change without notice.',
+  experimental: 'It keeps working, but its design is not settled.',
+  internal: 'It keeps working, but is meant for Myelin itself.',
 }
 
 const others: CommandSection = { title: 'Other commands', stability: 'experimental', names: [] }

@@ -13,8 +13,8 @@ const compiler = resolve(import.meta.dirname, '../../../node_modules/typescript/
 /** The last name of each line is hovered over. */
 const hovered: Readonly<Record<string, RegExp>> = {
   'myelin.createAgent()': /@stable.*It keeps working/s,
-  'myelin.startDaemon': /@experimental.*It may change/s,
-  'myelin.parseToml': /@internal.*without notice/s,
+  'myelin.startDaemon': /@experimental.*is not settled/s,
+  'myelin.parseToml': /@internal.*for Myelin itself/s,
   'agent.network.onion': /node_modules\/myelin\/docs\/guides\/[\w-]+\.md.*@experimental/s,
   'agent.request': /^(?!.*@experimental).*request/s,
   'privacy.callHop': /@experimental/,

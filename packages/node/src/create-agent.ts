@@ -37,7 +37,7 @@ type SettingsFor<Features extends readonly AnyFeature[]> = PartialValueOf<
  * Creates an agent with features of your own, whose settings stand beside the others.
  *
  * @see docs/guides/writing-a-feature.md
- * @experimental Features of your own may change in a later release.
+ * @experimental The design of features of your own is not settled.
  */
 export function createAgent<const Features extends readonly AnyFeature[]>(
   options: CreateAgentOptions & { readonly features: Features } & NoInfer<SettingsFor<Features>>,
