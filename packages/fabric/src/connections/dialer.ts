@@ -161,7 +161,8 @@ export class Dialer {
     let refusal: unknown
     const failed = (address: string, error: unknown) => {
       left.delete(address)
-      last = error
+      // That no tunnel leads to a peer says less than the failure of its own address.
+      if (last === undefined || !address.startsWith('/tunnel/')) last = error
       const code = error instanceof MyelinError ? error.code : 'INTERNAL'
       tell({ kind: 'dial-failed', agent, address, code, reason: describeError(error) })
     }
