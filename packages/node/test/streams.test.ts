@@ -111,6 +111,15 @@ test('a pipeline from a stream that this side stops does not end cleanly', async
   await assert.rejects(piping, { code: 'SESSION_STREAM_STATE' })
 })
 
+test('a wait for the handler that this side gives up is no success', async () => {
+  const done = Promise.withResolvers<void>()
+  const stream = await open(() => done.promise)
+  stream.finish()
+  const waiting = stream.delivered()
+  stream.stop()
+  await assert.rejects(waiting, { code: 'SESSION_STREAM_STATE' }).finally(done.resolve)
+})
+
 test('what is neither bytes nor text is refused', async () => {
   const [near, far] = await ends()
   for (const value of [7, null, undefined, [1], { length: 1 }, '\ud83d'])

@@ -183,14 +183,15 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   /**
    * Resolves when all bytes before `finish` are sent. On a stream that you have opened, it also waits
    * until the peer's handler has returned, finished or begun to answer. Rejects like `closed`, and
-   * after your own `reset`.
+   * after your own `reset`, or a `stop` that came before any answer.
    */
   async delivered(): Promise<void> {
     for (;;) {
       this.#report()
       if (this.#sendState === 'done') {
-        if (!this.#isFinSent && this.#outcome.stopCode === undefined) throw endedHere('cancelled')
-        if (!this.#isUnanswered || this.#isReceiveDone) return
+        const isReset = !this.#isFinSent && this.#outcome.stopCode === undefined
+        if (isReset || (this.#isUnanswered && this.#isStopped)) throw endedHere('cancelled')
+        if (!this.#isUnanswered) return
       }
       await this.#change()
     }
