@@ -54,6 +54,7 @@ final class Messages implements Link.Entry {
             result.encodeHead();
             return result;
         } catch (Exception error) {
+            if (!question.signal.isCancelled()) HandlerFailures.log(frame.type(), error);
             return Frame.about(Frame.FAIL, frame.number(), 0, MyelinException.encode(error));
         }
     }

@@ -94,8 +94,9 @@ public final class Stream implements AutoCloseable {
             handler.handle(this);
             finish();
         } catch (Exception error) {
-            // Without an end, the peer learns that something is missing.
+            HandlerFailures.log("a stream", error);
         } finally {
+            // Without an end, the peer learns that something is missing.
             abort();
         }
     }
