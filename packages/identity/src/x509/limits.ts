@@ -5,3 +5,12 @@
  * `openssl ocsp`.
  */
 export const clockSkewMs = 300_000
+
+/**
+ * How often one verification checks the revocation of a signer of lists. Keys of one authority
+ * cover each other, so the number of checks can grow exponentially.
+ */
+export const signerChecksMax = 256
+
+/** How many certificates of one authority a verifier remembers from valid paths. */
+export const authorityKeysMax = 4

@@ -73,8 +73,8 @@ export class AgentCertificates implements AsyncDisposable {
     const { settings, clock, logger } = parts
     this.#parts = parts
     this.verifier = settings.admission === 'ignore' ? undefined : verifierOf(parts)
-    const verified = (certificate: VerifiedCertificate) => this.#followLists(certificate)
-    this.peers = this.verifier && new PeerCertificates(this.verifier, { ...parts, verified })
+    const followLists = this.#followLists.bind(this)
+    this.peers = this.verifier && new PeerCertificates(this.verifier, { ...parts, followLists })
     this.#staple = new Staple({ clock, logger, changed: () => this.#update() })
   }
 
@@ -262,8 +262,8 @@ export class AgentCertificates implements AsyncDisposable {
     })
   }
 
-  /** An admitted peer may be revoked later, so the lists that would say so are followed from now on. */
-  #followLists({ path }: VerifiedCertificate): void {
+  /** An admitted peer may be revoked later, and in the mode `hard` its admission waits for these lists. */
+  #followLists(path: VerifiedCertificate['path']): void {
     if (this.#parts.settings.revocation === 'off') return
     try {
       this.#keeper?.followListsOf(path)

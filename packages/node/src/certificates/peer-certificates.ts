@@ -29,8 +29,8 @@ export type CertificateJudgement =
 export interface PeerCertificateParts {
   readonly log: SecurityLog
   readonly clock: Clock
-  /** Called with each valid certificate of an agent. */
-  verified(certificate: VerifiedCertificate): void
+  /** Called with the path of each valid agent, and with each path that lacks only its lists. */
+  readonly followLists: (path: VerifiedCertificate['path']) => void
 }
 
 export class PeerCertificates {
@@ -49,14 +49,18 @@ export class PeerCertificates {
   ): CertificateJudgement {
     if (credentials === undefined) return refused('SESSION_CERTIFICATE', 'certificate_missing')
     const { chain, ocsp } = credentials
-    const verified = this.#verifier.verify(chain, { purpose: 'session', ocsp: listOf(ocsp) })
+    const verified = this.#verifier.verify(chain, {
+      purpose: 'session',
+      ocsp: listOf(ocsp),
+      lacksLists: this.#parts.followLists,
+    })
     if (!verified.ok) return refused(codeOf(verified.fault), verified.fault)
     if (verified.value.agent !== agent)
       return refused('SESSION_CERTIFICATE', 'certificate_of_another_agent')
     // Certificates are valid to the end of their last second (RFC 5280 §4.1.2.5), sessions to its beginning.
     if (this.#parts.clock.wallMs() >= verified.value.expiresMs)
       return refused('SESSION_CERTIFICATE_EXPIRED', 'certificate_expired')
-    this.#parts.verified(verified.value)
+    this.#parts.followLists(verified.value.path)
     return { isValid: true, certificate: verified.value }
   }
 
@@ -74,7 +78,11 @@ export class PeerCertificates {
    */
   judgeTls({ chain, role, ocsp }: TlsPeer, isRequired: boolean): string | undefined {
     if (chain.length === 0 && role === 'client' && !isRequired) return undefined
-    const verified = this.#verifier.verify(chain, { purpose: role, ocsp: listOf(ocsp) })
+    const verified = this.#verifier.verify(chain, {
+      purpose: role,
+      ocsp: listOf(ocsp),
+      lacksLists: this.#parts.followLists,
+    })
     if (verified.ok) return undefined
     this.refuse({ code: codeOf(verified.fault), reason: verified.fault })
     return `its certificate is refused: ${verified.fault}`

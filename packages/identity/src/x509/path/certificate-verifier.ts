@@ -5,7 +5,7 @@
 // revocation lists and distrusted keys. It expires after `verifiedCertificateMs`, with the first
 // certificate of the path, or when the next revocation list is due. Refusals are not stored.
 
-import { type Clock, emptyBytes, ok, type Result } from '@myelin/base'
+import { type Clock, emptyBytes, equalBytes, ok, type Result } from '@myelin/base'
 import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
 import { myelinOids } from '../../der/oids.ts'
 import { IdentityError } from '../../errors.ts'
@@ -13,6 +13,7 @@ import { anchorsMax, verifiedCertificateMs, verifiedCertificatesMax } from '../.
 import { LruMap } from '../../lru-map.ts'
 import { modernAlgorithms } from '../certificate/algorithm-policy.ts'
 import { type Certificate, decodeCertificate } from '../certificate/certificate.ts'
+import { authorityKeysMax } from '../limits.ts'
 import type { RevocationMode } from '../revocation/revocation-check.ts'
 import type { RevocationList } from '../revocation/revocation-list.ts'
 import { RevocationLists, type RevocationUpdateFault } from '../revocation/revocation-lists.ts'
@@ -51,6 +52,8 @@ export interface VerifyOptions {
   readonly purpose?: CertificatePurpose
   /** OCSP responses that came with the chain, in DER. */
   readonly ocsp?: readonly Uint8Array[]
+  /** Called with a path that is refused only because its revocation status is unknown. */
+  readonly lacksLists?: (path: readonly Certificate[]) => void
 }
 
 /** Called after each change with the new epoch, so that open sessions can be checked again. */
@@ -81,7 +84,7 @@ export class CertificateVerifier {
    * Authorities of valid paths, by name, so that their revocation lists can be verified when they
    * arrive.
    */
-  readonly #met = new LruMap<string, Certificate>(anchorsMax)
+  readonly #met = new LruMap<string, readonly Certificate[]>(anchorsMax)
   readonly #authorities = new LruMap<string, Certificate>(anchorsMax)
   #trust: Trust
   #epoch = 0
@@ -95,6 +98,7 @@ export class CertificateVerifier {
       anchors: anchorsByName(anchors),
       intermediates: decodeTrusted(intermediates),
       authorities: this.#authorities,
+      met: this.#met,
       distrusted: this.#distrusted,
       lists: new RevocationLists(),
       revocation,
@@ -118,22 +122,24 @@ export class CertificateVerifier {
     checkOptions('verify', options, {
       purpose: guarantee(is.oneOf('any', 'client', 'server', 'session')),
       ocsp: is.list,
+      lacksLists: is.callback,
     })
-    const { purpose = 'session', ocsp: staples = [] } = options
+    const { purpose = 'session', ocsp: staples = [], lacksLists } = options
     const nowMs = this.#clock.wallMs()
     const key = [purpose, ...[chain[0] ?? emptyBytes, ...staples].map(digestOf)].join(' ')
     const kept = this.#results.get(key)
     const isCurrent = kept?.epoch === this.#epoch && nowMs >= kept.fromMs && nowMs < kept.untilMs
     if (kept !== undefined && isCurrent) return ok(kept.verified)
-    const result = judgeChain(this.#trust, { chain, purpose, staples, nowMs })
+    const { generation } = this.#trust.lists
+    const result = judgeChain(this.#trust, { chain, purpose, staples, nowMs, lacksLists })
     if (!result.ok) return result
     const { verified, freshUntilMs } = result.value
     const untilMs = Math.min(verified.expiresMs, freshUntilMs, nowMs + verifiedCertificateMs)
     this.#results.set(key, { verified, epoch: this.#epoch, fromMs: nowMs, untilMs })
-    for (const authority of verified.path.slice(1, -1)) {
-      this.#met.set(authority.subject.key, authority)
-      this.#authorities.set(digestOf(authority.encoded), authority)
-    }
+    const keyCounts = verified.path.slice(1, -1).map((authority) => this.#meet(authority))
+    // A list that has waited for a new key of an authority may revoke what its other keys signed.
+    const hasNewList = this.#trust.lists.generation !== generation
+    if (hasNewList && keyCounts.some((count) => count > 1)) this.#change()
     return ok(verified)
   }
 
@@ -149,7 +155,7 @@ export class CertificateVerifier {
     const known = (name: string): Certificate[] => {
       const met = this.#met.get(name)
       const trusted = intermediates.filter(({ subject }) => subject.key === name)
-      return [...(anchors.get(name) ?? []), ...trusted, ...(met === undefined ? [] : [met])]
+      return [...(anchors.get(name) ?? []), ...trusted, ...(met ?? [])]
     }
     const before = lists.generation
     const { algorithms = modernAlgorithms } = policy
@@ -189,6 +195,17 @@ export class CertificateVerifier {
   watch(watcher: EpochWatcher): Disposable {
     this.#watchers.add(watcher)
     return { [Symbol.dispose]: () => void this.#watchers.delete(watcher) }
+  }
+
+  /** Returns how many certificates with this name are known then. */
+  #meet(authority: Certificate): number {
+    const { subject, encoded } = authority
+    const others = (this.#met.get(subject.key) ?? []).filter(
+      (one) => !equalBytes(one.encoded, encoded),
+    )
+    this.#met.set(subject.key, [authority, ...others].slice(0, authorityKeysMax))
+    this.#authorities.set(digestOf(encoded), authority)
+    return others.length + (this.#trust.anchors.has(subject.key) ? 2 : 1)
   }
 
   #change(): void {

@@ -31,7 +31,8 @@ import {
   pathDemandOf,
   rulebookOf,
 } from './certificate-policy.ts'
-import { type BuildFault, findPath, type Search } from './path-builder.ts'
+import { type Ground, listSigners } from './list-signers.ts'
+import { type BuildFault, findPath } from './path-builder.ts'
 import { checkPath, type PathFault } from './path-validation.ts'
 
 /** Why a certificate was refused. */
@@ -69,6 +70,8 @@ export interface Trust {
   readonly intermediates: readonly Certificate[]
   /** Authorities of valid paths, by digest, because they come again with each chain below them. */
   readonly authorities: LruMap<string, Certificate>
+  /** The same by name. A revoked holder would not send the key that has signed the list. */
+  readonly met: LruMap<string, readonly Certificate[]>
   /** Digests of public keys that are not trusted any more. */
   readonly distrusted: ReadonlySet<string>
   readonly lists: RevocationLists
@@ -82,6 +85,7 @@ export interface Case {
   readonly purpose: CertificatePurpose
   readonly staples: readonly Uint8Array[]
   readonly nowMs: number
+  readonly lacksLists?: ((path: readonly Certificate[]) => void) | undefined
 }
 
 export interface Judgement {
@@ -92,7 +96,7 @@ export interface Judgement {
 
 export function judgeChain(
   trust: Trust,
-  { chain, purpose, staples, nowMs }: Case,
+  { chain, purpose, staples, nowMs, lacksLists }: Case,
 ): Result<Judgement, CertificateFault> {
   const decoded = decodeChain(chain, trust.authorities)
   if (!decoded.ok) return decoded
@@ -105,7 +109,10 @@ export function judgeChain(
     nowMs,
     rules: { algorithms: search.algorithms, rulebook: rulebookOf(policy) },
     staples,
-    ...authorities(search),
+    // Each generation of an issuer of `myelin ca` is certified by its parent, and has its own list.
+    listsOwnOnly: ({ extensions, issuer, subject }) =>
+      extensions.has(oids.capabilities) && issuer.key !== subject.key,
+    ...listSigners(search, trust.met),
   })
   const demand = pathDemandOf(policy, purpose, oids)
   let grant: Grant | undefined
@@ -114,6 +121,7 @@ export function judgeChain(
     const fault = checkPath(path, demand)
     if (fault !== undefined) return fault
     const revoked = revocation.check(path)
+    if (revoked.fault === 'revocation_unknown' && grantOf(path, policy, oids).ok) lacksLists?.(path)
     if (revoked.fault !== undefined) return revoked.fault
     const unstapled = purpose === 'server' ? revocation.checkStaple(path) : undefined
     if (unstapled !== undefined) return unstapled
@@ -145,8 +153,6 @@ function decodeChain(
   return ok(certificates)
 }
 
-type Ground = Omit<Search<never>, 'leaf' | 'judge'>
-
 function searchOf(
   { anchors, distrusted, policy }: Trust,
   others: readonly Certificate[],
@@ -158,32 +164,6 @@ function searchOf(
   const rulebook = rulebookOf(policy)
   const issuance = rulebook && { needsKeyIds, rulebook }
   return { anchors, others, nowMs, algorithms, issuance, isDistrusted }
-}
-
-/**
- * Returns the authorities that may sign revocation lists, in addition to the issuers in the path.
- */
-function authorities(search: Ground) {
-  const { anchors, others } = search
-  const known = new Map<Certificate, Map<Certificate, boolean>>()
-  const named = (name: string) => [
-    ...(anchors.get(name) ?? []),
-    ...others.filter(({ subject }) => subject.key === name),
-  ]
-  const mayVouch = (signer: Certificate, anchor: Certificate): boolean => {
-    if (signer === anchor) return true
-    const answers = known.get(signer) ?? new Map<Certificate, boolean>()
-    known.set(signer, answers)
-    const before = answers.get(anchor)
-    if (before !== undefined) return before
-    const demand = { purposes: [[]], intermediatesMax: Number.POSITIVE_INFINITY }
-    const judge = (path: readonly Certificate[]) => checkPath(path, demand)
-    const only = new Map([[anchor.subject.key, [anchor]]])
-    const isValid = findPath<PathFault>({ ...search, anchors: only, leaf: signer, judge }).ok
-    answers.set(anchor, isValid)
-    return isValid
-  }
-  return { named, mayVouch }
 }
 
 function describe(path: readonly Certificate[], grant: Grant): VerifiedCertificate {

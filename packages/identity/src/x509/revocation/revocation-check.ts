@@ -3,8 +3,7 @@
 
 import { ocspCertificatesMax } from '../../limits.ts'
 import type { Certificate } from '../certificate/certificate.ts'
-import { checkIssued } from '../certificate/signature-check.ts'
-import { clockSkewMs } from '../limits.ts'
+import { clockSkewMs, signerChecksMax } from '../limits.ts'
 import { decodeOcspResponse, judgeOcspResponse, type OcspResponse } from './ocsp-response.ts'
 import type { ListRules, RevocationLists, RevocationStatus } from './revocation-lists.ts'
 
@@ -25,6 +24,8 @@ export type RevocationFault =
    */
   | 'staple_missing'
 
+type Path = readonly Certificate[]
+
 export interface RevocationParts {
   readonly lists: RevocationLists
   readonly mode: RevocationMode
@@ -32,11 +33,10 @@ export interface RevocationParts {
   readonly rules: ListRules
   /** OCSP responses in DER. Unusable ones are ignored. */
   readonly staples: readonly Uint8Array[]
-  /**
-   * Whether an authority outside the path may sign for its name, because a path to this anchor
-   * allows it.
-   */
-  readonly mayVouch: (signer: Certificate, anchor: Certificate) => boolean
+  /** The paths from a signer of lists to this anchor that are valid apart from revocation. */
+  readonly pathsOf: (signer: Certificate, anchor: Certificate) => readonly Path[]
+  /** Whether the lists of this issuer name only certificates of its own key, without saying so. */
+  readonly listsOwnOnly: (issuer: Certificate) => boolean
   /** The known authorities, by name. */
   readonly named: (name: string) => readonly Certificate[]
 }
@@ -45,11 +45,16 @@ export interface RevocationParts {
 const statusRequest = 5
 
 const nothingKnown: RevocationStatus = { status: 'unknown', untilMs: 0 }
+const good: RevocationStatus = { status: 'good', untilMs: Number.POSITIVE_INFINITY }
+const revoked: RevocationStatus = { status: 'revoked', untilMs: Number.POSITIVE_INFINITY }
 
 /** The revocation check for one chain. */
 export class RevocationCheck {
   readonly #parts: RevocationParts
   readonly #staples: readonly OcspResponse[]
+  /** The signers of lists whose own revocation is being checked. */
+  readonly #underway = new Set<Certificate>()
+  #signerChecks = 0
 
   constructor(parts: RevocationParts) {
     this.#parts = parts
@@ -67,14 +72,14 @@ export class RevocationCheck {
     const { mode } = this.#parts
     let untilMs = Number.POSITIVE_INFINITY
     if (mode === 'off') return { untilMs }
+    let isUnknown = false
     for (let i = 0; i < path.length - 1; i += 1) {
       const found = this.#statusOf(path, i)
       if (found.status === 'revoked') return { fault: 'certificate_revoked', untilMs }
-      if (found.status === 'unknown' && mode === 'hard')
-        return { fault: 'revocation_unknown', untilMs }
       if (found.status === 'good') untilMs = Math.min(untilMs, found.untilMs)
+      else isUnknown = true
     }
-    return { untilMs }
+    return isUnknown && mode === 'hard' ? { fault: 'revocation_unknown', untilMs } : { untilMs }
   }
 
   /**
@@ -93,8 +98,7 @@ export class RevocationCheck {
    * The certificate is revoked if any source says so; otherwise it is good if any source says so.
    */
   #statusOf(path: readonly Certificate[], index: number): RevocationStatus {
-    const [certificate, issuer] = [path[index], path[index + 1]] as [Certificate, Certificate]
-    const listed = this.#listed(certificate, issuer, path[path.length - 1] as Certificate)
+    const listed = this.#listed(path[index] as Certificate, path.slice(index + 1))
     return listed.status === 'revoked' ? listed : this.#stapled(path, index, listed)
   }
 
@@ -105,13 +109,12 @@ export class RevocationCheck {
     listed: RevocationStatus,
   ): RevocationStatus {
     const [certificate, issuer] = [path[index], path[index + 1]] as [Certificate, Certificate]
-    const anchor = path[path.length - 1] as Certificate
     let best = listed
     for (const response of this.#staples) {
       const { nowMs, rules } = this.#parts
       const { algorithms } = rules
       const isRevoked = (responder: Certificate) =>
-        this.#listed(responder, issuer, anchor).status === 'revoked'
+        this.#listed(responder, path.slice(index + 1)).status === 'revoked'
       const query = { certificate, issuer, nowMs, skewMs: clockSkewMs, algorithms, isRevoked }
       const answer = judgeOcspResponse(response, query)
       if (!answer.ok) continue
@@ -123,20 +126,56 @@ export class RevocationCheck {
     return best
   }
 
-  #listed(certificate: Certificate, issuer: Certificate, anchor: Certificate): RevocationStatus {
-    const { lists, nowMs, rules, named, mayVouch } = this.#parts
+  /** `above` begins with the issuer of the certificate, and ends with the anchor. */
+  #listed(certificate: Certificate, above: Path): RevocationStatus {
+    const { lists, nowMs, rules, named, pathsOf } = this.#parts
+    const [issuer, anchor] = [above[0], above.at(-1)] as [Certificate, Certificate]
+    const isDirect = (signer: Certificate) => signer.subject.key === issuer.subject.key
+    const paths = (signer: Certificate) =>
+      pathsOf(signer, anchor).filter((path) => !isDirect(signer) || hasSameNames(path, above))
     function* signers(name: string): Generator<Certificate> {
-      const isDirect = issuer.subject.key === name
-      if (isDirect) yield issuer
-      for (const other of named(name)) {
-        // A second key of the issuer has to be certified by the issuer's own parent or by itself.
-        // Otherwise any authority below the anchor could use the name and sign lists for it.
-        const isSame =
-          other.issuer.key === issuer.issuer.key ||
-          checkIssued(other, issuer, rules.algorithms) === undefined
-        if (other !== issuer && (isSame || !isDirect) && mayVouch(other, anchor)) yield other
-      }
+      if (issuer.subject.key === name) yield issuer
+      for (const other of named(name)) if (other !== issuer && paths(other).length > 0) yield other
     }
-    return lists.statusOf({ certificate, nowMs, rules, signers })
+    const statusOfSigner = (signer: Certificate): RevocationStatus => {
+      // These are checked as part of the path.
+      if (above.includes(signer)) return good
+      // A key answers for itself only if a certificate names it as the issuer of its lists.
+      if (this.#underway.has(signer)) return isDirect(signer) ? revoked : good
+      const found = this.#statusOfSigner(signer, paths(signer))
+      const isPartial = isDirect(signer) && [signer, issuer].every(this.#parts.listsOwnOnly)
+      return isPartial && found.status === 'good' ? nothingKnown : found
+    }
+    return lists.statusOf({ certificate, nowMs, rules, signers, statusOfSigner })
   }
+
+  /** The status of its best path (RFC 5280 §6.3.3 f). */
+  #statusOfSigner(signer: Certificate, paths: readonly Path[]): RevocationStatus {
+    let best = revoked
+    this.#underway.add(signer)
+    for (const path of paths) {
+      this.#signerChecks += 1
+      if (this.#signerChecks > signerChecksMax) break
+      const { fault, untilMs } = this.check(path)
+      if (fault === 'revocation_unknown') best = nothingKnown
+      if (fault !== undefined) continue
+      best = { status: 'good', untilMs: Math.min(untilMs, ...path.map((one) => one.notAfterMs)) }
+      break
+    }
+    this.#underway.delete(signer)
+    // Running out of checks must neither hide a revocation nor vouch for a certificate.
+    return this.#signerChecks > signerChecksMax ? nothingKnown : best
+  }
+}
+
+/**
+ * Two keys belong to one authority if their paths have the same names, apart from self-issued
+ * certificates (RFC 4158 §8.2). Otherwise any authority below the anchor could take the name of
+ * another, and sign lists for it.
+ */
+function hasSameNames(one: Path, other: Path): boolean {
+  const namesOf = (path: Path) =>
+    path.map(({ subject }) => subject.key).filter((name, at, all) => name !== all[at + 1])
+  const [names, others] = [namesOf(one), namesOf(other)]
+  return names.length === others.length && names.every((name, at) => name === others[at])
 }

@@ -48,6 +48,11 @@ export interface RevocationQuery {
    * first.
    */
   readonly signers: (name: string) => Iterable<Certificate>
+  /**
+   * The status of a signer's own path (§6.3.3 f). If it is revoked, its lists are ignored. If it is
+   * unknown, they can revoke a certificate, but cannot show that one is good.
+   */
+  readonly statusOfSigner: (signer: Certificate) => RevocationStatus
   readonly rules: ListRules
 }
 
@@ -62,6 +67,11 @@ interface Held {
   readonly list: RevocationList
   /** Digests of keys, and whether each has signed the list. */
   readonly signers: Map<string, boolean>
+}
+
+interface SignedList {
+  readonly list: RevocationList
+  readonly signer: RevocationStatus
 }
 
 const signersMax = 8
@@ -98,8 +108,9 @@ export class RevocationLists {
     if (same !== undefined) return ruleFault === undefined ? ok(same.list) : taken
     const held: Held = { list: decoded.value, signers: new Map() }
     const signers = known(held.list.issuer.key)
-    if (signers.some((signer) => isSignedBy(held, signer, algorithms))) {
-      const fault = this.#keep(held)
+    const [signedBy] = signersOf(held, signers, algorithms)
+    if (signedBy !== undefined) {
+      const fault = this.#keep(held, signedBy)
       return fault === undefined ? taken : err(fault)
     }
     if (signers.some((signer) => isNamedIn(held.list, signer))) return err('crl_signature')
@@ -113,22 +124,23 @@ export class RevocationLists {
     const { certificate, nowMs, rules } = query
     let covered = 0
     let untilMs = Number.POSITIVE_INFINITY
-    const bases: Held[] = []
-    const deltas: Held[] = []
+    const bases: SignedList[] = []
+    const deltas: SignedList[] = []
     for (const held of this.#about(query))
       (held.list.deltaBase === undefined ? bases : deltas).push(held)
-    for (const { list } of bases) {
-      const delta = deltas.find((other) => isDeltaOf(other.list, list))?.list
-      const mayLift = delta !== undefined && checkList(delta, rules.rulebook) === undefined
-      const entry = entryOf(certificate, { base: list, delta, mayLift })
+    for (const { list, signer } of bases) {
+      const delta = deltas.find((other) => isDeltaOf(other.list, list))
+      const mayLift =
+        delta?.signer.status === 'good' && checkList(delta.list, rules.rulebook) === undefined
+      const entry = entryOf(certificate, { base: list, delta: delta?.list, mayLift })
       // A revoked certificate stays revoked, even if the list is outdated or seems to come from the
       // future. The issuer has signed it, and a slow clock must not make the certificate valid
       // again.
       if (entry !== undefined) return { status: 'revoked', untilMs: Number.POSITIVE_INFINITY }
       if (list.thisUpdateMs > nowMs + clockSkewMs || nowMs >= list.nextUpdateMs + 1000) continue
-      if (checkList(list, rules.rulebook) !== undefined) continue
+      if (signer.status !== 'good' || checkList(list, rules.rulebook) !== undefined) continue
       covered |= coveredReasons(certificate, list.issuer, list.scope)
-      untilMs = Math.min(untilMs, list.nextUpdateMs)
+      untilMs = Math.min(untilMs, list.nextUpdateMs, signer.untilMs)
     }
     return covered === allReasons
       ? { status: 'good', untilMs }
@@ -136,16 +148,22 @@ export class RevocationLists {
   }
 
   /** Returns the lists that cover the certificate and were signed by an allowed authority. */
-  *#about({ certificate, signers, rules: { algorithms } }: RevocationQuery): Generator<Held> {
+  *#about({ certificate, signers, statusOfSigner, rules }: RevocationQuery): Generator<SignedList> {
     const issuers = new Set([certificate.issuer.key])
     for (const { crlIssuer = [] } of certificate.crlDistributionPoints ?? [])
       for (const name of crlIssuer) if (name.kind === 'directory') issuers.add(name.value.key)
     for (const issuer of issuers) {
-      const isSigned = (held: Held) => isSignedByAny(held, signers(issuer), algorithms)
-      this.#admit(issuer, isSigned)
+      const signedBy = (held: Held) => signersOf(held, signers(issuer), rules.algorithms)
+      this.#admit(issuer, signedBy)
       for (const held of this.#byIssuer.get(issuer) ?? []) {
-        const isAbout = coveredReasons(certificate, held.list.issuer, held.list.scope) !== 0
-        if (isAbout && isSigned(held)) yield held
+        const { list } = held
+        if (coveredReasons(certificate, list.issuer, list.scope) === 0) continue
+        // One key may have several certificates.
+        for (const one of signedBy(held)) {
+          const signer = statusOfSigner(one)
+          if (signer.status !== 'revoked') yield { list, signer }
+          if (signer.status === 'good') break
+        }
       }
     }
   }
@@ -154,17 +172,19 @@ export class RevocationLists {
    * Adds waiting lists whose authority is now known. Lists that are older than the present ones are
    * dropped.
    */
-  #admit(issuer: string, isSigned: (held: Held) => boolean): void {
+  #admit(issuer: string, signedBy: (held: Held) => Iterable<Certificate>): void {
     for (const held of this.#pending.filter(({ list }) => list.issuer.key === issuer)) {
-      if (!isSigned(held)) continue
+      const [signer] = signedBy(held)
+      if (signer === undefined) continue
       this.#pending.splice(this.#pending.indexOf(held), 1)
-      this.#keep(held)
+      this.#keep(held, signer)
     }
   }
 
-  #keep(held: Held): RevocationUpdateFault | undefined {
+  #keep(held: Held, signer: Certificate): RevocationUpdateFault | undefined {
     const { list } = held
-    const key = slotOf(list)
+    // A list may name any key identifier, and a stolen key must not displace the lists of another.
+    const key = `${hexEncode(sha256(signer.publicKey))}\n${slotOf(list)}`
     const before = this.#genuine.get(key)
     if (before !== undefined && isOlder(list, before.list)) return 'crl_outdated'
     if (before === undefined && this.#genuine.size >= revocationListsMax) return 'crl_store_full'
@@ -177,7 +197,7 @@ export class RevocationLists {
   }
 }
 
-/** Lists with the same slot replace each other. */
+/** Lists of one key with the same slot replace each other. */
 function slotOf({ issuer, authorityKeyId, scope, deltaBase }: RevocationList): string {
   const keyId = authorityKeyId?.keyId
   const name =
@@ -223,13 +243,12 @@ function entryOf(
   return isLifted(entry) ? undefined : entry
 }
 
-function isSignedByAny(
+function* signersOf(
   held: Held,
-  signers: Iterable<Certificate>,
+  candidates: Iterable<Certificate>,
   algorithms: AlgorithmPolicy,
-): boolean {
-  for (const signer of signers) if (isSignedBy(held, signer, algorithms)) return true
-  return false
+): Generator<Certificate> {
+  for (const signer of candidates) if (isSignedBy(held, signer, algorithms)) yield signer
 }
 
 /**
