@@ -12,6 +12,7 @@ import {
 import { failed, judge, readJson, type Verdict } from './crypto-vectors.ts'
 import { policiesOf } from './policy-model.ts'
 import type { CaseOutcome, Suite } from './suite.ts'
+import { isFaultFor } from './x509-reasons.ts'
 
 interface PathCase {
   readonly anchors: readonly Uint8Array[]
@@ -42,6 +43,17 @@ function compare(fault: string | undefined, isValid: boolean): Verdict {
   return failed(fault === undefined ? 'accepted, must be refused' : `refused: ${fault}`)
 }
 
+/** A refusal for another reason than the expected one would hide a check that is missing. */
+function compareReason(path: PathCase, reason: string): Verdict {
+  const fault = faultOf(path)
+  if (fault === undefined || reason === 'Verified') return compare(fault, reason === 'Verified')
+  if (isFaultFor(reason, fault)) return true
+  // Some certificates also break a rule for issuers, which is checked first.
+  if (fault.startsWith('issuance_') && path.policy.isStrict !== false)
+    return compareReason({ ...path, policy: { ...path.policy, isStrict: false } }, reason)
+  return failed(`refused with ${fault}, expected: ${reason}`)
+}
+
 const nistTime = Date.UTC(2018, 3, 1, 9, 30, 33)
 
 /** No certificate names it. */
@@ -57,7 +69,7 @@ export const nistPkits: Suite = {
     for (const [name, status] of Object.entries(expected)) {
       yield judge(name, name, () => {
         const path = nistCase(directory, name)
-        return status === 'Verified' ? checkPolicies(path) : compare(faultOf(path), false)
+        return status === 'Verified' ? checkPolicies(path) : compareReason(path, status)
       })
     }
   },
@@ -94,8 +106,15 @@ function nistCase(directory: string, name: string): PathCase {
 }
 
 const bsiTime = Date.UTC(2017, 7, 19, 12)
-/** Marked as wrong in the file itself: it must be refused. */
-const bsiRefused: ReadonlySet<string> = new Set(['ext_17'])
+const bsiRefused: Readonly<Record<string, string>> = {
+  // Botan refuses these extensions for policies as unknown, and Myelin processes them.
+  ext_14: 'issuance_policy_mapping',
+  ext_18: 'certificate_policy',
+  // The name constraints stand in the leaf, where they constrain nothing.
+  ext_15: 'issuance_not_authority',
+  // The file itself marks its verdict as wrong.
+  ext_17: 'issuance_criticality',
+}
 
 export const bsi: Suite = {
   name: 'x509-bsi',
@@ -106,18 +125,18 @@ export const bsi: Suite = {
     for (const line of readFileSync(expectedPath, 'utf8').split('\n')) {
       const [name = '', status] = line.split('$')
       if (status === undefined) continue
-      yield* checkBsi(directory, name, status === 'Verified' && !bsiRefused.has(name))
+      yield* checkBsi(directory, name, bsiRefused[name] ?? status)
     }
   },
 }
 
-function* checkBsi(directory: string, name: string, isValid: boolean): Generator<CaseOutcome> {
+function* checkBsi(directory: string, name: string, reason: string): Generator<CaseOutcome> {
   yield judge(name, name, () => {
     const path = bsiCase(join(directory, name), name.includes('CRL'))
     // Where names are ambiguous the order may matter, and must not: each certificate comes first once.
     for (const first of [0, ...path.others.keys()]) {
       const others = [...path.others.slice(first), ...path.others.slice(0, first)]
-      const verdict = compare(faultOf({ ...path, others }), isValid)
+      const verdict = compareReason({ ...path, others }, reason)
       if (verdict !== true) return verdict
     }
     return true
