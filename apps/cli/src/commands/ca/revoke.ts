@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs'
 import { CliError, defineCommand, usageError } from '@myelin/command'
 import { serialNumberFrom } from '../../authority/authority-arguments.ts'
 import { authorityOptions, openAuthority, refused } from '../../authority/authority-home.ts'
+import { revokeWithRenewals } from '../../authority/holder-revocation.ts'
 
 /** The reasons for which a certificate is revoked for good. */
 const reasons = [
@@ -81,12 +82,8 @@ export const caRevoke = defineCommand({
     const serialNumbers = held.length > 0 ? held : [await serialNumberFrom(word)]
     const { hexEncode } = await import('@myelin/base')
     const revoked: { serialNumber: string; issuer: string; list: number }[] = []
-    // All are recorded, even if no list can be signed now.
-    const lists = await Promise.allSettled(
-      serialNumbers.map((one) => authority.revoke(one, reason)),
-    )
-    for (const [at, serialNumber] of serialNumbers.entries()) {
-      const outcome = lists[at] as (typeof lists)[number]
+    const outcomes = await revokeWithRenewals(authority, { name: word, serialNumbers, reason })
+    for (const [serialNumber, outcome] of outcomes) {
       if (outcome.status === 'rejected') {
         if (serialNumbers.every((one) => authority.certificate(one)?.revokedMs !== undefined))
           output.note(unpublished)

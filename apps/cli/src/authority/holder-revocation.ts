@@ -1,0 +1,35 @@
+// Revokes the certificates of one holder, which may be renewing them at the same time.
+
+import type { CertificateAuthority } from '@myelin/authority'
+import { equalBytes } from '@myelin/base'
+import type { RevocationReason } from '@myelin/identity/x509'
+
+interface Revocation {
+  readonly name: string
+  readonly serialNumbers: readonly Uint8Array[]
+  readonly reason: RevocationReason
+}
+
+type Outcome = PromiseSettledResult<Awaited<ReturnType<CertificateAuthority['revoke']>>>
+
+/**
+ * Goes on until the name has no valid certificate that was not tried. A revoked certificate cannot
+ * be renewed, so no renewal follows then.
+ */
+export async function revokeWithRenewals(
+  authority: CertificateAuthority,
+  { name, serialNumbers, reason }: Revocation,
+): Promise<ReadonlyMap<Uint8Array, Outcome>> {
+  const outcomes = new Map<Uint8Array, Outcome>()
+  let left = serialNumbers
+  while (left.length > 0) {
+    // All are recorded, even if no list can be signed now.
+    const settled = await Promise.allSettled(left.map((one) => authority.revoke(one, reason)))
+    for (const [at, one] of left.entries()) outcomes.set(one, settled[at] as Outcome)
+    left = authority
+      .validCertificatesOf(name)
+      .map(({ serialNumber }) => serialNumber)
+      .filter((one) => !outcomes.keys().some((tried) => equalBytes(one, tried)))
+  }
+  return outcomes
+}
