@@ -3,6 +3,7 @@
 
 import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
+import { readAddress } from '@myelin/assistants'
 import { connectHost } from '@myelin/assistants/client'
 import { systemClock as clock } from '@myelin/base/system'
 import type { Output } from '@myelin/command'
@@ -44,6 +45,7 @@ export async function openA2aServer(
   request: A2aServerRequest,
 ): Promise<A2aServer> {
   const { host = '127.0.0.1', port, url, assistants, peer: peers, type = 'data', output } = request
+  for (const name of assistants) readAddress(name)
   const isLocal = host === '::1' || /^127(?:\.\d+){3}$/.test(host)
   const tls = readTls(request)
   const home = a2aHome(program, request)
