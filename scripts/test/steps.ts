@@ -51,8 +51,9 @@ export const builds: Readonly<Record<string, Step>> = {
 export function buildsFor(file: string): readonly string[] {
   if (file === 'sdks/python/test/lint.e2e.test.ts') return ['linters']
   const isInstalling =
-    /^apps\/.*\/(?:package|package-inference|samples|samples-heavy|start-page)\.e2e/.test(file) ||
-    file.startsWith('examples/model-workers/')
+    /^(?:apps|lab)\/.*\/(?:bad-input|package|package-inference|projects|samples|samples-heavy|start-page)\.e2e/.test(
+      file,
+    ) || file.startsWith('examples/model-workers/')
   // MYELIN_COMMAND names another form of the command, such as the executable of a release.
   return [...(process.env.MYELIN_COMMAND ? [] : ['command']), ...(isInstalling ? ['package'] : [])]
 }

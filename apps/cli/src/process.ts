@@ -12,8 +12,10 @@ const idleMomentsMax = 8
  * pass their copy on. What arrives within this time after the first signal is such a copy.
  */
 const signalCopyMs = 500
+/** After a failure, what is closing already gets this time. */
+const closingMs = 1000
 
-/** Runs `process.argv` and sets the exit code. The process ends when nothing is left to do. */
+/** Runs `process.argv` and sets the exit code. The process ends when nothing is left to do, or the command has failed. */
 export async function runProcess(): Promise<void> {
   endQuietlyWithoutReader(process.stdout)
   endQuietlyWithoutReader(process.stderr)
@@ -41,6 +43,12 @@ export async function runProcess(): Promise<void> {
   process.off('beforeExit', onIdle)
   onFault = endWith
   if (controller?.signal.aborted) setTimeout(() => process.exit(), lastWordsMs).unref()
+  else if (process.exitCode !== 0) setTimeout(endAfterOutput, closingMs).unref()
+}
+
+/** A failed command may have left a socket, a thread or its input open. A slow reader still gets all output. */
+function endAfterOutput(): void {
+  process.stdout.write('', () => process.stderr.write('', () => process.exit()))
 }
 
 /** One line, no stack, exit code 1, as for any other error. */
