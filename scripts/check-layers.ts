@@ -43,6 +43,8 @@ const shellModules =
   /from '(node:(?:net|fs|fs\/promises|dgram|child_process|tls|http|https|os|timers[^']*))'/g
 /** The files that may: the real implementations of base's ports, and of the port `Table`. */
 const shellFiles = [
+  'packages/base/src/optional/versions.ts',
+  'packages/base/src/own-thread.ts',
   ...['file-rules', 'http-server', 'system', 'system-clock', 'work-thread', 'young-garbage'].map(
     (name) => `packages/base/src/${name}.ts`,
   ),

@@ -64,21 +64,17 @@ async function layPackage(): Promise<void> {
 }
 
 /**
- * The repository's own without what only the repository needs; an install script among it would ask for consent. What
- * workspaces load when it is asked for is optional here too, in any version that fits.
+ * The repository's own without what only the repository needs; an install script among it would ask for consent. Optional
+ * packages stand only in `peerDependenciesMeta`. pnpm and Yarn then link those that the project has, and npm resolves none of
+ * them: with any range, even `*`, their own peer dependencies could conflict with the project.
  */
 function layManifest(workspaces: readonly Manifest[]): void {
   const isForUsers = (key: string) =>
     !/^(@myelin.source|allowScripts|devDep.*|files|private|scripts|workspaces)$/.test(key)
   const text = readFileSync('package.json', 'utf8').replaceAll('./dist/package/', './')
   const manifest = JSON.parse(text, (key, value) => (isForUsers(key) ? value : undefined))
-  const peers = workspaces.flatMap((one) => Object.entries(one.peerDependencies ?? {}))
-  // The verification key of the scores holds for one version of o1js.
-  for (const [name, version] of peers)
-    manifest.peerDependencies[name] = name === 'o1js' ? version : `^${version}`
-  manifest.peerDependenciesMeta = Object.fromEntries(
-    Object.keys(manifest.peerDependencies).map((name) => [name, { optional: true }]),
-  )
+  for (const name of workspaces.flatMap((one) => Object.keys(one.peerDependencies ?? {})))
+    manifest.peerDependenciesMeta[name] = { optional: true }
   writeFileSync(join(target, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
   copyFileSync('LICENSE', join(target, 'LICENSE'))
   cpSync('packages/authority/contracts', join(target, 'contracts'), { recursive: true })
@@ -115,6 +111,8 @@ function layTypes(
     )
     // Packages that are optional, or bring no types, may be absent where a program is compiled.
     .replace(/^import .* from '(?![.]|node:)/gm, '// @ts-ignore\n$&')
+    // Older versions of @types/node lack node:ffi and some functions of node:crypto.
+    .replace(/^(?! *\/?\*).*['"]node:(?:ffi|crypto)['"]/gm, '// @ts-ignore\n$&')
   mkdirSync(join(target, dirname(to)), { recursive: true })
   writeFileSync(join(target, to), text)
   return text

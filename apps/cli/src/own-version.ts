@@ -7,7 +7,6 @@ import { findPackageJSON } from 'node:module'
 interface Manifest {
   readonly version: string
   readonly bundleDependencies?: readonly string[]
-  readonly peerDependencies?: Readonly<Record<string, string>>
 }
 
 /** The version of this command. */

@@ -2,6 +2,7 @@
 // Its functions that fetch collateral are never called.
 
 import { describeError, hexEncode, latin1Decode, parseBoundedJson } from '@myelin/base'
+import { importOptional } from '@myelin/base/optional'
 import { refuseInFipsMode } from '@myelin/crypto'
 import { AttestationError } from './errors.ts'
 import {
@@ -32,11 +33,12 @@ export async function readIntel(
 ): Promise<EvidenceVerdict> {
   // The library has cryptography of its own.
   refuseInFipsMode('the verifier of Intel SGX and TDX')
-  const { QuoteVerifier } = await load().catch((cause: unknown) => {
-    const message =
-      'quotes of Intel need a package that is missing; run "npm install @phala/dcap-qvl@0.7.4"'
-    throw new AttestationError('ATTESTATION_PACKAGE', message, { kind: 'usage', cause })
-  })
+  const { QuoteVerifier } = await importOptional(
+    'attestation',
+    load,
+    (message, options) =>
+      new AttestationError('ATTESTATION_PACKAGE', `quotes of Intel: ${message}`, options),
+  )
   if (collateral === undefined) return refuse('evidence_incomplete', 'its collateral is missing')
   if ((latin1Decode(report) + collateral).split('BEGIN CERTIFICATE').length - 1 > certificatesMax)
     return refuse('evidence_too_large', 'it has too many certificates')

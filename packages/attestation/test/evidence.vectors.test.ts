@@ -137,6 +137,6 @@ test('oversize evidence is refused, and a missing package names its installation
   assert.equal(await said({ report }, {}), 'evidence_too_large')
   await assert.rejects(
     readIntel({ report }, {}, () => Promise.reject(new Error('absent'))),
-    /npm install @phala\/dcap-qvl/,
+    /myelin install attestation/,
   )
 })

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { test } from 'node:test'
 import { Worker } from 'node:worker_threads'
 import { BaseError } from '../src/errors.ts'
-import { importOptional, serveWork, WorkThread } from '../src/work.ts'
+import { serveWork, WorkThread } from '../src/work.ts'
 
 const program = `
   import { serveWork } from '${new URL('../src/work-thread.ts', import.meta.url)}'
@@ -76,17 +76,4 @@ test('only the code, the kind and the message of an error leave the thread', asy
   assert.deepEqual(await once(port2, 'message'), [
     { failure: { code: 'BASE_STORE', kind: 'protocol', message: 'no' } },
   ])
-})
-
-test('a missing package gives the command that installs it, and other errors stay', async () => {
-  const name = 'no-such-package-here'
-  await assert.rejects(
-    importOptional(() => import(name), { name, part: 'some' }),
-    { code: 'BASE_PACKAGE', message: /run: myelin install some$/ },
-  )
-  await assert.rejects(
-    importOptional(() => import(name), { name: 'another', part: 'some' }),
-    { code: 'ERR_MODULE_NOT_FOUND' },
-  )
-  assert.equal(await importOptional(async () => 1, { name, part: 'some' }), 1)
 })

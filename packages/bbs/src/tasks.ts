@@ -1,6 +1,6 @@
 // The operations of BBS, as the thread runs them. Input that the library throws on is invalid, and no error.
 
-import { importOptional } from '@myelin/base/work'
+import { importOptional } from '@myelin/base/optional'
 
 export type BbsSuite = 'BLS12-381-SHA-256' | 'BLS12-381-SHAKE-256'
 
@@ -40,12 +40,8 @@ export type BbsTasks = BbsLibrary & { load(input: undefined): Promise<void> }
 
 /** Throws `BASE_PACKAGE` if it is not installed. */
 export function loadLibrary(): Promise<BbsLibrary> {
-  const name = '@digitalbazaar/bbs-signatures'
   // @ts-expect-error The package has no types.
-  return importOptional(() => import('@digitalbazaar/bbs-signatures'), {
-    name,
-    part: 'credentials',
-  })
+  return importOptional('credentials', () => import('@digitalbazaar/bbs-signatures'))
 }
 
 export const tasks: BbsTasks = {

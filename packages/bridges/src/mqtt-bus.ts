@@ -2,6 +2,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { type Clock, withDeadline } from '@myelin/base'
+import { importOptional } from '@myelin/base/optional'
 import type { HealthLine } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { IClientPublishOptions, IPublishPacket } from 'mqtt'
@@ -11,7 +12,6 @@ import { bridgeError } from './crossing.ts'
 import { answerMs, crossingMax, keptMs, listenMs, passingSessionMs, receiveMax } from './limits.ts'
 import { dialMqtt, type MqttConnection, type MqttDial } from './mqtt-connection.ts'
 import { MqttInbox } from './mqtt-inbox.ts'
-import { loadOptional } from './optional-package.ts'
 
 const errorProperty = 'error'
 /** The user property with the id of the peer that has written a message. */
@@ -30,7 +30,12 @@ interface MqttOptions extends BrokerOptions {
 /** Throws `GATEWAY_BRIDGE` if the package is missing or the broker does not answer. */
 export async function mqttBus(options: MqttOptions): Promise<Bus> {
   const bus = new MqttBus(options)
-  await bus.open(await loadOptional(() => import('mqtt'), 'mqtt'))
+  const client = await importOptional(
+    'mqtt',
+    () => import('mqtt'),
+    (message, { cause }) => bridgeError(message, cause),
+  )
+  await bus.open(client)
   return bus
 }
 

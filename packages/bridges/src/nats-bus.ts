@@ -1,6 +1,7 @@
 // NATS as a bus. Parts of a subject are percent-encoded where they contain what NATS reserves.
 
 import { describeError } from '@myelin/base'
+import { importOptional } from '@myelin/base/optional'
 import { systemClock } from '@myelin/base/system'
 import type { HealthLine } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
@@ -10,7 +11,6 @@ import type { Bus, BusMessage } from './bus.ts'
 import { bridgeError } from './crossing.ts'
 import { answerMs } from './limits.ts'
 import { type NatsClient, NatsServerConnection } from './nats-connection.ts'
-import { loadOptional } from './optional-package.ts'
 
 /** The headers with which services of NATS report errors. */
 const errorHeader = 'Nats-Service-Error'
@@ -19,11 +19,12 @@ const agentHeader = 'Myelin-Agent'
 
 /** Throws `GATEWAY_BRIDGE` if the package is missing or the server does not answer. */
 export async function natsBus(options: BrokerOptions): Promise<Bus> {
-  const name = '@nats-io/transport-node'
-  const bus = new NatsBus(
-    await loadOptional(() => import('@nats-io/transport-node'), name),
-    options,
+  const client = await importOptional(
+    'nats',
+    () => import('@nats-io/transport-node'),
+    (message, { cause }) => bridgeError(message, cause),
   )
+  const bus = new NatsBus(client, options)
   await bus.open(options)
   return bus
 }

@@ -2,6 +2,7 @@
 // message never shows the user name or password of a URL.
 
 import { MyelinError } from '@myelin/base'
+import { importOptional } from '@myelin/base/optional'
 
 /** The codes of `EngineError`. */
 export type EngineErrorCode =
@@ -31,10 +32,9 @@ export async function loadClient<Client>(
   load: () => Promise<Client>,
   part: 'nats' | 'redis',
 ): Promise<Client> {
-  try {
-    return await load()
-  } catch (cause) {
-    const message = `this engine needs a client library; run: myelin install ${part}`
-    throw new EngineError('ENGINE_PACKAGE', message, { cause, kind: 'usage' })
-  }
+  return await importOptional(
+    part,
+    load,
+    (...details) => new EngineError('ENGINE_PACKAGE', ...details),
+  )
 }

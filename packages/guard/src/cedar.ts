@@ -27,6 +27,7 @@
 // about 50 µs. Cedar denies by default, and forbid has precedence.
 
 import type * as Cedar from '@cedar-policy/cedar-wasm/nodejs'
+import { importOptional } from '@myelin/base/optional'
 import { capabilityNames } from '@myelin/identity'
 import { GuardError } from './errors.ts'
 import type { AccessRequest, PolicyEngine } from './policy/policy-engine.ts'
@@ -50,7 +51,6 @@ action connect appliesTo {
 };
 `
 
-const packageName = '@cedar-policy/cedar-wasm'
 let engines = 0
 
 export type LoadCedar = () => Promise<typeof Cedar>
@@ -63,7 +63,11 @@ export async function cedarEngine(
   policies: string,
   load: LoadCedar = () => import('@cedar-policy/cedar-wasm/nodejs'),
 ): Promise<PolicyEngine> {
-  const cedar = await loaded(load)
+  const cedar = await importOptional(
+    'cedar',
+    load,
+    (message, options) => new GuardError('GUARD_ENGINE', `Cedar policies: ${message}`, options),
+  )
   checkPolicies(cedar, policies)
   engines += 1
   const preparsedPolicySetId = `myelin-${engines}`
@@ -73,16 +77,6 @@ export async function cedarEngine(
       const answer = cedar.statefulIsAuthorized({ preparsedPolicySetId, ...callOf(request) })
       return answer.type === 'success' ? answer.response.decision : 'deny'
     },
-  }
-}
-
-async function loaded(load: LoadCedar): Promise<typeof Cedar> {
-  try {
-    return await load()
-  } catch (cause) {
-    const mend = 'leave them out, or run: myelin install cedar'
-    const message = `Cedar policies need the package ${packageName}; ${mend}`
-    throw new GuardError('GUARD_ENGINE', message, { cause, kind: 'usage' })
   }
 }
 

@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
+import { optionalParts } from '@myelin/base/optional'
 import { serveEncrypted } from '@myelin/inference'
 import { createAgent } from '@myelin/node'
-import { optionalParts } from '../../../apps/cli/src/install/optional-parts.ts'
 import { lineModel } from './models.ts'
 
 test('without node-seal, server and client name the command that installs it', async () => {
@@ -26,7 +26,7 @@ test('without node-seal, server and client name the command that installs it', a
     kind: 'usage',
     message: 'this needs the package node-seal; run: myelin install inference',
   }
-  assert.deepEqual(optionalParts.inference, ['node-seal'])
+  assert.deepEqual(Object.keys(optionalParts.inference), ['node-seal'])
 
   await using bob = await createAgent({ name: 'bob', listen: ['/ip4/127.0.0.1/tcp/0'] })
   await using ann = await createAgent({ name: 'ann' })

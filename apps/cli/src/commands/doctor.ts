@@ -17,7 +17,7 @@ import { judgeNat } from '../doctor/nat.ts'
 import { judgeFirewall, judgePort, judgeReach, type Place, placeOf } from '../doctor/network.ts'
 import { listenFault, outputOf } from '../doctor/probes.ts'
 import type { CliHost } from '../host.ts'
-import { isInstalled, quicPackage } from '../install/optional-parts.ts'
+import { isInstalled, quicPackage } from '../install/installed-packages.ts'
 
 const define: DefineCommand<CliHost> = defineCommand
 

@@ -1,22 +1,24 @@
 // myelin install: installs optional parts beside this copy of Myelin.
 
 import { spawnSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
-import { createRequire } from 'node:module'
-import { join } from 'node:path'
+import { dirname } from 'node:path'
 import { shellWord } from '@myelin/base'
+import {
+  installedVersion,
+  optionalParts,
+  type PartName,
+  versionConflicts,
+} from '@myelin/base/optional'
 import { alignColumns, CliError, defineCommand, usageError } from '@myelin/command'
-import { isInstalled, optionalParts, type PartName } from '../install/optional-parts.ts'
-import { type AddCommand, addCommandFor } from '../install/package-manager.ts'
+import { isInstalled, partNames as known } from '../install/installed-packages.ts'
+import { type AddCommand, addCommandFor, myelinOf } from '../install/package-manager.ts'
 import { ownManifest, ownManifestPath } from '../own-version.ts'
-
-const known = Object.keys(optionalParts) as PartName[]
 
 export const install = defineCommand({
   name: 'install',
   summary: 'Install an optional part, such as libp2p or the client of a broker.',
   details: [
-    'Runs the package manager of the project that contains this copy of Myelin, or npm for a global installation. Without a part, it lists all and says which are installed. Restart running agents afterwards.',
+    'Runs the package manager of the project that depends on this copy of Myelin, or of the global installation. A package in a version that does not work is replaced. Without a part, it lists all and says which are installed. Restart running agents afterwards.',
   ],
   operands: { part: { optional: true, describes: `One of ${known.join(', ')}.` } },
   options: { 'dry-run': { kind: 'flag', describes: 'Only print the command that would run.' } },
@@ -25,7 +27,9 @@ export const install = defineCommand({
     if (part === undefined) {
       const parts = known.map((name) => ({ name, isInstalled: missingOf(name).length === 0 }))
       output.result({ parts }, () =>
-        alignColumns(parts.map((one) => [one.name, one.isInstalled ? 'installed' : 'missing'])),
+        alignColumns(
+          parts.map((one) => [one.name, one.isInstalled ? 'installed' : lackOf(one.name)]),
+        ),
       )
       return 0
     }
@@ -40,8 +44,10 @@ export const install = defineCommand({
       output.result({ part, isInstalled: true }, () => [`${part} is installed already`])
       return 0
     }
-    const command = commandFor(missing)
-    if (!options['dry-run']) run(command, missing)
+    const command = commandFor(name, missing)
+    for (const one of versionConflicts(name))
+      output.note(`this replaces ${one.name} ${one.installed} with ${one.range}`)
+    if (!options['dry-run']) run(command, name)
     output.result({ part, isInstalled: !options['dry-run'], ...command }, () => [
       options['dry-run'] ? lineOf(command) : `installed ${part} in ${command.cwd}`,
     ])
@@ -50,18 +56,26 @@ export const install = defineCommand({
 })
 
 function missingOf(part: PartName): readonly string[] {
-  return optionalParts[part].filter((name) => !isInstalled(name))
+  return Object.keys(optionalParts[part]).filter((name) => !isInstalled(name))
 }
 
-function commandFor(names: readonly string[]): AddCommand {
-  const { bundleDependencies, peerDependencies = {} } = ownManifest()
+function lackOf(part: PartName): string {
+  const [one] = versionConflicts(part)
+  return one === undefined ? 'missing' : `needs ${one.name} ${one.range}, not ${one.installed}`
+}
+
+function commandFor(part: PartName, names: readonly string[]): AddCommand {
+  const { bundleDependencies } = ownManifest()
   if (bundleDependencies !== undefined)
     throw new CliError('CLI_INPUT', 'this build of Myelin cannot add parts; use the npm package')
-  const { cwd, words } = addCommandFor(ownManifestPath())
-  return { cwd, words: [...words, ...names.map((name) => `${name}@${peerDependencies[name]}`)] }
+  const { cwd, words } = addCommandFor(ownManifestPath(), [
+    ...process.argv.slice(1, 2),
+    process.cwd(),
+  ])
+  return { cwd, words: [...words, ...names.map((name) => `${name}@${optionalParts[part][name]}`)] }
 }
 
-function run(command: AddCommand, names: readonly string[]): void {
+function run(command: AddCommand, part: PartName): void {
   const [program, ...words] = command.words
   const options = { cwd: command.cwd, stdio: ['ignore', 2, 2] as ['ignore', 2, 2] }
   // On Windows, package managers are scripts, and the shell takes ^ for an escape outside of quotes.
@@ -72,7 +86,7 @@ function run(command: AddCommand, names: readonly string[]): void {
           shell: true,
         })
       : spawnSync(program, words, options)
-  if (status === 0 && names.every(isBeside)) return
+  if (status === 0 && isUsableIn(command.cwd, part)) return
   const why =
     error?.message ??
     (status === 0 ? 'Myelin cannot find the packages' : 'the reason is shown above')
@@ -80,9 +94,10 @@ function run(command: AddCommand, names: readonly string[]): void {
 }
 
 /** Node.js remembers what it could not load, so this looks into the folders. */
-function isBeside(name: string): boolean {
-  const folders = createRequire(ownManifestPath()).resolve.paths(name) ?? []
-  return folders.some((folder) => existsSync(join(folder, name, 'package.json')))
+function isUsableIn(project: string, part: PartName): boolean {
+  const own = myelinOf(project) ?? dirname(ownManifestPath())
+  const isThere = (name: string) => installedVersion(name, own) !== undefined
+  return Object.keys(optionalParts[part]).every(isThere) && versionConflicts(part, own).length === 0
 }
 
 function lineOf({ cwd, words }: AddCommand): string {

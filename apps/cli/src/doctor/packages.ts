@@ -1,7 +1,7 @@
 // Checks the optional packages: which are installed, and which of them the configuration needs.
 
+import { optionalParts, type PartName } from '@myelin/base/optional'
 import type { Configuration } from '@myelin/node'
-import { optionalParts, type PartName } from '../install/optional-parts.ts'
 import type { Finding } from './finding.ts'
 
 interface OptionalPackage {
@@ -42,7 +42,9 @@ export function judgePackages(
   configuration: Configuration | undefined,
   isThere: (name: string) => boolean,
 ): Finding[] {
-  const missing = optionalPackages.filter(({ part }) => !optionalParts[part].every(isThere))
+  const missing = optionalPackages.filter(
+    ({ part }) => !Object.keys(optionalParts[part]).every(isThere),
+  )
   const needed = missing.filter((one) => configuration !== undefined && one.isNeeded(configuration))
   const faults = needed.map(({ feature, part }): Finding => {
     const says = `the configuration uses ${feature}, which is not installed`

@@ -2,7 +2,7 @@
 
 import type { Configuration } from '@myelin/node'
 import { findQuicOpenssl, type QuicOpensslFound } from '@myelin/transport'
-import { quicPackage } from '../install/optional-parts.ts'
+import { quicPackage } from '../install/installed-packages.ts'
 import type { Finding } from './finding.ts'
 
 const about = 'QUIC'

@@ -13,7 +13,7 @@ import { root } from './pages.ts'
 interface Manifest {
   readonly bin: { readonly myelin: string }
   readonly dependencies: Readonly<Record<string, string>>
-  readonly peerDependencies: Readonly<Record<string, string>>
+  readonly peerDependenciesMeta: object
 }
 
 const unshare = ['--user', '--map-current-user', '--keep-caps', '--net', 'sh', '-ec']
@@ -92,7 +92,7 @@ export class Installation implements AsyncDisposable {
     const tarball = await packedPackage(this.folder)
     execFileSync('tar', ['-xzf', tarball, '-C', own, '--strip-components=1'])
     const manifest = JSON.parse(fs.readFileSync(join(own, 'package.json'), 'utf8')) as Manifest
-    const names = { ...manifest.dependencies, ...(hasOptional && manifest.peerDependencies) }
+    const names = { ...manifest.dependencies, ...(hasOptional && manifest.peerDependenciesMeta) }
     for (const name of new Set([...Object.keys(names), '@types/node']))
       link(join(root, 'node_modules', name), join(modules, name))
     fs.chmodSync(join(own, manifest.bin.myelin), 0o755)

@@ -1,6 +1,6 @@
 // SEAL with one set of parameters. Its objects live in WebAssembly, where nothing collects them, so each has an owner.
 
-import { importOptional } from '@myelin/base/work'
+import { importOptional } from '@myelin/base/optional'
 import type { CKKSEncoder, MainModule, Plaintext, SEALContext } from 'node-seal/allows'
 import { type Layout, parameterSets, primeBits } from './layout.ts'
 import type { Framed } from './seal-form.ts'
@@ -26,8 +26,7 @@ export class Scheme {
   /** Throws `BASE_PACKAGE` without `node-seal`. */
   static async open(layout: Layout): Promise<Scheme> {
     // The default build throws for a product with zeros, and a model may have those.
-    const part = { name: 'node-seal', part: 'inference' }
-    const { initialize } = await importOptional(() => import('node-seal/allows'), part)
+    const { initialize } = await importOptional('inference', () => import('node-seal/allows'))
     return new Scheme(await initialize(), layout)
   }
 

@@ -3,12 +3,10 @@
 // carry ids, names and states, and no payloads.
 
 import { type Clock, describeError, type Logger, noTracer, type Tracer } from '@myelin/base'
+import { importOptional } from '@myelin/base/optional'
 import { NodeError } from '@myelin/feature'
 import type { Context, SpanKind, TraceAPI } from '@opentelemetry/api'
 import { SpanQueue } from './span-queue.ts'
-
-const apiName = '@opentelemetry/api'
-const sdkNames = ['@opentelemetry/sdk-trace', '@opentelemetry/exporter-trace-otlp-http'] as const
 
 export interface TracesParts {
   /** Where spans are sent by OTLP over HTTP. Without it, the SDK of the program decides. */
@@ -26,29 +24,25 @@ export interface OpenedTracer extends AsyncDisposable {
 /** Throws `NODE_CONFIGURATION` if there is a URL but the packages are missing. */
 export async function openTracer(parts: TracesParts): Promise<OpenedTracer> {
   const { url } = parts
-  const api = await import(apiName).catch(() => undefined)
-  if (api === undefined) {
-    if (url !== undefined) throw missing()
-    return { tracer: noTracer, [Symbol.asyncDispose]: async () => {} }
-  }
+  const loadApi = () => import('@opentelemetry/api')
+  // The SDK of the program may have any version, because only the API is called.
+  const api = await (url === undefined ? loadApi().catch(() => undefined) : loadTraces(loadApi))
+  if (api === undefined) return { tracer: noTracer, [Symbol.asyncDispose]: async () => {} }
   const provider = url === undefined ? undefined : await openProvider(url, parts)
-  const source = provider ?? (api as { readonly trace: TraceAPI }).trace
   return {
-    tracer: tracerOf(api as typeof import('@opentelemetry/api'), source),
+    tracer: tracerOf(api, provider ?? api.trace),
     [Symbol.asyncDispose]: async () => await provider?.shutdown(),
   }
 }
 
 async function openProvider(url: string, { name, clock, logger }: TracesParts) {
-  const [sdk, exporter, resources] = await Promise.all([
-    import(sdkNames[0]),
-    import(sdkNames[1]),
-    import('@opentelemetry/resources'),
-  ]).catch((cause: unknown) => {
-    throw missing(cause)
-  })
-  const { TracerProvider } = sdk as typeof import('@opentelemetry/sdk-trace')
-  const { OTLPTraceExporter } = exporter as typeof import('@opentelemetry/exporter-trace-otlp-http')
+  const [{ TracerProvider }, { OTLPTraceExporter }, resources] = await loadTraces(() =>
+    Promise.all([
+      import('@opentelemetry/sdk-trace'),
+      import('@opentelemetry/exporter-trace-otlp-http'),
+      import('@opentelemetry/resources'),
+    ]),
+  )
   const queue = { exporter: new OTLPTraceExporter({ url }), collector: new URL(url).host }
   return new TracerProvider({
     resource: resources.resourceFromAttributes({ 'service.name': name }),
@@ -104,7 +98,11 @@ function operationFacts(name: string, attributes: object): Record<string, string
 /** W3C Trace Context §3.2: version, trace id, parent id and flags. */
 const traceparent = /^00-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})$/
 
-function missing(cause?: unknown): NodeError {
-  const message = 'traces need optional packages; remove traces.url, or run: myelin install traces'
-  return new NodeError('NODE_CONFIGURATION', message, { cause, kind: 'usage' })
+function loadTraces<Module>(load: () => Promise<Module>): Promise<Module> {
+  return importOptional(
+    { part: 'traces', from: import.meta.url },
+    load,
+    (message, options) =>
+      new NodeError('NODE_CONFIGURATION', `unless you remove traces.url, ${message}`, options),
+  )
 }

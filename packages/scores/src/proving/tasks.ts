@@ -1,7 +1,7 @@
 // Everything that needs o1js. It runs in a thread, where only the native backend works: the other one takes each thread for
 // one of its own pool.
 
-import { importOptional } from '@myelin/base/work'
+import { importOptional } from '@myelin/base/optional'
 import type * as O1 from 'o1js'
 import type { Proved, VerifiedProof } from '../calls.ts'
 import { scoreError } from '../errors.ts'
@@ -28,7 +28,7 @@ export function scoreTasks() {
 
   async function load() {
     if (loaded !== undefined) return loaded
-    const o1 = await importOptional(() => import('o1js'), { name: 'o1js', part: 'scores' })
+    const o1 = await importOptional('scores', () => import('o1js'))
     o1.setBackend('native')
     loaded = { o1, circuit: circuitOf(o1) }
     return loaded

@@ -67,16 +67,19 @@ const packageName = '@chainsafe/libp2p-quic'
 export async function loadQuic(
   resolve: (name: string) => string = (name) => import.meta.resolve(name),
 ): Promise<NativeQuic> {
-  try {
+  const load = async (): Promise<NativeQuic> => {
     // The package only exports its libp2p part. The native file is in the same folder.
     const native: NativeQuic = await import(new URL('napi.js', resolve(packageName)).href)
     for (const name of ['QuinnConfig', 'Client', 'Server'] as const)
       assert(typeof native[name] === 'function', `${packageName} has no ${name}`)
     return native
-  } catch (cause) {
-    const message = `QUIC needs OpenSSL 3.5.10 or newer, or the package ${packageName}; use another transport, or run: myelin install quic`
-    throw new TransportError('TRANSPORT_UNAVAILABLE', message, { cause, kind: 'usage' })
   }
+  // Every agent loads this file, and few need the loader.
+  const { importOptional } = await import('@myelin/base/optional')
+  return await importOptional('quic', load, (message, options) => {
+    const whole = `QUIC without OpenSSL 3.5.10 or newer: ${message}`
+    return new TransportError('TRANSPORT_UNAVAILABLE', whole, options)
+  })
 }
 
 /**

@@ -1,7 +1,7 @@
 // Runs programs on WebGPU, by the optional package webgpu (Dawn). Its buffers are cleared after each program; what the
 // driver has copied on the way cannot be reached.
 
-import { importOptional } from '@myelin/base/work'
+import { importOptional } from '@myelin/base/optional'
 import { LearningError } from '../../errors.ts'
 import type { PrimeField } from '../prime-field.ts'
 import { fieldShader, workgroupCells } from './field-shader.ts'
@@ -21,7 +21,7 @@ let gpu: GPU | undefined
 
 /** Opens the fastest adapter, even if it is software. Throws if there is none. */
 export async function openGpuDevice(): Promise<GpuDevice> {
-  const { create } = await importOptional(() => import('webgpu'), { name: 'webgpu', part: 'gpu' })
+  const { create } = await importOptional('gpu', () => import('webgpu'))
   gpu ??= create([])
   const adapter = await gpu.requestAdapter({ powerPreference: 'high-performance' })
   if (adapter === null) throw failure('WebGPU finds no adapter; check the driver of the GPU')

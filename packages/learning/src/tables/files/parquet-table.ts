@@ -2,6 +2,7 @@
 // line of a row is its number from 1.
 
 import { brotliDecompressSync, gunzipSync, zstdDecompressSync } from 'node:zlib'
+import { importOptional } from '@myelin/base/optional'
 import { lz4Decompress } from '@myelin/wire'
 import type { AsyncBuffer, Compressors, FileMetaData } from 'hyparquet'
 import { LearningError } from '../../errors.ts'
@@ -39,11 +40,9 @@ export async function openParquetTable(
   load = (): Promise<Parquet> => import('hyparquet'),
 ): Promise<Table> {
   const { name, size } = stored
-  const parquet = await load().catch((cause: NodeJS.ErrnoException) => {
-    if (cause.code !== 'ERR_MODULE_NOT_FOUND') throw cause
-    const mend = 'Save the table as CSV, or run: myelin install parquet'
-    throw refusal(stored, `Parquet needs a package. ${mend}`, cause)
-  })
+  const parquet = await importOptional('parquet', load, (message, { cause }) =>
+    refusal(stored, `unless you save the table as CSV, ${message}`, cause),
+  )
   const fail = (cause: unknown): never => {
     if (cause instanceof LearningError) throw cause
     const fault = `the Parquet file cannot be read (${(cause as Error).message}).`

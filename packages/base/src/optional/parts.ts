@@ -1,0 +1,65 @@
+// The optional parts of Myelin, with their packages and the versions that work. The manifest names
+// no versions, because npm would refuse a project that has others, even for a part that is not used.
+
+/** A name that `myelin install` takes. */
+export type PartName =
+  | 'a2a'
+  | 'attestation'
+  | 'cedar'
+  | 'credentials'
+  | 'gpu'
+  | 'inference'
+  | 'libp2p'
+  | 'mqtt'
+  | 'nats'
+  | 'parquet'
+  | 'quic'
+  | 'redis'
+  | 'scores'
+  | 'traces'
+  | 'upnp'
+
+/** For each package, an exact version or a caret range as in npm. */
+export const optionalParts: Readonly<Record<PartName, Readonly<Record<string, string>>>> = {
+  a2a: { '@a2a-js/sdk': '^1.3.0' },
+  attestation: { '@phala/dcap-qvl': '^0.7.4' },
+  cedar: { '@cedar-policy/cedar-wasm': '^4.13.0' },
+  credentials: { '@digitalbazaar/bbs-signatures': '^3.0.0' },
+  gpu: { webgpu: '^0.6.2' },
+  inference: { 'node-seal': '^7.0.0' },
+  libp2p: {
+    '@libp2p/autonat-v2': '^2.0.15',
+    '@libp2p/circuit-relay-v2': '^4.2.13',
+    '@libp2p/crypto': '^5.2.0',
+    '@libp2p/dcutr': '^3.0.28',
+    '@libp2p/gossipsub': '^17.2.2',
+    '@libp2p/identify': '^4.1.19',
+    '@libp2p/interface': '^3.4.0',
+    '@libp2p/interface-internal': '^3.2.3',
+    '@libp2p/kad-dht': '^16.4.5',
+    '@libp2p/mdns': '^12.0.34',
+    '@libp2p/noise': '^17.0.3',
+    '@libp2p/peer-id': '^6.0.18',
+    '@libp2p/ping': '^3.1.13',
+    '@libp2p/tcp': '^11.0.30',
+    '@libp2p/utils': '^7.4.6',
+    '@libp2p/websockets': '^10.1.21',
+    '@libp2p/yamux': '^8.0.3',
+    libp2p: '^3.5.2',
+    multiformats: '^14.0.5',
+  },
+  mqtt: { mqtt: '^5.17.0' },
+  nats: { '@nats-io/transport-node': '^3.4.0', '@nats-io/jetstream': '^3.4.0' },
+  parquet: { hyparquet: '^1.35.0' },
+  quic: { '@chainsafe/libp2p-quic': '^2.1.1' },
+  redis: { '@redis/client': '^6.3.1' },
+  // The verification key of the scores holds for one version.
+  scores: { o1js: '3.1.0' },
+  traces: {
+    '@opentelemetry/api': '^1.10.0',
+    '@opentelemetry/exporter-trace-otlp-http': '^0.302.0',
+    '@opentelemetry/resources': '^3.1.2',
+    '@opentelemetry/sdk-trace': '^3.1.2',
+  },
+  upnp: { '@libp2p/upnp-nat': '^4.0.28' },
+}
