@@ -7,7 +7,8 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, relative, resolve, sep } from 'node:path'
 import { type OutputChunk, type OutputOptions, type Plugin, rolldown } from 'rolldown'
 import { bundleBrowser } from './bundle-browser.ts'
-import { commandThreads, threads } from './release/contents.ts'
+import { commandThreads, embeddedThreads, threads } from './release/contents.ts'
+import { embedThread, guardOptionalImports } from './release/for-bundlers.ts'
 
 const root = resolve(import.meta.dirname, '..')
 const condition = '@myelin/source'
@@ -22,7 +23,9 @@ export async function bundleCommand(
   programs: Readonly<Record<string, string>> = {},
 ): Promise<void> {
   const isOutside = (name: string) =>
-    /^node:|cedar|chainsafe|hyparquet|libp2p|mqtt|nats|node-seal|o1js|redis|webgpu/.test(name)
+    /^node:|cedar|chainsafe|hyparquet|libp2p|mqtt|nats|node-seal|o1js|opentelemetry|redis|webgpu/.test(
+      name,
+    )
   await bundle({ main, ...programs, ...threads }, { folder, isOutside })
 }
 
@@ -57,9 +60,26 @@ export function isContained(name: string): boolean {
  */
 export async function bundlePackage(folder: string): Promise<readonly string[]> {
   const chunks = await bundleEntries(folder)
+  const embedded = await prepareForBundlers(folder, [...chunks.keys()])
   const { modules, others } = await bundleBrowser(join(folder, 'browser.mjs'))
   for (const [name, code] of others) writeFileSync(join(folder, name), code)
-  return [...chunks.values(), modules].flat()
+  return [...chunks.values(), embedded, modules].flat()
+}
+
+/** Resolves to the paths of the modules that went into the embedded threads. */
+async function prepareForBundlers(folder: string, files: readonly string[]): Promise<string[]> {
+  const modules = new Map(files.map((file) => [file, readFileSync(join(folder, file), 'utf8')]))
+  guardOptionalImports(modules)
+  const paths: string[] = []
+  const output = { minify: true, codeSplitting: false }
+  const alone = { folder: join(folder, 'threads'), isOutside: () => false, output }
+  for (const name of embeddedThreads) {
+    paths.push(...[...(await write({ [name]: threads[name] ?? '' }, alone)).values()].flat())
+    embedThread(modules, name, readFileSync(join(alone.folder, `${name}.mjs`), 'utf8'))
+  }
+  rmSync(alone.folder, { recursive: true })
+  for (const [file, code] of modules) writeFileSync(join(folder, file), code)
+  return paths
 }
 
 /** The modules of the package for Node.js. */
@@ -75,7 +95,10 @@ export async function bundleEntries(folder: string): Promise<Chunks> {
     ])
   const checked = { 'node-version': 'apps/cli/src/node-version.ts' }
   const input = { ...Object.fromEntries(entries), main, ...checked, ...threads }
-  return await bundle(input, { folder, isOutside: (name) => !isContained(name) })
+  // Traces have to use the program's own copy of the API of OpenTelemetry.
+  const isOutside = (name: string, importer = '') =>
+    !isContained(name) || basename(importer) === 'open-telemetry.ts'
+  return await bundle(input, { folder, isOutside })
 }
 
 function moduleName(path: string): string {
@@ -103,7 +126,7 @@ export type Chunks = ReadonlyMap<string, readonly string[]>
 export interface BundleOptions {
   readonly folder: string
   /** Whether a package stays outside. */
-  isOutside(name: string): boolean
+  isOutside(name: string, importer?: string): boolean
   /** Where names are looked up; the repository by default. */
   readonly cwd?: string
   readonly plugins?: readonly Plugin[]
@@ -137,7 +160,8 @@ export async function write(
       // Its entry for Node.js hides its imports from a bundler.
       alias: { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' },
     },
-    external: (name) => !/^(?:[./#]|@myelin\/|[A-Z]:)/.test(name) && isOutside(name),
+    external: (name, importer) =>
+      !/^(?:[./#]|@myelin\/|[A-Z]:)/.test(name) && isOutside(name, importer),
     // Commands load late what others load at once.
     checks: { ineffectiveDynamicImport: false },
   })

@@ -22,6 +22,9 @@ export const commandThreads: readonly string[] = [
   'token-thread',
 ]
 
+/** These need no optional package and no module of the program, so they also run in a user's bundle. */
+export const embeddedThreads: readonly string[] = ['audit-thread', 'mix-thread', 'token-thread']
+
 /** Packages of which files are read as they are, with these files: a browser loads them, or they are no JavaScript. */
 export const copiedPackages: Readonly<Record<string, readonly string[]>> = {
   '@cedar-policy/cedar-wasm': ['package.json', 'nodejs'],

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { test } from 'node:test'
 import { runTool, skipWithoutTool } from '@myelin/testkit'
+import { ownVersion } from '../../../packages/node/src/agent/own-version.ts'
 import { tarGzip, zip } from '../../../scripts/release/archive.ts'
 import {
   commandThreads,
@@ -28,6 +29,10 @@ function found(pattern: RegExp): string[] {
   const all = [...sources.values()].flatMap((text) => [...text.matchAll(pattern)])
   return [...new Set(all.map(([, name = '']) => name))].sort()
 }
+
+test('the library has the version of the manifest', () => {
+  assert.equal(ownVersion(), JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).version)
+})
 
 test('a release has every thread that the sources start', () => {
   assert.deepEqual(found(/startThread\('([^']+)'/g), Object.keys(threads).sort())

@@ -1,18 +1,36 @@
 // Starts the threads of Myelin. Their modules are files beside the one that starts them. In a single
-// executable they are assets, because a thread cannot open the files in there.
+// executable they are assets, because a thread cannot open the files in there. Bundlers leave such
+// files behind, so the package also has the code of some threads as text.
 
-import { extname } from 'node:path'
+import { existsSync } from 'node:fs'
+import { dirname, extname, join } from 'node:path'
 import { getAsset, getAssetKeys, isSea } from 'node:sea'
+import { fileURLToPath } from 'node:url'
 import { Worker, type WorkerOptions } from 'node:worker_threads'
+import { BaseError } from './errors.ts'
+
+/** What the build of the package passes in place of the URL. */
+interface EmbeddedThread {
+  readonly url: string | undefined
+  readonly code?: string
+}
 
 /**
- * Starts the module `name`, which has no extension and stands beside the module at `url`
- * (`import.meta.url`).
+ * Starts the module `name`, which has no extension and stands beside the module at `from`
+ * (`import.meta.url`). Throws `BASE_PACKAGE` in a bundle that lacks it.
  */
-export function startThread(name: string, url: string, options: WorkerOptions): Worker {
+export function startThread(
+  name: string,
+  from: string | EmbeddedThread,
+  options: WorkerOptions,
+): Worker {
+  const { url, code }: EmbeddedThread = typeof from === 'object' ? from : { url: from }
+  const asText = { ...options, eval: true, execArgv: ['--input-type=module'] }
   const asset = `${name}.mjs`
-  if (!isSea() || !getAssetKeys().includes(asset))
-    return new Worker(new URL(`./${name}${extname(url)}`, url), options)
-  const execArgv = ['--input-type=module']
-  return new Worker(getAsset(asset, 'utf8'), { ...options, eval: true, execArgv })
+  if (isSea() && getAssetKeys().includes(asset)) return new Worker(getAsset(asset, 'utf8'), asText)
+  const path = url?.startsWith('file:') && join(dirname(fileURLToPath(url)), name + extname(url))
+  if (path && existsSync(path)) return new Worker(path, options)
+  if (code !== undefined) return new Worker(code, asText)
+  const message = `the thread "${name}" cannot run in a bundle; mark the package myelin as external`
+  throw new BaseError('BASE_PACKAGE', message, { kind: 'usage' })
 }

@@ -24,10 +24,10 @@ const libraries: Readonly<Record<string, () => string>> = {
 }
 const fileName = /^[a-z][a-z-]*\.[a-z]+$/
 
-/** Beside the modules of the package, and beside the sources. */
-const folder = [new URL('./page/', import.meta.url), new URL('../page/', import.meta.url)].find(
-  (place) => existsSync(new URL('index.html', place)),
-)
+/** Beside the modules of the package, and beside the sources. Bundlers would take a literal URL for an asset. */
+const folder = ['./page/', '../page/']
+  .map((path) => URL.parse(path, import.meta.url) ?? undefined)
+  .find((place) => place !== undefined && existsSync(new URL('index.html', place)))
 
 /** Returns undefined if the page has no such file. */
 export async function readPageFile(name: string): Promise<PageFile | undefined> {

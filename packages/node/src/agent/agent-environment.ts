@@ -19,7 +19,7 @@ import type { Home } from '../home/home.ts'
 import type { KeptBinding } from '../home/post-quantum-key.ts'
 import type { CreateAgentOptions } from './create-options.ts'
 import type { OwnRecord } from './own-record.ts'
-import { versionForPeers } from './own-version.ts'
+import { ownVersion } from './own-version.ts'
 
 /** The time that one record may take of a limited bandwidth, and the shortest records. */
 const recordSeconds = 0.02
@@ -56,7 +56,7 @@ export function environmentOf(parts: EnvironmentParts): SessionEnvironment {
   const { keys } = home
   // A release would help to find the machine of an agent that hides.
   const isTelling = session.tellVersion && parts.options.isolation === undefined
-  const version = isTelling ? versionForPeers() : undefined
+  const version = isTelling ? ownVersion() : undefined
   return sessionEnvironment({
     clock,
     random,
