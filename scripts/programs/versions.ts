@@ -48,7 +48,19 @@ export const versions = {
     'go.etcd.io/etcd/v3': '3.6.8',
     'go.opentelemetry.io/collector/otelcol': '0.165.0',
   },
-  npm: { '@foundry-rs': '1.7.1', solc: '0.8.39' },
+  npm: {
+    '@foundry-rs': '1.7.1',
+    '@opentelemetry/api': '1.9.0',
+    '@opentelemetry/resources': '2.2.0',
+    '@opentelemetry/sdk-trace-base': '2.2.0',
+    '@types/node': '22.19.1',
+    esbuild: '0.28.2',
+    next: '16.5.3',
+    pnpm: '12.31.0',
+    react: '19.3.1',
+    'react-dom': '19.3.1',
+    solc: '0.8.39',
+  },
 } as const
 
 /** An older NATS than the newest, which `npm run lab -- test-servers` tries as well. */
@@ -65,4 +77,9 @@ export function fromPypi(name: PypiPackage, extra?: string): string {
 /** As micromamba takes it. */
 export function fromConda(name: CondaPackage): string {
   return `${name}==${versions.conda[name]}`
+}
+
+/** As npm and pnpm take it. */
+export function fromNpm(name: keyof typeof versions.npm): string {
+  return `${name}@${versions.npm[name]}`
 }

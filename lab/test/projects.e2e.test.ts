@@ -1,0 +1,154 @@
+// The packed package in a project that has other versions of its optional packages: installed by npm and by pnpm, bundled
+// by esbuild, and built into an application of Next.js.
+
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { delimiter, dirname, join, resolve } from 'node:path'
+import { after, before, test } from 'node:test'
+import { eventually, freePort, patientMs, runTool } from '@myelin/testkit'
+import { packageEnvironment, packedPackage } from '../../apps/cli/test/package-folder.ts'
+import { fromNpm } from '../../scripts/programs/versions.ts'
+import { projectFiles, workResult } from './project-files.ts'
+
+const root = resolve(import.meta.dirname, '../..')
+const folder = mkdtempSync(join(tmpdir(), 'myelin-projects-'))
+const timeoutMs = patientMs(280_000)
+const programs = ['tools/node_modules/.bin', 'pnpm-home/bin'].map((path) => join(folder, path))
+const environment = {
+  PATH: [...programs, packageEnvironment.PATH].join(delimiter),
+  PNPM_HOME: join(folder, 'pnpm-home'),
+  NEXT_TELEMETRY_DISABLED: '1',
+  npm_config_audit: 'false',
+  npm_config_prefer_offline: 'true',
+}
+const present = (
+  [
+    '@opentelemetry/api',
+    '@opentelemetry/resources',
+    '@opentelemetry/sdk-trace-base',
+    '@types/node',
+    'next',
+    'react',
+    'react-dom',
+  ] as const
+).map(fromNpm)
+const manual = readFileSync(join(root, 'docs/start/installation.md'), 'utf8')
+const banner = /--banner:js=[^"]+/.exec(manual)?.[0] ?? ''
+const asModule = ['--format=esm', '--out-extension:.js=.mjs']
+let tarball: string
+
+before(async () => {
+  tarball = await packedPackage(folder)
+  await run(folder, 'npm', 'install', '--prefix', 'tools', fromNpm('pnpm'), fromNpm('esbuild'))
+})
+after(() => rmSync(folder, { recursive: true, force: true }))
+
+for (const manager of ['npm', 'pnpm']) {
+  const project = join(folder, manager)
+  const bin = (name: string) => join(project, 'node_modules/.bin', name)
+
+  test(`${manager} installs it beside @types/node 22 and OpenTelemetry 2`, async () => {
+    lay(project, projectFiles)
+    await run(project, manager, 'add', '--save-exact', ...present)
+    await run(project, manager, 'add', tarball)
+    assert.equal(await run(project, 'node', 'traced.js'), `${workResult} true`)
+    await run(project, join(root, 'node_modules/.bin/tsc'), '-p', 'types')
+  })
+
+  test(`a bundle of esbuild needs no externals, and runs alone (${manager})`, async () => {
+    assert.equal(await runBundled(project, 'plain', asModule), workResult)
+    for (const flags of [[], [...asModule, banner, '--splitting', '--minify']])
+      assert.equal(await runBundled(project, 'traced', flags), `${workResult} true`)
+    assert.match(await runBundled(project, 'libp2p', []), /^LIBP2P_PACKAGE this needs the package/)
+  })
+
+  test(`a route of a built Next.js application answers a request (${manager})`, async () => {
+    await run(project, bin('next'), 'build')
+    const port = String(await freePort())
+    const options = { cwd: project, env: environment, timeout: timeoutMs }
+    const server = spawn(bin('next'), ['start', '-H', '127.0.0.1', '-p', port], options)
+    const ended = once(server, 'exit')
+    let said = ''
+    for (const stream of [server.stdout, server.stderr]) stream.on('data', (text) => (said += text))
+    try {
+      await eventually(() => said.includes('Ready'))
+      assert.equal(await (await fetch(`http://127.0.0.1:${port}/ask`)).text(), workResult, said)
+    } finally {
+      server.kill('SIGKILL')
+      await ended
+    }
+  })
+
+  test(`a wrong version is refused when its part loads, and the advice helps (${manager})`, async () => {
+    const trace = async () => run(project, 'node', 'collector.js', String(await freePort()))
+    assert.match(
+      await trace(),
+      /^NODE_CONFIGURATION .*api \^1.* but 1\.9\..*myelin install traces$/,
+    )
+    // The SDKs of OpenTelemetry 2 and 3 have no version of the API in common.
+    await run(project, manager, 'remove', '@opentelemetry/sdk-trace-base')
+    await run(project, bin('myelin'), 'install', 'traces')
+    assert.equal(await trace(), 'traced')
+  })
+}
+
+test('a part goes to the package of a pnpm workspace, and into its bundle', async () => {
+  const project = join(folder, 'workspace/app')
+  const settings = 'packages: [app]\nvirtualStoreType: global\n'
+  lay(dirname(project), { 'package.json': '{}', 'pnpm-workspace.yaml': settings })
+  lay(project, {
+    'package.json': '{ "type": "module" }',
+    'libp2p.js': projectFiles['libp2p.js'] ?? '',
+  })
+  await run(project, 'pnpm', 'add', tarball)
+  await run(project, 'pnpm', 'exec', 'myelin', 'install', 'libp2p')
+  assert.match(readFileSync(join(project, 'package.json'), 'utf8'), /"libp2p"/)
+  assert.equal(await run(project, 'node', 'libp2p.js'), 'started')
+  assert.equal(await runBundled(project, 'libp2p', [...asModule, banner]), 'started')
+})
+
+test('a part goes to a global installation of pnpm', async () => {
+  await run(folder, 'pnpm', 'add', '--global', tarball)
+  const myelin = join(environment.PNPM_HOME, 'bin/myelin')
+  await run(folder, myelin, 'install', 'parquet')
+  assert.match(await run(folder, myelin, 'install'), /^parquet +installed$/m)
+})
+
+/** No package and no manifest lies above the bundle. */
+async function runBundled(
+  project: string,
+  name: string,
+  flags: readonly string[],
+): Promise<string> {
+  const out = mkdtempSync(join(folder, 'bundle-'))
+  await run(
+    project,
+    'esbuild',
+    `${name}.js`,
+    '--bundle',
+    '--platform=node',
+    `--outdir=${out}`,
+    ...flags,
+  )
+  return await run(out, 'node', `${name}.${flags.includes('--format=esm') ? 'mjs' : 'js'}`)
+}
+
+async function run(cwd: string, program: string, ...words: string[]): Promise<string> {
+  const { code, stdout, stderr } = await runTool(program, words, { cwd, environment, timeoutMs })
+  assert.equal(
+    code,
+    0,
+    `${program} ${words.join(' ')}\n${stdout.slice(-3000)}${stderr.slice(-3000)}`,
+  )
+  return stdout.trim()
+}
+
+function lay(project: string, files: Readonly<Record<string, string>>): void {
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(project, path)), { recursive: true })
+    writeFileSync(join(project, path), text)
+  }
+}
