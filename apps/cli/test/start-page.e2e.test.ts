@@ -72,7 +72,7 @@ class Desk {
     child.stdout.on('data', (chunk: Buffer) => {
       written += chunk
       this.shown += chunk
-      if (isService && /\/p2p\/|waiting for texts/.test(written)) isReady.resolve()
+      if (isService && /address|waiting for texts/.test(written)) isReady.resolve()
     })
     child.on('exit', (code) => {
       if (code === 0) isReady.resolve()
