@@ -11,6 +11,7 @@ import {
   RecentMap,
   silentLogger,
 } from '@myelin/base'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { DtnError } from '../errors.ts'
 import { Announcer, decodeAnnouncement, encodeAnnouncement } from './announcer.ts'
 import { Exchange, type RadioAnswer } from './exchange.ts'
@@ -53,6 +54,18 @@ export interface RadioPeer {
   readonly heardMs: number
 }
 
+const bitChatRules: OptionRules<BitChatOptions> = {
+  signer: is.object,
+  radios: is.list,
+  clock: is.object,
+  random: is.object,
+  logger: is.object,
+  sleepMs: is.number,
+  admits: is.callback,
+  take: is.callback,
+  changed: is.callback,
+}
+
 /** Sends and receives messages over radios, and passes on those of others. */
 export class BitChatMesh implements Disposable {
   readonly #options: BitChatOptions
@@ -68,6 +81,7 @@ export class BitChatMesh implements Disposable {
 
   /** Starts to listen, and to announce the node. */
   constructor(options: BitChatOptions) {
+    checkOptions('BitChatMesh', options, bitChatRules)
     const { signer, radios, clock, random, logger = silentLogger, sleepMs = 0 } = options
     this.#options = options
     const address = addressOf(signer.publicKey)

@@ -7,6 +7,7 @@
 
 import { createCipheriv, createDecipheriv } from 'node:crypto'
 import { err, ok, type Random, type Result } from '@myelin/base'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { type Block, blockFlags, blockTypes, crcTypes, payloadNumber } from '../bundle/block.ts'
 import { type Bundle, freeNumber } from '../bundle/bundle.ts'
 import type { Endpoint } from '../bundle/endpoint.ts'
@@ -47,12 +48,23 @@ export interface ConfidentialityOptions {
   readonly number?: number
 }
 
+const confidentialityRules: OptionRules<ConfidentialityOptions> = {
+  source: is.text,
+  key: is.bytes,
+  random: is.object,
+  target: is.number,
+  scope: is.number,
+  wrapWith: is.bytes,
+  number: is.number,
+}
+
 /**
  * Encrypts one block. If an integrity block covers it, encrypt that too (RFC 9172 §3.9), because
  * its hash could be used to test guesses. Throws `DTN_SECURITY` if the target or the key is not
  * valid.
  */
 export function addConfidentiality(bundle: Bundle, options: ConfidentialityOptions): Bundle {
+  checkOptions('addConfidentiality', options, confidentialityRules)
   const { source, key, random, target: number = payloadNumber, scope = scopeAll } = options
   const encrypted = encryptedBlocks(bundle)
   const target = bundle.blocks.find((block) => block.number === number)

@@ -2,6 +2,7 @@
 
 import { createHmac } from 'node:crypto'
 import { ByteWriter, err, ok, type Result } from '@myelin/base'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { equalConstantTime } from '@myelin/crypto'
 import { writeByteString } from '@myelin/wire/cbor'
 import { type Block, blockTypes, crcTypes } from '../bundle/block.ts'
@@ -47,8 +48,19 @@ export interface IntegrityOptions {
   readonly number?: number
 }
 
+const integrityRules: OptionRules<IntegrityOptions> = {
+  source: is.text,
+  key: is.bytes,
+  targets: is.list,
+  bits: is.number,
+  scope: is.number,
+  wrapWith: is.bytes,
+  number: is.number,
+}
+
 /** Throws `DTN_SECURITY` for targets that do not exist or cannot be protected. */
 export function addIntegrity(bundle: Bundle, options: IntegrityOptions): Bundle {
+  checkOptions('addIntegrity', options, integrityRules)
   const { source, key, targets = [0, 1], bits = 384, scope = scopeAll, wrapWith } = options
   const { number = freeNumber(bundle) } = options
   const head = { type: blockTypes.integrity, number, flags: 0 }

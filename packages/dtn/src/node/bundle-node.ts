@@ -12,6 +12,7 @@ import {
   silentLogger,
   type Timer,
 } from '@myelin/base'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { decodeBundle, encodeBundle, payloadOf } from '../bundle/bundle.ts'
 import { type Endpoint, isNode, nodeOf } from '../bundle/endpoint.ts'
 import { bundleFlags } from '../bundle/primary-block.ts'
@@ -36,6 +37,19 @@ import { restoreBundles } from './restore.ts'
 import type { TakeFault } from './take-fault.ts'
 import { Timestamps } from './timestamps.ts'
 
+const bundleNodeRules: OptionRules<BundleNodeOptions> = {
+  node: is.text,
+  clock: is.object,
+  random: is.object,
+  logger: is.object,
+  store: is.object,
+  router: is.object,
+  keys: is.callback,
+  limits: is.object,
+  hasClock: is.flag,
+  reported: is.callback,
+}
+
 /** Sends, forwards and receives bundles. */
 export class BundleNode implements AsyncDisposable {
   readonly node: Endpoint
@@ -55,6 +69,7 @@ export class BundleNode implements AsyncDisposable {
 
   /** Continues with what the store contains. The caller closes the store after the node. */
   constructor(options: BundleNodeOptions) {
+    checkOptions('BundleNode', options, bundleNodeRules)
     const { node, clock, logger = silentLogger, store } = options
     if (!isNode(node)) {
       throw new DtnError('DTN_NODE', `${node} is not the id of a node; write ${nodeOf(node)}`, {

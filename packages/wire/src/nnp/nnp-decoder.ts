@@ -5,6 +5,7 @@
 // other things too.
 
 import { err, ok, packetPayloadBytesMax, type Result } from '@myelin/base'
+import { checkOptions, is } from '@myelin/base/options'
 import { PacketDecoder } from '../packets/packet-decoder.ts'
 import { type NnpFault, type NnpPacket, nnpFormat, nnpHeaderFaults, readNnpPacket } from './nnp.ts'
 
@@ -32,6 +33,7 @@ export class NnpDecoder {
   #fault: NnpFault | undefined
 
   constructor(options: NnpDecoderOptions = {}) {
+    checkOptions('NnpDecoder', options, { payloadBytesMax: is.number })
     this.#packets = new PacketDecoder({ ...options, format: nnpFormat })
   }
 

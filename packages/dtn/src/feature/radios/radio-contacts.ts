@@ -54,8 +54,14 @@ export class RadioContacts implements Disposable {
 
   constructor(given: RadioContactsParts) {
     this.#parts = given
+    const { signer, radios, clock, random, logger, sleepMs } = given
     this.mesh = new BitChatMesh({
-      ...given,
+      signer,
+      radios,
+      clock,
+      random,
+      logger,
+      ...(sleepMs !== undefined && { sleepMs }),
       admits: (key) => given.admits(agentIdOf(key)),
       take: (key, payload) => this.#take(agentIdOf(key), payload),
       changed: (key, isPresent) => {
