@@ -112,3 +112,37 @@ test('an agent can be called by its name as soon as its join has resolved', asyn
   await start('just-joined')
   assert.equal(await ask(), 'just-joined')
 })
+
+test('an agent that only seemed to be gone is not passed over when it is back', async () => {
+  const { simulation, complete, caller, start, ask } = await scene()
+  const first = await start('first')
+  await ask()
+  await start('second')
+  await complete(caller.disconnect(first.id))
+  simulation.network.partition('caller', 'first')
+  assert.equal(await ask(), 'second')
+  simulation.network.healAll()
+  await complete(caller.connect(first.id))
+  await assert.rejects(ask(), /several peers have this name/)
+})
+
+test('no guest follows a member whose trust has ended', async () => {
+  const { simulation, complete, caller, start, ask } = await scene()
+  const first = await start('first')
+  await ask()
+  await start('guest', ['worker'])
+  await complete(caller.trust.remove(first.id))
+  await simulation.advance(100)
+  await assert.rejects(ask(), /several peers have this name/)
+})
+
+test('a given name stays given when its agent is joined with other roles', async () => {
+  const { complete, boot, caller, start, ask, crash } = await scene()
+  const bank = await boot('bank', 'bank')
+  const entry = { agent: bank.id, name: 'service', roles: ['worker'], addedMs: 0 }
+  await complete(caller.trust.add({ ...entry, source: 'manual' }))
+  await complete(caller.join(await complete(bank.invite()), { roles: ['member'] }))
+  await crash('bank')
+  await start('second')
+  await assert.rejects(ask(), { code: /^TRANSPORT_/ })
+})

@@ -146,7 +146,8 @@ function entryAfter(
   if (before === undefined || before.source === 'mesh' || before.introducedBy !== undefined)
     return { agent, roles, source: 'token', addedMs, ...swarm }
   const isSame = roles === before.roles && (!isSwarm || before.swarm === 'host')
-  const source = roles === before.roles ? before.source : 'token'
+  // The name in an entry from a token would count only as a claim.
+  const source = roles === before.roles || before.name ? before.source : 'token'
   return isSame ? before : { ...before, roles, source, ...swarm }
 }
 

@@ -17,3 +17,6 @@ export const probesMax = 16
 
 /** Names whose holder is remembered, and agents whose last probe is. */
 export const rememberedNamesMax = 4_096
+
+/** Earlier holders of one name that are remembered. */
+export const earlierHoldersMax = 8

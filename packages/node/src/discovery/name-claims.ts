@@ -6,10 +6,10 @@
 
 import { RecentMap } from '@myelin/base'
 import { type Fabric, FabricError } from '@myelin/fabric'
-import { type AgentId, agentNameText, type TrustStore } from '@myelin/identity'
+import { type AgentId, agentNameText, type TrustEntry, type TrustStore } from '@myelin/identity'
 import { isDarkPeer } from '@myelin/transport/hidden-address'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
-import { rememberedNamesMax } from './limits.ts'
+import { earlierHoldersMax, rememberedNamesMax } from './limits.ts'
 
 export interface NameClaimParts {
   readonly agent: { readonly fabric: Fabric; readonly mesh: AgentMesh | undefined }
@@ -20,9 +20,17 @@ export interface NameClaimParts {
   isUnreachable(agent: AgentId): boolean
 }
 
+interface Holder {
+  agent: AgentId
+  /** Its trust when it was last called, which counts also after that has ended. */
+  entry: TrustEntry | undefined
+  /** Those that held the name before. One may only have seemed to be gone. */
+  earlier: readonly AgentId[]
+}
+
 export class NameClaims {
   readonly #parts: NameClaimParts
-  readonly #holders = new RecentMap<string, { agent: AgentId }>(rememberedNamesMax)
+  readonly #holders = new RecentMap<string, Holder>(rememberedNamesMax)
 
   constructor(parts: NameClaimParts) {
     this.#parts = parts
@@ -37,8 +45,7 @@ export class NameClaims {
       const message = `"${name}": several peers have this name (${candidates.join(', ')}); ${mend}`
       throw new FabricError('FABRIC_PEER_UNKNOWN', message, { kind: 'usage' })
     }
-    if (agent !== undefined && this.#given(name).length === 0)
-      this.#holders.take(agentNameText(name), () => ({ agent })).agent = agent
+    if (agent !== undefined && this.#given(name).length === 0) this.#hold(name, agent)
     return agent
   }
 
@@ -46,16 +53,20 @@ export class NameClaims {
   candidates(name: string): AgentId[] {
     const given = this.#given(name)
     if (given.length > 0) return given
-    const holder = this.#holders.peek(agentNameText(name))?.agent
-    if (holder !== undefined && this.#isConnectedAs(holder, name)) return [holder]
+    const { agent: holder, entry, earlier = [] } = this.#holders.peek(agentNameText(name)) ?? {}
+    if (holder !== undefined && this.#isConnectedAs(holder, name))
+      return [holder, ...earlier.filter((one) => this.#isConnectedAs(one, name))]
     const all = this.claimants(name)
     const trusted = all.filter((one) => this.#parts.mayBeTrusted(one))
     if (trusted.length === 0) return all
     const living = trusted.filter((one) => !this.#isGone(one))
     const left = living.length > 0 ? living : trusted
     if (holder !== undefined && left.includes(holder)) return [holder]
-    const mayFollow = (next: AgentId) => trusted.every((one) => this.#isTrustedAs(next, one))
-    return left.length > 1 || left.every(mayFollow) ? left : trusted
+    const { trust } = this.#parts
+    const before = [...trusted.map((one) => trust.get(one)), ...(entry ? [entry] : [])]
+    const mayFollow = (next: AgentId) => before.every((one) => isTrustedAs(trust.get(next), one))
+    if (left.length > 1 || left.every(mayFollow)) return left
+    return [...new Set([...trusted, ...(holder ? [holder] : [])])]
   }
 
   /** Every agent that has called itself so, living or not, unless the name was given. */
@@ -94,13 +105,23 @@ export class NameClaims {
     return hasLeft === true || this.#parts.isUnreachable(id)
   }
 
-  /** A guest must not get what was meant for a member that is restarting. */
-  #isTrustedAs(next: AgentId, earlier: AgentId): boolean {
-    const [now, before] = [this.#parts.trust.get(next), this.#parts.trust.get(earlier)]
-    if (now?.source === 'token' && before?.source !== 'token') return false
-    const roles = now?.roles ?? []
-    return roles.includes('member') || (before?.roles ?? []).every((role) => roles.includes(role))
+  #hold(name: string, agent: AgentId): void {
+    const entry = this.#parts.trust.get(agent)
+    const holder = this.#holders.take(agentNameText(name), () => ({ agent, entry, earlier: [] }))
+    if (holder.agent !== agent)
+      holder.earlier = [...holder.earlier.filter((one) => one !== agent), holder.agent].slice(
+        -earlierHoldersMax,
+      )
+    holder.agent = agent
+    holder.entry = entry ?? holder.entry
   }
+}
+
+/** A guest must not get what was meant for a member that is restarting. */
+function isTrustedAs(next: TrustEntry | undefined, earlier: TrustEntry | undefined): boolean {
+  if (next?.source === 'token' && earlier?.source !== 'token') return false
+  const roles = next?.roles ?? []
+  return roles.includes('member') || (earlier?.roles ?? []).every((role) => roles.includes(role))
 }
 
 /** Names that look the same count as the same, however their letters are encoded. */
