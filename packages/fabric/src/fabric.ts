@@ -33,7 +33,7 @@ import type {
 import type { DeliveryCounts } from './delivery/delivery-receiver.ts'
 import { checkOptions, FabricError } from './errors.ts'
 import { assemble, type FabricParts, type FabricWorks, shutDown } from './fabric-parts.ts'
-import type { MailOptions } from './mailbox/mail-options.ts'
+import { type MailOptions, mailRules } from './mailbox/mail-options.ts'
 import type { Mailbox } from './mailbox/mailbox.ts'
 import type { PathExplanation } from './mailbox/path-choice.ts'
 import type { MailReader, ReaderOptions } from './mailbox/reader.ts'
@@ -316,14 +316,15 @@ export class Fabric implements Agent {
     // The mailbox returns a promise already, so `async` is not needed.
     try {
       const bytes = encodePayload(this.types, type, payload)
-      const finding = this.targets.whenResolved(to, {
-        signal: options?.signal,
-        path: options?.path,
-        isDurable: true,
-      })
-      if (finding === undefined) return this.#mail(to, type, bytes, options ?? {})
+      const given = options ?? {}
+      const wait = { signal: given.signal, path: given.path, isDurable: true }
+      if (!this.targets.isPending(to, wait)) return this.#mail(to, type, bytes, given)
+      // The mailbox checks them too, but a search may open sessions before that.
+      checkOptions('mail.send', given, mailRules)
       const copy = new Uint8Array(bytes)
-      return finding.then(() => this.#mail(to, type, copy, options ?? {}))
+      return Promise.resolve(this.targets.whenResolved(to, wait)).then(() =>
+        this.#mail(to, type, copy, given),
+      )
     } catch (error) {
       return Promise.reject(error)
     }

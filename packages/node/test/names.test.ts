@@ -104,6 +104,10 @@ test('a call on a hidden path opens no direct connection to find out who lives',
   const { complete, caller, start } = await scene()
   for (const host of ['first', 'second']) await complete(caller.disconnect((await start(host)).id))
   await assert.rejects(complete(caller.send('service', 'json', 0, { path: 'circuit' })), /several/)
+  const misspelt = { pth: 'circuit' } as never
+  await assert.rejects(complete(caller.mail.send('service', 'json', 0, misspelt)), /"path"/)
+  caller.mail.box.prefer(() => 'mix')
+  await assert.rejects(complete(caller.mail.send('service', 'json', 0)), /several/)
   assert.deepEqual(caller.peers(), [])
 })
 

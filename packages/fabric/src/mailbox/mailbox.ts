@@ -100,7 +100,7 @@ export class Mailbox {
     options: MailOptions,
   ): Promise<Receipt | undefined> {
     const path =
-      options.path === undefined || options.path === 'auto' ? this.#usualPath(to) : undefined
+      options.path === undefined || options.path === 'auto' ? this.usualPath(to) : undefined
     return this.#contents.outgoing.send(to, type, payload, path ? { ...options, path } : options)
   }
 
@@ -129,7 +129,7 @@ export class Mailbox {
   explain(agent: AgentId): PathExplanation {
     const best = this.#paths.explain(agent)
     const recipient = this.#contents.outgoing.recipients.find((one) => one.agent === agent)
-    const usual = this.#usualPath(agent)
+    const usual = this.usualPath(agent)
     for (const wish of [...(recipient ? this.#wishesOf(recipient) : []), usual]) {
       const obstacle = wish && this.#paths.obstacle(agent, wish)
       if (obstacle === undefined) continue
@@ -288,7 +288,7 @@ export class Mailbox {
 
   /** Sends signed receipts back as mail, over any path unless `answerBy` has named one. */
   returnReceipts(to: AgentId, receipts: Uint8Array): void {
-    const path = this.#answerPaths.peek(to) ?? this.#usualPath(to)
+    const path = this.#answerPaths.peek(to) ?? this.usualPath(to)
     this.#contents.outgoing.postReceipts(to, { type: mailReceiptsTypeName, path }, receipts)
   }
 
@@ -344,7 +344,8 @@ export class Mailbox {
     return this.#isOver
   }
 
-  #usualPath(to: AgentId): MailPathName | undefined {
+  /** The path of mail to this agent that names none, if a preference has chosen one. @internal */
+  usualPath(to: AgentId): MailPathName | undefined {
     for (const choose of this.#preferences) {
       const path = choose(to)
       if (path !== undefined) return path

@@ -103,7 +103,9 @@ export class NameSearch implements NameResolver {
     const { fabric } = agent
     const candidates = this.#claims.candidates(name)
     const away = candidates.filter((id) => !fabric.isConnected(id) && mayBeTrusted(id))
-    const isDue = (id: AgentId) => !isIndirect(wait) && this.#lastProbe(id) === undefined
+    const isHidden = (id: AgentId) =>
+      isIndirect(wait) || (wait.isDurable && isIndirect({ path: fabric.mailbox.usualPath(id) }))
+    const isDue = (id: AgentId) => !isHidden(id) && this.#lastProbe(id) === undefined
     if (candidates.length === 0) {
       if (name === '' || fabric.targets.findOtherwise?.(name) !== undefined) return undefined
       const open = this.#nameless(name).filter(isDue)
