@@ -20,6 +20,8 @@ export interface OptionRule {
   accepts(value: unknown): boolean
   /** Whether JavaScript converts this wrong value, so that a program may have worked with it. */
   readonly converts?: (value: unknown) => boolean
+  /** Otherwise `null` is left to the call, most of which take it for no value. */
+  readonly refusesNull?: true
   /** Set for a guarantee. A function decides which unknown options are meant to be this one. */
   readonly guarantee?: true | ((name: string, value: unknown) => boolean)
 }
@@ -85,6 +87,7 @@ export const is = {
 export const rolesRule: OptionRule = {
   expects: "a list, such as ['worker']",
   accepts: Array.isArray,
+  refusesNull: true,
   guarantee: (name, value) =>
     (/^role/i.test(name) || nearestName(name, ['roles']) !== undefined) && value !== 'member',
 }
@@ -125,13 +128,13 @@ export function optionCheck(refusal: (message: string) => Error, isStrict = fals
     if (options === undefined) return
     if (!isRecord(options)) {
       const message = `${call} takes its options as an object with ${Object.keys(rules).join(', ')}`
-      report('OPTION_VALUE', message, options !== null && mayBeGuarantee(options, rules))
+      report('OPTION_VALUE', message, mayBeGuarantee(options, rules))
       return
     }
     for (const name in options) {
       const value = options[name]
-      if (value === undefined || (value === null && !isStrict)) continue
       const rule = Object.hasOwn(rules, name) ? rules[name] : undefined
+      if (value === undefined || (value === null && !isStrict && !rule?.refusesNull)) continue
       if (rule === undefined) report('OPTION_UNKNOWN', ...unknownName(call, name, value, rules))
       else if (!rule.accepts(value))
         report(
@@ -184,10 +187,11 @@ function unknownName(call: string, name: string, value: unknown, rules: Rules): 
   })
   const shown = Object(value) === value ? typeof value : String(value)
   const isForeign = guarantees[nearestName(name, Object.keys(guarantees)) ?? '']?.test(shown)
+  const isHiding = /^(circuit|onion|mix)$/i.test(value === true ? name : shown)
   const right = meant ?? nearest
   const advice = right ? `did you mean "${right}"?` : `it has ${names.join(', ')}`
   const message = `${call} has no option ${JSON.stringify(name)}; ${advice}`
-  return [message, meant !== undefined || isForeign === true]
+  return [message, meant !== undefined || isForeign === true || isHiding]
 }
 
 /** Also finds `ttlMs` for `ttl`, and `isForced` for `force`. */

@@ -32,6 +32,8 @@ test('nothing is sent without a guarantee that was asked for', async (t) => {
   const wishes = [
     { path: 'onion' },
     { Path: 'circuit' },
+    { route: 'circuit' },
+    { onion: true },
     { idempotencyKey: 'a' },
     { delivery: 'exactly-once' },
     { reciept: 'stored' },
@@ -49,6 +51,7 @@ test('nothing is sent without a guarantee that was asked for', async (t) => {
     /did you mean "idempotencyKey"/,
   )
   await assert.rejects(bob.mail.send(ann.id, 'json', 1, { path: 'tor' } as never), /path must be/)
+  await assert.rejects(bob.mail.send(ann.id, 'json', 1, { receipt: null as never }), /receipt must/)
   await using control = localControl({ agent: bob, clock: systemClock })
   for (const wish of [{ path: 'onion' }, { idempotencyKey: 'a' }] as const)
     await assert.rejects(
@@ -77,6 +80,7 @@ test('what a call has always understood still works', async (t) => {
 
 test('a misspelt role makes no member', async () => {
   await using other = await createAgent()
+  await assert.rejects(other.invite({ roles: null as never }), { code: 'NODE_JOIN' })
   const trust = [{ agent: other.id, role: 'worker' }]
   await assert.rejects(createAgent({ trust }), /did you mean "roles"/)
 })

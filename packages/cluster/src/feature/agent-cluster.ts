@@ -58,7 +58,7 @@ const lockTtlMs = 10_000
 const decideMs = 10_000
 
 const startRules: OptionRules<StartOptions> = {
-  tolerates: guarantee(is.oneOf('byzantine', 'crashes', 'lies')),
+  tolerates: { ...guarantee(is.oneOf('byzantine', 'crashes', 'lies')), refusesNull: true },
   at: is.text,
   from: guarantee(is.list),
   name: is.text,
@@ -249,7 +249,10 @@ export class Cluster implements FeatureDuties {
   async propose(topic: string, value: Uint8Array, options: DecideOptions = {}): Promise<Decision> {
     checkOptions('cluster.propose', options, {
       timeoutMs: is.number,
-      level: guarantee(is.oneOf('agreed', 'dag', 'gossip', 'pbft', 'raft')),
+      level: {
+        ...guarantee(is.oneOf('agreed', 'dag', 'gossip', 'pbft', 'raft')),
+        refusesNull: true,
+      },
     })
     const { timeoutMs = decideMs, level = 'agreed' } = options
     if (level === 'gossip')

@@ -7,6 +7,8 @@ import { checkOptions, refusal } from '../cluster-members.ts'
 const condition: OptionRule = {
   expects: 'a revision, or 0 for a key that must not exist',
   accepts: (value) => Number.isSafeInteger(value) && Number(value) >= 0,
+  // A revision that was not found must not become no condition.
+  refusesNull: true,
   guarantee: (name) => /^if|^rev|^expect|^when/i.test(name),
 }
 
@@ -23,8 +25,6 @@ export function checkedCondition(
 ): { readonly key: string; readonly if?: number } {
   checkOptions(call, options, { if: condition })
   checkedText('key', key)
-  // A revision that was not found must not become no condition.
-  if (options.if === null) throw refusal('condition', `"if" is ${condition.expects}`)
   return options.if === undefined ? { key } : { key, if: options.if }
 }
 

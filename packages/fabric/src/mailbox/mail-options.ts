@@ -34,9 +34,9 @@ export interface MailOptions {
 }
 
 export const mailRules: OptionRules<MailOptions & { readonly delivery?: unknown }> = {
-  receipt: guarantee(is.oneOf(...receiptLevels)),
+  receipt: { ...guarantee(is.oneOf(...receiptLevels)), refusesNull: true },
   path: guarantee(is.oneOf('auto', ...mailPathNames)),
-  priority: is.oneOf(...mailPriorities),
+  priority: { ...is.oneOf(...mailPriorities), refusesNull: true },
   ttlMs: is.number,
   retries: is.number,
   idempotencyKey: { ...is.text, guarantee: true },

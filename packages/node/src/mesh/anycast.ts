@@ -47,7 +47,7 @@ const anycastRules: OptionRules<AnycastOptions> = {
   signal: is.signal,
   priority: is.oneOf(...mailPriorities),
   balance: is.oneOf(...balances),
-  key: guarantee(is.text),
+  key: { ...guarantee(is.text), refusesNull: true },
   isFor: guarantee(is.callback),
   isRepeatable: is.flag,
   isJoined: guarantee(is.flag),
