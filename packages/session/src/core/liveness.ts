@@ -83,7 +83,10 @@ export class Liveness {
     const nowMs = clock.monotonicMs()
     const silentMs = nowMs - this.lastHeardMs
     // A process that was blocked runs its timers before it reads what has arrived meanwhile.
-    const wasBlocked = nowMs - this.#beatMs > 1.5 * heartbeatIntervalMs
+    // That excuses one beat, since the timers of a page in the background are always late.
+    const wasBlocked =
+      nowMs - this.#beatMs > 1.5 * heartbeatIntervalMs &&
+      this.#beatMs - this.lastHeardMs < heartbeatIntervalMs * heartbeatMissesMax
     this.#beatMs = nowMs
     if (
       silentMs >= heartbeatIntervalMs * heartbeatMissesMax &&
