@@ -151,7 +151,7 @@ export const checkOptions: OptionCheck = optionCheck(
   (message) => new BaseError('BASE_OPTION', message, { kind: 'usage' }),
 )
 
-/** Warns of an option that has no effect, once in a process. */
+/** Warns of a mistake that does not stop the call, once in a process. */
 export function warnOnce(code: string, message: string): void {
   warned.take(message, () => {
     warn(code, message)

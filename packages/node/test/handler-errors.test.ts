@@ -81,3 +81,27 @@ test('a peer can neither flood nor control the terminal, whatever is thrown', (t
   logger.log('error', 'failed', exceptionFields('\x1b[2J'))
   assert.deepEqual(printed.slice(50), ['myelin: failed {"skipped":10}\n?[2J'])
 })
+
+test('the reset of another stream is a failure of the handler', async (t) => {
+  const printed = printedIn(t)
+  const { server, caller } = await scene(t)
+  server.handleStream('data', async () => {
+    const onward = await server.stream(caller.id, 'unhandled')
+    onward.finish()
+    await onward.closed()
+  })
+  const stream = await caller.stream(server.id, 'data')
+  stream.finish()
+  await assert.rejects(stream.closed(), /FABRIC_HANDLER_FAILED/)
+  assert.match(printed.join(), /FABRIC_NO_HANDLER/)
+})
+
+test('a program that disposes of a stream in place of finishing it is warned', async (t) => {
+  const warning = t.mock.method(process, 'emitWarning', () => {})
+  const { server, caller } = await scene(t)
+  {
+    await using stream = await caller.stream(server.id, 'unfinished')
+    stream.write('half')
+  }
+  assert.match(String(warning.mock.calls[0]?.arguments[0]), /"unfinished" was aborted/)
+})

@@ -221,7 +221,8 @@ export class Dispatcher {
       .catch((error: unknown) => {
         if (error instanceof Refusal) return refuseStream(stream, 'FABRIC_HANDLER_REFUSED')
         // A peer that cancels its stream has not found a fault.
-        if (!isStreamReset(error)) this.#runs.failed(stream.type, from, error)
+        if (!(stream.isCancelledByPeer && isStreamReset(error)))
+          this.#runs.failed(stream.type, from, error)
         refuseStream(stream, 'FABRIC_HANDLER_FAILED')
       })
       .finally(() => {

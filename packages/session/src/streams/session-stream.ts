@@ -3,6 +3,7 @@
 // wait. The peer's reader sees a clean end only after `finish` and all bytes before it.
 
 import { AsyncQueue } from '@myelin/base'
+import { warnOnce } from '@myelin/base/options'
 import type { SessionError, SessionErrorCode } from '../errors.ts'
 import { dataWindowBytes, streamHighWaterBytes } from '../limits.ts'
 import { ReceiveCredit, SendCredit } from '../messages/credit.ts'
@@ -46,6 +47,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   readonly #outcome = new StreamOutcome()
   readonly #waiters: (() => void)[] = []
   #sendState: 'open' | 'finishing' | 'done' = 'open'
+  #hasWritten = false
   #isFinishCalled = false
   #isFinSent = false
   #isReceiveDone = false
@@ -119,6 +121,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
    */
   write(chunk: Uint8Array | string): boolean {
     const bytes = bytesOfChunk(chunk)
+    this.#hasWritten = true
     const outcome = this.#outcome
     if (outcome.failure !== undefined || this.#sendState !== 'open') {
       this.#isWatched = true
@@ -223,6 +226,11 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
    */
   async [Symbol.asyncDispose](): Promise<void> {
     const isSilent = this.#isWatched || !this.#isFinishCalled
+    if (this.#hasWritten && this.#sendState === 'open' && !this.#isWatched)
+      warnOnce(
+        'STREAM_UNFINISHED',
+        `a stream "${this.type}" was aborted; call finish before it is disposed of`,
+      )
     if (!this.#isFinishCalled) this.reset()
     this.stop()
     await this.closed().catch((error: unknown) => {
@@ -261,6 +269,11 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   }
 
   // The following members are for the stream table and the agent only.
+
+  /** Whether the peer has reset its direction, or has stopped reading. */
+  get isCancelledByPeer(): boolean {
+    return (this.#outcome.resetCode ?? this.#outcome.stopCode) !== undefined
+  }
 
   /** Gives the codes of the peer a text in errors. */
   explainCodes(explain: (code: number) => string | undefined): this {
