@@ -21,7 +21,7 @@ test('a JSON type reads text as a string, if it accepts one', () => {
   assert.deepEqual(dated.decode(marked('{"at":"noon"}')), ok({ at: 'noon' }))
   for (const type of [dated, jsonType({ name: 'json' })])
     assert.deepEqual(type.decode(utf8Encode('Paris')), err('json_malformed'))
-  for (const broken of ['', ' {"a":', '"open'])
+  for (const broken of ['', ' {"a":', '"open', 'NaN', '-Infinity'])
     assert.deepEqual(ask.decode(utf8Encode(broken)), err('json_malformed'))
 })
 

@@ -18,7 +18,7 @@ import type { MessageType } from './message-types.ts'
 import { markReaders, textMark } from './text-payload.ts'
 
 /** Without the mark, this is broken JSON and no text. */
-const jsonStart = /^[ \t\r\n\ufeff]*(?:["[{]|$)/
+const jsonStart = /^[ \t\r\n\ufeff]*(?:["[{]|(?:NaN|-?Infinity)?$)/
 
 /** Options of `jsonType`. */
 export interface JsonTypeOptions<Payload> {
