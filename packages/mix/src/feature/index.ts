@@ -44,8 +44,9 @@ export const mixes: Feature<RunningMix, Settings, Shape> = {
   reservedTypes: [packetType, delaysType, listType],
   isConfigured,
   attach: async (host, slot) => {
-    if (isConfigured(host)) await preferMixes(host)
     const { isOn, mode } = host.settings.mix
+    // Without mixes, strict mail has to wait rather than go directly.
+    if (isConfigured(host) || mode === 'strict') await preferMixes(host)
     return {
       network: {
         get mix() {

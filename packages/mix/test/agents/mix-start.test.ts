@@ -35,3 +35,10 @@ test('strict mail that is sent before the mixes have opened waits for them', asy
   assert.ok(await simulation.until(() => arrived.length === 1, patienceMs))
   assert.ok((eva.network.mix?.status.received ?? 0) > 0, 'the mail has come through mixes')
 })
+
+test('strict mail does not go directly from an agent without a mesh', async () => {
+  await using eva = await createAgent({ listen: ['/memory/strict-without-mesh'] })
+  await using fay = await createAgent({ mix: { mode: 'strict' } })
+  await fay.join(await eva.invite())
+  assert.match(fay.mail.explain(eva.id).reason, /waits for the path mix/)
+})
