@@ -156,6 +156,14 @@ const stubs: readonly Stub[] = [
     part: /^ {2}async move\([\s\S]*?^ {2}\}$/m,
     code: '',
   },
+  // This shortcut is for files with many wrong settings.
+  { path: /packages.base.src.nearest-name\.ts$/, part: /^ .*lettersOf\(.*$/gm, code: '' },
+  // A page has no operator who changes its rules, and does not measure its memory.
+  {
+    path: /packages.(?:guard.src.(?:guard|response.restraints)|fabric.*shedding)\.ts$/,
+    part: /^ {2}(?:replaceRules|endLoans|lift|relieve|refusesStranger)\([\s\S]*?^ {2}\}$/gm,
+    code: '',
+  },
   // Its handshakes make new keys and count their nonces themselves.
   {
     path: /packages.crypto.*(?:mlkem|cipher-state)\.ts$/,
