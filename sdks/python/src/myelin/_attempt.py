@@ -85,6 +85,9 @@ class Attempt:
     def abort(self, reason: MyelinError) -> None:
         if self._aborted is not None:
             return
+        if isinstance(reason, AgentGone):
+            # A report that is under way can learn of the end before the worker does.
+            reason = MyelinError("JOB_CLOSED", "its worker has stopped", "usage")
         self._aborted = reason
         self.job.signal.set(reason)
         if (task := self._task) is not None:
