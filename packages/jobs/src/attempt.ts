@@ -109,7 +109,8 @@ export class Attempt {
       )
     const ending = await this.#work().catch((error: unknown): Ending => {
       const isFinal = error instanceof Refusal
-      if (!isFinal && this.#aborted === undefined) {
+      // Only a program at the door has a decoder, and the stack of its exception is not here.
+      if (!isFinal && this.#aborted === undefined && this.#parts.decode === undefined) {
         const { logger, queue } = this.#parts
         const { id: job, attempt } = this.#lease
         logger.log('warn', 'job-handler-failed', { queue, job, attempt, ...exceptionFields(error) })
