@@ -148,7 +148,7 @@ const stubs: readonly Stub[] = [
   // An agent in a page offers no datagrams, shows no access token, and has no mesh or gateway.
   {
     path: /packages.fabric.src.fabric\.ts$/,
-    part: /^ {2}(?:async )?(?:datagrams|handleDatagrams|multicastGroup|joinMulticastGroup|showAccessToken|introduce|receiveStream|move|beforeLookup|findBy|findOtherwise|hideBy|sessionsWith)\([\s\S]*?^ {2}\}$/gm,
+    part: /^ {2}(?:async )?(?:datagrams|handleDatagrams|multicastGroup|joinMulticastGroup|showAccessToken|introduce|receiveStream|move|beforeLookup|findBy|findOtherwise|hideBy|deferBy|sessionsWith)\([\s\S]*?^ {2}\}$/gm,
     code: '',
   },
   {

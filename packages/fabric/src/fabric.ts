@@ -42,6 +42,7 @@ import type { BroadcastOutcome } from './messages/audience.ts'
 import { Audience, type TellOptions } from './messages/audience.ts'
 import type { HiddenRoutes } from './messages/circuit-path.ts'
 import type { Deliverable } from './messages/deliverable.ts'
+import type { Deferral } from './messages/dispatcher.ts'
 import type { DispatchCounts } from './messages/handler-runs.ts'
 import type {
   DeliveryOptions,
@@ -258,6 +259,11 @@ export class Fabric implements Agent {
   /** Gives this agent the routes that the path `circuit` takes. */
   hideBy(routes: HiddenRoutes): void {
     this.#parts.circuitPath.routes = routes
+  }
+
+  /** Lets `defer` hold back what has no handler yet. @internal */
+  deferBy(defer: Deferral | undefined): void {
+    this.#parts.dispatcher.defer = defer
   }
 
   handle(type: string, handler: Handler<never>): Disposable {

@@ -125,6 +125,7 @@ export async function createAgent(options: CreateAgentOptions = {}): Promise<Nod
   belongings.access.watch(agent.fabric)
   const refreshHome = () => agent.refreshHome()
   const { memory } = belongings
+  const release = agent.earlyArrivals.hold()
   try {
     // The features add the members that its class lacks.
     const whole = agent as ConfiguredAgent & AgentMembers
@@ -139,8 +140,11 @@ export async function createAgent(options: CreateAgentOptions = {}): Promise<Nod
     else if (isolated !== undefined) ways.push(isolated.transport)
     await startAgent({ creation, belongings, introductions, named, holes })
     if (options.control) agent.use(await openOwnControl(named, { clock, logger }))
+    // A tick runs after all promise callbacks, so the lines behind the caller's `await` come first.
+    process.nextTick(release)
     return named
   } catch (error) {
+    release()
     await agent.close({ drainMs: 0 })
     throw error
   }

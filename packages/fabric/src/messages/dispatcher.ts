@@ -53,7 +53,12 @@ interface Delivery {
   readonly message: Deliverable
 }
 
+/** Takes over what arrives before its handler. Returns true if it will call `again` later. */
+export type Deferral = (kind: string, isHandled: boolean, again: () => void) => boolean
+
 export class Dispatcher {
+  /** Set only while an agent starts. */
+  defer: Deferral | undefined
   readonly counts: DispatchCounts = {
     handled: 0,
     unhandled: 0,
@@ -143,6 +148,14 @@ export class Dispatcher {
 
   /** Handles a message of a session. */
   dispatch(message: Deliverable, from: AgentId, gate: Pick<Gate, 'incoming' | 'touches'>): void {
+    if (
+      this.defer?.(
+        `message ${message.type}`,
+        this.takes(message.type),
+        this.dispatch.bind(this, message, from, gate),
+      )
+    )
+      return
     const received = this.#read(message, from, gate)
     if (received !== undefined) this.#deliver(message, received)
   }
@@ -207,6 +220,12 @@ export class Dispatcher {
 
   dispatchStream(stream: SessionStream, from: AgentId, gate: Gate): void {
     const handler = this.#streamHandlers.get(stream.type)
+    if (
+      this.defer?.(`stream ${stream.type}`, handler !== undefined, () =>
+        this.dispatchStream(stream, from, gate),
+      )
+    )
+      return
     const code = this.#refusalOf(stream, from, gate)
     if (handler === undefined || code !== undefined) {
       this.counts.refused += 1

@@ -5,11 +5,14 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Logger } from '@myelin/base'
+import { systemClock } from '@myelin/base/system'
 import { NodeError } from '@myelin/feature'
 import { lockBeside } from '@myelin/storage'
 import { type ByteStream, TransportError } from '@myelin/transport'
+import type { ConfiguredAgent } from '../agent/configured-agent.ts'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
+import { handlerPatienceMs } from '../control/limits.ts'
 import { createAgent } from '../create-agent.ts'
 import { dialDoor, relay } from '../door/door-relay.ts'
 import type { DoorLimits } from '../door/door-rights.ts'
@@ -18,6 +21,9 @@ import { answerUsualTypes, type Daemon, type DaemonOptions, startDaemon } from '
 
 /** Time for another process to start the agent on a busy machine, or to finish its open work. */
 const turn = { attemptsMax: 300, pauseMs: 100 }
+
+/** The time in which the program adds its first handlers, in ms. `myelin send` waits longer for a refusal. */
+const handlersMs = 0.75 * handlerPatienceMs
 
 export interface PrivateAgentOptions {
   readonly configuration: Configuration
@@ -40,16 +46,28 @@ export async function servePrivately(
   program: ByteStream,
   { configuration, home, passphrase, logger, only = {}, signal, onStay }: PrivateAgentOptions,
 ): Promise<void> {
+  let release = (): void => {}
+  const hold = (made: NodeAgent): void => {
+    release = (made as NodeAgent & Pick<ConfiguredAgent, 'earlyArrivals'>).earlyArrivals.hold()
+  }
   if (home === undefined) {
-    const prepare = (made: NodeAgent) => void answerUsualTypes(made)
+    const prepare = (made: NodeAgent): void => {
+      hold(made)
+      answerUsualTypes(made)
+    }
     await using agent = await createAgent({ ...configuration, passphrase, logger, prepare })
     await using door = openDoor(agent, { logger })
+    systemClock.setTimer(handlersMs, release)
     await untilAborted(door.serve(program, only), signal)
     return
   }
-  const found = await joinOrStart({ configuration, home, passphrase, logger }, signal)
+  const found = await joinOrStart(
+    { configuration, home, passphrase, logger, prepare: hold },
+    signal,
+  )
   if (!('door' in found)) return await untilAborted(relay(program, found, only), signal)
   await using daemon = found
+  systemClock.setTimer(handlersMs, release)
   await untilAborted(daemon.door.serve(program, only), signal)
   if (onStay === undefined || signal.aborted) return
   const vacated = daemon.door.vacated()
