@@ -7,7 +7,7 @@
 
 import { warn } from '#platform'
 import { BaseError } from './errors.ts'
-import { optionWarningsMax } from './limits.ts'
+import { comparedLengthMax, optionWarningsMax } from './limits.ts'
 import { nearestName } from './nearest-name.ts'
 import { RecentMap } from './recent-map.ts'
 
@@ -71,7 +71,7 @@ export const is = {
     expects: 'a number',
     accepts: (value) => typeof value === 'number' && !Number.isNaN(value),
     converts: (value) =>
-      value instanceof Date || (typeof value === 'string' && /^[\d.]+$/.test(value)),
+      value instanceof Date || (typeof value === 'string' && /^\d+(\.\d+)?$/.test(value)),
   } as OptionRule,
   oneOf: (...words: readonly unknown[]): OptionRule => ({
     expects: `one of ${words.join(', ')}`,
@@ -136,12 +136,10 @@ export function optionCheck(refusal: (message: string) => Error, isStrict = fals
       const rule = Object.hasOwn(rules, name) ? rules[name] : undefined
       if (value === undefined || (value === null && !isStrict && !rule?.refusesNull)) continue
       if (rule === undefined) report('OPTION_UNKNOWN', ...unknownName(call, name, value, rules))
-      else if (!rule.accepts(value))
-        report(
-          'OPTION_VALUE',
-          `${call}: ${name} must be ${wanted(rule, value)}`,
-          !rule.converts?.(value),
-        )
+      else if (!rule.accepts(value)) {
+        const isUsable = rule.converts?.(value) && convert(options, name, value)
+        report('OPTION_VALUE', `${call}: ${name} must be ${wanted(rule, value)}`, !isUsable)
+      }
     }
   }
 }
@@ -157,6 +155,11 @@ export function warnOnce(code: string, message: string): void {
     warn(code, message)
     return true
   })
+}
+
+/** Text from the environment would be appended to a time instead of added. Returns false for frozen options. */
+function convert(options: object, name: string, value: unknown): boolean {
+  return typeof value !== 'string' || Reflect.set(options, name, value === 'true' || Number(value))
 }
 
 /** Only a word is quoted. Any other value may be a secret. */
@@ -190,7 +193,7 @@ function unknownName(call: string, name: string, value: unknown, rules: Rules): 
   const isHiding = /^(circuit|onion|mix)$/i.test(value === true ? name : shown)
   const right = meant ?? nearest
   const advice = right ? `did you mean "${right}"?` : `it has ${names.join(', ')}`
-  const message = `${call} has no option ${JSON.stringify(name)}; ${advice}`
+  const message = `${call} has no option ${JSON.stringify(name.slice(0, comparedLengthMax))}; ${advice}`
   return [message, meant !== undefined || isForeign === true || isHiding]
 }
 

@@ -92,3 +92,14 @@ test('the setting request.timeoutMs limits the requests of a program', async (t)
   ann.handle('echo', ({ signal }) => once(signal, 'abort'))
   await assert.rejects(hasty.request(ann.id, 'echo', new Uint8Array(1)), /no response within 5 ms/)
 })
+
+test('a time limit from the environment is that number', async (t) => {
+  const { ann, bob } = await scene(t)
+  ann.handle('echo', ({ deadlineMs }) =>
+    Uint8Array.of(Math.round((deadlineMs - Date.now()) / 3_600_000)),
+  )
+  const { payload } = await bob.request(ann.id, 'echo', new Uint8Array(0), {
+    timeoutMs: '7200000' as never,
+  })
+  assert.deepEqual([...payload], [2])
+})
