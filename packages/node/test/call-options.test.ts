@@ -81,6 +81,10 @@ test('what a call has always understood still works', async (t) => {
 test('a misspelt role makes no member', async () => {
   await using other = await createAgent()
   await assert.rejects(other.invite({ roles: null as never }), { code: 'NODE_JOIN' })
+  await assert.rejects(
+    createAgent({ trust: [{ name: 'x' } as never] }),
+    /agent must be an agent id/,
+  )
   const trust = [{ agent: other.id, role: 'worker' }]
   await assert.rejects(createAgent({ trust }), /did you mean "roles"/)
 })

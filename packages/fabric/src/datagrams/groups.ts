@@ -241,7 +241,7 @@ export class Groups {
   #codec(type: string): MessageType {
     const codec = this.#parts.types.get(type)
     if (codec !== undefined) return codec
-    const message = `message type "${type}" is not registered; add it with agent.types.register`
+    const message = `message type "${type}" is not registered; pass jsonType({ name }) to agent.types.register`
     throw new FabricError('FABRIC_TYPE_UNKNOWN', message, { kind: 'usage' })
   }
 

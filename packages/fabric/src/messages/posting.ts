@@ -17,7 +17,7 @@ export type OpenLink = Pick<Link, 'gate' | 'session'>
 export function encodePayload(types: MessageTypes, type: string, payload: unknown): Uint8Array {
   const codec = types.get(type)
   if (codec !== undefined) return codec.encode(payload)
-  const message = `message type "${type}" is not registered; add it with agent.types.register`
+  const message = `message type "${type}" is not registered; pass jsonType({ name }) to agent.types.register`
   throw new FabricError('FABRIC_TYPE_UNKNOWN', message, { kind: 'usage' })
 }
 

@@ -3,6 +3,7 @@
 
 import { guarantee, is, type OptionRules, optionCheck, rolesRule } from '@myelin/base/options'
 import { NodeError } from '@myelin/feature'
+import { parseAgentId } from '@myelin/identity'
 import type { CertificateMaterial } from '../certificates/certificate-material.ts'
 import { describeFault } from '../configuration/config-faults.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
@@ -16,6 +17,8 @@ type CodeOptions = Pick<CreateAgentOptions, (typeof codeOptions)[number]>
 const checkOptions = optionCheck(
   (message) => new NodeError('NODE_CONFIGURATION', message, { kind: 'usage' }),
 )
+
+const meshAdvice = 'to join your mesh, write createAgent({ ...inMesh })'
 
 /** The options that are no settings. */
 const codeRules: OptionRules<CodeOptions> = {
@@ -39,7 +42,7 @@ const codeRules: OptionRules<CodeOptions> = {
 }
 
 const trustedRules: OptionRules<TrustedPeer> = {
-  agent: is.text,
+  agent: { expects: 'an agent id', accepts: (value) => parseAgentId(String(value)).ok },
   name: is.text,
   roles: rolesRule,
   postQuantumKey: guarantee(is.text),
@@ -57,9 +60,16 @@ export function configurationOf(options: CreateAgentOptions): {
   checkOptions(
     'createAgent',
     { mesh: options.mesh, tls: options.tls, certificates: options.certificates },
-    { mesh: is.object, tls: is.object, certificates: is.object },
+    {
+      mesh: { ...is.object, expects: `an object; ${meshAdvice}` },
+      tls: is.object,
+      certificates: is.object,
+    },
   )
-  for (const peer of options.trust ?? []) checkOptions('an entry of trust', peer, trustedRules)
+  for (const peer of options.trust ?? []) {
+    // An entry without its agent would be stored, and trust nobody.
+    checkOptions('an entry of trust', { ...peer, agent: peer.agent ?? '' }, trustedRules)
+  }
   const { features, mesh = {}, tls = {}, certificates = {} } = options
   const isSetting = ([name]: [string, unknown]) => !codeOptions.some((option) => option === name)
   const code = Object.fromEntries(Object.entries(options).filter(isSetting))
@@ -72,7 +82,8 @@ export function configurationOf(options: CreateAgentOptions): {
   })
   if (!loaded.ok) {
     const faults = loaded.faults.map((fault) => describeFault(fault)).join('; ')
-    const message = `the options have errors: ${faults}`
+    const isMeshMeant = 'inMesh' in options || 'mesh' in mesh
+    const message = `the options have errors: ${faults}${isMeshMeant ? `; ${meshAdvice}` : ''}`
     throw new NodeError('NODE_CONFIGURATION', message, { kind: 'usage' })
   }
   const material = {

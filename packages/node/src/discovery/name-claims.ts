@@ -41,7 +41,7 @@ export class NameClaims {
     const candidates = this.candidates(name)
     const [agent] = candidates
     if (candidates.length > 1) {
-      const mend = `give an agent id, or choose one with: myelin trust add AGENT --name ${name}`
+      const mend = `give an agent id, or choose one with the option trust: [{ agent: ID, name: '${name}' }]`
       const message = `"${name}": several peers have this name (${candidates.join(', ')}); ${mend}`
       throw new FabricError('FABRIC_PEER_UNKNOWN', message, { kind: 'usage' })
     }

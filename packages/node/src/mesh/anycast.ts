@@ -91,7 +91,7 @@ export class Anycast {
     const balance = balanceOf(options)
     if (!(timeoutMs > 0)) throw misuse('timeoutMs must be a positive number')
     if (this.#parts.fabric.types.get(type) === undefined) {
-      const message = `message type "${type}" is not registered; add it with agent.types.register`
+      const message = `message type "${type}" is not registered; pass jsonType({ name }) to agent.types.register`
       throw new FabricError('FABRIC_TYPE_UNKNOWN', message, { kind: 'usage' })
     }
     const members = () => this.#parts.subscribers(topic).filter(({ agent }) => isFor(agent))
