@@ -156,6 +156,8 @@ const stubs: readonly Stub[] = [
     part: /^ {2}async move\([\s\S]*?^ {2}\}$/m,
     code: '',
   },
+  // The size of the module leaves no room for this warning.
+  { path: /packages.wire.*emptied-value\.ts$/, code: 'export function warnOfEmptied() {}' },
   // This shortcut is for files with many wrong settings.
   { path: /packages.base.src.nearest-name\.ts$/, part: /^ .*lettersOf\(.*$/gm, code: '' },
   // A page has no operator who changes its rules, and does not measure its memory.

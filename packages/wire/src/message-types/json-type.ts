@@ -14,6 +14,7 @@ import {
 import { checkOptions, guarantee, is } from '@myelin/base/options'
 import { refusedField } from '../encoding/refused-field.ts'
 import { WireError } from '../errors.ts'
+import { warnOfEmptied } from './emptied-value.ts'
 import type { MessageType } from './message-types.ts'
 import { markReaders, textMark } from './text-payload.ts'
 
@@ -60,7 +61,10 @@ export function jsonType<Payload = unknown>(
       let text = textOf(payload)
       // The receiver checks what `toJSON` has made of the value.
       if (text !== undefined && !accepts(payload) && !accepts(JSON.parse(text))) text = undefined
-      if (text !== undefined && !isJsonTooDeep(text)) return utf8EncodePooled(text)
+      if (text !== undefined && !isJsonTooDeep(text)) {
+        warnOfEmptied(name, payload, text)
+        return utf8EncodePooled(text)
+      }
       const depth = text === undefined ? '' : `, nested at most ${jsonDepthMax} deep`
       throw new WireError(
         'WIRE_PAYLOAD_INVALID',
