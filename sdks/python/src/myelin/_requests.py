@@ -26,7 +26,7 @@ def listen_options(link: Link, is_shared: bool) -> dict[str, bool]:
 def encode_answer(result: Any, type: str) -> tuple[f.Buffer, str]:
     """The payload of an answer or part, and its type if that is not the one of the request."""
     if not isinstance(result, Reply):
-        return payloads.encode(type, result), ""
+        return b"" if result is None else payloads.encode(type, result), ""
     other = payloads.type_name(result.type)
     return payloads.encode(other, result.value), other
 

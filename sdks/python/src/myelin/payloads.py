@@ -53,7 +53,7 @@ def encode(type: str, value: Any, *, marks_text: bool = True) -> Buffer:
         return value
     if isinstance(value, memoryview):
         return value.cast("B")
-    if value is None:
+    if value is None and type != "json":
         return b""
     if type in BUILT_IN:
         return _naming_field(_to_msgpack, value)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import inspect
 import logging
 from collections import deque
@@ -184,8 +183,10 @@ class Stream:
         try:
             self.finish()
             if not (self._is_accepted or self._is_watched):
-                with contextlib.suppress(asyncio.TimeoutError):
+                try:
                     await asyncio.wait_for(self.delivered(), _CONFIRM_SECONDS)
+                except asyncio.TimeoutError:
+                    log.warning("a stream was left before its handler had confirmed it; await delivered()")
         finally:
             self._close(0)
 
