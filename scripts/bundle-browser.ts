@@ -148,7 +148,7 @@ const stubs: readonly Stub[] = [
   // An agent in a page offers no datagrams, shows no access token, and has no mesh or gateway.
   {
     path: /packages.fabric.src.fabric\.ts$/,
-    part: /^ {2}(?:async )?(?:datagrams|handleDatagrams|multicastGroup|joinMulticastGroup|showAccessToken|introduce|receiveStream|move|beforeLookup|findBy|findOtherwise|hideBy|deferBy|sessionsWith)\([\s\S]*?^ {2}\}$/gm,
+    part: /^ {2}(?:async |get )?(?:handledTypes|doorway|datagramAddresses|datagrams|handleDatagrams|multicastGroup|joinMulticastGroup|showAccessToken|introduce|receiveStream|move|beforeLookup|findBy|findOtherwise|hideBy|deferBy|sessionsWith)\([\s\S]*?^ {2}\}$/gm,
     code: '',
   },
   {
@@ -158,6 +158,18 @@ const stubs: readonly Stub[] = [
   },
   // The size of the module leaves no room for this warning.
   { path: /packages.wire.*emptied-value\.ts$/, code: 'export function warnOfEmptied() {}' },
+  // A page has no discovery, so no name is ever pending.
+  {
+    path: /packages.fabric.*targets\.ts$/,
+    part: /^ {2}(whenResolved|isPending|named)\(.*\{$[\s\S]*?^ {2}\}$/gm,
+    code: '$1() {}',
+  },
+  // Nor does anything arrive before its program runs.
+  {
+    path: /packages.fabric.src.messages.dispatcher\.ts$/,
+    part: /this\.defer\?\.\(/g,
+    code: 'false && Boolean(',
+  },
   // This shortcut is for files with many wrong settings.
   { path: /packages.base.src.nearest-name\.ts$/, part: /^ .*lettersOf\(.*$/gm, code: '' },
   // A page has no operator who changes its rules, and does not measure its memory.

@@ -1,9 +1,11 @@
 // Calls a handler, and tells the sender how it has ended. However that is, the message is released.
 
 import type { Clock, Logger } from '@myelin/base'
+import { MyelinError } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
 import type { AgentId } from '@myelin/identity'
 import type { MessageTypes } from '@myelin/wire'
+import { isFeatureType } from '@myelin/wire'
 import { FabricError, Refusal } from '../errors.ts'
 import {
   answerFailure,
@@ -151,6 +153,10 @@ export class HandlerRuns {
 
   failed(type: string, from: AgentId, error: unknown): void {
     this.#counts.failed += 1
-    this.#parts.logger.log('error', 'handler-failed', { type, from, ...exceptionFields(error) })
+    const { types, logger } = this.#parts
+    const { reason, stack } = exceptionFields(error)
+    // A tunnel that loses its session is no fault of the program, and must not appear in its output.
+    const isExpected = error instanceof MyelinError && isFeatureType(types, type)
+    logger.log('error', 'handler-failed', { type, from, reason, ...(!isExpected && { stack }) })
   }
 }
