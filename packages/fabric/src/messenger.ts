@@ -172,7 +172,7 @@ export class Messenger {
       decode,
       ask: async (given, sink) => {
         const bytes = encodePayload(types, type, payload)
-        const finding = targets.whenResolved(to, { ...given, path: options.path })
+        const finding = targets.whenResolved(to, { ...options, signal: given.signal })
         const limits = finding === undefined ? given : shortened(given, await finding)
         this.requireMemory(to, options)
         if (isHidden(options)) await this.#hide(to, { ...options, ...limits })
@@ -237,7 +237,7 @@ export class Messenger {
     bytes: Uint8Array,
     given: MessageOptions & PathOptions & RequestOptions,
   ): Promise<Received> {
-    const { signal, path, timeoutMs = requestTimeoutMs } = given
+    const { signal, path, timeoutMs } = given
     const finding = this.#parts.targets.whenResolved(to, { signal, path, timeoutMs })
     const options = finding === undefined ? given : shortened(given, await finding)
     this.requireMemory(to, options)

@@ -94,6 +94,7 @@ test('the wait ends with the time limit, the signal or the agent', async () => {
   const late = caller.request('nobody', 'json', 0, { timeoutMs: 700 })
   await assert.rejects(complete(late), { code: 'FABRIC_PEER_UNKNOWN' })
   assert.equal(Math.round(simulation.nowMs - startMs), 700)
+  await assert.rejects(complete(caller.request('nobody', 'json', 0)), /within 10000 ms/)
   const signal = AbortSignal.abort(new Error('enough'))
   await assert.rejects(caller.send('nobody', 'json', 0, { signal }), /enough/)
   const ended = assert.rejects(caller.send('nobody', 'json', 0), { code: 'FABRIC_CLOSED' })

@@ -1,7 +1,7 @@
 // The bounds of finding an agent by its name.
 
-/** How long a call without a time limit waits for a name, in ms. Agents in one network find each other within a second or two. */
-export const nameWaitMs = 15_000
+/** How long a call without a time limit of its own waits for a name, in ms. Agents in one network find each other within a second or two. */
+export const nameWaitMs = 10_000
 
 /** The pause between two looks of a search, in ms. */
 export const nameLookMs = 50

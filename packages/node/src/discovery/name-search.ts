@@ -153,7 +153,7 @@ export class NameSearch implements NameResolver {
     const probe = this.#probes.peek(id)
     const ageMs = this.#parts.clock.monotonicMs() - (probe?.endedMs ?? 0)
     // Probes of different length would otherwise never be valid together.
-    const isRepeated = this.#probing.has(id) && ageMs < limits.nameWaitMs
+    const isRepeated = this.#probing.has(id) && ageMs < 2 * limits.nameWaitMs
     return ageMs < limits.probeValidMs || isRepeated ? probe : undefined
   }
 
