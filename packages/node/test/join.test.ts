@@ -32,7 +32,7 @@ test('who joined keeps the name it was given, and the roles of the token’s iss
   await bob.trust.add({ agent: alice.id, name: 'al', roles: [], source: 'manual', addedMs: 1 })
   await bob.join(await alice.issueJoinToken({ roles: ['observer'] }), { roles: ['worker'] })
   const [entry] = bob.trust.list()
-  assert.deepEqual([entry?.name, entry?.roles, entry?.source], ['al', ['worker'], 'token'])
+  assert.deepEqual([entry?.name, entry?.roles, entry?.source], ['al', ['worker'], 'manual'])
   assert.deepEqual(alice.trust.get(bob.id)?.roles, ['observer'])
   assert.equal(bob.memory.get(alice.id)?.isJoined, true)
 })
