@@ -109,7 +109,7 @@ test('a prefix is an address: it leads to the nearest member below it, and to th
   await allPairsTalk(simulation, agents)
   const [ann, ben, cem] = agents as [NodeAgent, NodeAgent, NodeAgent]
   const whoIs = async (prefix: string) => {
-    const asking = cem.request(prefix, 'data', emptyBytes, { timeoutMs: patienceMs })
+    const asking = cem.request(prefix, 'data', emptyBytes, { timeoutMs: patienceMs / 2 })
     return utf8Decode((await simulation.complete(asking, patienceMs, prefix)).payload as Uint8Array)
   }
   const west = agents.filter(({ name }) => name.startsWith('acme/west/'))
