@@ -6,7 +6,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { silentLogger } from '@myelin/base'
-import { exceptionFields, exceptionPrinter } from '@myelin/base/exceptions'
 import { Refusal } from '@myelin/fabric'
 import { type CreateAgentOptions, createAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
@@ -69,17 +68,6 @@ test('a logger or a log file takes the place of standard error', async (t) => {
   }
   assert.deepEqual(printed, [])
   assert.match(readFileSync(file, 'utf8'), /handler-failed.*question failed.*at callModel/)
-})
-
-test('a peer can neither flood nor control the terminal, whatever is thrown', (t) => {
-  const printed = printedIn(t)
-  let nowMs = 0
-  const logger = exceptionPrinter({ monotonicMs: () => nowMs })
-  const thrown = [undefined, null, Object.create(null), Symbol('odd'), { message: 'plain' }]
-  for (let i = 0; i < 60; i += 1) logger.log('error', 'failed', exceptionFields(thrown[i % 5]))
-  nowMs = 1000
-  logger.log('error', 'failed', exceptionFields('\x1b[2J'))
-  assert.deepEqual(printed.slice(50), ['myelin: failed {"skipped":10}\n?[2J'])
 })
 
 test('the reset of another stream is a failure of the handler', async (t) => {

@@ -49,3 +49,14 @@ test('a value that JSON empties is named in one warning', (t) => {
   assert.equal(warned.mock.callCount(), 1)
   assert.match(String(warned.mock.calls[0]?.arguments[0]), /the Map in the field "usage"/)
 })
+
+test('a value is refused although its field cannot be found', () => {
+  const unreadable = {
+    get field() {
+      throw new Error('no access')
+    },
+  }
+  const deep = Array.from({ length: 20 }).reduce((inner) => [inner], 1n)
+  for (const value of [unreadable, deep])
+    assert.throws(() => ask.encode(value), { code: 'WIRE_PAYLOAD_INVALID' })
+})
