@@ -54,8 +54,9 @@ export interface ClusterCore extends AsyncDisposable, FrameReceiver {
 export interface ClusterCoreParts {
   readonly id: AgentId
   readonly members: readonly AgentId[]
-  /** Who may add this agent to a Raft cluster. Undefined lets every peer do so. */
+  /** Who may add this agent to a Raft cluster. Undefined leaves that to a poll of `peers`. */
   readonly inviters: readonly string[] | undefined
+  peers(): readonly string[]
   /** The members of Raft before the log was lost. */
   readonly lastMembers: readonly string[] | undefined
   readonly storage: ReplicaStorage

@@ -14,7 +14,8 @@ export interface StartOptions {
   readonly at?: string | undefined
   /**
    * For an agent that waits to be added: members of the cluster that it wants to join. It follows
-   * them, and the leader that they name. Without it, the first peer that adds the agent has it.
+   * them, and the leader that they name. Without it, the agent joins only if it finds no second
+   * cluster among its peers.
    */
   readonly from?: readonly AgentId[] | undefined
   /** Tells the cluster from an earlier one with the same members. All founders pass the same. */

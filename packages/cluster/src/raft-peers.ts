@@ -5,26 +5,25 @@
 //   question   f0
 //   answer     f1 · the id of the leader
 
-import { type Clock, concatBytes, utf8Decode, utf8Encode } from '@myelin/base'
+import { concatBytes, utf8Decode, utf8Encode } from '@myelin/base'
 import { type Message, nodesOf, type ReplicaStatus } from '@myelin/consensus'
 import { parseAgentId } from '@myelin/identity'
+import { InviterPoll, type InviterPollParts } from './inviter-poll.ts'
 import { leaderQuestionMs } from './limits.ts'
 
 const frameKinds = { question: 0xf0, answer: 0xf1 } as const
 
-export interface RaftPeersParts {
-  readonly id: string
+export interface RaftPeersParts extends Omit<InviterPollParts, 'members'> {
   status(): Pick<ReplicaStatus, 'members' | 'leader' | 'isRecovering'>
-  /** Who may add this agent. Undefined lets every peer do so. */
+  /** Who may add this agent. Undefined leaves that to a poll of its peers. */
   readonly inviters: readonly string[] | undefined
   /** The members before the log was lost. Undefined if they were not noted. */
   readonly lastMembers: readonly string[] | undefined
-  send(to: string, frame: Uint8Array): void
-  readonly clock: Clock
 }
 
 export class RaftPeers {
   readonly #parts: RaftPeersParts
+  readonly #poll: InviterPoll
   /** The leader that each known member has named. It counts until the members change here. */
   readonly #leaders = new Map<string, string>()
   #members: ReplicaStatus['members'] | undefined
@@ -32,13 +31,15 @@ export class RaftPeers {
 
   constructor(parts: RaftPeersParts) {
     this.#parts = parts
+    this.#poll = new InviterPoll({ ...parts, members: () => nodesOf(parts.status().members) })
   }
 
   /** Whether the frames of a peer count. If not, they may when the members have answered. */
   admits(peer: string): boolean {
     const { id, clock, send } = this.#parts
     const known = this.#known()
-    if (known === undefined || known.includes(peer)) return true
+    if (known === undefined) return this.#poll.admits(peer)
+    if (known.includes(peer)) return true
     if ([...this.#leaders.values()].includes(peer)) return true
     if (clock.monotonicMs() - this.#askedMs < leaderQuestionMs) return false
     this.#askedMs = clock.monotonicMs()
@@ -54,7 +55,7 @@ export class RaftPeers {
         this.#parts.send(from, concatBytes(Uint8Array.of(frameKinds.answer), utf8Encode(leader)))
       return true
     }
-    if (frame[0] !== frameKinds.answer) return false
+    if (frame[0] !== frameKinds.answer) return this.#poll.take(from, frame)
     if (this.#known()?.includes(from) !== true) return true
     const leader = parseAgentId(utf8Decode(frame.subarray(1)) ?? '')
     if (leader.ok) this.#leaders.set(from, leader.value)

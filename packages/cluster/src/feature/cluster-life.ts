@@ -11,6 +11,7 @@ import { lineageBytes } from '../cluster-lineage.ts'
 import { allMembers, clusterFault, removedText } from '../cluster-members.ts'
 import type { Departure, Recovery } from '../cluster-options.ts'
 import type { ClusterStore } from '../cluster-store.ts'
+import { clusterFrameType } from '../message-types.ts'
 import { deleteCluster, finishReplacing, replaceCluster, setAside } from './cluster-folders.ts'
 import { checkRecovery, type Departing, depart, forceIt } from './departures.ts'
 import { LeftClusters, leftClusterOf } from './left-clusters.ts'
@@ -29,7 +30,8 @@ export class ClusterLife {
     const { fabric: agent, home, clock, random, logger } = host
     const folder = home.path === undefined ? undefined : join(home.path, clusterFolder)
     this.#host = host
-    this.#parts = { agent, keys: home.keys, folder, clock, random, logger, ...news }
+    const peers = () => possibleMembers(host)
+    this.#parts = { agent, keys: home.keys, folder, clock, random, logger, peers, ...news }
     this.#left = new LeftClusters(home.path)
     this.seat = new ReplicaSeat({
       ...{ name: 'cluster', code: 'NODE_CLUSTER', folder, clock, logger },
@@ -185,6 +187,11 @@ export class ClusterLife {
   #newLineage(): string {
     return hexEncode(this.#host.random.fill(new Uint8Array(lineageBytes)))
   }
+}
+
+function possibleMembers({ fabric, home, judge }: FeatureHost): readonly AgentId[] {
+  const known = new Set([...fabric.peers(), ...home.trust.list()].map(({ agent }) => agent))
+  return [...known].filter((one) => judge.gateOf(one)?.maySend(clusterFrameType))
 }
 
 /** An agent that names members of Raft, and not itself, waits until one of them adds it. */

@@ -39,6 +39,8 @@ export interface ReplicatedStoreParts extends ClusterFramesParts {
   readonly logger: Logger
   changed(event: StoreEvent): void
   isWatched(): boolean
+  /** The agents that may be in a cluster with this one. */
+  peers(): readonly string[]
 }
 
 /** Malformed rows of the store whose keys the log names. */
@@ -85,7 +87,7 @@ export async function openReplicatedStore(
   const machine = new TimedStore(store, clock, (command) => identity.began(command))
   const replica = await open({
     ...{ ...shared, members: kind.members, inviters: kind.from, storage, machine },
-    ...{ lastMembers: kind.lastMembers, frames: identity, sign },
+    ...{ lastMembers: kind.lastMembers, frames: identity, sign, peers: parts.peers },
     lineage: () => notes.kind.lineage ?? '',
     adopt: (lineage) => void notes.note({ lineage }),
     heard: (from, committed) => attendant?.heard(from, committed),

@@ -85,3 +85,21 @@ test('an agent that waits believes only a named member about the leader', slow, 
   await simulation.advance(5_000)
   assert.equal((await cem.cluster.status()).leader, ben.id)
 })
+
+test('an agent that names no member does not obey the first of two clusters', slow, async () => {
+  const { simulation, ann, ben, dan, done } = await scene()
+  for (const { cluster, id } of [ann, dan]) await done(cluster.start([id]))
+  await done(ben.cluster.start([]))
+  const add = ({ cluster }: NodeAgent) => cluster.change([{ kind: 'voter', node: ben.id }])
+  const refused = assert.rejects(add(dan), /not added.*--from/)
+  await simulation.advance(5_000)
+  // The objection outlasts the session of its author.
+  simulation.network.partition('ann', 'ben')
+  await simulation.complete(refused, 120_000, 'the refusal')
+  assert.deepEqual((await ben.cluster.status()).members.voters, [])
+  simulation.network.healAll()
+  await simulation.advance(60_000)
+  await done(ben.cluster.leave())
+  await done(ben.cluster.start([], { from: [ann.id] }))
+  await done(add(ann))
+})

@@ -44,7 +44,7 @@ export const clusterJoin = defineCommand({
         : []),
       ...(from || members.length > 0
         ? []
-        : ['without --from, the agent joins the first peer that adds it']),
+        : ['without --from, the agent joins only if it finds no second cluster among its peers']),
     ])
     return 0
   },
