@@ -179,6 +179,7 @@ export async function write(
           name: 'names',
           test: /[\\/](?:src[\\/]feature|threshold[\\/]src)[\\/]names\.ts$|base.src.exceptions\.ts$/,
         },
+        { name: 'marks', test: /storage.src.(?:place-mark|restore-holds)\.ts$/ },
       ],
     },
     ...output,

@@ -11,6 +11,7 @@ export interface Restored {
   /** What the operator remembers to have revoked at this agent since the backup, by name. */
   readonly revokedCallers: readonly string[]
   readonly revokedKeys: readonly string[]
+  readonly cancelledJobs?: readonly string[]
 }
 
 /** The words of each command in a text: in quotes, or up to the end of a line. */
@@ -25,14 +26,17 @@ export async function followRestore(printed: string, restored: Restored): Promis
   const commands = commandsIn(printed)
   const named = (start: string) => commands.filter((words) => words.join(' ').startsWith(start))
   const isNamed = (start: string) => named(start).length > 0
-  // A backup that is older than the membership names no group.
-  const [invite = ['group', 'invite', sharedName, agent]] = named('group invite')
-  if (/invites? (it|this agent) again/.test(printed)) await elder(...invite)
   if (isNamed('dark revoke') || isNamed('dark confirm'))
     for (const name of revokedCallers) await myelin('dark', 'revoke', sharedName, name)
   for (const words of named('dark confirm')) if (words.length === 3) await myelin(...words)
   if (isNamed('htx ticket'))
     for (const name of revokedKeys) await myelin('htx', 'ticket', '--revoke', name)
   for (const words of named('htx ticket --confirm all')) await myelin(...words)
+  if (isNamed('job cancel'))
+    for (const id of restored.cancelledJobs ?? []) await myelin('job', 'cancel', id)
+  // Until then, the agent has no session over which an invitation could come.
   if (isNamed('restore --done')) await myelin('restore', '--done')
+  // A backup that is older than the membership names no group.
+  const [invite = ['group', 'invite', sharedName, agent]] = named('group invite')
+  if (/invites? (it|this agent) again/.test(printed)) await elder(...invite)
 }

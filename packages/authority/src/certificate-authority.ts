@@ -3,6 +3,7 @@
 // provider are thrown.
 
 import { randomUUID } from 'node:crypto'
+import { dirname, resolve } from 'node:path'
 import {
   type Clock,
   equalBytes,
@@ -14,6 +15,7 @@ import {
 import { systemClock, systemRandom } from '@myelin/base/system'
 import type { KeyProvider } from '@myelin/identity'
 import { type CertificateRequest, networkUri, type RevocationReason } from '@myelin/identity/x509'
+import { restoreConfirmation, restoreHold } from '@myelin/storage'
 import { EvidenceDesk } from './attested/evidence-desk.ts'
 import { type AuthorityWarning, authorityWarnings } from './authority-warnings.ts'
 import { AuthorityError } from './errors.ts'
@@ -87,8 +89,12 @@ export class CertificateAuthority implements Disposable {
   readonly tokens: EnrolmentTokens
   /** For the other classes of this package. */
   readonly parts: RevokingParts
+  readonly #folder: string
+  readonly #isHeld: () => boolean
 
-  private constructor(parts: RevokingParts) {
+  private constructor(parts: RevokingParts, path: string) {
+    this.#folder = dirname(resolve(path))
+    this.#isHeld = restoreHold(path === ':memory:' ? undefined : this.#folder, 'peers')
     this.parts = parts
     this.issuers = parts.issuers
     this.lists = parts.lists
@@ -126,13 +132,19 @@ export class CertificateAuthority implements Disposable {
     const issuers = new IssuerTable(shared)
     const lists = new ListPublisher(shared)
     const evidence = new EvidenceDesk(shared)
-    return new CertificateAuthority({
-      ...shared,
-      issuers,
-      lists,
-      evidence,
-      url: register.setting('url'),
-    })
+    const parts = { ...shared, issuers, lists, evidence, url: register.setting('url') }
+    return new CertificateAuthority(parts, options.path)
+  }
+
+  /**
+   * Throws `AUTHORITY_STORE` until a restore is confirmed. Call it before you hand out lists, trust
+   * bundles or OCSP answers, which would undo the revocations since the backup.
+   */
+  requireConfirmed(): void {
+    if (!this.#isHeld()) return
+    const mend = `repeat them with "myelin ca revoke", then run: ${restoreConfirmation(this.#folder)}`
+    const message = `this authority was restored, and lacks the revocations since its backup; ${mend}`
+    throw new AuthorityError('AUTHORITY_STORE', message, { kind: 'usage' })
   }
 
   /** Changes with each change of the register, by this or another process. */
@@ -198,12 +210,13 @@ export class CertificateAuthority implements Disposable {
    * Issues a certificate with the same names and rights for a new key. The old one stays valid
    * until it expires. An attested one needs `evidence`, the field "attestation" of the request.
    */
-  renew(
+  async renew(
     serialNumber: Uint8Array,
     request: Pick<IssuanceRequest, 'publicKey' | 'agentBinding' | 'grounds'>,
     evidence?: unknown,
   ): Promise<Result<IssuedCertificate, RenewalFault>> {
-    return renewCertificate(this.parts, serialNumber, request, evidence)
+    this.requireConfirmed()
+    return await renewCertificate(this.parts, serialNumber, request, evidence)
   }
 
   /**

@@ -65,6 +65,8 @@ export const listedMax = 1000
 /** How long a job waits for a worker whose connection has ended, and after a keeper's start, in ms. */
 export const lossGraceMs = second
 export const startGraceMs = 5 * second
+/** How often a restored keeper with workers checks whether the restore is confirmed, in ms. */
+export const heldLookMs = 500
 /** Bytes up to which peers may fill a keeper that has its jobs in memory. */
 export const lentMemoryBytesMax = 256 * mib
 /** Delayed and expired jobs that are handled in one turn. */

@@ -9,7 +9,13 @@ import { CertificateAuthority } from '@myelin/authority'
 import { fileStore, systemRandom } from '@myelin/base/system'
 import { checkLog } from '@myelin/guard/audit'
 import { fileKeys } from '@myelin/identity'
-import { createAgent, type NodeAgent, restoreFolder, saveFolder } from '@myelin/node'
+import {
+  confirmRestore,
+  createAgent,
+  type NodeAgent,
+  restoreFolder,
+  saveFolder,
+} from '@myelin/node'
 import { agentLogKey, openLog } from '@myelin/node/audit'
 import { rootSettings } from '../../authority/test/test-authority.ts'
 
@@ -56,6 +62,7 @@ test('a restored agent is who it was, and its mail is taken for what it is', asy
   await alice.close()
 
   await restoreFolder({ from: target, folder: again })
+  await confirmRestore(again)
   const restored = await createAgent({
     name: 'alice',
     home: again,

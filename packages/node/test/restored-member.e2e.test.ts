@@ -8,7 +8,13 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { utf8Decode, utf8Encode } from '@myelin/base'
 import type { Group } from '@myelin/groups'
-import { createAgent, type NodeAgent, restoreFolder, saveFolder } from '@myelin/node'
+import {
+  confirmRestore,
+  createAgent,
+  type NodeAgent,
+  restoreFolder,
+  saveFolder,
+} from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 
 async function enter(host: Group, guest: NodeAgent): Promise<Group> {
@@ -43,6 +49,7 @@ test('a restored agent comes back into its group when a member asks it in', {
   const sent = bob.send(lost.id, 'data', utf8Encode('meanwhile'), { receipt: 'stored' })
 
   await restoreFolder({ from: place('backup'), folder: place('new') })
+  await confirmRestore(place('new'))
   const alice = await start('new')
   for (const agent of [bob, carol]) await agent.connect(alice.id)
   await sent

@@ -1,6 +1,9 @@
 // A SQLite file of Myelin. Only its user can read it, it has a write-ahead log, and `user_version`
 // holds the version of its format.
 
+import { existsSync } from 'node:fs'
+import { copyFile, mkdtemp, rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import { DatabaseSync, type SQLInputValue, type StatementSync } from 'node:sqlite'
 import { databaseSyncPragmas, makeDatabaseFile } from '@myelin/base/system'
 import { databaseBusyMs } from './limits.ts'
@@ -190,5 +193,26 @@ export function lockBeside(path: string, inUse: (cause: unknown) => Error, waitM
   } catch (cause) {
     lock.close()
     throw inUse(cause)
+  }
+}
+
+/**
+ * Reads a database on a disk that may be failing or read-only. SQLite writes beside a database even to
+ * read it, so this reads a copy in `folder`, and deletes that.
+ */
+export async function readDatabaseCopy<Value>(
+  path: string,
+  folder: string,
+  read: (database: Database) => Value | Promise<Value>,
+): Promise<Value> {
+  const scratch = await mkdtemp(join(folder, 'original-'))
+  try {
+    const copy = join(scratch, 'copy')
+    await copyFile(path, copy)
+    if (existsSync(`${path}-wal`)) await copyFile(`${path}-wal`, `${copy}-wal`)
+    using database = Database.read(copy)
+    return await read(database)
+  } finally {
+    await rm(scratch, { recursive: true, force: true })
   }
 }

@@ -154,6 +154,7 @@ test('three agents run an authority of which none has the keys', {
   await t.test('a restored member catches up, and signs again', async () => {
     await bob.lose()
     await bob.ok('restore', join(bob.folder, '..', 'bob-backup'))
+    await bob.ok('restore', '--done')
     await bob.up()
     await until(() => refused(ann, 'ca crl europe-1 --new', /bob: member_restored/))
     await cem.up()

@@ -17,10 +17,7 @@ const notes = {
     'The agent is in no group until a member invites it again.',
     'Its audit log starts again; the old log is in audit-until-backup.',
   ],
-  authority: [
-    'Certificates that were revoked after the backup are valid again; revoke them before you start "myelin ca serve".',
-    'Certificates that were issued after the backup are unknown to the authority.',
-  ],
+  authority: ['Certificates that were issued after the backup are unknown to the authority.'],
 } as const
 
 export const restore = defineCommand({
@@ -29,7 +26,7 @@ export const restore = defineCommand({
   details: [
     'First make sure that the original never runs again, because two copies would shut each other out.',
     'Numbers that the original may have used after the backup are skipped, and its open join tokens are cancelled. Files of settings are put back beside the home, and nothing is overwritten. An encrypted backup needs MYELIN_PASSPHRASE.',
-    'What is left for you to do is printed, and stays a warning in the health report until you run "myelin restore --done".',
+    'A backup lacks later revocations. Without --after, an agent has no sessions and starts no jobs, and an authority serves nothing, until you have followed the printed steps and run "myelin restore --done".',
   ],
   options: {
     to: {
@@ -40,14 +37,14 @@ export const restore = defineCommand({
     after: {
       kind: 'text',
       value: 'DIR',
-      describes: 'The original home. Agents that it has removed since the backup stay removed.',
+      describes: 'The original folder. What it has revoked since the backup stays revoked.',
     },
     'whole-cluster': {
       kind: 'flag',
       describes: "All members of the agent's cluster are restored, so it need not catch up.",
     },
     done: { kind: 'flag', describes: 'Confirm that you have done what a restore has asked for.' },
-    home: { ...agentOptions.home, describes: 'With --done: the restored home.' },
+    home: { ...agentOptions.home, describes: 'With --done: the restored folder.' },
   },
   operands: { backup: { describes: 'The folder that "myelin backup" created.', optional: true } },
   examples: [
@@ -61,7 +58,10 @@ export const restore = defineCommand({
     if (options.done) {
       if (from !== undefined) throw usageError('--done takes no backup; restore first')
       const named = { home: options.home ?? options.to, config: [], set: [] }
-      const { home } = await loadAgentSettings({ options: named, environment })
+      const home =
+        named.home !== undefined && existsSync(join(named.home, 'register.sqlite'))
+          ? resolve(named.home)
+          : (await loadAgentSettings({ options: named, environment })).home
       const confirmed = await confirmRestore(home)
       output.result({ folder: home, confirmed }, () => [
         ...confirmed.map((step) => `done: ${printableReason(step)}`),
@@ -76,7 +76,14 @@ export const restore = defineCommand({
     refuseUsedHost(resolve(folder))
     const [passphrase, { after }] = [passphraseOf(environment), options]
     const isWholeCluster = options['whole-cluster']
-    const restored = await restoreFolder({ from, folder, passphrase, after, isWholeCluster })
+    const restored = await restoreFolder({
+      from,
+      folder,
+      passphrase,
+      after,
+      isWholeCluster,
+      holdsJobs: true,
+    })
     const { todo, trustTodo, putBack, withdrawn } = restored
     const [made, files] = [
       new Date(restored.madeMs).toISOString(),
@@ -91,10 +98,12 @@ export const restore = defineCommand({
       ...putBack.map((path) => `the settings in ${printableReason(path)} are in place`),
       ...(after === undefined
         ? []
-        : [`agents whose rights ${after} has taken since: ${withdrawn}`]),
+        : [
+            `${kind === 'agent' ? 'agents' : 'certificates'} whose rights ${after} has taken since: ${withdrawn}`,
+          ]),
       ...notes[kind],
       ...steps.map((step) => printableReason(step)),
-      ...(kind === 'agent' && steps.length > 0 ? [`When that is done, run: ${confirming}`] : []),
+      ...(steps.length > 0 ? [`When that is done, run: ${confirming}`] : []),
       ...(start === undefined ? [] : [`It is an agent of your mesh; start it with: ${start}`]),
       ...advice,
     ])

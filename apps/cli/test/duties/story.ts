@@ -144,6 +144,7 @@ export class Story {
     await bob.lose()
     const printed = await bob.ok('restore', backup)
     assert.ok(existsSync(join(bob.folder, 'myelin.toml')), `no settings came back:\n${printed}`)
+    await bob.ok('restore', '--done')
     await bob.up()
     const checks = this.#trials('restore').flatMap(([{ title }, { alone }]) =>
       alone

@@ -135,6 +135,7 @@ export const agentSteps: Readonly<Record<string, Step>> = {
       await ann.run('backup', copy)
       await down(ann)
       await later.run('restore', copy)
+      await later.run('restore', '--done')
       await up(later)
       assert.equal(idOf(later), id)
       await prints(later, 'inbox', /Grüße/)

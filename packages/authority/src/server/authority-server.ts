@@ -96,6 +96,7 @@ export class AuthorityServer implements AsyncDisposable {
    */
   static async start(options: AuthorityServerOptions): Promise<AuthorityServer> {
     const { http, https, metrics } = options
+    options.authority.requireConfirmed()
     const server = new AuthorityServer(options)
     try {
       if (options.issuesCredentials) {

@@ -4,7 +4,13 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import type { TestContext } from 'node:test'
-import { createAgent, type NodeAgent, restoreFolder, saveFolder } from '@myelin/node'
+import {
+  confirmRestore,
+  createAgent,
+  type NodeAgent,
+  restoreFolder,
+  saveFolder,
+} from '@myelin/node'
 
 export async function homesOf(t: TestContext, names: readonly string[]) {
   const root = mkdtempSync(join(tmpdir(), 'myelin-homes-'))
@@ -25,6 +31,7 @@ export async function homesOf(t: TestContext, names: readonly string[]) {
     await stop(name)
     rmSync(home(name), { recursive: true })
     const { todo } = await restoreFolder({ from: home(`${name}.saved`), folder: home(name) })
+    await confirmRestore(home(name))
     await start(name)
     return todo.join('\n')
   }

@@ -6,7 +6,13 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { encodeMessage } from '@myelin/consensus'
-import { createAgent, type NodeAgent, restoreFolder, saveFolder } from '@myelin/node'
+import {
+  confirmRestore,
+  createAgent,
+  type NodeAgent,
+  restoreFolder,
+  saveFolder,
+} from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { registerBytes } from '../../../feature/src/byte-types.ts'
 
@@ -30,6 +36,7 @@ async function clusterOf(t: TestContext, names: string[], tolerates: 'crashes' |
     const folder = join(root, name)
     rmSync(folder, { recursive: true })
     const { todo } = await restoreFolder({ from: `${folder}.saved`, folder, isWholeCluster })
+    await confirmRestore(folder)
     await start(name)
     return todo.join('\n')
   }

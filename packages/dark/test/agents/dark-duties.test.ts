@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { systemClock } from '@myelin/base/system'
 import { darkDomains } from '@myelin/dark/feature'
-import { createAgent, localControl, restoreFolder, saveFolder } from '@myelin/node'
+import { confirmRestore, createAgent, localControl, restoreFolder, saveFolder } from '@myelin/node'
 import { hiddenSwarm } from '../../../node/test/hidden-swarm.ts'
 
 const slow = { tags: ['slow'] }
@@ -34,6 +34,7 @@ test(
     assert.deepEqual(before.callers, ['bob'])
     await first.close()
     const { todo } = await restoreFolder({ from, folder })
+    await confirmRestore(folder)
     assert.match(todo.join(), /bob, eva.*myelin dark confirm office CALLER/)
     await using agent = await createAgent({ home: folder })
     await using control = localControl({ agent, clock: systemClock })

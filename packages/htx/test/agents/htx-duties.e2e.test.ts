@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { systemClock } from '@myelin/base/system'
 import { htx } from '@myelin/htx/feature'
-import { createAgent, localControl, restoreFolder, saveFolder } from '@myelin/node'
+import { confirmRestore, createAgent, localControl, restoreFolder, saveFolder } from '@myelin/node'
 import { skipWithoutTool } from '@myelin/testkit'
 
 const slow = { tags: ['slow'] }
@@ -44,6 +44,7 @@ test('a restore accepts no ticket key until the owner confirms it', slow, async 
   await saveFolder({ folder: home, target: from })
   await first.close()
   const { todo } = await restoreFolder({ from, folder })
+  await confirmRestore(folder)
   assert.match(todo.join(), /own, bob, eva.*myelin htx ticket --confirm NAME/)
   for (const isLast of [false, true]) {
     await using agent = await createAgent({ home: folder, listen })

@@ -6,6 +6,7 @@ import type { Tracer } from '@myelin/base'
 import type { HealthLine, RemainingParts } from '@myelin/feature'
 import { blockOf } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
+import { restoreHold } from '@myelin/storage'
 import { type JobHandler, spanFacts } from '../attempt.ts'
 import { jobError } from '../errors.ts'
 import { Job, type JobParts } from '../job.ts'
@@ -74,6 +75,7 @@ export class Jobs {
           ...{ self: fabric.id, path, bytesMax: settings.jobs.bytesMax },
           ...{ clock: host.clock, random: host.random, logger: host.logger },
           isRemoved: (submitter) => blockOf(host.guard, submitter) === 'removed',
+          isHeld: restoreHold(host.home.path, 'jobs'),
           waits: () => search.start(),
         }),
       opened: () => search.opened(),

@@ -47,11 +47,9 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
   messageTypes: [callType],
   reservedTypes: [submitType, workType, manageType],
   stores: [{ path: jobsFile, writers: 'own lock', save: 'copy', restore: 'goes on' }],
-  restore: ({ names }) =>
-    names.includes(jobsFile)
-      ? [
-          'Jobs that have ended after the backup run again, and later ones are missing. See "myelin job list".',
-        ]
+  restore: async (restoring) =>
+    restoring.names.includes(jobsFile)
+      ? await (await import('./restored-jobs.ts')).restoreJobs(restoring)
       : [],
   attach: (host, slot) => {
     for (const type of [submitType, workType])

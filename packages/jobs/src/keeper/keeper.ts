@@ -33,6 +33,8 @@ export interface KeeperParts {
   readonly random: Random
   readonly logger: Logger
   isRemoved(submitter: AgentId): boolean
+  /** Whether a restore holds the jobs back, because some may have been cancelled since the backup. */
+  isHeld?(): boolean
   /** Called when a job has begun to wait for its turn. */
   waits(queue: string): void
 }

@@ -5,7 +5,7 @@ import type { Clock, Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { timeLimitText } from '../attempt.ts'
 import { cancelledJob, type JobError, lostLease } from '../errors.ts'
-import { lineBytesMax, lossGraceMs, startGraceMs } from '../limits.ts'
+import { heldLookMs, lineBytesMax, lossGraceMs, startGraceMs } from '../limits.ts'
 import type { Hold } from '../line/calls.ts'
 import type { JobBook } from './job-book.ts'
 import type { JobEntry } from './job-entry.ts'
@@ -18,6 +18,8 @@ export interface LeasesParts {
   shelf(): JobShelf
   /** Whether the jobs of this submitter must not run any more. */
   isRemoved(submitter: AgentId): boolean
+  /** Whether a restore holds the jobs back, because some may have been cancelled since the backup. */
+  isHeld?(): boolean
 }
 
 /** What a worker can do at its keeper. */
@@ -42,6 +44,7 @@ export class Leases {
   /** Runs that the book has ended. If that does not become durable, they go on. */
   readonly #ending = new Set<Run>()
   readonly #due = new Set<string>()
+  #heldTimer: Timer | undefined
 
   constructor(parts: LeasesParts) {
     this.#parts = parts
@@ -131,6 +134,7 @@ export class Leases {
   }
 
   close(): void {
+    this.#heldTimer?.cancel()
     for (const { timer, limit } of this.#runs.values())
       for (const one of [timer, limit]) one?.cancel()
   }
@@ -138,6 +142,13 @@ export class Leases {
   #deal(book: JobBook, queue: string): void {
     const roster = this.rosters.get(queue)
     if (roster === undefined) return
+    if (this.#parts.isHeld?.()) {
+      this.#heldTimer ??= this.#parts.clock.setTimer(heldLookMs, () => {
+        this.#heldTimer = undefined
+        for (const one of this.rosters.keys()) this.wake(one)
+      })
+      return
+    }
     const lanes = book.lanesOf(queue)
     if (lanes.size > 0)
       roster.deal({

@@ -1,6 +1,7 @@
 // Training as a feature. Its commands create agents of their own, so an agent only looks after its files.
 
 import type { Feature } from '@myelin/feature'
+import type { laterAccountsKey } from '../privacy/account-file.ts'
 import type { TrainingHost } from './host.ts'
 import type { trainingFiles, workersFolder } from './names.ts'
 
@@ -15,6 +16,7 @@ const files: typeof trainingFiles = [
   'report.json',
 ]
 const workers: typeof workersFolder = 'own-workers'
+const later: typeof laterAccountsKey = 'later-accounts.json'
 const accounts = ['privacy-account.json', 'prediction-account.json', 'swarm-account-*.json']
 
 interface Shape {
@@ -23,10 +25,11 @@ interface Shape {
 
 export const training: Feature<object, Record<never, never>, Shape> = {
   name: 'training',
-  stores: [...files, workers, ...accounts].map((path) => ({
+  stores: [...files, workers, ...accounts, later].map((path) => ({
     path,
     holdsHomes: path === workers,
-    opensFeature: path.endsWith('.json'),
+    opensFeature: path.endsWith('.json') && path !== later,
+    outlivesEnd: path === later,
     writers: 'own lock',
     save: 'copy',
     restore: accounts.includes(path) ? 'catches up' : 'goes on',

@@ -8,7 +8,8 @@ import { fileStore } from '@myelin/base/system'
 import { CliError } from '@myelin/command'
 import type { AllDuties, HealthLine, Restoring } from '@myelin/feature'
 import { lockBeside } from '@myelin/storage'
-import { awaitsStatement, markRestored } from '../privacy/restored-account.ts'
+import { readFields, saveAccount } from '../privacy/account-file.ts'
+import { awaitsStatement, markLaterAccounts, markRestored } from '../privacy/restored-account.ts'
 import { readRecordIfAny, stateOf } from './learn/training-record.ts'
 import { accountPattern, trainingFiles, workersFolder } from './names.ts'
 
@@ -67,14 +68,34 @@ async function objectionTo(home: string, names: readonly string[]): Promise<stri
   return account && `without ${account}, the same data would get its whole privacy budget again`
 }
 
-export async function restoreTraining({ folder, names }: Restoring): Promise<readonly string[]> {
-  const accounts = names.filter((name) => accountPattern.test(posix.basename(name)))
+export async function restoreTraining({
+  folder,
+  names,
+  original,
+}: Restoring): Promise<readonly string[]> {
+  const later = original === undefined ? [] : await takeAccounts(original, folder)
+  const accounts = [...new Set([...names, ...later])].filter((name) =>
+    accountPattern.test(posix.basename(name)),
+  )
+  await markLaterAccounts(fileStore(folder))
   for (const name of accounts)
     await markRestored(fileStore(join(folder, posix.dirname(name))), posix.basename(name))
   return accounts.map(
     (name) =>
       `${name} lacks the privacy budget that was spent after the backup, and counts as used up; state the total with "myelin learn spent EPSILON --home DIR", where DIR is the folder of that file.`,
   )
+}
+
+/** Copies the newer accounts. They still need a statement, because the original may have been in other hands. */
+async function takeAccounts(original: string, folder: string): Promise<readonly string[]> {
+  const taken: string[] = []
+  for (const name of await accountsIn(original)) {
+    const fields = await readFields(fileStore(original), name)
+    if (fields === undefined) continue
+    await saveAccount(fileStore(folder), name, fields)
+    taken.push(name)
+  }
+  return taken
 }
 
 /** Workers are let in by the trust store alone, so a removed one has no part left. */

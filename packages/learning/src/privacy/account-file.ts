@@ -6,6 +6,9 @@ import { hexEncode, type Store, utf8Decode, utf8Encode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import { LearningError } from '../errors.ts'
 
+/** In a restored folder, it stands for all accounts that were begun after the backup. */
+export const laterAccountsKey = 'later-accounts.json'
+
 /** The fields of a stored account, which nobody has checked yet. */
 export type AccountFields = Readonly<Record<string, unknown>>
 
@@ -24,7 +27,8 @@ export async function saveAccount(store: Store, key: string, fields: AccountFiel
 
 /** An account, and the least ε that its owner has stated for it after a restore. */
 export interface LoadedAccount<Account> {
-  readonly account: Account
+  /** Undefined if the backup had none. */
+  readonly account: Account | undefined
   readonly epsilonMin: number
 }
 
@@ -36,19 +40,20 @@ export async function loadAccount<Account>(
   store: Store,
   format: AccountFormat<Account>,
 ): Promise<LoadedAccount<Account> | undefined> {
-  const bytes = await store.get(format.key)
+  const own = await store.get(format.key)
+  const bytes = own ?? (await store.get(laterAccountsKey))
   if (bytes === undefined) return undefined
   const refusal = (why: string) =>
     new LearningError('LEARNING_OPTION_INVALID', `the privacy account ${format.key} ${why}`)
   const found = decodeAccount(bytes, (fields, isWhole) => {
-    const account = format.read(fields, isWhole)
-    return account && { account, restored: fields.restored ?? 0 }
+    const account = own && format.read(fields, isWhole)
+    return (own ? account : isWhole) ? { account, restored: fields.restored ?? 0 } : undefined
   })
-  if (found === undefined) throw refusal(`is damaged; ${format.mend}`)
-  if (typeof found.restored === 'number')
+  if (own && found === undefined) throw refusal(`is damaged; ${format.mend}`)
+  if (typeof found?.restored === 'number')
     return { account: found.account, epsilonMin: found.restored }
   throw refusal(
-    'was restored, and counts as used up; state the total with "myelin learn spent EPSILON --home DIR"',
+    `${own ? 'was restored' : 'may have been lost in a restore'}, and counts as used up; state the total with "myelin learn spent EPSILON --home DIR"`,
   )
 }
 

@@ -3,12 +3,17 @@
 // entry charges it, and drops the field.
 
 import type { Store } from '@myelin/base'
-import { readFields, saveAccount } from './account-file.ts'
+import { laterAccountsKey, readFields, saveAccount } from './account-file.ts'
 
 /** Leaves a damaged account as it is: it is refused anyway. */
 export async function markRestored(store: Store, key: string): Promise<void> {
   const fields = await readFields(store, key)
   if (fields !== undefined) await saveAccount(store, key, { ...fields, restored: true })
+}
+
+/** Makes every account that the store lacks count as restored. */
+export async function markLaterAccounts(store: Store): Promise<void> {
+  await saveAccount(store, laterAccountsKey, { version: 1, restored: true })
 }
 
 export async function awaitsStatement(store: Store, key: string): Promise<boolean> {
@@ -17,6 +22,9 @@ export async function awaitsStatement(store: Store, key: string): Promise<boolea
 
 /** Resolves to false unless the account was restored and has had no entry since. */
 export async function stateSpent(store: Store, key: string, epsilon: number): Promise<boolean> {
+  // That file has nothing but the statement, so a damaged one is replaced.
+  if (key === laterAccountsKey && (await store.get(key)) !== undefined)
+    await markLaterAccounts(store)
   const fields = await readFields(store, key)
   if (fields?.restored === undefined) return false
   await saveAccount(store, key, { ...fields, restored: epsilon })

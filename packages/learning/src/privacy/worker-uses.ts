@@ -32,9 +32,10 @@ export async function loadUses(
   store: Store,
   budget: PrivacyBudget,
 ): Promise<readonly PrivacyUse[] | undefined> {
-  const { account: uses, epsilonMin = 0 } = (await loadAccount(store, format)) ?? {}
-  const last = uses?.at(-1)
-  if (uses === undefined || epsilonMin === 0) return uses
+  const { account, epsilonMin = 0 } = (await loadAccount(store, format)) ?? {}
+  if (epsilonMin === 0) return account
+  const uses = account ?? []
+  const last = uses.at(-1)
   // What the owner has stated beyond the account counts as more steps of the last kind.
   const kind = last ?? { rate: 1, noise: 100 }
   const withSteps = (steps: number): PrivacyUse[] => [...uses, { ...kind, steps }]

@@ -26,6 +26,7 @@ import {
 } from '@myelin/guard'
 import type { AgentId, PeerRecord, TrustChange, TrustEntry } from '@myelin/identity'
 import type { Session } from '@myelin/session'
+import { restoreConfirmation, restoreHold } from '@myelin/storage'
 import type { Auditing } from '../audit/late-audit.ts'
 import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import { describeFault } from '../configuration/config-faults.ts'
@@ -93,7 +94,13 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
   const isKept = certificates !== undefined || configuration.relay.isOn
   const known = isKept ? await KnownCertificates.open(home.store, logger) : undefined
   const pins = await HybridPins.open(home.store, logger)
+  const isHeld = restoreHold(configuration.home, 'peers')
+  if (isHeld())
+    logger.log('warn', 'restore-unconfirmed', {
+      mend: restoreConfirmation(configuration.home ?? ''),
+    })
   const judge = new PeerJudge({
+    isHeld,
     pins,
     postQuantum: {
       pins: await PostQuantumPins.open(home.store),

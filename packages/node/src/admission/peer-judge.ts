@@ -37,7 +37,7 @@ import {
   type ProvedKey,
   postQuantumFault,
 } from './post-quantum-rule.ts'
-import { expulsionOf, refusalKind, refusalOf } from './refusals.ts'
+import { busy, expulsionOf, held, refusalKind, refusalOf } from './refusals.ts'
 
 export interface PeerJudgeParts extends FactParts {
   readonly guard: Guard
@@ -46,6 +46,8 @@ export interface PeerJudgeParts extends FactParts {
   readonly postQuantum: PostQuantumRule
   readonly log: SecurityLog
   readonly clock: Clock
+  /** Whether the home was restored, and its owner has not yet confirmed who may come in. */
+  isHeld(): boolean
   /** Returns the newest known record of an agent. */
   recordOf(agent: AgentId): PeerRecord | undefined
   /** Records the decision on a session, and may turn an admission into a refusal. */
@@ -93,7 +95,7 @@ export class PeerJudge {
   admit(candidate: Candidate, isFull = false): Admission | Promise<Admission> {
     const { recorded } = this.#parts
     // The room is checked first, so that no join token is used up in vain.
-    const decided = isFull ? busy : this.#decide(candidate)
+    const decided = this.#parts.isHeld() ? held : isFull ? busy : this.#decide(candidate)
     const isPending = candidate.isProofPending && 'isAdmitted' in decided && decided.isAdmitted
     if (recorded === undefined || isPending) return decided
     return decided instanceof Promise
@@ -150,6 +152,8 @@ export class PeerJudge {
     remoteAddress = '',
   ): Judgement {
     const { guard } = this.#parts
+    if (this.#parts.isHeld())
+      return { isAdmitted: false, step: 'block', reason: 'restore_unconfirmed' }
     const shown = { state: 'valid', ...certificate } as const
     const facts = {
       ...this.#factsOfAbsent(agent),
@@ -196,6 +200,7 @@ export class PeerJudge {
 
   /** Returns what an absent agent may do, as a lender of rights, or undefined if the agent would be refused. */
   grantOf(agent: AgentId): Grant | undefined {
+    if (this.#parts.isHeld()) return undefined
     const judgement = judgePeer(this.#factsOfAbsent(agent, false))
     return judgement.isAdmitted ? judgement : undefined
   }
@@ -391,8 +396,6 @@ export class PeerJudge {
       this.#parts.log.record({ kind, severity: 'warning', agent, reason, detail })
   }
 }
-
-const busy: Admission = { isAdmitted: false, code: 'SESSION_BUSY' }
 
 function rightsOf({ roles, capabilities }: Grant) {
   return { roles, capabilities }

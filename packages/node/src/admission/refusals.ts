@@ -10,6 +10,15 @@ const details: Partial<Record<Refused['step'], string>> = {
   engine: 'denied by the policy engine',
 }
 
+export const busy: Admission = { isAdmitted: false, code: 'SESSION_BUSY' }
+
+/** The refusal passes, so the peer keeps its mail and tries again. */
+export const held: Admission = {
+  isAdmitted: false,
+  code: 'SESSION_BUSY',
+  detail: 'the restored agent waits for "myelin restore --done"',
+}
+
 export function refusalOf(refused: Refused): Admission {
   const detail = details[refused.step]
   const code = codeOf(refused)

@@ -2,18 +2,17 @@
 // gives none, because that home may have been in other hands.
 
 import { existsSync } from 'node:fs'
-import { copyFile, mkdtemp, readFile, rm } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describeError } from '@myelin/base'
 import { fileStore } from '@myelin/base/system'
 import { SharedDocument, TrustStore } from '@myelin/identity'
-import { Database } from '@myelin/storage'
+import { readDatabaseCopy } from '@myelin/storage'
 import { PostQuantumPins, postQuantumPinsForm } from '../admission/post-quantum-pins.ts'
 import { revokedAgentsForm } from '../admission/revoked-agents.ts'
 import { keyFileName, staticKeyFileName } from '../home/agent-keys.ts'
 import { HomeDatabase, homeDatabaseName } from '../home/home-database.ts'
 import { backupError } from './backup-format.ts'
-import { unlessGone } from './home-files.ts'
 
 /** Resolves with the number of agents that lose rights. Throws `NODE_BACKUP`. */
 export async function carryOverRemovals(folder: string, original: string): Promise<number> {
@@ -61,14 +60,8 @@ async function agentOf(folder: string): Promise<string | undefined> {
   return /"agent":\s*"([^"]+)"/.exec(text ?? '')?.[1]
 }
 
-/** Reads a copy, because SQLite writes beside a database, and the disk may be failing or read-only. */
-async function readOriginal(original: string, folder: string) {
-  const scratch = await mkdtemp(join(folder, 'original-'))
-  try {
-    const [from, to] = [join(original, homeDatabaseName), join(scratch, homeDatabaseName)]
-    await copyFile(from, to)
-    await unlessGone(copyFile(`${from}-wal`, `${to}-wal`))
-    using database = Database.read(to)
+function readOriginal(original: string, folder: string) {
+  return readDatabaseCopy(join(original, homeDatabaseName), folder, (database) => {
     const read = (document: string) =>
       database
         .rows('SELECT text FROM entry WHERE document = ? AND text IS NOT NULL', [document])
@@ -79,7 +72,5 @@ async function readOriginal(original: string, folder: string) {
       trusted: new Map(entries.map(({ agent, roles }) => [agent, roles])),
       revoked: read(revokedAgentsForm.path).flatMap((one) => [...revokedAgentsForm.decode(one)]),
     }
-  } finally {
-    await rm(scratch, { recursive: true, force: true })
-  }
+  })
 }

@@ -1,6 +1,6 @@
 // Restores a home or an authority from a backup. It is not known what the original did after the
 // backup, so numbers of mail, lists and trust bundles, and tokens that it may have used, are not
-// used again.
+// used again, and peers are held back until the owner has repeated later revocations.
 
 import { existsSync } from 'node:fs'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
@@ -12,6 +12,7 @@ import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/opti
 import { systemClock, systemRandom } from '@myelin/base/system'
 import type { AnyFeature } from '@myelin/feature'
 import { NodeError } from '@myelin/feature'
+import { restoreHold } from '@myelin/storage'
 import { featureList } from '../features/feature-list.ts'
 import { homeDatabaseName } from '../home/home-database.ts'
 import { refuseDeepHome } from '../home/home-place.ts'
@@ -30,7 +31,7 @@ import { carryOverRemovals, mayBeSameAgent } from './later-removals.ts'
 import { makeFolder } from './new-folder.ts'
 import { renewEpoch, renewMailbox } from './renew-mailbox.ts'
 import { applyRestoreEffects, setAside } from './restore-effects.ts'
-import { keepTodo } from './restore-todo.ts'
+import { keepHolds, keepTodo } from './restore-todo.ts'
 import {
   describeKept,
   isInside,
@@ -44,7 +45,9 @@ import {
 const tokensOfOldHomes = 'join-tokens.json'
 
 const trustedAgain =
-  'Agents that were removed from the trust store after the backup are trusted again; check "myelin trust list".'
+  'Agents that were removed from the trust store after the backup would be trusted again, so this agent connects to no peer until you confirm the restore; check "myelin trust list".'
+const validAgain =
+  'Certificates that were revoked after the backup would be valid again, so this authority serves nothing until you confirm the restore; revoke them again with "myelin ca revoke".'
 const removedHome =
   'This agent was removed or replaced after the backup, and is back; remove it again if you do not want it.'
 
@@ -59,6 +62,8 @@ export interface RestoreOptions {
   readonly passphrase?: string | undefined
   /** The original home, if it can still be read. What it has removed or revoked since stays so. */
   readonly after?: string | undefined
+  /** Holds back the kept jobs from the agent's own workers too, until `confirmRestore`. The command does so. */
+  readonly holdsJobs?: boolean | undefined
   /** Features of your own, which may have something to say of their stores. */
   readonly features?: readonly AnyFeature[] | undefined
   readonly clock?: Clock
@@ -68,9 +73,9 @@ export interface RestoreOptions {
 export interface RestoredFolder extends BackupManifest {
   /** What has gone back in this home, and what its owner has to do about it, in sentences. */
   readonly todo: readonly string[]
-  /** The same for the trust list. The health report shows both until `confirmRestore`. */
+  /** The same for the trust list. Unless this is empty, peers are held back until `confirmRestore`. */
   readonly trustTodo: readonly string[]
-  /** The number of agents that have lost rights because of `after`. */
+  /** The number of agents or certificates that have lost rights because of `after`. */
   readonly withdrawn: number
   /** Files of settings that are in their places. The others are named in `todo`. */
   readonly putBack: readonly string[]
@@ -84,6 +89,7 @@ const restoreRules: OptionRules<RestoreOptions> = {
   isWholeCluster: is.flag,
   passphrase: guarantee(is.text),
   after: is.text,
+  holdsJobs: is.flag,
   features: is.list,
   clock: is.object,
   random: is.object,
@@ -96,16 +102,14 @@ export async function restoreFolder(options: RestoreOptions): Promise<RestoredFo
   const folder = resolve(options.folder)
   refuseDeepHome(folder)
   const manifest = await readManifest(from)
-  const { kind, settings = [] } = manifest
-  if (options.after !== undefined && kind !== 'agent')
-    throw backupError('--after is for agents; revoke the certificates of an authority again')
+  const { settings = [] } = manifest
   using key = BackupKey.open(manifest, options.passphrase)
   const todoWith = ({ todo }: Effects, kept: readonly SavedSetting[]) => [
     ...todo,
     ...kept.map((setting) => describeKept(folder, setting)),
   ]
   const keep = async (home: string, effects: Effects, kept: readonly SavedSetting[]) => {
-    if (kind === 'agent') await keepTodo(home, [...effects.trustTodo, ...todoWith(effects, kept)])
+    await keepTodo(home, [...effects.trustTodo, ...todoWith(effects, kept)])
   }
   const effects = await makeFolder(folder, async (partial) => {
     await copyFiles(options, { manifest, key, partial })
@@ -170,9 +174,14 @@ async function renewHomes(
     await mkdir(folder, { recursive: true, mode: 0o700 })
     await renewOwnStores(folder, { clock, random })
     const original = await originalOf(folder, home, options.after)
-    if (original !== undefined) withdrawn += await carryOverRemovals(folder, original)
-    else if (options.after !== undefined) trustTodo.unshift(where + removedHome)
-    else if (kind === 'agent') trustTodo.unshift(where + trustedAgain)
+    const carried = original === undefined ? undefined : await carryOver(kind, folder, original)
+    withdrawn += carried?.count ?? 0
+    // An original whose own restore was never confirmed lacks revocations, too.
+    const isHeld = carried?.isComplete !== true || restoreHold(original, 'peers')()
+    const isBack = original === undefined && options.after !== undefined
+    const doubt = kind === 'agent' ? trustedAgain : validAgain
+    if (isHeld) trustTodo.unshift(where + (isBack ? removedHome : doubt))
+    await keepHolds(folder, !isHeld ? [] : options.holdsJobs ? ['peers', 'jobs'] : ['peers'])
     const aside = (name: string) => setAside(folder, name)
     const restoring = { folder, names, isWholeCluster, original, setAside: aside }
     const sentences = await applyRestoreEffects(restoring, features)
@@ -188,6 +197,14 @@ async function renewHomes(
       `The setting audit.file named ${audit}; if a log is there, move it away before you start the agent.`,
     )
   return { todo, trustTodo, withdrawn }
+}
+
+/** `isComplete` is false if the original has revocations that could not be taken over. */
+async function carryOver(kind: BackupManifest['kind'], folder: string, original: string) {
+  if (kind === 'agent')
+    return { count: await carryOverRemovals(folder, original), isComplete: true }
+  const { carryOverRevocations } = await import('@myelin/authority/restore')
+  return await carryOverRevocations(join(folder, registerName), join(original, registerName))
 }
 
 /** Undefined for an inner home that the original has no longer. */

@@ -1,10 +1,11 @@
 // What a restore has left to the owner. It stays in the home, and in the health report, until the
-// owner confirms it.
+// owner confirms it. That also ends the holds, in this home and in those inside it.
 
-import { readFile, rm } from 'node:fs/promises'
-import { join, resolve } from 'node:path'
-import { shellWord, utf8Encode } from '@myelin/base'
+import { readdir, readFile, rm } from 'node:fs/promises'
+import { basename, join, resolve } from 'node:path'
+import { utf8Encode } from '@myelin/base'
 import { writeFileAtomic } from '@myelin/base/system'
+import { type RestoreHold, restoreConfirmation, restoreHoldsName } from '@myelin/storage'
 import type { FeatureHealth } from '../features/agent-features.ts'
 
 const fileName = 'restore-todo.json'
@@ -15,9 +16,23 @@ export async function keepTodo(home: string, todo: readonly string[]): Promise<v
   await writeFileAtomic(path, utf8Encode(`${JSON.stringify({ version: 1, todo }, null, 2)}\n`))
 }
 
+/** Replaces the holds of a home. Its backup may have had some of an earlier restore. */
+export async function keepHolds(home: string, holds: readonly RestoreHold[]): Promise<void> {
+  const folder = join(home, restoreHoldsName)
+  await rm(folder, { recursive: true, force: true })
+  for (const hold of holds) await writeFileAtomic(join(folder, hold), new Uint8Array(0))
+}
+
 /** Confirms that all is done which a restore has asked for, and resolves with that. The agent may be running. */
 export async function confirmRestore(home: string): Promise<readonly string[]> {
   const todo = await readTodo(home)
+  // A folder that was not restored may have homes of others inside it.
+  const names = todo.length === 0 ? [] : await readdir(home, { recursive: true })
+  for (const name of [
+    ...names.filter((one) => basename(one) === restoreHoldsName),
+    restoreHoldsName,
+  ])
+    await rm(join(home, name), { recursive: true, force: true })
   await keepTodo(home, [])
   return todo
 }
@@ -28,7 +43,7 @@ export async function restoreHealth(home: string | undefined): Promise<readonly 
   const todo = await readTodo(home)
   return todo.map((says) => ({
     ...({ about: 'restore', check: 'todo', state: 'warning', says } as const),
-    mend: `myelin restore --done --home ${shellWord(resolve(home))}`,
+    mend: restoreConfirmation(resolve(home)),
     figures: { steps_left: todo.length },
   }))
 }

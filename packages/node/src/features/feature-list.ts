@@ -8,7 +8,7 @@ import { featureFault, requireComplete } from './declaration-check.ts'
 
 /** What belongs to the agent itself. */
 const ownStores =
-  /^(?:(?:agent|static|mail|mesh)\.key|(?:backup|certificate|dark|files-in-use|join-tokens|peers|ports|restore-todo|revoked-agents|trust)\.json|home\.db.*|.*\.(?:sock|lock|tmp)|mail|audit|audit-(?:anchor|origin)|keys|peer-certificates|peer-hybrid-keys|replace-static-key|restored-settings|tpm)(?:$|\/)/i
+  /^(?:(?:agent|static|mail|mesh)\.key|(?:backup|certificate|dark|files-in-use|join-tokens|peers|ports|restore-todo|revoked-agents|trust)\.json|home\.db.*|.*\.(?:sock|lock|tmp)|mail|audit|audit-(?:anchor|origin)|keys|peer-certificates|peer-hybrid-keys|replace-static-key|restore-holds|restored-settings|tpm)(?:$|\/)/i
 const pathPattern = /^\w[\w.-]*(?:\/\w[\w.-]*)*$/
 /** A store, and the files that SQLite keeps beside it. */
 export const storeEndings = ['', '-wal', '-shm', '-journal'] as const

@@ -6,7 +6,14 @@ import { existsSync, renameSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { systemClock as clock } from '@myelin/base/system'
-import { createAgent, localControl, type NodeAgent, restoreFolder, saveFolder } from '@myelin/node'
+import {
+  confirmRestore,
+  createAgent,
+  localControl,
+  type NodeAgent,
+  restoreFolder,
+  saveFolder,
+} from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { copyLines } from '../../src/feature/vault-health.ts'
 import { idOf, VaultHomes } from './vault-homes.ts'
@@ -36,6 +43,7 @@ async function backUp(t: TestContext, { home }: VaultHomes): Promise<() => Promi
   await saveFolder({ folder: home, target: backup })
   return async () => {
     const { todo } = await restoreFolder({ from: backup, folder: restored })
+    await confirmRestore(restored)
     assert.match(todo.join('\n'), /myelin vault resume [0-9a-f]{32}/)
     rmSync(home, { recursive: true })
     renameSync(restored, home)

@@ -13,6 +13,7 @@ export const caBundle = defineCommand({
   examples: ['myelin ca bundle > trust-bundle.json'],
   run: async ({ options, environment, output }) => {
     await using opened = await openAuthority({ options, environment })
+    opened.authority.requireConfirmed()
     const bundle = await opened.authority.bundles.refresh()
     if (bundle === undefined) {
       const mend =

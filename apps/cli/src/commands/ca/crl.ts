@@ -24,6 +24,7 @@ export const caCrl = defineCommand({
   run: async ({ options, operands, environment, output }) => {
     const { issuer: label = 'root-1' } = operands
     await using opened = await openAuthority({ options, environment })
+    opened.authority.requireConfirmed()
     const { authority } = opened
     const issuer = authority.issuers.byLabel(label)
     if (issuer === undefined)

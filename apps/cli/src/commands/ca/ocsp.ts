@@ -21,6 +21,7 @@ export const caOcsp = defineCommand({
   run: async ({ options, operands, environment, output }) => {
     const serialNumber = await serialNumberFrom(operands.certificate)
     await using opened = await openAuthority({ options, environment })
+    opened.authority.requireConfirmed()
     const answer = await opened.authority.ocsp.staple(serialNumber)
     if (!answer.ok) throw await refused(answer.fault)
     const { encoded, status, nextUpdateMs } = answer.value

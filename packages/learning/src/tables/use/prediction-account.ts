@@ -33,7 +33,7 @@ export async function chargePredictions(store: Store, charge: PredictionCharge):
   const [each, all] = [Math.round(epsilon * epsilonParts), Math.round(budget * epsilonParts)]
   const loaded = await loadAccount(store, format)
   const stated = Math.ceil((loaded?.epsilonMin ?? 0) * epsilonParts)
-  const before = Math.max(loaded?.account.millionths ?? 0, stated)
+  const before = Math.max(loaded?.account?.millionths ?? 0, stated)
   const millionths = before + count * each
   if (millionths > all) {
     const left = Math.max(0, Math.floor((all - before) / each))

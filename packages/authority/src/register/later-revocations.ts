@@ -1,0 +1,44 @@
+// Carries over what the original register has revoked and distrusted since the backup. It takes no
+// valid certificate and no issuer, because that register may have been in other hands.
+
+import { dirname } from 'node:path'
+import type { SQLInputValue } from 'node:sqlite'
+import type { RevocationReason } from '@myelin/identity/x509'
+import { readDatabaseCopy } from '@myelin/storage'
+import { CertificateRegister } from './certificate-register.ts'
+
+const columns = 'serial, issuer, profile, subject, certificate, issued_ms, not_after_ms'
+
+/** `isComplete` is false if the original has issuers that the backup lacks. */
+export async function carryOverRevocations(
+  path: string,
+  original: string,
+): Promise<{ readonly count: number; readonly isComplete: boolean }> {
+  const later = await readDatabaseCopy(original, dirname(path), (database) => ({
+    issuers: database.rows('SELECT label, chain, distrusted_ms FROM issuers'),
+    revoked: database.rows(
+      `SELECT revoked_ms, reason, ${columns} FROM certificates WHERE revoked_ms IS NOT NULL`,
+    ),
+  }))
+  using register = CertificateRegister.open(path)
+  const known = later.issuers.filter(([label, chain]) =>
+    register.get('SELECT 1 FROM issuers WHERE label = ? AND chain = ?', `${label}`, `${chain}`),
+  )
+  if (known.length === 0)
+    throw new Error(`${original} is of another authority; name the original with --after`)
+  let count = 0
+  await register.write(() => {
+    const distrust =
+      'UPDATE issuers SET distrusted_ms = ? WHERE label = ? AND distrusted_ms IS NULL'
+    for (const [label, , atMs] of known) register.run(distrust, atMs as number | null, `${label}`)
+    const insert = `INSERT OR IGNORE INTO certificates (${columns}) VALUES (?, ?, ?, ?, ?, ?, ?)`
+    for (const [atMs, reason, ...entry] of later.revoked) {
+      const [serial, issuer] = entry
+      if (!known.some(([label]) => label === issuer)) continue
+      register.run(insert, ...(entry as SQLInputValue[]))
+      if (register.revoke(serial as Uint8Array, Number(atMs), reason as RevocationReason))
+        count += 1
+    }
+  })
+  return { count, isComplete: known.length === later.issuers.length }
+}
