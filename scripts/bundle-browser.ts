@@ -102,6 +102,8 @@ const stubs: readonly Stub[] = [
     part: /^ {8}(?:assertValidity|toMontgomery|toMontgomerySecret)\([\s\S]*?^ {8}\},?$/gm,
     code: '',
   },
+  // A key of ML-KEM is used once, so none is prepared for many uses.
+  { path: /post-quantum.ml-kem\.js$/, part: /^ {8}prepare: [\s\S]*?^ {8}\},$/m, code: '' },
   // Ed25519 brings its own square root, and X25519 needs none.
   {
     path: /curves.abstract.modular\.js$/,
