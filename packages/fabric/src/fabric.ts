@@ -1,6 +1,6 @@
 // Implements the `Agent` interface by the parts that fabric-parts.ts assembles. Messages leave
-// through `Messenger` and arrive through `Dispatcher`; peers come in through `Reception`. The file
-// stays whole because it is one table: each member of the interface, and the part that serves it.
+// through `Messenger` or `mailSender` and arrive through `Dispatcher`; peers come in through
+// `Reception`. The file is one table: each member of the interface, and the part that serves it.
 
 import { is } from '@myelin/base/options'
 import type { Gate } from '@myelin/guard'
@@ -33,7 +33,7 @@ import type {
 import type { DeliveryCounts } from './delivery/delivery-receiver.ts'
 import { checkOptions, FabricError } from './errors.ts'
 import { assemble, type FabricParts, type FabricWorks, shutDown } from './fabric-parts.ts'
-import { type MailOptions, mailRules } from './mailbox/mail-options.ts'
+import { mailSender, type SendMail } from './mail-sender.ts'
 import type { Mailbox } from './mailbox/mailbox.ts'
 import type { PathExplanation } from './mailbox/path-choice.ts'
 import type { MailReader, ReaderOptions } from './mailbox/reader.ts'
@@ -54,7 +54,7 @@ import type {
   Received,
   SendOptions,
 } from './messages/message.ts'
-import { askUnguarded, encodePayload, requireMailAllowed } from './messages/posting.ts'
+import { askUnguarded, encodePayload } from './messages/posting.ts'
 import type { Shedding } from './messages/shedding.ts'
 import { withReasons } from './messages/stream-refusal.ts'
 import { Messenger } from './messenger.ts'
@@ -98,22 +98,23 @@ export class Fabric implements Agent {
   readonly audience: Audience
   /** @internal */
   readonly targets: Targets
+  /** @internal */
+  readonly sendMail: SendMail
   readonly #parts: FabricWorks
   readonly #messenger: Messenger
-  readonly #gateOfAbsent: FabricParts['gateOfAbsent']
   readonly #closing = new AbortController()
   readonly closeSignal: AbortSignal = this.#closing.signal
   #closed: Promise<void> | undefined
 
   constructor(parts: FabricParts) {
     const { environment, name, types } = parts
-    this.#gateOfAbsent = parts.gateOfAbsent
     this.id = environment.keys.agent
     this.name = name
     this.types = types
     const works = assemble(parts, this.#closing.signal)
     this.#parts = works
     this.#messenger = new Messenger({ ...works, requestTimeoutMs: parts.requestTimeoutMs })
+    this.sendMail = mailSender(works, parts.gateOfAbsent)
     this.targets = works.targets
     this.mailbox = works.mailbox
     this.shedding = works.shedding
@@ -310,42 +311,6 @@ export class Fabric implements Agent {
     } catch (error) {
       return Promise.reject(error)
     }
-  }
-
-  /** @internal */
-  sendMail(
-    to: PeerTarget,
-    type: string,
-    payload: unknown,
-    options?: MailOptions,
-  ): Promise<Receipt | undefined> {
-    // The mailbox returns a promise already, so `async` is not needed.
-    try {
-      const bytes = encodePayload(this.types, type, payload)
-      const given = options ?? {}
-      const wait = { signal: given.signal, path: given.path, isDurable: true }
-      if (!this.targets.isPending(to, wait)) return this.#mail(to, type, bytes, given)
-      // The mailbox checks them too, but a search may open sessions before that.
-      checkOptions('mail.send', given, mailRules)
-      const copy = new Uint8Array(bytes)
-      return Promise.resolve(this.targets.whenResolved(to, wait)).then(() =>
-        this.#mail(to, type, copy, given),
-      )
-    } catch (error) {
-      return Promise.reject(error)
-    }
-  }
-
-  #mail(
-    to: PeerTarget,
-    type: string,
-    bytes: Uint8Array,
-    options: MailOptions,
-  ): Promise<Receipt | undefined> {
-    const agent = this.targets.other(to)
-    const gate = this.#parts.connections.links.any(agent)?.gate ?? this.#gateOfAbsent?.(agent)
-    if (gate !== undefined) requireMailAllowed(gate, agent, type)
-    return this.mailbox.send(agent, type, bytes, options)
   }
 
   explain(to: PeerTarget): PathExplanation {
