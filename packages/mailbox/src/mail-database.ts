@@ -25,10 +25,11 @@ import type { AgentId } from '@myelin/identity'
 import { type Database, GroupCommit } from '@myelin/storage'
 import { DeadRows } from './dead-rows.ts'
 import { type Finished, InboxRows, type ShelvedMail } from './inbox-rows.ts'
+import { type Lane, LaneRows } from './lane-rows.ts'
 import { runsOf, takeWithin } from './mail-ranges.ts'
 import { MailTables, mailboxError } from './mail-tables.ts'
 import { Names } from './names.ts'
-import { type Lane, newLane, OutboxRows, priorityOf } from './outbox-rows.ts'
+import { OutboxRows, priorityOf } from './outbox-rows.ts'
 import { RecentMails } from './recent-mails.ts'
 import { mailsOfRow, setBadRowsAside } from './row-check.ts'
 
@@ -53,8 +54,7 @@ export class MailDatabase implements MailStore {
   readonly #outbox: OutboxRows
   readonly #inbox: InboxRows
   readonly #dead: DeadRows
-  readonly #lanes = new Map<number, Lane>()
-  readonly #lanesChanged = new Set<Lane>()
+  readonly #lanes: LaneRows
   /** By shelf. */
   readonly #recent = new Map<number, RecentMails<InboxMail>>()
   /** Mails that were read from the inbox but are not finished, by cursor. */
@@ -82,8 +82,7 @@ export class MailDatabase implements MailStore {
     this.#outbox = new OutboxRows(database, unpack)
     this.#inbox = new InboxRows(database, unpack)
     this.#dead = new DeadRows(database, this.#peers, unpack)
-    for (const [number, next] of this.#database.rows('SELECT lane, next FROM lane'))
-      this.#lanes.set(Number(number), newLane(Number(number), Number(next)))
+    this.#lanes = new LaneRows(database)
     this.#cursor = Number(
       this.#database.rows("SELECT max(seq) FROM sqlite_sequence WHERE name = 'inbox'")[0]?.[0] ?? 0,
     )
@@ -150,9 +149,12 @@ export class MailDatabase implements MailStore {
   // ── Outbox ─────────────────────────────────────────────────────────────────────────────────────────────
 
   outboxLanes(): readonly OutboxLane[] {
-    this.#commits.flush(() => this.#outbox.write())
+    this.#commits.flush(() => {
+      this.#outbox.write()
+      this.#lanes.write()
+    })
     const uses = this.#outbox.uses()
-    return [...this.#lanes.values()].map(({ number, next }) => {
+    return this.#lanes.all().map(([number, next]) => {
       const [messages, bytes] = uses.get(number) ?? [0, 0]
       const to = this.#peers.name(Math.floor(number / 4)) as AgentId
       return { to, priority: priorityOf(number), next, messages, bytes }
@@ -169,8 +171,7 @@ export class MailDatabase implements MailStore {
         return
       }
       this.#outbox.add(lane.number, mail)
-      lane.next = sequence + 1
-      this.#lanesChanged.add(lane)
+      this.#lanes.advance(lane, sequence + 1)
     })
   }
 
@@ -216,7 +217,7 @@ export class MailDatabase implements MailStore {
 
   unreadTypes(): readonly string[] {
     this.#showInbox()
-    const numbers = [...this.#types.numbers].filter((number) =>
+    const numbers = this.#types.numbers.filter((number) =>
       mailPriorities.some((_, priority) => this.#inbox.hasUnread(number * 4 + priority)),
     )
     return numbers.map((number) => this.#types.name(number)).sort()
@@ -306,8 +307,7 @@ export class MailDatabase implements MailStore {
     this.#writeNotes()
     this.#outbox.write()
     this.#writeInbox()
-    for (const { number, next } of this.#lanesChanged)
-      this.#database.run('INSERT OR REPLACE INTO lane VALUES (?, ?)', [number, next])
+    this.#lanes.write()
     const kept = this.#cursor - this.#readKeptMax
     if (kept <= this.#cursorKept) return
     this.#inbox.forget(this.#cursorKept + 1, kept, kept)
@@ -343,11 +343,10 @@ export class MailDatabase implements MailStore {
 
   #committed(): () => void {
     const cursor = this.#cursor
-    const lanes = [...this.#lanesChanged].map((lane) => [lane, lane.next] as const)
-    this.#lanesChanged.clear()
+    const markDurable = this.#lanes.committed()
     return () => {
       this.#cursorDurable = cursor
-      for (const [lane, next] of lanes) lane.durable = next
+      markDurable()
     }
   }
 
@@ -370,12 +369,7 @@ export class MailDatabase implements MailStore {
   }
 
   #lane({ to, priority }: LaneName): Lane {
-    const number = this.#peers.number(to) * 4 + mailPriorities.indexOf(priority)
-    const known = this.#lanes.get(number)
-    if (known !== undefined) return known
-    const lane = newLane(number, 1)
-    this.#lanes.set(number, lane)
-    return lane
+    return this.#lanes.take(this.#peers.number(to) * 4 + mailPriorities.indexOf(priority))
   }
 
   #recentOf(shelf: number): RecentMails<InboxMail> {

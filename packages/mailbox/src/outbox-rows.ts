@@ -5,16 +5,8 @@
 import { crc32 } from 'node:zlib'
 import { type Mail, MailPack, mailPriorities } from '@myelin/fabric'
 import type { Database } from '@myelin/storage'
+import { lanesCached } from './lane-rows.ts'
 import type { Unpack } from './mail-tables.ts'
-import { RecentMails } from './recent-mails.ts'
-
-export interface Lane {
-  readonly number: number
-  next: number
-  /** Everything up to this number survives a crash. */
-  durable: number
-  readonly recent: RecentMails<Mail>
-}
 
 export class OutboxRows {
   readonly #database: Database
@@ -80,6 +72,7 @@ export class OutboxRows {
     )
     if (row !== undefined) return Number(row[0])
     if (lane === this.#lane && this.#pack.messages > 0) return this.#first
+    if (this.#empty.size >= lanesCached) this.#empty.clear()
     this.#empty.add(lane)
     return undefined
   }
@@ -138,8 +131,4 @@ const keptShareMax = 0.75
 
 export function priorityOf(lane: number): Mail['priority'] {
   return mailPriorities[lane % 4] as Mail['priority']
-}
-
-export function newLane(number: number, next: number): Lane {
-  return { number, next, durable: next, recent: new RecentMails(next - 1) }
 }

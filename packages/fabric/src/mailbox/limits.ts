@@ -41,6 +41,8 @@ export const mailAgainMs = 600_000
 export const mailRecipientsMax = 100_000
 export const mailOutboxMessagesMax = 2_000_000
 export const mailOutboxBytesMax = 4096 * mib
+/** How many more recipients an outbox holds in memory before it forgets those without mail. */
+export const mailRecipientsIdle = 256
 /** Idempotency keys that are remembered on either side. The oldest are forgotten first. */
 export const mailKeysMax = 100_000
 

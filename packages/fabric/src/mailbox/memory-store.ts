@@ -86,7 +86,7 @@ export class MemoryMailStore implements MailStore {
 
   post(to: AgentId, mail: Mail): void {
     const { priority, sequence } = mail
-    const lane = this.#lane({ to, priority })
+    const lane = this.#lane({ to, priority }, true)
     this.#journal?.write(['out', to, priority, sequence], mail)
     lane.mails.set(sequence, mail)
     if (sequence < lane.next) return
@@ -213,9 +213,9 @@ export class MemoryMailStore implements MailStore {
     for (const { key, value } of journal.takeEntries()) {
       if (key[0] === 'note') this.#notes.set(key[1], value as string)
       else if (key[0] === 'next')
-        this.#lane({ to: key[1], priority: key[2] }).next = value as number
+        this.#lane({ to: key[1], priority: key[2] }, true).next = value as number
       else if (key[0] === 'out')
-        this.#lane({ to: key[1], priority: key[2] }).mails.set(key[3], value as Mail)
+        this.#lane({ to: key[1], priority: key[2] }, true).mails.set(key[3], value as Mail)
       else if (key[0] === 'letters') this.#letters = value as number
       else if (key[0] === 'dead') this.#dead.set(key[1], value as DeadLetter)
       else if (key[0] === 'in') this.#keep(value as InboxMail)
@@ -233,13 +233,11 @@ export class MemoryMailStore implements MailStore {
       for (const sequence of lane.mails.keys()) lane.next = Math.max(lane.next, sequence + 1)
   }
 
-  #lane(name: LaneName): Lane {
-    const key = `${name.to} ${mailPriorities.indexOf(name.priority)}`
-    let lane = this.#outbox.get(key)
-    if (lane === undefined) {
-      lane = { ...name, next: 1, mails: new Map() }
-      this.#outbox.set(key, lane)
-    }
+  /** Only a lane that gets mail is kept. */
+  #lane({ to, priority }: LaneName, isKept = false): Lane {
+    const key = `${to} ${mailPriorities.indexOf(priority)}`
+    const lane = this.#outbox.get(key) ?? { to, priority, next: 1, mails: new Map() }
+    if (isKept) this.#outbox.set(key, lane)
     return lane
   }
 }

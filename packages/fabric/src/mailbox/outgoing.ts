@@ -18,16 +18,15 @@ import type { Receipt } from './receipt.ts'
 import { failure, ReceiptIntake } from './receipt-intake.ts'
 import type { ReceiptFault, ReceiptSigner } from './receipts.ts'
 import {
-  adoptLane,
   forgetMail,
   type Lane,
   laneOf,
   type Recipient,
-  recipientOf,
+  releaseRecipient,
   type Waiter,
 } from './recipient.ts'
+import { RecipientTable } from './recipient-table.ts'
 import { SentKeys } from './sent-keys.ts'
-import { keptWishes } from './wishes.ts'
 
 export interface OutgoingParts {
   readonly signer: ReceiptSigner
@@ -53,7 +52,7 @@ export interface OutgoingOptions {
 export class OutgoingMail {
   readonly #parts: OutgoingParts
   readonly #options: Required<OutgoingOptions>
-  readonly #recipients = new Map<AgentId, Recipient>()
+  readonly #recipients: RecipientTable
   readonly #keys: SentKeys
   readonly #intake: ReceiptIntake
   readonly #carrier: MailCarrier
@@ -79,7 +78,8 @@ export class OutgoingMail {
       dead,
       keys: this.#keys,
       clock,
-      recipient: (agent) => this.#recipients.get(agent),
+      // The receipt for a mail with a key may come long after the mail was confirmed.
+      recipient: (agent) => (this.hasWrittenTo(agent) ? this.#recipients.take(agent) : undefined),
     })
     this.#carrier = new MailCarrier({
       ...parts,
@@ -87,10 +87,7 @@ export class OutgoingMail {
       closing: this.#closing.signal,
       giveUp: (lane, sequence, error) => this.#giveUp(lane, sequence, error),
     })
-    for (const lane of store.outboxLanes())
-      adoptLane(this.#recipientOf(lane.to), lane, store.outboxFloor(lane))
-    for (const { to, priority, sequence, path } of keptWishes(store))
-      laneOf(this.#recipientOf(to), priority).wishes.set(sequence, path)
+    this.#recipients = new RecipientTable(store)
   }
 
   /** The oldest unconfirmed mail for an agent, and the path that it has to take. */
@@ -107,7 +104,7 @@ export class OutgoingMail {
     return firsts.sort((a, b) => a.createdMs - b.createdMs)[0]
   }
 
-  /** The agents to which mail was sent, and how much they have not confirmed. */
+  /** The agents to which mail was sent lately, and how much they have not confirmed. */
   get recipients(): readonly Pick<Recipient, 'agent' | 'messages' | 'bytes' | 'lanes'>[] {
     return [...this.#recipients.values()]
   }
@@ -140,7 +137,7 @@ export class OutgoingMail {
     this.#closing.signal.throwIfAborted()
     signal?.throwIfAborted()
     this.requireRecipient(to)
-    const recipient = this.#recipientOf(to)
+    const recipient = this.#recipients.take(to)
     const known = key === undefined ? undefined : this.#keys.get(to, keyedId(to, key))
     if (known?.receipt?.level === 'failed') throw failure(known.receipt.reason)
     if (known?.receipt !== undefined) return Promise.resolve(known.receipt)
@@ -170,6 +167,8 @@ export class OutgoingMail {
   }
 
   hasWrittenTo(agent: AgentId): boolean {
+    // A closed store cannot be asked.
+    if (this.#closing.signal.aborted) return this.#recipients.get(agent) !== undefined
     return this.#recipients.has(agent)
   }
 
@@ -180,7 +179,7 @@ export class OutgoingMail {
     payload: Uint8Array,
   ): void {
     if (this.#parts.isRemoved?.(to) === true) return
-    const recipient = this.#recipientOf(to)
+    const recipient = this.#recipients.take(to)
     const lane = laneOf(recipient, 'high')
     this.#post(recipient, lane, { type, payload, options: { receipt: 'none', path } })
     this.#pumpWhenDurable(recipient).catch(() => {})
@@ -240,7 +239,7 @@ export class OutgoingMail {
   requireRoom(to: AgentId, payload: Uint8Array, type?: string): void {
     const shortage = type !== mailReceiptsTypeName && this.#parts.store.shortageOf?.(payload.length)
     if (shortage) throw shortage
-    const { messages, bytes } = this.#recipientOf(to)
+    const { messages, bytes } = this.#recipients.take(to)
     const { outboxMessagesMax, outboxBytesMax } = this.#options
     if (messages < outboxMessagesMax && bytes + payload.length <= outboxBytesMax) return
     const message = `${messages} mails with ${bytes} bytes wait for the peer; await earlier ones, or raise mailbox.outboxMessagesMax or mailbox.outboxBytesMax`
@@ -359,7 +358,7 @@ export class OutgoingMail {
     if (mail === undefined || mail.type === '') return
     const { to: peer } = lane
     this.#bury(peer, mail, error)
-    const recipient = this.#recipientOf(peer)
+    const recipient = this.#recipients.take(peer)
     recipient.bytes -= mail.payload.length
     // If nothing after it has left, the recipient is not waiting for it.
     if (lane.left <= sequence && store.outboxFloor(lane) === sequence) {
@@ -392,9 +391,7 @@ export class OutgoingMail {
     this.#closing.abort(reason)
     this.#watch?.timer.cancel()
     for (const recipient of this.#recipients.values()) {
-      recipient.pause?.cancel()
-      recipient.again?.cancel()
-      recipient.needs?.[Symbol.dispose]()
+      releaseRecipient(recipient)
       this.#settleAll(recipient, reason)
     }
   }
@@ -402,18 +399,6 @@ export class OutgoingMail {
   #settleAll({ lanes }: Recipient, reason: unknown): void {
     for (const lane of lanes)
       for (const sequence of [...lane.waiters.keys()]) this.#intake.settle(lane, sequence, reason)
-  }
-
-  #recipientOf(agent: AgentId): Recipient {
-    const known = this.#recipients.get(agent)
-    if (known !== undefined) return known
-    if (this.#recipients.size >= limits.mailRecipientsMax) {
-      const message = `the outbox has mail for ${limits.mailRecipientsMax} agents already, which is the maximum`
-      throw new FabricError('FABRIC_OUTBOX_FULL', message, { kind: 'usage' })
-    }
-    const recipient = recipientOf(agent, this.#parts.store)
-    this.#recipients.set(agent, recipient)
-    return recipient
   }
 }
 

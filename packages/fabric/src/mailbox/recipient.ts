@@ -78,18 +78,23 @@ export interface Recipient {
   rest?: Timer | undefined
 }
 
-export function recipientOf(agent: AgentId, store: Pick<MailStore, 'note'>): Recipient {
-  const lanes = mailPriorities.map((priority) => ({
-    to: agent,
-    priority,
-    next: 1,
-    cursor: 1,
-    left: 0,
-    waiters: new Map(),
-    marks: new Map(),
-    wishes: new Wishes({ to: agent, priority }, store),
-    retries: new Map(),
-  }))
+/** Goes on with the numbers of the store. Lanes with unconfirmed mail also need `adoptLane`. */
+export function recipientOf(agent: AgentId, store: MailStore): Recipient {
+  const lanes = mailPriorities.map((priority) => {
+    const name = { to: agent, priority }
+    const floor = store.outboxFloor(name)
+    return {
+      to: agent,
+      priority,
+      next: floor,
+      cursor: floor,
+      left: floor - 1,
+      waiters: new Map(),
+      marks: new Map(),
+      wishes: new Wishes(name, store),
+      retries: new Map(),
+    }
+  })
   return {
     agent,
     lanes,
@@ -107,13 +112,20 @@ export function recipientOf(agent: AgentId, store: Pick<MailStore, 'note'>): Rec
 }
 
 /** Restores what the store has kept from an earlier run. */
-export function adoptLane(recipient: Recipient, lane: OutboxLane, floor: number): void {
+export function adoptLane(recipient: Recipient, lane: OutboxLane): void {
   const mine = laneOf(recipient, lane.priority)
   mine.next = lane.next
-  mine.cursor = floor
   mine.left = lane.next - 1
   recipient.messages += lane.messages
   recipient.bytes += lane.bytes
+}
+
+/** Ends the timers and connections that are kept for a recipient. */
+export function releaseRecipient(recipient: Recipient): void {
+  recipient.pause?.cancel()
+  recipient.again?.cancel()
+  recipient.rest?.cancel()
+  recipient.needs?.[Symbol.dispose]()
 }
 
 export function laneOf({ lanes }: Recipient, priority: Mail['priority']): Lane {
