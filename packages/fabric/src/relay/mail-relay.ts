@@ -73,6 +73,7 @@ export class MailRelay {
   #quota: RelayQuota
   /** Parcels by sender, recipient and id. */
   readonly #places = new Map<string, Place>()
+  /** The next number of each lane that has parcels. */
   readonly #next = new Map<string, number>()
   readonly #running = new Set<AgentId>()
   readonly #retries = new Map<AgentId, Timer>()
@@ -95,6 +96,7 @@ export class MailRelay {
     this.#places.clear()
     this.#next.clear()
     for (const lane of store.outboxLanes()) {
+      if (lane.messages === 0) continue
       this.#next.set(`${lane.to} ${lane.priority}`, lane.next)
       for (const mail of this.#lane(lane.to, lane.priority)) this.#adopt(lane.to, mail)
     }
@@ -144,7 +146,7 @@ export class MailRelay {
     const objection = this.#quota.objection(from, to, sealed.length)
     if (objection !== undefined) throw this.#refusal(objection)
     const lane = `${to} ${priority}`
-    const sequence = this.#next.get(lane) ?? 1
+    const sequence = this.#next.get(lane) ?? store.outboxFloor({ to, priority })
     const [type, receipt, isKeyed] = ['sealed-mail', 'none', false] as const
     const times = { createdMs, expiresMs }
     const payload = sealed.slice()
@@ -262,7 +264,8 @@ export class MailRelay {
 
   #dropExpired(): void {
     const nowMs = this.#parts.clock.wallMs()
-    for (const { to, priority } of this.#parts.store.outboxLanes()) {
+    for (const { to, priority, messages } of this.#parts.store.outboxLanes()) {
+      if (messages === 0) continue
       for (const mail of this.#lane(to, priority)) {
         if (mail.expiresMs > nowMs) continue
         this.#forget(to, mail)
@@ -276,7 +279,10 @@ export class MailRelay {
     const from = envelope.ok ? agentIdOf(envelope.value.from) : to
     if (!this.#places.delete(keyOf(from, to, id))) return
     this.#quota.count(from, to, payload.length, -1)
-    this.#parts.store.confirm({ to, priority }, [sequence])
+    const { store } = this.#parts
+    store.confirm({ to, priority }, [sequence])
+    const lane = `${to} ${priority}`
+    if (store.outboxFloor({ to, priority }) === this.#next.get(lane)) this.#next.delete(lane)
   }
 
   async close(): Promise<void> {

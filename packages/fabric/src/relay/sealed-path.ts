@@ -3,7 +3,7 @@
 // mail costs only time: after a while the next keeper gets the mail, and the recipient recognises
 // what it already has.
 
-import { type Clock, hexEncode, type Random, withDeadline } from '@myelin/base'
+import { type Clock, type Random, withDeadline } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import {
   type AgentId,
@@ -19,7 +19,8 @@ import { mailTtlMsMax } from '../mailbox/limits.ts'
 import { encodeMailBatch, mailIdBytes } from '../mailbox/mail-codec.ts'
 import type { Mail, MailBatch, MailPath, MailPathName } from '../mailbox/ports.ts'
 import { entryOf, type ReceiptSigner, signReceipts } from '../mailbox/receipts.ts'
-import { givenMailsMax, givenMs } from './limits.ts'
+import { GivenMails } from './given-mails.ts'
+import { givenMs } from './limits.ts'
 import { closed, type MailKeeper, type MailKeepers, type Parcel } from './parcel.ts'
 
 /** The parts of a path through keepers. */
@@ -66,16 +67,17 @@ export function sealedPath(parts: SealedPathParts): MailPath {
       keepers.seekRecord?.(batch.to)
       const { open, reason } = keepers.of(batch.to)
       if (open.length === 0) throw new Error(reason)
+      given.forgetConfirmed(batch)
       const attempts: Promise<Uint8Array>[] = []
       let hasAll = false
       for (const keeper of slow.last(open)) {
-        const mails = batch.mails.filter((mail) => !given.has(keeper, mail))
+        const mails = batch.mails.filter((mail) => !given.has(batch.to, keeper, mail))
         if (mails.length === 0) {
           hasAll = true
           continue
         }
         const attempt = give({ ...batch, mails }, keeper, parts, signal).then((receipts) => {
-          for (const mail of mails) given.add(keeper, mail)
+          for (const mail of mails) given.add(batch.to, keeper, mail)
           return receipts
         })
         attempts.push(attempt)
@@ -153,36 +155,5 @@ class SlowKeepers {
     for (const [name, untilMs] of this.#untilMs) if (untilMs <= nowMs) this.#untilMs.delete(name)
     const isSlow = ({ name }: MailKeeper) => this.#untilMs.has(name)
     return [...keepers.filter((keeper) => !isSlow(keeper)), ...keepers.filter(isSlow)]
-  }
-}
-
-/** Which keepers got which mail, and until when they are not given it again. */
-class GivenMails {
-  readonly #clock: Clock
-  readonly #keptMs: () => number
-  readonly #given = new Map<string, Map<string, number>>()
-
-  constructor(clock: Clock, keptMs: () => number) {
-    this.#clock = clock
-    this.#keptMs = keptMs
-  }
-
-  has({ name }: MailKeeper, { id }: Mail): boolean {
-    const untilMs = this.#given.get(hexEncode(id))?.get(name)
-    return untilMs !== undefined && this.#clock.monotonicMs() < untilMs
-  }
-
-  clear(): void {
-    this.#given.clear()
-  }
-
-  add({ name }: MailKeeper, { id }: Mail): void {
-    const key = hexEncode(id)
-    const keepers = this.#given.get(key) ?? new Map<string, number>()
-    keepers.set(name, this.#clock.monotonicMs() + this.#keptMs())
-    this.#given.delete(key)
-    const [oldest] = this.#given.keys()
-    if (this.#given.size >= givenMailsMax && oldest !== undefined) this.#given.delete(oldest)
-    this.#given.set(key, keepers)
   }
 }
