@@ -69,7 +69,9 @@ export class Terms {
   remove(kind: Term['kind'], name: string): void {
     const term = this.of(kind, name)
     if (term === undefined) return
-    this.#bytes.set(term.holder, this.bytesOf(term.holder) - term.bytes)
+    const bytes = this.bytesOf(term.holder) - term.bytes
+    if (bytes > 0) this.#bytes.set(term.holder, bytes)
+    else this.#bytes.delete(term.holder)
     this.#byRevision.delete(term.revision)
     this.#revisions.delete(`${kind}/${name}`)
   }

@@ -25,17 +25,24 @@ import { PeerSupply } from './peer-supply.ts'
 /** A keeper that has just started may not know the members of its mesh for so long, in ms. */
 const distrustMsMax = 5000
 
+interface PlaceOwner {
+  /** A place is in this set while it has a line, so that the owner can close it. */
+  readonly open: Set<JobPlace>
+  isClosed(): boolean
+}
+
 export class PeerPlace implements JobPlace {
   readonly #host: JobsHost
   readonly #keeper: AgentId
+  readonly #owner: PlaceOwner
   #line: Line | undefined
   #opening: Promise<Line> | undefined
   /** When the keeper began to refuse each session. */
   #distrustedMs: number | undefined
   #isUsed = false
-  #isClosed = false
 
-  constructor(host: JobsHost, keeper: AgentId) {
+  constructor(host: JobsHost, keeper: AgentId, owner: PlaceOwner) {
+    this.#owner = owner
     this.#host = host
     this.#keeper = keeper
   }
@@ -80,7 +87,6 @@ export class PeerPlace implements JobPlace {
   }
 
   async close(): Promise<void> {
-    this.#isClosed = true
     this.#line?.close(closed('agent'))
   }
 
@@ -89,7 +95,7 @@ export class PeerPlace implements JobPlace {
     params: Params,
     { signal, queue }: { readonly signal?: AbortSignal | undefined; readonly queue?: string } = {},
   ): Promise<Result> {
-    if (this.#isClosed) throw closed('agent')
+    if (this.#owner.isClosed()) throw closed('agent')
     this.#isUsed = true
     try {
       if (this.#line?.isEnded !== false) this.#opening ??= this.#open()
@@ -114,7 +120,9 @@ export class PeerPlace implements JobPlace {
     try {
       const line = await openLine(this.#host, this.#keeper, submitType)
       this.#line = line.start()
-      if (this.#isClosed) line.close(closed('agent'))
+      this.#owner.open.add(this)
+      void line.ended.then(() => this.#line === line && this.#owner.open.delete(this))
+      if (this.#owner.isClosed()) line.close(closed('agent'))
       this.#endWhenIdle(line)
       this.#distrustedMs = undefined
       return line

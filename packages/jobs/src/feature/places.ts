@@ -1,6 +1,6 @@
-// Finds the place that the option `at` names, and keeps each open.
+// Finds the place that the option `at` names.
 
-import { describeError } from '@myelin/base'
+import { describeError, RecentMap } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { closed, jobError } from '../errors.ts'
 import type { OwnPlace } from '../keeper/own-place.ts'
@@ -10,11 +10,16 @@ import { BrokerPlaces, isBrokerAddress } from './broker-places.ts'
 import type { JobsHost } from './host.ts'
 import { PeerPlace } from './peer-place.ts'
 
+const placesCachedMax = 1024
+
 export class Places {
   readonly brokers: BrokerPlaces
   readonly #host: JobsHost
   readonly #own: OwnPlace
-  readonly #others = new Map<string, JobPlace>()
+  /** A place that is dropped here goes on serving the jobs that have it. */
+  readonly #others = new RecentMap<AgentId, JobPlace>(placesCachedMax)
+  /** The places of other agents that have a line. */
+  readonly #open = new Set<JobPlace>()
   #isClosed = false
 
   constructor(host: JobsHost, own: OwnPlace) {
@@ -34,14 +39,13 @@ export class Places {
     const keeper = await this.#resolve(at, wait)
     if (this.#isClosed) throw closed('agent')
     if (keeper === this.#host.fabric.id) return this.#own
-    const place = this.#others.get(keeper) ?? new PeerPlace(this.#host, keeper)
-    this.#others.set(keeper, place)
-    return place
+    const owner = { open: this.#open, isClosed: () => this.#isClosed }
+    return this.#others.take(keeper, () => new PeerPlace(this.#host, keeper, owner))
   }
 
   async close(): Promise<void> {
     this.#isClosed = true
-    const places = [this.#own, this.brokers, ...this.#others.values()]
+    const places = [this.#own, this.brokers, ...this.#open]
     await Promise.all(places.map((place) => place.close()))
   }
 

@@ -149,7 +149,10 @@ export class Post implements Disposable {
   #look(isLast: boolean): void {
     const { packing, network, clock, isComparing } = this.#parts
     this.#comparingMs = isComparing() ? (this.#comparingMs ?? clock.monotonicMs()) : undefined
-    for (const member of packing.members()) {
+    const members = new Set(packing.members())
+    for (const [agent, { leaving }] of this.#contacts)
+      if (!members.has(agent) && leaving === undefined) this.#contacts.delete(agent)
+    for (const member of members) {
       const contact = this.#contactOf(member)
       if (isLast && !contact.isStored) this.#keep(member, contact)
       if (network.isConnected(member) || contact.leaving !== undefined) continue
