@@ -140,6 +140,9 @@ export class Story {
     const backup = join(bob.folder, '..', 'backup')
     await this.#backUp(backup)
     await this.#each('restore', 'goes on after the backup', (use) => this.#works(use, bob, 'later'))
+    // What has not left the machine is lost with it.
+    for (const [use, { outcome }] of this.#trials('restore'))
+      if (outcome === 'catches up') await this.#has(use, this.#scene.ann, 'later')
     await Promise.all(all.map((machine) => machine.kill()))
     await bob.lose()
     const printed = await bob.ok('restore', backup)
