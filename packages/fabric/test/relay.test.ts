@@ -440,6 +440,17 @@ test('strangers who have found a relay get nothing into the mailbox, and no answ
   assert.equal(await world.deliver(kept[0] as Uint8Array), undefined)
 })
 
+test('a sender whose clock is slow keeps the records with which it encrypts mail', async () => {
+  const world = await RelayWorld.open()
+  const record = world.recordOf(world.bob)
+  const store = new MemoryMailStore(random)
+  const book = new RecordBook(store, world.clock)
+  book.learn(record)
+  world.clock.skew(-600_000)
+  assert.ok(book.get(record.agent))
+  assert.ok(new RecordBook(store, world.clock).get(record.agent), 'also after a restart')
+})
+
 test('the newest valid record of an agent is kept, and looked for only now and then', async () => {
   const { clock, bob } = await RelayWorld.open()
   const store = new MemoryMailStore(random)

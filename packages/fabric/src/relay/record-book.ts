@@ -3,13 +3,7 @@
 // replaces a newer one.
 
 import { base64urlDecode, base64urlEncode, type Clock } from '@myelin/base'
-import {
-  type AgentId,
-  checkPeerRecordTime,
-  decodePeerRecord,
-  type PeerRecord,
-  sealedMailSkewMs,
-} from '@myelin/identity'
+import { type AgentId, decodePeerRecord, type PeerRecord } from '@myelin/identity'
 import type { MailStore } from '../mailbox/ports.ts'
 import { recordsKeptMax } from './limits.ts'
 
@@ -71,7 +65,8 @@ export class RecordBook {
     }
   }
 
+  /** A record that seems to come from the future is accepted, because one of two clocks is wrong. */
   #isValid(record: PeerRecord): boolean {
-    return checkPeerRecordTime(record, this.#clock.wallMs(), sealedMailSkewMs) === undefined
+    return this.#clock.wallMs() < record.expiresMs
   }
 }
