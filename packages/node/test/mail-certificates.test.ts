@@ -111,6 +111,26 @@ test('a recipient whose clock is wrong leaves mail with the broker', async () =>
   assert.equal(await bob.relay?.take(sealed), undefined)
 })
 
+test('mail that a broker deletes after a refusal for a certificate arrives when that is good', {
+  tags: ['slow'],
+}, async () => {
+  await using swarm = await CertifiedSwarm.open()
+  const certificates = { admission: 'require' } as const
+  let offMs = 0
+  const clock = { ...systemClock, wallMs: () => Date.now() + offMs }
+  const { agent: alice, keys } = await swarm.agent('alice', { certificates, lifetimeMs: hourMs })
+  const { agent: bob } = await swarm.agent('bob', { certificates, clock, lifetimeMs: 9 * hourMs })
+  bob.access.judge.learnCredentials(alice.id, alice.certificates.credentials as Credentials)
+  const kept = viaBroker(alice, bob, { signer: keys, clock: systemClock })
+  alice.send(bob.id, 'data', utf8Encode('hello'), { receipt: 'stored' }).catch(() => {})
+  const sealed = await kept
+  offMs = 2 * hourMs
+  assert.equal(await bob.relay?.take(sealed), 'mail_stranger')
+  assert.equal(bob.mailbox.stats.accepted, 0)
+  offMs = 0
+  await eventually(() => bob.mailbox.stats.accepted === 1)
+})
+
 test('a refusal by a wrong clock ends when the clock is set back', async () => {
   await using swarm = await CertifiedSwarm.open()
   const { alice, bob, off } = await pairWithClock(swarm)

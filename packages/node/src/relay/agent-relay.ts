@@ -45,6 +45,7 @@ import type { AgentCore } from '../core.ts'
 import type { Home } from '../home/home.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import { askForCertificate, serveCertificates } from '../mesh/certificate-question.ts'
+import type { DeferredParcels } from './deferred-parcels.ts'
 
 /** Faults that no relay can solve. */
 const innocent: ReadonlySet<SealedIntakeFault> = new Set([
@@ -74,6 +75,11 @@ export interface AgentRelayParts {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
+}
+
+interface IntakeParts extends AgentRelayParts {
+  /** Called for a parcel that lacks only a good certificate of its sender. */
+  defer(sender: AgentId, sealed: Uint8Array): Promise<void>
 }
 
 export interface AgentRelay extends AsyncDisposable {
@@ -126,9 +132,10 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
   const store = parts.isStoreLasting ? parts.mailStore : { note: () => {}, notes: () => new Map() }
   const records = new RecordBook(store, clock, (record) => agent.access.judge.accepts(record))
   await using opened = new AsyncDisposableStack()
+  const intake = opened.use(await openIntake(parts))
   registerRelayTypes(agent.fabric)
   opened.use(learnRecords(agent.fabric, records))
-  opened.use(fetchFromRelays(agent.fabric, (sealed, relay) => takeKept(sealed, relay, parts)))
+  opened.use(fetchFromRelays(agent.fabric, (sealed, relay) => takeKept(sealed, relay, intake)))
   const relays = ownRelays(configuration)
   for (const { agent: relay, address } of relays) {
     await trustRelay(agent, relay, clock)
@@ -153,7 +160,7 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
     records,
     signer: home.keys,
     recordOf,
-    take: (sealed) => take(sealed, {}, parts),
+    take: (sealed) => take(sealed, {}, intake),
   })
   opened.use(engine)
   const service = configuration.relay.isOn ? openService(parts) : undefined
@@ -169,8 +176,8 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
     records,
     health: () => (engine === undefined ? [] : [engine.health()]),
     recordOf,
-    take: (sealed, bringer) => take(sealed, { bringer }, parts),
-    takeMixed: (sealed) => take(sealed, { isMixed: true }, parts),
+    take: (sealed, bringer) => take(sealed, { bringer }, intake),
+    takeMixed: (sealed) => take(sealed, { isMixed: true }, intake),
     [Symbol.asyncDispose]: () => stack.disposeAsync(),
   }
 }
@@ -259,7 +266,46 @@ async function askRelay(agent: RelayHost, peer: AgentId, about: AgentId): Promis
   if (credentials !== undefined) judge.learnCredentials(about, credentials)
 }
 
-function takeKept(sealed: Uint8Array, relay: AgentId, parts: AgentRelayParts) {
+/** Few agents ever defer a parcel, so that code is loaded with the first one. */
+async function openIntake(parts: AgentRelayParts): Promise<IntakeParts & AsyncDisposable> {
+  const { agent, mailStore: store, clock } = parts
+  let deferred: Promise<DeferredParcels> | undefined
+  const retake = async (sealed: Uint8Array): Promise<boolean> => {
+    let isDeferred = false
+    const defer = async (): Promise<void> => {
+      isDeferred = true
+    }
+    return (await take(sealed, {}, { ...parts, defer })) !== 'mail_no_room' && !isDeferred
+  }
+  const open = async (): Promise<DeferredParcels> => {
+    const { DeferredParcels } = await import('./deferred-parcels.ts')
+    const awaitsCertificate = (sender: AgentId): boolean => lacksCertificate(agent, sender)
+    return new DeferredParcels({ store, clock, awaitsCertificate, take: retake })
+  }
+  const opened = (): Promise<DeferredParcels> => {
+    deferred ??= open().catch((error) => {
+      deferred = undefined
+      throw error
+    })
+    return deferred
+  }
+  if (store.notes('deferred/').size > 0) await opened()
+  return {
+    ...parts,
+    defer: async (sender, sealed) => (await opened()).add(sender, sealed),
+    [Symbol.asyncDispose]: async () => (await deferred)?.[Symbol.dispose](),
+  }
+}
+
+/** Strangers lack a certificate too, and must not take up room. */
+function lacksCertificate({ access, trust }: RelayHost, sender: AgentId): boolean {
+  const judged = access.judge.of(sender)
+  if (judged.isAdmitted) return false
+  if (judged.reason === 'certificate_missing') return trust.get(sender) !== undefined
+  return isLapse(judged.reason)
+}
+
+function takeKept(sealed: Uint8Array, relay: AgentId, parts: IntakeParts) {
   const { agent, mailKeys: keys, clock } = parts
   const self = publicKeyOf(agent.fabric.id)
   const inner = unwrapMail(sealed, { self, keys, nowMs: clock.wallMs() })
@@ -279,7 +325,7 @@ async function take(
     bringer,
     isMixed = false,
   }: { readonly bringer?: AgentId | undefined; readonly isMixed?: boolean },
-  { agent, mailKeys: keys, clock }: AgentRelayParts,
+  { agent, mailKeys: keys, clock, defer }: IntakeParts,
 ): Promise<string | undefined> {
   const { securityLog } = agent
   const { mailbox, id: self } = agent.fabric
@@ -320,6 +366,9 @@ async function take(
   if (taken.ok) return undefined
   // Keepers of every version bring a parcel again after this fault, and delete it after any other.
   if (taken.fault === 'mail_stranger' && hasOwnLapse(agent)) return 'mail_no_room'
+  // Receipts for mail from mixes have to take mixes, which a stored parcel would not show.
+  if (taken.fault === 'mail_stranger' && !isMixed && stranger && lacksCertificate(agent, stranger))
+    await defer(stranger, sealed)
   if (!innocent.has(taken.fault)) {
     const [kind, severity] = ['relay-mail-invalid', 'warning'] as const
     securityLog.record({ kind, severity, agent: bringer, detail: taken.fault })
