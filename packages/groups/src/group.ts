@@ -6,6 +6,7 @@ import type { AgentId } from '@myelin/identity'
 import type { ClientState } from 'ts-mls/clientState.js'
 import { type CiphersuiteImpl, ciphersuites } from 'ts-mls/crypto/ciphersuite.js'
 import type { WelcomeOrigin } from './branches/second-welcome.ts'
+import type { GroupGap } from './delivery/gaps.ts'
 import type { Change } from './epochs/change.ts'
 import type { Charter } from './epochs/charter.ts'
 import { checkOptions, GroupError } from './errors.ts'
@@ -75,6 +76,7 @@ export class Group {
     this.#membership = new Membership(parts, state, {
       tell: (event) => this.#listeners.tell(event),
       opened: (letter, changes) => this.#opened(letter, changes),
+      has: (from, message) => this.#inbox.has(from, message),
       saved: () => this.#inbox.announce(),
     })
     this.ballots = new Ballots({ group: this, ...parts }, (decode) =>
@@ -123,7 +125,17 @@ export class Group {
 
   /** Members whose last frames could not be read, because they are in an epoch that is not known here. */
   get outOfStep(): readonly AgentId[] {
-    return [...this.#membership.strayed].filter((agent) => this.#epochs.agents.has(agent))
+    return [...this.#membership.delivery.catchUp.strayed]
+  }
+
+  /** The latest messages from or to this agent that were not delivered. */
+  get gaps(): readonly GroupGap[] {
+    return this.#membership.delivery.gaps.all
+  }
+
+  /** The number of this agent's messages that some member has not confirmed yet. */
+  get unconfirmed(): number {
+    return this.#membership.delivery.resender.unconfirmed
   }
 
   /** Messages that wait for a reader. */
@@ -291,12 +303,25 @@ export class Group {
     const letter = decodeLetter(plaintext)
     if (!letter.ok) return letter.fault
     const message = { ...letter.value, from }
-    if (!this.#inbox.isNew(message, changes)) return 'group_letter_known'
+    const { id } = message
+    const { confirmer, gaps } = this.#membership.delivery
+    const to = this.#parts.self.agent
+    if (this.#inbox.has(from, id)) return 'group_letter_known'
     const handler = this.#handlers.get(message.type)
     const type = handler === undefined ? message.type : undefined
-    if (this.#parts.hears?.(from, type, plaintext.length) === false) return 'group_letter_forbidden'
-    if (handler === undefined) this.#inbox.add(message, changes)
-    else
+    const verdict = this.#parts.hears?.(from, type, plaintext.length) ?? true
+    if (verdict === 'later' && this.#membership.delivery.resender.confirms(from))
+      return 'group_letter_forbidden'
+    this.#inbox.remember(message, changes)
+    confirmer.confirm(from, { status: verdict === true ? 'stored' : 'refused', id }, changes)
+    if (verdict !== true) {
+      gaps.add({ from, to, id, reason: 'refused' })
+      return 'group_letter_forbidden'
+    }
+    if (handler === undefined) {
+      const old = this.#inbox.add(message, changes)
+      if (old !== undefined) gaps.add({ from: old.from, to, id: old.id, reason: 'unread' })
+    } else
       shielded(this.#parts.logger, () =>
         handler(message, (agents) => this.#epochs.isRoster(agents, epoch)),
       )

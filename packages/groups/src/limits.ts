@@ -47,6 +47,9 @@ export const rivalCommitsMax = 64
  * is asked where the two have parted.
  */
 export const strayMs = 30_000
+/** Before that, so many members are asked for the commit itself, at this interval in ms. */
+export const commitHelpersMax = 3
+export const commitWaitMs = 10_000
 /** How long it is remembered that a member was asked, in ms. */
 export const answerMs = 10 * strayMs
 
@@ -62,6 +65,27 @@ export const waitingBytesMax = 32 * mib
 
 /** Message ids that are remembered, so that no message is delivered twice. */
 export const seenMessagesMax = 4_096
+
+/** Receipts in one frame, and how long the first waits for others, in ms. */
+export const receiptsMax = 256
+export const receiptDelayMs = 1_000
+/** How often a member is asked for missing receipts, in ms. It doubles while there is no answer. */
+export const inquiryMs = 15_000
+export const inquiryMsMax = 24 * 60 * 60_000
+/** Own messages that are kept for members that have not confirmed them, and their bytes. */
+export const copiesMax = 1_024
+export const copyBytesMax = 32 * mib
+/** Own messages whose ids are kept for the same reason, and the sum of their readers. */
+export const unconfirmedMax = 16_384
+export const unconfirmedReadersMax = 512 * membersMax
+/** How long they are kept, in ms: as long as mail waits, or a day if no receipt can be expected. */
+export const unconfirmedMs = 30 * 24 * 60 * 60_000
+export const unconfirmableMs = 24 * 60 * 60_000
+/** Messages that are resent to single members before their sender begins another epoch. */
+export const resentPerEpochMax = 2_048
+/** Undelivered messages that a group lists, and how long its health shows one, in ms. */
+export const gapsMax = 256
+export const gapShownMs = 24 * 60 * 60_000
 
 /** Messages that wait for a reader. If there are more, the oldest is deleted. */
 export const unreadMessagesMax = 4_096
@@ -89,6 +113,9 @@ export const voteDeadlineMs = 300_000
 export const voteSkewMs = 10_000
 
 assert(messageBytesMax < frameBytesMax, 'a message must fit a frame')
+assert(commitWaitMs < strayMs, 'a member asks for commits before it skips their epochs')
+assert(receiptDelayMs < inquiryMs, 'a receipt leaves before it is asked for')
+assert(2 * resentPerEpochMax < ratchetStepsMax, 'members can skip what is resent to others')
 assert(adminsMax <= membersMax, 'there are no more admins than members')
 assert(lineageLengthMax * (18 + rankBytesMax) <= lineageBytesMax, 'a lineage must fit its field')
 assert(2 * historyBytesMax < frameBytesMax, 'a proof must leave room for the tree in a frame')

@@ -50,10 +50,11 @@ export interface GroupParts {
   readonly isShut?: ((agent: AgentId) => boolean) | undefined
   /**
    * Whether a member may send messages of this type to this agent, as in a session. Without a type,
-   * it is about votes and proposals. By default everything is allowed.
+   * it is about votes and proposals. By default everything is allowed. After `later`, the member
+   * sends the message again.
    */
   readonly hears?:
-    | ((member: AgentId, type: string | undefined, bytes: number) => boolean)
+    | ((member: AgentId, type: string | undefined, bytes: number) => boolean | 'later')
     | undefined
   /** The default is `deterministicOrder`. */
   readonly order?: CommitOrder | undefined

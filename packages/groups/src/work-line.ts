@@ -40,6 +40,7 @@ export class WorkLine {
    * itself.
    */
   plan(name: string, delayMs: number, work: () => Promise<void>): void {
+    if (this.#isClosed) return
     this.#timers.get(name)?.cancel()
     const timer = this.#clock.setTimer(delayMs, () => {
       this.#timers.delete(name)

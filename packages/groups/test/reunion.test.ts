@@ -53,8 +53,11 @@ test('a member that missed a commit comes back by itself', async () => {
   const { id, guests } = await room.group(3)
   const [alice, bob, carol] = guests as [Guest, Guest, Guest]
   await groupOf(alice, id).update()
+  await groupOf(alice, id).update()
   room.flights.get(`${alice.agent} ${carol.agent}`)?.splice(0)
   await room.settle()
+  // The others delete the first commit, so they cannot pass it on.
+  await room.pass(11 * 60_000)
   const back = new Promise((resolve) =>
     groupOf(carol, id).watch((event) => event.kind === 'returned' && resolve(true)),
   )
@@ -67,6 +70,22 @@ test('a member that missed a commit comes back by itself', async () => {
   await room.settle()
   assert.deepEqual(groupOf(carol, id).outOfStep, [])
   assert.equal(groupOf(bob, id).authenticator, groupOf(carol, id).authenticator)
+})
+
+test('a restored member whose first commit has lost comes back by itself', async () => {
+  const room = new Room()
+  const { id, guests } = await room.group(2)
+  const [alice, bob] = guests as [Guest, Guest]
+  bob.records.clear()
+  await room.restart(bob)
+  await groupOf(alice, id).invite(bob.agent)
+  await room.settle()
+  const [acceptance, joined] = await room.answer(bob, id)
+  await deliver(acceptance, alice)
+  await groupOf(alice, id).update()
+  await room.until(joined)
+  await room.reunite(2)
+  assert.deepEqual(viewOf(bob, id), viewOf(alice, id))
 })
 
 const slow = { tags: ['slow'] }
@@ -158,7 +177,8 @@ test(
     const commit = await room.intercept(() => groupOf(alice, id).update())
     for (const guest of [dave, mallory]) await deliver(commit, guest)
     for (const guest of [alice, bob, dave]) {
-      for (const key of guest.records.keys()) if (key.includes('/step/')) guest.records.delete(key)
+      for (const key of guest.records.keys())
+        if (/\/(step|commit)\//.test(key)) guest.records.delete(key)
       await room.restart(guest)
     }
     room.flights.clear()

@@ -7,6 +7,7 @@ import { eventually, VirtualClock } from '@myelin/testkit'
 import {
   type CommitOrder,
   type CreateGroupOptions,
+  type GroupParts,
   Groups,
   type GroupsFault,
   memoryGroupStore,
@@ -36,6 +37,11 @@ export class Room {
   readonly guests = new Map<AgentId, Guest>()
   /** In the air: queues by sender and receiver. */
   readonly flights = new Map<string, Flight[]>()
+  /** The queues that deliver nothing at present. */
+  readonly stalled = new Set<string>()
+  /** By how much the wall clocks of agents are wrong, in ms. */
+  readonly skews = new Map<AgentId, number>()
+  hears: GroupParts['hears']
   /** Nothing leaves this agent any more: it is about to be killed. */
   silenced: AgentId | undefined
   readonly #order: CommitOrder | undefined
@@ -70,7 +76,13 @@ export class Room {
     return Groups.open({
       self: keys,
       store: memoryGroupStore(records),
-      clock: this.clock,
+      clock: {
+        wallMs: () => this.clock.wallMs() + (this.skews.get(keys.agent) ?? 0),
+        monotonicMs: () => this.clock.monotonicMs(),
+        setTimer: (delayMs, callback) => this.clock.setTimer(delayMs, callback),
+        defer: (callback) => this.clock.defer(callback),
+      },
+      hears: (...message) => this.hears?.(...message) ?? true,
       random,
       logger: this.logger,
       order: this.#order,
@@ -138,7 +150,10 @@ export class Room {
   /** Delivers one frame; `choose` takes one of the queues. False: none is left for who is online. */
   async step(choose: (count: number) => number = () => 0): Promise<boolean> {
     const queues = [...this.flights.values()].filter(
-      ([first]) => first !== undefined && this.guests.get(first.to)?.isOnline,
+      ([first]) =>
+        first !== undefined &&
+        this.guests.get(first.to)?.isOnline &&
+        !this.stalled.has(`${first.from} ${first.to}`),
     )
     if (queues.length === 0) return false
     const flight = queues[choose(queues.length)]?.shift()

@@ -1,7 +1,7 @@
 // The groups of an agent. Their frames travel as mail: they wait for members that are away, and arrive
 // in the order in which they were sent.
 
-import { describeError } from '@myelin/base'
+import { type Clock, describeError } from '@myelin/base'
 import type { FeatureHost, HealthLine, RemainingParts } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { CreateGroupOptions } from '../epochs/charter.ts'
@@ -68,17 +68,24 @@ export class RunningGroups implements AgentGroups {
   readonly receive: Groups['receive']
   readonly #groups: Groups
   readonly #self: AgentId
+  readonly #clock: Clock
   readonly #opened: AsyncDisposableStack
   readonly #list: GroupListFile
   readonly #life: GroupsLife
 
   constructor(
     groups: Groups,
-    { self, list, life }: { self: AgentId; list: GroupListFile; life: GroupsLife },
+    {
+      self,
+      clock,
+      list,
+      life,
+    }: { self: AgentId; clock: Clock; list: GroupListFile; life: GroupsLife },
     opened: AsyncDisposableStack,
   ) {
     this.#groups = groups
     this.#self = self
+    this.#clock = clock
     this.#list = list
     this.#life = life
     this.#opened = opened
@@ -138,7 +145,7 @@ export class RunningGroups implements AgentGroups {
   }
 
   health(): readonly HealthLine[] {
-    return groupLines(this.#groups, this.#self)
+    return groupLines(this.#groups, this.#self, this.#clock.wallMs())
   }
 
   forgetPeer(peer: AgentId, { mayEnd }: { readonly mayEnd: boolean }): Promise<RemainingParts> {
@@ -186,8 +193,11 @@ export async function openGroups(
     objects: (newcomer) => objection(newcomer, judge, certificates),
     isShut: (peer) => judge.isShut(peer),
     hears: (member, type, bytes) => {
-      const gate = judge.gateOf(member)
-      return gate?.incoming(type ?? groupFrameType, bytes) === 'allowed'
+      const verdict = judge.gateOf(member)?.incoming(type ?? groupFrameType, bytes)
+      if (verdict === 'rate-limited' || verdict === 'expired') return 'later'
+      if (verdict !== undefined) return verdict === 'allowed'
+      const judgement = judge.of(member)
+      return judgement.isAdmitted || judgement.step === 'certificate' ? 'later' : false
     },
     post: async (to, frame) => {
       await fabric.send(to, groupFrameType, frame, { receipt: 'none', ttlMs: frameTtlMs })
@@ -208,5 +218,5 @@ export async function openGroups(
   opened.defer(() => {
     if (!life.isEnded) life.closing.abort(new Error('the agent is closed'))
   })
-  return new RunningGroups(groups, { self: fabric.id, list, life }, opened.move())
+  return new RunningGroups(groups, { self: fabric.id, clock, list, life }, opened.move())
 }

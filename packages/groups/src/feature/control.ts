@@ -90,13 +90,14 @@ export const groupControl: FeatureControl<GroupMethods, Call> = {
 }
 
 function describe(group: Group, call: Call): ControlGroup {
-  const { id, name, suite, epoch, isMember, isAdmin, unread, charter } = group
+  const { id, name, suite, epoch, isMember, isAdmin, unread, unconfirmed, gaps, charter } = group
   const members = group.members.map((member) => ({
     agent: member.agent,
     name: nameOf(member.agent, call),
     isAdmin: charter.admins.includes(member.agent),
   }))
-  return { id, name, suite, epoch: Number(epoch), isMember, isAdmin, unread, members }
+  const messages = { unread, unconfirmed, gaps }
+  return { id, name, suite, epoch: Number(epoch), isMember, isAdmin, ...messages, members }
 }
 
 function nameOf(id: AgentId, call: Call): string {

@@ -5,10 +5,15 @@ import type { HealthLine } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { Group } from '../group.ts'
 import type { Groups } from '../groups.ts'
+import { gapShownMs } from '../limits.ts'
 
-export function groupLines(groups: Groups, self: AgentId): readonly HealthLine[] {
+export function groupLines(groups: Groups, self: AgentId, nowMs: number): readonly HealthLine[] {
   const { failure, damaged } = groups.troubles()
-  const lines = groups.list().flatMap((group) => (group.isMember ? linesOf(group, self) : []))
+  const lines = groups
+    .list()
+    .flatMap((group) =>
+      group.isMember ? [...linesOf(group, self), ...gapLines(group, nowMs)] : [],
+    )
   for (const id of damaged) {
     const says = `the records of the group ${id} are damaged, and were set aside`
     const mend = `let a member run: myelin group invite ${id} ${self}`
@@ -17,6 +22,15 @@ export function groupLines(groups: Groups, self: AgentId): readonly HealthLine[]
   if (failure === undefined) return lines
   const mend = 'make room on the disk; the groups then go on by themselves'
   return [{ check: 'store', state: 'fault', says: describeError(failure), mend }, ...lines]
+}
+
+/** What a policy refuses is no trouble. */
+function gapLines({ name, gaps }: Group, nowMs: number): HealthLine[] {
+  const { length } = gaps.filter((gap) => gap.reason !== 'refused' && nowMs - gap.atMs < gapShownMs)
+  if (length === 0) return []
+  const says = `the group ${JSON.stringify(name)} has not delivered ${length} message${length === 1 ? '' : 's'} in the last day`
+  const mend = 'find them under "gaps" in "myelin group list --json", and have them sent again'
+  return [{ check: 'gaps', state: 'warning', says, mend }]
 }
 
 function linesOf(

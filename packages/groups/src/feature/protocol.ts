@@ -9,6 +9,7 @@ import {
 } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { checks } from '@myelin/wire'
+import type { GroupGap } from '../delivery/gaps.ts'
 
 export interface ControlGroup {
   readonly id: string
@@ -18,6 +19,8 @@ export interface ControlGroup {
   readonly isMember: boolean
   readonly isAdmin: boolean
   readonly unread: number
+  readonly unconfirmed: number
+  readonly gaps: readonly GroupGap[]
   readonly members: readonly ControlGroupMember[]
 }
 

@@ -5,6 +5,7 @@ import { emptyBytes } from '@myelin/base'
 import type { Capabilities } from 'ts-mls/capabilities.js'
 import type { CiphersuiteImpl } from 'ts-mls/crypto/ciphersuite.js'
 import { generateKeyPackageWithKey, type KeyPackage } from 'ts-mls/keyPackage.js'
+import { confirmsMessages } from '../delivery/receipts.ts'
 import { charterExtension } from '../epochs/charter.ts'
 import { credentialOf, type GroupIdentity } from '../member.ts'
 import { personalLetters } from '../messages/personal-letter.ts'
@@ -12,7 +13,7 @@ import type { OwnKeys } from './joining.ts'
 
 const capabilities: Omit<Capabilities, 'ciphersuites'> = {
   versions: ['mls10'],
-  extensions: [charterExtension, personalLetters],
+  extensions: [charterExtension, personalLetters, confirmsMessages],
   proposals: [],
   credentials: ['basic', 'x509'],
 }

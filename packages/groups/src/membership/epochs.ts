@@ -47,6 +47,7 @@ export interface Entered {
   readonly epoch: Epoch
   readonly origin: Origin
   readonly step: Step
+  readonly commit: Uint8Array
 }
 
 /** Describes the move to another epoch. */
@@ -85,6 +86,9 @@ export class Epochs {
   readonly #parts: EpochParts
   /** The oldest comes first, and the last is the present one. */
   #epochs: Epoch[]
+  /** When epochs of this process began, in monotonic ms, so that a clock that jumps wipes none. */
+  readonly #begunMs = new WeakMap<Epoch, number>()
+  readonly #agents = new WeakMap<Epoch, ReadonlySet<AgentId>>()
 
   constructor(parts: EpochParts, epochs: readonly Epoch[]) {
     this.#parts = parts
@@ -111,8 +115,10 @@ export class Epochs {
     return [...membersOf(this.current.state.ratchetTree).values()]
   }
 
-  get agents(): Set<AgentId> {
-    return agentsOf(this.current.state.ratchetTree)
+  get agents(): ReadonlySet<AgentId> {
+    const agents = this.#agents.get(this.current) ?? agentsOf(this.current.state.ratchetTree)
+    this.#agents.set(this.current, agents)
+    return agents
   }
 
   get charter(): Charter {
@@ -214,15 +220,18 @@ export class Epochs {
 
   /** Wipes expired past epochs and returns them. */
   forget(): readonly Epoch[] {
-    const nowMs = this.#parts.clock.wallMs()
+    const { clock } = this.#parts
     const last = this.#epochs.length - 1
     const leaves = (this.current.state.ratchetTree.length + 1) / 2
     const keptMax = Math.min(epochsKeptMax, Math.max(2, Math.floor(leavesKeptMax / leaves)))
     const first = this.#epochs.findIndex((_epoch, i) => {
       if (i === last) return true
       // An epoch has been past since the next one began.
-      const since = this.#epochs[i + 1]?.sinceMs ?? nowMs
-      return last - i < keptMax && nowMs - since < epochKeptMs
+      const next = this.#epochs[i + 1] as Epoch
+      const begunMs = this.#begunMs.get(next)
+      const pastMs =
+        begunMs === undefined ? clock.wallMs() - next.sinceMs : clock.monotonicMs() - begunMs
+      return last - i < keptMax && pastMs < epochKeptMs
     })
     const gone = this.#epochs.splice(0, first)
     this.#wipe(gone)
@@ -298,7 +307,7 @@ export class Epochs {
     const origin = this.#originOf(parent.id, parent.state, facts, commit)
     const link = { groupContext, confirmationTag, commit: signed }
     const step = stepOf(link, ratchetTree, state.ratchetTree)
-    return { epoch: epochOf(state, origin, this.#parts.clock.wallMs()), origin, step }
+    return { epoch: epochOf(state, origin, this.#parts.clock.wallMs()), origin, step, commit }
   }
 
   #originOf(parent: EpochId, state: ClientState, facts: CommitFacts, commit: Uint8Array): Origin {
@@ -309,6 +318,7 @@ export class Epochs {
 
   #enter(parent: Epoch, entered: readonly Entered[]): Advance {
     const dropped = this.#epochs.splice(this.#epochs.indexOf(parent) + 1)
+    for (const { epoch } of entered) this.#begunMs.set(epoch, this.#parts.clock.monotonicMs())
     this.#epochs.push(...entered.map(({ epoch }) => epoch))
     this.#wipe(dropped)
     return { parent: parent.id, entered, dropped, repairs: [] }

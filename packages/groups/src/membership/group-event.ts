@@ -1,6 +1,7 @@
 // The events of a group, and what can be wrong with received frames.
 
 import type { AgentId } from '@myelin/identity'
+import type { GroupGap } from '../delivery/gaps.ts'
 import type { JoinFault } from '../joining/joining.ts'
 import type { EpochFault } from './epochs.ts'
 import type { StateFault } from './state-judgement.ts'
@@ -39,3 +40,5 @@ export type GroupEvent =
   | { readonly kind: 'left'; readonly by: AgentId }
   /** This agent had lost the others and is back. */
   | { readonly kind: 'returned' }
+  /** A message from or to this agent was not delivered. */
+  | { readonly kind: 'gap'; readonly gap: GroupGap }

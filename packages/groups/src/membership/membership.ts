@@ -13,28 +13,31 @@ import { encodeMlsMessage } from 'ts-mls/message.js'
 import { History } from '../branches/history.ts'
 import { encodeProof } from '../branches/link.ts'
 import { isWelcomeSound, type WelcomeOrigin } from '../branches/second-welcome.ts'
+import type { OwnFrame } from '../delivery/member-work.ts'
 import { type Change, isAmendedAlready, proposalsOf } from '../epochs/change.ts'
 import { Departures } from '../epochs/departures.ts'
 import { epochId } from '../epochs/epoch.ts'
 import { GroupError } from '../errors.ts'
 import { epochKeptMs, strayMs } from '../limits.ts'
-import { encodeFrame, type FrameKind, type GroupFrame } from '../messages/frame.ts'
+import { encodeFrame, type GroupFrame } from '../messages/frame.ts'
 import { Postbag } from '../messages/postbag.ts'
 import { openLetter, sealLetter } from '../messages/sealing.ts'
 import type { GroupParts } from '../ports.ts'
 import type { Changes, GroupRecords } from '../storage/group-records.ts'
 import { WorkLine } from '../work-line.ts'
+import { Delivery } from './delivery.ts'
 import type { Advance, Epochs } from './epochs.ts'
 import type { GroupFault, WelcomeFault } from './group-event.ts'
 import type { MembershipEvents, MembershipState } from './membership-parts.ts'
 import { OwnWork, type SentLetter } from './own-work.ts'
-import { type Answer, Reunion } from './reunion.ts'
-import { type WaitingFrame, WaitingFrames } from './waiting-frames.ts'
+import { Reunion } from './reunion.ts'
+import type { WaitingFrame } from './waiting-frames.ts'
 
 type Taken = Result<'done' | 'waiting', GroupFault>
 
 export class Membership {
   readonly line: WorkLine
+  readonly delivery: Delivery
   readonly #id: string
   readonly #parts: GroupParts
   readonly #events: MembershipEvents
@@ -44,10 +47,7 @@ export class Membership {
   readonly #reunion: Reunion
   readonly #own: OwnWork
   readonly #postbag: Postbag
-  readonly #waiting: WaitingFrames
   readonly #departures: Departures
-  /** Senders whose frames have waited in vain, until one of theirs is taken. */
-  readonly strayed: Set<AgentId> = new Set()
   #outrankedMs = Number.NEGATIVE_INFINITY
 
   constructor(parts: GroupParts, state: MembershipState, events: MembershipEvents) {
@@ -62,7 +62,17 @@ export class Membership {
     this.#reunion = new Reunion(parts.self, { parts: epochs.parts, epochs, history: this.#history })
     this.#own = new OwnWork(records, loaded, epochs.all)
     this.#postbag = new Postbag(parts, records, loaded)
-    this.#waiting = new WaitingFrames(records, loaded)
+    this.delivery = new Delivery(parts, state, {
+      events,
+      history: this.#history,
+      reunion: this.#reunion,
+      post: (to, frame, changes) => this.#post(to, frame, changes),
+      plan: (name, delayMs, task) => {
+        if (!this.line.isPlanned(name)) this.line.plan(name, delayMs, () => this.#write(task))
+      },
+      released: (letter, changes) => this.#own.drop(letter, changes),
+      update: () => this.#commit({ kind: 'update' }),
+    })
     this.#departures = new Departures(parts.self)
   }
 
@@ -83,12 +93,9 @@ export class Membership {
   }
 
   async leave(): Promise<void> {
-    await this.#act(async () => {
-      const { state, id } = this.#epochs.current
-      const changes: Changes = new Map()
-      const request = await this.#departures.sign(state)
-      this.#post(this.#others(), 'departure', { epoch: id, changes }, request)
-      await this.#save(changes)
+    await this.#write(async (changes) => {
+      const body = await this.#departures.sign(this.#epochs.current.state)
+      this.#post(this.#others(), { kind: 'departure', body }, changes)
     })
   }
 
@@ -104,11 +111,9 @@ export class Membership {
 
   /** Tells a member that has lost the group how to return with its own commit. */
   async help(agent: AgentId): Promise<void> {
-    await this.#act(async () => {
-      const changes: Changes = new Map()
-      this.#answer([await this.#reunion.help(agent)], changes)
-      await this.#save(changes)
-    })
+    await this.#write(async (changes) =>
+      this.#post([agent], await this.#reunion.help(agent), changes),
+    )
   }
 
   /** Continues from another welcome. Without its origin, the caller vouches for it. */
@@ -132,19 +137,21 @@ export class Membership {
     const { kind, body } = frame
     if (kind === 'commit') return await this.#takeCommit(from, frame, changes)
     if (kind === 'message') return await this.#takeMessage(from, frame, changes)
-    const { agents, charter, isMember, current } = this.#epochs
+    if (kind === 'receipts' || kind === 'commit-request')
+      return await this.delivery.take(from, frame, changes)
+    const { agents, charter, isMember } = this.#epochs
     // Any agent may join an open group or return to it, unless an admin has removed it.
     const isStranger = !agents.has(from)
     if (!isMember || (isStranger && !(kind === 'lineage' && charter.isOpen)))
       return err('group_not_a_member')
     if (isStranger && charter.removed.includes(from)) {
-      this.#post([from], 'refusal', { epoch: current.id, changes }, emptyBytes)
+      this.#post([from], { kind: 'refusal', body: emptyBytes }, changes)
       return err('group_commit_removed')
     }
     if (kind === 'departure') return this.#depart(from, body)
     if (kind === 'state') return await this.#return(from, body, changes)
     if (kind !== 'lineage') return err('group_frame_kind')
-    this.#answer(await this.#reunion.meet(from, body), changes)
+    this.delivery.catchUp.answer(await this.#reunion.meet(from, body), changes)
     return ok('done')
   }
 
@@ -152,9 +159,9 @@ export class Membership {
     const heldFor = new Set<string>()
     const taken = await this.#epochs.take(frame.epoch, frame.body, (epoch) => {
       heldFor.add(epoch)
-      return this.#waiting.commitsOn(epoch)
+      return this.delivery.catchUp.waiting.commitsOn(epoch)
     })
-    if (taken.ok) this.strayed.delete(from)
+    if (taken.ok) this.delivery.catchUp.strayed.delete(from)
     if (taken.ok) this.#entered(taken.value, changes)
     else if (taken.fault === 'group_commit_removed') this.#outrank(frame.epoch)
     else if (taken.fault === 'group_epoch_unknown') return this.#wait({ from, frame }, changes)
@@ -169,7 +176,7 @@ export class Membership {
     if (epoch === undefined) return this.#wait({ from, frame }, changes)
     const opened = await openLetter(epoch, frame.body, parts.suite)
     if (!opened.ok) return opened
-    this.strayed.delete(from)
+    this.delivery.catchUp.strayed.delete(from)
     // A removed agent still has the keys of the epochs before its removal.
     const { from: sender } = opened.value
     if (epoch !== current && charter.removed.includes(sender) && !this.#epochs.agents.has(sender))
@@ -186,10 +193,10 @@ export class Membership {
     const { current, charter, isMember } = this.#epochs
     const isAdmin = charter.admins.includes(this.#parts.self.agent)
     if (!isMember || !isAdmin || current.id !== epoch || this.line.isPlanned('outrank')) return
-    const waitMs = Math.max(0, this.#outrankedMs + strayMs - this.#parts.clock.wallMs())
+    const waitMs = Math.max(0, this.#outrankedMs + strayMs - this.#parts.clock.monotonicMs())
     this.line.plan('outrank', waitMs, () =>
       this.#act(async () => {
-        this.#outrankedMs = this.#parts.clock.wallMs()
+        this.#outrankedMs = this.#parts.clock.monotonicMs()
         if (this.#epochs.current.id === epoch) await this.#commit({ kind: 'update' })
       }),
     )
@@ -197,13 +204,12 @@ export class Membership {
 
   #wait(waiting: Omit<WaitingFrame, 'key'>, changes: Changes): Taken {
     if (!this.#epochs.isMember) return err('group_epoch_unknown')
-    this.#waiting.add(waiting, changes)
-    if (!this.line.isPlanned('stray')) this.line.plan('stray', strayMs, () => this.#seekOthers())
+    this.delivery.catchUp.waiting.add(waiting, changes)
     return ok('waiting')
   }
 
   async #settleAndSave(changes: Changes): Promise<void> {
-    for (const { from, frame } of this.#waiting.due(this.#epochs, changes)) {
+    for (const { from, frame } of this.delivery.catchUp.waiting.due(this.#epochs, changes)) {
       const result = await this.#take(from, frame, changes)
       if (!result.ok) this.#report(from, result.fault)
     }
@@ -212,7 +218,8 @@ export class Membership {
     await this.#makeAgain()
   }
 
-  #entered({ parent, entered, dropped, repairs }: Advance, changes: Changes): void {
+  #entered(advance: Advance, changes: Changes): void {
+    const { parent, entered, dropped, repairs } = advance
     const passages = entered.map(({ epoch, origin, step }) => ({
       id: epoch.id,
       rank: origin.rank,
@@ -221,6 +228,7 @@ export class Membership {
     this.#history.enter(parent, passages)
     this.#own.undo(dropped, changes)
     this.#own.owe(repairs, changes)
+    this.delivery.entered(advance, changes)
     for (const [i, { epoch, origin }] of entered.entries()) {
       const { by, added, removed } = origin.facts
       const [number, undone] = [epoch.state.groupContext.epoch, i === 0 ? dropped.length : 0]
@@ -253,10 +261,12 @@ export class Membership {
     this.#requireMembership()
     const { current, parts } = this.#epochs
     const sealed = await sealLetter(current, letter, parts.suite)
-    const at = { epoch: current.id, changes: new Map() }
-    this.#own.sent(id, { ...letter, epoch: current.id }, at.changes)
-    for (const { to, body } of sealed) this.#post(to, 'message', at, body)
-    await this.#save(at.changes)
+    const changes: Changes = new Map()
+    this.#own.sent(id, { ...letter, epoch: current.id }, changes)
+    if (letter.readers === undefined)
+      this.delivery.resender.sent({ id, ...letter }, sealed[0]?.to ?? [], changes)
+    for (const { to, body } of sealed) this.#post(to, { kind: 'message', body }, changes)
+    await this.#save(changes)
   }
 
   async #commit(change: Change, isRepeated = false): Promise<void> {
@@ -280,11 +290,11 @@ export class Membership {
     const changes: Changes = new Map()
     this.#own.changed(epoch.id, change, changes)
     this.#entered(made.value, changes)
-    this.#post(others, 'commit', { epoch: id, changes }, commit)
+    this.#post(others, { kind: 'commit', epoch: id, body: commit }, changes)
     if (welcome !== undefined) {
       const message = { version: 'mls10' as const, wireformat: 'mls_welcome' as const, welcome }
       const added = epoch.origin?.facts.added ?? []
-      this.#post(added, 'welcome', { epoch: epoch.id, changes }, encodeMlsMessage(message))
+      this.#post(added, { kind: 'welcome', body: encodeMlsMessage(message) }, changes)
     }
     await this.#save(changes)
   }
@@ -301,27 +311,12 @@ export class Membership {
     return ok('done')
   }
 
-  async #seekOthers(): Promise<void> {
-    await this.#act(async () => {
-      if (this.#waiting.size === 0 || !this.#epochs.isMember) return
-      const { senders } = this.#waiting
-      const changes: Changes = new Map()
-      // A sender that is no member here may have joined on the other branch.
-      const { agents } = this.#epochs
-      if (senders[0] !== undefined && agents.has(senders[0])) this.strayed.add(senders[0])
-      const isKnown = senders.some((sender) => agents.has(sender))
-      this.#answer(isKnown ? this.#reunion.ask(senders) : this.#reunion.askAdmin(), changes)
-      this.#waiting.shift(senders[0], changes)
-      await this.#save(changes)
-      if (this.#waiting.size > 0) this.line.plan('stray', strayMs, () => this.#seekOthers())
-    })
-  }
-
   async #return(from: AgentId, body: Uint8Array, changes: Changes): Promise<Taken> {
     const returned = await this.#reunion.accept(from, body)
     if (!returned.ok) {
       const { fault } = returned
-      if (fault === 'group_state_unproved') this.#answer(this.#reunion.askAdmin(), changes)
+      if (fault === 'group_state_unproved')
+        this.delivery.catchUp.answer(this.#reunion.askAdmin(), changes)
       if (fault === 'group_state_tied') this.#outrank(this.#epochs.current.id)
       if (['group_state_unproved', 'group_state_held', 'group_state_tied'].includes(fault))
         this.#parts.logger.log('warn', 'group-state-refused', { group: this.#id, from, fault })
@@ -330,19 +325,24 @@ export class Membership {
     const { parent, commit, dropped, repairs } = returned.value
     this.#own.undo(dropped, changes, (epoch) => this.#history.has(epoch))
     this.#own.owe(repairs, changes)
-    this.#post(this.#others(), 'commit', { epoch: parent, changes }, commit)
-    this.strayed.clear()
+    this.#post(this.#others(), { kind: 'commit', epoch: parent, body: commit }, changes)
+    this.delivery.catchUp.commits.add(this.#epochs.current.id, returned.value, changes)
+    this.delivery.catchUp.strayed.clear()
     this.#events.tell({ kind: 'returned' })
     return ok('done')
   }
 
-  #answer(answers: readonly Answer[], changes: Changes): void {
-    const { id: epoch } = this.#epochs.current
-    for (const { to, kind, body } of answers) this.#post([to], kind, { epoch, changes }, body)
+  #write(task: (changes: Changes) => void | Promise<void>): Promise<void> {
+    return this.#act(async () => {
+      const changes: Changes = new Map()
+      await task(changes)
+      await this.#save(changes)
+    })
   }
 
   async #save(changes: Changes = new Map()): Promise<void> {
     this.#own.settle(this.#epochs.forget(), changes)
+    this.delivery.save(changes)
     this.#postbag.sweep(changes)
     this.#records.epochs(this.#epochs.all, changes)
     this.#history.save(changes)
@@ -361,12 +361,8 @@ export class Membership {
   }
 
   /** Prepares a frame, which is sent when `changes` are in the store. */
-  #post(
-    to: readonly AgentId[],
-    kind: FrameKind,
-    { epoch, changes }: { readonly epoch: string; readonly changes: Changes },
-    body: Uint8Array,
-  ): void {
+  #post(to: readonly AgentId[], own: OwnFrame, changes: Changes): void {
+    const { kind, body, epoch = this.#epochs.current.id } = own
     const frame = encodeFrame({ kind, group: this.#id, epoch: epoch.slice(0, 32), body })
     this.#postbag.put(to, frame, changes)
   }

@@ -101,14 +101,14 @@ export class OwnWork {
       if (!this.#changes.delete(id)) continue
       this.#records.bytes(`change/${id}`, undefined, changes)
     }
-    for (const [id, { epoch }] of this.#letters) if (settled.has(epoch)) this.#drop(id, changes)
+    for (const [id, { epoch }] of this.#letters) if (settled.has(epoch)) this.drop(id, changes)
   }
 
   /** Call this when a membership has ended and another begins. */
   clear(changes: Changes): void {
     this.#undone = []
     this.#redone = [...this.#changes.keys()]
-    for (const id of this.#letters.keys()) this.#drop(id, changes)
+    for (const id of this.#letters.keys()) this.drop(id, changes)
   }
 
   /** Returns the next change to repeat. Its record is deleted with the next write. */
@@ -127,7 +127,8 @@ export class OwnWork {
     return [id, this.#letters.get(id) as SentLetter]
   }
 
-  #drop(id: string, changes: Changes): void {
+  /** Call this when a message need not be repeated any more. */
+  drop(id: string, changes: Changes): void {
     if (this.#letters.get(id)?.readers) this.#records.bytes(`readers/${id}`, undefined, changes)
     this.#records.bytes(`sent/${id}`, undefined, changes)
     this.#letters.delete(id)

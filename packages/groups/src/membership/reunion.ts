@@ -56,7 +56,7 @@ export class Reunion {
   /** Asks the member among `agents` whose turn it is, unless all were asked recently. */
   ask(agents: readonly AgentId[]): Answer[] {
     const { self, parts, epochs, history } = this.#own
-    const nowMs = parts.clock.wallMs()
+    const nowMs = parts.clock.monotonicMs()
     for (const [agent, { atMs }] of this.#asked)
       if (nowMs - atMs > answerMs) this.#asked.delete(agent)
     const askedMs = (agent: AgentId): number => this.#asked.get(agent)?.atMs ?? nowMs - 2 * answerMs

@@ -170,17 +170,21 @@ function isSameCommit(one: ProvedMove | undefined, other: ProvedMove | undefined
 }
 
 function judgeWord(
-  { epochs, history }: Standpoint,
+  { self, epochs, history }: Standpoint,
   target: PublicState,
   lineage: readonly Ancestor[],
 ): Result<Crossing, StateFault> {
   const { groupContext, ratchetTree } = epochs.current.state
   const found = compareLineages(history.lineage, lineage)
   // A new member whose first epoch was undone has no epoch in common with the others.
+  // It may have counted further than they have. An admin waits then, or two could change places.
+  const before = groupContext.epoch - BigInt(history.lineage.length)
+  const { epoch } = target.groupContext
+  const isElder = epoch >= before && epoch - BigInt(lineage.length) < before
   const isLost =
     found === 'apart' &&
     history.lineage.length < lineageLengthMax &&
-    target.groupContext.epoch > groupContext.epoch
+    (epoch > groupContext.epoch || (isElder && !epochs.charter.admins.includes(self)))
   if (found !== 'theirs' && !isLost) return err('group_state_lesser')
   // An admin with an earlier version may itself have been led to a false state.
   const [ours, theirs] = [agentsOf(ratchetTree), agentsOf(target.ratchetTree)]

@@ -20,11 +20,17 @@ export interface WaitingFrame {
 
 export class WaitingFrames {
   readonly #records: GroupRecords
+  readonly #dropped: ((waiting: WaitingFrame) => void) | undefined
   #frames: WaitingFrame[] = []
   #count = 0
 
   /** Begins with the frames that were waiting when the agent was last stopped. */
-  constructor(records: GroupRecords, loaded: ReadonlyMap<string, Uint8Array>) {
+  constructor(
+    records: GroupRecords,
+    loaded: ReadonlyMap<string, Uint8Array>,
+    dropped?: (waiting: WaitingFrame) => void,
+  ) {
+    this.#dropped = dropped
     this.#records = records
     for (const key of [...loaded.keys()].filter((name) => name.startsWith('waiting/')).sort()) {
       this.#count = Math.max(this.#count, Number.parseInt(key.slice(8), 10) + 1 || 0)
@@ -38,8 +44,9 @@ export class WaitingFrames {
     }
   }
 
-  get size(): number {
-    return this.#frames.length
+  /** The oldest comes first. */
+  get all(): readonly WaitingFrame[] {
+    return this.#frames
   }
 
   /** The senders, beginning with that of the oldest frame. */
@@ -60,10 +67,9 @@ export class WaitingFrames {
     this.#trim(({ body }) => body.length, waitingBytesMax, changes)
   }
 
-  /** Drops the oldest frame of a sender. */
-  shift(sender: AgentId | undefined, changes: Changes): void {
-    const oldest = this.#frames.find(({ from }) => from === sender)
-    this.#remove((waiting) => waiting === oldest, changes)
+  /** Gives frames up. */
+  drop(isGone: (waiting: WaitingFrame) => boolean, changes: Changes): void {
+    for (const waiting of this.#remove(isGone, changes)) this.#dropped?.(waiting)
   }
 
   /** Removes and returns the frames that are due in the epoch, in the order in which they have arrived. */
@@ -104,7 +110,9 @@ export class WaitingFrames {
       const shares = new Map<AgentId, number>()
       for (const { from, frame } of this.#frames)
         shares.set(from, (shares.get(from) ?? 0) + sizeOf(frame))
-      this.shift([...shares].sort((a, b) => b[1] - a[1])[0]?.[0], changes)
+      const sender = [...shares].sort((a, b) => b[1] - a[1])[0]?.[0]
+      const oldest = this.#frames.find(({ from }) => from === sender)
+      this.drop((waiting) => waiting === oldest, changes)
     }
   }
 }

@@ -33,6 +33,10 @@ export const frameKinds = {
    * GroupInfo message.
    */
   state: 9,
+  /** Which messages have arrived, from a member in the epoch. Body: `encodeReceipts`. */
+  receipts: 10,
+  /** Asks for the commits after the epoch. */
+  'commit-request': 11,
 } as const
 
 export type FrameKind = keyof typeof frameKinds

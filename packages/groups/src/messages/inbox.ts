@@ -2,7 +2,7 @@
 // key is deleted until a reader asks for the next one. A message that arrives twice, encrypted for
 // two epochs, is delivered once.
 
-import { concatBytes, hexDecode, hexEncode } from '@myelin/base'
+import { ByteReader, ByteWriter, concatBytes, hexDecode, hexEncode } from '@myelin/base'
 import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
 import { GroupError } from '../errors.ts'
 import { seenMessagesMax, unreadMessagesMax } from '../limits.ts'
@@ -25,6 +25,7 @@ export class Inbox {
   #unread: Unread[] = []
   #sequence = 0
   readonly #seen = new Set<string>()
+  #seenCount = 0
   #wake: (() => void) | undefined
   #isRead = false
   #interrupt: AbortController | undefined
@@ -32,8 +33,15 @@ export class Inbox {
 
   constructor(records: GroupRecords, loaded: ReadonlyMap<string, Uint8Array>) {
     this.#records = records
+    // Earlier versions stored no order, so their records count as the oldest.
+    const seen = [...loaded]
+      .filter(([name]) => name.startsWith('seen/'))
+      .map(([name, bytes]) => ({ id: name.slice(5), order: new ByteReader(bytes).u53() }))
+    for (const { id, order } of seen.sort((a, b) => a.order - b.order)) {
+      this.#seen.add(id)
+      this.#seenCount = order
+    }
     for (const name of [...loaded.keys()].sort()) {
-      if (name.startsWith('seen/')) this.#seen.add(name.slice(5))
       if (!name.startsWith('inbox/')) continue
       this.#sequence = Math.max(this.#sequence, Number.parseInt(name.slice(6), 10) + 1 || 0)
       const message = records.decoded(loaded, name, (bytes) => {
@@ -48,31 +56,34 @@ export class Inbox {
     return this.#unread.length
   }
 
-  /** Returns false if the message was received before. */
-  isNew({ from, id: claimed }: GroupMessage, changes: Changes): boolean {
+  /** Whether the message was received before. */
+  has(from: AgentId, id: string): boolean {
     // Otherwise a member could use up the id of another's message. Earlier versions stored it alone.
-    const id = `${claimed}-${from}`
-    if (this.#seen.has(id) || this.#seen.has(claimed)) return false
-    this.#seen.add(id)
-    this.#records.bytes(`seen/${id}`, new Uint8Array(0), changes)
+    return this.#seen.has(`${id}-${from}`) || this.#seen.has(id)
+  }
+
+  remember({ from, id }: GroupMessage, changes: Changes): void {
+    this.#seen.add(`${id}-${from}`)
+    this.#seenCount += 1
+    const order = new ByteWriter(8).u53(this.#seenCount).finish()
+    this.#records.bytes(`seen/${id}-${from}`, order, changes)
     if (this.#seen.size > seenMessagesMax) {
       const [oldest = ''] = this.#seen
       this.#seen.delete(oldest)
       this.#records.bytes(`seen/${oldest}`, undefined, changes)
     }
-    return true
   }
 
-  add(message: GroupMessage, changes: Changes): void {
+  /** Returns the unread message that had to make room. */
+  add(message: GroupMessage, changes: Changes): GroupMessage | undefined {
     const key = `inbox/${String(this.#sequence).padStart(12, '0')}`
     this.#sequence += 1
     this.#unread.push({ key, message })
     const value = concatBytes(publicKeyOf(message.from), encodeLetter(message))
     this.#records.bytes(key, value, changes)
-    if (this.#unread.length > unreadMessagesMax) {
-      const oldest = this.#unread.shift()
-      if (oldest !== undefined) this.#records.bytes(oldest.key, undefined, changes)
-    }
+    const oldest = this.#unread.length > unreadMessagesMax ? this.#unread.shift() : undefined
+    if (oldest !== undefined) this.#records.bytes(oldest.key, undefined, changes)
+    return oldest?.message
   }
 
   /** Wakes the reader. Called when new messages are in the store. */

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from typing import TYPE_CHECKING, Any
 
 from . import _frames as f
@@ -28,12 +29,13 @@ class Group:
         self.id: str = about["id"]
         self.name: str = about["name"]
 
-    async def send(self, type: str, value: Any = b"") -> None:
-        """Sends a message to all members. It waits for those that are away."""
+    async def send(self, type: str, value: Any = b"") -> str:
+        """Sends a message to all members, and returns its id. It waits for those that are away."""
         type = payloads.type_name(type)
         # The payloads of groups are bytes in all languages.
         payload = payloads.encode(type, value, marks_text=False)
-        await self._agent.link.call(f.MESSAGE, self.id, type, payload=payload, flags=f.GROUP_FLAG)
+        _, (_, _, answer) = await self._agent.link.call(f.MESSAGE, self.id, type, payload=payload, flags=f.GROUP_FLAG)
+        return str(json.loads(bytes(answer))["id"])
 
     async def messages(self) -> Reader[Message]:
         """Reads what other members send. The next message arrives when you have read this one."""
@@ -44,6 +46,11 @@ class Group:
     async def members(self) -> list[dict[str, Any]]:
         groups = (await self._agent.call("group-list"))["groups"]
         return next(list(group["members"]) for group in groups if group["id"] == self.id)
+
+    async def gaps(self) -> list[dict[str, Any]]:
+        """The latest messages from or to this agent that were not delivered."""
+        groups = (await self._agent.call("group-list"))["groups"]
+        return next(list(group.get("gaps", [])) for group in groups if group["id"] == self.id)
 
     async def invite(self, agent: str) -> None:
         await self._agent.call("group-invite", group=self.id, agent=agent)

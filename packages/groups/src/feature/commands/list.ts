@@ -24,6 +24,10 @@ export const groupList = defineCommand({
         String(unread),
       ])
       yield* output.table([['NAME', 'GROUP', 'MEMBERS', 'EPOCH', 'UNREAD'], ...rows])
+      // The running agent may have an earlier version.
+      for (const { name, gaps = [] } of groups)
+        if (gaps.length > 0)
+          yield `undelivered messages in ${printable(name)}: ${gaps.length}; --json lists them as "gaps"`
     })
     return 0
   },

@@ -1,0 +1,63 @@
+// The latest messages from or to this member that were not delivered.
+
+import type { AgentId } from '@myelin/identity'
+import { gapsMax } from '../limits.ts'
+import type { GroupParts } from '../ports.ts'
+import { type Changes, documentOf, type GroupRecords } from '../storage/group-records.ts'
+
+/** A message that one member did not get (docs/guides/encrypted-groups.md#delivery-guarantee). */
+export interface GroupGap {
+  readonly from: AgentId
+  readonly to: AgentId
+  /** What `send` returned. An `unreadable` message has the number of its `epoch` instead. */
+  readonly id?: string
+  readonly epoch?: number
+  readonly reason: 'discarded' | 'refused' | 'unconfirmed' | 'unread' | 'unreadable'
+  /** When this agent learned of it, in Unix ms. */
+  readonly atMs: number
+}
+
+export class Gaps {
+  readonly #parts: Pick<GroupParts, 'clock' | 'logger'>
+  readonly #group: string
+  readonly #records: GroupRecords
+  readonly #tell: (gap: GroupGap) => void
+  #all: readonly GroupGap[]
+  #written: readonly GroupGap[]
+
+  constructor(
+    parts: Pick<GroupParts, 'clock' | 'logger'>,
+    state: { id: string; records: GroupRecords; loaded: ReadonlyMap<string, Uint8Array> },
+    tell: (gap: GroupGap) => void,
+  ) {
+    const { id, records, loaded } = state
+    this.#parts = parts
+    this.#group = id
+    this.#records = records
+    this.#tell = tell
+    const read = () => documentOf<GroupGap[]>(loaded, 'gaps')?.filter(({ atMs }) => atMs >= 0)
+    this.#all = records.decoded(loaded, 'gaps', read) ?? []
+    this.#written = this.#all
+  }
+
+  get all(): readonly GroupGap[] {
+    return this.#all
+  }
+
+  add(found: Omit<GroupGap, 'atMs'>): void {
+    const isSame = ({ id, from, to }: GroupGap): boolean =>
+      id !== undefined && id === found.id && from === found.from && to === found.to
+    if (this.#all.some(isSame)) return
+    const gap = { ...found, atMs: this.#parts.clock.wallMs() }
+    this.#all = [...this.#all, gap].slice(-gapsMax)
+    const level = gap.reason === 'refused' ? 'debug' : 'warn'
+    this.#parts.logger.log(level, 'group-gap', { group: this.#group, ...found })
+    this.#tell(gap)
+  }
+
+  /** Adds what has changed since the last call. */
+  save(changes: Changes): void {
+    if (this.#written !== this.#all) this.#records.document('gaps', this.#all, changes)
+    this.#written = this.#all
+  }
+}

@@ -1,0 +1,35 @@
+// The body of a `receipts` frame: what a sender and one reader tell each other about messages. Pure.
+//
+//   count × ( u8 status · id (16) )
+
+import { ByteReader, ByteWriter, hexDecode, hexEncode } from '@myelin/base'
+import { receiptsMax } from '../limits.ts'
+
+/** Among the capabilities of a leaf whose agent confirms and resends messages (RFC 9420 §7.2). */
+export const confirmsMessages = 0xf0a4
+
+/** A reader says the first three, and a sender the others. The index is the number on the wire. */
+const statuses = ['stored', 'refused', 'missing', 'asked', 'discarded'] as const
+
+export interface Receipt {
+  readonly status: (typeof statuses)[number]
+  readonly id: string
+}
+
+export function encodeReceipts(receipts: readonly Receipt[]): Uint8Array {
+  const writer = new ByteWriter()
+  for (const { status, id } of receipts)
+    writer.u8(statuses.indexOf(status)).put(hexDecode(id) as Uint8Array)
+  return writer.finish()
+}
+
+export function decodeReceipts(bytes: Uint8Array): Receipt[] | undefined {
+  const reader = new ByteReader(bytes)
+  const receipts: Receipt[] = []
+  while (reader.isValid && reader.remaining > 0 && receipts.length < receiptsMax) {
+    const status = statuses[reader.u8()]
+    if (status === undefined) return undefined
+    receipts.push({ status, id: hexEncode(reader.take(16)) })
+  }
+  return reader.isComplete ? receipts : undefined
+}

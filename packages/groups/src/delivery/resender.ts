@@ -1,0 +1,213 @@
+// The sender's side of delivery. Mail brings a frame to a member, but the member may lack the keys
+// of its epoch. So a message is kept until each reader has confirmed it. A reader that has not is
+// asked, and gets what it lacks encrypted for it alone in the present epoch.
+//
+// The readers of a message are the members at the time of `send`, and never become more.
+
+import type { AgentId } from '@myelin/identity'
+import type { CiphersuiteImpl } from 'ts-mls/crypto/ciphersuite.js'
+import { charterOf } from '../epochs/charter.ts'
+import type { Epoch } from '../epochs/epoch.ts'
+import * as limits from '../limits.ts'
+import { memberOf } from '../member.ts'
+import { sealLetter } from '../messages/sealing.ts'
+import { type Changes, documentOf } from '../storage/group-records.ts'
+import { Copies } from './copies.ts'
+import type { MemberWork } from './member-work.ts'
+import { confirmsMessages, encodeReceipts, type Receipt } from './receipts.ts'
+
+export interface ResenderParts {
+  readonly suite: CiphersuiteImpl
+  readonly epochs: {
+    readonly current: Epoch
+    readonly agents: ReadonlySet<AgentId>
+    readonly isMember: boolean
+  }
+  /** Called when a message will never be encrypted again. */
+  released(id: string, changes: Changes): void
+  /** Called for a member that lacks messages and is in another epoch. */
+  differs(agent: AgentId, epoch: string, changes: Changes): void
+  /** Begins another epoch. */
+  update(): Promise<void>
+}
+
+interface Inquiry {
+  /** When the reader is asked next, in monotonic ms. */
+  dueMs: number
+  waitMs: number
+  /** One question allows one resend, so that a member cannot demand them at will. */
+  isOpen: boolean
+}
+
+export class Resender {
+  readonly #work: MemberWork
+  readonly #parts: ResenderParts
+  readonly #copies: Copies
+  #inquiries = new Map<AgentId, Inquiry>()
+  /** Members that have joined with an earlier version, and have sent receipts since. */
+  #upgraded: readonly AgentId[]
+  #capable: { readonly epoch: string; readonly agents: ReadonlySet<AgentId> } | undefined
+  #resentCount = 0
+
+  constructor(work: MemberWork, loaded: ReadonlyMap<string, Uint8Array>, parts: ResenderParts) {
+    this.#work = work
+    this.#parts = parts
+    this.#copies = new Copies(work.records, loaded, parts.released)
+    const read = () => documentOf<AgentId[]>(loaded, 'upgraded')?.filter(Boolean)
+    this.#upgraded = work.records.decoded(loaded, 'upgraded', read) ?? []
+  }
+
+  get unconfirmed(): number {
+    return this.#copies.all.size
+  }
+
+  /** Whether a member is known to confirm and resend messages. Earlier versions do neither. */
+  confirms(agent: AgentId): boolean {
+    const { id, state } = this.#parts.epochs.current
+    if (this.#capable?.epoch !== id) {
+      const agents = state.ratchetTree.flatMap((node) =>
+        node?.nodeType === 'leaf' && node.leaf.capabilities.extensions.includes(confirmsMessages)
+          ? memberOf(node.leaf).agent
+          : [],
+      )
+      this.#capable = { epoch: id, agents: new Set(agents) }
+    }
+    return this.#capable.agents.has(agent) || this.#upgraded.includes(agent)
+  }
+
+  sent(
+    { id, plaintext }: { readonly id: string; readonly plaintext: Uint8Array },
+    to: readonly AgentId[],
+    changes: Changes,
+  ): void {
+    const sentMs = Math.floor(this.#work.clock.wallMs())
+    this.#copies.add({ id, sentMs, readers: new Set(to) }, plaintext, changes)
+    for (let old = this.#copies.surplus; old !== undefined; old = this.#copies.surplus)
+      for (const reader of old.readers) this.#giveUp(old.id, reader, changes)
+  }
+
+  /** Takes what a reader in `epoch` says about this member's messages. */
+  async take(
+    from: AgentId,
+    { epoch, receipts }: { readonly epoch: string; readonly receipts: readonly Receipt[] },
+    changes: Changes,
+  ): Promise<void> {
+    const { self, gaps, clock, plan, records } = this.#work
+    const { epochs, differs } = this.#parts
+    if (!this.confirms(from)) {
+      const { agents } = epochs
+      this.#upgraded = [...this.#upgraded, from].filter((agent) => agents.has(agent))
+      records.document('upgraded', this.#upgraded, changes)
+    }
+    const missing = new Set<string>()
+    for (const { status, id } of receipts) {
+      if (!this.#copies.all.get(id)?.readers.has(from)) continue
+      if (status === 'missing') missing.add(id)
+      if (status === 'refused') gaps.add({ from: self, to: from, id, reason: status })
+      if (status === 'stored' || status === 'refused') this.#copies.settle(id, from, changes)
+    }
+    plan('readers', limits.receiptDelayMs, (later) => this.#copies.save(later))
+    const inquiry = this.#inquiries.get(from)
+    if (inquiry === undefined) return
+    inquiry.waitMs = limits.inquiryMs
+    inquiry.dueMs = Math.min(inquiry.dueMs, clock.monotonicMs())
+    if (missing.size === 0 || !inquiry.isOpen || !epochs.isMember) return
+    inquiry.isOpen = false
+    if (epoch === epochs.current.id) await this.#resend(from, missing, changes)
+    else differs(from, epoch, changes)
+  }
+
+  /** Call this when an agent has joined or returned. */
+  joined(agent: AgentId): void {
+    if (this.#copies.idsFor(agent).length === 0) return
+    this.#work.plan(`joined ${agent}`, limits.receiptDelayMs, async (changes) => {
+      if (!this.#parts.epochs.isMember || !this.#parts.epochs.agents.has(agent)) return
+      if (this.confirms(agent)) return this.#ask(agent, limits.inquiryMs, changes)
+      // It cannot say what it lacks, but it recognises what it has.
+      const kept = this.#copies.idsFor(agent).filter((id) => this.#copies.plaintextOf(id))
+      await this.#resend(agent, kept.slice(-limits.receiptsMax), changes)
+    })
+  }
+
+  /** Call this when an admin has removed an agent. It gets nothing, even if it is invited again. */
+  removed(agent: AgentId, changes: Changes): void {
+    for (const id of this.#copies.idsFor(agent)) this.#copies.settle(id, agent, changes)
+    this.#copies.save(changes)
+  }
+
+  plan(): void {
+    if (this.#copies.all.size === 0) this.#inquiries.clear()
+    else this.#work.plan('inquiries', limits.inquiryMs, (changes) => this.#inquire(changes))
+  }
+
+  #inquire(changes: Changes): void {
+    const { clock } = this.#work
+    const { agents, isMember, current } = this.#parts.epochs
+    const removed = new Set(charterOf(current.state).removed.filter((one) => !agents.has(one)))
+    const awaited = new Set<AgentId>()
+    for (const { id, sentMs, readers } of this.#copies.all.values()) {
+      const ageMs = clock.wallMs() - sentMs
+      for (const reader of readers) {
+        const keptMs = this.confirms(reader) ? limits.unconfirmedMs : limits.unconfirmableMs
+        if (!isMember || ageMs > keptMs || removed.has(reader)) this.#giveUp(id, reader, changes)
+        // An agent whose addition was undone may be added again.
+        else if (agents.has(reader)) awaited.add(reader)
+      }
+    }
+    this.#copies.save(changes)
+    this.#inquiries = new Map([...this.#inquiries].filter(([reader]) => awaited.has(reader)))
+    for (const reader of awaited) {
+      const last = this.#inquiries.get(reader)
+      if (last !== undefined && last.dueMs > clock.monotonicMs()) continue
+      const waitMs = last === undefined ? limits.inquiryMs : 2 * last.waitMs
+      this.#ask(reader, Math.min(waitMs, limits.inquiryMsMax), changes)
+    }
+  }
+
+  #ask(reader: AgentId, waitMs: number, changes: Changes): void {
+    const dueMs = this.#work.clock.monotonicMs() + waitMs
+    this.#inquiries.set(reader, { dueMs, waitMs, isOpen: true })
+    const ids = this.#copies.idsFor(reader).slice(0, limits.receiptsMax)
+    this.#tell(
+      reader,
+      ids.map((id) => ({ status: 'asked', id })),
+      changes,
+    )
+  }
+
+  async #resend(reader: AgentId, ids: Iterable<string>, changes: Changes): Promise<void> {
+    const { self, gaps, post, plan } = this.#work
+    const { epochs, suite, update } = this.#parts
+    const discarded: Receipt[] = []
+    for (const id of ids) {
+      const plaintext = this.#copies.plaintextOf(id)
+      if (plaintext === undefined) {
+        discarded.push({ status: 'discarded', id })
+        this.#copies.settle(id, reader, changes)
+        gaps.add({ from: self, to: reader, id, reason: 'discarded' })
+        continue
+      }
+      const letter = { plaintext, readers: new Set([reader]) }
+      for (const { to, body } of await sealLetter(epochs.current, letter, suite))
+        post(to, { kind: 'message', body }, changes)
+      this.#resentCount += 1
+    }
+    this.#tell(reader, discarded, changes)
+    // The other members have to skip a step of the ratchet for each of these messages.
+    if (this.#resentCount < limits.resentPerEpochMax) return
+    this.#resentCount = 0
+    plan('update', 0, update)
+  }
+
+  #tell(reader: AgentId, receipts: readonly Receipt[], changes: Changes): void {
+    if (receipts.length === 0) return
+    this.#work.post([reader], { kind: 'receipts', body: encodeReceipts(receipts) }, changes)
+  }
+
+  /** No receipt is expected from an earlier version, or from an agent that is not a member. */
+  #giveUp(id: string, reader: AgentId, changes: Changes): void {
+    this.#copies.settle(id, reader, changes)
+    if (this.confirms(reader) && this.#parts.epochs.agents.has(reader))
+      this.#work.gaps.add({ from: this.#work.self, to: reader, id, reason: 'unconfirmed' })
+  }
+}

@@ -1,0 +1,92 @@
+// Joins the parts through which each message reaches each member or is reported as a gap: commits
+// that are passed on, receipts, and resending.
+
+import { err, ok, type Result } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import { Confirmer } from '../delivery/confirmer.ts'
+import { Gaps } from '../delivery/gaps.ts'
+import type { MemberWork } from '../delivery/member-work.ts'
+import { decodeReceipts } from '../delivery/receipts.ts'
+import { Resender, type ResenderParts } from '../delivery/resender.ts'
+import type { GroupFrame } from '../messages/frame.ts'
+import type { GroupParts } from '../ports.ts'
+import type { Changes } from '../storage/group-records.ts'
+import { CatchUp, type CatchUpParts } from './catch-up.ts'
+import type { Advance, Epochs } from './epochs.ts'
+import type { GroupFault } from './group-event.ts'
+import type { MembershipEvents, MembershipState } from './membership-parts.ts'
+
+export type DeliveryParts = Pick<MemberWork, 'post' | 'plan'> &
+  Pick<CatchUpParts, 'history' | 'reunion'> &
+  Pick<ResenderParts, 'released' | 'update'> & { readonly events: MembershipEvents }
+
+export class Delivery {
+  readonly gaps: Gaps
+  readonly catchUp: CatchUp
+  readonly confirmer: Confirmer
+  readonly resender: Resender
+  readonly #epochs: Epochs
+
+  constructor(parts: GroupParts, state: MembershipState, member: DeliveryParts) {
+    const { records, loaded, epochs, suite } = state
+    const { events, post, plan } = member
+    this.#epochs = epochs
+    this.gaps = new Gaps(parts, state, (gap) => events.tell({ kind: 'gap', gap }))
+    const work = {
+      self: parts.self.agent,
+      clock: parts.clock,
+      records,
+      gaps: this.gaps,
+      post,
+      plan,
+    }
+    this.confirmer = new Confirmer(work, loaded, events.has)
+    this.resender = new Resender(work, loaded, {
+      ...member,
+      suite,
+      epochs,
+      differs: (agent, epoch, changes) => this.catchUp.compare(agent, epoch, changes),
+    })
+    const resends = (agent: AgentId): boolean => this.resender.confirms(agent)
+    this.catchUp = new CatchUp(work, loaded, { ...member, epochs, resends })
+  }
+
+  /** Takes a frame with receipts or a request for commits. */
+  async take(
+    from: AgentId,
+    { kind, epoch, body }: GroupFrame,
+    changes: Changes,
+  ): Promise<Result<'done', GroupFault>> {
+    const { agents, isMember, current } = this.#epochs
+    if (!agents.has(from)) return err('group_not_a_member')
+    if (kind === 'commit-request') {
+      if (isMember) this.catchUp.serve(from, epoch, changes)
+      return ok('done')
+    }
+    const receipts = decodeReceipts(body)
+    if (receipts === undefined) return err('group_message_malformed')
+    if (epoch === current.id) this.catchUp.agrees(from, changes)
+    await this.resender.take(from, { epoch, receipts }, changes)
+    if (isMember) this.confirmer.take(from, receipts, changes)
+    return ok('done')
+  }
+
+  entered({ parent, entered }: Advance, changes: Changes): void {
+    for (const [i, { epoch, origin, commit }] of entered.entries()) {
+      const { by, added, removed, isJoin } = origin.facts
+      const made = { parent: entered[i - 1]?.epoch.id ?? parent, commit }
+      this.catchUp.commits.add(epoch.id, made, changes)
+      for (const agent of isJoin ? [by] : added) this.resender.joined(agent)
+      for (const agent of removed)
+        if (this.#epochs.charter.removed.includes(agent)) this.resender.removed(agent, changes)
+    }
+  }
+
+  /** Call this before each write. It also plans what remains to be done. */
+  save(changes: Changes): void {
+    this.catchUp.save(changes)
+    this.confirmer.plan()
+    this.resender.plan()
+    this.gaps.save(changes)
+  }
+}

@@ -1,0 +1,146 @@
+// A member gets each message that was sent while it was one, or the gap is reported.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { groupLines } from '../src/feature/group-health.ts'
+import { copiesMax, unconfirmedMs } from '../src/limits.ts'
+import { frameKinds } from '../src/messages/frame.ts'
+import { deliver } from './liar.ts'
+import { bytes, type Guest, groupOf, Room, read } from './room.ts'
+
+const minuteMs = 60_000
+
+async function three() {
+  const room = new Room()
+  const { id, guests } = await room.group(3)
+  const [alice, bob, carol] = guests as [Guest, Guest, Guest]
+  const events: string[] = []
+  groupOf(carol, id).watch(({ kind }) => void events.push(kind))
+  const say = (guest: Guest, text: string) => groupOf(guest, id).send('note', bytes(text))
+  const gapsOf = (guest: Guest) => groupOf(guest, id).gaps.map(({ atMs: _, ...gap }) => gap)
+  return { room, id, alice, bob, carol, events, say, gapsOf }
+}
+
+test('a commit that stays with its author comes from another member', async () => {
+  const { room, id, alice, bob, carol, events, say } = await three()
+  room.stalled.add(`${alice.agent} ${carol.agent}`)
+  for (const text of ['one', 'two']) {
+    await groupOf(alice, id).update()
+    await room.settle()
+    await say(bob, text)
+  }
+  await room.restart(bob)
+  await room.reunite()
+  assert.deepEqual(await read(carol, id), ['one', 'two'])
+  assert.deepEqual(events, ['epoch', 'epoch'])
+})
+
+test('a member that has to rejoin gets the messages of the epochs that it skips', async () => {
+  const { room, id, alice, bob, carol, events, say } = await three()
+  for (const _ of [1, 2])
+    await deliver(await room.intercept(() => groupOf(alice, id).update()), bob)
+  await room.pass(11 * minuteMs)
+  await say(bob, 'one')
+  await room.restart(bob)
+  await room.reunite(3)
+  assert.deepEqual(await read(carol, id), ['one'])
+  assert.deepEqual(events, ['returned'])
+  assert.deepEqual(groupOf(carol, id).outOfStep, [])
+})
+
+test('a clock that jumps ahead wipes no keys for late messages', async () => {
+  const { room, id, alice, bob, carol, say } = await three()
+  const late = await room.intercept(() => say(bob, 'late'))
+  await groupOf(alice, id).update()
+  await room.settle()
+  room.skews.set(carol.agent, 10 * minuteMs)
+  await room.pass(0)
+  assert.deepEqual(await deliver(late, carol), ['done'])
+})
+
+test('a restored member gets what its lost machine had not confirmed', async () => {
+  const { room, id, alice, bob, carol, say } = await three()
+  await say(bob, 'before')
+  await room.reunite()
+  carol.records.clear()
+  await room.restart(carol)
+  await say(bob, 'meanwhile')
+  await room.add(alice, carol, id)
+  await room.reunite()
+  assert.deepEqual(await read(carol, id), ['meanwhile'])
+})
+
+test('a removed member gets nothing that it lacks, even if it is invited again', async () => {
+  const { room, id, alice, bob, carol, say } = await three()
+  await room.intercept(() => say(bob, 'before'))
+  await groupOf(alice, id).remove(carol.agent)
+  await room.settle()
+  await say(bob, 'meanwhile')
+  await room.add(alice, carol, id)
+  await say(bob, 'after')
+  await room.reunite(2)
+  assert.deepEqual(await read(carol, id), ['after'])
+  assert.deepEqual(await read(alice, id), ['meanwhile', 'after', 'before'])
+})
+
+test('a sender keeps nothing of a message that all members have confirmed', async () => {
+  const { room, id, bob, say } = await three()
+  const sent = await say(bob, 'one')
+  await room.reunite()
+  assert.deepEqual(
+    [...bob.records.keys()].filter((key) => key.includes(sent)),
+    [],
+  )
+  assert.equal(groupOf(bob, id).unconfirmed, 0)
+})
+
+test('a member cannot demand a message more often than it is asked', async () => {
+  const { room, bob, carol, say } = await three()
+  await room.intercept(() => say(bob, 'one'))
+  const question = await room.intercept(() => room.pass(16_000))
+  const answer = await room.intercept(() => deliver(question, carol))
+  const resent = await room.intercept(() => deliver([...answer, ...answer, ...answer], bob))
+  assert.equal(resent.filter(({ frame }) => frame[1] === frameKinds.message).length, 1)
+})
+
+test('a message over a rate limit comes again, and a forbidden one is a gap', async () => {
+  const { room, id, bob, carol, say, gapsOf } = await three()
+  room.hears = () => 'later'
+  await say(bob, 'one')
+  await room.settle()
+  room.hears = () => false
+  const gap = { from: bob.agent, to: carol.agent, id: await say(bob, 'two'), reason: 'refused' }
+  await room.settle()
+  room.hears = undefined
+  await room.reunite(2)
+  assert.deepEqual(await read(carol, id), ['one'])
+  assert.deepEqual(gapsOf(carol), [gap])
+  assert.deepEqual(
+    gapsOf(bob).filter(({ to }) => to === carol.agent),
+    [gap],
+  )
+})
+
+test('both ends name a lost message whose copy has made room', { tags: ['slow'] }, async () => {
+  const { room, id, alice, bob, carol, events, say, gapsOf } = await three()
+  const gap = { from: bob.agent, to: carol.agent, id: await say(bob, 'lost'), reason: 'discarded' }
+  room.flights.delete(`${bob.agent} ${carol.agent}`)
+  for (let i = 0; i <= copiesMax; i += 1) await say(bob, 'more')
+  await room.reunite(2)
+  assert.deepEqual(events, ['gap'])
+  assert.equal(groupOf(carol, id).unread, copiesMax + 1)
+  for (const guest of [bob, carol]) await room.restart(guest)
+  assert.deepEqual([alice, bob, carol].map(gapsOf), [[], [gap], [gap]])
+  const lines = groupLines(carol.groups, carol.agent, room.clock.wallMs())
+  assert.equal(lines.find(({ check }) => check === 'gaps')?.state, 'warning')
+})
+
+test('a sender gives up a member that stays away, and says so', async () => {
+  const { room, id, bob, carol, say, gapsOf } = await three()
+  carol.isOnline = false
+  const gap = { from: bob.agent, to: carol.agent, id: await say(bob, 'one'), reason: 'unconfirmed' }
+  await room.reunite()
+  room.clock.skew(unconfirmedMs)
+  await room.reunite()
+  assert.deepEqual([gapsOf(bob), groupOf(bob, id).unconfirmed], [[gap], 0])
+})
