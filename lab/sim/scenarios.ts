@@ -7,6 +7,7 @@ import { crowdScenario } from './crowd/crowd.ts'
 import { dagScenario } from './dag.ts'
 import { deliveryScenario } from './delivery.ts'
 import { gossipScenario } from './gossip.ts'
+import { groupsScenario } from './groups.ts'
 import { joiningScenario } from './joining.ts'
 import { mailboxScenario } from './mailbox.ts'
 import { membershipScenario } from './membership.ts'
@@ -23,6 +24,7 @@ export const scenarios: readonly Scenario[] = [
   sessionScenario,
   deliveryScenario,
   mailboxScenario,
+  groupsScenario,
   bundlesScenario,
   coordinatorScenario,
   swarmScenario,
