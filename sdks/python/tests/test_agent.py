@@ -122,7 +122,8 @@ class Pair(unittest.IsolatedAsyncioTestCase):
         while not await self.alice.groups.invitations():
             await asyncio.sleep(0.05)
         joined = await self.alice.groups.join("team")
-        await joined.send("greeting", "hi all")
+        self.assertRegex(await joined.send("greeting", "hi all"), "^[0-9a-f]{32}$")
+        self.assertEqual(await joined.gaps(), [])
         message = await (await team.messages()).next(timeout=10)
         self.assertEqual((message.text, message.sender), ("hi all", self.alice.id))
         self.assertEqual(len(await team.members()), 2)
