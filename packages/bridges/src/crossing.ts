@@ -7,7 +7,7 @@ import { type Agent, Refusal } from '@myelin/fabric'
 import { GatewayError } from '@myelin/gateway'
 import { type AgentId, readAgentId } from '@myelin/identity'
 import { featureTypeProblem, isFeatureType } from '@myelin/wire'
-import { hasInexactNumber } from './exact-numbers.ts'
+import { asWritten, hasInexactNumber, keepWritten } from './exact-numbers.ts'
 import { answerMs, crossingMax, heldMax, passingTypesMax } from './limits.ts'
 
 /** What a bridge uses of its agent. */
@@ -76,6 +76,7 @@ export class Crossing {
   /** Those who wait for one of the `crossingMax` places, in their order. */
   readonly #turns = new Set<() => void>()
   #underway = 0
+  #typesRevision = -1
 
   constructor(options: CrossingOptions) {
     checkOptions('Crossing', options, crossingRules)
@@ -84,6 +85,7 @@ export class Crossing {
       requireFree(options.agent, type)
       this.#register(type)
     }
+    this.#keepNumbers()
   }
 
   /** Resolves when the peer has handled the message. Rejects if a role forbids it. */
@@ -136,10 +138,11 @@ export class Crossing {
   ): Promise<Uint8Array> {
     const { agent } = this.#options
     const options = { timeoutMs: answerMs, signal }
+    this.#keepNumbers()
     const answer = await this.#counted(() =>
       agent.request(this.#target(to), type, this.#decode(type, payload), options),
     )
-    return this.#encode(answer.type, answer.payload)
+    return asWritten(answer.payload) ?? this.#encode(answer.type, answer.payload)
   }
 
   async publish(topic: string, payload: Uint8Array): Promise<void> {
@@ -152,12 +155,13 @@ export class Crossing {
     topic: string,
     heard: (topic: string, payload: Uint8Array, author: Author) => unknown,
   ): Disposable {
+    this.#keepNumbers()
     return this.#options.agent.subscribe(topic, (publication) =>
       isFeatureType(this.#options.agent.types, publication.type)
         ? undefined
         : heard(
             publication.topic,
-            this.#encode(publication.type, publication.payload),
+            asWritten(publication.payload) ?? this.#encode(publication.type, publication.payload),
             this.#author(publication.from),
           ),
     )
@@ -171,7 +175,7 @@ export class Crossing {
       open.use(
         agent.handle(type, async ({ from, payload, kind, signal }) => {
           const isRequest = kind === 'request'
-          const bytes = this.#encode(type, payload)
+          const bytes = asWritten(payload) ?? this.#encode(type, payload)
           const answer = await handOver({
             ...this.#author(from),
             type,
@@ -185,6 +189,14 @@ export class Crossing {
         }),
       )
     return open
+  }
+
+  /** Answers and publications can have any type. */
+  #keepNumbers(): void {
+    const { types } = this.#options.agent
+    if (types.revision === this.#typesRevision) return
+    for (const name of ['json', ...types.names]) keepWritten(types, name)
+    this.#typesRevision = types.revision
   }
 
   #author(agent: AgentId): Author {
