@@ -1,5 +1,6 @@
 // A device publishes with QoS 1 through Mosquitto and `myelin bridge mqtt` to a slow peer, during ten
-// outages. Fails if a message is lost, or if the memory of the bridge grows.
+// outages. Fails if a message is lost or first arrives before an earlier one, or if the memory
+// of the bridge grows.
 //
 //   npm run lab -- mqtt-burst
 //     --messages N   100,000 by default
@@ -100,7 +101,7 @@ function finish(): never {
   console.log(
     `at rest the bridge keeps ${middle} MiB midway, ${end} at the end; resident at most ${peakMib}`,
   )
-  process.exit(lost === 0 && end - middle <= growthMibMax ? 0 : 1)
+  process.exit(lost === 0 && counts.overtaking === 0 && end - middle <= growthMibMax ? 0 : 1)
 }
 
 async function publishAll(): Promise<void> {

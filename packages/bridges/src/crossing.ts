@@ -42,8 +42,10 @@ interface CrossingMail {
   awaitsNames?(): boolean
   /** Whether earlier mail has not reached the peer yet. */
   waitsFor(to: string): boolean
-  /** Resolves when the mail is on disk. */
-  send(to: string, type: string, value: unknown): Promise<unknown>
+  /** Whether earlier mail of this type may still wait in the peer's inbox. */
+  isUnread?(to: string, type: string): boolean
+  /** Resolves when the mail is on disk. `asksReceipt` is for a mail whose delivery would end `isUnread`. */
+  send(to: string, type: string, value: unknown, asksReceipt?: boolean): Promise<unknown>
 }
 
 export interface CrossingOptions {
@@ -104,10 +106,17 @@ export class Crossing {
   }
 
   /** Resolves when the message is stored as mail, or with false if the bridge has no `mail`. */
-  async store(to: string, type: string, payload: Uint8Array): Promise<boolean> {
+  async store(
+    to: string,
+    type: string,
+    payload: Uint8Array,
+    asksReceipt = false,
+  ): Promise<boolean> {
     const { mail } = this.#options
     if (mail === undefined) return false
-    await this.#counted(() => mail.send(this.#target(to), type, this.#decode(type, payload)))
+    await this.#counted(() =>
+      mail.send(this.#target(to), type, this.#decode(type, payload), asksReceipt),
+    )
     return true
   }
 
@@ -127,6 +136,10 @@ export class Crossing {
 
   hasMailFor(to: string): boolean {
     return this.#options.mail?.waitsFor(this.#target(to)) ?? false
+  }
+
+  hasUnreadMail(to: string, type: string): boolean {
+    return this.#options.mail?.isUnread?.(this.#target(to), type) ?? false
   }
 
   /** `signal` cancels the request at its handler. */

@@ -25,6 +25,10 @@ export const unknownMs = 5000
 export const unnamedMs = 30_000
 /** How long messages wait that can be neither delivered nor stored, in ms. */
 export const holdMsMax = 3_600_000
+/** How long messages wait for the receipt of the mail before them, in ms. Then they go as mail too. */
+export const receiptMs = 1000
+/** Pairs of peer and type of which a bridge remembers whether their mail was delivered. */
+export const mailedTopicsMax = 4096
 /** The pause between two attempts to reach a peer, in ms. */
 export const peerRetryMs = 250
 /** How long a broker keeps the session of a bridge, and how long mail is tried, in ms. */
@@ -80,3 +84,4 @@ assert(batchMax < crossingMax, 'one peer leaves room for the others')
 assert(receiveMax < heldMax, 'what a broker may send can be held')
 assert(crowdedMin < receiveMax, 'a crowd is noticed before the broker stops sending')
 assert(stuckMs < holdMsMax, 'mail is tried before a message is given up')
+assert(receiptMs < crowdedMs, 'the wait for a receipt holds up no other peer')

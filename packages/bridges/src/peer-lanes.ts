@@ -1,6 +1,6 @@
 // Messages of a broker on their way to peers: one lane for each peer, in order. A message is safe when the
 // peer has handled it, or when it is stored as mail, which happens if the peer is away, has no handler
-// or holds up the broker.
+// or holds up the broker. Later messages of its type follow it as mail until the peer has caught up.
 
 import { setMaxListeners } from 'node:events'
 import { type Clock, MyelinError, sleep } from '@myelin/base'
@@ -28,7 +28,7 @@ const finalCodes = new Set([
 
 export type LanePeers = Pick<
   Crossing,
-  'send' | 'store' | 'isConnected' | 'hasMailFor' | 'awaitsNames' | 'keepsMail'
+  'send' | 'store' | 'isConnected' | 'hasMailFor' | 'hasUnreadMail' | 'awaitsNames' | 'keepsMail'
 >
 
 interface Item {
@@ -89,7 +89,11 @@ export class PeerLanes implements Disposable {
         const batch = batchOf(items)
         // A message must not overtake earlier ones that have become mail.
         const isBehindMail = this.#peers.hasMailFor(to)
-        if (!isBehindMail && !this.#isSlow(to)) await this.#deliver(lane, batch)
+        if (!isBehindMail && !this.#isSlow(to)) {
+          await this.#askForReceipts(lane, batch)
+          const free = batch.filter((item) => items.has(item) && !this.#followsMail(to, item))
+          await this.#deliver(lane, free)
+        }
         const rest = batch.filter((item) => items.has(item))
         if (rest.length > 0) await this.#setAside(lane, rest, isBehindMail)
         if (batch.some((item) => items.has(item)))
@@ -100,6 +104,24 @@ export class PeerLanes implements Disposable {
     }
     this.#lanes.delete(to)
     this.#state.clear(`peer ${to}`)
+  }
+
+  /** The first message behind unread mail of its type goes as mail, and its receipt frees the others. */
+  async #askForReceipts(lane: Lane, batch: readonly Item[]): Promise<void> {
+    const { to } = lane
+    const behind = batch.filter((item) => this.#followsMail(to, item))
+    if (behind.length === 0 || !this.#peers.isConnected(to)) return
+    const firsts = new Map(behind.toReversed().map((item) => [item.type, item]))
+    const storing = [...firsts.values()].map(async (item) => {
+      // One that fails is tried again with the others.
+      const isStored = await this.#peers.store(to, item.type, item.payload, true).catch(() => false)
+      if (isStored) this.#end(lane, item)
+    })
+    await Promise.all(storing)
+  }
+
+  #followsMail(to: string, { type }: Item): boolean {
+    return this.#peers.hasUnreadMail(to, type)
   }
 
   async #deliver(lane: Lane, batch: readonly Item[]): Promise<void> {
@@ -146,6 +168,7 @@ export class PeerLanes implements Disposable {
     const isUrgent =
       ['FABRIC_NO_HANDLER', 'FABRIC_PEER_UNKNOWN'].includes(codeOf(rest[0]?.error)) ||
       (isBehindMail && !this.#peers.isConnected(to)) ||
+      (!isBehindMail && rest.some((item) => this.#followsMail(to, item))) ||
       this.#isSlow(to) ||
       placeOf(lane)?.holdsOthers()
     if (stillMs < limits.awayMs && !isUrgent) return

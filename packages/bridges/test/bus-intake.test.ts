@@ -19,6 +19,7 @@ function openIntake(separator?: string) {
   const clock = new VirtualClock()
   const world = {
     isDiskFull: false,
+    unread: '',
     awaitsNames: false,
     sent: [] as string[],
     done: [] as string[],
@@ -44,6 +45,7 @@ function openIntake(separator?: string) {
     awaitsNames: () => world.awaitsNames,
     isConnected: (to) => to !== 'away',
     hasMailFor: () => false,
+    hasUnreadMail: (_to, type) => type === world.unread,
   }
   const intake = new BusIntake(crossing as Crossing, clock, silentLogger, separator)
   const take = (to: string, type: string, more: Partial<BusMessage> = {}) =>
@@ -160,4 +162,14 @@ test('a wrong address is explained in the form of its broker', async () => {
   const { take, warnings } = openIntake('.')
   await take('bob', '', { path: ['plant', 'to', 'bob'] })
   assert.match(warnings(), /for plant\.to\.bob was .* plant\.to\.PEER\.TYPE/)
+})
+
+test('messages follow unread mail of their type as mail, until that is delivered', async () => {
+  const { world, take } = openIntake()
+  world.unread = 'a'
+  await Promise.all([take('bob', 'a'), take('bob', 'a'), take('bob', 'a'), take('bob', 'b')])
+  assert.deepEqual(world.sent, ['b'])
+  world.unread = ''
+  await take('bob', 'a')
+  assert.deepEqual(world.sent, ['b', 'a'])
 })

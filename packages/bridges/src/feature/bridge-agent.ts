@@ -4,13 +4,13 @@ import type { Agent } from '@myelin/fabric'
 import { givenName } from '@myelin/feature'
 import type { AgentId, TrustStore } from '@myelin/identity'
 import { type BridgeAgent, Crossing } from '../crossing.ts'
-import { keptMs } from '../limits.ts'
+import { type MailingAgent, UnreadMail } from './unread-mail.ts'
 
 export type ServingAgent = BridgeAgent &
+  MailingAgent &
   Pick<Agent, 'peers'> & {
     readonly trust: TrustStore
     readonly sessions: { resolve(to: string): AgentId }
-    readonly mail: { readonly box: Agent['mailbox'] }
   }
 
 export function crossingOf(agent: ServingAgent, types: readonly string[]): Crossing {
@@ -25,6 +25,7 @@ export function crossingOf(agent: ServingAgent, types: readonly string[]): Cross
       return other === undefined ? one?.agent : undefined
     }
   }
+  const unread = new UnreadMail(agent)
   return new Crossing({
     agent,
     types: types.length > 0 ? [...new Set(types)] : ['data'],
@@ -43,8 +44,12 @@ export function crossingOf(agent: ServingAgent, types: readonly string[]): Cross
         const id = idOf(to)
         return id !== undefined && agent.mail.box.oldestFor(id) !== undefined
       },
-      send: (to, type, value) =>
-        agent.send(idOf(to) ?? to, type, value, { receipt: 'none', ttlMs: keptMs }),
+      isUnread: (to, type) => {
+        const id = idOf(to)
+        return id !== undefined && unread.has(id, type)
+      },
+      send: (to, type, value, asksReceipt = false) =>
+        unread.send(idOf(to) ?? agent.sessions.resolve(to), { type, value, asksReceipt }),
     },
   })
 }
