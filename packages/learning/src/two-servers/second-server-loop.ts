@@ -84,7 +84,8 @@ export async function runSecondServer(options: SecondServerOptions): Promise<voi
   }
 }
 
-function answer(server: SecondServer, { action, body }: Coordination): Uint8Array {
+/** Answers a request of the coordinator. Throws a `Refusal`. */
+export function answer(server: SecondServer, { action, body }: Coordination): Uint8Array {
   if (action === uploadActions.begin) return taken(server.begin(taken(beginMessage.decode(body))))
   if (action === uploadActions.check) return taken(server.check(taken(checkMessage.decode(body))))
   if (action !== uploadActions.total) throw new Refusal('unknown action; this is a second server')
