@@ -45,6 +45,7 @@ const shellModules =
 const shellFiles = [
   'packages/base/src/optional/versions.ts',
   'packages/base/src/own-thread.ts',
+  'packages/base/src/process-state.ts',
   ...['file-rules', 'http-server', 'system', 'system-clock', 'work-thread', 'young-garbage'].map(
     (name) => `packages/base/src/${name}.ts`,
   ),

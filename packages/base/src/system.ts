@@ -15,6 +15,7 @@ export { memoryStore } from './memory-store.ts'
 export { loadNodeFfi, type NodeFfi } from './node-ffi.ts'
 export { nodeHttp } from './node-http.ts'
 export { startThread } from './own-thread.ts'
+export { isProcessRunning, processStart } from './process-state.ts'
 export { systemClock, systemRandom, timeoutSignal } from './system-clock.ts'
 
 /**

@@ -1,7 +1,7 @@
 // Finds out whether a process id belongs to the agent of a home. The id that an agent reports may
 // mean another process here, for example if the agent runs in a container that shares the home.
 
-import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { shellWord } from '@myelin/base'
 import { outputOf } from '../doctor/probes.ts'
@@ -27,21 +27,6 @@ export async function holdsHome(pid: number, home: string): Promise<boolean> {
 export function holderSearch(home: string): string {
   if (process.platform === 'win32') return 'tasklist /v'
   return `${process.platform === 'linux' ? 'fuser -v' : 'lsof'} ${shellWord(join(home, 'home.db'))}`
-}
-
-/** A process that has ended counts as gone, even if its parent has not collected it yet. */
-export async function isGone(pid: number): Promise<boolean> {
-  try {
-    process.kill(pid, 0)
-    if (process.platform !== 'linux') {
-      const listed = await outputOf('ps', ['-o', 'stat=', '-p', String(pid)])
-      return 'text' in listed && listed.text.trim().startsWith('Z')
-    }
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
-    return /^[ZX]/.test(stat.slice(stat.lastIndexOf(')') + 2))
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code !== 'EPERM'
-  }
 }
 
 function identityOf(path: string): string | undefined {

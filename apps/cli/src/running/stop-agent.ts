@@ -3,10 +3,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { MyelinError } from '@myelin/base'
+import { isProcessRunning } from '@myelin/base/system'
 import { CliError } from '@myelin/command'
 import type { Control } from '@myelin/node'
 import { isUnknownMethod } from '../doctor/agent-report.ts'
-import { holderSearch, holdsHome, isGone } from './agent-process.ts'
+import { holderSearch, holdsHome } from './agent-process.ts'
 
 const answerMs = 10_000
 const lookMs = 50
@@ -50,7 +51,7 @@ export async function stopAgent(home: string, signal: AbortSignal): Promise<Stop
   const waitMs = (drainMs ?? usualDrainMs) + closingMs
   const endMs = performance.now() + waitMs
   // The socket of an agent closes after all of its stores.
-  while (isProved ? !(await isGone(pid)) : control.isOpen) {
+  while (isProved ? isProcessRunning(pid) : control.isOpen) {
     if (performance.now() > endMs) {
       const mend = isProved ? `end it at once with: kill -KILL ${pid}` : search
       const problem = `the agent in ${home} is still running after ${Math.round(waitMs / 1000)} s`

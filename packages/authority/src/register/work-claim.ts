@@ -3,6 +3,7 @@
 // hangs, after a while.
 
 import { randomUUID } from 'node:crypto'
+import { isProcessRunning, processStart } from '@myelin/base/system'
 import { makingMsMax } from '../limits.ts'
 import type { CertificateRegister } from './certificate-register.ts'
 
@@ -19,11 +20,15 @@ export function claimWork(
   nowMs: number,
 ): Promise<boolean> {
   return register.write(() => {
-    const [until = '0', pid = '0', id = ''] = register.setting(nameOf(work))?.split(' ') ?? []
-    if (nowMs < Number(until) && isAlive(Number(pid), id)) return false
+    const [until = '0', pid = '0', id = '', start] =
+      register.setting(nameOf(work))?.split(' ') ?? []
+    if (nowMs < Number(until) && isAlive(Number(pid), id, start)) return false
     const claim = randomUUID()
     own.add(claim)
-    register.set(nameOf(work), `${Math.floor(nowMs + makingMsMax)} ${process.pid} ${claim}`)
+    register.set(
+      nameOf(work),
+      `${Math.floor(nowMs + makingMsMax)} ${process.pid} ${claim} ${processStart()}`,
+    )
     return true
   })
 }
@@ -36,12 +41,6 @@ export function releaseWork(register: CertificateRegister, work: string): void {
 
 const nameOf = (work: string): string => `claim ${work}`
 
-function isAlive(pid: number, id: string): boolean {
-  if (pid === process.pid) return own.has(id)
-  try {
-    // Signal 0 only checks whether the process exists.
-    return process.kill(pid, 0)
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM'
-  }
+function isAlive(pid: number, id: string, start: string | undefined): boolean {
+  return pid === process.pid ? own.has(id) : isProcessRunning(pid, start)
 }

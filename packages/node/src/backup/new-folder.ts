@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { basename, dirname, join } from 'node:path'
-import { renameFile } from '@myelin/base/system'
+import { isProcessRunning, processStart, renameFile } from '@myelin/base/system'
 import { backupError, sync, syncAll } from './backup-format.ts'
 
 /**
@@ -36,31 +36,23 @@ export async function makeFolder<Value>(
 /** Creates a private folder whose name begins with this one. If the process is killed, the next call removes it. */
 export async function makePartial(folder: string): Promise<string> {
   await removeAbandoned(folder)
-  return await mkdtemp(`${folder}${partialOf(process.pid)}`)
+  return await mkdtemp(`${partialOf(folder)}${process.pid}-${processStart()}-`)
 }
 
 /** Removes what a killed process of this machine has left, because it may contain keys. */
 async function removeAbandoned(folder: string): Promise<void> {
   const parent = dirname(folder)
-  const start = `${basename(folder)}${partialOf('')}`
+  const start = partialOf(basename(folder))
   for (const name of await readdir(parent)) {
-    const pid = Number.parseInt(name.slice(start.length), 10)
-    if (name.startsWith(start) && !isRunning(pid))
+    // The names of earlier versions lack the start of the process.
+    const [, pid, began] = /^(\d+)-(?:(\d*)-)?/.exec(name.slice(start.length)) ?? []
+    if (name.startsWith(start) && pid !== undefined && !isProcessRunning(Number(pid), began))
       await rm(join(parent, name), { recursive: true, force: true })
   }
 }
 
-function partialOf(pid: number | ''): string {
-  const end = pid === '' ? '' : `${pid}-`
-  return `.partial-${hostname()}-${end}`
-}
-
-function isRunning(pid: number): boolean {
-  try {
-    return process.kill(pid, 0)
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code !== 'ESRCH'
-  }
+function partialOf(folder: string): string {
+  return `${folder}.partial-${hostname()}-`
 }
 
 function isThere(folder: string): Error {

@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } 
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { utf8Encode } from '@myelin/base'
-import { writeFileAtomic } from '@myelin/base/system'
+import { isProcessRunning, processStart, writeFileAtomic } from '@myelin/base/system'
 import { CliError } from '@myelin/command'
 import type { UserPlace } from './coding-client.ts'
 import { missingFolders, removeEmptyFolder } from './user-file.ts'
@@ -69,7 +69,7 @@ async function lock(userFolder: string): Promise<void> {
   for (;;) {
     try {
       mkdirSync(userFolder, { recursive: true, mode: 0o700 })
-      writeFileSync(path, `${process.pid}`, { flag: 'wx' })
+      writeFileSync(path, `${process.pid} ${processStart()}`, { flag: 'wx' })
       return
     } catch (cause) {
       const { code, syscall } = cause as NodeJS.ErrnoException
@@ -87,10 +87,10 @@ async function lock(userFolder: string): Promise<void> {
 function isAbandoned(path: string): boolean {
   try {
     if (Math.abs(Date.now() - statSync(path).mtimeMs) > lockMsMax) return true
-    const pid = Number(readFileSync(path, 'utf8'))
-    if (pid > 0) process.kill(pid, 0)
+    const [pid, start] = readFileSync(path, 'utf8').split(' ')
+    // The file is empty for a moment while its holder writes it.
+    return Number(pid) > 0 && !isProcessRunning(Number(pid), start)
+  } catch {
     return false
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'ESRCH'
   }
 }

@@ -3,9 +3,12 @@
 // they are announced again.
 
 import type { Clock, Timer } from '@myelin/base'
+import { isProcessRunning, processStart } from '@myelin/base/system'
 import type { Assistant, LetterLine } from '../../assistant.ts'
 
 interface Notice {
+  /** Of the process of the hook. */
+  readonly start: string
   readonly cursors: readonly number[]
   readonly untilMs: number
 }
@@ -30,7 +33,11 @@ export class HookNotices implements Disposable {
     if (letters.length === 0) return
     this.settle(hook, { isDelivered: false })
     const cursors = letters.map(({ cursor }) => cursor)
-    this.#notices.set(hook, { cursors, untilMs: this.#clock.monotonicMs() + deliveryMsMax })
+    this.#notices.set(hook, {
+      cursors,
+      start: processStart(hook),
+      untilMs: this.#clock.monotonicMs() + deliveryMsMax,
+    })
     this.#lookSoon()
   }
 
@@ -45,8 +52,9 @@ export class HookNotices implements Disposable {
   /** Takes back the notices of hooks that have died or hang. */
   sweep(): void {
     const nowMs = this.#clock.monotonicMs()
-    for (const [hook, { untilMs }] of this.#notices)
-      if (nowMs >= untilMs || !isRunning(hook)) this.settle(hook, { isDelivered: false })
+    for (const [hook, { untilMs, start }] of this.#notices)
+      if (nowMs >= untilMs || !isProcessRunning(hook, start))
+        this.settle(hook, { isDelivered: false })
   }
 
   [Symbol.dispose](): void {
@@ -61,13 +69,5 @@ export class HookNotices implements Disposable {
       this.sweep()
       this.#lookSoon()
     })
-  }
-}
-
-function isRunning(pid: number): boolean {
-  try {
-    return pid > 0 && process.kill(pid, 0)
-  } catch (error) {
-    return Object(error).code === 'EPERM'
   }
 }

@@ -4,6 +4,7 @@
 import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import { type Clock, utf8Length } from '@myelin/base'
+import { isProcessRunning } from '@myelin/base/system'
 import { requireAssistantName, suggestName } from '../../address.ts'
 import type { Newcomer } from '../../assistant.ts'
 import { nameBytesMax } from '../../limits.ts'
@@ -98,7 +99,7 @@ export class AssistantNames {
 
   #isAwaited({ name, session }: SeatClaim): boolean {
     const isEarly = this.#clock.monotonicMs() - this.#openedMs < returningMs
-    return isEarly && !this.#seen.has(name) && session > 0 && isAlive(session)
+    return isEarly && !this.#seen.has(name) && isProcessRunning(session)
   }
 }
 
@@ -107,13 +108,4 @@ function numbered(name: string, number: number): string {
   const stem = [...name]
   while (utf8Length(`${stem.join('')}-${number}`) > nameBytesMax) stem.pop()
   return `${stem.join('')}-${number}`
-}
-
-/** Signal 0 only asks whether the process exists. */
-function isAlive(pid: number): boolean {
-  try {
-    return process.kill(pid, 0)
-  } catch {
-    return false
-  }
 }

@@ -3,6 +3,7 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { processStart } from '@myelin/base/system'
 import { liveBlock, type Output, printable, usageError } from '@myelin/command'
 import { readTableOptions } from '../../tables/files/table-options.ts'
 import type { TableReport } from '../../tables/table-report.ts'
@@ -84,7 +85,13 @@ export class LastingTraining {
     const now = Date.now()
     const listen = options.listen.length > 0 ? options.listen : (before?.listen ?? [])
     const record: TrainingRecord = {
-      ...{ version: 1, processId: process.pid, state: 'waiting', updatedMs: now },
+      ...{
+        version: 1,
+        processId: process.pid,
+        processStart: processStart(),
+        state: 'waiting',
+        updatedMs: now,
+      },
       ...{ startedMs: before?.startedMs ?? now, listen, options: given },
       ...{ rounds: plan.rounds, wanted: plan.workers, results: before?.results ?? [] },
       workers: (before?.workers ?? []).map((worker) => ({ ...worker, state: 'away' })),

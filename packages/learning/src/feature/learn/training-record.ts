@@ -1,10 +1,11 @@
 // What is known about a training that lasts. `myelin learn start` writes it to the folder of the training, where the
 // other commands read it while the training runs and after it.
 
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { shellWord, utf8Encode } from '@myelin/base'
+import { isProcessRunning, writeFileAtomic } from '@myelin/base/system'
 import type { OptionSpecs } from '@myelin/command'
 import { CliError } from '@myelin/command'
 import type { ModelEvent, RoundGaps } from '../../own-model/model-events.ts'
@@ -56,6 +57,8 @@ export interface TrainingRecord {
   readonly version: 1
   /** The process that writes the record. */
   processId: number
+  /** Tells that process from a later one with its id. Earlier versions wrote none. */
+  processStart?: string
   state: TrainingState
   readonly startedMs: number
   updatedMs: number
@@ -104,26 +107,20 @@ export async function readRecordIfAny(home: string): Promise<TrainingRecord | un
 }
 
 export async function writeRecord(home: string, record: TrainingRecord): Promise<void> {
-  const { writeFileAtomic } = await import('@myelin/base/system')
   await writeFileAtomic(join(home, recordName), utf8Encode(JSON.stringify(record)), 0o600)
 }
 
 /** The state as it is now: a process that was killed could not write that it stopped. */
-export function stateOf({ state, processId, updatedMs }: TrainingRecord): TrainingState {
+export function stateOf({
+  state,
+  processId,
+  processStart,
+  updatedMs,
+}: TrainingRecord): TrainingState {
   if (state === 'ended' || state === 'stopped') return state
-  return Date.now() - updatedMs < silentMsMax && isRunning(processId) ? state : 'stopped'
-}
-
-/** A process whose parent was killed stays in the table until the system collects it, in a container maybe for ever. */
-function isRunning(processId: number): boolean {
-  const path = `/proc/${processId}/stat`
-  try {
-    if (existsSync(path)) return !/\) [ZX] [^)]*$/.test(readFileSync(path, 'utf8'))
-    return process.kill(processId, 0)
-  } catch (error) {
-    // The process of another user is there, too.
-    return (error as { readonly code?: string }).code === 'EPERM'
-  }
+  return Date.now() - updatedMs < silentMsMax && isProcessRunning(processId, processStart)
+    ? state
+    : 'stopped'
 }
 
 /** What a coordinator says, also about your own model. */
