@@ -55,6 +55,8 @@ export interface MachineTeam {
   rename(name: string): Promise<void>
   /** Makes an invitation for one colleague. It is valid for a day by default. */
   invite(options?: { readonly lifetimeMs?: number | undefined }): Promise<TeamInvitation>
+  /** Makes an unused invitation of this machine invalid, by its id or the short form of that. */
+  withdraw(id: string): Promise<void>
   /** Uses an invitation. Both owners have accepted each other when it resolves with the one who invited. */
   join(token: string, options?: { readonly signal?: AbortSignal | undefined }): Promise<TeamMember>
 }
@@ -62,4 +64,9 @@ export interface MachineTeam {
 /** 117 bits of an owner's key, in five groups. Letters show the last two. */
 export function fingerprintOf(owner: AgentId): string {
   return owner.slice(-20).replace(/.{4}(?!$)/g, '$&-')
+}
+
+/** The id of an invitation as people see it, which is also that of its join token. */
+export function shortIdOf(invitation: string): string {
+  return invitation.slice(0, 16)
 }

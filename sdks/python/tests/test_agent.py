@@ -182,6 +182,10 @@ class Programs(unittest.TestCase):
 
     def test_programs_without_asyncio(self):
         with SyncAgent(name="alice") as alice, SyncAgent(name="bob", listen=LOOPBACK) as bob:
+            bob.invite()
+            (unused,) = bob.invitations()
+            self.assertTrue(bob.withdraw(unused["id"]))
+            self.assertEqual(bob.invitations(), [])
             alice.join(bob.invite())
             self.assertEqual(alice.request("bob", "echo", "hello").text, "hello")
             with bob.messages("note") as notes:

@@ -3,6 +3,7 @@
 import { agentOptions, CliError, defineCommand, durationOption } from '@myelin/command'
 import { openAgentControl } from '../agent/agent-control.ts'
 import { type AgentSettings, loadAgentSettings } from '../agent/agent-home.ts'
+import { listOrWithdraw, openTokenOptions } from '../open-tokens.ts'
 
 const lifetimeMsMax = 30 * 86_400_000
 
@@ -38,16 +39,28 @@ export const invite = defineCommand({
       value: 'TIME',
       describes: 'How long the token is valid: 30m, 12h, 7d (default 1d).',
     },
+    ...openTokenOptions,
     ...agentOptions,
   },
   examples: [
     'myelin invite --swarm',
     'myelin invite --role worker --address /dns/example.org/tcp/4001 --lifetime 1h',
+    'myelin invite --withdraw 5f0c1e7a9b3d2468',
   ],
   run: async ({ options, environment, output, signal }) => {
     const lifetimeMs = durationOption('lifetime', options.lifetime, lifetimeMsMax)
     const settings = await loadAgentSettings({ options, environment })
     await using control = await openAgentControl(settings)
+    if (options.list || options.withdraw !== undefined) {
+      const book = {
+        list: async () => (await control.call('invite-list', {}, signal)).invitations,
+        withdraw: async (invitation: string) =>
+          (await control.call('invite-withdraw', { invitation }, signal)).isWithdrawn,
+        describe: ({ roles }: { roles: readonly string[] }) => roles.join(', '),
+        removal: 'myelin trust remove AGENT',
+      }
+      return await listOrWithdraw(options, book, output)
+    }
     const given = options.address.length > 0 ? [...options.address] : undefined
     const addresses = given ?? (control.isDaemon ? undefined : await fixedAddresses(settings))
     const params = {
@@ -59,7 +72,8 @@ export const invite = defineCommand({
     const invitation = await control.call('invite', params, signal)
     const { token, roles, addresses: contained, isLocal, expiresMs } = invitation
     const expires = new Date(expiresMs).toISOString()
-    output.result({ token, roles, addresses: contained, isLocal, expires }, () => [token])
+    const id = (await import('@myelin/identity')).JoinTokenBook.idOf(token)
+    output.result({ token, id, roles, addresses: contained, isLocal, expires }, () => [token])
     if (!output.isJson) {
       output.note(
         `valid for one agent, as ${roles.join(', ')}, until ${expires}; it will connect to:`,
@@ -71,6 +85,7 @@ export const invite = defineCommand({
         )
         output.note('  myelin up --listen /ip4/0.0.0.0/tcp/4001')
       }
+      output.note(`To take it back, use --withdraw ${id}.`)
       output.note('On the other machine, run "myelin join -" and paste the token.')
     }
     return 0

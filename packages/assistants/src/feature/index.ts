@@ -119,6 +119,7 @@ export const assistants: Feature<RunningAssistants, typeof settings, Shape> = {
     'lease guard': async () => (await import('./commands/lease-guard.ts')).leaseGuard,
     'team list': async () => (await import('./commands/team-list.ts')).teamList,
     'team remove': async () => (await import('./commands/team-remove.ts')).teamRemove,
+    'team withdraw': async () => (await import('./commands/team-withdraw.ts')).teamWithdraw,
     hook: async () => (await import('./commands/hook.ts')).hook,
     'mcp token': async () => (await import('./commands/mcp-token.ts')).mcpToken,
   },

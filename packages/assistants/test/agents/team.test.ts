@@ -147,3 +147,18 @@ test('machines that cannot call each other meet through one that both reach', sl
   await sees(pc, laptop)
   assert.match(await write(pc, laptop), /\| Hello\./)
 })
+
+test('a withdrawn invitation lets no colleague in, also after a restart', slow, async (t) => {
+  let laptop = await openMachine(t, 'laptop', newOwner())
+  const pc = await openMachine(t, 'pc', newOwner())
+  const [lost, kept] = [await laptop.team.invite(), await laptop.team.invite()]
+  await laptop.team.withdraw(lost.id)
+  await laptop.agent.close({ drainMs: 0 })
+  laptop = await reopen(t, laptop)
+  assert.equal(laptop.agent.security.invitations().length, 1)
+  await assert.rejects(pc.team.join(lost.token), /withdrawn/)
+  await pc.team.join(kept.token)
+  // A machine that has a session needs no join token.
+  await assert.rejects(pc.team.join(lost.token), /not known there/)
+  await assert.rejects(laptop.team.withdraw(kept.id), /has been used/)
+})

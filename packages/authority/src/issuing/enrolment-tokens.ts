@@ -29,7 +29,7 @@ import { type AttestationPolicy, preparePolicy } from '../attested/attestation-p
 import type { AttestationFault } from '../attested/evidence-desk.ts'
 import { membersUnsupported } from '../errors.ts'
 import { tokenLifetimeMs, tokenLifetimeMsMax, tokenSecretBytes, tokensOpenMax } from '../limits.ts'
-import { encodeEnrolmentToken } from './enrolment-token.ts'
+import { decodeEnrolmentToken, encodeEnrolmentToken } from './enrolment-token.ts'
 import {
   agentNamed,
   type IssuanceFault,
@@ -41,6 +41,8 @@ import { checkGrant, type IssuanceRequest, type PolicyFault } from './issuance-p
 import { storedCertificate } from './issuer.ts'
 import { issuerError } from './issuer-table.ts'
 import type { IssuingParts } from './issuing-parts.ts'
+
+const idBytes = 8
 
 /** What the owner of the token gets: a certificate with these properties for a key of its own. */
 export type EnrolmentGrant = Omit<
@@ -149,6 +151,26 @@ export class EnrolmentTokens {
     return ok({ text, expiresMs })
   }
 
+  /** The tokens that can still get a certificate, without their secrets. */
+  list(): { readonly id: string; readonly name: string; readonly expiresMs: number }[] {
+    const { register, clock } = this.#parts
+    const sql = 'SELECT * FROM tokens WHERE serial IS NULL AND expires_ms > ? ORDER BY expires_ms'
+    return register.all(sql, clock.wallMs()).map(({ hash, grants, expires_ms }) => ({
+      id: idOf(hash as Uint8Array),
+      name: (JSON.parse(String(grants)) as StoredGrant).subject?.commonName ?? '',
+      expiresMs: Number(expires_ms),
+    }))
+  }
+
+  /** Takes the id or the text of a token. Resolves when that is durable, with false if no unused one matches. */
+  withdraw(idOrText: string): Promise<boolean> {
+    const { register } = this.#parts
+    const token = decodeEnrolmentToken(idOrText.trim())
+    const id = token.ok ? idOf(sha256(token.value.secret)) : idOrText
+    const sql = 'DELETE FROM tokens WHERE serial IS NULL AND lower(hex(substr(hash, 1, ?))) = ?'
+    return register.write(() => register.run(sql, idBytes, id) > 0)
+  }
+
   /**
    * Signs the request (DER) of an agent that has the secret, with the names of the token. An attested
    * token needs `evidence`, the field "attestation" of the request.
@@ -244,6 +266,10 @@ export class EnrolmentTokens {
     const chain = [entry.certificate, ...issuer.chain.slice(0, -1)]
     return ok({ issuer: issuer.label, certificate, chain })
   }
+}
+
+function idOf(hash: Uint8Array): string {
+  return hexEncode(hash.subarray(0, idBytes))
 }
 
 function storedName(text: string): GeneralName {

@@ -16,7 +16,7 @@ export async function renewRegister(path: string): Promise<void> {
     register.run('UPDATE issuers SET list_number = list_number + ?', numbersSkipped)
     // A list that contains fewer revocations than its issuer has is published again.
     register.run('UPDATE lists SET revocations = -1')
-    register.run('DELETE FROM tokens WHERE used_by IS NULL')
+    register.run('DELETE FROM tokens WHERE serial IS NULL')
     const newest = register.get('SELECT max(generation) AS newest FROM bundles')?.newest
     register.set('bundle floor', String(Number(newest ?? 0) + numbersSkipped))
     register.set('bundle', '')

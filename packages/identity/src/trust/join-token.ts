@@ -12,6 +12,7 @@ import {
   type ByteReader,
   ByteWriter,
   err,
+  hexDecode,
   hexEncode,
   ok,
   type Random,
@@ -58,6 +59,7 @@ export type RedeemFault = 'token_unknown' | 'token_expired'
 const textPrefix = 'myelin-join-'
 const tokenVersion = 1
 const swarmVersion = 2
+const idDigits = 16
 
 /** Returns the text of a token. */
 export function encodeJoinToken(token: JoinToken): string {
@@ -116,6 +118,11 @@ interface OpenToken extends TokenRights {
   readonly expiresMs: number
 }
 
+/** An unused token, without its secret. */
+interface ListedToken extends OpenToken {
+  readonly id: string
+}
+
 /** Options of `JoinTokenBook.issue`. */
 export interface IssueOptions {
   readonly issuer: AgentId
@@ -151,6 +158,12 @@ export class JoinTokenBook {
   /** Opens the list. Throws if the file is damaged. */
   static async open(store: Store): Promise<JoinTokenBook> {
     return new JoinTokenBook(await SharedDocument.open(store, form))
+  }
+
+  /** The id under which `list` shows a token. It is no secret. Undefined if the text is no token. */
+  static idOf(text: string): string | undefined {
+    const token = decodeJoinToken(text.trim())
+    return token.ok ? idOf(hexEncode(sha256(token.value.secret))) : undefined
   }
 
   /** The number of unused tokens. */
@@ -206,6 +219,26 @@ export class JoinTokenBook {
     })
   }
 
+  /** The tokens that can still be used, in the order in which they expire. */
+  list(nowMs: number): ListedToken[] {
+    this.#document.refresh()
+    return [...this.#document.entries]
+      .filter(([, { expiresMs }]) => nowMs < expiresMs)
+      .map(([hash, token]) => ({ id: idOf(hash), ...token }))
+      .sort((one, other) => one.expiresMs - other.expiresMs)
+  }
+
+  /** Takes the id or the text of a token. Resolves when that is on disk, with false if no unused one matches. */
+  async withdraw(idOrText: string): Promise<boolean> {
+    const id = JoinTokenBook.idOf(idOrText) ?? idOrText
+    this.#document.refresh()
+    const hash = [...this.#document.entries.keys()].find((one) => idOf(one) === id)
+    if (hash === undefined) return false
+    const { wasThere, durable } = this.#document.remove(hash)
+    await durable
+    return wasThere
+  }
+
   /** Returns the rights that a token would give, without using it. */
   look(secret: Uint8Array, nowMs: number): Result<TokenRights, RedeemFault> {
     const token = this.#find(hexEncode(sha256(secret)))
@@ -249,6 +282,10 @@ export class JoinTokenBook {
     }
     return this.#document.entries.get(hash)
   }
+}
+
+function idOf(hash: string): string {
+  return hexEncode(sha256(hexDecode(hash) as Uint8Array)).slice(0, idDigits)
 }
 
 function rightsOf({ roles, isSwarm = false }: OpenToken): TokenRights {

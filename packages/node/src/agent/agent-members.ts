@@ -14,7 +14,7 @@ import type {
 import type { NnpEndpoint } from '@myelin/gateway'
 import type { AccessTerms, SecurityLog } from '@myelin/guard'
 import type { AuditLog } from '@myelin/guard/audit'
-import type { AgentId, PeerRecord, TrustStore } from '@myelin/identity'
+import type { AgentId, JoinTokenBook, PeerRecord, TrustStore } from '@myelin/identity'
 import type { P2PNode } from '@myelin/libp2p'
 import type { AgentAccess } from '../admission/agent-access.ts'
 import type { AgentCertificates } from '../certificates/agent-certificates.ts'
@@ -47,6 +47,10 @@ export interface AgentSecurity {
   readonly log: SecurityLog
   /** The audit log, if the configuration asks for one. */
   readonly auditLog: AuditLog | undefined
+  /** The join tokens that can still be used, without their secrets. */
+  invitations(): ReturnType<JoinTokenBook['list']>
+  /** Makes a join token invalid, by its id or its text. Resolves with false if it is used or unknown. */
+  withdraw(invitation: string): Promise<boolean>
   /** The signed peer record of the agent, with its addresses. */
   record(): PeerRecord
   /** What an auditor asks of the agent, signed by it (docs/reference/compliance.md). */

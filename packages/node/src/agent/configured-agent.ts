@@ -340,6 +340,8 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
         return audit()
       },
       postQuantumKey: this.#state.binding?.current().fingerprint,
+      invitations: () => home.tokens.list(clock.wallMs()),
+      withdraw: (invitation) => home.tokens.withdraw(invitation),
       record: () => this.record(),
       evidence: () =>
         signEvidence({

@@ -86,6 +86,7 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
     record: () => state.record.current(),
     renewRecord: () => state.record.settled().then(() => state.record.current()),
     rememberPeer: (peer: AgentId) => rememberPeer(agent, peer),
+    withdrawJoinToken: (id: string) => joining.home.tokens.withdraw(id),
     issueJoinToken: (options: JoinTokenOptions) => issueJoinToken(joining, options),
     useJoinToken: (token: string, options: JoinOptions) => join(joining, token, options),
     wouldAdmit: (peer: AgentId) => access.judge.grantOf(peer) !== undefined,

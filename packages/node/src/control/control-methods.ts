@@ -72,6 +72,10 @@ export const ownCalls: MethodCalls<OwnMethods, CallParts> = {
   events: eventsAfter,
   reload: async (_params, { reload }) => (await reload?.()) ?? { changed: [], waiting: [] },
   invite,
+  'invite-list': (_params, { agent }) => ({ invitations: agent.security.invitations() }),
+  'invite-withdraw': async ({ invitation }, { agent }) => ({
+    isWithdrawn: await agent.security.withdraw(invitation),
+  }),
   join,
   enrol,
   'trust-list': (_params, { agent }) => ({

@@ -14,7 +14,7 @@ import type {
 } from '@myelin/fabric'
 import type { RemainingParts } from '@myelin/feature'
 import type { Restraint } from '@myelin/guard'
-import type { AgentId, TrustEntry } from '@myelin/identity'
+import type { AgentId, JoinTokenBook, TrustEntry } from '@myelin/identity'
 import type { PeerExplanation } from '../admission/peer-explanation.ts'
 import type { PostQuantumPin } from '../admission/post-quantum-pins.ts'
 import type { HealthReport } from '../agent/agent-health.ts'
@@ -179,6 +179,15 @@ export interface OwnMethods extends MailMethods, ListenMethods, AnycastMethods {
       readonly isSwarm?: boolean
     }
     result: ControlInvitation
+  }
+  'invite-list': {
+    params: Record<never, never>
+    result: { readonly invitations: ReturnType<JoinTokenBook['list']> }
+  }
+  /** `invitation` is the id or the text of a join token. */
+  'invite-withdraw': {
+    params: { readonly invitation: string }
+    result: { readonly isWithdrawn: boolean }
   }
   join: {
     params: { readonly token: string; readonly roles?: string[]; readonly timeoutMs?: number }

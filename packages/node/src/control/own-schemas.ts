@@ -60,6 +60,8 @@ export const ownSchemas: MethodSchemas<OwnMethods> = {
     addresses: optional(listOf(text, 16)),
     isSwarm: optional(flag),
   },
+  'invite-list': {},
+  'invite-withdraw': { invitation: checks.text(controlTokenBytesMax) },
   join: { token: checks.text(controlTokenBytesMax), roles, timeoutMs },
   enrol: { token: checks.text(controlTokenBytesMax), timeoutMs },
   'trust-list': {},

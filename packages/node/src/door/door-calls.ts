@@ -41,6 +41,8 @@ const ownCalls: Readonly<Partial<Record<ControlMethod, DoorCaller>>> = {
   outbox: 'whole',
   join: 'whole',
   invite: 'owner',
+  'invite-list': 'owner',
+  'invite-withdraw': 'owner',
   enrol: 'owner',
   'trust-list': 'owner',
   'trust-add': 'owner',

@@ -303,6 +303,14 @@ class Agent:
         """Returns a token with which another agent can join this one."""
         return str((await self.call("invite", **params))["token"])
 
+    async def invitations(self) -> list[dict[str, Any]]:
+        """The tokens that can still be used: ``id``, ``roles`` and ``expiresMs`` of each."""
+        return list((await self.call("invite-list"))["invitations"])
+
+    async def withdraw(self, invitation: str) -> bool:
+        """Makes a token invalid, by its id or its text. False if it is used or unknown."""
+        return bool((await self.call("invite-withdraw", invitation=invitation))["isWithdrawn"])
+
     async def join(self, token: str, *, roles: Sequence[str] | None = None) -> dict[str, Any]:
         """Joins the agent that has issued the token. From then on, both trust each other.
 

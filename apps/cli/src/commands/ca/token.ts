@@ -10,6 +10,7 @@ import {
   leafOptions,
   profileFrom,
 } from '../../authority/authority-subject.ts'
+import { listOrWithdraw, openTokenOptions } from '../../open-tokens.ts'
 
 const goodForMsMax = 30 * 86_400_000
 
@@ -33,12 +34,31 @@ export const caToken = defineCommand({
     ...leafOptions,
     ...capabilityOption,
     ...attestedOptions,
+    ...openTokenOptions,
     ...authorityOptions,
   },
-  operands: { name: { describes: 'Name of the agent in the certificate, such as lab-7.' } },
-  examples: ['myelin ca token lab-7 --at https://127.0.0.1:8443 --can forward-propagation'],
+  operands: {
+    name: { describes: 'Name of the agent in the certificate, such as lab-7.', optional: true },
+  },
+  examples: [
+    'myelin ca token lab-7 --at https://127.0.0.1:8443 --can forward-propagation',
+    'myelin ca token --list',
+  ],
   run: async ({ options, operands, environment, output, signal }) => {
     const { name } = operands
+    if (options.list || options.withdraw !== undefined) {
+      if (name !== undefined) throw usageError('--list and --withdraw take no NAME')
+      await using opened = await openAuthority({ options, environment, output, signal })
+      const { tokens } = opened.authority
+      const book = {
+        list: () => tokens.list(),
+        withdraw: (id: string) => tokens.withdraw(id),
+        describe: (token: { name: string }) => token.name,
+        removal: 'myelin ca revoke NAME',
+      }
+      return await listOrWithdraw(options, book, output)
+    }
+    if (name === undefined) throw usageError('NAME is missing; name the agent, such as lab-7')
     const { at } = options
     if (at === undefined || !/^https:\/\/[^\s/?#@]+$/.test(at))
       throw usageError('the address of the authority is missing; add --at https://HOST:PORT')

@@ -2,7 +2,7 @@
 
 import type { DefineCommand } from '@myelin/command'
 import { defineCommand } from '@myelin/command'
-import type { TeamMachine } from '../../machine-team.ts'
+import { shortIdOf, type TeamMachine } from '../../machine-team.ts'
 import type { AssistantsCommandHost } from '../client/command-host.ts'
 
 const define: DefineCommand<AssistantsCommandHost> = defineCommand
@@ -25,7 +25,7 @@ export const teamList = define({
     await using control = await connectTeam(host, environment)
     const team = await control.call('team-list', {}, { signal })
     const { own, machines, colleagues, invitations } = team
-    const open = invitations.filter(({ usedBy }) => usedBy === undefined).length
+    const open = invitations.filter(({ usedBy }) => usedBy === undefined)
     output.result(team, () => [
       ...output.table([
         ['NAME', 'FINGERPRINT', 'STATE', 'MACHINES'],
@@ -37,7 +37,11 @@ export const teamList = define({
           one.standing === 'accepted' ? one.machines.map(shown).join(', ') : '',
         ]),
       ]),
-      ...(open === 0 ? [] : [`unused invitations of this machine: ${open}`]),
+      ...(open.length === 0 ? [] : [`unused invitations of this machine: ${open.length}`]),
+      ...open.map(
+        ({ id, expiresMs }) =>
+          `  ${shortIdOf(id)}, valid until ${new Date(expiresMs).toISOString()}`,
+      ),
     ])
     return 0
   },

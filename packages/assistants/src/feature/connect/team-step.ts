@@ -166,7 +166,8 @@ async function awaitColleague(context: Context, { id }: TeamInvitation): Promise
       const { invitations, colleagues } = await control.call('team-list', {}, { signal })
       const invitation = invitations.find((one) => one.id === id)
       const colleague = colleagues.find((one) => one.id === invitation?.usedBy)
-      if (invitation === undefined) return output.note('The invitation has expired.')
+      if (invitation === undefined)
+        return output.note('The invitation has expired, or was withdrawn.')
       if (colleague !== undefined) return output.note(joinedLine(colleague))
       await sleep(lookMs, undefined, { signal })
     }

@@ -94,6 +94,10 @@ const calls: MethodCalls<Methods, Call> = {
     await (await teamOf(call)).rename(name)
     return {}
   },
+  'team-withdraw': async ({ id }, call) => {
+    await (await teamOf(call)).withdraw(id)
+    return {}
+  },
   'team-invite': async (options, call) => await (await teamOf(call)).invite(options),
   'team-join': async ({ token }, call) =>
     await (await teamOf(call)).join(token, { signal: call.signal }),

@@ -7,6 +7,7 @@ export interface TeamMethods {
   'team-list': { params: Record<string, never>; result: TeamList }
   'team-rename': { params: { readonly name: string }; result: Record<string, never> }
   'team-invite': { params: { readonly lifetimeMs?: number }; result: TeamInvitation }
+  'team-withdraw': { params: { readonly id: string }; result: Record<string, never> }
   'team-join': { params: { readonly token: string }; result: TeamMember }
 }
 
@@ -18,5 +19,6 @@ export const teamSchemas: {
   'team-list': {},
   'team-rename': { name: text(1024) },
   'team-invite': { lifetimeMs: optional(count) },
+  'team-withdraw': { id: text(1024) },
   'team-join': { token: text(131_072) },
 }

@@ -6,7 +6,7 @@ import { describeError, MyelinError, withDeadline } from '@myelin/base'
 import { Refusal } from '@myelin/fabric'
 import { type AgentId, decodeJoinToken } from '@myelin/identity'
 import { colleaguesMax } from '../../limits.ts'
-import type { TeamInvitation } from '../../machine-team.ts'
+import { shortIdOf, type TeamInvitation } from '../../machine-team.ts'
 import { firstLine } from '../../plain-text.ts'
 import { colleagueRole } from '../colleague-role.ts'
 import {
@@ -56,6 +56,22 @@ export async function invite(
     state.invitations.set(id, { atMs: state.nextMs(nowMs), expiresMs })
   })
   return { token: encodeInvitation(ownership.id, joinText), id, expiresMs, addresses }
+}
+
+export async function withdraw(
+  { book, core, follow }: InvitationParts,
+  given: string,
+): Promise<void> {
+  const id = [...book.state.invitations.keys()].find((one) => [one, shortIdOf(one)].includes(given))
+  if (id === undefined) throw teamError('no invitation has this id; see "myelin team list"')
+  await core.withdrawJoinToken(shortIdOf(id))
+  await book.change((state) => {
+    if (state.invitations.get(id)?.used !== undefined)
+      throw teamError('the invitation has been used; run "myelin team remove COLLEAGUE"')
+    state.invitations.delete(id)
+  })
+  // A machine may have shown the token already.
+  await follow()
 }
 
 /** The inviter's side. Throws a `Refusal`. */
@@ -141,8 +157,9 @@ function explained(error: unknown, addresses: readonly string[]): unknown {
   if (code === 'NODE_JOIN' || code.startsWith('IDENTITY_')) return error
   if (code === 'FABRIC_HANDLER_REFUSED')
     return teamError(`the invitation does not let you in (${reason}); ask for a new one`, error)
-  if (code === 'SESSION_NOT_TRUSTED') {
-    const problem = 'the invitation has been used, or its machine does not let this one in'
+  if (code === 'SESSION_NOT_TRUSTED' || code === 'SESSION_TOKEN_UNKNOWN') {
+    const problem =
+      'the invitation has been used or withdrawn, or its machine does not let this one in'
     const mend =
       'ask for a new one; if this machine was removed there, it also needs "myelin trust add"'
     return teamError(`${problem}; ${mend}`, error)

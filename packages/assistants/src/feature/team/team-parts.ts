@@ -17,6 +17,7 @@ export interface TeamCore {
     readonly roles: readonly string[]
     readonly lifetimeMs?: number | undefined
   }): Promise<string>
+  withdrawJoinToken(id: string): Promise<boolean>
   /** Trusts the issuer and connects to it. If that fails, the issuer has the trust that it had. */
   useJoinToken(
     token: string,

@@ -11,7 +11,7 @@ import { isByInvitation } from '../colleague-role.ts'
 import { registerOnce } from '../own-types.ts'
 import { teamError } from './invitation-text.ts'
 import { TeamExchange } from './team-exchange.ts'
-import { type InvitationParts, invite, join, welcome } from './team-invitations.ts'
+import { type InvitationParts, invite, join, welcome, withdraw } from './team-invitations.ts'
 import { TeamLinks } from './team-links.ts'
 import { requireOwnerName, type TeamNews, teamNewsType } from './team-news.ts'
 import type { TeamParts } from './team-parts.ts'
@@ -110,6 +110,10 @@ export class Team implements MachineTeam, AsyncDisposable {
     // The colleague will get the other machines of this owner in the first answer.
     this.#plan(soonMs)
     return invitation
+  }
+
+  withdraw(id: string): Promise<void> {
+    return withdraw(this.#parts, id)
   }
 
   async join(token: string, options: Parameters<MachineTeam['join']>[1] = {}): Promise<TeamMember> {
