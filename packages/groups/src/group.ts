@@ -128,6 +128,11 @@ export class Group {
     return [...this.#membership.delivery.catchUp.strayed]
   }
 
+  /** Removed admins that have recently gone on with a branch of their own; see the event `split`. */
+  get rivals(): readonly AgentId[] {
+    return this.#membership.delivery.rivals.all
+  }
+
   /** The latest messages from or to this agent that were not delivered. */
   get gaps(): readonly GroupGap[] {
     return this.#membership.delivery.gaps.all

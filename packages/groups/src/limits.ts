@@ -87,6 +87,9 @@ export const resentPerEpochMax = 2_048
 export const gapsMax = 256
 export const gapShownMs = 24 * 60 * 60_000
 
+/** How long a member warns that its group may have split, in ms. */
+export const rivalShownMs = 7 * 24 * 60 * 60_000
+
 /** Messages that wait for a reader. If there are more, the oldest is deleted. */
 export const unreadMessagesMax = 4_096
 

@@ -3,6 +3,8 @@
 // earlier version has passed are known by name only.
 
 import { ByteReader, ByteWriter, emptyBytes, hexDecode, hexEncode } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import { decodeCharter } from '../epochs/charter.ts'
 import type { Ancestor } from '../epochs/lineage.ts'
 import { proposalsIn } from '../epochs/signed-commit.ts'
 import { epochsKeptMax, historyBytesMax, lineageLengthMax } from '../limits.ts'
@@ -71,6 +73,15 @@ export class History {
       const proposals = link === undefined ? [] : proposalsIn(link.commit)
       return proposals.some(({ proposalType }) => proposalType === 'group_context_extensions')
     })?.step?.link
+  }
+
+  /** Whether the agent was an admin before one of the known commits. */
+  hadAdmin(agent: AgentId): boolean {
+    return this.#passages.some(({ step }) => {
+      const link = step && decodeLink(step.link)
+      const charter = link && decodeCharter(link.groupContext.extensions)
+      return charter?.ok === true && charter.value.admins.includes(agent)
+    })
   }
 
   /** Adds what has changed since the last call. */

@@ -12,7 +12,9 @@ export function groupLines(groups: Groups, self: AgentId, nowMs: number): readon
   const lines = groups
     .list()
     .flatMap((group) =>
-      group.isMember ? [...linesOf(group, self), ...gapLines(group, nowMs)] : [],
+      group.isMember
+        ? [...linesOf(group, self), ...splitLines(group), ...gapLines(group, nowMs)]
+        : [],
     )
   for (const id of damaged) {
     const says = `the records of the group ${id} are damaged, and were set aside`
@@ -22,6 +24,13 @@ export function groupLines(groups: Groups, self: AgentId, nowMs: number): readon
   if (failure === undefined) return lines
   const mend = 'make room on the disk; the groups then go on by themselves'
   return [{ check: 'store', state: 'fault', says: describeError(failure), mend }, ...lines]
+}
+
+function splitLines({ id, name, rivals }: Group): HealthLine[] {
+  if (rivals.length === 0) return []
+  const says = `the group ${JSON.stringify(name)} may have split: ${rivals.join(', ')} was removed here, and has gone on as an admin`
+  const mend = `compare "myelin group members ${id}" at all members; those of one side run "myelin group forget ${id}", and an admin of the other invites them`
+  return [{ check: 'split', state: 'warning', says, mend }]
 }
 
 /** What a policy refuses is no trouble. */

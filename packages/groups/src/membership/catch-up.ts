@@ -12,12 +12,14 @@ import type { Changes } from '../storage/group-records.ts'
 import type { Epochs } from './epochs.ts'
 import { KeptCommits } from './kept-commits.ts'
 import type { Answer, Reunion } from './reunion.ts'
+import type { Rivals } from './rivals.ts'
 import { type WaitingFrame, WaitingFrames } from './waiting-frames.ts'
 
 export interface CatchUpParts {
   readonly epochs: Epochs
   readonly history: History
   readonly reunion: Reunion
+  readonly rivals: Rivals
   /** Whether a member passes commits on and resends its messages. Earlier versions do neither. */
   resends(agent: AgentId): boolean
 }
@@ -85,6 +87,7 @@ export class CatchUp {
   #seekCommits(changes: Changes): void {
     const { epochs, resends } = this.#parts
     if (this.waiting.all.length === 0 || !epochs.isMember) return
+    this.#parts.rivals.check(this.waiting.all, changes)
     const { agents } = epochs
     const helpers = [...new Set([...this.waiting.senders, ...agents])]
       .filter((agent) => agent !== this.#work.self && agents.has(agent) && resends(agent))

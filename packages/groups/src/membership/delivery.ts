@@ -15,6 +15,7 @@ import { CatchUp, type CatchUpParts } from './catch-up.ts'
 import type { Advance, Epochs } from './epochs.ts'
 import type { GroupFault } from './group-event.ts'
 import type { MembershipEvents, MembershipState } from './membership-parts.ts'
+import { Rivals } from './rivals.ts'
 
 export type DeliveryParts = Pick<MemberWork, 'post' | 'plan'> &
   Pick<CatchUpParts, 'history' | 'reunion'> &
@@ -25,6 +26,7 @@ export class Delivery {
   readonly catchUp: CatchUp
   readonly confirmer: Confirmer
   readonly resender: Resender
+  readonly rivals: Rivals
   readonly #epochs: Epochs
 
   constructor(parts: GroupParts, state: MembershipState, member: DeliveryParts) {
@@ -47,8 +49,13 @@ export class Delivery {
       epochs,
       differs: (agent, epoch, changes) => this.catchUp.compare(agent, epoch, changes),
     })
+    const found = (by: AgentId): void => {
+      parts.logger.log('warn', 'group-split', { group: state.id, by })
+      events.tell({ kind: 'split', by })
+    }
+    this.rivals = new Rivals(work, loaded, { ...member, epochs, found })
     const resends = (agent: AgentId): boolean => this.resender.confirms(agent)
-    this.catchUp = new CatchUp(work, loaded, { ...member, epochs, resends })
+    this.catchUp = new CatchUp(work, loaded, { ...member, epochs, resends, rivals: this.rivals })
   }
 
   /** Takes a frame with receipts or a request for commits. */

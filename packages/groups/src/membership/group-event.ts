@@ -40,5 +40,7 @@ export type GroupEvent =
   | { readonly kind: 'left'; readonly by: AgentId }
   /** This agent had lost the others and is back. */
   | { readonly kind: 'returned' }
+  /** A removed admin has gone on with a branch of its own, which other members may follow. */
+  | { readonly kind: 'split'; readonly by: AgentId }
   /** A message from or to this agent was not delivered. */
   | { readonly kind: 'gap'; readonly gap: GroupGap }
