@@ -25,7 +25,7 @@ export class GroupShelf {
   /** The groups that were set aside when they were loaded. */
   readonly damaged: Set<string> = new Set()
   readonly #parts: GroupParts
-  readonly #invite: GroupState['invite']
+  readonly #host: GroupState['host']
   /** Called with each group before it is used. */
   readonly #prepare: (group: Group) => void
   readonly #groups = new Map<string, Group>()
@@ -34,10 +34,10 @@ export class GroupShelf {
 
   constructor(
     parts: GroupParts,
-    { invite, prepare }: Pick<GroupState, 'invite'> & { prepare(group: Group): void },
+    { prepare, ...host }: GroupState['host'] & { prepare(group: Group): void },
   ) {
     this.#parts = parts
-    this.#invite = invite
+    this.#host = host
     this.#prepare = prepare
   }
 
@@ -60,7 +60,7 @@ export class GroupShelf {
       epochs,
       records,
       loaded,
-      invite: this.#invite,
+      host: this.#host,
     })
     this.#prepare(group)
     await group.keep()
@@ -82,7 +82,7 @@ export class GroupShelf {
       const known = records.loadEpochs(loaded)
       const suite = this.suite(ciphersuites[(known[0] as Epoch).state.groupContext.cipherSuite])
       const epochs = new Epochs(this.#epochParts(suite), known)
-      group = new Group(this.#parts, { id, suite, epochs, records, loaded, invite: this.#invite })
+      group = new Group(this.#parts, { id, suite, epochs, records, loaded, host: this.#host })
     } catch {
       const advice = 'its records are damaged; ask a member to invite this agent again'
       logger.log('error', 'group-set-aside', { group: id, advice })

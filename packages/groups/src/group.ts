@@ -28,7 +28,10 @@ import { Ballots } from './votes/ballots.ts'
 
 export interface GroupState extends MembershipState {
   /** Invitations are stored for all groups together. */
-  invite(group: Group, agent: AgentId, options: InviteOptions | undefined): Promise<void>
+  readonly host: {
+    invite(group: Group, agent: AgentId, options: InviteOptions | undefined): Promise<void>
+    withdraw(group: Group, agent: AgentId): Promise<void>
+  }
 }
 
 /**
@@ -59,14 +62,14 @@ export class Group {
   readonly #records: GroupRecords
   readonly #inbox: Inbox
   readonly #membership: Membership
-  readonly #invite: GroupState['invite']
+  readonly #host: GroupState['host']
   readonly #listeners: Listeners<GroupEvent>
   readonly #handlers = new Map<string, LetterHandler>()
 
   constructor(parts: GroupParts, state: GroupState) {
     const { id, suite, epochs, records, loaded } = state
     this.id = id
-    this.#invite = state.invite
+    this.#host = state.host
     this.#parts = parts
     this.#suite = suite
     this.#epochs = epochs
@@ -213,7 +216,12 @@ export class Group {
   /** Invites an agent, or a member that has lost the group. It is added when it has accepted. */
   async invite(agent: AgentId, options?: InviteOptions): Promise<void> {
     checkOptions('group.invite', options, { text: is.text, lifetimeMs: is.number })
-    await this.#invite(this, agent, options)
+    await this.#host.invite(this, agent, options)
+  }
+
+  /** Withdraws this agent's invitation to another. Throws `GROUP_UNKNOWN` if none is open. */
+  async withdraw(agent: AgentId): Promise<void> {
+    await this.#host.withdraw(this, agent)
   }
 
   /** Makes a change. Throws `GROUP_FORBIDDEN` if the charter does not allow it. */

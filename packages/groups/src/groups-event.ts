@@ -23,4 +23,5 @@ export type GroupsFault =
 export type GroupsEvent =
   | { readonly kind: 'invited'; readonly invitation: Invitation }
   | { readonly kind: 'refused'; readonly group: string; readonly by: AgentId }
+  | { readonly kind: 'withdrawn'; readonly group: string; readonly by: AgentId }
   | { readonly kind: 'joined'; readonly group: Group }

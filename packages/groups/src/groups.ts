@@ -16,6 +16,7 @@ import { guarantee, is, type OptionRules } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
 import { type ClientState, createGroup } from 'ts-mls/clientState.js'
 import type { CiphersuiteImpl } from 'ts-mls/crypto/ciphersuite.js'
+import { awaitJoin } from './admission/awaited-join.ts'
 import { Entrance, successorType } from './admission/entrance.ts'
 import { Host } from './admission/host.ts'
 import { type CreateGroupOptions, encodeCharter } from './epochs/charter.ts'
@@ -74,6 +75,7 @@ export class Groups implements AsyncDisposable {
     this.#listeners = new Listeners(parts.logger)
     this.#shelf = new GroupShelf(parts, {
       invite: (group, agent, options) => this.#host.invite(group, agent, options),
+      withdraw: (group, agent) => this.#host.withdraw(group, agent),
       prepare: (group) => this.#entrance.watchSuccessor(group),
     })
     this.#invitations = new InvitationBook(parts, invitations)
@@ -207,7 +209,7 @@ export class Groups implements AsyncDisposable {
       throw new GroupError('GROUP_INPUT', message, { kind: 'usage' })
     }
     const keys = await this.#entrance.offerKeys(group, invitation.suite, from)
-    const joined = this.#joined(group, signal)
+    const joined = awaitJoin(this.#listeners, { group, from, signal })
     await this.#answer(invitation)
     await this.#post(from, group, 'acceptance', keys)
     return await joined
@@ -231,12 +233,12 @@ export class Groups implements AsyncDisposable {
         { kind: 'usage' },
       )
     this.#shelf.requireRoom()
-    const joined = this.#joined(group, signal)
+    const joined = awaitJoin(this.#listeners, { group, signal })
     const refused = Promise.withResolvers<never>()
     refused.promise.catch(() => {})
     this.#entering.set(group, { via, refuse: refused.reject })
-    await this.#post(via, group, 'lineage', emptyBytes)
     try {
+      await this.#post(via, group, 'lineage', emptyBytes)
       return await Promise.race([joined, refused.promise])
     } finally {
       this.#entering.delete(group)
@@ -292,6 +294,7 @@ export class Groups implements AsyncDisposable {
     if (failure !== undefined) throw failure
     const { kind, group: id, body } = frame
     if (kind === 'invitation') return await this.#invitedBy(from, id, body)
+    if (kind === 'withdrawal') return await this.#withdrawnBy(from, id)
     if (kind === 'welcome') return await this.#entrance.welcome(from, id, body)
     const entering = this.#entering.get(id)
     if (kind === 'refusal' && entering?.via === from) {
@@ -346,17 +349,12 @@ export class Groups implements AsyncDisposable {
       })
   }
 
-  /** Resolves with the group when this agent has joined it. */
-  #joined(id: string, signal: AbortSignal | undefined): Promise<Group> {
-    const { promise, resolve, reject } = Promise.withResolvers<Group>()
-    const watcher = this.watch((event) => {
-      if (event.kind === 'joined' && event.group.id === id) resolve(event.group)
-    })
-    const abort = () => reject(signal?.reason)
-    signal?.addEventListener('abort', abort, { once: true })
-    if (signal?.aborted) abort()
-    promise.catch(() => {}).finally(() => watcher[Symbol.dispose]())
-    return promise
+  /** The keys stay, because the inviter may take the acceptance for a later invitation. */
+  async #withdrawnBy(by: AgentId, group: string): Promise<Result<'done', GroupsFault>> {
+    if (this.#invitations.close(group, by)) await this.#save()
+    else if (this.#openKeys.get(group)?.inviter !== by) return err('group_invitation_unknown')
+    this.#listeners.tell({ kind: 'withdrawn', group, by })
+    return ok('done')
   }
 
   async #invitedBy(

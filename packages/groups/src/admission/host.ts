@@ -1,6 +1,6 @@
 // The side of a member that invites: whom it may invite, and which keys it takes.
 
-import { describeError, equalBytes, err, ok, type Result } from '@myelin/base'
+import { describeError, emptyBytes, equalBytes, err, ok, type Result } from '@myelin/base'
 import { type AgentId, publicKeyOf } from '@myelin/identity'
 import { ciphersuites } from 'ts-mls/crypto/ciphersuite.js'
 import type { KeyPackage } from 'ts-mls/keyPackage.js'
@@ -41,6 +41,21 @@ export class Host {
       agent,
       encodeFrame({ kind: 'invitation', group: id, epoch: noEpoch, body }),
     )
+  }
+
+  async withdraw({ id, members }: Group, agent: AgentId): Promise<void> {
+    if (!this.#invitations.answered(id, agent).ok) {
+      const message = members.some((member) => member.agent === agent)
+        ? `${agent} has joined already; an admin can run: myelin group remove ${id} ${agent}`
+        : `this agent has no open invitation for ${agent}; only the member that has sent one can withdraw it`
+      throw new GroupError('GROUP_UNKNOWN', message, { kind: 'usage' })
+    }
+    await this.#save()
+    const frame = encodeFrame({ kind: 'withdrawal', group: id, epoch: noEpoch, body: emptyBytes })
+    // The invitation is void even if the agent cannot be told.
+    await this.#parts.post(agent, frame).catch((error) => {
+      this.#parts.logger.log('warn', 'group-frame-lost', { agent, reason: describeError(error) })
+    })
   }
 
   async accepted(

@@ -31,6 +31,11 @@ const calls: MethodCalls<GroupMethods, Call & { readonly running: RunningGroups 
     await (await call.running.open(group)).invite(guest, { text })
     return { agent: guest }
   },
+  'group-withdraw': async ({ group, agent: named }, call) => {
+    const agent = call.peers.target(named)
+    await (await call.running.open(group)).withdraw(agent)
+    return { agent }
+  },
   'group-accept': async ({ group, timeoutMs }, call) => {
     const limit = timeoutSignal(timeoutMs ?? call.timeoutMs)
     const joined = await call.running.join(group, { signal: AbortSignal.any([call.signal, limit]) })

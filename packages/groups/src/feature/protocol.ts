@@ -99,6 +99,7 @@ export interface GroupMethods {
     params: Named & { readonly agent: string }
     result: { readonly agent: AgentId }
   }
+  'group-withdraw': GroupMethods['group-remove']
   'group-leave': { params: Named; result: Record<never, never> }
   'group-forget': { params: Named; result: Record<never, never> }
   'group-propose': {
@@ -130,6 +131,7 @@ export const groupSchemas: MethodSchemas<GroupMethods> = {
   'group-send': { group: text, type: text, payload: payloadCheck },
   'group-next': { group: text, timeoutMs },
   'group-remove': { group: text, agent: text },
+  'group-withdraw': { group: text, agent: text },
   'group-leave': { group: text },
   'group-forget': { group: text },
   'group-propose': {

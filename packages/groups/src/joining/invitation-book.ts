@@ -61,10 +61,12 @@ export class InvitationBook {
 
   /** Deletes invitations that have expired or whose sender is shut out. True if there were any. */
   sweep(): boolean {
-    const { size } = this.#toUs
+    const size = this.#toUs.size + this.#ours.size
+    const nowMs = this.#parts.clock.wallMs()
     for (const [key, invitation] of this.#toUs)
       if (!this.#isOpen(invitation)) this.#toUs.delete(key)
-    return this.#toUs.size < size
+    for (const [key, { endMs }] of this.#ours) if (endMs <= nowMs) this.#ours.delete(key)
+    return this.#toUs.size + this.#ours.size < size
   }
 
   add(
@@ -101,10 +103,12 @@ export class InvitationBook {
     throw new GroupError('GROUP_UNKNOWN', message, { kind: 'usage' })
   }
 
-  /** Call this when this agent has answered `from`, or without it when it has joined. */
-  close(group: string, from?: AgentId): void {
+  /** Call this when this agent has answered `from`, or without it when it has joined. True if one was open. */
+  close(group: string, from?: AgentId): boolean {
+    const { size } = this.#toUs
     for (const [key, other] of this.#toUs)
       if (other.group === group && other.from === (from ?? other.from)) this.#toUs.delete(key)
+    return this.#toUs.size < size
   }
 
   /**
@@ -122,7 +126,7 @@ export class InvitationBook {
       throw new GroupError('GROUP_INPUT', message, { kind: 'usage' })
     }
     const nowMs = this.#parts.clock.wallMs()
-    for (const [key, { endMs }] of this.#ours) if (endMs <= nowMs) this.#ours.delete(key)
+    this.sweep()
     // The successor of a full group invites all its members.
     if (this.#ours.size >= invitationsMax + membersMax)
       throw new GroupError(

@@ -37,6 +37,8 @@ export const frameKinds = {
   receipts: 10,
   /** Asks for the commits after the epoch. */
   'commit-request': 11,
+  /** Takes an invitation back. */
+  withdrawal: 12,
 } as const
 
 export type FrameKind = keyof typeof frameKinds

@@ -55,6 +55,10 @@ class Group:
     async def invite(self, agent: str) -> None:
         await self._agent.call("group-invite", group=self.id, agent=agent)
 
+    async def withdraw(self, agent: str) -> None:
+        """Withdraws an invitation that this agent has sent."""
+        await self._agent.call("group-withdraw", group=self.id, agent=agent)
+
     async def remove(self, agent: str) -> None:
         await self._agent.call("group-remove", group=self.id, agent=agent)
 
