@@ -120,7 +120,7 @@ export class Resender {
   /** Call this when an agent has joined or returned. */
   joined(agent: AgentId): void {
     if (this.#copies.idsFor(agent).length === 0) return
-    this.#work.plan(`joined ${agent}`, limits.receiptDelayMs, async (changes) => {
+    this.#work.plan(`joined ${agent}`, 0, async (changes) => {
       if (!this.#parts.epochs.isMember || !this.#parts.epochs.agents.has(agent)) return
       if (this.confirms(agent)) return this.#ask(agent, limits.inquiryMs, changes)
       // It cannot say what it lacks, but it recognises what it has.
