@@ -116,4 +116,28 @@ export const plantedLieBugs: readonly PlantedBug[] = [
     ],
     by: { finding: 'a worker obeys' },
   },
+  {
+    name: 'lies-training-not-finite',
+    what: 'one worker makes the weights of a model NaN',
+    edits: [
+      edit(
+        'learning/src/own-model/model-update.ts',
+        'if (value >= least && value <= most) continue',
+        'if (!(value < least || value > most)) continue',
+      ),
+    ],
+    by: { finding: 'not finite', training: 'own-model' },
+  },
+  {
+    name: 'lies-training-rule-ignored',
+    what: 'one worker moves a model in spite of a robust rule',
+    edits: [
+      edit(
+        'learning/src/own-model/model-steps.ts',
+        'new ModelAverage(model, this.#plan.rule)',
+        'new ModelAverage(model, undefined)',
+      ),
+    ],
+    by: { finding: 'has moved the model', training: 'own-model' },
+  },
 ]

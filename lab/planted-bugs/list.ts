@@ -27,7 +27,7 @@ export interface PlantedBug {
   readonly by:
     | { readonly sim: string; readonly seeds: number }
     | { readonly test: string; readonly title: string }
-    | { readonly finding: string }
+    | { readonly finding: string; readonly training?: string }
     | { readonly trial: string }
 }
 

@@ -32,6 +32,7 @@ const leftOut = /(?:^|\/)(?:node_modules|dist|\.git)(?:\/|$)|\.tsbuildinfo$/
 /** A bug that makes its finder run for so long is found, too: as a hang. */
 const patienceMs = 900_000
 const liesCount = 20_000
+const trainingsCount = 40
 /** A trial that fails keeps its homes, so they are put into the copy. */
 const trialFile = 'lab/faults/jobs/main.ts'
 const trialWords = ['--store', 'sqlite-at', '--jobs', '1500', '--kills', '30', '--seed', '1']
@@ -115,6 +116,9 @@ class Copy implements Disposable {
         'lab/fuzz/misbehaviour/main.ts',
         '--inputs',
         `${liesCount}`,
+        ...(by.training === undefined
+          ? ['--trainings', '0']
+          : ['--trainings', `${trainingsCount}`, '--only', `training ${by.training}`]),
         '--seed',
         '1',
       )
@@ -221,10 +225,13 @@ function controls(copy: Copy): string[] {
     } else if ('test' in bug.by && copy.seek(bug).isFound)
       found.push(`"${bug.by.title}" fails without a bug too`)
   }
-  const lied = [...verdicts.keys()].find(({ by }) => 'finding' in by)
-  const unplanted = lied && copy.seek({ ...lied, by: { finding: '' } })
-  if (unplanted?.isFound)
-    found.push(`misbehaving peers find a fault without a bug: ${unplanted.how}`)
+  const lied = new Map<string | undefined, PlantedBug>()
+  for (const bug of verdicts.keys())
+    if ('finding' in bug.by) lied.set(bug.by.training, { ...bug, by: { ...bug.by, finding: '' } })
+  for (const bug of lied.values()) {
+    const { isFound, how } = copy.seek(bug)
+    if (isFound) found.push(`misbehaving peers find a fault without a bug: ${how}`)
+  }
   const tried = [...verdicts.keys()].find(({ by }) => 'trial' in by)
   const calm = tried && copy.seek({ ...tried, by: { trial: '' } })
   if (calm?.isFound) found.push(`the trial of jobs finds a fault without a bug: ${calm.how}`)

@@ -8,16 +8,20 @@ import { promisify } from 'node:util'
 
 const script = resolve(import.meta.dirname, '../fuzz/misbehaviour/main.ts')
 
-async function misbehave(inputs: number): Promise<void> {
-  const words = ['--inputs', `${inputs}`, '--seed', process.env.TEST_SEED ?? '1']
+async function outputOf(...options: string[]): Promise<string> {
+  const words = [...options, '--seed', process.env.TEST_SEED ?? '1']
   const running = promisify(execFile)(process.execPath, [
     '--conditions=@myelin/source',
     script,
     ...words,
   ])
   const { stdout } = await running.catch((failure: { stdout: string }) => failure)
+  return stdout
+}
+
+async function misbehave(inputs: number): Promise<void> {
   assert.match(
-    stdout,
+    await outputOf('--inputs', `${inputs}`),
     new RegExp(`^${inputs} inputs to \\d{3} targets in \\d+ s\nnothing found$`, 'm'),
   )
 }
@@ -28,4 +32,11 @@ test('no lie ends the agent, changes what its sender may not, or gets it a secre
 
 test('nor do lies over two restarts', { tags: ['slow'] }, async () => {
   await misbehave(15_000)
+})
+
+test('no lying worker crashes a training or makes its model unusable', {
+  tags: ['slow'],
+}, async () => {
+  const output = await outputOf('--inputs', '0', '--trainings', '4')
+  assert.match(output, /^\d+ inputs to \d{2} targets in \d+ s\nnothing found$/m)
 })

@@ -4,6 +4,7 @@
 //   npm run lab -- misbehave --inputs 1000000
 //     --seed N       by default a fresh one, which is printed. It fixes the choices, but not keys and times
 //     --only TEXT    only the targets whose names contain this, such as "message vault" or "tool"
+//     --trainings N  trainings of each kind with a lying worker; by default one for 20,000 inputs
 
 import { randomInt } from 'node:crypto'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -16,6 +17,8 @@ import { patientMs } from '@myelin/testkit'
 interface Orders {
   readonly seed: string
   readonly acts: readonly number[]
+  /** How often each kind of training runs, in a scene without acts. */
+  readonly trainings: number
   readonly only: string | undefined
   readonly folder: string
   /** Counts the turns of the worker's timers. */
@@ -27,6 +30,7 @@ type News = { readonly finding: string } | { readonly sent: Readonly<Record<stri
 const inputsOfAct = 10_000
 /** A new scene has liars whose lies have not yet cost them their place. */
 const actsOfScene = 2
+const inputsPerTraining = 20_000
 const stuckMs = patientMs(15_000)
 
 if (isMainThread) await main()
@@ -34,21 +38,28 @@ else await work(workerData as Orders)
 
 async function main(): Promise<void> {
   const text = { type: 'string' } as const
-  const { values } = parseArgs({ options: { inputs: text, seed: text, only: text } })
+  const { values } = parseArgs({
+    options: { inputs: text, seed: text, only: text, trainings: text },
+  })
   const inputs = Number(values.inputs ?? 100_000)
-  if (!Number.isSafeInteger(inputs) || inputs < 1) throw new Error('--inputs takes a whole number')
+  const trainings = Number(values.trainings ?? Math.floor(inputs / inputsPerTraining))
+  if (![inputs, trainings].every((count) => Number.isSafeInteger(count) && count >= 0))
+    throw new Error('--inputs and --trainings take whole numbers')
   const seed = values.seed ?? randomInt(2 ** 32)
   console.log(`${inputs} inputs, seed ${seed}`)
-  const acts = Array.from({ length: Math.ceil(inputs / inputsOfAct) }, (_, act) =>
+  const actCount = values.only?.startsWith('training') ? 0 : Math.ceil(inputs / inputsOfAct)
+  const acts = Array.from({ length: actCount }, (_, act) =>
     Math.min(inputsOfAct, inputs - act * inputsOfAct),
   )
   const findings = new Set<string>()
   const sent = new Map<string, number>()
   const beganMs = performance.now()
-  for (let scene = 0; acts.length > 0; scene++) {
+  const sceneCount = Math.ceil(actCount / actsOfScene) + Math.sign(trainings)
+  for (let scene = 0; scene < sceneCount; scene++) {
     const orders = {
       seed: `${seed}/${scene}`,
       acts: acts.splice(0, actsOfScene),
+      trainings,
       only: values.only,
     }
     await watch(orders, (news) => {
@@ -66,7 +77,7 @@ async function main(): Promise<void> {
   process.exitCode = findings.size === 0 ? 0 : 1
 }
 
-async function watch(given: Pick<Orders, 'seed' | 'acts' | 'only'>, hear: (news: News) => void) {
+async function watch(given: Omit<Orders, 'folder' | 'beats'>, hear: (news: News) => void) {
   const beats = new Int32Array(new SharedArrayBuffer(4))
   const folder = mkdtempSync(join(tmpdir(), 'lies-'))
   const worker = new Worker(import.meta.filename, {
@@ -98,7 +109,9 @@ async function work({ beats, ...orders }: Orders): Promise<void> {
       .join('\n')
   process.on('uncaughtException', (error) => find(`the process would have ended: ${where(error)}`))
   setInterval(() => Atomics.add(beats, 0, 1), 200)
-  const { play } = await import('./play.ts')
+  const { play } = await (orders.acts.length > 0
+    ? import('./play.ts')
+    : import('./trainings/play.ts'))
   const sent: Record<string, number> = {}
   const sending = (target: string) => {
     sent[target] = (sent[target] ?? 0) + 1

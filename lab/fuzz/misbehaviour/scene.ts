@@ -2,9 +2,8 @@
 // trust. They talk through memory. No agent can call any other address, whatever a lie names.
 
 import { join } from 'node:path'
-import type { LogFields, Logger } from '@myelin/base'
+import type { Logger } from '@myelin/base'
 import type { Fabric } from '@myelin/fabric'
-import { containedFaultKind } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import {
   type CreateAgentOptions,
@@ -17,6 +16,7 @@ import { eventually, SeededRandom } from '@myelin/testkit'
 import { configurationOf } from '../../../packages/node/src/agent/agent-options.ts'
 import type { LastingSession } from '../../../packages/session/src/lasting-session.ts'
 import { datagramFence, streamFence } from './fence.ts'
+import { findingLogger } from './finding-logger.ts'
 import { Signatures } from './signatures.ts'
 import { inTheEnd } from './subject.ts'
 import { Twister } from './twister.ts'
@@ -38,13 +38,6 @@ export interface Liar {
 
 const names = ['ann', 'ben', 'insider', 'outsider', 'observer', 'removed'] as const
 type Cast = Readonly<Record<(typeof names)[number], Actor>>
-
-/** The agent has stored something that it cannot open, read or tell. */
-const troubles = /-unavailable$|-set-aside$|^roster-lost$/
-
-/** Code that fails with one of these has used a value that nothing had checked. */
-const bugs =
-  /Cannot (?:read|destructure|convert)|is not (?:a function|iterable)|out of range|Invalid \w+ (?:length|value)|Maximum call stack|SQLite/i
 
 export interface SceneParts {
   readonly seed: string
@@ -173,14 +166,7 @@ export class Scene implements AsyncDisposable {
   }
 
   #loggerOf(name: string): Logger {
-    const log: Logger['log'] = (_level, event, fields = {}) => this.#read(name, event, fields)
-    return { log, child: () => this.#loggerOf(name) }
-  }
-
-  #read(name: string, event: string, { kind, detail, error, reason = error }: LogFields): void {
-    if (kind === containedFaultKind) this.find(`${name} threw in a ${reason}: ${detail}`)
-    else if (bugs.test(String(reason)) || (name === 'agent' && troubles.test(event)))
-      this.find(`${event} at ${name}: ${reason}`)
+    return findingLogger(name, (finding) => this.find(finding))
   }
 
   async #trust(one: Actor, other: Actor): Promise<void> {

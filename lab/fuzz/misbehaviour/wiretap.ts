@@ -38,17 +38,8 @@ export class Wiretap implements Disposable {
 
   constructor(parts: WiretapParts) {
     this.#parts = parts
-    const session = LastingSession.prototype
     const taps = [
-      around(session, 'post', (self, [type, bytes, options], post) =>
-        post(type, this.#pass(self, type, bytes), options),
-      ),
-      around(session, 'request', (self, [type, bytes, options], request) =>
-        request(type, this.#pass(self, type, bytes), options),
-      ),
-      around(session, 'reply', (self, [id, type, bytes, priority], reply) =>
-        reply(id, type, this.#pass(self, type, bytes), priority),
-      ),
+      ...tapSessions((session, type, bytes) => this.#pass(session, type, bytes)),
       // These see what has travelled inside mail, publications and acknowledged messages.
       around(Dispatcher.prototype, 'dispatch', (_, [message, from, gate], dispatch) => {
         this.#arrived(message, from)
@@ -121,4 +112,22 @@ export class Wiretap implements Disposable {
     if (kept.push(new Uint8Array(bytes)) > samplesMax)
       kept.splice(this.#parts.random.between(samplesMax / 3, samplesMax - 1), 1)
   }
+}
+
+/** Sends what `pass` returns in place of each message, request and answer of all sessions. */
+export function tapSessions(
+  pass: (session: LastingSession, type: string, bytes: Uint8Array) => Uint8Array,
+): Disposable[] {
+  const session = LastingSession.prototype
+  return [
+    around(session, 'post', (self, [type, bytes, options], post) =>
+      post(type, pass(self, type, bytes), options),
+    ),
+    around(session, 'request', (self, [type, bytes, options], request) =>
+      request(type, pass(self, type, bytes), options),
+    ),
+    around(session, 'reply', (self, [id, type, bytes, priority], reply) =>
+      reply(id, type, pass(self, type, bytes), priority),
+    ),
+  ]
 }
