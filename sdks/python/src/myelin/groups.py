@@ -34,7 +34,9 @@ class Group:
         type = payloads.type_name(type)
         # The payloads of groups are bytes in all languages.
         payload = payloads.encode(type, value, marks_text=False)
-        _, (_, _, answer) = await self._agent.link.call(f.MESSAGE, self.id, type, payload=payload, flags=f.GROUP_FLAG)
+        _, (_, _, answer) = await self._agent.link.call(
+            f.MESSAGE, self.id, type, payload=payload, flags=f.GROUP_FLAG
+        )
         return str(json.loads(bytes(answer))["id"])
 
     async def messages(self) -> Reader[Message]:
