@@ -65,6 +65,9 @@ class Copy implements Disposable {
       dirname,
     ))
       symlinkSync(join(this.path, folder), join(modules, '@myelin', basename(folder)))
+    // Some packages need another version of a dependency than the one at the root.
+    for (const own of globSync('packages/*/node_modules', { cwd: root }))
+      symlinkSync(join(root, own), join(this.path, own))
   }
 
   [Symbol.dispose](): void {
