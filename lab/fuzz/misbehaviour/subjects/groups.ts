@@ -127,20 +127,23 @@ async function namesake(scene: Scene, id: string): Promise<Send> {
   const group = await groups.create('team', { suite: 1, isOpen: true })
   isNaming = false
   await group.help(scene.agent.id)
+  // Other frames soon push the messages of the group out of the samples.
+  const message = await eventually(() =>
+    wiretap
+      .samples('group-frame')
+      .map(decodeFrame)
+      .flatMap((one) => (one.ok ? one.value : []))
+      .findLast((frame) => frame.kind === 'message' && frame.group === id),
+  )
   return async () => {
-    const frames = wiretap.samples('group-frame').map(decodeFrame)
-    const epoch = frames.findLast(
-      (one) => one.ok && one.value.kind === 'message' && one.value.group === id,
-    )
-    if (epoch?.ok !== true) return
     const invented = hexEncode(random.fill(new Uint8Array(16)))
     const lineage = encodeLineage(
-      [epoch.value.epoch, invented].map((one) => ({ id: one, rank: emptyBytes })),
+      [message.epoch, invented].map((one) => ({ id: one, rank: emptyBytes })),
     )
     const bodies = { lineage, state: new ByteWriter().bytes32(lineage).put(state).finish() }
     const session = insider.fabric.sessions().get(scene.agent.id)
     for (const kind of ['lineage', 'state'] as const) {
-      const frame = encodeFrame({ ...epoch.value, kind, body: bodies[kind] })
+      const frame = encodeFrame({ ...message, kind, body: bodies[kind] })
       await wiretap.direct(() => session?.request('group-frame', frame, { timeoutMs: answerMs }))
     }
   }
