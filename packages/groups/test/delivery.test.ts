@@ -144,3 +144,36 @@ test('a sender gives up a member that stays away, and says so', async () => {
   await room.reunite()
   assert.deepEqual([gapsOf(bob), groupOf(bob, id).unconfirmed], [[gap], 0])
 })
+
+test('a sender that has skipped a removal and a new invitation resends nothing', async () => {
+  const { room, id, alice, bob, carol, say } = await three()
+  bob.isOnline = false
+  await groupOf(alice, id).remove(carol.agent)
+  await room.settle()
+  await room.intercept(() => say(bob, 'meanwhile'))
+  await room.add(alice, carol, id)
+  await room.pass(11 * minuteMs)
+  await room.settle()
+  for (const { agent } of [alice, carol]) room.flights.delete(`${agent} ${bob.agent}`)
+  bob.isOnline = true
+  await say(alice, 'after')
+  await room.reunite(8)
+  assert.deepEqual(await read(carol, id), ['after'])
+  assert.deepEqual(await read(alice, id), ['meanwhile'])
+})
+
+test('a sender that has skipped the return of a restored member resends to it', async () => {
+  const { room, id, alice, bob, carol, say } = await three()
+  bob.isOnline = false
+  carol.records.clear()
+  await room.restart(carol)
+  await room.intercept(() => say(bob, 'meanwhile'))
+  await room.add(alice, carol, id)
+  await room.pass(11 * minuteMs)
+  await room.settle()
+  for (const { agent } of [alice, carol]) room.flights.delete(`${agent} ${bob.agent}`)
+  bob.isOnline = true
+  await say(alice, 'after')
+  await room.reunite(8)
+  assert.deepEqual(await read(carol, id), ['after', 'meanwhile'])
+})

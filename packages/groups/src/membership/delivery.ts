@@ -3,11 +3,13 @@
 
 import { err, ok, type Result } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import type { Move } from '../branches/branch.ts'
 import { Confirmer } from '../delivery/confirmer.ts'
 import { Gaps } from '../delivery/gaps.ts'
 import type { MemberWork } from '../delivery/member-work.ts'
 import { decodeReceipts } from '../delivery/receipts.ts'
 import { Resender, type ResenderParts } from '../delivery/resender.ts'
+import { charterOf } from '../epochs/charter.ts'
 import type { GroupFrame } from '../messages/frame.ts'
 import type { GroupParts } from '../ports.ts'
 import type { Changes } from '../storage/group-records.ts'
@@ -15,11 +17,16 @@ import { CatchUp, type CatchUpParts } from './catch-up.ts'
 import type { Advance, Epochs } from './epochs.ts'
 import type { GroupFault } from './group-event.ts'
 import type { MembershipEvents, MembershipState } from './membership-parts.ts'
+import type { Return } from './reunion.ts'
 import { Rivals } from './rivals.ts'
 
 export type DeliveryParts = Pick<MemberWork, 'post' | 'plan'> &
   Pick<CatchUpParts, 'history' | 'reunion'> &
-  Pick<ResenderParts, 'released' | 'update'> & { readonly events: MembershipEvents }
+  Pick<ResenderParts, 'released' | 'update'> & {
+    readonly events: MembershipEvents
+    /** Called when an admin has removed an agent. */
+    removed(agent: AgentId, changes: Changes): void
+  }
 
 export class Delivery {
   readonly gaps: Gaps
@@ -28,11 +35,13 @@ export class Delivery {
   readonly resender: Resender
   readonly rivals: Rivals
   readonly #epochs: Epochs
+  readonly #removed: DeliveryParts['removed']
 
   constructor(parts: GroupParts, state: MembershipState, member: DeliveryParts) {
     const { records, loaded, epochs, suite } = state
     const { events, post, plan } = member
     this.#epochs = epochs
+    this.#removed = member.removed
     this.gaps = new Gaps(parts, state, (gap) => events.tell({ kind: 'gap', gap }))
     const work = {
       self: parts.self.agent,
@@ -80,13 +89,19 @@ export class Delivery {
 
   entered({ parent, entered }: Advance, changes: Changes): void {
     for (const [i, { epoch, origin, commit }] of entered.entries()) {
-      const { by, added, removed, isJoin } = origin.facts
+      const { by, added, isJoin } = origin.facts
       const made = { parent: entered[i - 1]?.epoch.id ?? parent, commit }
       this.catchUp.commits.add(epoch.id, made, changes)
       for (const agent of isJoin ? [by] : added) this.resender.joined(agent)
-      for (const agent of removed)
-        if (this.#epochs.charter.removed.includes(agent)) this.resender.removed(agent, changes)
+      this.#dropReaders({ facts: origin.facts, after: charterOf(epoch.state) }, changes)
     }
+  }
+
+  /** Call this when this agent has rejoined with its own commit. */
+  returned(made: Return, changes: Changes): void {
+    this.catchUp.commits.add(this.#epochs.current.id, made, changes)
+    this.catchUp.strayed.clear()
+    for (const move of made.moves) this.#dropReaders(move, changes)
   }
 
   /** Call this before each write. It also plans what remains to be done. */
@@ -95,5 +110,14 @@ export class Delivery {
     this.confirmer.plan()
     this.resender.plan()
     this.gaps.save(changes)
+  }
+
+  /** The present charter is not enough, because a new invitation takes an agent off its list. */
+  #dropReaders({ facts, after }: Omit<Move, 'before'>, changes: Changes): void {
+    for (const agent of facts.removed) {
+      if (![after, this.#epochs.charter].some(({ removed }) => removed.includes(agent))) continue
+      this.resender.removed(agent, changes)
+      this.#removed(agent, changes)
+    }
   }
 }

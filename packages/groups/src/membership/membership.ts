@@ -71,6 +71,7 @@ export class Membership {
         if (!this.line.isPlanned(name)) this.line.plan(name, delayMs, () => this.#write(task))
       },
       released: (letter, changes) => this.#own.drop(letter, changes),
+      removed: (agent, changes) => this.#own.exclude(agent, epochs.all, changes),
       update: () => this.#commit({ kind: 'update' }),
     })
     this.#departures = new Departures(parts.self)
@@ -326,8 +327,7 @@ export class Membership {
     this.#own.undo(dropped, changes, (epoch) => this.#history.has(epoch))
     this.#own.owe(repairs, changes)
     this.#post(this.#others(), { kind: 'commit', epoch: parent, body: commit }, changes)
-    this.delivery.catchUp.commits.add(this.#epochs.current.id, returned.value, changes)
-    this.delivery.catchUp.strayed.clear()
+    this.delivery.returned(returned.value, changes)
     this.#events.tell({ kind: 'returned' })
     return ok('done')
   }

@@ -13,7 +13,7 @@ import type { Changes, GroupRecords } from '../storage/group-records.ts'
 export interface SentLetter {
   readonly epoch: string
   readonly plaintext: Uint8Array
-  /** The members of the epoch in which it was first sent, once that was undone. */
+  /** The members of the epoch in which it was first sent, once that was undone or one was removed. */
   readonly readers?: ReadonlySet<AgentId> | undefined
 }
 
@@ -88,9 +88,17 @@ export class OwnWork {
         this.#unsent.add(id)
         if (letter.readers !== undefined) continue
         readers ??= agentsOf(state.ratchetTree)
-        this.#letters.set(id, { ...letter, readers })
-        this.#records.bytes(`readers/${id}`, concatBytes(...[...readers].map(publicKeyOf)), changes)
+        this.#address(id, readers, changes)
       }
+    }
+  }
+
+  /** Takes a removed agent out of the readers of all messages. `epochs` are the valid ones. */
+  exclude(agent: AgentId, epochs: readonly Epoch[], changes: Changes): void {
+    for (const [id, letter] of this.#letters) {
+      const tree = epochs.find((epoch) => epoch.id === letter.epoch)?.state.ratchetTree
+      const readers = new Set(letter.readers ?? agentsOf(tree ?? []))
+      if (readers.delete(agent)) this.#address(id, readers, changes)
     }
   }
 
@@ -133,6 +141,11 @@ export class OwnWork {
     this.#records.bytes(`sent/${id}`, undefined, changes)
     this.#letters.delete(id)
     this.#unsent.delete(id)
+  }
+
+  #address(id: string, readers: ReadonlySet<AgentId>, changes: Changes): void {
+    this.#letters.set(id, { ...(this.#letters.get(id) as SentLetter), readers })
+    this.#records.bytes(`readers/${id}`, concatBytes(...[...readers].map(publicKeyOf)), changes)
   }
 }
 

@@ -36,7 +36,7 @@ export interface Answer {
 }
 
 /** This agent is on the other branch. The others still have to get `commit`. */
-export interface Return extends Pick<Crossing, 'repairs'> {
+export interface Return extends Pick<Crossing, 'moves' | 'repairs'> {
   readonly parent: EpochId
   readonly commit: Uint8Array
   readonly dropped: readonly Epoch[]
@@ -125,7 +125,7 @@ export class Reunion {
     const keys = await makeOwnKeys(this.#identity, parts.suite, parts.clock.wallMs())
     const joined = await joinByCommit(offered.info, keys, parts.suite)
     if (!joined.ok) return joined
-    const { target, fork, passages, repairs } = crossing.value
+    const { target, fork, passages, moves, repairs } = crossing.value
     const state: ClientState = joined.value.state
     const parent = contextId(target.groupContext)
     const facts = { by: self, added: [], removed: [], isJoin: true }
@@ -135,7 +135,7 @@ export class Reunion {
     const link = { ...offered.info, commit: publicCommitOf(joined.value.commit) as SignedCommit }
     const step = stepOf(link, target.ratchetTree, state.ratchetTree)
     history.enter(fork, [...passages, { id, rank: origin?.rank as Uint8Array, step }])
-    return ok({ parent, commit, dropped, repairs })
+    return ok({ parent, commit, dropped, moves, repairs })
   }
 }
 

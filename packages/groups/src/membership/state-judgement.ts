@@ -16,6 +16,7 @@ import {
   isContained,
   isEntry,
   isOverruled,
+  type Move,
   repairsOf,
   weightOf,
   weights,
@@ -65,6 +66,8 @@ export interface Crossing {
   /** The last common epoch; undefined if `passages` replace the whole history. */
   readonly fork: EpochId | undefined
   readonly passages: readonly Passage[]
+  /** The commits that this agent skips, if they are proved. */
+  readonly moves: readonly Move[]
   /** What this agent has to change there before it sends anything. */
   readonly repairs: readonly Change[]
 }
@@ -144,7 +147,7 @@ async function judgeProof(
   const passages = theirMoves.map((move, i) => {
     return { id: ids[at + i + 1] as string, rank: provedRank(move, parts), step: move.step }
   })
-  return ok({ target, fork, passages, repairs: repairsOf(debts, tip.charter) })
+  return ok({ target, fork, passages, moves: theirs.moves, repairs: repairsOf(debts, tip.charter) })
 }
 
 /** False in both directions if each branch overrules the other. */
@@ -192,5 +195,5 @@ function judgeWord(
     return err('group_state_held')
   const id = contextId(target.groupContext)
   const passages = lineage.at(-1)?.id === id ? lineage : [{ id, rank: emptyBytes }]
-  return ok({ target, fork: undefined, passages, repairs: [] })
+  return ok({ target, fork: undefined, passages, moves: [], repairs: [] })
 }
