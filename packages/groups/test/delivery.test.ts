@@ -177,3 +177,23 @@ test('a sender that has skipped the return of a restored member resends to it', 
   await room.reunite(8)
   assert.deepEqual(await read(carol, id), ['after', 'meanwhile'])
 })
+
+test('a reader whose addition was undone is a gap, and one that has left is none', async () => {
+  const { room, id, alice, bob, carol, say, gapsOf } = await three()
+  await groupOf(alice, id).amend({ invites: 'members' })
+  await room.settle()
+  const closing = await room.intercept(() => groupOf(alice, id).amend({ invites: 'admins' }))
+  const dave = await room.enter()
+  await room.add(bob, dave, id)
+  dave.isOnline = false
+  room.stalled.add(`${bob.agent} ${carol.agent}`)
+  const gap = { from: bob.agent, to: dave.agent, id: await say(bob, 'one'), reason: 'unconfirmed' }
+  for (const guest of [bob, carol]) await deliver(closing, guest)
+  await groupOf(carol, id).leave()
+  await room.reunite(2)
+  assert.equal(groupOf(bob, id).members.length, 2)
+  await room.restart(bob)
+  room.clock.skew(24 * 60 * minuteMs)
+  await room.reunite()
+  assert.deepEqual([gapsOf(bob), groupOf(bob, id).unconfirmed], [[gap], 0])
+})

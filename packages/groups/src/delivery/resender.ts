@@ -9,7 +9,7 @@ import type { CiphersuiteImpl } from 'ts-mls/crypto/ciphersuite.js'
 import { charterOf } from '../epochs/charter.ts'
 import type { Epoch } from '../epochs/epoch.ts'
 import * as limits from '../limits.ts'
-import { memberOf } from '../member.ts'
+import { agentsOf, memberOf } from '../member.ts'
 import { sealLetter } from '../messages/sealing.ts'
 import { type Changes, documentOf } from '../storage/group-records.ts'
 import { Copies } from './copies.ts'
@@ -46,6 +46,8 @@ export class Resender {
   #inquiries = new Map<AgentId, Inquiry>()
   /** Members that have joined with an earlier version, and have sent receipts since. */
   #upgraded: readonly AgentId[]
+  /** Readers that confirm messages, and have lost their place with a branch. */
+  #stranded: readonly AgentId[]
   #capable: { readonly epoch: string; readonly agents: ReadonlySet<AgentId> } | undefined
   #resentCount = 0
 
@@ -53,8 +55,10 @@ export class Resender {
     this.#work = work
     this.#parts = parts
     this.#copies = new Copies(work.records, loaded, parts.released)
-    const read = () => documentOf<AgentId[]>(loaded, 'upgraded')?.filter(Boolean)
-    this.#upgraded = work.records.decoded(loaded, 'upgraded', read) ?? []
+    const read = (name: string) =>
+      work.records.decoded(loaded, name, () => documentOf<AgentId[]>(loaded, name)?.filter(Boolean))
+    this.#upgraded = read('upgraded') ?? []
+    this.#stranded = read('stranded') ?? []
   }
 
   get unconfirmed(): number {
@@ -63,15 +67,9 @@ export class Resender {
 
   /** Whether a member is known to confirm and resend messages. Earlier versions do neither. */
   confirms(agent: AgentId): boolean {
-    const { id, state } = this.#parts.epochs.current
-    if (this.#capable?.epoch !== id) {
-      const agents = state.ratchetTree.flatMap((node) =>
-        node?.nodeType === 'leaf' && node.leaf.capabilities.extensions.includes(confirmsMessages)
-          ? memberOf(node.leaf).agent
-          : [],
-      )
-      this.#capable = { epoch: id, agents: new Set(agents) }
-    }
+    const { current } = this.#parts.epochs
+    if (this.#capable?.epoch !== current.id)
+      this.#capable = { epoch: current.id, agents: new Set(capableIn(current)) }
     return this.#capable.agents.has(agent) || this.#upgraded.includes(agent)
   }
 
@@ -135,9 +133,33 @@ export class Resender {
     this.#copies.save(changes)
   }
 
+  /** Call this when epochs were dropped, before `left` for the commits that replace them. */
+  undone(dropped: readonly Epoch[], changes: Changes): void {
+    const last = dropped.at(-1)
+    if (last === undefined) return
+    const { agents } = this.#parts.epochs
+    const before = agentsOf(last.state.ratchetTree)
+    const upgraded = this.#upgraded.filter((agent) => before.has(agent))
+    const known = new Set([...this.#stranded, ...upgraded, ...capableIn(last)])
+    const isStranded = (one: AgentId) => !agents.has(one) && this.#copies.idsFor(one).length > 0
+    this.#strand([...known].filter(isStranded), changes)
+  }
+
+  /** Call this when a commit has taken an agent out, for whatever reason. */
+  left(agent: AgentId, changes: Changes): void {
+    const others = this.#stranded.filter((other) => other !== agent)
+    this.#strand(others, changes)
+  }
+
   plan(): void {
     if (this.#copies.all.size === 0) this.#inquiries.clear()
     else this.#work.plan('inquiries', limits.inquiryMs, (changes) => this.#inquire(changes))
+  }
+
+  #strand(agents: readonly AgentId[], changes: Changes): void {
+    if (agents.length + this.#stranded.length === 0) return
+    this.#stranded = agents
+    this.#work.records.document('stranded', agents, changes)
   }
 
   #inquire(changes: Changes): void {
@@ -149,7 +171,8 @@ export class Resender {
       const ageMs = clock.wallMs() - sentMs
       for (const reader of readers) {
         const keptMs = this.confirms(reader) ? limits.unconfirmedMs : limits.unconfirmableMs
-        if (!isMember || ageMs > keptMs || removed.has(reader)) this.#giveUp(id, reader, changes)
+        if (removed.has(reader)) this.#copies.settle(id, reader, changes)
+        else if (!isMember || ageMs > keptMs) this.#giveUp(id, reader, changes)
         // An agent whose addition was undone may be added again.
         else if (agents.has(reader)) awaited.add(reader)
       }
@@ -204,10 +227,19 @@ export class Resender {
     this.#work.post([reader], { kind: 'receipts', body: encodeReceipts(receipts) }, changes)
   }
 
-  /** No receipt is expected from an earlier version, or from an agent that is not a member. */
+  /** No receipt is expected from an earlier version, or from an agent that has left or was removed. */
   #giveUp(id: string, reader: AgentId, changes: Changes): void {
     this.#copies.settle(id, reader, changes)
-    if (this.confirms(reader) && this.#parts.epochs.agents.has(reader))
+    const isMember = this.#parts.epochs.agents.has(reader)
+    if (isMember ? this.confirms(reader) : this.#stranded.includes(reader))
       this.#work.gaps.add({ from: this.#work.self, to: reader, id, reason: 'unconfirmed' })
   }
+}
+
+function capableIn({ state }: Epoch): AgentId[] {
+  return state.ratchetTree.flatMap((node) =>
+    node?.nodeType === 'leaf' && node.leaf.capabilities.extensions.includes(confirmsMessages)
+      ? memberOf(node.leaf).agent
+      : [],
+  )
 }

@@ -87,7 +87,8 @@ export class Delivery {
     return ok('done')
   }
 
-  entered({ parent, entered }: Advance, changes: Changes): void {
+  entered({ parent, entered, dropped }: Advance, changes: Changes): void {
+    this.resender.undone(dropped, changes)
     for (const [i, { epoch, origin, commit }] of entered.entries()) {
       const { by, added, isJoin } = origin.facts
       const made = { parent: entered[i - 1]?.epoch.id ?? parent, commit }
@@ -101,6 +102,7 @@ export class Delivery {
   returned(made: Return, changes: Changes): void {
     this.catchUp.commits.add(this.#epochs.current.id, made, changes)
     this.catchUp.strayed.clear()
+    this.resender.undone(made.dropped, changes)
     for (const move of made.moves) this.#dropReaders(move, changes)
   }
 
@@ -115,6 +117,7 @@ export class Delivery {
   /** The present charter is not enough, because a new invitation takes an agent off its list. */
   #dropReaders({ facts, after }: Omit<Move, 'before'>, changes: Changes): void {
     for (const agent of facts.removed) {
+      this.resender.left(agent, changes)
       if (![after, this.#epochs.charter].some(({ removed }) => removed.includes(agent))) continue
       this.resender.removed(agent, changes)
       this.#removed(agent, changes)
