@@ -79,7 +79,6 @@ export class Group {
     this.#membership = new Membership(parts, state, {
       tell: (event) => this.#listeners.tell(event),
       opened: (letter, changes) => this.#opened(letter, changes),
-      has: (from, message) => this.#inbox.has(from, message),
       saved: () => this.#inbox.announce(),
     })
     this.ballots = new Ballots({ group: this, ...parts }, (decode) =>
@@ -319,14 +318,13 @@ export class Group {
     const { id } = message
     const { confirmer, gaps } = this.#membership.delivery
     const to = this.#parts.self.agent
-    if (this.#inbox.has(from, id)) return 'group_letter_known'
+    if (confirmer.has(from, id)) return 'group_letter_known'
     const handler = this.#handlers.get(message.type)
     const type = handler === undefined ? message.type : undefined
     const verdict = this.#parts.hears?.(from, type, plaintext.length) ?? true
     if (verdict === 'later' && this.#membership.delivery.resender.confirms(from))
       return 'group_letter_forbidden'
-    this.#inbox.remember(message, changes)
-    confirmer.confirm(from, { status: verdict === true ? 'stored' : 'refused', id }, changes)
+    confirmer.confirm(message, verdict === true ? 'stored' : 'refused', changes)
     if (verdict !== true) {
       gaps.add({ from, to, id, reason: 'refused' })
       return 'group_letter_forbidden'

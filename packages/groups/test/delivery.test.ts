@@ -197,3 +197,15 @@ test('a reader whose addition was undone is a gap, and one that has left is none
   await room.reunite()
   assert.deepEqual([gapsOf(bob), groupOf(bob, id).unconfirmed], [[gap], 0])
 })
+
+test('a refusal whose receipt was lost is still a refusal', async () => {
+  const { room, bob, carol, say, gapsOf } = await three()
+  room.hears = () => false
+  await say(bob, 'one')
+  await room.settle()
+  await room.intercept(() => room.pass(1_500))
+  await room.restart(carol)
+  await room.reunite(2)
+  const reasons = gapsOf(bob).map(({ reason }) => reason)
+  assert.deepEqual(reasons, ['refused', 'refused'])
+})

@@ -3,23 +3,20 @@
 
 import type { AgentId } from '@myelin/identity'
 import { receiptDelayMs, receiptsMax } from '../limits.ts'
+import type { GroupMessage } from '../messages/inbox.ts'
 import type { Changes } from '../storage/group-records.ts'
 import type { MemberWork } from './member-work.ts'
 import { decodeReceipts, encodeReceipts, type Receipt } from './receipts.ts'
+import { SeenMessages, type Verdict } from './seen-messages.ts'
 
 export class Confirmer {
   readonly #work: MemberWork
-  readonly #has: (from: AgentId, id: string) => boolean
+  readonly #seen: SeenMessages
   readonly #owed = new Map<AgentId, Receipt[]>()
 
-  /** `has` says whether a message has arrived. */
-  constructor(
-    work: MemberWork,
-    loaded: ReadonlyMap<string, Uint8Array>,
-    has: (from: AgentId, id: string) => boolean,
-  ) {
+  constructor(work: MemberWork, loaded: ReadonlyMap<string, Uint8Array>) {
     this.#work = work
-    this.#has = has
+    this.#seen = new SeenMessages(work, loaded)
     for (const name of loaded.keys()) {
       if (!name.startsWith('receipt/')) continue
       const receipts = work.records.decoded(loaded, name, decodeReceipts) ?? []
@@ -27,8 +24,16 @@ export class Confirmer {
     }
   }
 
-  confirm(from: AgentId, receipt: Receipt, changes: Changes): void {
-    this.#work.records.bytes(`receipt/${from}/${receipt.id}`, encodeReceipts([receipt]), changes)
+  /** Whether a message is known to have arrived. */
+  has(from: AgentId, id: string): boolean {
+    return this.#seen.verdictOn(from, id) !== undefined
+  }
+
+  confirm(message: GroupMessage, status: Verdict, changes: Changes): void {
+    const { from, id } = message
+    const receipt = { status, id }
+    this.#seen.add(message, status, changes)
+    this.#work.records.bytes(`receipt/${from}/${id}`, encodeReceipts([receipt]), changes)
     if (this.#owedTo(from).push(receipt) >= receiptsMax) this.#send(from, changes)
   }
 
@@ -37,9 +42,9 @@ export class Confirmer {
     const { gaps, self, post } = this.#work
     const answers: Receipt[] = []
     for (const { status, id } of receipts) {
-      const isHere = this.#has(from, id)
-      if (status === 'asked') answers.push({ status: isHere ? 'stored' : 'missing', id })
-      if (status === 'discarded' && !isHere) gaps.add({ from, to: self, id, reason: status })
+      const verdict = this.#seen.verdictOn(from, id)
+      if (status === 'asked') answers.push({ status: verdict ?? 'missing', id })
+      if (status === 'discarded' && !verdict) gaps.add({ from, to: self, id, reason: status })
     }
     if (answers.length === 0) return
     this.#send(from, changes)

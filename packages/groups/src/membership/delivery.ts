@@ -51,7 +51,7 @@ export class Delivery {
       post,
       plan,
     }
-    this.confirmer = new Confirmer(work, loaded, events.has)
+    this.confirmer = new Confirmer(work, loaded)
     this.resender = new Resender(work, loaded, {
       ...member,
       suite,

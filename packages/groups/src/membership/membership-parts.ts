@@ -27,8 +27,6 @@ export interface MembershipEvents {
   tell(event: GroupEvent): void
   /** Called when a message was decrypted. Its content is written together with `changes`. */
   opened(letter: OpenedLetter, changes: Changes): GroupFault | undefined
-  /** Whether a message has arrived before. */
-  has(from: AgentId, id: string): boolean
   /** Called when the decrypted messages are in the store. */
   saved(): void
 }

@@ -1,11 +1,10 @@
 // Messages of a group that were not read yet. They are in the store from the moment at which their
-// key is deleted until a reader asks for the next one. A message that arrives twice, encrypted for
-// two epochs, is delivered once.
+// key is deleted until a reader asks for the next one.
 
-import { ByteReader, ByteWriter, concatBytes, hexDecode, hexEncode } from '@myelin/base'
+import { concatBytes, hexDecode, hexEncode } from '@myelin/base'
 import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
 import { GroupError } from '../errors.ts'
-import { seenMessagesMax, unreadMessagesMax } from '../limits.ts'
+import { unreadMessagesMax } from '../limits.ts'
 import type { Changes, GroupRecords } from '../storage/group-records.ts'
 import { decodeLetter, encodeLetter, type Letter } from './letter.ts'
 
@@ -24,8 +23,6 @@ export class Inbox {
   readonly #records: GroupRecords
   #unread: Unread[] = []
   #sequence = 0
-  readonly #seen = new Set<string>()
-  #seenCount = 0
   #wake: (() => void) | undefined
   #isRead = false
   #interrupt: AbortController | undefined
@@ -33,14 +30,6 @@ export class Inbox {
 
   constructor(records: GroupRecords, loaded: ReadonlyMap<string, Uint8Array>) {
     this.#records = records
-    // Earlier versions stored no order, so their records count as the oldest.
-    const seen = [...loaded]
-      .filter(([name]) => name.startsWith('seen/'))
-      .map(([name, bytes]) => ({ id: name.slice(5), order: new ByteReader(bytes).u53() }))
-    for (const { id, order } of seen.sort((a, b) => a.order - b.order)) {
-      this.#seen.add(id)
-      this.#seenCount = order
-    }
     for (const name of [...loaded.keys()].sort()) {
       if (!name.startsWith('inbox/')) continue
       this.#sequence = Math.max(this.#sequence, Number.parseInt(name.slice(6), 10) + 1 || 0)
@@ -54,24 +43,6 @@ export class Inbox {
 
   get size(): number {
     return this.#unread.length
-  }
-
-  /** Whether the message was received before. */
-  has(from: AgentId, id: string): boolean {
-    // Otherwise a member could use up the id of another's message. Earlier versions stored it alone.
-    return this.#seen.has(`${id}-${from}`) || this.#seen.has(id)
-  }
-
-  remember({ from, id }: GroupMessage, changes: Changes): void {
-    this.#seen.add(`${id}-${from}`)
-    this.#seenCount += 1
-    const order = new ByteWriter(8).u53(this.#seenCount).finish()
-    this.#records.bytes(`seen/${id}-${from}`, order, changes)
-    if (this.#seen.size > seenMessagesMax) {
-      const [oldest = ''] = this.#seen
-      this.#seen.delete(oldest)
-      this.#records.bytes(`seen/${oldest}`, undefined, changes)
-    }
   }
 
   /** Returns the unread message that had to make room. */
