@@ -2,8 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ByteWriter } from '@myelin/base'
 import { groupLines } from '../src/feature/group-health.ts'
-import { copiesMax, unconfirmedMs } from '../src/limits.ts'
+import { copiesMax, seenMessagesMax, unconfirmedMs } from '../src/limits.ts'
 import { frameKinds } from '../src/messages/frame.ts'
 import { deliver } from './liar.ts'
 import { bytes, type Guest, groupOf, Room, read } from './room.ts'
@@ -209,3 +210,26 @@ test('a refusal whose receipt was lost is still a refusal', async () => {
   const reasons = gapsOf(bob).map(({ reason }) => reason)
   assert.deepEqual(reasons, ['refused', 'refused'])
 })
+
+for (const version of ['this', 'an earlier'])
+  test(`a message whose id ${version} version has forgotten is a gap, not a repeat`, async () => {
+    const { room, id, alice, bob, carol, say, gapsOf } = await three()
+    const sent = await say(bob, 'once')
+    await room.settle()
+    await room.intercept(() => room.pass(1_500))
+    const key = [...carol.records.keys()].find((name) => name.includes('/seen/')) as string
+    const record = (i: number) => new ByteWriter().u53(i).u8(0).u53(1).finish()
+    for (let i = 2; i <= seenMessagesMax; i += 1)
+      carol.records.set(key.replace(sent, `${i}`), version === 'this' ? record(i) : bytes(''))
+    if (version !== 'this') carol.records.delete(key)
+    await room.restart(carol)
+    await say(alice, 'newest')
+    await room.settle()
+    await room.restart(carol)
+    await room.pass(1)
+    await room.intercept(() => say(bob, 'lost'))
+    await room.reunite(2)
+    assert.deepEqual(await read(carol, id), ['once', 'newest', 'lost'])
+    const gap = { from: bob.agent, to: carol.agent, id: sent, reason: 'unconfirmed' }
+    assert.deepEqual([gapsOf(bob), groupOf(bob, id).unconfirmed], [[gap], 0])
+  })

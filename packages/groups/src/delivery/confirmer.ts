@@ -41,9 +41,10 @@ export class Confirmer {
   take(from: AgentId, receipts: readonly Receipt[], changes: Changes): void {
     const { gaps, self, post } = this.#work
     const answers: Receipt[] = []
-    for (const { status, id } of receipts) {
+    for (const { status, id, sentMs = 0 } of receipts) {
       const verdict = this.#seen.verdictOn(from, id)
-      if (status === 'asked') answers.push({ status: verdict ?? 'missing', id })
+      const absence = this.#seen.mayBeForgotten(from, sentMs) ? 'forgotten' : 'missing'
+      if (status === 'asked') answers.push({ status: verdict ?? absence, id })
       if (status === 'discarded' && !verdict) gaps.add({ from, to: self, id, reason: status })
     }
     if (answers.length === 0) return

@@ -1,6 +1,6 @@
 // The body of a `receipts` frame: what a sender and one reader tell each other about messages. Pure.
 //
-//   count × ( u8 status · id (16) )
+//   count × ( u8 status · id (16) · if asked: u64 sent, ms )
 
 import { ByteReader, ByteWriter, hexDecode, hexEncode } from '@myelin/base'
 import { receiptsMax } from '../limits.ts'
@@ -8,18 +8,22 @@ import { receiptsMax } from '../limits.ts'
 /** Among the capabilities of a leaf whose agent confirms and resends messages (RFC 9420 §7.2). */
 export const confirmsMessages = 0xf0a4
 
-/** A reader says the first three, and a sender the others. The index is the number on the wire. */
-const statuses = ['stored', 'refused', 'missing', 'asked', 'discarded'] as const
+/** A sender says `asked` and `discarded`, a reader the others. The index is the number on the wire. */
+const statuses = ['stored', 'refused', 'missing', 'asked', 'discarded', 'forgotten'] as const
 
 export interface Receipt {
   readonly status: (typeof statuses)[number]
   readonly id: string
+  /** With `asked`: the time in the message. */
+  readonly sentMs?: number | undefined
 }
 
 export function encodeReceipts(receipts: readonly Receipt[]): Uint8Array {
   const writer = new ByteWriter()
-  for (const { status, id } of receipts)
+  for (const { status, id, sentMs = 0 } of receipts) {
     writer.u8(statuses.indexOf(status)).put(hexDecode(id) as Uint8Array)
+    if (status === 'asked') writer.u53(sentMs)
+  }
   return writer.finish()
 }
 
@@ -29,7 +33,8 @@ export function decodeReceipts(bytes: Uint8Array): Receipt[] | undefined {
   while (reader.isValid && reader.remaining > 0 && receipts.length < receiptsMax) {
     const status = statuses[reader.u8()]
     if (status === undefined) return undefined
-    receipts.push({ status, id: hexEncode(reader.take(16)) })
+    const id = hexEncode(reader.take(16))
+    receipts.push(status === 'asked' ? { status, id, sentMs: reader.u53() } : { status, id })
   }
   return reader.isComplete ? receipts : undefined
 }

@@ -10,6 +10,7 @@ import { charterOf } from '../epochs/charter.ts'
 import type { Epoch } from '../epochs/epoch.ts'
 import * as limits from '../limits.ts'
 import { agentsOf, memberOf } from '../member.ts'
+import { sentMsOf } from '../messages/letter.ts'
 import { sealLetter } from '../messages/sealing.ts'
 import { type Changes, documentOf } from '../storage/group-records.ts'
 import { Copies } from './copies.ts'
@@ -78,7 +79,7 @@ export class Resender {
     to: readonly AgentId[],
     changes: Changes,
   ): void {
-    const sentMs = Math.floor(this.#work.clock.wallMs())
+    const sentMs = sentMsOf(plaintext)
     this.#copies.add({ id, sentMs, readers: new Set(to) }, plaintext, changes)
     for (let old = this.#copies.surplus; old !== undefined; old = this.#copies.surplus)
       for (const reader of old.readers) this.#giveUp(old.id, reader, changes)
@@ -101,6 +102,7 @@ export class Resender {
     for (const { status, id } of receipts) {
       if (!this.#copies.all.get(id)?.readers.has(from)) continue
       if (status === 'missing') missing.add(id)
+      if (status === 'forgotten') this.#giveUp(id, from, changes)
       if (status === 'refused') gaps.add({ from: self, to: from, id, reason: status })
       if (status === 'stored' || status === 'refused') this.#copies.settle(id, from, changes)
     }
@@ -193,7 +195,7 @@ export class Resender {
     const ids = this.#copies.idsFor(reader).slice(0, limits.receiptsMax)
     this.#tell(
       reader,
-      ids.map((id) => ({ status: 'asked', id })),
+      ids.map((id) => ({ status: 'asked', id, sentMs: this.#copies.all.get(id)?.sentMs })),
       changes,
     )
   }

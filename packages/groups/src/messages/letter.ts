@@ -34,6 +34,11 @@ export function encodeLetter({ id, sentMs, type, payload }: Letter): Uint8Array 
   return writer.u53(sentMs).bytes16(utf8Encode(type)).put(payload).finish()
 }
 
+/** Reads the time of an encoded letter without copying its payload. */
+export function sentMsOf(bytes: Uint8Array): number {
+  return new ByteReader(bytes.subarray(1 + 16)).u53()
+}
+
 export function decodeLetter(bytes: Uint8Array): Result<Letter, 'group_letter_malformed'> {
   const reader = new ByteReader(bytes)
   const number = reader.u8()
