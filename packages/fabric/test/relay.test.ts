@@ -451,6 +451,15 @@ test('a sender whose clock is slow keeps the records with which it encrypts mail
   assert.ok(new RecordBook(store, world.clock).get(record.agent), 'also after a restart')
 })
 
+test('a record from more than a day ahead is refused, and blocks no other', async () => {
+  const { clock, bob } = await RelayWorld.open()
+  const book = new RecordBook(new MemoryMailStore(random), clock)
+  const fields = { staticKey: bob.keys.staticKey.publicKey, lifetimeMs: dayMs }
+  const ahead = (ms: number) =>
+    createPeerRecord(bob.keys, { ...fields, sequence: ms, nowMs: clock.wallMs() + ms })
+  assert.deepEqual([book.learn(ahead(dayMs + 1)), book.learn(ahead(dayMs))], [false, true])
+})
+
 test('the newest valid record of an agent is kept, and looked for only now and then', async () => {
   const { clock, bob } = await RelayWorld.open()
   const store = new MemoryMailStore(random)

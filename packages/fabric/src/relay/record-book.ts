@@ -3,11 +3,18 @@
 // replaces a newer one.
 
 import { base64urlDecode, base64urlEncode, type Clock } from '@myelin/base'
-import { type AgentId, decodePeerRecord, type PeerRecord } from '@myelin/identity'
+import {
+  type AgentId,
+  checkPeerRecordTime,
+  decodePeerRecord,
+  type PeerRecord,
+} from '@myelin/identity'
 import type { MailStore } from '../mailbox/ports.ts'
 import { recordsKeptMax } from './limits.ts'
 
 const prefix = 'record/'
+/** How far ahead of this agent's clock a new record may be, in ms: a day, as for sealed mail. */
+const earlyMsMax = 86_400_000
 
 /** Stores the newest peer record of each agent. */
 export class RecordBook {
@@ -44,7 +51,8 @@ export class RecordBook {
     const { agent, sequence, encoded } = record
     const known = this.#records.get(agent)
     const isOlder = known !== undefined && known.sequence >= sequence && this.#accepts(known)
-    if (isOlder || !this.#isValid(record) || !this.#accepts(record)) return false
+    const isTimely = checkPeerRecordTime(record, this.#clock.wallMs(), earlyMsMax) === undefined
+    if (isOlder || !isTimely || !this.#accepts(record)) return false
     this.#records.delete(agent)
     const [oldest] = this.#records.keys()
     if (this.#records.size >= recordsKeptMax && oldest !== undefined) {
@@ -65,7 +73,7 @@ export class RecordBook {
     }
   }
 
-  /** A record that seems to come from the future is accepted, because one of two clocks is wrong. */
+  /** A known record stays valid when this agent's clock is set back. */
   #isValid(record: PeerRecord): boolean {
     return this.#clock.wallMs() < record.expiresMs
   }
