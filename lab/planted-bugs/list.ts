@@ -7,6 +7,7 @@ import { plantedJobBugs } from './job-bugs.ts'
 import { plantedLieBugs } from './lie-bugs.ts'
 import { plantedPbftBugs } from './pbft-bugs.ts'
 import { plantedStoreBugs } from './store-bugs.ts'
+import { plantedStormBugs } from './storm-bugs.ts'
 import { plantedVaultBugs } from './vault-bugs.ts'
 
 export interface Edit {
@@ -22,13 +23,14 @@ export interface PlantedBug {
   readonly edits: readonly Edit[]
   /**
    * What must find it: a scenario of the simulator within `seeds` seeds, a test, or the misbehaving
-   * peers or the trial of jobs, with a finding that contains this text.
+   * peers or the trial of jobs, with a finding that contains this text. The storm has to print each text.
    */
   readonly by:
     | { readonly sim: string; readonly seeds: number }
     | { readonly test: string; readonly title: string }
     | { readonly finding: string; readonly training?: string }
     | { readonly trial: string }
+    | { readonly storm: readonly string[] }
 }
 
 const session = 'packages/session/src'
@@ -939,4 +941,5 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...plantedLieBugs,
   ...plantedJobBugs,
   ...plantedGateBugs,
+  ...plantedStormBugs,
 ]

@@ -36,6 +36,7 @@ const trainingsCount = 40
 /** A trial that fails keeps its homes, so they are put into the copy. */
 const trialFile = 'lab/faults/jobs/main.ts'
 const trialWords = ['--store', 'sqlite-at', '--jobs', '1500', '--kills', '30', '--seed', '1']
+const stormFile = 'lab/faults/storm/main.ts'
 
 interface Verdict {
   readonly isFound: boolean
@@ -139,6 +140,13 @@ class Copy implements Disposable {
       const how = faults.find((text) => text.includes(by.trial))
       return { isFound: how !== undefined, how: how ?? faults.join('; '), seconds: seconds() }
     }
+    if ('storm' in by) {
+      const { output } = this.#node(stormFile, '--minutes', '1', '--seed', '1')
+      if (!/^confirmed: /m.test(output)) throw new Error(`the storm did not run:\n${output}`)
+      const found = by.storm.filter((text) => output.includes(text))
+      const how = output.match(/^.*(?: lacks |are lost).*/gm)?.join('; ') ?? ''
+      return { isFound: found.length === by.storm.length, how, seconds: seconds() }
+    }
     const count = seeds ?? by.seeds
     const { isHang, output } = this.#node(
       'lab/sim/main.ts',
@@ -165,7 +173,7 @@ class Copy implements Disposable {
         env: {
           ...process.env,
           MYELIN_SHARED: shared,
-          ...(words[0] === trialFile && { TMPDIR: this.path }),
+          ...([trialFile, stormFile].includes(words[0] ?? '') && { TMPDIR: this.path }),
         },
         encoding: 'utf8',
         timeout: patienceMs,
@@ -238,6 +246,9 @@ function controls(copy: Copy): string[] {
   const tried = [...verdicts.keys()].find(({ by }) => 'trial' in by)
   const calm = tried && copy.seek({ ...tried, by: { trial: '' } })
   if (calm?.isFound) found.push(`the trial of jobs finds a fault without a bug: ${calm.how}`)
+  const stormed = [...verdicts.keys()].find(({ by }) => 'storm' in by)
+  const lost = stormed && copy.seek(stormed).how
+  if (lost) found.push(`the storm finds a loss without a bug: ${lost}`)
   for (const [scenario, [bug, needed]] of seeds) {
     const control = copy.seek(bug, needed)
     if (control.isFound) found.push(`${scenario} fails without a bug too: ${control.how}`)
@@ -247,12 +258,7 @@ function controls(copy: Copy): string[] {
 
 function table(): string[] {
   const rows = [...verdicts].map(([{ name, what, by }, { isFound, how, seconds }]) => {
-    const [finder, where] =
-      'test' in by
-        ? [`\`${by.test}\``, by.title]
-        : 'trial' in by
-          ? ['trial of jobs', by.trial]
-          : ['sim' in by ? `simulator, \`${by.sim}\`` : 'misbehaving peers', how]
+    const [finder, where] = finderOf(by, how)
     return `| ${name} | ${what} | ${isFound ? finder : '**nothing**'} | ${where} | ${seconds.toFixed(1)} |`
   })
   return [
@@ -262,10 +268,18 @@ function table(): string[] {
   ]
 }
 
+function finderOf(by: PlantedBug['by'], how: string): readonly [string, string] {
+  if ('test' in by) return [`\`${by.test}\``, by.title]
+  if ('trial' in by) return ['trial of jobs', by.trial]
+  if ('storm' in by) return ['storm', by.storm.join('; ')]
+  return ['sim' in by ? `simulator, \`${by.sim}\`` : 'misbehaving peers', how]
+}
+
 function page(): string {
   const bySimulator = chosen.filter(({ by }) => 'sim' in by).length
   const byPeers = chosen.filter(({ by }) => 'finding' in by).length
   const byTrial = chosen.filter(({ by }) => 'trial' in by).length
+  const byStorm = chosen.filter(({ by }) => 'storm' in by).length
   return `# Planted bugs
 
 Each bug in this list is added to a copy of the sources on purpose, and the test or simulation
@@ -276,7 +290,7 @@ line there for a new kind of bug.
 The last column is the time of one run on two shared cores, in seconds, including the start of
 the process. In the simulator, each scenario starts at seed 0 and may use 1,000 seeds.
 
-The simulator finds ${bySimulator} of the bugs, [misbehaving peers](misbehaviour.md) find ${byPeers}, the [trial of jobs](resilience.md#jobs) finds ${byTrial}, and tests find ${chosen.length - bySimulator - byPeers - byTrial}.
+The simulator finds ${bySimulator} of the bugs, [misbehaving peers](misbehaviour.md) find ${byPeers}, the [trial of jobs](resilience.md#jobs) finds ${byTrial}, the storm ${byStorm}, and tests find ${chosen.length - bySimulator - byPeers - byTrial - byStorm}.
 \`npm run lab -- planted-bugs --write\` writes this page.
 
 ${table().join('\n')}
