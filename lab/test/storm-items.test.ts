@@ -22,6 +22,8 @@ const scene: StormScene = {
   agents: ['agent-1', 'agent-2', 'agent-3', 'agent-4'].map(actor),
   relay: actor('relay'),
   engine: '',
+  pace: 1,
+  mailsDue: 0,
   startMs: 0,
   calmMs: 1000,
 }
@@ -31,7 +33,7 @@ const everyone = [...scene.agents, scene.relay].map(({ name }) => name)
 function ledgerWith(t: TestContext, ...deeds: readonly Deed[]): Ledger {
   const ledger = new Ledger(mkdtempSync(join(tmpdir(), 'myelin-items-')))
   t.after(() => rmSync(ledger.folder, { recursive: true }))
-  ledger.add('losses', { name: 'agent-2', backupMs: 100, lostMs: 200, mailsRead: 0 })
+  ledger.add('losses', { name: 'agent-2', backupMs: 100, lostMs: 200 })
   for (const deed of deeds) ledger.add('did', deed)
   return ledger
 }
@@ -67,6 +69,14 @@ test('a restore may lose entries and keys made since the backup, but no value or
   }
 })
 
+test('a job is owed by its keeper alone, and is lost only with that', (t) => {
+  const faults = (keeper: string, ms: number) =>
+    checkKept(ledgerWith(t, { ...made('job', 'agent-2', ms), keeper }), scene).faults
+  assert.deepEqual(faults('agent-2', 150), [])
+  assert.deepEqual(faults('relay', 150), ['relay lacks 1 of the kind job, agent-2.149 the first'])
+  assert.equal(faults('agent-2', 50).length, 1)
+})
+
 test('an entry that a surviving machine had is not lost with its author', (t) => {
   const deed = made('entry', 'agent-2', 150)
   const [seen, held] = [ledgerWith(t, deed), ledgerWith(t, deed)]
@@ -78,15 +88,17 @@ test('an entry that a surviving machine had is not lost with its author', (t) =>
 
 test('a removal withdraws only the entries that the founder of the vault did not have', (t) => {
   const deed = made('entry', 'spare-1', 50)
-  const faultsIfHeardBy = (by: string, isRemoved = true) => {
+  const faultsIfHeardBy = (by: string, isRemoved = true, isReported = true) => {
     const ledger = ledgerWith(t, deed)
     if (isRemoved) ledger.add('leaving', { name: 'spare-1' })
     ledger.add('heard', { ...deed, by, ms: 60 })
+    if (isReported) ledger.add('withdrawn', { item: deed.item, by })
     return checkKept(ledger, scene).faults.length
   }
   assert.equal(faultsIfHeardBy('agent-3'), 0)
   assert.equal(faultsIfHeardBy('agent-1'), 4)
   assert.equal(faultsIfHeardBy('agent-3', false), 4)
+  assert.equal(faultsIfHeardBy('agent-3', true, false), 4, 'a copy has dropped it in silence')
 })
 
 test('a revoked ticket key that is back is a fault', (t) => {
@@ -109,32 +121,52 @@ test('an item that has not reached its recipient is a fault', (t) => {
   }
 })
 
-test('a lost author takes with it only what is not in its backup', (t) => {
-  const excused = (ms: number) =>
-    sentKinds.filter((kind) => {
-      const deed = { ...made(kind, 'agent-2', ms), to: ['agent-3'] }
-      return checkSent(ledgerWith(t, deed), scene).faults.length === 0
-    })
-  assert.deepEqual([50, 150, 250].map(excused), [['note'], ['letter', 'note', 'bundle'], []])
+test('a lost machine takes with it only what was found in its files', (t) => {
+  const letter = { ...made('letter', 'agent-2', 150), to: ['agent-3'] }
+  const note: Deed = { ...letter, kind: 'note', wallMs: [900, 910] }
+  const isExcused = (deed: Deed, found: object) => {
+    const ledger = ledgerWith(t, deed)
+    ledger.add('stranded', { kind: 'letter', item: deed.item, at: 'agent-2', ...found })
+    return checkSent(ledger, scene).faults.length === 0
+  }
+  assert.ok(isExcused(letter, {}))
+  assert.ok(isExcused(letter, { at: 'agent-3' }))
+  for (const other of [{ at: 'agent-4' }, { kind: 'bundle' }, { item: 'agent-2.148' }])
+    assert.ok(!isExcused(letter, other), JSON.stringify(other))
+  const frame = { kind: 'note', item: 'agent-2.905', to: 'agent-3' }
+  assert.ok(isExcused(note, frame))
+  for (const other of [{ to: 'agent-4' }, { item: 'agent-2.911' }, { item: 'agent-1.905' }])
+    assert.ok(!isExcused(note, { ...frame, ...other }), JSON.stringify(other))
 })
 
-test('a lost recipient takes with it only what it had not come to yet', (t) => {
-  const deed = (kind: Deed['kind'], ms: number) => ({
-    ...made(kind, 'agent-1', ms),
-    to: ['agent-2'],
+test('a lost author takes with it the notes that it reported as unconfirmed', (t) => {
+  const notes = (author: string) =>
+    [150, 160, 170].map((ms) => ({ ...made('note', author, ms), to: ['agent-3'], unconfirmed: 2 }))
+  assert.deepEqual(checkSent(ledgerWith(t, ...notes('agent-2')), scene), {
+    faults: ['agent-3 lacks 1 of the kind note, agent-2.149 the first'],
+    excused: 2,
   })
-  const faults = (ledger: Ledger) => checkSent(ledger, scene).faults.length
-  const ledger = ledgerWith(t, deed('letter', 150))
-  assert.deepEqual(checkSent(ledger, scene), { faults: [], excused: 1 })
-  ledger.add('heard', { ...deed('letter', 170), by: 'agent-2' })
-  assert.equal(faults(ledger), 1)
-  assert.equal(faults(ledgerWith(t, deed('letter', 250))), 1)
-  assert.equal(faults(ledgerWith(t, deed('call', 50))), 1)
-  for (const epoch of [6, 7]) {
-    const rejoined = ledgerWith(t, { ...deed('note', 250), epoch })
-    rejoined.add('joined', { name: 'agent-2', epoch: 7, ms: 240 })
-    assert.equal(faults(rejoined), epoch - 6)
+  assert.equal(checkSent(ledgerWith(t, ...notes('agent-1')), scene).excused, 0)
+})
+
+test('a gap or lost keys excuse only notes of the released version, a gap only one', (t) => {
+  const excused = (to: string, change: Partial<Deed>) => {
+    const note = (ms: number) => ({ ...made('note', 'agent-4', ms), to: [to], epoch: 6, ...change })
+    const ledger = ledgerWith(t, note(220), note(230))
+    ledger.add('joined', { name: 'agent-2', epoch: 7, ms: 240 })
+    ledger.add('unreadable', { by: 'agent-1', from: actor('agent-4').agent, epoch: 6 })
+    return checkSent(ledger, scene).excused
   }
+  const members = ['agent-1', 'agent-2', 'agent-3']
+  assert.deepEqual(
+    members.map((to) => excused(to, {})),
+    [1, 2, 0],
+  )
+  for (const change of [{ epoch: 7 }, { unconfirmed: 1 }])
+    assert.deepEqual(
+      members.map((to) => excused(to, change)),
+      [0, 0, 0],
+    )
 })
 
 test('a removed agent that hears something new, or calls the domain, is a fault', (t) => {

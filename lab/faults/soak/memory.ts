@@ -5,6 +5,7 @@ import { getHeapCodeStatistics } from 'node:v8'
 export interface MemorySample {
   /** Without compiled code, which grows for as long as functions run for the first time or are optimized. */
   readonly heapBytes: number
+  readonly codeBytes: number
   /** Buffers outside of the heap. */
   readonly externalBytes: number
   readonly rssBytes: number
@@ -34,5 +35,6 @@ export async function memorySample(): Promise<MemorySample> {
   const { heapUsed, external, rss } = process.memoryUsage()
   const { code_and_metadata_size: code, bytecode_and_metadata_size: bytecode } =
     getHeapCodeStatistics()
-  return { heapBytes: heapUsed - code - bytecode, externalBytes: external, rssBytes: rss }
+  const codeBytes = code + bytecode
+  return { heapBytes: heapUsed - codeBytes, codeBytes, externalBytes: external, rssBytes: rss }
 }

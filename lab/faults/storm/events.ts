@@ -84,8 +84,7 @@ export class Weather {
 
   async #happen(machine: Machine, random: SeededRandom): Promise<void> {
     const { disk } = machine
-    // On a full disk, the released version confirms notes to a group and drops them.
-    const hasDisk = disk !== undefined && !machine.isDown && !machine.isReleased
+    const hasDisk = disk !== undefined && !machine.isDown
     const kind = random.pick<EventKind>(hasDisk ? eventKinds.slice(1) : ['still', 'clock'])
     this.counts[kind] += 1
     if (kind === 'still') return await machine.stand(random.fraction() * stillMsMax)

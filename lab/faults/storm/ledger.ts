@@ -7,7 +7,7 @@ import type { AgentId } from '@myelin/identity'
 import { linesOf } from '../outage/scene.ts'
 
 /** Items that stay in a store, and items that travel to recipients. */
-export const keptKinds = ['value', 'entry', 'claim', 'key'] as const
+export const keptKinds = ['value', 'entry', 'claim', 'key', 'job'] as const
 export const sentKinds = ['letter', 'note', 'bundle', 'call'] as const
 export type KeptKind = (typeof keptKinds)[number]
 export type SentKind = (typeof sentKinds)[number]
@@ -21,6 +21,13 @@ export interface Deed {
   readonly to?: readonly string[]
   /** Of the group, when a note was begun. */
   readonly epoch?: number
+  /** When a note was begun and confirmed, by the clock of its author. */
+  readonly wallMs?: readonly [number, number]
+  /** How many of its notes the author then reported as unconfirmed. The released version neither counts nor resends them. */
+  readonly unconfirmed?: number
+  /** Of a job, and the agent that keeps it. */
+  readonly id?: string
+  readonly keeper?: string
 }
 
 /** A machine was lost, and restored from a backup. */
@@ -29,8 +36,14 @@ export interface Loss {
   /** When the backup began. */
   readonly backupMs: number
   readonly lostMs: number
-  /** How many mails it had read by then. */
-  readonly mailsRead: number
+}
+
+/** An item that a machine had not yet delivered or read. The name of a mail has its number, and that of a note the date of its frame. */
+export interface Pending {
+  readonly kind: SentKind | 'mail'
+  readonly item: string
+  /** The recipient of a frame. */
+  readonly to?: string
 }
 
 /** The rows of each book. */
@@ -49,6 +62,12 @@ interface Books {
   /** `trust remove`, and all that it asked for, has succeeded at an agent. */
   readonly removed: { readonly name: string; readonly at: string; readonly ms: number }
   readonly losses: Loss
+  /** What was pending on a removed machine or refused at its removal, or pending on a lost one and not in its backup. */
+  readonly stranded: Pending & { readonly at: string }
+  /** A member has told its program of a note that it could not decrypt. */
+  readonly unreadable: { readonly by: string; readonly from: AgentId; readonly epoch: number }
+  /** A copy of the vault has told its program that an entry counts no more. */
+  readonly withdrawn: { readonly item: string; readonly by: string }
   readonly joined: { readonly name: string; readonly epoch: number; readonly ms: number }
   /** A member of the cluster has found that it counts. */
   readonly counting: { readonly name: string; readonly ms: number }

@@ -15,8 +15,6 @@ export interface MachineParts {
   readonly home: string
   /** The folder with the command and the agent of a version. */
   readonly programs: string
-  /** That version is the released one. */
-  readonly isReleased?: boolean
   /** Where its home is; undefined for a disk with room for everybody. */
   readonly disk?: SmallDisk | undefined
 }
@@ -28,19 +26,17 @@ export class Machine {
   /** False: it lives through all of it, so that one can see what it gathers. */
   readonly isMortal: boolean
   programs: string
-  isReleased: boolean
   readonly #folder: string
   readonly #commands = new Set<Promise<unknown>>()
   #life: { readonly process: ActorProcess; isReady: boolean; isKilled: boolean } | undefined
   #down: Promise<unknown> | undefined
   #isEnded = false
 
-  constructor({ folder, name, home, programs, isReleased = false, disk }: MachineParts) {
+  constructor({ folder, name, home, programs, disk }: MachineParts) {
     this.#folder = folder
     this.name = name
     this.home = home
     this.programs = programs
-    this.isReleased = isReleased
     this.disk = disk
     this.isMortal = name !== roles.elder
   }

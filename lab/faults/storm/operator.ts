@@ -6,11 +6,11 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { AgentId } from '@myelin/identity'
 import type { SeededRandom } from '@myelin/testkit'
-import { linesOf } from '../outage/scene.ts'
 import { commandsIn, followRestore } from './advice.ts'
 import type { Myelin } from './authority.ts'
-import { keptKinds } from './ledger.ts'
+import { authorOf, keptKinds, type Pending } from './ledger.ts'
 import type { Machine } from './machine.ts'
+import { pendingIn } from './pending.ts'
 import { notYetMs, roles, sharedName } from './scene.ts'
 import type { Stage } from './stage.ts'
 
@@ -89,9 +89,9 @@ export class Operator {
         ledger.rows('did').some(({ item }) => item.startsWith(`${name}.`)),
       )
       const machine = this.#stage.machine(name)
+      if (machine.programs === programs) continue
       await machine.whileDown(() => {
         machine.programs = programs
-        machine.isReleased = false
       })
       this.#note(`upgraded ${name}`)
       this.counts.upgrade += 1
@@ -101,20 +101,17 @@ export class Operator {
 
   /** The removal lies between the backup and the loss, so that the restore undoes it. */
   async #rounds(first: Spare): Promise<void> {
-    const { scene, folder } = this.#stage
+    const { scene, folder, ledger } = this.#stage
     let spare = first
     for (let round = 0; round === 0 || Date.now() + roundMs < scene.calmMs; round += 1) {
       await this.#welcomed(spare)
       if (await this.#called(spare)) this.counts.revokedCaller += 1
-      // The released version cannot back up an agent that has an assistant.
-      const able = roles.unlucky
-        .map((name) => this.#stage.machine(name))
-        .filter((one) => !one.isReleased)
-      const machine = able[round % able.length] as Machine
+      const machine = this.#stage.machine(roles.unlucky[round % roles.unlucky.length] as string)
       const backup = join(folder, `backup-${round}`)
       const backupMs = await this.#backUp(machine, backup)
       const old = spare
       await this.#remove(old)
+      await this.#noteRefused(old)
       spare = await this.#addSpare()
       this.counts.replacement += 1
       await this.#restore(machine, { backup, backupMs, removed: old })
@@ -122,6 +119,9 @@ export class Operator {
       const leftMs = Math.max(listenMs, scene.calmMs - roundMs - Date.now())
       await sleep(Math.min(leftMs, this.#random.between(...restMs)))
       await old.machine.end()
+      await this.#noteRefused(old)
+      for (const one of [...this.#pendingAt(old.machine), ...this.#pendingAt(old.machine, true)])
+        ledger.add('stranded', { ...one, at: old.machine.name })
     }
     await this.#welcomed(spare)
   }
@@ -199,16 +199,23 @@ export class Operator {
   }
 
   async #restore(machine: Machine, made: Backup): Promise<void> {
-    const { ledger, folder, myelin, scene } = this.#stage
+    const { ledger, myelin, scene } = this.#stage
     const { name, home } = machine
     let [printed, lostMs] = ['', 0]
     await machine.whileDown(async () => {
       lostMs = Date.now()
-      const mailsRead = linesOf(folder, `${name}-read`).lines.length
-      ledger.add('losses', { name, backupMs: made.backupMs, lostMs, mailsRead })
+      ledger.add('losses', { name, backupMs: made.backupMs, lostMs })
+      const pending = this.#pendingAt(machine)
       rmSync(home, { recursive: true })
+      // A new machine gets the current version, whichever made the backup.
+      machine.programs = this.#stage.programs
       printed = await myelin('restore', made.backup, '--to', home)
       this.#note(printed)
+      const saved = new Set(this.#pendingAt(machine).map((one) => JSON.stringify(one)))
+      // A restored agent has no keys for the frames of a group.
+      for (const one of pending)
+        if (one.kind === 'note' || !saved.has(JSON.stringify(one)))
+          ledger.add('stranded', { ...one, at: name })
       // Before it starts, or it would let in whom it has forgotten to refuse.
       if (printed.includes('myelin trust'))
         this.#note(await myelin('trust', 'remove', made.removed.agent, '--home', home))
@@ -227,6 +234,22 @@ export class Operator {
         ledger.rows(book).some((row) => row.name === name && row.ms > lostMs),
       )
     this.counts.restore += 1
+  }
+
+  /** A removal refuses what was still unread. Files that are being written may need a second look. */
+  async #noteRefused(spare: Spare): Promise<void> {
+    const { machines, ledger } = this.#stage
+    for (const machine of machines) {
+      const { name: at } = machine
+      const refused = await this.#insist(`read ${at}`, async () => this.#pendingAt(machine, true))
+      for (const one of refused)
+        if (authorOf(one.item) === spare.machine.name) ledger.add('stranded', { ...one, at })
+    }
+  }
+
+  #pendingAt(machine: Machine, isDead = false): Pending[] {
+    const { scene, ledger } = this.#stage
+    return pendingIn(machine, [...scene.agents, ...ledger.rows('spares')], isDead)
   }
 
   /** Repeats a command until it succeeds. What it revokes may be gone already. */

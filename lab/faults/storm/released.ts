@@ -8,7 +8,7 @@ import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 
-export const releasedCommit = '536aacb4'
+export const releasedCommit = '1aac5f27'
 
 const root = resolve(import.meta.dirname, '../../..')
 const run = promisify(execFile)

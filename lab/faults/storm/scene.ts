@@ -1,6 +1,4 @@
-// What the processes of a storm know of each other: a file in their folder, written before the first begins and when the storm does.
-// Who may have sent
-// what by when follows from the clock alone, so that nobody has to tell them.
+// What the processes of a storm know of each other: a file in their folder, which the driver renews as the storm goes on.
 
 import { readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -21,8 +19,12 @@ export interface StormScene {
   readonly engine: string
   /** The agents use no feature, and there is no operator. */
   readonly isMailOnly?: boolean
-  /** Multiplies the rates of mail, items, guests and commands; 1 by default. The weather stays as it is. */
-  readonly pace?: number
+  /** The elder writes a heap snapshot after each third of the storm. */
+  readonly hasSnapshots?: boolean
+  /** Multiplies the rates of mail, items, guests and commands. The weather stays as it is. */
+  readonly pace: number
+  /** How many mails each agent has to send by now. */
+  readonly mailsDue: number
   readonly startMs: number
   /** From then on the weather is calm, and no new mail begins. */
   readonly calmMs: number
@@ -48,26 +50,12 @@ export const roles = {
   busy: 'agent-4',
 } as const
 
-/** The name of the vault, the group and the private domain. */
+/** The name of the vault, the group, the queue and the private domain. */
 export const sharedName = 'storm'
 
-/** What each agent sends, to all others in turn. */
-const mailsPerSecond = 5
-
 /** A pause between two pieces of work, at the pace of the storm. */
-export function pacedMs({ pace = 1 }: StormScene, ms: number): number {
+export function pacedMs({ pace }: StormScene, ms: number): number {
   return ms / pace
-}
-
-/** How many mails each agent has to send by now. */
-export function mailsDue({ startMs, calmMs, pace = 1 }: StormScene): number {
-  const sinceMs = Math.min(Date.now(), calmMs) - startMs
-  return Math.max(0, Math.floor((sinceMs / 1000) * mailsPerSecond * pace))
-}
-
-/** No agent sends its mail of that number earlier. */
-export function dueMsOf({ startMs, pace = 1 }: StormScene, number: number): number {
-  return startMs + (number / mailsPerSecond / pace) * 1000
 }
 
 /** To whom an agent sends its mail of that number. */

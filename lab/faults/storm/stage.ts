@@ -24,7 +24,10 @@ const sources = {
   enrol: 'lab/faults/storm/agent/enrol.ts',
 }
 
-export interface StageOptions extends Pick<StormScene, 'pace'> {
+export interface StageOptions {
+  /** Undefined if it follows the machine. */
+  readonly pace: number | undefined
+  readonly hasSnapshots: boolean
   readonly minutes: number
   readonly engine: EngineName
   readonly seed: string
@@ -41,7 +44,7 @@ export class Stage {
   readonly myelin: Myelin
   readonly authority: StormAuthority
   readonly broker: Server
-  scene: StormScene
+  readonly scene: StormScene
   /** Those of the relay and the agents. */
   readonly machines: readonly Machine[]
   readonly #spares: Machine[] = []
@@ -63,7 +66,7 @@ export class Stage {
     this.machines = parts.machines
   }
 
-  static async set({ engine, isMailOnly, pace = 1 }: StageOptions): Promise<Stage> {
+  static async set({ engine, isMailOnly, hasSnapshots, pace = 1 }: StageOptions): Promise<Stage> {
     const [programs, released] = await Promise.all([
       bundlePrograms(sources),
       isMailOnly ? undefined : bundleReleased(sources),
@@ -77,8 +80,7 @@ export class Stage {
         const place = join(folder, name)
         const disk = canMount() && name !== roles.elder ? new SmallDisk(place) : undefined
         const version = roles.old.includes(name) ? (released ?? programs) : programs
-        const [home, isReleased] = [join(place, 'home'), version !== programs]
-        return new Machine({ folder, name, home, programs: version, isReleased, disk })
+        return new Machine({ folder, name, home: join(place, 'home'), programs: version, disk })
       })
       const actors = machines.map(async (machine): Promise<StormActor> => {
         const { name, home } = machine
@@ -97,7 +99,9 @@ export class Stage {
         relay,
         engine: broker.url,
         isMailOnly,
+        hasSnapshots,
         pace,
+        mailsDue: 0,
         startMs: notYetMs,
         calmMs: notYetMs,
       }
@@ -113,8 +117,11 @@ export class Stage {
   /** The storm begins now, and ends after so many minutes. */
   begin(minutes: number): void {
     const startMs = Date.now()
-    this.scene = { ...this.scene, startMs, calmMs: startMs + minutes * 60_000 }
-    writeStorm(this.folder, this.scene)
+    this.change({ startMs, calmMs: startMs + minutes * 60_000 })
+  }
+
+  change(changes: Partial<StormScene>): void {
+    writeStorm(this.folder, Object.assign(this.scene, changes))
   }
 
   machine(name: string): Machine {

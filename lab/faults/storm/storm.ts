@@ -18,6 +18,7 @@ import { Weather } from './events.ts'
 import { Guests } from './guests.ts'
 import { keptKinds, sentKinds } from './ledger.ts'
 import { Operator, type Spare } from './operator.ts'
+import { keepPace, type Paces } from './pace.ts'
 import { roles } from './scene.ts'
 import { Stage, type StageOptions } from './stage.ts'
 
@@ -30,6 +31,7 @@ type Counts = Readonly<Record<string, number>>
 export interface StormReport {
   readonly folder: string
   readonly faults: readonly string[]
+  readonly paces: Paces
   /** What the weather did, and what the operator did. */
   readonly events: Counts
   readonly acts: Counts
@@ -42,7 +44,7 @@ export interface StormReport {
   readonly renewed: number
   readonly revoked: number
   readonly trusted: number
-  /** What the agent that lived through it held, in bytes. */
+  /** What the agent that lived through it held in each third, in bytes. */
   readonly held: readonly number[]
 }
 
@@ -68,8 +70,10 @@ export async function storm(options: StageOptions): Promise<StormReport> {
   const hands = new ManyHands(stage.machine(roles.busy).myelin)
   const guests = new Guests(scene, authority, random.fork('guests'))
   const faults: string[] = []
+  const pacing = keepPace(stage, options.pace !== undefined)
   try {
     await happen(stage, { weather, operator, hands, guests }, spare)
+    await pacing
     ledger.add('over', { ms: Date.now() })
     // The doors are open for those that are welcome, or that nobody else is heard would say nothing.
     await guests.invite()
@@ -103,6 +107,7 @@ export async function storm(options: StageOptions): Promise<StormReport> {
   const report = {
     folder,
     faults,
+    paces: await pacing,
     events: weather.counts,
     acts,
     items,
@@ -113,7 +118,7 @@ export async function storm(options: StageOptions): Promise<StormReport> {
     trusted: hands.added.size + hands.removed.size,
     held: heldBy(folder, roles.elder),
   }
-  stage.clear(faults.length === 0)
+  stage.clear(faults.length === 0 && !options.hasSnapshots)
   return report
 }
 

@@ -1,5 +1,7 @@
-// The chores that leave items in a store: values in the cluster, entries in the vault, claims on names, and ticket keys.
+// The chores that leave items in a store: values in the cluster, entries in the vault, claims on names, ticket keys and jobs.
 
+import { setTimeout as sleep } from 'node:timers/promises'
+import { linesOf } from '../../outage/scene.ts'
 import { authorOf, type Holdings, type KeptKind } from '../ledger.ts'
 import { roles, sharedName } from '../scene.ts'
 import { bytesOf, type Worker } from './worker.ts'
@@ -7,12 +9,14 @@ import { bytesOf, type Worker } from './worker.ts'
 /** So many ticket keys stay. Older ones are revoked. */
 const keysKept = 3
 const holdingsMs = 2000
+/** Long enough for kills to interrupt jobs. */
+const jobMs = 1000
 
 type Listing = () => Promise<readonly string[]>
 
 export function keepItems(worker: Worker): void {
   const { name, ledger } = worker
-  const listings = new Map<KeptKind, Listing>()
+  const listings = new Map<KeptKind, Listing>([['job', keepJobs(worker)]])
   if (name !== worker.scene.relay.name) {
     listings.set('value', keepValues(worker))
     listings.set('entry', keepEntries(worker))
@@ -78,7 +82,7 @@ function keepEntries(worker: Worker): Listing {
     await (await open()).set(item, item)
     return {}
   })
-  worker.watch('entry', list)
+  worker.repeat('following entries', () => followEntries(worker))
   let isChecked = false
   return async () => {
     const { suspects } = isChecked ? { suspects: [] } : await agent.vault.check(sharedName)
@@ -86,6 +90,30 @@ function keepEntries(worker: Worker): Listing {
     for (const { agent, faults } of suspects)
       for (const of of Object.keys(faults)) ledger.add('accused', { by: name, agent, of })
     return await list()
+  }
+}
+
+/** Keeps a list of the entries from the changes that the vault reports, also across restarts. */
+async function followEntries(worker: Worker): Promise<void> {
+  const { agent, name, ledger } = worker
+  const vault = await agent.vault.get(sharedName)
+  const cursors = linesOf(ledger.folder, `${name}-cursors`)
+  const heard = () =>
+    ledger
+      .rows('heard')
+      .flatMap(({ kind, by, item }) => (kind === 'entry' && by === name ? item : []))
+  const withdraw = (item: string) => ledger.add('withdrawn', { item, by: name })
+  const after = cursors.lines.splice(0).at(-1) ?? ''
+  /** During a reset, the entries that were heard before and have not been set again. */
+  let forgotten = new Set<string>()
+  for await (const { kind, key, cursor } of vault.changes({ after })) {
+    if (kind === 'reset') forgotten = new Set(heard())
+    else if (kind === 'delete') withdraw(key)
+    else if (!forgotten.delete(key)) worker.hear('entry', key)
+    if (cursor === '') continue
+    for (const item of forgotten) withdraw(item)
+    forgotten.clear()
+    cursors.add(cursor)
   }
 }
 
@@ -128,4 +156,34 @@ function keepKeys(worker: Worker): Listing {
     return {}
   })
   return async () => (await htx.keys()).flatMap((key) => key.name ?? [])
+}
+
+/** Every other job is kept by its submitter, and the rest by the relay. A job counts as held once it has its result. */
+function keepJobs(worker: Worker): Listing {
+  const { agent, name, scene, ledger } = worker
+  const { relay } = scene
+  if (name !== relay.name)
+    agent.jobs.work<string>(sharedName, async ({ input, signal }) => {
+      worker.hear('job', input)
+      return await sleep(jobMs, input, { signal })
+    })
+  let turn = Date.now()
+  if (name !== relay.name && !worker.isSpare)
+    worker.produce('job', async (item) => {
+      turn += 1
+      const isOwn = turn % 2 === 0
+      // The kill of a worker uses up an attempt.
+      const options = { attempts: 50, ...(!isOwn && { at: relay.agent }) }
+      const { id } = await agent.jobs.submit(sharedName, item, options)
+      return { id, keeper: isOwn ? name : relay.name }
+    })
+  const done = new Set<string>()
+  return async () => {
+    for (const { item, id = '', keeper } of ledger.rows('did')) {
+      if (keeper !== name || done.has(item)) continue
+      const job = await agent.jobs.get(id).catch(() => undefined)
+      if ((await job?.status())?.state === 'done' && (await job?.result()) === item) done.add(item)
+    }
+    return [...done]
+  }
 }

@@ -2,18 +2,20 @@
 // stored, reads what comes and writes that down too, and after a kill it goes on where it was. Beside that it has a chore for
 // each feature. This program also runs on the released version, so it uses only what that has.
 
+import { join } from 'node:path'
+import { writeHeapSnapshot } from 'node:v8'
 import { createAgent, createLogger, streamSink } from '@myelin/node'
 import { actorClock, linesOf, say, setActorClock } from '../../outage/scene.ts'
 import { memorySample } from '../../soak/memory.ts'
 import { Ledger } from '../ledger.ts'
-import { addressOf, mailsDue, notYetMs, readStorm, recipientOf, roles } from '../scene.ts'
+import { addressOf, readStorm, recipientOf, roles } from '../scene.ts'
 import { keepItems } from './kept.ts'
 import { sendItems } from './sent.ts'
 import { welcomeMembers } from './welcome.ts'
 import { Worker } from './worker.ts'
 
 const [folder = '', name = ''] = process.argv.slice(2)
-let scene = readStorm(folder)
+const scene = readStorm(folder)
 const { agents, relay, engine } = scene
 const isRelay = name === relay.name
 const ledger = new Ledger(folder)
@@ -23,7 +25,7 @@ if (self === undefined) throw new Error(`nobody is called ${name}`)
 const isSpare = spares.some((spare) => spare.name === name)
 const isWatched = globalThis.gc !== undefined
 const flyingMax = 200
-const lookMs = 100
+const lookMs = 200
 const againMs = 500
 const sampleMs = 5000
 
@@ -74,13 +76,14 @@ const keepers = new Map<string | undefined, string>([
 ])
 let next = 1
 let flying = 0
+let snapshots = 0
+setInterval(() => Object.assign(scene, readStorm(folder)), lookMs)
 if (!isRelay && !isSpare) setInterval(sendDue, lookMs)
 if (isWatched) setInterval(() => void sample(), sampleMs)
 await read()
 
 function sendDue(): void {
-  if (scene.startMs === notYetMs) scene = readStorm(folder)
-  const due = mailsDue(scene)
+  const due = scene.mailsDue
   for (; flying < flyingMax && next <= due; next += 1) if (!known.has(next)) void send(next)
 }
 
@@ -95,7 +98,7 @@ async function send(number: number): Promise<void> {
     .send(to, 'data', payload, options)
     .catch(({ code }) => console.error(`mail ${number}: ${code}`))
   flying -= 1
-  if (receipt) stored.add(`${number} ${keepers.get(receipt.signer)} ${Date.now()}`)
+  if (receipt) stored.add(`${number} ${keepers.get(receipt.signer)}`)
   // On a full disk nothing can be kept: a program that wants it kept tries again.
   else setTimeout(() => void send(number), againMs)
 }
@@ -116,9 +119,12 @@ async function read(): Promise<void> {
 }
 
 async function sample(): Promise<void> {
-  // The code of a feature is loaded at its first use, and is no leak.
-  const kinds = scene.isMailOnly ? [] : ['value', 'entry', 'claim', 'letter', 'note']
-  if (!kinds.every((kind) => worker.made.has(kind))) return
-  const { heapBytes, externalBytes } = await memorySample()
-  linesOf(folder, `${name}-memory`).add(`${heapBytes + externalBytes}`)
+  const thirds = (3 * (Date.now() - scene.startMs)) / (scene.calmMs - scene.startMs)
+  if (scene.hasSnapshots && snapshots < 3 && thirds >= snapshots + 1) {
+    snapshots += 1
+    writeHeapSnapshot(join(folder, `third-${snapshots}.heapsnapshot`))
+  }
+  if (thirds < 0 || thirds > 3) return
+  const { heapBytes, codeBytes, externalBytes } = await memorySample()
+  linesOf(folder, `${name}-memory`).add(`${heapBytes + codeBytes + externalBytes}`)
 }

@@ -2,6 +2,7 @@
 // private one.
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { actorClock } from '../../outage/scene.ts'
 import { roles, sharedName } from '../scene.ts'
 import { bytesOf, textOf, type Worker } from './worker.ts'
 
@@ -55,6 +56,10 @@ function sendNotes(worker: Worker): void {
     }
     const group = await groups.open(sharedName)
     ledger.add('joined', { name, epoch: Number(group.epoch), ms: Date.now() })
+    using _watch = group.watch((event) => {
+      if (event.kind !== 'gap' || event.gap.epoch === undefined) return
+      ledger.add('unreadable', { by: name, from: event.gap.from, epoch: event.gap.epoch })
+    })
     for await (const { payload } of group.messages()) worker.hear('note', textOf(payload))
   })
   worker.produce('note', async (item) => {
@@ -63,8 +68,10 @@ function sendNotes(worker: Worker): void {
     const epoch = Number(group.epoch)
     const inside = new Set<string>(group.members.map((member) => member.agent))
     const to = scene.agents.filter((one) => one.name !== name && inside.has(one.agent))
+    const beganMs = actorClock.wallMs()
     await group.send('note', bytesOf(item))
-    return { to: to.map((one) => one.name), epoch }
+    const wallMs = [beganMs, actorClock.wallMs()] as const
+    return { to: to.map((one) => one.name), epoch, wallMs, unconfirmed: group.unconfirmed }
   })
 }
 

@@ -22,8 +22,6 @@ export class Worker {
   readonly scene: StormScene
   readonly ledger: Ledger
   readonly logger: Logger
-  /** The kinds of which it has made an item in this life. */
-  readonly made = new Set<string>()
 
   constructor(parts: Pick<Worker, 'agent' | 'name' | 'scene' | 'ledger' | 'logger'>) {
     this.agent = parts.agent
@@ -65,7 +63,7 @@ export class Worker {
   /** Makes items until the storm is over. `make` resolves to undefined where it has made none. */
   produce(
     kind: ItemKind,
-    make: (item: string) => Promise<Pick<Deed, 'to' | 'epoch'> | undefined>,
+    make: (item: string) => Promise<Omit<Deed, 'kind' | 'item' | 'ms'> | undefined>,
   ): void {
     const step = async () => {
       if (this.isOver) return
@@ -73,7 +71,6 @@ export class Worker {
       const deed = await make(item)
       if (deed === undefined) return
       this.ledger.add('did', { kind, item, ms: Date.now(), ...deed })
-      this.made.add(kind)
       await sleep(pacedMs(this.scene, itemMs - lookMs))
     }
     this.repeat(kind, step)

@@ -1,22 +1,19 @@
 // What must hold of mail, certificates, audit logs and memory after a storm. Each check says what does not.
 
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { judgeOnce } from '../../outage/outage.ts'
 import { linesOf } from '../../outage/scene.ts'
-import { growthOf } from '../../soak/memory.ts'
 import type { Myelin } from '../authority.ts'
 import type { Guest } from '../guests.ts'
-import { Ledger } from '../ledger.ts'
-import { dueMsOf, mailsDue, recipientOf, type StormScene } from '../scene.ts'
+import { itemOf, Ledger } from '../ledger.ts'
+import { recipientOf, type StormScene } from '../scene.ts'
 
 /**
  * How long an agent may take to hear of a revocation: the authority may be away just then, and is asked again after up to twice the
  * time that it was.
  */
 const newsMsMax = 45_000
-/** How far from a mail the refusal of its copy can lie in the log. Repeated refusals are not logged. */
-const refusalMsMax = 10_000
+/** By how much the heap of the last third of a storm may exceed that of the second. */
+const growthMax = 0.1
 
 /** Of a guest, what the checks look at. */
 type Known = Pick<Guest, 'name' | 'revokedMs'> & { readonly agent: Pick<Guest['agent'], 'id'> }
@@ -38,7 +35,8 @@ function readBy(folder: string, name: string): Read[] {
  * again behind others.
  */
 export function checkMail(folder: string, scene: StormScene): string[] {
-  const due = mailsDue(scene)
+  const due = scene.mailsDue
+  const stranded = new Ledger(folder).rows('stranded').filter(({ kind }) => kind === 'mail')
   const names = scene.agents.map(({ name }) => name)
   const stored = new Map(
     names.map((name) => [
@@ -56,62 +54,12 @@ export function checkMail(folder: string, scene: StormScene): string[] {
       if (from === to) return []
       const handled = read.filter((one) => one.from === from).map(({ text }) => Number(text))
       const sent = stored.get(from)?.filter((one) => recipientOf(scene, from, one).name === to)
-      const arrived = new Set(handled)
-      const excuses = [lostWith(folder, scene, { from, to }), refusedCopyOf(folder, { from, to })]
-      const owed = sent?.filter(
-        (number) => arrived.has(number) || !excuses.some((is) => is(number)),
-      )
+      const unread = new Set(stranded.flatMap(({ at, item }) => (at === to ? item : [])))
+      const owed = sent?.filter((number) => !unread.has(itemOf(from, number)))
       return judgeOnce(`${from} to ${to}`, handled, owed ?? [])
     })
   })
   return [...unconfirmed, ...misread]
-}
-
-/**
- * Whether a mail may have been in the inbox of a lost machine, and not in its backup. Mail is read in order, so it was not if the
- * machine had read one that was sent after this one was confirmed.
- */
-function lostWith(
-  folder: string,
-  scene: StormScene,
-  { from, to }: { readonly from: string; readonly to: string },
-): (number: number) => boolean {
-  const losses = new Ledger(folder).rows('losses').filter(({ name }) => name === to)
-  const stored = linesOf(folder, `${from}-stored`).lines.map((line) => line.split(' '))
-  return (number) =>
-    losses.some(({ backupMs, lostMs, mailsRead }) => {
-      const [, keeper, confirmed] = stored.find(([first]) => Number(first) === number) ?? []
-      const confirmedMs = Number(confirmed)
-      if (dueMsOf(scene, number) > lostMs) return false
-      if (keeper === 'recipient' && confirmedMs < backupMs) return false
-      return !readBy(folder, to)
-        .slice(0, mailsRead)
-        .some((one) => one.from === from && dueMsOf(scene, Number(one.text)) > confirmedMs)
-    })
-}
-
-/**
- * Whether the recipient may have refused the copy that a relay or broker had, for a date or a certificate, while the only other
- * copy was in the outbox of a machine that was lost.
- */
-function refusedCopyOf(
-  folder: string,
-  { from, to }: { readonly from: string; readonly to: string },
-): (number: number) => boolean {
-  const losses = new Ledger(folder).rows('losses').filter(({ name }) => name === from)
-  if (losses.length === 0) return () => false
-  const stored = linesOf(folder, `${from}-stored`).lines.map((line) => line.split(' '))
-  const log = readFileSync(join(folder, `${to}.log`), { encoding: 'utf8', flag: 'a+' })
-  const refusalsMs = [...log.matchAll(/^\{"time":"([^"]+)".*[_-](?:not_yet_valid|expired)"/gm)].map(
-    ([, time = '']) => Date.parse(time),
-  )
-  return (number) => {
-    const [, keeper, confirmed] = stored.find(([first]) => Number(first) === number) ?? []
-    const ms = Number(confirmed)
-    const isOnlyCopy = losses.some(({ backupMs, lostMs }) => ms > backupMs && ms < lostMs)
-    const isRefused = refusalsMs.some((atMs) => Math.abs(atMs - ms) < refusalMsMax)
-    return keeper !== 'recipient' && isOnlyCopy && isRefused
-  }
 }
 
 /** How many mails went by which way. */
@@ -191,11 +139,16 @@ export async function checkAudit(
 
 /** What the agent that lived through it held after each collection does not grow. */
 export function checkMemory(folder: string, name: string): string[] {
-  const growth = growthOf(heldBy(folder, name))
-  if (growth === undefined) return []
-  return [`${name} holds ${(growth / 2 ** 20).toFixed(1)} MiB more at the end`]
+  const [, second, last] = heldBy(folder, name)
+  if (second === undefined || last === undefined) return [`${name} has not measured its memory`]
+  const growth = last / second - 1
+  if (growth <= growthMax) return []
+  return [`${name} holds ${(growth * 100).toFixed(1)} % more in the last third than in the second`]
 }
 
+/** The median of each third of the storm, in bytes. */
 export function heldBy(folder: string, name: string): number[] {
-  return linesOf(folder, `${name}-memory`).lines.map(Number)
+  const held = linesOf(folder, `${name}-memory`).lines.map(Number)
+  const thirds = Map.groupBy(held, (_, index) => Math.floor((index * 3) / held.length))
+  return [...thirds.values()].map((some) => some.sort((a, b) => a - b)[some.length >> 1] ?? 0)
 }

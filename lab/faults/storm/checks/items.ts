@@ -11,8 +11,10 @@ import {
   keptKinds,
   type Ledger,
   type Loss,
+  type Pending,
 } from '../ledger.ts'
 import { roles, type StormScene } from '../scene.ts'
+import { noteExcuses } from './notes.ts'
 
 export interface Verdict {
   readonly faults: string[]
@@ -24,7 +26,7 @@ type Heard = ReturnType<typeof heardIn>[number]
 const heardIn = (ledger: Ledger) => ledger.rows('heard')
 
 /** Every confirmed item is in the store of each agent that keeps its kind, and no revoked ticket key is. */
-export function checkKept(ledger: Ledger, { agents }: StormScene): Verdict {
+export function checkKept(ledger: Ledger, { agents, relay }: StormScene): Verdict {
   const [deeds, losses, heard] = [ledger.rows('did'), ledger.rows('losses'), heardIn(ledger)]
   const revoked = ledger.rows('revoked')
   const names = agents.map(({ name }) => name)
@@ -33,28 +35,34 @@ export function checkKept(ledger: Ledger, { agents }: StormScene): Verdict {
     entry: names,
     claim: roles.register.filter((name) => !losses.some((loss) => loss.name === name)),
     key: [roles.host],
+    job: [...names, relay.name],
   }
   const gone = new Set(revoked.map(({ item }) => item))
   const leaving = new Set(ledger.rows('leaving').map(({ name }) => name))
-  const atFounder = new Set(
-    heard.flatMap(({ kind, by, item }) => (kind === 'entry' && by === roles.elder ? [item] : [])),
-  )
+  const told = new Set(ledger.rows('withdrawn').map(({ item, by }) => `${item} ${by}`))
+  const wasWithdrawn = (deed: Deed) =>
+    heard
+      .filter(({ kind, item, by }) => kind === 'entry' && item === deed.item && names.includes(by))
+      .every(({ item, by }) => by !== roles.elder && told.has(`${item} ${by}`))
   const faults: string[] = []
   const excused = new Set<Deed>()
   for (const kind of keptKinds) {
     const held = keepers[kind].map((name) => new Set(ledger.holdings(name)[kind]))
     const mayBeLost = (deed: Deed) => {
-      if (kind === 'key') return losses.some((loss) => madeSinceBackup(deed, loss))
+      if (kind === 'key' || deed.keeper === authorOf(deed.item))
+        return losses.some((loss) => madeSinceBackup(deed, loss))
       if (kind !== 'entry' || held.some((items) => items.has(deed.item))) return false
-      // A revocation withdraws what the founder did not have yet, also from the copies that had it.
-      if (leaving.has(authorOf(deed.item))) return !atFounder.has(deed.item)
+      // A revocation withdraws what the founder did not have yet. Each copy that has shown it has to say so.
+      if (leaving.has(authorOf(deed.item))) return wasWithdrawn(deed)
       return wasOnlyOnLostMachines(deed, { losses, heard, names })
     }
     const owed = deeds.filter(
       (deed) => deed.kind === kind && !(kind === 'key' && gone.has(deed.item)),
     )
     for (const [at, name] of keepers[kind].entries()) {
-      const missing = owed.filter(({ item }) => !held[at]?.has(item))
+      const missing = owed.filter(
+        ({ item, keeper = name }) => keeper === name && !held[at]?.has(item),
+      )
       for (const deed of missing.filter(mayBeLost)) excused.add(deed)
       faults.push(
         ...lacks(
@@ -71,29 +79,21 @@ export function checkKept(ledger: Ledger, { agents }: StormScene): Verdict {
 }
 
 /** Every confirmed item has reached each agent to which it was sent. */
-export function checkSent(ledger: Ledger, { agents }: StormScene): Verdict {
-  const [losses, heard, joined] = [ledger.rows('losses'), heardIn(ledger), ledger.rows('joined')]
+export function checkSent(ledger: Ledger, scene: StormScene): Verdict {
+  const mayLackNote = noteExcuses(ledger, scene)
+  const heard = heardIn(ledger)
   const arrived = new Set(heard.map(({ kind, item, by }) => `${kind} ${item} ${by}`))
-  const leaving = new Set(ledger.rows('leaving').map(({ name }) => name))
-  // What a removed machine had yet to deliver is refused. A call is confirmed by its recipient.
-  const deeds = ledger
-    .rows('did')
-    .filter((deed) => deed.kind === 'call' || !leaving.has(authorOf(deed.item)))
+  const [deeds, stranded] = [ledger.rows('did'), ledger.rows('stranded')]
   let excused = 0
-  const faults = agents.flatMap(({ name }) => {
-    const mayBeLost = (deed: Deed, loss: Loss) => {
-      if (loss.name !== name) return leftOnlyWith(deed, loss)
-      const back = joined.find((row) => row.name === name && row.ms > loss.lostMs)
-      // A restored agent has no keys for the epochs before its new invitation.
-      const wasForOldKeys = back !== undefined && (deed.epoch ?? back.epoch) < back.epoch
-      if (bornMsOf(deed.item) > loss.lostMs) return wasForOldKeys
-      if (deed.kind === 'call' && deed.ms < loss.backupMs) return false
-      return !wasOvertaken(deed, loss, heard)
-    }
+  const faults = scene.agents.flatMap(({ name }) => {
+    const wasStranded = (deed: Deed) =>
+      stranded.some(
+        (one) => [name, authorOf(deed.item)].includes(one.at) && isSame(one, deed, name),
+      )
     const missing = deeds.filter(
       ({ kind, item, to }) => to?.includes(name) && !arrived.has(`${kind} ${item} ${name}`),
     )
-    const lost = missing.filter((deed) => !losses.some((loss) => mayBeLost(deed, loss)))
+    const lost = missing.filter((deed) => !wasStranded(deed) && !mayLackNote(deed, name))
     excused += missing.length - lost.length
     return [...Map.groupBy(lost, ({ kind }) => kind).values()].flatMap((some) => lacks(name, some))
   })
@@ -103,9 +103,14 @@ export function checkSent(ledger: Ledger, { agents }: StormScene): Verdict {
 /** No spare has heard what an agent began after removing it, or has got through to the private domain. */
 export function checkRemoved(ledger: Ledger): string[] {
   const heard = heardIn(ledger)
+  const jobs = ledger.rows('did').filter(({ kind }) => kind === 'job')
+  const keepers = new Map(jobs.map(({ item, keeper }) => [item, keeper]))
   return ledger.rows('removed').flatMap(({ name, at, ms }) => {
     const isNew = (item: string, author: string) => authorOf(item) === author && bornMsOf(item) > ms
-    const news = heard.filter(({ by, item }) => by === name && isNew(item, at))
+    const news = heard.filter(({ by, kind, item }) => {
+      const source = kind === 'job' ? keepers.get(item) : authorOf(item)
+      return by === name && source === at && bornMsOf(item) > ms
+    })
     const calls = heard.filter(
       ({ by, kind, item }) => by === at && kind === 'call' && isNew(item, name),
     )
@@ -147,22 +152,13 @@ function madeSinceBackup({ item, ms }: Deed, { name, backupMs, lostMs }: Loss): 
   return authorOf(item) === name && ms > backupMs && bornMsOf(item) < lostMs
 }
 
-/** Whether the item may have waited to leave its author when that was lost. Groups are not in backups. */
-function leftOnlyWith(deed: Deed, loss: Loss): boolean {
-  if (deed.kind === 'call') return false
-  return madeSinceBackup(deed, deed.kind === 'note' ? { ...loss, backupMs: 0 } : loss)
-}
-
-/** Whether the lost machine had heard a later item of that author and kind, so that this one was not the next to be read. */
-function wasOvertaken({ kind, item, ms }: Deed, loss: Loss, heard: readonly Heard[]): boolean {
-  return heard.some(
-    (row) =>
-      row.by === loss.name &&
-      row.kind === kind &&
-      row.ms < loss.lostMs &&
-      authorOf(row.item) === authorOf(item) &&
-      bornMsOf(row.item) > ms,
-  )
+/** A frame is encrypted, so it is known by its author, its recipient and its date. */
+function isSame(pending: Pending, { kind, item, wallMs }: Deed, to: string): boolean {
+  if (pending.kind !== kind) return false
+  if (wallMs === undefined) return pending.item === item
+  const ms = bornMsOf(pending.item)
+  const isOfAuthor = authorOf(pending.item) === authorOf(item)
+  return pending.to === to && isOfAuthor && ms >= wallMs[0] && ms <= wallMs[1]
 }
 
 /** Whether each agent that had an entry was lost afterwards, with an older backup. */

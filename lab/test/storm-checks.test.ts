@@ -7,10 +7,10 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
 import { AgentKeys } from '@myelin/identity'
-import { linesFile } from '../../../lab/faults/outage/scene.ts'
-import { checkMail, checkMemory, checkRevoked } from '../../../lab/faults/storm/checks/core.ts'
-import { Ledger } from '../../../lab/faults/storm/ledger.ts'
-import type { StormScene } from '../../../lab/faults/storm/scene.ts'
+import { linesFile } from '../faults/outage/scene.ts'
+import { checkMail, checkMemory, checkRevoked } from '../faults/storm/checks/core.ts'
+import { Ledger } from '../faults/storm/ledger.ts'
+import type { StormScene } from '../faults/storm/scene.ts'
 
 const { agent } = AgentKeys.generate(systemRandom)
 const actor = (name: string) => ({ name, agent, home: '', port: 0 })
@@ -20,6 +20,8 @@ const scene: StormScene = {
   agents: [actor('ann'), actor('bob')],
   relay: actor('relay'),
   engine: '',
+  pace: 1,
+  mailsDue: 5,
   startMs,
   calmMs,
 }
@@ -57,42 +59,20 @@ test('mail that is lost, read twice or never confirmed is a fault after a storm'
   ])
 })
 
-test('a restore excuses only mail that the lost machine had got since its backup, and not yet read', (t) => {
-  const faults = (keeper: string, confirmedMs: number, loss: object) => {
+test('a restore excuses only the mail that was unread on the lost machine', (t) => {
+  const faults = (item: string, at: string) => {
     const folder = folderWith(t, {
-      'ann-stored': [...stored([1, 2, 4, 5]), `3 ${keeper} ${confirmedMs}`],
+      'ann-stored': stored(numbers),
       'bob-stored': stored(numbers),
       'ann-read': read('bob', numbers),
       'bob-read': read('ann', [1, 2, 4, 5]),
     })
-    const usual = { name: 'bob', backupMs: 650, lostMs: 900, mailsRead: 2 }
-    new Ledger(folder).add('losses', { ...usual, ...loss })
+    new Ledger(folder).add('stranded', { kind: 'mail', item, at })
     return checkMail(folder, scene).length
   }
-  assert.equal(faults('recipient', 700, {}), 0)
-  assert.equal(faults('relay', 620, {}), 0)
-  assert.equal(faults('recipient', 620, {}), 1, 'it is in the backup')
-  assert.equal(faults('recipient', 700, { mailsRead: 3 }), 1, 'a later one was read')
-  assert.equal(faults('recipient', 700, { backupMs: 100, lostMs: 500 }), 1, 'it was sent later')
-  assert.equal(faults('recipient', 700, { name: 'ann' }), 1, 'another machine was lost')
-})
-
-test('a lost sender excuses only mail whose other copy the recipient has refused', (t) => {
-  const faults = (keeper: string, confirmedMs: number, detail: string) => {
-    const folder = folderWith(t, {
-      'ann-stored': [...stored([1, 2, 4, 5]), `3 ${keeper} ${confirmedMs}`],
-      'bob-stored': stored(numbers),
-      'ann-read': read('bob', numbers),
-      'bob-read': read('ann', [1, 2, 4, 5]),
-    })
-    writeFileSync(join(folder, 'bob.log'), JSON.stringify({ time: new Date(800), detail }))
-    new Ledger(folder).add('losses', { name: 'ann', backupMs: 650, lostMs: 900, mailsRead: 5 })
-    return checkMail(folder, scene).length
-  }
-  assert.equal(faults('broker', 700, 'mail_not_yet_valid'), 0)
-  assert.equal(faults('broker', 700, 'something_else'), 1)
-  assert.equal(faults('broker', 600, 'mail_not_yet_valid'), 1, 'it is in the backup')
-  assert.equal(faults('recipient', 700, 'mail_not_yet_valid'), 1)
+  assert.equal(faults('ann.3', 'bob'), 0)
+  assert.equal(faults('ann.4', 'bob'), 1, 'another mail was unread')
+  assert.equal(faults('ann.3', 'ann'), 1, 'the sender was lost')
 })
 
 test('whoever is heard long after its certificate was revoked is a fault, and so is a silent guest', (t) => {
@@ -109,22 +89,26 @@ test('whoever is heard long after its certificate was revoked is a fault, and so
   assert.equal(faults(heard()), 2)
 })
 
-test('memory that grows is a fault, memory that comes and goes is none', (t) => {
-  const mib = 2 ** 20
-  const held = (of: (index: number) => number) =>
-    folderWith(t, { 'ann-memory': Array.from({ length: 30 }, (_, i) => `${of(i) * mib}`) })
-  assert.deepEqual(
-    checkMemory(
-      held((i) => 30 + (i % 5) * 20),
-      'ann',
-    ),
-    [],
+test('a heap that grows by over a tenth is a fault, one that comes and goes is none', (t) => {
+  const faults = (of: (index: number) => number, length = 30) => {
+    const lines = Array.from({ length }, (_, index) => `${of(index)}`)
+    return checkMemory(folderWith(t, { 'ann-memory': lines }), 'ann').length
+  }
+  assert.equal(
+    faults((index) => 30 + (index % 5) * 20),
+    0,
   )
   assert.equal(
-    checkMemory(
-      held((i) => 30 + i),
-      'ann',
-    ).length,
+    faults((index) => (index < 20 ? 100 : 109)),
+    0,
+  )
+  assert.equal(
+    faults((index) => (index < 20 ? 100 : 111)),
     1,
+  )
+  assert.equal(
+    faults(() => 100, 0),
+    1,
+    'nothing was measured',
   )
 })
