@@ -234,9 +234,9 @@ export class JoinTokenBook {
     this.#document.refresh()
     const hash = [...this.#document.entries.keys()].find((one) => idOf(one) === id)
     if (hash === undefined) return false
-    const { wasThere, durable } = this.#document.remove(hash)
-    await durable
-    return wasThere
+    const removal = this.#document.remove(hash)
+    await removal.durable
+    return removal.wasThere
   }
 
   /** Returns the rights that a token would give, without using it. */
