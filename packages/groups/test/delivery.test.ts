@@ -71,6 +71,20 @@ test('a restored member gets what its lost machine had not confirmed', async () 
   assert.deepEqual(await read(carol, id), ['meanwhile'])
 })
 
+test('a restored member that may not write to one member still rejoins the others', async () => {
+  const { room, id, alice, bob, carol, say } = await three()
+  await groupOf(alice, id).amend({ invites: 'members' })
+  await room.settle()
+  alice.records.clear()
+  await room.restart(alice)
+  room.forbidden.add(`${alice.agent} ${bob.agent}`)
+  await room.add(carol, alice, id)
+  await say(carol, 'back')
+  await room.settle()
+  assert.equal(groupOf(carol, id).epoch, groupOf(alice, id).epoch)
+  assert.deepEqual(await read(alice, id), ['back'])
+})
+
 test('a removed member gets nothing that it lacks, even if it is invited again', async () => {
   const { room, id, alice, bob, carol, say } = await three()
   await room.intercept(() => say(bob, 'before'))

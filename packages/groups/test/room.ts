@@ -39,6 +39,8 @@ export class Room {
   readonly flights = new Map<string, Flight[]>()
   /** The queues that deliver nothing at present. */
   readonly stalled = new Set<string>()
+  /** The queues whose sender has removed the receiver, and may not write to it. */
+  readonly forbidden = new Set<string>()
   /** By how much the wall clocks of agents are wrong, in ms. */
   readonly skews = new Map<AgentId, number>()
   hears: GroupParts['hears']
@@ -89,6 +91,7 @@ export class Room {
       post: async (to, frame) => {
         if (keys.agent === this.silenced) return await new Promise<never>(() => {})
         if (this.postFault !== undefined) throw this.postFault
+        if (this.forbidden.has(`${keys.agent} ${to}`)) throw new Error('the receiver was removed')
         const flight = { from: keys.agent, to, frame }
         this.sent.push(flight)
         const key = `${keys.agent} ${to}`

@@ -101,7 +101,7 @@ export class Entrance {
 
   /** Joins by this agent's own commit on the public state that it has asked for. */
   async enter(id: string, body: Uint8Array): Promise<Result<'done', GroupsFault>> {
-    const { self, clock, post } = this.#parts
+    const { self, clock, post, logger } = this.#parts
     const { shelf, openKeys, begin, joined } = this.#groups
     const state = decodeState(body)
     if (state === undefined) return err('group_state_malformed')
@@ -126,7 +126,11 @@ export class Entrance {
       epoch: contextId(groupContext),
       body: commit,
     })
-    for (const { agent } of group.members) if (agent !== self.agent) await post(agent, frame)
+    // A member that cannot be written to asks the others for the commit.
+    for (const { agent } of group.members.filter((one) => one.agent !== self.agent))
+      await post(agent, frame).catch((error) => {
+        logger.log('warn', 'group-frame-lost', { agent, reason: describeError(error) })
+      })
     await joined(group)
     return ok('done')
   }
