@@ -1,13 +1,16 @@
 // Agents that share nothing but a broker: they have no address of each other and never meet.
 
 import assert from 'node:assert/strict'
-import { rmSync } from 'node:fs'
+import { mkdtempDisposableSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { type Logger, utf8Decode, utf8Encode } from '@myelin/base'
-import { createAgent } from '@myelin/node'
+import { confirmRestore, createAgent } from '@myelin/node'
 import { skipWithoutTool } from '@myelin/testkit'
 import { natsServer, redisServer } from '../../engines/test/servers.ts'
+import { keepHolds } from '../src/backup/restore-todo.ts'
 
 const subjects = [
   { name: 'NATS', program: 'nats-server', start: natsServer },
@@ -66,4 +69,27 @@ test('an agent starts without its broker, and says so once', async () => {
     warnings.filter((event) => event.startsWith('engine')),
     ['engine-unreachable'],
   )
+})
+
+test('a restored agent exchanges no mail through a broker until its owner confirms', {
+  skip: skipWithoutTool('redis-server'),
+}, async () => {
+  await using server = await redisServer()
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-held-'))
+  const shared = { listen: [], relay: { engine: server.url } }
+  await using alice = await createAgent(shared)
+  const options = { ...shared, home: folder.path, trust: [{ agent: alice.id }] }
+  await (await createAgent(options)).close()
+  await keepHolds(folder.path, ['peers'])
+  await using bob = await createAgent(options)
+  await alice.trust.add({ agent: bob.id, roles: ['member'], source: 'manual', addedMs: 0 })
+  const got: unknown[] = []
+  for (const agent of [alice, bob]) agent.handle('json', ({ payload }) => void got.push(payload))
+  await bob.mail.send(alice.id, 'json', 'out', { receipt: 'none' })
+  await alice.mail.send(bob.id, 'json', 'in', { receipt: 'none' })
+  await sleep(1500)
+  assert.equal(got.length, 0)
+  await confirmRestore(folder.path)
+  for (let turn = 0; got.length < 2 && turn < 600; turn += 1) await sleep(100)
+  assert.deepEqual(got.sort(), ['in', 'out'])
 })

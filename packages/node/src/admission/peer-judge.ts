@@ -198,6 +198,11 @@ export class PeerJudge {
     this.#kept.delete(agent)
   }
 
+  /** Whether no peer is heard or told anything, because a restore is not confirmed. */
+  get isHeld(): boolean {
+    return this.#parts.isHeld()
+  }
+
   /** Returns what an absent agent may do, as a lender of rights, or undefined if the agent would be refused. */
   grantOf(agent: AgentId): Grant | undefined {
     if (this.#parts.isHeld()) return undefined

@@ -143,7 +143,8 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
     opened.use(agent.fabric.keep(relay))
   }
   const ids = relays.map((relay) => relay.agent)
-  const recordOf = (id: AgentId) => (agent.access.judge.isShut(id) ? undefined : records.get(id))
+  const { judge } = agent.access
+  const recordOf = (id: AgentId) => (judge.isHeld || judge.isShut(id) ? undefined : records.get(id))
   const path = sealedPath({
     name: 'relay',
     signer: home.keys,
@@ -330,6 +331,8 @@ async function take(
   const { securityLog } = agent
   const { mailbox, id: self } = agent.fabric
   const { guard, judge } = agent.access
+  // Its keeper brings it again.
+  if (judge.isHeld) return 'mail_no_room'
   let stranger: AgentId | undefined
   const gateOf = (from: AgentId, isAnswer: boolean, isLast: boolean) => {
     const gate = judge.gateOf(from)
