@@ -65,7 +65,9 @@ export const restore = defineCommand({
       const confirmed = await confirmRestore(home)
       output.result({ folder: home, confirmed }, () => [
         ...confirmed.map((step) => `done: ${printableReason(step)}`),
-        `nothing is left to do in ${home}`,
+        confirmed.length === 0
+          ? `nothing is left to do in ${home}`
+          : `${home} holds nothing back any more; take the steps that need a peer now`,
       ])
       return 0
     }
@@ -91,6 +93,10 @@ export const restore = defineCommand({
     ]
     const steps = [...trustTodo, ...todo]
     const confirming = `myelin restore --done --home ${shellWord(resolve(folder))}`
+    const when =
+      kind === 'agent' && after === undefined
+        ? 'Steps that need a peer, such as an invitation, come last. When the others are done'
+        : 'When that is done'
     const start = startInMesh(resolve(folder), restored)
     const advice = hostAdvice(resolve(folder), restored)
     output.result({ folder, kind, made, files, todo, trustTodo, putBack, withdrawn, start }, () => [
@@ -103,7 +109,7 @@ export const restore = defineCommand({
           ]),
       ...notes[kind],
       ...steps.map((step) => printableReason(step)),
-      ...(steps.length > 0 ? [`When that is done, run: ${confirming}`] : []),
+      ...(steps.length > 0 ? [`${when}, run: ${confirming}`] : []),
       ...(start === undefined ? [] : [`It is an agent of your mesh; start it with: ${start}`]),
       ...advice,
     ])
