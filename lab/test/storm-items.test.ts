@@ -14,6 +14,7 @@ import {
   checkRemoved,
   checkSent,
 } from '../faults/storm/checks/items.ts'
+import { checkRepeats } from '../faults/storm/checks/notes.ts'
 import { type Deed, keptKinds, Ledger, sentKinds } from '../faults/storm/ledger.ts'
 import type { StormScene } from '../faults/storm/scene.ts'
 
@@ -139,19 +140,24 @@ test('a lost machine takes with it only what was found in its files', (t) => {
     assert.ok(!isExcused(note, { ...frame, ...other }), JSON.stringify(other))
 })
 
-test('a lost author takes with it the notes that it reported as unconfirmed', (t) => {
-  const notes = (author: string) =>
-    [150, 160, 170].map((ms) => ({ ...made('note', author, ms), to: ['agent-3'], unconfirmed: 2 }))
-  assert.deepEqual(checkSent(ledgerWith(t, ...notes('agent-2')), scene), {
-    faults: ['agent-3 lacks 1 of the kind note, agent-2.149 the first'],
-    excused: 2,
-  })
-  assert.equal(checkSent(ledgerWith(t, ...notes('agent-1')), scene).excused, 0)
+test('a note that one process reads twice is a fault', (t) => {
+  const ledger = ledgerWith(t)
+  const note = { ...made('note', 'agent-1', 50), by: 'agent-3' }
+  for (const lifeMs of [1, 2]) ledger.add('heard', { ...note, lifeMs })
+  assert.deepEqual(checkRepeats(ledger), [])
+  ledger.add('heard', { ...note, lifeMs: 2 })
+  assert.deepEqual(checkRepeats(ledger), ['agent-3 has read the note agent-1.49 twice'])
 })
 
 test('a gap or lost keys excuse only notes of the released version, a gap only one', (t) => {
   const excused = (to: string, change: Partial<Deed>) => {
-    const note = (ms: number) => ({ ...made('note', 'agent-4', ms), to: [to], epoch: 6, ...change })
+    const note = (ms: number) => ({
+      ...made('note', 'agent-4', ms),
+      to: [to],
+      epoch: 6,
+      isReleased: true,
+      ...change,
+    })
     const ledger = ledgerWith(t, note(220), note(230))
     ledger.add('joined', { name: 'agent-2', epoch: 7, ms: 240 })
     ledger.add('unreadable', { by: 'agent-1', from: actor('agent-4').agent, epoch: 6 })
@@ -162,7 +168,7 @@ test('a gap or lost keys excuse only notes of the released version, a gap only o
     members.map((to) => excused(to, {})),
     [1, 2, 0],
   )
-  for (const change of [{ epoch: 7 }, { unconfirmed: 1 }])
+  for (const change of [{ epoch: 7 }, { isReleased: false }])
     assert.deepEqual(
       members.map((to) => excused(to, change)),
       [0, 0, 0],

@@ -23,9 +23,9 @@ export interface Deed {
   readonly epoch?: number
   /** When a note was begun and confirmed, by the clock of its author. */
   readonly wallMs?: readonly [number, number]
-  /** How many of its notes the author then reported as unconfirmed. The released version neither counts nor resends them. */
-  readonly unconfirmed?: number
-  /** Of a job, and the agent that keeps it. */
+  /** The author of a note ran the released version, which resends nothing. */
+  readonly isReleased?: boolean
+  /** Of a note or job, and the agent that keeps the job. */
   readonly id?: string
   readonly keeper?: string
 }
@@ -38,11 +38,11 @@ export interface Loss {
   readonly lostMs: number
 }
 
-/** An item that a machine had not yet delivered or read. The name of a mail has its number, and that of a note the date of its frame. */
+/** An item that a machine had not yet delivered or read. The name of a mail has its number, and that of an encrypted frame its date. */
 export interface Pending {
   readonly kind: SentKind | 'mail'
   readonly item: string
-  /** The recipient of a frame. */
+  /** The recipient of a note. */
   readonly to?: string
 }
 
@@ -54,6 +54,8 @@ interface Books {
     readonly item: string
     readonly by: string
     readonly ms: number
+    /** When the process began that has heard it. */
+    readonly lifeMs?: number
   }
   /** The machines that take the fifth seat, one after the other. */
   readonly spares: { readonly name: string; readonly agent: AgentId; readonly home: string }

@@ -120,8 +120,9 @@ export class Operator {
       await sleep(Math.min(leftMs, this.#random.between(...restMs)))
       await old.machine.end()
       await this.#noteRefused(old)
-      for (const one of [...this.#pendingAt(old.machine), ...this.#pendingAt(old.machine, true)])
-        ledger.add('stranded', { ...one, at: old.machine.name })
+      for (const isDead of [false, true])
+        for (const one of await this.#pendingAt(old.machine, isDead))
+          ledger.add('stranded', { ...one, at: old.machine.name })
     }
     await this.#welcomed(spare)
   }
@@ -205,13 +206,13 @@ export class Operator {
     await machine.whileDown(async () => {
       lostMs = Date.now()
       ledger.add('losses', { name, backupMs: made.backupMs, lostMs })
-      const pending = this.#pendingAt(machine)
+      const pending = await this.#pendingAt(machine)
       rmSync(home, { recursive: true })
       // A new machine gets the current version, whichever made the backup.
       machine.programs = this.#stage.programs
       printed = await myelin('restore', made.backup, '--to', home)
       this.#note(printed)
-      const saved = new Set(this.#pendingAt(machine).map((one) => JSON.stringify(one)))
+      const saved = new Set((await this.#pendingAt(machine)).map((one) => JSON.stringify(one)))
       // A restored agent has no keys for the frames of a group.
       for (const one of pending)
         if (one.kind === 'note' || !saved.has(JSON.stringify(one)))
@@ -241,13 +242,13 @@ export class Operator {
     const { machines, ledger } = this.#stage
     for (const machine of machines) {
       const { name: at } = machine
-      const refused = await this.#insist(`read ${at}`, async () => this.#pendingAt(machine, true))
+      const refused = await this.#insist(`read ${at}`, () => this.#pendingAt(machine, true))
       for (const one of refused)
         if (authorOf(one.item) === spare.machine.name) ledger.add('stranded', { ...one, at })
     }
   }
 
-  #pendingAt(machine: Machine, isDead = false): Pending[] {
+  #pendingAt(machine: Machine, isDead = false): Promise<Pending[]> {
     const { scene, ledger } = this.#stage
     return pendingIn(machine, [...scene.agents, ...ledger.rows('spares')], isDead)
   }

@@ -5,10 +5,14 @@ import { cpSync, existsSync, globSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync, type SQLOutputValue } from 'node:sqlite'
+import { fileStore, systemRandom } from '@myelin/base/system'
 import { decodeMail, decodeMails, type Mail } from '@myelin/fabric'
+import { memoryGroupStore, sealedGroupStore } from '@myelin/groups'
+import { type AgentId, openHomeKey, publicKeyOf } from '@myelin/identity'
 import { itemOf, type Pending } from './ledger.ts'
 
-type Member = { readonly name: string; readonly agent: string }
+type Member = { readonly name: string; readonly agent: AgentId }
+type Stopped = { readonly name: string; readonly home: string }
 type Row = Readonly<Record<string, SQLOutputValue>>
 
 const outbox = `SELECT 'out' AS side, name, mail FROM outbox JOIN peer ON number = lane / 4`
@@ -24,11 +28,11 @@ const refusedLetters = `SELECT parcel FROM letter WHERE note = 'its machine was 
 const messageFrame = 6
 
 /** With `isDead`, returns the dead letters instead, and the letters that a removal has refused. */
-export function pendingIn(
-  { name, home }: { readonly name: string; readonly home: string },
+export async function pendingIn(
+  { name, home }: Stopped,
   members: readonly Member[],
   isDead = false,
-): Pending[] {
+): Promise<Pending[]> {
   const mailed = globSync('{.,dark/*}/mail/mail.db', { cwd: home }).flatMap((file) =>
     mailsIn(join(home, file), isDead).flatMap(({ side, peer, mail }): Pending[] => {
       const { type, payload, createdMs } = mail
@@ -49,9 +53,34 @@ export function pendingIn(
   const [bundles = []] = isDead ? [] : rowsOf(join(home, 'bundles.db'), ['SELECT bytes FROM kept'])
   return [
     ...mailed,
+    ...(isDead ? [] : await notesIn({ name, home }, members)),
     ...parcels.flatMap(({ parcel }) => named('letter', parcel as Uint8Array)),
     ...bundles.flatMap(({ bytes }) => named('bundle', bytes as Uint8Array)),
   ]
+}
+
+/** Notes that were unread, and own ones for each member that had not confirmed them. */
+async function notesIn({ name, home }: Stopped, members: readonly Member[]): Promise<Pending[]> {
+  const [rows = []] = rowsOf(join(home, 'groups.sqlite'), ['SELECT key, value FROM records'])
+  if (rows.length === 0) return []
+  const random = systemRandom
+  const key = await openHomeKey({
+    store: fileStore(home),
+    path: 'groups.key',
+    passphrase: undefined,
+    random,
+  })
+  const sealed = memoryGroupStore()
+  await sealed.write(new Map(rows.map(({ key, value }) => [String(key), value as Uint8Array])))
+  const records = new Map(await sealedGroupStore(sealed, key, random).read(''))
+  return [...records].flatMap(([path, value]) => {
+    if (path.includes('/inbox/')) return named('note', value).map((one) => ({ ...one, to: name }))
+    if (!path.includes('/copy/')) return []
+    const readers = Buffer.from(records.get(path.replace('/copy/', '/unconfirmed/')) ?? [])
+    return members
+      .filter(({ agent }) => readers.includes(Buffer.from(publicKeyOf(agent))))
+      .flatMap(({ name: to }) => named('note', value).map((one) => ({ ...one, to })))
+  })
 }
 
 function mailsIn(path: string, isDead: boolean): { side: string; peer: string; mail: Mail }[] {

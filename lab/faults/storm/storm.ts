@@ -13,6 +13,7 @@ import {
   waysOf,
 } from './checks/core.ts'
 import { checkKept, checkLiars, checkRan, checkRemoved, checkSent } from './checks/items.ts'
+import { checkRepeats } from './checks/notes.ts'
 import { ManyHands } from './commands.ts'
 import { Weather } from './events.ts'
 import { Guests } from './guests.ts'
@@ -100,6 +101,7 @@ export async function storm(options: StageOptions): Promise<StormReport> {
   faults.push(
     ...checkRan(options.isMailOnly ? { mail: items.mail ?? 0 } : { ...acts, ...items }),
     ...checkRemoved(ledger),
+    ...checkRepeats(ledger),
     ...checkLiars(ledger, scene),
     ...(await checkAudit(myelin, scene, join(authority.home, 'audit', 'log.db'))),
     ...checkMemory(folder, roles.elder),

@@ -57,8 +57,14 @@ function sendNotes(worker: Worker): void {
     const group = await groups.open(sharedName)
     ledger.add('joined', { name, epoch: Number(group.epoch), ms: Date.now() })
     using _watch = group.watch((event) => {
-      if (event.kind !== 'gap' || event.gap.epoch === undefined) return
-      ledger.add('unreadable', { by: name, from: event.gap.from, epoch: event.gap.epoch })
+      if (event.kind !== 'gap') return
+      const { from, to, id, epoch, reason } = event.gap
+      if (epoch !== undefined) ledger.add('unreadable', { by: name, from, epoch })
+      // A member that learns of its removal names the notes that it can no longer resend.
+      if (reason !== 'unconfirmed' || !worker.isSpare) return
+      const item = ledger.rows('did').find((deed) => deed.id === id)?.item ?? ''
+      const member = scene.agents.find((one) => one.agent === to)?.name ?? to
+      ledger.add('stranded', { kind: 'note', item, to: member, at: name })
     })
     for await (const { payload } of group.messages()) worker.hear('note', textOf(payload))
   })
@@ -69,9 +75,9 @@ function sendNotes(worker: Worker): void {
     const inside = new Set<string>(group.members.map((member) => member.agent))
     const to = scene.agents.filter((one) => one.name !== name && inside.has(one.agent))
     const beganMs = actorClock.wallMs()
-    await group.send('note', bytesOf(item))
+    const id = await group.send('note', bytesOf(item))
     const wallMs = [beganMs, actorClock.wallMs()] as const
-    return { to: to.map((one) => one.name), epoch, wallMs, unconfirmed: group.unconfirmed }
+    return { to: to.map((one) => one.name), epoch, wallMs, id, isReleased: !('gaps' in group) }
   })
 }
 

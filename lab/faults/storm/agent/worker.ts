@@ -77,7 +77,13 @@ export class Worker {
   }
 
   hear(kind: ItemKind, item: string): void {
-    this.ledger.add('heard', { kind, item, by: this.name, ms: Date.now() })
+    this.ledger.add('heard', {
+      kind,
+      item,
+      by: this.name,
+      ms: Date.now(),
+      lifeMs: performance.timeOrigin,
+    })
   }
 
   /** Hears each item that appears in a store. */

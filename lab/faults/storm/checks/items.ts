@@ -154,11 +154,12 @@ function madeSinceBackup({ item, ms }: Deed, { name, backupMs, lostMs }: Loss): 
 
 /** A frame is encrypted, so it is known by its author, its recipient and its date. */
 function isSame(pending: Pending, { kind, item, wallMs }: Deed, to: string): boolean {
-  if (pending.kind !== kind) return false
-  if (wallMs === undefined) return pending.item === item
+  if (pending.kind !== kind || (pending.to ?? to) !== to) return false
+  if (pending.item === item) return true
+  if (wallMs === undefined) return false
   const ms = bornMsOf(pending.item)
   const isOfAuthor = authorOf(pending.item) === authorOf(item)
-  return pending.to === to && isOfAuthor && ms >= wallMs[0] && ms <= wallMs[1]
+  return isOfAuthor && ms >= wallMs[0] && ms <= wallMs[1]
 }
 
 /** Whether each agent that had an entry was lost afterwards, with an older backup. */

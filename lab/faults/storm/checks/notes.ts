@@ -1,6 +1,6 @@
-// The notes that a member of the group may lack (docs/guides/encrypted-groups.md#delivery-guarantee).
+// The notes of the released version that a member may lack, and notes that came twice (docs/guides/encrypted-groups.md#delivery-guarantee).
 
-import { authorOf, type Deed, type Ledger } from '../ledger.ts'
+import { authorOf, bornMsOf, type Deed, type Ledger } from '../ledger.ts'
 import type { StormScene } from '../scene.ts'
 
 /** Returns a test of whether a note may be missing at a member. Ask it once for each. */
@@ -8,18 +8,9 @@ export function noteExcuses(
   ledger: Ledger,
   { agents }: StormScene,
 ): (note: Deed, member: string) => boolean {
-  const notes = ledger.rows('did').filter(({ kind }) => kind === 'note')
+  const heard = ledger.rows('heard').filter(({ kind }) => kind === 'note')
   const [losses, joined] = [ledger.rows('losses'), ledger.rows('joined')]
   const gaps = ledger.rows('unreadable')
-  const removals = ledger.rows('leaving').map(({ name }) => ({ name, lostMs: Infinity }))
-  // An author that is lost or removed cannot resend its last notes, which it had reported as unconfirmed.
-  const unconfirmed = new Set(
-    [...losses, ...removals].flatMap(({ name, lostMs }) => {
-      const own = notes.filter(({ item, ms }) => authorOf(item) === name && ms < lostMs)
-      const first = Math.max(0, own.length - (own.at(-1)?.unconfirmed ?? 0))
-      return own.slice(first).map(({ item }) => item)
-    }),
-  )
   /** Each gap stands for one note. */
   const takeGap = (note: Deed, member: string) => {
     const author = agents.find(({ name }) => name === authorOf(note.item))?.agent
@@ -28,14 +19,23 @@ export function noteExcuses(
     )
     return index >= 0 && gaps.splice(index, 1).length > 0
   }
-  const wasForLostKeys = ({ ms, epoch = Infinity }: Deed, member: string) =>
-    losses.some(({ name, backupMs, lostMs }) => {
+  const wasForLostKeys = ({ item, ms, epoch = Infinity }: Deed, member: string) =>
+    losses.some(({ name, lostMs }) => {
       const back = joined.find((row) => row.name === member && row.ms > lostMs)
-      return name === member && ms > backupMs && epoch < (back?.epoch ?? 0)
+      if (name !== member || epoch >= (back?.epoch ?? 0)) return false
+      // Such notes come in order, so the lost machine cannot have read a later one.
+      const read = heard.filter((row) => row.by === member && row.ms < lostMs)
+      return !read.some((row) => authorOf(row.item) === authorOf(item) && bornMsOf(row.item) > ms)
     })
-  return (note, member) => {
-    if (note.kind !== 'note') return false
-    if (note.unconfirmed !== undefined) return unconfirmed.has(note.item)
-    return takeGap(note, member) || wasForLostKeys(note, member)
-  }
+  return (note, member) =>
+    note.isReleased === true && (takeGap(note, member) || wasForLostKeys(note, member))
+}
+
+/** Only a restart or a restore may bring a note again. */
+export function checkRepeats(ledger: Ledger): string[] {
+  const heard = ledger.rows('heard').filter(({ kind }) => kind === 'note')
+  const same = Map.groupBy(heard, ({ item, by, lifeMs }) => `${item} ${by} ${lifeMs}`)
+  return [...same.values()].flatMap(([, again]) =>
+    again === undefined ? [] : [`${again.by} has read the note ${again.item} twice`],
+  )
 }
