@@ -212,8 +212,14 @@ export class RedisConnection implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    if (this.#client.isOpen) this.#client.destroy()
+    destroy(this.#client)
   }
+}
+
+/** The client lets a connection succeed that was under way, and its pings would keep the process alive. */
+function destroy(client: RedisClientType): void {
+  client.once('ready', () => queueMicrotask(() => client.destroy()))
+  client.destroy()
 }
 
 /** The first connection must succeed at once; a later one is tried without end. */
@@ -224,7 +230,7 @@ async function connect(client: RedisClientType, clock: Clock): Promise<void> {
   try {
     await withDeadline(connecting, { clock, timeoutMs, what: 'connecting' })
   } catch (cause) {
-    client.destroy()
+    destroy(client)
     const message = `Redis cannot be used: ${redactUrls(describeError(cause))}; check relay.engine`
     throw new EngineError('ENGINE_UNREACHABLE', message, { cause, kind: 'recoverable' })
   }
