@@ -68,7 +68,7 @@ export class CatchUp {
   }
 
   /** Brings this member and one in another epoch together, whichever lags. */
-  compare(agent: AgentId, epoch: string, changes: Changes): void {
+  reconcile(agent: AgentId, epoch: string, changes: Changes): void {
     this.serve(agent, epoch, changes)
     this.#work.post([agent], { kind: 'commit-request', body: emptyBytes }, changes)
     this.answer(this.#parts.reunion.ask([agent]), changes)

@@ -56,7 +56,7 @@ export class Delivery {
       ...member,
       suite,
       epochs,
-      differs: (agent, epoch, changes) => this.catchUp.compare(agent, epoch, changes),
+      differs: (agent, epoch, changes) => this.catchUp.reconcile(agent, epoch, changes),
     })
     const found = (by: AgentId): void => {
       parts.logger.log('warn', 'group-split', { group: state.id, by })
