@@ -144,7 +144,7 @@ class Copy implements Disposable {
       const { output } = this.#node(stormFile, '--minutes', '1', '--seed', '1')
       if (!/^confirmed: /m.test(output)) throw new Error(`the storm did not run:\n${output}`)
       const found = by.storm.filter((text) => output.includes(text))
-      const how = output.match(/^.*(?: lacks |are lost).*/gm)?.join('; ') ?? ''
+      const how = output.match(/^.*(?: of the kind |are lost).*/gm)?.join('; ') ?? ''
       return { isFound: found.length === by.storm.length, how, seconds: seconds() }
     }
     const count = seeds ?? by.seeds
