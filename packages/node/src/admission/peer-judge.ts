@@ -187,6 +187,8 @@ export class PeerJudge {
   /** An operator trusts an agent whose last certificate has expired, so the agent may continue without one. */
   forgetExpired(agent: AgentId): void {
     const { certificates, known } = this.#parts
+    // Where one is required, that would only turn a lapse, which mail outlasts, into a refusal.
+    if (certificates?.isRequired) return
     const credentials = known?.get(agent)
     const judged = credentials && certificates?.peers.judge(agent, credentials)
     if (judged?.isValid === false && judged.refusal.reason === 'certificate_expired')
