@@ -150,6 +150,16 @@ test('a certificate that is not valid yet is not taken for a missing one', async
   assert.deepEqual(bob.access.judge.of(alice.id), refused)
 })
 
+test('a required certificate is not forgotten when its agent is trusted under a fast clock', async () => {
+  await using swarm = await CertifiedSwarm.open()
+  const { alice, bob, off } = await pairWithClock(swarm)
+  await eventually(() => bob.access.judge.credentialsOf(alice.id) !== undefined)
+  off.ms = 2 * hourMs
+  await bob.trust.add({ agent: alice.id, roles: ['member'], source: 'manual', addedMs: 0 })
+  const lapsed = { isAdmitted: false, step: 'certificate', reason: 'certificate_expired' }
+  assert.deepEqual(bob.access.judge.of(alice.id), lapsed)
+})
+
 test('notes that have arrived outlast a lapse of the certificate of their author, in order', {
   tags: ['slow'],
 }, async () => {
