@@ -36,13 +36,13 @@ export const plantedGateBugs = [
     what: 'a job that always fails is tried for ever',
     edits: [
       {
-        file: 'packages/jobs/src/keeper/job-book.ts',
+        file: 'packages/jobs/src/keeper/job-states.ts',
         find: 'entry.attempt += 1',
         replace: 'entry.attempt = 1',
       },
     ],
     by: {
-      test: 'packages/jobs/test/places.test.ts',
+      test: 'packages/jobs/test/backends.test.ts',
       title:
         'one agent: a handler that throws is tried again, and its job is then dead until it is retried',
     },

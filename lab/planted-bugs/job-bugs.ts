@@ -1,6 +1,6 @@
 // Planted bugs of job queues, which the trial of kills must find (see list.ts).
 
-const book = 'packages/jobs/src/keeper/job-book.ts'
+const states = 'packages/jobs/src/keeper/job-states.ts'
 const commits = 'packages/storage/src/group-commit.ts'
 
 export const plantedJobBugs = [
@@ -9,12 +9,12 @@ export const plantedJobBugs = [
     what: 'a worker that wakes up after its lease still delivers its result',
     edits: [
       {
-        file: book,
+        file: states,
         find: 'const isOwn = entry?.fence === fence && entry.worker === worker',
         replace: 'const isOwn = entry !== undefined',
       },
       {
-        file: book,
+        file: states,
         find: 'proven.ok && proven.value.worker === entry.worker && proven.value.fence === entry.fence',
         replace: 'proven.ok',
       },

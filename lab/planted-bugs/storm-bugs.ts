@@ -31,7 +31,7 @@ export const plantedStormBugs = [
         `if (${once('entries')}) return`,
       ),
       begin(
-        'jobs/src/keeper/own-place.ts',
+        'jobs/src/keeper/local-backend.ts',
         'async submit(order: JobOrder): Promise<void> {',
         `if (${once('jobs')}) return`,
       ),

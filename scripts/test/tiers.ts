@@ -27,7 +27,7 @@ export const featurePaths: Readonly<Record<string, string>> = {
   dashboard: 'packages/dashboard/test/page-routes.e2e.test.ts',
   datagrams: 'packages/node/test/datagrams.e2e.test.ts',
   door: 'apps/cli/test/door.e2e.test.ts',
-  jobs: 'packages/jobs/test/places.test.ts',
+  jobs: 'packages/jobs/test/backends.test.ts',
   groups: 'packages/node/test/restored-member.e2e.test.ts',
   histories: 'lab/histories/test/histories.sim.test.ts',
   htx: 'packages/htx/test/agents/htx.e2e.test.ts',
@@ -67,7 +67,7 @@ export const gate: readonly string[] = Object.entries({
   ],
   'packages/consensus/test': ['coordination-store', 'pbft/liars', 'pbft/replica', 'replica'],
   'packages/fabric/test': ['relay'],
-  'packages/jobs/test': ['liars', 'line', 'meeting', 'overview', 'restarts'],
+  'packages/jobs/test': ['discovery', 'liars', 'overview', 'restarts', 'rpc-stream'],
   'packages/mailbox/test': ['mail-store.fuzz'],
   'packages/node/test': [
     ...['anycast', 'architecture.e2e', 'audience', 'backup', 'control.e2e', 'door-jobs.e2e'],

@@ -1,27 +1,27 @@
-// A submitter, a worker and a keeper of jobs that lie. Each holds a conversation on one line, with its
+// A submitter, a worker and a keeper of jobs that lie. Each holds a conversation on one stream, with its
 // calls in any order, changed fields, and now and then frames of a wrong length or kind.
 
 import { emptyBytes } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
 import { publicKeyOf } from '@myelin/identity'
+import {
+  type Assignment,
+  jobStates,
+  outcomes,
+  type Report,
+} from '../../../packages/jobs/src/backend.ts'
 import { jobError } from '../../../packages/jobs/src/errors.ts'
 import { keyedJobId, newJobId } from '../../../packages/jobs/src/job-rules.ts'
+import { resultLeaf, signResults, taskDigest } from '../../../packages/jobs/src/result-proof.ts'
 import {
   beat,
   type Call,
   keeperNotices,
   submitterCalls,
   workerCalls,
-} from '../../../packages/jobs/src/line/calls.ts'
-import { encodeField, type Field } from '../../../packages/jobs/src/line/fields.ts'
-import { Line, type LineStream } from '../../../packages/jobs/src/line/line.ts'
-import {
-  type Assignment,
-  jobStates,
-  outcomes,
-  type Report,
-} from '../../../packages/jobs/src/place.ts'
-import { resultLeaf, signResults, taskDigest } from '../../../packages/jobs/src/result-proof.ts'
+} from '../../../packages/jobs/src/rpc/calls.ts'
+import { encodeField, type Field } from '../../../packages/jobs/src/rpc/fields.ts'
+import { type ByteStream, RpcStream } from '../../../packages/jobs/src/rpc/rpc-stream.ts'
 import { encodeValue } from '../../../packages/jobs/src/values.ts'
 import type { Liar, Scene } from './scene.ts'
 import { answerMs } from './subject.ts'
@@ -33,7 +33,7 @@ export interface Known {
 }
 
 const value = encodeValue('input', { text: 'a', list: [1, 2n, emptyBytes] })
-/** A line cannot express a longer text, so the liar itself would throw. */
+/** A stream cannot express a longer text, so the liar itself would throw. */
 const textLengthMax = 20_000
 const trace = `00-${'1'.repeat(32)}-${'2'.repeat(16)}-01`
 
@@ -91,7 +91,7 @@ export async function lieAsWorker(scene: Scene, { agent }: Liar, known: Known): 
       () => talk.say(workerCalls.stored, { id, fence, index: 0 }),
     ])
   }
-  talk.line.serve(keeperNotices.give, (job) => void work(job))
+  talk.rpc.serve(keeperNotices.give, (job) => void work(job))
   const greet = () =>
     talk.say(workerCalls.serve, {
       queue,
@@ -112,7 +112,7 @@ export async function lieAsWorker(scene: Scene, { agent }: Liar, known: Known): 
 }
 
 /** Answers a worker of the agent. */
-export async function lieAsKeeper(scene: Scene, stream: LineStream): Promise<void> {
+export async function lieAsKeeper(scene: Scene, stream: ByteStream): Promise<void> {
   const { random, twister } = scene
   const talk = new Talk(scene, stream)
   const hold = { id: newJobId(Date.now(), random), fence: 1 }
@@ -126,12 +126,12 @@ export async function lieAsKeeper(scene: Scene, stream: LineStream): Promise<voi
       ...{ ...hold, fence: hold.fence++, submitter: random.pick(twister.ids), input: value },
       ...{ attempt: 1, timeLimitMs: 1000, trace, checkpoint: { value, index: 1 }, parts: 3 },
     })
-  talk.line.serve(workerCalls.serve, () => (random.chance(0.8) ? 100 : talk.sometimes(100)))
-  talk.line.serve(workerCalls.stored, () => Array(random.pick([0, 1, 5])).fill(value))
-  talk.line.serve(workerCalls.report, () => {
+  talk.rpc.serve(workerCalls.serve, () => (random.chance(0.8) ? 100 : talk.sometimes(100)))
+  talk.rpc.serve(workerCalls.stored, () => Array(random.pick([0, 1, 5])).fill(value))
+  talk.rpc.serve(workerCalls.report, () => {
     if (random.chance(0.2)) throw fault()
   })
-  talk.line.serve(workerCalls.limit, () =>
+  talk.rpc.serve(workerCalls.limit, () =>
     talk.inAnyOrder([
       give,
       give,
@@ -140,18 +140,18 @@ export async function lieAsKeeper(scene: Scene, stream: LineStream): Promise<voi
       () => talk.say(beat, undefined),
     ]),
   )
-  await talk.line.ended
+  await talk.rpc.ended
 }
 
 class Talk {
-  readonly line: Line
+  readonly rpc: RpcStream
   readonly #scene: Scene
   #callsLeft = 24
 
-  constructor(scene: Scene, stream: LineStream) {
+  constructor(scene: Scene, stream: ByteStream) {
     const { random, twister } = scene
     this.#scene = scene
-    const crooked: LineStream = {
+    const crooked: ByteStream = {
       queuedBytes: 0,
       write: (bytes) => stream.write(random.chance(0.06) ? twister.bytes(bytes) : bytes),
       drained: () => stream.drained(),
@@ -160,10 +160,10 @@ class Talk {
       stop: () => stream.stop(),
       [Symbol.asyncIterator]: () => stream[Symbol.asyncIterator](),
     }
-    this.line = new Line(crooked, clock, 'the agent').start()
+    this.rpc = new RpcStream(crooked, clock, 'the agent').start()
     const over = jobError('JOB_CLOSED', 'the liar has said enough')
     const lifeMs = random.between(10, answerMs / 4)
-    setTimeout(() => this.line.close(over, { isAbrupt: random.chance(0.5) }), lifeMs).unref()
+    setTimeout(() => this.rpc.close(over, { isAbrupt: random.chance(0.5) }), lifeMs).unref()
   }
 
   sometimes<Value>(value: Value): Value {
@@ -177,14 +177,14 @@ class Talk {
   async say<Params, Result>(call: Call<Params, Result>, honest: Params): Promise<void> {
     if (this.#callsLeft-- <= 0) return
     const params = this.#lie(call.params, honest)
-    if (call.result === undefined) this.line.tell(call as Call<Params>, params)
-    else await this.line.call(call, params).catch(() => {})
+    if (call.result === undefined) this.rpc.tell(call as Call<Params>, params)
+    else await this.rpc.call(call, params).catch(() => {})
   }
 
   /** Takes a few steps, and does not always wait for the answer to one. */
   async inAnyOrder(steps: readonly (() => Promise<unknown> | undefined)[]): Promise<void> {
     const { random } = this.#scene
-    for (let left = random.between(1, 4); left > 0 && !this.line.isEnded; left -= 1) {
+    for (let left = random.between(1, 4); left > 0 && !this.rpc.isEnded; left -= 1) {
       const step = random.pick(steps)()
       if (random.chance(0.7)) await step
     }

@@ -1,15 +1,15 @@
-// Tells the place of a job what one attempt has done, one report after the other.
+// Tells the backend of a job what one attempt has done, one report after the other.
 //
 // An attempt yields its parts from the last checkpoint on. As long as they equal those that earlier
 // attempts have stored, they are left out, so readers see them once. The first that differs replaces the rest.
 
 import { type Clock, equalBytes } from '@myelin/base'
+import type { Checkpoint, Lease, Report } from './backend.ts'
 import { jobError } from './errors.ts'
 import { isPassing } from './holds.ts'
 import { batchLength } from './job-rules.ts'
 import { unsentBytesMax, unsentPartsMax } from './limits.ts'
-import { pause } from './patience.ts'
-import type { Checkpoint, Lease, Report } from './place.ts'
+import { pause } from './retrier.ts'
 
 export type Ending = Pick<Report, 'outcome'> & Partial<Pick<Report, 'error' | 'result' | 'proof'>>
 
@@ -18,7 +18,7 @@ export interface ReportsParts {
   readonly clock: Clock
   /** Called when the last report leaves. */
   ending(): void
-  /** Called when the place has refused a report. Nothing is sent after that. */
+  /** Called when the backend has refused a report. Nothing is sent after that. */
   refused(error: unknown): void
 }
 

@@ -12,9 +12,9 @@ import { exceptionFields } from '@myelin/base/exceptions'
 import { Refusal } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { AttemptReports, type Ending } from './attempt-reports.ts'
+import type { Lease } from './backend.ts'
 import { hasCode, type JobError, jobError } from './errors.ts'
 import { turnMs } from './limits.ts'
-import type { Lease } from './place.ts'
 import { resultLeaf, taskDigest } from './result-proof.ts'
 import { decodeValue, encodeValue, reasonOf, type ValueKind } from './values.ts'
 
@@ -56,7 +56,7 @@ export interface AttemptParts {
   /** What the handler gets for its input and checkpoint. */
   readonly decode?: typeof decodeValue | undefined
   sign(leaf: Uint8Array): Promise<Uint8Array>
-  /** Called once, when the attempt gives up its place. */
+  /** Called once, when the attempt gives up its slot. */
   vacated(): void
   /** Called once, when nothing is left to report. */
   ended(attempt: Attempt, outcome: AttemptOutcome, durationMs: number): void
@@ -78,7 +78,7 @@ export class Attempt {
   #timer: Timer | undefined
   #isRunning = true
   #isReporting = false
-  #hasPlace = true
+  #hasSlot = true
   #isOver = false
 
   constructor(lease: Lease, parts: AttemptParts) {
@@ -235,9 +235,9 @@ export class Attempt {
   }
 
   #vacate(): void {
-    if (!this.#hasPlace) return
+    if (!this.#hasSlot) return
     this.#timer?.cancel()
-    this.#hasPlace = false
+    this.#hasSlot = false
     this.#parts.vacated()
   }
 

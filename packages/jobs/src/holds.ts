@@ -1,10 +1,10 @@
-// The attempts that a worker has from one supply, until each has ended there.
+// The attempts that a worker has from one source, until each has ended there.
 
+import type { Assignment, Consumer, JobSource, Lease, Report } from './backend.ts'
 import { hasCode, type JobError } from './errors.ts'
-import type { Hold } from './line/calls.ts'
-import type { Assignment, Lease, Report, Supply, Taker } from './place.ts'
+import type { Hold } from './rpc/calls.ts'
 
-/** How the attempts of a supply reach their place. */
+/** How the attempts of a source reach their backend. */
 export interface HoldCalls {
   readonly from: Lease['from']
   stored(hold: Hold, index: number): Promise<readonly Uint8Array[]>
@@ -18,13 +18,13 @@ interface Held extends Hold {
 }
 
 export class Holds {
-  readonly #taker: Taker
-  readonly #supply: Supply
+  readonly #consumer: Consumer
+  readonly #source: JobSource
   readonly #held = new Map<string, Held>()
 
-  constructor(taker: Taker, supply: Supply) {
-    this.#taker = taker
-    this.#supply = supply
+  constructor(consumer: Consumer, source: JobSource) {
+    this.#consumer = consumer
+    this.#source = source
   }
 
   get size(): number {
@@ -52,7 +52,7 @@ export class Holds {
       }
     }
     const stored = (index: number) => calls.stored(held, index)
-    held.attempt = this.#taker.take(this.#supply, {
+    held.attempt = this.#consumer.take(this.#source, {
       ...assignment,
       from: calls.from,
       stored,

@@ -1,5 +1,6 @@
 /** Durable job queues. Programs use them as `agent.jobs` (docs/guides/jobs.md). */
 export type { JobHandler, RunningJob } from './attempt.ts'
+export type { JobState, JobStatus, QueueStatus } from './backend.ts'
 export { JobError, type JobErrorCode } from './errors.ts'
 export type { EventOptions, Job, JobEvent, PartOptions, SignedResult } from './job.ts'
 export type {
@@ -9,5 +10,4 @@ export type {
   WaitOptions,
   WorkOptions,
 } from './options.ts'
-export type { JobState, JobStatus, QueueStatus } from './place.ts'
 export { type ProofFault, type ProvenResult, verifyJobResult } from './result-proof.ts'

@@ -1,10 +1,10 @@
-// What all places decide in the same way: ids, lanes, delays, fences, and where a reader goes on.
+// What all backends decide in the same way: ids, lanes, delays, fences, and where a reader goes on.
 
 import { backoffMs, hexEncode, type Random, utf8Encode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
+import type { Outcome, Position } from './backend.ts'
 import { backoffMsMax, batchBytes, batchPartsMax, lanesCount, marksMax } from './limits.ts'
-import type { Outcome, Position } from './place.ts'
 
 export const jobIdPattern = /^[0-9a-f]{32}$/
 

@@ -2,11 +2,11 @@
 
 import { is, type OptionRules } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
+import type { JobEnd, JobStatus, Page, Position, QueueBackend } from './backend.ts'
 import { cancelledJob, hasCode, JobError, jobError } from './errors.ts'
 import { checkOptions, text, type WaitOptions, waitRules } from './options.ts'
-import type { Patience } from './patience.ts'
-import type { JobEnd, JobPlace, JobStatus, Page, Position } from './place.ts'
 import { checkResult } from './result-proof.ts'
+import type { Retrier } from './retrier.ts'
 import { decodeValue } from './values.ts'
 
 /** `cursor` can be stored. `events({ after: cursor })` goes on right behind the event. */
@@ -40,8 +40,8 @@ export interface JobParts {
   readonly queue: string
   /** The digest of the input, if this handle has submitted it. */
   readonly task: Uint8Array | undefined
-  readonly place: JobPlace
-  readonly patience: Patience
+  readonly backend: QueueBackend
+  readonly retrier: Retrier
   /** What `result` gives for the stored bytes. */
   readonly decode?: typeof decodeValue
 }
@@ -182,14 +182,14 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
   }
 
   #read(from: Position | undefined, options: WaitOptions): Promise<Page> {
-    const { id, place, patience } = this.#parts
-    return patience.wait((signal) => place.read({ id, from }, signal), options)
+    const { id, backend, retrier } = this.#parts
+    return retrier.wait((signal) => backend.read({ id, from }, signal), options)
   }
 
   async #call(method: 'status' | 'cancel' | 'retry', options: WaitOptions): Promise<JobStatus> {
     checkOptions(`job.${method}`, options, waitRules)
-    const { id, place, patience } = this.#parts
-    return await patience.call(() => place[method](id), options)
+    const { id, backend, retrier } = this.#parts
+    return await retrier.call(() => backend[method](id), options)
   }
 
   #check(end: JobEnd): { result: Uint8Array; worker: AgentId; proof: Uint8Array } {

@@ -30,7 +30,7 @@ export const keepMsMin = second
 export const keepMsDefault = 7 * day
 
 export const concurrencyMax = 10_000
-/** How long a handler keeps its place after its signal has aborted, in ms. */
+/** How long a handler keeps its slot after its signal has aborted, in ms. */
 export const graceMsDefault = 5 * second
 /** How long a closing worker waits for its handlers, and then for its last reports, in ms. */
 export const drainMsDefault = 10 * second
@@ -39,9 +39,9 @@ export const farewellMs = 2 * second
 export const programLeaseMsMin = 200
 /** How long a call waits for a keeper that does not answer, in ms. */
 export const callMsDefault = 30 * second
-/** How long a keeper that has said that it has jobs may hold a worker's free places, in ms. */
+/** How long a keeper that has said that it has jobs may hold a worker's free slots, in ms. */
 export const reservationMs = second
-/** How long a handler may yield parts, or a line take calls, without a turn of the event loop, in ms. */
+/** How long a handler may yield parts, or a stream take calls, without a turn of the event loop, in ms. */
 export const turnMs = 10
 
 /** A report or page ends with the part that reaches one of these. */
@@ -72,16 +72,16 @@ export const lentMemoryBytesMax = 256 * mib
 /** Delayed and expired jobs that are handled in one turn. */
 export const sweptMax = 1000
 
-/** Bytes of the largest frame of a line. */
+/** Bytes of the largest frame of a stream. */
 export const frameBytesMax = 16 * mib
-/** A line gets no further jobs and pages while so many bytes wait for its peer. */
-export const lineBytesMax = 8 * mib
-/** Calls of one line that are under way. */
-export const lineCallsMax = 200_000
-/** A peer that has not read its answers after so many further calls loses its line. */
+/** A stream gets no further jobs and pages while so many bytes wait for its peer. */
+export const rpcBytesMax = 8 * mib
+/** Calls of one stream that are under way. */
+export const rpcCallsMax = 200_000
+/** A peer that has not read its answers after so many further calls loses its stream. */
 export const unreadAnswersMax = 100_000
-/** A line without calls ends after this time, in ms. */
-export const lineIdleMs = 10 * second
+/** A stream without calls ends after this time, in ms. */
+export const rpcIdleMs = 10 * second
 /** Trusted peers that a worker or keeper calls by itself. */
 export const calledPeersMax = 64
 

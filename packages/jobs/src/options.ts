@@ -9,10 +9,10 @@ import {
   type OptionRules,
   optionCheck,
 } from '@myelin/base/options'
+import { type JobState, jobStates } from './backend.ts'
 import { jobError } from './errors.ts'
 import { jobIdPattern } from './job-rules.ts'
 import * as limits from './limits.ts'
-import { type JobState, jobStates } from './place.ts'
 
 export interface PlaceOptions {
   /** Where the queue lives: an agent, or the address of a broker. The default is the setting `jobs.at`, or this agent. */
@@ -48,7 +48,7 @@ export interface SubmitOptions extends PlaceOptions, WaitOptions {
 export interface WorkOptions extends PlaceOptions {
   /** How many jobs run at once. The default is 1. */
   readonly concurrency?: number | undefined
-  /** How long a handler keeps its place after its signal has aborted. The default is 5 s. */
+  /** How long a handler keeps its slot after its signal has aborted. The default is 5 s. */
   readonly graceMs?: number | undefined
 }
 

@@ -1,14 +1,14 @@
-// A worker: it asks its supplies for as many jobs as it has free places, and runs them.
+// A worker: it asks its sources for as many jobs as it has free slots, and runs them.
 //
-// While no supply has jobs waiting, each may fill all free places, so that a new job needs no round
-// trip. What then arrives in excess goes back. Otherwise the supplies with waiting jobs take turns.
+// While no source has jobs waiting, each may fill all free slots, so that a new job needs no round
+// trip. What then arrives in excess goes back. Otherwise the sources with waiting jobs take turns.
 
 import { type Timer, withDeadline } from '@myelin/base'
 import { Attempt, type AttemptOutcome, type AttemptParts } from './attempt.ts'
 import { AttemptReports } from './attempt-reports.ts'
+import type { Consumer, JobSource, Lease } from './backend.ts'
 import { closed, type JobError, jobError } from './errors.ts'
 import { farewellMs, reservationMs } from './limits.ts'
-import type { Lease, Supply, Taker } from './place.ts'
 
 export interface WorkerParts extends Omit<AttemptParts, 'vacated' | 'ended'> {
   readonly concurrency: number
@@ -19,21 +19,21 @@ export interface WorkerParts extends Omit<AttemptParts, 'vacated' | 'ended'> {
 interface Share {
   wanted: number
   hasMore: boolean
-  /** Whether it has held places for a whole period without giving a job, and for how many it then sits out. */
+  /** Whether it has held slots for a whole period without giving a job, and for how many it then sits out. */
   isIdle: boolean
   restPeriods: number
 }
 
-/** A supply that holds places in vain loses its turn for this many periods. */
+/** A source that holds slots in vain loses its turn for this many periods. */
 const restPeriods = 10
 
-export class QueueWorker implements Taker {
+export class QueueWorker implements Consumer {
   readonly queue: string
   readonly concurrency: number
   readonly number: number
   readonly #parts: AttemptParts
   /** In the order of their turns. */
-  readonly #shares = new Map<Supply, Share>()
+  readonly #shares = new Map<JobSource, Share>()
   readonly #attempts = new Set<Attempt>()
   readonly #returns = new Set<Promise<unknown>>()
   #running = 0
@@ -64,22 +64,22 @@ export class QueueWorker implements Taker {
     return this.#running
   }
 
-  get supplies(): Iterable<Supply> {
+  get sources(): Iterable<JobSource> {
     return this.#shares.keys()
   }
 
-  add(supply: Supply): void {
-    this.#shares.set(supply, { wanted: 0, hasMore: false, isIdle: false, restPeriods: 0 })
+  add(source: JobSource): void {
+    this.#shares.set(source, { wanted: 0, hasMore: false, isIdle: false, restPeriods: 0 })
     this.#allot()
   }
 
-  remove(supply: Supply): void {
-    this.#shares.delete(supply)
+  remove(source: JobSource): void {
+    this.#shares.delete(source)
     this.#allot()
   }
 
-  take(supply: Supply, lease: Lease): { lose(reason: JobError): void } {
-    const share = this.#shares.get(supply)
+  take(source: JobSource, lease: Lease): { lose(reason: JobError): void } {
+    const share = this.#shares.get(source)
     if (share !== undefined) {
       share.wanted = Math.max(0, share.wanted - 1)
       share.isIdle = false
@@ -90,13 +90,13 @@ export class QueueWorker implements Taker {
     const attempt = new Attempt(lease, this.#parts)
     this.#running += 1
     this.#attempts.add(attempt)
-    // The supply first learns how to abort it.
+    // The source first learns how to abort it.
     this.#parts.clock.defer(() => void attempt.run())
     return attempt
   }
 
-  hasMore(supply: Supply, hasMore: boolean): void {
-    const share = this.#shares.get(supply)
+  hasMore(source: JobSource, hasMore: boolean): void {
+    const share = this.#shares.get(source)
     if (share !== undefined) share.hasMore = hasMore
     this.#allot()
   }
@@ -116,7 +116,7 @@ export class QueueWorker implements Taker {
         if (this.#attempts.size === 0) resolve()
       })
     this.#watch?.cancel()
-    for (const supply of this.#shares.keys()) supply.want(0)
+    for (const source of this.#shares.keys()) source.want(0)
     await drain()
     const reason = jobError('JOB_CLOSED', 'its worker has stopped')
     for (const attempt of this.#attempts) attempt.interrupt('stopped', reason)
@@ -124,7 +124,7 @@ export class QueueWorker implements Taker {
     await withDeadline(reported, { clock, timeoutMs: farewellMs, what: 'the keeper' }).catch(
       () => {},
     )
-    for (const supply of [...this.#shares.keys()]) supply.close()
+    for (const source of [...this.#shares.keys()]) source.close()
     for (const attempt of this.#attempts) attempt.lose(closed('worker'))
   }
 
@@ -147,7 +147,7 @@ export class QueueWorker implements Taker {
       this.#isAllotting = false
       if (this.#closing !== undefined) return
       this.#share(this.concurrency - this.#running)
-      for (const [supply, { wanted }] of this.#shares) supply.want(wanted)
+      for (const [source, { wanted }] of this.#shares) source.want(wanted)
     })
   }
 
@@ -159,13 +159,13 @@ export class QueueWorker implements Taker {
       share.wanted = loaded.length === 0 ? free : isLoaded ? Math.min(share.wanted, left) : 0
       left -= share.wanted
     }
-    for (const [at, [supply, share]] of loaded.entries()) {
+    for (const [at, [source, share]] of loaded.entries()) {
       if (left <= 0) break
       const more = Math.ceil(left / (loaded.length - at))
       share.wanted += more
       left -= more
-      this.#shares.delete(supply)
-      this.#shares.set(supply, share)
+      this.#shares.delete(source)
+      this.#shares.set(source, share)
     }
     if (loaded.length > 0) this.#watchShares()
   }
@@ -175,10 +175,10 @@ export class QueueWorker implements Taker {
     this.#watch ??= this.#parts.clock.setTimer(reservationMs, () => {
       this.#watch = undefined
       for (const share of this.#shares.values()) {
-        const holdsPlaces = share.hasMore && share.wanted > 0
+        const holdsSlots = share.hasMore && share.wanted > 0
         if (share.restPeriods > 0) share.restPeriods -= 1
-        else if (holdsPlaces && share.isIdle) share.restPeriods = restPeriods
-        share.isIdle = holdsPlaces
+        else if (holdsSlots && share.isIdle) share.restPeriods = restPeriods
+        share.isIdle = holdsSlots
         if (share.restPeriods > 0) this.#watchShares()
       }
       this.#allot()

@@ -7,11 +7,11 @@ import { emptyBytes, silentLogger } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
 import { AgentKeys } from '@myelin/identity'
 import { VirtualClock } from '@myelin/testkit'
+import type { Assignment, JobOrder, Report } from '../src/backend.ts'
 import { newJobId } from '../src/job-rules.ts'
+import type { WorkerLink } from '../src/keeper/dispatcher.ts'
 import { type Caller, Keeper } from '../src/keeper/keeper.ts'
-import type { WorkerLink } from '../src/keeper/roster.ts'
 import { batchPartsMax, lentMemoryBytesMax } from '../src/limits.ts'
-import type { Assignment, JobOrder, Report } from '../src/place.ts'
 import { scene } from './job-scene.ts'
 
 const [self, worker] = [
@@ -53,17 +53,17 @@ function keepers(t: TestContext, bytesMax = 2 ** 30) {
 
 async function begin(keeper: Keeper, terms: Partial<JobOrder> = {}) {
   const given = Promise.withResolvers<Assignment>()
-  const shift = keeper.serve(linkOf(given.resolve), [])
-  shift.limit(1)
+  const registration = keeper.serve(linkOf(given.resolve), [])
+  registration.limit(1)
   await keeper.submit(caller, order(terms))
-  return { shift, hold: await given.promise }
+  return { registration, hold: await given.promise }
 }
 
 test('a worker that keeps connecting again does not outlast the time limit', async (t) => {
   const { clock, open } = keepers(t)
   const keeper = open()
-  const { shift, hold } = await begin(keeper, { timeLimitMs: 1000 })
-  shift.close('lost')
+  const { registration, hold } = await begin(keeper, { timeLimitMs: 1000 })
+  registration.close('lost')
   for (let round = 0; round < 10; round += 1) {
     await clock.advance(500)
     keeper.serve(linkOf(), [hold]).close('lost')

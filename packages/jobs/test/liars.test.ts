@@ -8,11 +8,11 @@ import { systemClock, systemRandom } from '@myelin/base/system'
 import { AgentKeys } from '@myelin/identity'
 import type { NodeAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
+import type { Assignment, Report } from '../src/backend.ts'
 import { keyedJobId } from '../src/job-rules.ts'
-import { beat, keeperNotices, submitterCalls, workerCalls } from '../src/line/calls.ts'
-import { Line } from '../src/line/line.ts'
-import type { Assignment, Report } from '../src/place.ts'
 import { resultLeaf, signResults, taskDigest } from '../src/result-proof.ts'
+import { beat, keeperNotices, submitterCalls, workerCalls } from '../src/rpc/calls.ts'
+import { RpcStream } from '../src/rpc/rpc-stream.ts'
 import { encodeValue } from '../src/values.ts'
 import { reaches, scene } from './job-scene.ts'
 
@@ -31,8 +31,8 @@ function allow(policyFile: string, resource: string): void {
   writeFileSync(policyFile, `[roles.member]\n${member}\n`)
 }
 
-async function lineTo(keeper: NodeAgent, liar: NodeAgent, type: string) {
-  return new Line(await liar.stream(keeper.id, type), systemClock, 'keeper')
+async function rpcTo(keeper: NodeAgent, liar: NodeAgent, type: string) {
+  return new RpcStream(await liar.stream(keeper.id, type), systemClock, 'keeper')
 }
 
 /** A worker that holds the first attempt of a job. */
@@ -43,17 +43,17 @@ async function holding(t: TestContext, options: object = {}, leaseMs = 30_000) {
   const keeper = await boot('hub', { jobs: { leaseMs }, access: { policyFile } })
   const job = await keeper.jobs.submit('work', 'input', { backoffMs: 0, ...options })
   const liar = await guestOf(keeper, 'liar')
-  const line = await lineTo(keeper, liar, 'myelin-job-work')
+  const rpc = await rpcTo(keeper, liar, 'myelin-job-work')
   const given = Promise.withResolvers<Assignment>()
-  line.serve(keeperNotices.give, given.resolve)
+  rpc.serve(keeperNotices.give, given.resolve)
   for (const notice of [beat, keeperNotices.more, keeperNotices.revoke])
-    line.serve(notice as never, () => {})
-  await line.start().call(workerCalls.serve, greetingFor('work'))
-  line.tell(workerCalls.limit, 1)
+    rpc.serve(notice as never, () => {})
+  await rpc.start().call(workerCalls.serve, greetingFor('work'))
+  rpc.tell(workerCalls.limit, 1)
   const { id, fence, input } = await given.promise
   const blank = { serial: 1, index: 0, parts: [], outcome: 'running' }
   const report = (fields: Partial<Report>) =>
-    line.call(workerCalls.report, { id, fence, report: { ...blank, ...fields } as Report })
+    rpc.call(workerCalls.report, { id, fence, report: { ...blank, ...fields } as Report })
   return {
     keeper,
     liar,
@@ -64,7 +64,7 @@ async function holding(t: TestContext, options: object = {}, leaseMs = 30_000) {
       await eventually(async () => (await liar.jobs.queues({ at: keeper.id })).length === 0)
     },
     job,
-    line,
+    rpc,
     report,
     leaf: (result: Uint8Array) => resultLeaf(id, fence, taskDigest('work', input), result),
   }
@@ -119,7 +119,7 @@ test('the keeper ends an attempt whose worker ignores the time limit', {
 test('a submitter cannot take the id that the key of another will have', async (t) => {
   const { boot, guestOf } = scene(t)
   const keeper = await boot('hub')
-  const line = (await lineTo(keeper, await guestOf(keeper, 'liar'), 'myelin-job-submit')).start()
+  const rpc = (await rpcTo(keeper, await guestOf(keeper, 'liar'), 'myelin-job-submit')).start()
   const terms = {
     priority: 0,
     delayMs: 0,
@@ -132,7 +132,7 @@ test('a submitter cannot take the id that the key of another will have', async (
   }
   const order = { ...terms, id: keyedJobId(keeper.id, 'work', 'k'), queue: 'work', input: part(1) }
   for (const idempotencyKey of ['k', undefined])
-    await assert.rejects(line.call(submitterCalls.submit, { ...order, idempotencyKey }), {
+    await assert.rejects(rpc.call(submitterCalls.submit, { ...order, idempotencyKey }), {
       code: 'JOB_INPUT',
     })
   await reaches(await keeper.jobs.submit('work', 2, { idempotencyKey: 'k' }), 'waiting')
@@ -160,24 +160,24 @@ test('the right for one queue lets no report about another count', {
 }, async (t) => {
   const { keeper, liar, job, hold, demote } = await holding(t)
   await demote()
-  const line = await lineTo(keeper, liar, 'myelin-job-work')
-  await line.start().call(workerCalls.serve, greetingFor('paint'))
+  const rpc = await rpcTo(keeper, liar, 'myelin-job-work')
+  await rpc.start().call(workerCalls.serve, greetingFor('paint'))
   const report = {
     serial: 1,
     index: 0,
     parts: [part('a')],
     outcome: 'refused',
   } as unknown as Report
-  await assert.rejects(line.call(workerCalls.stored, { ...hold, index: 0 }), { code: 'JOB_LOST' })
-  await assert.rejects(line.call(workerCalls.report, { ...hold, report }), { code: 'JOB_LOST' })
+  await assert.rejects(rpc.call(workerCalls.stored, { ...hold, index: 0 }), { code: 'JOB_LOST' })
+  await assert.rejects(rpc.call(workerCalls.report, { ...hold, report }), { code: 'JOB_LOST' })
   assert.equal((await job.status()).parts, 0)
 })
 
 test('a worker that has lost its right loses its jobs, whatever it sends', {
   tags: ['slow'],
 }, async (t) => {
-  const { job, line, demote } = await holding(t, { attempts: 1 }, 2000)
-  const chatter = setInterval(() => line.tell(workerCalls.limit, 1), 50)
+  const { job, rpc, demote } = await holding(t, { attempts: 1 }, 2000)
+  const chatter = setInterval(() => rpc.tell(workerCalls.limit, 1), 50)
   t.after(() => clearInterval(chatter))
   await demote()
   await reaches(job, 'dead')

@@ -6,11 +6,11 @@ import { test } from 'node:test'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { AgentKeys } from '@myelin/identity'
 import fc from 'fast-check'
+import type { Position, QueueBackend } from '../src/backend.ts'
 import { Job } from '../src/job.ts'
 import { resume, withMark } from '../src/job-rules.ts'
-import { Patience } from '../src/patience.ts'
-import type { JobPlace, Position } from '../src/place.ts'
 import { checkResult, resultLeaf, signResults, taskDigest } from '../src/result-proof.ts'
+import { Retrier } from '../src/retrier.ts'
 
 const keys = AgentKeys.generate(systemRandom)
 const task = taskDigest('queue', Uint8Array.of(1))
@@ -61,13 +61,13 @@ test('a handle refuses a result that its keeper has changed, or taken from anoth
   const [proof] = await signResults([leafOf(1)], keys)
   const resultOf = (id: string, given: Uint8Array, result: Uint8Array) => {
     const end = { state: 'done', result, proof }
-    const place = { read: async () => ({ parts: [], end }) } as unknown as JobPlace
+    const backend = { read: async () => ({ parts: [], end }) } as unknown as QueueBackend
     return new Job({
       id,
       queue: 'queue',
       task: given,
-      place,
-      patience: new Patience(systemClock),
+      backend,
+      retrier: new Retrier(systemClock),
     }).result()
   }
   assert.equal(await resultOf(idOf(1), task, Uint8Array.of(1)), 1)

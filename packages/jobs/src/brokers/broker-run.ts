@@ -2,20 +2,20 @@
 
 import { equalConstantTime } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
+import type { Assignment, Report } from '../backend.ts'
 import { cancelledJob, hasCode, JobError, jobError, lostLease } from '../errors.ts'
 import { isPassing } from '../holds.ts'
-import { pause } from '../patience.ts'
-import type { Assignment, Report } from '../place.ts'
 import { taskDigest } from '../result-proof.ts'
+import { pause } from '../retrier.ts'
 import { isSignedBySubmitter } from './job-record.ts'
-import type { Found, Ledger } from './ledger.ts'
+import type { Found, RecordStore } from './record-store.ts'
 
 export interface RunParts {
-  readonly ledger: Ledger
+  readonly records: RecordStore
   readonly self: AgentId
-  readonly shift: string
-  /** False once the shift has lost its lease. */
-  isOnShift(): boolean
+  readonly registration: string
+  /** False once the registration has lost its lease. */
+  isRegistered(): boolean
 }
 
 const unsigned = 'its submitter has not signed this order'
@@ -40,21 +40,22 @@ export class BrokerRun {
 
   /** Undefined if the job is not this worker's, or cannot run. */
   async begin(): Promise<Assignment | undefined> {
-    const { ledger, self, shift } = this.#parts
+    const { records, self, registration } = this.#parts
     const before = this.#found
-    const draft = ledger.draft(before)
-    const { record, values, drops, entry, book } = draft
-    const assignment = book.begin(entry, self)
-    record.shift = shift
-    if (!isSignedBySubmitter(record)) book.fail(entry, 'refused', unsigned)
+    const draft = records.draft(before)
+    const { record, values, drops, entry, states } = draft
+    const assignment = states.begin(entry, self)
+    record.registration = registration
+    if (!isSignedBySubmitter(record)) states.fail(entry, 'refused', unsigned)
     this.fence = entry.fence
     // A change without an answer may yet take effect, so it is repeated until there is one.
     const found = await this.#insist(
       async () =>
-        (await ledger.write({ name: before.name, before, record, values, drops })) ??
-        (await ledger.get(before.name)),
+        (await records.write({ name: before.name, before, record, values, drops })) ??
+        (await records.get(before.name)),
     )
-    if (found?.record.shift !== shift || this.#lossIn(found) !== undefined) return undefined
+    if (found?.record.registration !== registration || this.#lossIn(found) !== undefined)
+      return undefined
     this.#found = found
     return await this.#insist(() => this.#load(assignment))
   }
@@ -62,7 +63,7 @@ export class BrokerRun {
   /** Why the job is no longer this attempt's. */
   async loss(): Promise<JobError | undefined> {
     try {
-      return this.#lossIn(await this.#parts.ledger.get(this.name))
+      return this.#lossIn(await this.#parts.records.get(this.name))
     } catch (error) {
       if (hasCode(error, 'JOB_PROTOCOL')) return undefined
       throw error
@@ -71,14 +72,14 @@ export class BrokerRun {
 
   /** Gives the job back, if it is this attempt's after all. */
   async abandon(): Promise<void> {
-    const found = await this.#parts.ledger.get(this.name)
-    if (found?.record.shift !== this.#parts.shift) return
+    const found = await this.#parts.records.get(this.name)
+    if (found?.record.registration !== this.#parts.registration) return
     this.#found = found
     await this.#fail('stopped', 'its worker was told that it had lost its lease')
   }
 
   async stored(index: number): Promise<readonly Uint8Array[]> {
-    return await this.#parts.ledger.parts(this.#found, index).catch(async (error) => {
+    return await this.#parts.records.parts(this.#found, index).catch(async (error) => {
       if (!hasCode(error, 'JOB_PROTOCOL')) throw passing(error)
       await this.#fail('failed', error.message).catch((cause) => Promise.reject(passing(cause)))
       throw jobError('JOB_LOST', error.message)
@@ -86,16 +87,16 @@ export class BrokerRun {
   }
 
   async report(report: Report): Promise<void> {
-    const { ledger, self } = this.#parts
+    const { records, self } = this.#parts
     let objection: unknown
-    const changing = ledger.change(
+    const changing = records.change(
       this.#found,
       (draft) => {
         objection = undefined
         draft.input = this.#input ?? draft.input
         try {
-          if (!draft.book.isRepeated(this, self, report))
-            draft.book.report(draft.book.held(this, self), report)
+          if (!draft.states.isRepeated(this, self, report))
+            draft.states.report(draft.states.held(this, self), report)
         } catch (error) {
           objection = error
         }
@@ -109,13 +110,13 @@ export class BrokerRun {
   }
 
   async #load(assignment: Assignment): Promise<Assignment | undefined> {
-    const { ledger } = this.#parts
+    const { records } = this.#parts
     const { entry, task, ...kept } = this.#found.record
     try {
-      const input = await ledger.value(this.#found, kept.input)
+      const input = await records.value(this.#found, kept.input)
       if (!equalConstantTime(taskDigest(entry.queue, input), task))
         return await this.#fail('refused', unsigned)
-      const value = kept.checkpoint && (await ledger.value(this.#found, kept.checkpoint))
+      const value = kept.checkpoint && (await records.value(this.#found, kept.checkpoint))
       this.#input = input
       return {
         ...assignment,
@@ -129,8 +130,8 @@ export class BrokerRun {
   }
 
   async #fail(outcome: 'failed' | 'refused' | 'stopped', reason: string): Promise<undefined> {
-    await this.#parts.ledger.change(this.#found, ({ book, entry }, found) => {
-      if (this.#lossIn(found) === undefined) book.fail(entry, outcome, reason)
+    await this.#parts.records.change(this.#found, ({ states, entry }, found) => {
+      if (this.#lossIn(found) === undefined) states.fail(entry, outcome, reason)
     })
   }
 
@@ -142,12 +143,12 @@ export class BrokerRun {
   }
 
   async #insist<Value>(call: () => Promise<Value>): Promise<Value | undefined> {
-    for (let round = 1; this.#parts.isOnShift(); round += 1)
+    for (let round = 1; this.#parts.isRegistered(); round += 1)
       try {
         return await call()
       } catch (error) {
         if (!isPassing(passing(error))) return undefined
-        await pause(this.#parts.ledger.link.clock, round)
+        await pause(this.#parts.records.link.clock, round)
       }
     return undefined
   }

@@ -3,7 +3,7 @@
 //
 // Jobs and workers have names here that tell nothing. All calls throw the errors of jobs.
 
-import type { JobFilter, JobState } from '../place.ts'
+import type { JobFilter, JobState } from '../backend.ts'
 
 export interface Stored {
   readonly name: string
@@ -25,7 +25,7 @@ export interface Filing {
   readonly dueMs: number | undefined
   readonly fence: number
   /** The worker of a running job. */
-  readonly shift: string | undefined
+  readonly registration: string | undefined
 }
 
 export interface Change extends Stored {
@@ -41,21 +41,21 @@ export interface Change extends Stored {
   readonly revokes: string | undefined
 }
 
-export interface Wish {
+export interface PickRequest {
   readonly queue: string
   readonly count: number
   /** Has a 1 at the index of each lane to pick from. */
   readonly lanes: string
   /** Sources not to pick from. */
-  readonly shunned: readonly string[]
+  readonly excluded: readonly string[]
 }
 
-export interface ShiftState {
+export interface RegistrationState {
   readonly sealed: Uint8Array | undefined
   readonly isConnected: boolean
   /** The names of the jobs that it may be running. */
   held(): Promise<readonly string[]>
-  /** Forgets the shift, unless it has taken jobs since. */
+  /** Forgets the registration, unless it has taken jobs since. */
   drop(): Promise<void>
 }
 
@@ -96,8 +96,10 @@ export interface Broker extends AsyncDisposable {
   /** Deletes this revision, and the values if there is a group. */
   remove(stored: Stored, group: string | undefined): Promise<void>
 
-  /** The next waiting jobs, and running ones whose shift is unknown. Each comes again unless it is changed. */
-  pick(wish: Wish): Promise<{ readonly jobs: readonly Stored[]; readonly hasMore: boolean }>
+  /** The next waiting jobs, and running ones whose registration is unknown. Each comes again unless it is changed. */
+  pick(
+    request: PickRequest,
+  ): Promise<{ readonly jobs: readonly Stored[]; readonly hasMore: boolean }>
   /** Jobs that may be due, in the same way, and when to ask again. */
   due(): Promise<{ readonly jobs: readonly Stored[]; readonly nextMs: number | undefined }>
   /** Gives back an unchanged job of these two calls. */
@@ -107,13 +109,13 @@ export interface Broker extends AsyncDisposable {
   list(filter: Omit<JobFilter, 'before'>, beforeSeq: number | undefined): Promise<readonly Stored[]>
   counts(): Promise<ReadonlyMap<string, Counts>>
 
-  /** A shift is one worker for as long as it keeps its lease. `held` has the fences of its jobs by their names. */
-  beat(shift: string, sealed: Uint8Array, held: ReadonlyMap<string, number>): Promise<void>
-  shifts(): Promise<readonly string[]>
-  shift(shift: string): Promise<ShiftState>
+  /** A registration is one worker for as long as it keeps its lease. `held` has the fences of its jobs by their names. */
+  beat(registration: string, sealed: Uint8Array, held: ReadonlyMap<string, number>): Promise<void>
+  registrations(): Promise<readonly string[]>
+  registration(registration: string): Promise<RegistrationState>
 
   onChange(name: string, changed: (stored: Stored) => void): Listening
   onWaiting(queue: string, woken: () => void): Listening
-  /** The shift is connected for as long as this lasts. */
-  onRevoked(shift: string, revoked: (name: string) => void): Listening
+  /** The registration is connected for as long as this lasts. */
+  onRevoked(registration: string, revoked: (name: string) => void): Listening
 }

@@ -1,8 +1,8 @@
-// The next record of a job. Its steps are those of a keeper, in a book that holds only this job.
+// The next record of a job. Its steps are those of a keeper, in a store that holds only this job.
 
 import { type Clock, emptyBytes, type Random } from '@myelin/base'
-import { type BookRows, JobBook } from '../keeper/job-book.ts'
 import type { JobEntry } from '../keeper/job-entry.ts'
+import { JobStates, type StateRows } from '../keeper/job-states.ts'
 import type { JobRecord, Kept } from './job-record.ts'
 import { inlineBytesMax } from './limits.ts'
 import { batchKey, encodeBatch } from './stored-parts.ts'
@@ -16,11 +16,11 @@ export interface DraftParts {
 export class JobDraft {
   readonly record: JobRecord
   readonly entry: JobEntry
-  readonly book: JobBook<BookRows>
+  readonly states: JobStates<StateRows>
   /** What is to be stored with the record, and what is needless then. */
   readonly values: Map<string, Uint8Array> = new Map()
   readonly drops: string[] = []
-  /** The book needs it to check a result. */
+  /** The store needs it to check a result. */
   input: Uint8Array = emptyBytes
   isChanged = false
 
@@ -30,11 +30,11 @@ export class JobDraft {
     const changed = () => {
       this.isChanged = true
     }
-    this.book = new JobBook({ rows: this.#rows(), clock, random, changed })
+    this.states = new JobStates({ rows: this.#rows(), clock, random, changed })
   }
 
-  /** Values are fetched when they are needed, so the book reads none here. */
-  #rows(): BookRows {
+  /** Values are fetched when they are needed, so the store reads none here. */
+  #rows(): StateRows {
     const { record, entry, values } = this
     const nothing = () => {}
     return {

@@ -3,9 +3,12 @@
 import { utf8Encode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
+import { jobStates, type Position } from '../backend.ts'
 import { jobIdPattern } from '../job-rules.ts'
 import type { JobEntry } from '../keeper/job-entry.ts'
 import { lanesCount, marksMax, priorityMax, queueBytesMax, reasonLengthMax } from '../limits.ts'
+import { queuePattern, tracePattern } from '../options.ts'
+import { checkResult, proofBytesMax, resultLeaf } from '../result-proof.ts'
 import {
   bytes,
   encodeField,
@@ -17,10 +20,7 @@ import {
   record,
   text,
   whole,
-} from '../line/fields.ts'
-import { queuePattern, tracePattern } from '../options.ts'
-import { jobStates, type Position } from '../place.ts'
-import { checkResult, proofBytesMax, resultLeaf } from '../result-proof.ts'
+} from '../rpc/fields.ts'
 import { inlineBytesMax } from './limits.ts'
 
 /** A value that is in the record, or else stored under the key. */
@@ -46,7 +46,7 @@ export interface JobRecord {
   proof: Uint8Array | undefined
   stretches: readonly Stretch[]
   /** That of the last attempt. */
-  shift: string | undefined
+  registration: string | undefined
 }
 
 type Terms = Pick<
@@ -79,7 +79,7 @@ export const recordField: Field<JobRecord> = record<JobRecord>({
   ...{ group: word, task: bytes(32), order: bytes(proofBytesMax), input: kept },
   ...{ checkpoint: optional(kept), result: optional(kept), proof: optional(bytes(proofBytesMax)) },
   stretches: listOf(record<Stretch>({ fence: count, index: count, batches: count }), 2 ** 20),
-  shift: optional(word),
+  registration: optional(word),
 })
 
 /** No queue has this name, and no attempt the fence 0, so an order never passes for a result. */

@@ -3,17 +3,17 @@
 
 import { type Clock, concatBytes, emptyBytes, utf8Encode } from '@myelin/base'
 import type { NatsLink, NatsMessage } from '@myelin/engines/brokers'
+import { isEnd, type JobFilter } from '../backend.ts'
 import { jobError } from '../errors.ts'
-import { isEnd, type JobFilter } from '../place.ts'
 import type {
   Broker,
   Change,
   Counts,
   Greeting,
   Listening,
-  ShiftState,
+  PickRequest,
+  RegistrationState,
   Stored,
-  Wish,
 } from './broker.ts'
 import { asJobError, listeningTo } from './engine-errors.ts'
 import { chunkBytes, chunksMax, ticketMs } from './limits.ts'
@@ -46,8 +46,8 @@ export class NatsBroker implements Broker {
 
   constructor(link: NatsLink, { space, clock, nowMs }: NatsBrokerParts) {
     const streams = new NatsStreams(link, space)
-    const heldBy = async (shift: string) =>
-      cardOf(await streams.last('STATE', `state.shift.${shift}`))?.held
+    const heldBy = async (registration: string) =>
+      heartbeatOf(await streams.last('STATE', `state.shift.${registration}`))?.held
     this.title = link.title
     this.#link = link
     this.#clock = clock
@@ -135,8 +135,8 @@ export class NatsBroker implements Broker {
     this.#tickets.removed(name, revision)
   }
 
-  pick(wish: Wish): ReturnType<Broker['pick']> {
-    return this.#tickets.pick(wish)
+  pick(request: PickRequest): ReturnType<Broker['pick']> {
+    return this.#tickets.pick(request)
   }
 
   due(): ReturnType<Broker['due']> {
@@ -156,28 +156,36 @@ export class NatsBroker implements Broker {
     return this.#census.counts()
   }
 
-  async beat(shift: string, sealed: Uint8Array, held: ReadonlyMap<string, number>): Promise<void> {
+  async beat(
+    registration: string,
+    sealed: Uint8Array,
+    held: ReadonlyMap<string, number>,
+  ): Promise<void> {
     const body = { sealed: Buffer.from(sealed).toString('base64'), held: Object.fromEntries(held) }
-    await this.#streams.put({ subject: `state.shift.${shift}`, body })
-    this.#tickets.carded(held)
+    await this.#streams.put({ subject: `state.shift.${registration}`, body })
+    this.#tickets.heartbeatStored(held)
   }
 
-  shifts(): Promise<readonly string[]> {
+  registrations(): Promise<readonly string[]> {
     return this.#streams.subjects('STATE', 'state.shift')
   }
 
-  async shift(shift: string): Promise<ShiftState> {
+  async registration(registration: string): Promise<RegistrationState> {
     const streams = this.#streams
-    const question = streams.questionFor('STATE', `state.shift.${shift}`)
+    const question = streams.questionFor('STATE', `state.shift.${registration}`)
     const { isHeard, answer } = await this.#link
-      .probe<MessageAnswer>(`${streams.prefix}.alive.${shift}`, question, natsCodes.messageMissing)
+      .probe<MessageAnswer>(
+        `${streams.prefix}.alive.${registration}`,
+        question,
+        natsCodes.messageMissing,
+      )
       .catch(asJobError)
     const message = messageOf(answer)
-    const card = cardOf(message)
+    const heartbeat = heartbeatOf(message)
     return {
-      sealed: card?.sealed,
+      sealed: heartbeat?.sealed,
       isConnected: isHeard,
-      held: async () => Object.keys(card?.held ?? {}),
+      held: async () => Object.keys(heartbeat?.held ?? {}),
       drop: async () => message && (await streams.delete('STATE', message.revision)),
     }
   }
@@ -192,8 +200,8 @@ export class NatsBroker implements Broker {
     return this.#listen(this.#waiting(queue), () => woken())
   }
 
-  onRevoked(shift: string, revoked: (name: string) => void): Listening {
-    return this.#listen(`${this.#streams.prefix}.alive.${shift}`, (message) => {
+  onRevoked(registration: string, revoked: (name: string) => void): Listening {
+    return this.#listen(`${this.#streams.prefix}.alive.${registration}`, (message) => {
       if (message.data.length > 0) revoked(message.string())
     })
   }
@@ -239,7 +247,7 @@ export class NatsBroker implements Broker {
   }
 }
 
-function cardOf(
+function heartbeatOf(
   message: Message | undefined,
 ): { readonly sealed: Uint8Array; readonly held: Readonly<Record<string, number>> } | undefined {
   try {

@@ -2,8 +2,8 @@
 // and later ones read what has changed since. Agents that only submit and work never need it.
 
 import type { NatsMessage } from '@myelin/engines/brokers'
+import { isEnd, type JobFilter, type JobState, jobStates } from '../backend.ts'
 import { jobError } from '../errors.ts'
-import { isEnd, type JobFilter, type JobState, jobStates } from '../place.ts'
 import type { Counts, Filing } from './broker.ts'
 import { asJobError } from './engine-errors.ts'
 import { censusBatch, silenceMs } from './limits.ts'

@@ -3,11 +3,11 @@
 //   RECORDS   job.NAME                      the last record of each job, which NATS repeats on news.NAME
 //   VALUES    value.NAME.GROUP.KEY.N        what is too large for it, in chunks
 //   TICKETS   ticket.…                      the order in which jobs are looked at (nats-tickets.ts)
-//   STATE     state.key, .clock, .shift.S   the mark of the key, the time, and the cards of workers
+//   STATE     state.key, .clock, .shift.S   the mark of the key, the time, and the heartbeats of workers
 
 import type { NatsLink, NatsRequest } from '@myelin/engines/brokers'
+import type { JobState } from '../backend.ts'
 import { jobError } from '../errors.ts'
-import type { JobState } from '../place.ts'
 import type { Filing, Stored } from './broker.ts'
 import { asJobError } from './engine-errors.ts'
 
@@ -168,17 +168,38 @@ export function messageOf(answer: MessageAnswer | undefined): Message | undefine
 export const tokenOf = (queue: string): string => Buffer.from(queue).toString('base64url')
 
 function encodeFiling(filing: Filing, group: string): string {
-  const { queue, state, seq, priority, source, lane, dueMs = '', fence, shift = '' } = filing
-  return [tokenOf(queue), state, seq, priority, source, lane, dueMs, fence, shift, group].join(',')
+  const { queue, state, seq, priority, source, lane, dueMs = '', fence, registration = '' } = filing
+  return [
+    tokenOf(queue),
+    state,
+    seq,
+    priority,
+    source,
+    lane,
+    dueMs,
+    fence,
+    registration,
+    group,
+  ].join(',')
 }
 
 export function decodeFiling(header = ''): Pick<Filed, 'filing' | 'group'> {
-  const [token = '', state, seq, priority, source = '', lane, due, fence, shift, group = ''] =
-    header.split(',')
+  const [
+    token = '',
+    state,
+    seq,
+    priority,
+    source = '',
+    lane,
+    due,
+    fence,
+    registration,
+    group = '',
+  ] = header.split(',')
   const filing: Filing = {
     ...{ queue: Buffer.from(token, 'base64url').toString(), state: state as JobState, source },
     ...{ seq: Number(seq), priority: Number(priority), lane: Number(lane), fence: Number(fence) },
-    ...{ dueMs: due ? Number(due) : undefined, shift: shift || undefined },
+    ...{ dueMs: due ? Number(due) : undefined, registration: registration || undefined },
   }
   return { filing, group }
 }

@@ -2,7 +2,7 @@
 // before each record that somebody must come back to. It is deleted only when a later record makes it
 // needless, or when its own can no longer come. A spare ticket costs one look at the record.
 //
-//   ticket.wait.QUEUE.SOURCE.LANE.PRIORITY   until the job has begun, and the card of its worker names it
+//   ticket.wait.QUEUE.SOURCE.LANE.PRIORITY   until the job has begun, and the heartbeat of its worker names it
 //   ticket.due.delay.N, ticket.due.end.N     for a time that is 2^N to 2^(N+1) seconds ahead
 //
 // Each subject has a consumer, which gives a ticket to one agent, and again if that one does nothing.
@@ -10,8 +10,8 @@
 import { type Clock, hexEncode, sleep, utf8Encode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import type { NatsMessage } from '@myelin/engines/brokers'
-import { isEnd } from '../place.ts'
-import type { Broker, Change, Filing, Wish } from './broker.ts'
+import { isEnd } from '../backend.ts'
+import type { Broker, Change, Filing, PickRequest } from './broker.ts'
 import { asJobError } from './engine-errors.ts'
 import * as limits from './limits.ts'
 import { type Filed, type NatsStreams, nanosPerMs, natsCodes, tokenOf } from './nats-streams.ts'
@@ -41,8 +41,8 @@ export interface TicketParts {
   readonly streams: NatsStreams
   readonly clock: Clock
   nowMs(): number
-  /** The fences of the jobs on the card of a shift. Undefined if it has none. */
-  heldBy(shift: string): Promise<Readonly<Record<string, number>> | undefined>
+  /** The fences of the jobs on the heartbeat of a registration. Undefined if it has none. */
+  heldBy(registration: string): Promise<Readonly<Record<string, number>> | undefined>
 }
 
 export class NatsTickets {
@@ -80,8 +80,8 @@ export class NatsTickets {
     if (revision >= (this.#open.get(name)?.revision ?? 0)) this.settle(name)
   }
 
-  /** Call it when a card with these jobs is stored. */
-  carded(held: ReadonlyMap<string, number>): void {
+  /** Call it when a heartbeat with these jobs is stored. */
+  heartbeatStored(held: ReadonlyMap<string, number>): void {
     for (const [name, { fence }] of this.#open)
       if (fence !== undefined && held.get(name) === fence) this.settle(name)
   }
@@ -97,12 +97,12 @@ export class NatsTickets {
     this.#consumers.clear()
   }
 
-  async pick({ queue, count, lanes, shunned }: Wish): ReturnType<Broker['pick']> {
+  async pick({ queue, count, lanes, excluded }: PickRequest): ReturnType<Broker['pick']> {
     const start = `wait.${tokenOf(queue)}`
     const all = (await this.#parts.streams.subjects('TICKETS', `ticket.${start}`)).flatMap(
       (rest) => {
         const [source = '', lane, priority] = rest.split('.')
-        const isOwn = lanes[Number(lane)] === '1' && !shunned.includes(source)
+        const isOwn = lanes[Number(lane)] === '1' && !excluded.includes(source)
         return isOwn ? [{ subject: `${start}.${rest}`, priority: Number(priority) }] : []
       },
     )
@@ -193,10 +193,10 @@ export class NatsTickets {
 
   async #isToPick({
     name,
-    filing: { state, shift = '', fence },
+    filing: { state, registration = '', fence },
   }: Filed): Promise<boolean | number> {
     if (state !== 'running') return state === 'waiting'
-    const held = await this.#parts.heldBy(shift)
+    const held = await this.#parts.heldBy(registration)
     return held === undefined || (held[name] !== fence && limits.tickMs / 2)
   }
 

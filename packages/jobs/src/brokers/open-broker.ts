@@ -4,21 +4,21 @@ import { type Clock, withDeadline } from '@myelin/base'
 import { NatsLink, RedisLink, readBrokerAddress } from '@myelin/engines/brokers'
 import { hasCode } from '../errors.ts'
 import type { Broker, BrokerParts } from './broker.ts'
+import { BrokerBackend, type BrokerBackendParts } from './broker-backend.ts'
 import { BrokerLink } from './broker-link.ts'
-import { BrokerPlace, type BrokerPlaceParts } from './broker-place.ts'
 import { asJobError } from './engine-errors.ts'
 import { courtesyMs } from './limits.ts'
 import { NatsBroker } from './nats-broker.ts'
 import { QueueKey } from './queue-key.ts'
 import { RedisBroker } from './redis-broker.ts'
 
-export interface OpenBrokerParts extends BrokerPlaceParts {
+export interface OpenBrokerParts extends BrokerBackendParts {
   readonly clock: Clock
   readonly keyFile: string | undefined
 }
 
 /** The broker need not answer yet. If it does, and cannot be used as it is, this throws why. */
-export async function openBroker(url: string, parts: OpenBrokerParts): Promise<BrokerPlace> {
+export async function openBroker(url: string, parts: OpenBrokerParts): Promise<BrokerBackend> {
   const { clock, logger } = parts
   const address = await readBrokerAddress(url).catch(asJobError)
   const isRedis = address.scheme.startsWith('redis')
@@ -42,5 +42,5 @@ export async function openBroker(url: string, parts: OpenBrokerParts): Promise<B
       throw error
     }
   }
-  return new BrokerPlace(link, parts)
+  return new BrokerBackend(link, parts)
 }

@@ -1,16 +1,16 @@
 // The records of jobs in Redis. Each change is one script, so an agent that is killed leaves nothing half done.
 
 import type { RedisLink } from '@myelin/engines/brokers'
-import { type JobFilter, jobStates } from '../place.ts'
+import { type JobFilter, jobStates } from '../backend.ts'
 import type {
   Broker,
   Change,
   Counts,
   Greeting,
   Listening,
-  ShiftState,
+  PickRequest,
+  RegistrationState,
   Stored,
-  Wish,
 } from './broker.ts'
 import { asJobError, listeningTo } from './engine-errors.ts'
 import { dueMax, pickMs } from './limits.ts'
@@ -51,8 +51,25 @@ export class RedisBroker implements Broker {
 
   async commit(change: Change): Promise<number | undefined> {
     const { name, revision, sealed, drops, values, revokes = '' } = change
-    const { queue, state, seq, priority, source, lane, shift = '', dueMs = '' } = change.filing
-    const filing = [queue, state, rankOf(seq), 0 - priority, `${source}.${lane}`, shift, dueMs]
+    const {
+      queue,
+      state,
+      seq,
+      priority,
+      source,
+      lane,
+      registration = '',
+      dueMs = '',
+    } = change.filing
+    const filing = [
+      queue,
+      state,
+      rankOf(seq),
+      0 - priority,
+      `${source}.${lane}`,
+      registration,
+      dueMs,
+    ]
     const rest = [revokes, drops.length, ...drops, ...[...values].flat()]
     return (
       (await this.#run<number>('commit', name, revision, sealed, ...filing, ...rest)) || undefined
@@ -70,8 +87,8 @@ export class RedisBroker implements Broker {
     await this.#run('remove', name, revision)
   }
 
-  async pick({ queue, count, lanes, shunned }: Wish): ReturnType<Broker['pick']> {
-    const words = [queue, count, lanes, shunned.join(), pickMs]
+  async pick({ queue, count, lanes, excluded }: PickRequest): ReturnType<Broker['pick']> {
+    const words = [queue, count, lanes, excluded.join(), pickMs]
     const [rows, hasMore] = await this.#run<[Row[], number]>('pick', ...words)
     return { jobs: rows.map(storedOf), hasMore: hasMore === 1 }
   }
@@ -98,26 +115,26 @@ export class RedisBroker implements Broker {
     return new Map(rows.map(([queue, ...counts]) => [String(queue), countsOf(counts)]))
   }
 
-  async beat(shift: string, sealed: Uint8Array): Promise<void> {
-    await this.#run('beat', shift, sealed)
+  async beat(registration: string, sealed: Uint8Array): Promise<void> {
+    await this.#run('beat', registration, sealed)
   }
 
-  async shifts(): Promise<readonly string[]> {
+  async registrations(): Promise<readonly string[]> {
     return (await this.#send<Buffer[]>('HKEYS', `${this.#prefix}shifts`)).map(String)
   }
 
-  async shift(shift: string): Promise<ShiftState> {
+  async registration(registration: string): Promise<RegistrationState> {
     const prefix = this.#prefix
     const [sealed, [, listeners]] = await Promise.all([
-      this.#send<Buffer | null>('HGET', `${prefix}shifts`, shift),
-      this.#send<[Buffer, number]>('PUBSUB', 'NUMSUB', `${prefix}shift:${shift}`),
+      this.#send<Buffer | null>('HGET', `${prefix}shifts`, registration),
+      this.#send<[Buffer, number]>('PUBSUB', 'NUMSUB', `${prefix}shift:${registration}`),
     ])
     return {
       sealed: sealed ?? undefined,
       isConnected: listeners > 0,
       held: async () =>
-        (await this.#send<Buffer[]>('SMEMBERS', `${prefix}held:${shift}`)).map(String),
-      drop: () => this.#run('drop', shift),
+        (await this.#send<Buffer[]>('SMEMBERS', `${prefix}held:${registration}`)).map(String),
+      drop: () => this.#run('drop', registration),
     }
   }
 
@@ -132,8 +149,8 @@ export class RedisBroker implements Broker {
     return this.#listen(`waiting:${queue}`, () => woken())
   }
 
-  onRevoked(shift: string, revoked: (name: string) => void): Listening {
-    return this.#listen(`shift:${shift}`, (name) => revoked(String(name)))
+  onRevoked(registration: string, revoked: (name: string) => void): Listening {
+    return this.#listen(`shift:${registration}`, (name) => revoked(String(name)))
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -8,13 +8,13 @@ import { blockOf } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import { restoreHold } from '@myelin/storage'
 import { type JobHandler, spanFacts } from '../attempt.ts'
+import type { JobOrder, JobStatus, QueueStatus } from '../backend.ts'
 import { jobError } from '../errors.ts'
 import { Job, type JobParts } from '../job.ts'
 import { keyedJobId, laneOf, newJobId } from '../job-rules.ts'
 import { Keeper } from '../keeper/keeper.ts'
-import { OwnPlace } from '../keeper/own-place.ts'
+import { LocalBackend } from '../keeper/local-backend.ts'
 import * as limits from '../limits.ts'
-import type { LineStream } from '../line/line.ts'
 import {
   callRules,
   checkId,
@@ -28,17 +28,17 @@ import {
   type WaitOptions,
   type WorkOptions,
 } from '../options.ts'
-import { Patience } from '../patience.ts'
-import type { JobOrder, JobStatus, QueueStatus } from '../place.ts'
 import { taskDigest } from '../result-proof.ts'
+import { Retrier } from '../retrier.ts'
+import type { ByteStream } from '../rpc/rpc-stream.ts'
 import { encodeValue } from '../values.ts'
+import { Backends } from './backends.ts'
+import { WorkerSearch } from './discovery.ts'
 import type { JobsHost } from './host.ts'
 import { measureQueues } from './job-gauges.ts'
 import { jobsHealth } from './jobs-health.ts'
-import { KeeperLines } from './keeper-lines.ts'
-import { WorkerSearch } from './meeting.ts'
+import { KeeperServer } from './keeper-server.ts'
 import { callType, jobsFile } from './names.ts'
-import { Places } from './places.ts'
 import { type StartedWorker, type WorkerHooks, Workers } from './workers.ts'
 
 export async function openJobs(host: JobsHost): Promise<Jobs> {
@@ -50,13 +50,13 @@ export async function openJobs(host: JobsHost): Promise<Jobs> {
 }
 
 export class Jobs {
-  readonly own: OwnPlace
+  readonly own: LocalBackend
   readonly workers: Workers
   readonly #host: JobsHost
   readonly #tracing: { readonly tracer: Tracer } & AsyncDisposable
-  readonly #patience: Patience
-  readonly #places: Places
-  readonly #lines: KeeperLines
+  readonly #retrier: Retrier
+  readonly #backends: Backends
+  readonly #server: KeeperServer
   readonly #search: WorkerSearch
 
   constructor(host: JobsHost, tracing: { readonly tracer: Tracer } & AsyncDisposable) {
@@ -65,9 +65,9 @@ export class Jobs {
     const search = new WorkerSearch(host, () => this.own.keeper)
     this.#host = host
     this.#tracing = tracing
-    this.#patience = new Patience(host.clock)
+    this.#retrier = new Retrier(host.clock)
     this.#search = search
-    this.own = new OwnPlace({
+    this.own = new LocalBackend({
       self: fabric.id,
       isStored: () => path !== undefined && existsSync(path),
       create: () =>
@@ -80,13 +80,13 @@ export class Jobs {
         }),
       opened: () => search.opened(),
     })
-    this.#places = new Places(host, this.own)
-    this.#lines = new KeeperLines({
+    this.#backends = new Backends(host, this.own)
+    this.#server = new KeeperServer({
       host,
-      place: this.own,
+      backend: this.own,
       declined: (one) => search.declined(one),
     })
-    this.workers = new Workers({ host, tracer: tracing.tracer, patience: this.#patience })
+    this.workers = new Workers({ host, tracer: tracing.tracer, retrier: this.#retrier })
     host.handle(callType, ({ from }) => this.workers.meet(from))
     // An agent that lives for one command leaves the file to others until it needs it.
     if (settings.jobs.servesPeers) this.own.openIfUsed()
@@ -100,7 +100,7 @@ export class Jobs {
     options: SubmitOptions = {},
   ): Promise<Job<Result, Part>> {
     const { id, ...order } = this.#orderOf(queue, input, options)
-    const place = await this.#places.of(options.at, options)
+    const backend = await this.#backends.of(options.at, options)
     const attributes = spanFacts(queue, id)
     const span = this.#tracing.tracer.begin(`send ${queue}`, {
       kind: 'producer',
@@ -110,7 +110,7 @@ export class Jobs {
     const traced = { ...order, id, trace: span.trace }
     try {
       const doubt = `; the job ${id} may have been stored, so repeat it only with an idempotencyKey`
-      await this.#patience.call(() => place.submit(traced), options, doubt)
+      await this.#retrier.call(() => backend.submit(traced), options, doubt)
     } catch (error) {
       span.end(error)
       throw error
@@ -120,8 +120,8 @@ export class Jobs {
       id,
       queue,
       task: taskDigest(queue, order.input),
-      place,
-      patience: this.#patience,
+      backend,
+      retrier: this.#retrier,
     })
   }
 
@@ -132,36 +132,36 @@ export class Jobs {
   ): Promise<Job<Result, Part>> {
     checkId(id)
     checkOptions('jobs.get', options, callRules)
-    const place = await this.#places.of(options.at, options)
-    const { queue } = await this.#patience.call(() => place.status(id), options)
-    return new Job({ id, queue, task: undefined, place, patience: this.#patience })
+    const backend = await this.#backends.of(options.at, options)
+    const { queue } = await this.#retrier.call(() => backend.status(id), options)
+    return new Job({ id, queue, task: undefined, backend, retrier: this.#retrier })
   }
 
   async isOwn(at: string | undefined): Promise<boolean> {
-    return (await this.#places.of(at)) === this.own
+    return (await this.#backends.of(at)) === this.own
   }
 
   /** What a handle needs, without asking the keeper. */
   async partsOf(id: string, options: PlaceOptions & WaitOptions): Promise<JobParts> {
     checkId(id)
     checkOptions('jobs.get', options, callRules)
-    const place = await this.#places.of(options.at, options)
-    return { id, queue: '', task: undefined, place, patience: this.#patience }
+    const backend = await this.#backends.of(options.at, options)
+    return { id, queue: '', task: undefined, backend, retrier: this.#retrier }
   }
 
   /** The newest first. */
   async list(options: ListOptions = {}): Promise<readonly JobStatus[]> {
     checkOptions('jobs.list', options, listRules)
     const { queue, state, before, limit = limits.listedDefault } = options
-    const place = await this.#places.of(options.at, options)
-    return await this.#patience.call(() => place.list({ queue, state, before, limit }), options)
+    const backend = await this.#backends.of(options.at, options)
+    return await this.#retrier.call(() => backend.list({ queue, state, before, limit }), options)
   }
 
   /** The queues with their counts and workers. */
   async queues(options: PlaceOptions & WaitOptions = {}): Promise<readonly QueueStatus[]> {
     checkOptions('jobs.queues', options, callRules)
-    const place = await this.#places.of(options.at, options)
-    return await this.#patience.call(() => place.queues(), options)
+    const backend = await this.#backends.of(options.at, options)
+    return await this.#retrier.call(() => backend.queues(), options)
   }
 
   /** The arguments have been checked. */
@@ -172,28 +172,28 @@ export class Jobs {
     hooks: WorkerHooks = {},
   ): Promise<StartedWorker> {
     const at = options.at ?? this.#host.settings.jobs.at
-    const place = await this.#places.of(at)
+    const backend = await this.#backends.of(at)
     // The setting names the agent itself where all agents share one configuration.
-    if (at !== undefined && place === this.own) this.own.open()
+    if (at !== undefined && backend === this.own) this.own.open()
     return this.workers.start({
       ...hooks,
       queue,
       handler,
       options,
-      place,
+      backend,
       searches: at === undefined,
     })
   }
 
-  /** Serves a line that a peer has opened, until it ends. */
-  accept(stream: LineStream & { readonly type: string }, from: AgentId): Promise<void> {
-    return this.#lines.accept(stream, from)
+  /** Serves a stream that a peer has opened, until it ends. */
+  accept(stream: ByteStream & { readonly type: string }, from: AgentId): Promise<void> {
+    return this.#server.accept(stream, from)
   }
 
   health(): readonly HealthLine[] {
     const { bytesMax } = this.#host.settings.jobs
     const own = jobsHealth(this.own.openIfUsed(), this.workers, bytesMax)
-    return [...own, ...this.#places.brokers.health()]
+    return [...own, ...this.#backends.brokers.health()]
   }
 
   async forgetPeer(peer: AgentId): Promise<RemainingParts> {
@@ -212,8 +212,8 @@ export class Jobs {
   async close(): Promise<void> {
     await this.workers.close()
     this.#search[Symbol.dispose]()
-    this.#lines.close()
-    await this.#places.close()
+    this.#server.close()
+    await this.#backends.close()
     await this.#tracing[Symbol.asyncDispose]()
   }
 

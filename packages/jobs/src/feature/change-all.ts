@@ -1,9 +1,9 @@
-// Cancels or retries many jobs, with the calls that every place has.
+// Cancels or retries many jobs, with the calls that every backend has.
 
+import type { JobState } from '../backend.ts'
 import { hasCode } from '../errors.ts'
 import { listedMax } from '../limits.ts'
 import type { ListOptions } from '../options.ts'
-import type { JobState } from '../place.ts'
 import type { Jobs } from './agent-jobs.ts'
 
 type Step = 'cancel' | 'retry'
@@ -17,7 +17,7 @@ export async function changeAll(jobs: Jobs, step: Step, options: ListOptions): P
   let changed = 0
   for (let pass = 0, before = -1; pass < cancelPassesMax && changed > before; pass += 1) {
     before = changed
-    // The running ones come last, or waiting ones would take their places.
+    // The running ones come last, or waiting ones would take their slots.
     for (const state of ['delayed', 'waiting', 'running'] satisfies JobState[])
       changed += await changeState(jobs, step, { ...options, state })
   }
@@ -27,9 +27,9 @@ export async function changeAll(jobs: Jobs, step: Step, options: ListOptions): P
 async function changeState(jobs: Jobs, step: Step, filter: ListOptions): Promise<number> {
   const { at, timeoutMs, signal } = filter
   const change = async (id: string) => {
-    const { place, patience } = await jobs.partsOf(id, { at })
+    const { backend, retrier } = await jobs.partsOf(id, { at })
     try {
-      const { state } = await patience.call(() => place[step](id), { timeoutMs })
+      const { state } = await retrier.call(() => backend[step](id), { timeoutMs })
       return step === 'retry' || state === 'cancelled'
     } catch (error) {
       if (hasCode(error, 'JOB_UNKNOWN')) return false

@@ -2,6 +2,7 @@
 
 import { resolve } from 'node:path'
 import { type FeatureControl, type MethodCalls, NodeError } from '@myelin/feature'
+import type { JobStatus } from '../backend.ts'
 import { jobError } from '../errors.ts'
 import { Job, type JobParts } from '../job.ts'
 import { drainMsDefault, programLeaseMsMin, spanMsMax } from '../limits.ts'
@@ -14,9 +15,8 @@ import {
   whole,
   workRules,
 } from '../options.ts'
-import type { JobStatus } from '../place.ts'
 import type { Jobs } from './agent-jobs.ts'
-import { isBrokerAddress } from './broker-places.ts'
+import { isBrokerAddress } from './broker-backends.ts'
 import { changeAll } from './change-all.ts'
 import { lending } from './lending.ts'
 import type { ProgramRun } from './program-run.ts'
@@ -132,9 +132,9 @@ async function ask(
   asked: AboutJob,
   call: Call,
 ): Promise<JobStatus> {
-  const { id, place, patience } = await partsOf(asked, call)
+  const { id, backend, retrier } = await partsOf(asked, call)
   const options = { timeoutMs: asked.timeoutMs, signal: call.signal }
-  return await patience.call(() => place[method](id), options)
+  return await retrier.call(() => backend[method](id), options)
 }
 
 function runOf(number: number, call: Call): ProgramRun {

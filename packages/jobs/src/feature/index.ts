@@ -18,7 +18,7 @@ const hurried = { timeoutMs: 1000 }
 const methods = ['get', 'list', 'queues', 'submit'] as const
 
 export interface AgentJobs extends Pick<Jobs, (typeof methods)[number]> {
-  /** Runs the jobs of a queue: those of this agent and of its peers, or those of the place `at`. */
+  /** Runs the jobs of a queue: those of this agent and of its peers, or those of the backend `at`. */
   work<Input = unknown, Saved = unknown>(
     queue: string,
     handler: JobHandler<Input, Saved>,

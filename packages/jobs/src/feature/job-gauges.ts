@@ -1,20 +1,20 @@
 // The queues of this agent as metrics. The counts are in memory, so reading them costs nothing.
 
-import type { OwnPlace } from '../keeper/own-place.ts'
+import { jobStates, type QueueStatus } from '../backend.ts'
+import type { LocalBackend } from '../keeper/local-backend.ts'
 import { queuesMax } from '../limits.ts'
-import { jobStates, type QueueStatus } from '../place.ts'
 import type { JobsHost } from './host.ts'
 
 /** An agent registers a metric once, also if the feature is ended and opened again. */
-const places = new WeakMap<object, OwnPlace>()
+const backends = new WeakMap<object, LocalBackend>()
 
-export function measureQueues(metrics: JobsHost['metrics'], place: OwnPlace): void {
-  const isRegistered = places.has(metrics)
-  places.set(metrics, place)
+export function measureQueues(metrics: JobsHost['metrics'], backend: LocalBackend): void {
+  const isRegistered = backends.has(metrics)
+  backends.set(metrics, backend)
   if (isRegistered) return
   const queues = (): readonly QueueStatus[] => {
     try {
-      return places.get(metrics)?.keeper?.queues() ?? []
+      return backends.get(metrics)?.keeper?.queues() ?? []
     } catch {
       // The feature has ended, or its store has failed, which health shows.
       return []

@@ -2,9 +2,9 @@
 
 import type { DashboardTable } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
+import { isEnd, type JobStatus, jobStates, type QueueStatus } from '../backend.ts'
 import { describeWait } from '../job.ts'
 import type { Keeper } from '../keeper/keeper.ts'
-import { isEnd, type JobStatus, jobStates, type QueueStatus } from '../place.ts'
 
 const queuesMax = 50
 const jobsMax = 10

@@ -54,7 +54,7 @@ function keeperHealth(keeper: Keeper, bytesMax: number): readonly HealthLine[] {
 function workerHealth({ all }: Workers): readonly HealthLine[] {
   return all.map((worker) => {
     const { queue, running, concurrency } = worker
-    const trouble = [...worker.supplies].find((supply) => supply.trouble !== undefined)?.trouble
+    const trouble = [...worker.sources].find((source) => source.trouble !== undefined)?.trouble
     if (trouble === undefined)
       return {
         check: 'worker',

@@ -4,6 +4,7 @@ import type { MethodSchemas } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { type Check, checks, type Schema } from '@myelin/wire'
 import type { RunningJob } from '../attempt.ts'
+import type { JobStatus, QueueStatus } from '../backend.ts'
 import type { JobEvent } from '../job.ts'
 import {
   callRules,
@@ -15,7 +16,6 @@ import {
   type WorkOptions,
   workRules,
 } from '../options.ts'
-import type { JobStatus, QueueStatus } from '../place.ts'
 
 export type Asking = PlaceOptions & { readonly timeoutMs?: number | undefined }
 export type AboutJob = Asking & { readonly id: string }
@@ -56,7 +56,7 @@ export type WorkNews =
 export interface JobMethods {
   /** For commands only, as is the next. `isLent` says that the agent runs inside a `myelin work`. */
   'job-place': {
-    /** With `keyFile`, an absolute path, it fails if the agent uses another for that place. */
+    /** With `keyFile`, an absolute path, it fails if the agent uses another for that backend. */
     params: PlaceOptions & { readonly keyFile?: string | undefined }
     result: { readonly isOwn: boolean; readonly isLent: boolean }
   }

@@ -4,8 +4,8 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Restoring } from '@myelin/feature'
 import { type Database, readDatabaseCopy } from '@myelin/storage'
+import { isEnd, jobStates } from '../backend.ts'
 import { JobRows } from '../keeper/job-rows.ts'
-import { isEnd, jobStates } from '../place.ts'
 import { jobsFile } from './names.ts'
 
 const goneBack =

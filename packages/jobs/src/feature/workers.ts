@@ -3,20 +3,20 @@
 import type { Counter, Histogram, Tracer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { AttemptParts, JobHandler } from '../attempt.ts'
+import type { QueueBackend } from '../backend.ts'
 import { closed } from '../errors.ts'
 import { graceMsDefault } from '../limits.ts'
 import type { WorkOptions } from '../options.ts'
-import type { Patience } from '../patience.ts'
-import type { JobPlace } from '../place.ts'
 import { signingInTurns } from '../result-signing.ts'
+import type { Retrier } from '../retrier.ts'
 import { QueueWorker } from '../worker.ts'
+import { KeeperSearch } from './discovery.ts'
 import type { JobsHost } from './host.ts'
-import { KeeperSearch } from './meeting.ts'
 
 export interface WorkersParts {
   readonly host: JobsHost
   readonly tracer: Tracer
-  readonly patience: Patience
+  readonly retrier: Retrier
 }
 
 export interface WorkerHooks extends Pick<AttemptParts, 'decode'> {
@@ -28,7 +28,7 @@ export interface WorkerTerms extends WorkerHooks {
   readonly queue: string
   readonly handler: JobHandler
   readonly options: WorkOptions
-  readonly place: JobPlace
+  readonly backend: QueueBackend
   /** Whether it also takes the jobs of peers. */
   readonly searches: boolean
 }
@@ -58,9 +58,9 @@ export class Workers {
     return [...this.#started.keys()]
   }
 
-  start({ queue, handler, options, place, searches, decode, ended }: WorkerTerms): StartedWorker {
+  start({ queue, handler, options, backend, searches, decode, ended }: WorkerTerms): StartedWorker {
     if (this.#isClosed) throw closed('agent')
-    const { host, tracer, patience } = this.#parts
+    const { host, tracer, retrier } = this.#parts
     const { concurrency = 1, graceMs = graceMsDefault } = options
     const { attempts, seconds } = metersOf(host)
     const taken = new Set(this.all.filter((one) => one.queue === queue).map(({ number }) => number))
@@ -74,9 +74,9 @@ export class Workers {
         seconds.observe(durationMs / 1000, queue)
       },
     })
-    worker.add(place.serve(worker))
+    worker.add(backend.serve(worker))
     const search = searches ? new KeeperSearch(host, worker) : undefined
-    const holding = patience.hold()
+    const holding = retrier.hold()
     const close = async (drainMs: number) => {
       search?.[Symbol.dispose]()
       await worker.close(drainMs)

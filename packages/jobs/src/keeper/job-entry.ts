@@ -1,8 +1,8 @@
 // A job as its keeper has it, without its values.
 
 import type { AgentId } from '@myelin/identity'
-import type { JobOrder, JobState, JobStatus, Position } from '../place.ts'
-import { isEnd } from '../place.ts'
+import type { JobOrder, JobState, JobStatus, Position } from '../backend.ts'
+import { isEnd } from '../backend.ts'
 
 export interface JobEntry
   extends Pick<

@@ -6,8 +6,8 @@
 import type { SQLInputValue } from 'node:sqlite'
 import { describeError } from '@myelin/base'
 import { Database, GroupCommit, type Row } from '@myelin/storage'
+import { type JobFilter, type JobState, jobStates, type Position } from '../backend.ts'
 import { type JobError, jobError } from '../errors.ts'
-import { type JobFilter, type JobState, jobStates, type Position } from '../place.ts'
 import type { JobEntry } from './job-entry.ts'
 import { JobValues, valuesSchema } from './job-values.ts'
 

@@ -5,8 +5,8 @@ import { emptyBytes } from '@myelin/base'
 import type { Database } from '@myelin/storage'
 import { batchLength } from '../job-rules.ts'
 import { batchBytes, batchPartsMax } from '../limits.ts'
-import { partsField } from '../line/calls.ts'
-import { decodeField, encodeField } from '../line/fields.ts'
+import { partsField } from '../rpc/calls.ts'
+import { decodeField, encodeField } from '../rpc/fields.ts'
 
 /** A row of `part` has the parts of one report, from the index `first` on. */
 export const valuesSchema = `

@@ -2,10 +2,6 @@
 
 import type { Clock, Logger, Random, Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { jobError, lostLease, unknownJob } from '../errors.ts'
-import { isIdOfOrder } from '../job-rules.ts'
-import { sweptMax } from '../limits.ts'
-import type { Hold } from '../line/calls.ts'
 import {
   isEnd,
   type JobFilter,
@@ -16,13 +12,17 @@ import {
   type PageQuery,
   type QueueStatus,
   type Report,
-} from '../place.ts'
-import type { JobBook } from './job-book.ts'
+} from '../backend.ts'
+import { jobError, lostLease, unknownJob } from '../errors.ts'
+import { isIdOfOrder } from '../job-rules.ts'
+import { sweptMax } from '../limits.ts'
+import type { Hold } from '../rpc/calls.ts'
+import type { WorkerLink } from './dispatcher.ts'
 import { type JobEntry, statusOf } from './job-entry.ts'
 import { tallyOf } from './job-rows.ts'
-import { JobShelf, rowBytes } from './job-shelf.ts'
-import { Leases, type Shift } from './leases.ts'
-import type { WorkerLink } from './roster.ts'
+import type { JobStates } from './job-states.ts'
+import { Leases, type Registration } from './leases.ts'
+import { ReopeningStore, rowBytes } from './reopening-store.ts'
 
 export interface KeeperParts {
   readonly self: AgentId
@@ -53,7 +53,7 @@ const sweepMsMax = 10_000
 
 export class Keeper {
   readonly #parts: KeeperParts
-  readonly #shelf: JobShelf
+  readonly #store: ReopeningStore
   readonly #leases: Leases
   /** Readers that wait, by the ids of their jobs. Each says whether the change ends its wait. */
   readonly #readers = new Map<string, Set<(entry: JobEntry | undefined) => void>>()
@@ -63,8 +63,8 @@ export class Keeper {
   /** Throws `JOB_STORE`. */
   constructor(parts: KeeperParts) {
     this.#parts = parts
-    this.#leases = new Leases({ ...parts, shelf: () => this.#shelf })
-    this.#shelf = new JobShelf({
+    this.#leases = new Leases({ ...parts, store: () => this.#store })
+    this.#store = new ReopeningStore({
       ...parts,
       changed: (entry, before) => this.#changed(entry, before),
       reopened: () => this.#load(false),
@@ -74,11 +74,11 @@ export class Keeper {
 
   /** Why the last change could not be stored. */
   get failure(): Error | undefined {
-    return this.#shelf.failure
+    return this.#store.failure
   }
 
   get usedBytes(): number {
-    return this.#shelf.usedBytes
+    return this.#store.usedBytes
   }
 
   async submit({ agent, reach }: Caller, order: JobOrder): Promise<void> {
@@ -88,25 +88,26 @@ export class Keeper {
         `no role of this agent at the keeper allows "myelin-job-submit" about "job/${order.queue}"`,
       )
     if (!isIdOfOrder(agent, order)) throw jobError('JOB_INPUT', 'the id does not belong to the job')
-    const isNew = await this.#shelf.confirm((book) => {
-      if (book.knows(order, agent)) return false
-      this.#shelf.reserve(agent, rowBytes + order.input.length)
-      book.add(order, agent)
+    const isNew = await this.#store.confirm((states) => {
+      if (states.knows(order, agent)) return false
+      this.#store.reserve(agent, rowBytes + order.input.length)
+      states.add(order, agent)
       return true
     })
-    if (isNew) this.#shelf.recovered()
+    if (isNew) this.#store.recovered()
   }
 
   /** Calls `then` once, when `page` may have news. The result ends the wait. */
   whenNews(caller: Caller, { id, from }: PageQuery, then: () => void): (() => void) | undefined {
-    const book = this.#shelf.use((open) => open)
-    if (this.#shelf.use(() => book.hasNews(this.#find(book, caller, id), from))) return void then()
+    const states = this.#store.use((open) => open)
+    if (this.#store.use(() => states.hasNews(this.#find(states, caller, id), from)))
+      return void then()
     const readers = this.#readers.get(id) ?? new Set()
     const leave = () => {
       if (readers.delete(reader) && readers.size === 0) this.#readers.delete(id)
     }
     const reader = (entry: JobEntry | undefined) => {
-      if (entry !== undefined && !book.hasNews(entry, from)) return
+      if (entry !== undefined && !states.hasNews(entry, from)) return
       leave()
       then()
     }
@@ -116,8 +117,8 @@ export class Keeper {
 
   /** `sized` gets the page before it waits for the disk. */
   page(caller: Caller, { id, from }: PageQuery, sized?: (page: Page) => void): Promise<Page> {
-    return this.#shelf.confirm((book) => {
-      const page = book.page(this.#find(book, caller, id), from)
+    return this.#store.confirm((states) => {
+      const page = states.page(this.#find(states, caller, id), from)
       sized?.(page)
       return page
     })
@@ -125,38 +126,38 @@ export class Keeper {
 
   /** Takes a step with a job, and resolves with its status. */
   async act(caller: Caller, id: string, step: 'status' | 'cancel' | 'retry'): Promise<JobStatus> {
-    return await this.#shelf.confirm((book) => {
-      const entry = this.#find(book, caller, id)
-      if (step !== 'status') book[step](entry)
+    return await this.#store.confirm((states) => {
+      const entry = this.#find(states, caller, id)
+      if (step !== 'status') states[step](entry)
       return this.#statusOf(entry)
     })
   }
 
   async list(caller: Caller, filter: JobFilter): Promise<readonly JobStatus[]> {
-    return await this.#shelf.confirm((book) => {
+    return await this.#store.confirm((states) => {
       const { queue, before } = filter
       const owners = new Map<string, AgentId | undefined>()
-      for (const name of queue === undefined ? book.rows.tallies.keys() : [queue]) {
+      for (const name of queue === undefined ? states.rows.tallies.keys() : [queue]) {
         const reach = caller.reach(name)
         if (reach !== 'none') owners.set(name, reach === 'own' ? caller.agent : undefined)
       }
       const beforeSeq =
-        before === undefined ? Number.MAX_SAFE_INTEGER : this.#find(book, caller, before).seq
-      return book.rows.list(filter, beforeSeq, owners).map((entry) => this.#statusOf(entry))
+        before === undefined ? Number.MAX_SAFE_INTEGER : this.#find(states, caller, before).seq
+      return states.rows.list(filter, beforeSeq, owners).map((entry) => this.#statusOf(entry))
     })
   }
 
   /** Without a caller, all of them, as they are in memory. */
   queues(caller?: Caller): readonly QueueStatus[] {
-    const { tallies } = this.#shelf.use(({ rows }) => rows)
-    const { rosters } = this.#leases
-    const names = [...new Set([...tallies.keys(), ...rosters.keys()])].sort()
+    const { tallies } = this.#store.use(({ rows }) => rows)
+    const { dispatchers } = this.#leases
+    const names = [...new Set([...tallies.keys(), ...dispatchers.keys()])].sort()
     return names
       .filter((queue) => caller?.reach(queue) !== 'none')
       .map((queue) => ({
         queue,
         ...(tallies.get(queue) ?? tallyOf([])),
-        workers: Array.from(rosters.get(queue)?.hands ?? [], ({ link, jobs }) => {
+        workers: Array.from(dispatchers.get(queue)?.workers ?? [], ({ link, jobs }) => {
           return { agent: link.agent, concurrency: link.concurrency, running: jobs.size }
         }),
       }))
@@ -164,33 +165,33 @@ export class Keeper {
 
   /** For a glance: it does not wait for the disk. */
   latest(limit: number, deadOf?: string): readonly JobStatus[] {
-    return this.#shelf
+    return this.#store
       .use(({ rows }) => rows.latest(limit, deadOf))
       .map((one) => this.#statusOf(one))
   }
 
-  serve(link: WorkerLink, holds: readonly Hold[]): Shift {
+  serve(link: WorkerLink, holds: readonly Hold[]): Registration {
     return this.#leases.serve(link, holds)
   }
 
   async report(worker: Reporter, hold: Hold, report: Report): Promise<void> {
-    const isNew = await this.#shelf.confirm((book) => {
-      if (book.isRepeated(hold, worker.agent, report)) return false
-      const entry = heldBy(book, worker, hold)
+    const isNew = await this.#store.confirm((states) => {
+      if (states.isRepeated(hold, worker.agent, report)) return false
+      const entry = heldBy(states, worker, hold)
       // Empty parts take room too.
       const framing = 4 * report.parts.length
       const values = [...report.parts, report.result, report.checkpoint?.value]
       const bytes = values.reduce((sum, value) => sum + (value?.length ?? 0), framing)
-      if (bytes > 0) this.#shelf.reserve(worker.agent, bytes, 2)
+      if (bytes > 0) this.#store.reserve(worker.agent, bytes, 2)
       this.#isReporting = true
       try {
-        book.report(entry, report)
+        states.report(entry, report)
       } finally {
         this.#isReporting = false
       }
       return true
     })
-    if (isNew) this.#shelf.recovered()
+    if (isNew) this.#store.recovered()
   }
 
   /** Parts of the job of a running attempt. */
@@ -199,9 +200,9 @@ export class Keeper {
     hold: Hold & { readonly index: number },
     sized?: (parts: readonly Uint8Array[]) => void,
   ): Promise<readonly Uint8Array[]> {
-    return this.#shelf.confirm((book) => {
-      const { seq, parts: count } = heldBy(book, worker, hold)
-      const parts = hold.index < count ? book.rows.values.parts(seq, hold.index) : []
+    return this.#store.confirm((states) => {
+      const { seq, parts: count } = heldBy(states, worker, hold)
+      const parts = hold.index < count ? states.rows.values.parts(seq, hold.index) : []
       sized?.(parts)
       return parts
     })
@@ -210,9 +211,9 @@ export class Keeper {
   /** Cancels the jobs of a submitter that have not ended, and resolves with their number. */
   async cancelAllOf(submitter: AgentId): Promise<number> {
     for (let [count, afterSeq] = [0, 0]; ; ) {
-      const entries = await this.#shelf.confirm((book) => {
-        const found = book.rows.unfinishedOf(submitter, afterSeq, sweptMax)
-        for (const { id } of found) book.cancel(book.find(id) as JobEntry)
+      const entries = await this.#store.confirm((states) => {
+        const found = states.rows.unfinishedOf(submitter, afterSeq, sweptMax)
+        for (const { id } of found) states.cancel(states.find(id) as JobEntry)
         return found
       })
       count += entries.length
@@ -223,15 +224,15 @@ export class Keeper {
 
   async close(): Promise<void> {
     this.#sweep?.timer.cancel()
-    const closing = this.#shelf.close()
+    const closing = this.#store.close()
     this.#leases.close()
     this.#wakeReaders()
     await closing
   }
 
   /** A job that the caller may not see is unknown to it. */
-  #find(book: JobBook, caller: Caller, id: string): JobEntry {
-    const entry = book.find(id)
+  #find(states: JobStates, caller: Caller, id: string): JobEntry {
+    const entry = states.find(id)
     const reach = entry && caller.reach(entry.queue)
     if (entry === undefined || reach === 'none') throw unknownJob(id)
     if (reach === 'own' && entry.submitter !== caller.agent) throw unknownJob(id)
@@ -239,7 +240,7 @@ export class Keeper {
   }
 
   #statusOf(entry: JobEntry): JobStatus {
-    return statusOf(entry, this.#leases.rosters.get(entry.queue)?.hands.size ?? 0)
+    return statusOf(entry, this.#leases.dispatchers.get(entry.queue)?.workers.size ?? 0)
   }
 
   #changed(entry: JobEntry, before: JobState | undefined): void {
@@ -258,7 +259,7 @@ export class Keeper {
   }
 
   #load(isStart: boolean): void {
-    this.#shelf.tryTo((book) => this.#leases.load(book, { isStart }))
+    this.#store.tryTo((states) => this.#leases.load(states, { isStart }))
     this.#sweepAt(0)
     this.#wakeReaders()
   }
@@ -274,9 +275,9 @@ export class Keeper {
     this.#sweep?.timer.cancel()
     const timer = clock.setTimer(Math.min(Math.max(0, dueMs - clock.wallMs()), sweepMsMax), () => {
       this.#sweep = undefined
-      this.#shelf.tryTo((book) => {
-        book.sweep()
-        const { nextDueMs } = book.rows
+      this.#store.tryTo((states) => {
+        states.sweep()
+        const { nextDueMs } = states.rows
         if (nextDueMs !== undefined) this.#sweepAt(nextDueMs)
       })
     })
@@ -284,8 +285,8 @@ export class Keeper {
   }
 }
 
-function heldBy(book: JobBook, { agent, queue }: Reporter, hold: Hold): JobEntry {
-  const entry = book.held(hold, agent)
+function heldBy(states: JobStates, { agent, queue }: Reporter, hold: Hold): JobEntry {
+  const entry = states.held(hold, agent)
   if (entry.queue !== queue) throw lostLease(hold.id)
   return entry
 }

@@ -5,17 +5,17 @@ import type { Clock, Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { timeLimitText } from '../attempt.ts'
 import { cancelledJob, type JobError, lostLease } from '../errors.ts'
-import { heldLookMs, lineBytesMax, lossGraceMs, startGraceMs } from '../limits.ts'
-import type { Hold } from '../line/calls.ts'
-import type { JobBook } from './job-book.ts'
+import { heldLookMs, lossGraceMs, rpcBytesMax, startGraceMs } from '../limits.ts'
+import type { Hold } from '../rpc/calls.ts'
+import { Dispatcher, RegisteredWorker, type WorkerLink } from './dispatcher.ts'
 import type { JobEntry } from './job-entry.ts'
-import type { JobShelf } from './job-shelf.ts'
-import { Hand, Roster, type WorkerLink } from './roster.ts'
+import type { JobStates } from './job-states.ts'
+import type { ReopeningStore } from './reopening-store.ts'
 
 export interface LeasesParts {
   readonly self: AgentId
   readonly clock: Clock
-  shelf(): JobShelf
+  store(): ReopeningStore
   /** Whether the jobs of this submitter must not run any more. */
   isRemoved(submitter: AgentId): boolean
   /** Whether a restore holds the jobs back, because some may have been cancelled since the backup. */
@@ -23,14 +23,14 @@ export interface LeasesParts {
 }
 
 /** What a worker can do at its keeper. */
-export interface Shift {
+export interface Registration {
   limit(count: number): void
   /** Its jobs wait for a moment, in case it connects again. */
   close(reason: string, graceMs?: number): void
 }
 
 interface Run extends Hold {
-  hand: Hand | undefined
+  worker: RegisteredWorker | undefined
   /** Takes the job back. */
   timer: Timer | undefined
   /** That of the time limit. It runs on whether or not a worker holds the job. */
@@ -38,10 +38,10 @@ interface Run extends Hold {
 }
 
 export class Leases {
-  readonly rosters = new Map<string, Roster>()
+  readonly dispatchers = new Map<string, Dispatcher>()
   readonly #parts: LeasesParts
   readonly #runs = new Map<string, Run>()
-  /** Runs that the book has ended. If that does not become durable, they go on. */
+  /** Runs that the store has ended. If that does not become durable, they go on. */
   readonly #ending = new Set<Run>()
   readonly #due = new Set<string>()
   #heldTimer: Timer | undefined
@@ -50,56 +50,57 @@ export class Leases {
     this.#parts = parts
   }
 
-  /** Makes the leases agree with a book that has just been opened. */
-  load(book: JobBook, { isStart }: { readonly isStart: boolean }): void {
+  /** Makes the leases agree with a store that has just been opened. */
+  load(states: JobStates, { isStart }: { readonly isStart: boolean }): void {
     const known = [...this.#ending, ...this.#runs.values()]
     for (const run of known) this.#drop(run)
     this.#ending.clear()
     this.#runs.clear()
-    const hands = new Map(known.map(({ id, fence, hand }) => [`${id} ${fence}`, hand]))
-    for (const entry of book.running) {
+    const workers = new Map(known.map(({ id, fence, worker }) => [`${id} ${fence}`, worker]))
+    for (const entry of states.running) {
       // A report that was made in time may have waited for this keeper.
       const run = this.#add(entry, startGraceMs)
-      const hand = hands.get(`${run.id} ${run.fence}`)
-      hands.delete(`${run.id} ${run.fence}`)
+      const worker = workers.get(`${run.id} ${run.fence}`)
+      workers.delete(`${run.id} ${run.fence}`)
       const graceMs =
         isStart && entry.worker === this.#parts.self ? 0 : isStart ? startGraceMs : lossGraceMs
-      if (hand !== undefined && this.#isOnShift(hand)) this.#hold(run, hand)
+      if (worker !== undefined && this.#isRegistered(worker)) this.#hold(run, worker)
       else this.#takeBack(run, graceMs, 'its worker was lost')
     }
     for (const run of known)
-      if (hands.has(`${run.id} ${run.fence}`))
-        run.hand?.link.revoke(run, this.#reasonFor(run, book))
-    for (const queue of this.rosters.keys()) this.wake(queue)
+      if (workers.has(`${run.id} ${run.fence}`))
+        run.worker?.link.revoke(run, this.#reasonFor(run, states))
+    for (const queue of this.dispatchers.keys()) this.wake(queue)
   }
 
   /** `holds` are the attempts that the worker still runs. Those that are no longer its own are revoked. */
-  serve(link: WorkerLink, holds: readonly Hold[]): Shift {
-    const hand = new Hand(link)
-    const roster = this.rosters.get(link.queue) ?? new Roster()
-    const restore = (book: JobBook) => {
+  serve(link: WorkerLink, holds: readonly Hold[]): Registration {
+    const worker = new RegisteredWorker(link)
+    const dispatcher = this.dispatchers.get(link.queue) ?? new Dispatcher()
+    const restore = (states: JobStates) => {
       for (const hold of holds) {
-        const [run, entry] = [this.#runs.get(hold.id), book.find(hold.id)]
+        const [run, entry] = [this.#runs.get(hold.id), states.find(hold.id)]
         const isOwn =
           entry?.worker === link.agent && entry.queue === link.queue && entry.fence === hold.fence
-        if (isOwn && run !== undefined) this.#hold(run, hand)
-        else link.revoke(hold, isOwn ? this.#reasonFor(hold, book) : lostLease(hold.id))
+        if (isOwn && run !== undefined) this.#hold(run, worker)
+        else link.revoke(hold, isOwn ? this.#reasonFor(hold, states) : lostLease(hold.id))
       }
     }
-    if (holds.length > 0) this.#parts.shelf().use(restore)
-    this.rosters.set(link.queue, roster)
-    roster.add(hand)
+    if (holds.length > 0) this.#parts.store().use(restore)
+    this.dispatchers.set(link.queue, dispatcher)
+    dispatcher.add(worker)
     this.wake(link.queue)
     return {
       limit: (count) => {
-        hand.limit = count
+        worker.limit = count
         this.wake(link.queue)
       },
       close: (reason, graceMs = lossGraceMs) => {
-        if (!this.#isOnShift(hand)) return
-        roster.remove(hand)
-        if (roster.hands.size === 0) this.rosters.delete(link.queue)
-        for (const id of [...hand.jobs]) this.#takeBack(this.#runs.get(id) as Run, graceMs, reason)
+        if (!this.#isRegistered(worker)) return
+        dispatcher.remove(worker)
+        if (dispatcher.workers.size === 0) this.dispatchers.delete(link.queue)
+        for (const id of [...worker.jobs])
+          this.#takeBack(this.#runs.get(id) as Run, graceMs, reason)
         this.wake(link.queue)
       },
     }
@@ -119,17 +120,17 @@ export class Leases {
         : lostLease(run.id)
     this.#whenDurable(() => {
       this.#ending.delete(run)
-      if (reason !== undefined) run.hand?.link.revoke(run, reason)
+      if (reason !== undefined) run.worker?.link.revoke(run, reason)
     })
   }
 
   /** Deals out the jobs of a queue, once for all that happens in this turn. */
   wake(queue: string): void {
-    if (this.#due.has(queue) || !this.rosters.has(queue)) return
+    if (this.#due.has(queue) || !this.dispatchers.has(queue)) return
     this.#due.add(queue)
     this.#parts.clock.defer(() => {
       this.#due.delete(queue)
-      this.#parts.shelf().tryTo((book) => this.#deal(book, queue))
+      this.#parts.store().tryTo((states) => this.#deal(states, queue))
     })
   }
 
@@ -139,61 +140,61 @@ export class Leases {
       for (const one of [timer, limit]) one?.cancel()
   }
 
-  #deal(book: JobBook, queue: string): void {
-    const roster = this.rosters.get(queue)
-    if (roster === undefined) return
+  #deal(states: JobStates, queue: string): void {
+    const dispatcher = this.dispatchers.get(queue)
+    if (dispatcher === undefined) return
     if (this.#parts.isHeld?.()) {
       this.#heldTimer ??= this.#parts.clock.setTimer(heldLookMs, () => {
         this.#heldTimer = undefined
-        for (const one of this.rosters.keys()) this.wake(one)
+        for (const one of this.dispatchers.keys()) this.wake(one)
       })
       return
     }
-    const lanes = book.lanesOf(queue)
+    const lanes = states.lanesOf(queue)
     if (lanes.size > 0)
-      roster.deal({
+      dispatcher.deal({
         lanes,
         roomOf: ({ limit, given, pendingBytes, link, jobs }) =>
-          pendingBytes >= lineBytesMax
+          pendingBytes >= rpcBytesMax
             ? 0
             : Math.min(limit - given, 2 * link.concurrency - jobs.size, link.concurrency),
-        turns: (lane, limit) => book.rows.turns(queue, lane, limit),
-        give: (hand, seq) => this.#give(book, hand, book.rows.at(seq)),
+        turns: (lane, limit) => states.rows.turns(queue, lane, limit),
+        give: (worker, seq) => this.#give(states, worker, states.rows.at(seq)),
       })
-    roster.tellMore(lanes)
+    dispatcher.tellMore(lanes)
   }
 
-  #give(book: JobBook, hand: Hand, entry: JobEntry): void {
+  #give(states: JobStates, worker: RegisteredWorker, entry: JobEntry): void {
     if (this.#parts.isRemoved(entry.submitter)) {
-      book.cancel(entry)
+      states.cancel(entry)
       this.wake(entry.queue)
       return
     }
-    const assignment = book.begin(entry, hand.link.agent)
+    const assignment = states.begin(entry, worker.link.agent)
     const run = this.#add(entry)
     const bytes = assignment.input.length + (assignment.checkpoint?.value.length ?? 0)
-    this.#hold(run, hand)
-    hand.given += 1
-    hand.pendingBytes += bytes
+    this.#hold(run, worker)
+    worker.given += 1
+    worker.pendingBytes += bytes
     const sent = () => {
-      if (hand.pendingBytes >= lineBytesMax) this.wake(entry.queue)
-      hand.pendingBytes -= bytes
+      if (worker.pendingBytes >= rpcBytesMax) this.wake(entry.queue)
+      worker.pendingBytes -= bytes
     }
     const failed = () => {
-      hand.given -= 1
-      run.hand = undefined
-      hand.jobs.delete(run.id)
+      worker.given -= 1
+      run.worker = undefined
+      worker.jobs.delete(run.id)
       sent()
     }
-    book.rows.settled().then(() => {
-      const leaving = hand.link.give(assignment)
+    states.rows.settled().then(() => {
+      const leaving = worker.link.give(assignment)
       if (leaving === undefined) sent()
       else void leaving.then(sent)
     }, failed)
   }
 
   #add({ id, fence, timeLimitMs, startedMs = 0 }: JobEntry, leftMsMin = 0): Run {
-    const run: Run = { id, fence, hand: undefined, timer: undefined, limit: undefined }
+    const run: Run = { id, fence, worker: undefined, timer: undefined, limit: undefined }
     this.#runs.set(id, run)
     if (timeLimitMs === undefined) return run
     // The worker ends the attempt by itself. This is for one that hangs or lies.
@@ -203,23 +204,23 @@ export class Leases {
     return run
   }
 
-  #hold(run: Run, hand: Hand): void {
+  #hold(run: Run, worker: RegisteredWorker): void {
     this.#release(run)
-    run.hand = hand
-    hand.jobs.add(run.id)
+    run.worker = worker
+    worker.jobs.add(run.id)
   }
 
   #takeBack(run: Run, graceMs: number, reason: string): void {
     this.#release(run)
-    run.hand = undefined
+    run.worker = undefined
     run.timer = this.#failAfter(run, graceMs, 'stopped', reason)
   }
 
   #failAfter(run: Run, delayMs: number, outcome: 'failed' | 'stopped', reason: string): Timer {
     return this.#parts.clock.setTimer(delayMs, () =>
       this.#parts
-        .shelf()
-        .tryTo((book) => book.fail(book.find(run.id) as JobEntry, outcome, reason)),
+        .store()
+        .tryTo((states) => states.fail(states.find(run.id) as JobEntry, outcome, reason)),
     )
   }
 
@@ -230,18 +231,18 @@ export class Leases {
 
   #release(run: Run): void {
     run.timer?.cancel()
-    if (run.hand?.jobs.delete(run.id)) this.wake(run.hand.link.queue)
+    if (run.worker?.jobs.delete(run.id)) this.wake(run.worker.link.queue)
   }
 
-  #reasonFor({ id }: Hold, book: JobBook): JobError {
-    return book.find(id)?.state === 'cancelled' ? cancelledJob(id) : lostLease(id)
+  #reasonFor({ id }: Hold, states: JobStates): JobError {
+    return states.find(id)?.state === 'cancelled' ? cancelledJob(id) : lostLease(id)
   }
 
-  #isOnShift(hand: Hand): boolean {
-    return this.rosters.get(hand.link.queue)?.hands.has(hand) === true
+  #isRegistered(worker: RegisteredWorker): boolean {
+    return this.dispatchers.get(worker.link.queue)?.workers.has(worker) === true
   }
 
   #whenDurable(then: () => void): void {
-    this.#parts.shelf().tryTo(({ rows }) => void rows.settled().then(then, () => {}))
+    this.#parts.store().tryTo(({ rows }) => void rows.settled().then(then, () => {}))
   }
 }

@@ -1,8 +1,8 @@
 // myelin job cancel and myelin job retry, for some jobs or for whole queues.
 
 import { defineCommand, type RunContext, tellingStop, usageError } from '@myelin/command'
+import type { JobStatus } from '../../backend.ts'
 import { checkId } from '../../options.ts'
-import type { JobStatus } from '../../place.ts'
 import { withoutAgent } from './following.ts'
 import { type JobCalls, placeOptions, withJobs } from './job-agent.ts'
 

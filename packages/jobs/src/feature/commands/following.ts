@@ -2,9 +2,9 @@
 
 import { base64urlEncode } from '@myelin/base'
 import { type OptionSpecs, type Output, printableReason, tellingStop } from '@myelin/command'
+import { isEnd } from '../../backend.ts'
 import { jobError } from '../../errors.ts'
 import { describeWait, type JobEvent } from '../../job.ts'
-import { isEnd } from '../../place.ts'
 import {
   codeOf,
   isAgentGone,

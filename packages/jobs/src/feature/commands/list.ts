@@ -1,8 +1,8 @@
 // myelin job list: the newest jobs.
 
 import { defineCommand, numberOption, storedLine, usageError } from '@myelin/command'
+import { jobStates } from '../../backend.ts'
 import { listedDefault, listedMax } from '../../limits.ts'
-import { jobStates } from '../../place.ts'
 import { placeOptions, withJobs } from './job-agent.ts'
 
 export const jobList = defineCommand({

@@ -1,7 +1,7 @@
 // myelin job queues: the queues with their counts and workers.
 
 import { agentNaming, defineCommand, storedLine } from '@myelin/command'
-import { jobStates } from '../../place.ts'
+import { jobStates } from '../../backend.ts'
 import { placeOptions, withJobs } from './job-agent.ts'
 
 export const jobQueues = defineCommand({

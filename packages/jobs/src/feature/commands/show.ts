@@ -9,8 +9,8 @@ import {
   showValue,
   storedLine,
 } from '@myelin/command'
+import { isEnd } from '../../backend.ts'
 import { describeWait } from '../../job.ts'
-import { isEnd } from '../../place.ts'
 import { withoutAgent } from './following.ts'
 import { jobOperand, placeOptions, withJobs } from './job-agent.ts'
 import { bytesOf, shown } from './job-output.ts'

@@ -11,9 +11,9 @@ import {
   usageError,
   valueForms,
 } from '@myelin/command'
+import { isEnd } from '../../backend.ts'
 import * as limits from '../../limits.ts'
 import { tracePattern } from '../../options.ts'
-import { isEnd } from '../../place.ts'
 import { exitDetails, followJob, waitOption, withoutAgent } from './following.ts'
 import { inTurn, placeOptions, type Reaching, runningAgent, withJobs } from './job-agent.ts'
 import { textOrBytes } from './job-output.ts'

@@ -1,0 +1,200 @@
+// A backend where queues live: this agent, another one, or a broker. Workers and handles know only this.
+//
+// Whatever a backend confirms or shows is durable. A call that fails with `JOB_UNREACHABLE` may have taken
+// effect, so each call can be repeated without harm. Values are bytes here.
+
+import type { AgentId } from '@myelin/identity'
+import type { JobError } from './errors.ts'
+
+export const jobStates = ['waiting', 'delayed', 'running', 'done', 'dead', 'cancelled'] as const
+
+/** `delayed` is a wait for a time, also that between attempts. The last three states are ends. */
+export type JobState = (typeof jobStates)[number]
+
+export function isEnd(state: JobState): boolean {
+  return state === 'done' || state === 'dead' || state === 'cancelled'
+}
+
+/** A job as it is submitted. */
+export interface JobOrder {
+  /** With an idempotency key, it is `keyedJobId`. */
+  readonly id: string
+  readonly queue: string
+  readonly input: Uint8Array
+  readonly priority: number
+  readonly delayMs: number
+  readonly attempts: number
+  readonly backoffMs: number
+  readonly timeLimitMs: number | undefined
+  readonly keepMs: number
+  /** 0 without affinity. */
+  readonly lane: number
+  readonly idempotencyKey: string | undefined
+  readonly trace: string | undefined
+}
+
+/** What the keeper of a job says about it. Times are Unix time in ms, by the keeper's clock. */
+export interface JobStatus {
+  readonly id: string
+  readonly queue: string
+  readonly state: JobState
+  readonly submitter: AgentId
+  /** The agent of the last attempt. */
+  readonly worker: AgentId | undefined
+  /** How many workers serve the queue now. With 0, a waiting job waits for the first. */
+  readonly workers: number
+  readonly priority: number
+  /** How many attempts have begun, and how many may. */
+  readonly attempt: number
+  readonly attempts: number
+  /** The number of stored parts. */
+  readonly parts: number
+  /** Why the last attempt has failed. */
+  readonly error: string | undefined
+  readonly createdMs: number
+  /** When the last attempt began. */
+  readonly startedMs: number | undefined
+  /** When a delayed job may run. */
+  readonly dueMs: number | undefined
+  readonly endedMs: number | undefined
+  /** When a job that has ended is deleted. */
+  readonly expiresMs: number | undefined
+  /** The trace of the job, as the header `traceparent` has it. */
+  readonly trace: string | undefined
+}
+
+/** The jobs of a queue by their states, and who serves it. */
+export interface QueueStatus extends Readonly<Record<JobState, number>> {
+  readonly queue: string
+  readonly workers: readonly {
+    readonly agent: AgentId
+    readonly concurrency: number
+    readonly running: number
+  }[]
+}
+
+export interface JobFilter {
+  readonly queue: string | undefined
+  readonly state: JobState | undefined
+  /** Only jobs that were submitted before this one. */
+  readonly before: string | undefined
+  readonly limit: number
+}
+
+/** How far a reader has come: the number of parts, as they were when the attempt with this fence wrote last. */
+export interface Position {
+  readonly fence: number
+  readonly index: number
+}
+
+export interface PageQuery {
+  readonly id: string
+  /** Undefined to get no parts, and to wait for the end. */
+  readonly from: Position | undefined
+}
+
+export interface Page {
+  /** The position of the first part. Its index is below that of the query if parts were replaced. */
+  readonly from: Position
+  readonly parts: readonly Uint8Array[]
+  /** Only there if the job has ended, and no part follows. */
+  readonly end: JobEnd | undefined
+}
+
+export interface JobEnd {
+  readonly state: 'done' | 'dead' | 'cancelled'
+  readonly error: string | undefined
+  readonly result: Uint8Array | undefined
+  readonly proof: Uint8Array | undefined
+}
+
+/** One attempt, as its worker gets it. */
+export interface Assignment {
+  readonly id: string
+  readonly submitter: AgentId
+  readonly input: Uint8Array
+  readonly attempt: number
+  /** Larger than that of every earlier attempt of the job. */
+  readonly fence: number
+  readonly timeLimitMs: number | undefined
+  readonly trace: string | undefined
+  readonly checkpoint: Checkpoint | undefined
+  /** The number of parts that earlier attempts have stored. */
+  readonly parts: number
+}
+
+export interface Checkpoint {
+  readonly value: Uint8Array
+  /** The number of parts before it. The next attempt goes on there. */
+  readonly index: number
+}
+
+/**
+ * `failed` is tried again after a delay, `stopped` at once and `refused` never. `returned` gives
+ * back an attempt that has not begun.
+ */
+export const outcomes = ['running', 'done', 'failed', 'stopped', 'refused', 'returned'] as const
+export type Outcome = (typeof outcomes)[number]
+
+/** What an attempt has done since its last report. It has one under way at a time. */
+export interface Report {
+  /** Counts the reports of an attempt from 1. One that comes again is confirmed, and changes nothing. */
+  readonly serial: number
+  /** Where `parts` begin. If there are any, or the job is done, stored parts from here on are replaced. */
+  readonly index: number
+  readonly parts: readonly Uint8Array[]
+  readonly checkpoint: Checkpoint | undefined
+  readonly outcome: Outcome
+  readonly error: string | undefined
+  readonly result: Uint8Array | undefined
+  readonly proof: Uint8Array | undefined
+}
+
+/** Its calls are repeated after `JOB_UNREACHABLE`, `JOB_STORE` and `JOB_FULL`, until the lease is lost. */
+export interface Lease extends Assignment {
+  /** The agent that has given this worker the job, as proved by its session or its signature. */
+  readonly from: AgentId
+  /** A batch of stored parts from this index on. */
+  stored(index: number): Promise<readonly Uint8Array[]>
+  /** Rejects with `JOB_LOST` or `JOB_CANCELLED` if the job is no longer this attempt's. */
+  report(report: Report): Promise<void>
+}
+
+/** A worker, as backends see it. */
+export interface Consumer {
+  readonly queue: string
+  readonly concurrency: number
+  /** Tells the workers of one agent apart. After a restart, the same numbers are used again. */
+  readonly number: number
+  /** Call `lose` when the job is cancelled or the lease has ended, unless a report has ended it. */
+  take(source: JobSource, lease: Lease): { lose(reason: JobError): void }
+  /** Says whether jobs wait at the source that this worker has not asked for. */
+  hasMore(source: JobSource, hasMore: boolean): void
+}
+
+/** The jobs that one backend has for one worker. It keeps leases alive, and connects again by itself. */
+export interface JobSource {
+  /** Asks for this many further jobs, in place of what was asked for before. */
+  want(count: number): void
+  /** Why no jobs can come at the moment. */
+  readonly trouble: string | undefined
+  close(): void
+}
+
+export interface QueueBackend {
+  /** A job that exists stays as it is. Throws `JOB_CONFLICT` if it has another input. */
+  submit(order: JobOrder): Promise<void>
+  /** Waits until there is a part, a replacement or an end. Throws `JOB_UNKNOWN`, as do the next three. */
+  read(query: PageQuery, signal: AbortSignal | undefined): Promise<Page>
+  status(id: string): Promise<JobStatus>
+  /** Leaves a job that has ended as it is. */
+  cancel(id: string): Promise<JobStatus>
+  /** Gives a dead or cancelled job all its attempts again, and leaves any other as it is. */
+  retry(id: string): Promise<JobStatus>
+  /** The newest first. */
+  list(filter: JobFilter): Promise<readonly JobStatus[]>
+  queues(): Promise<readonly QueueStatus[]>
+  serve(consumer: Consumer): JobSource
+  /** Calls that wait reject with `JOB_CLOSED`. */
+  close(): Promise<void>
+}

@@ -1,0 +1,229 @@
+// Queues in a broker. No agent keeps them: each reads and changes the sealed records by itself.
+
+import { emptyBytes, hexEncode, withDeadline } from '@myelin/base'
+import { equalConstantTime } from '@myelin/crypto'
+import type { AgentId } from '@myelin/identity'
+import {
+  type Consumer,
+  isEnd,
+  type JobEnd,
+  type JobFilter,
+  type JobOrder,
+  type JobSource,
+  type JobStatus,
+  type Page,
+  type PageQuery,
+  type Position,
+  type QueueBackend,
+  type QueueStatus,
+} from '../backend.ts'
+import { jobError, unknownJob } from '../errors.ts'
+import { resume } from '../job-rules.ts'
+import { newEntry, statusOf } from '../keeper/job-entry.ts'
+import { conflict } from '../keeper/job-states.ts'
+import { checkResult, taskDigest } from '../result-proof.ts'
+import type { BrokerLink } from './broker-link.ts'
+import { BrokerSource, type SourceParts } from './broker-source.ts'
+import { keep } from './job-draft.ts'
+import { JobNews } from './job-news.ts'
+import { type JobRecord, orderLeaf } from './job-record.ts'
+import { courtesyMs } from './limits.ts'
+import { type Found, RecordStore } from './record-store.ts'
+import { StalledJobChecker } from './stalled-job-checker.ts'
+import { WorkerRegistry } from './worker-registry.ts'
+
+export interface BrokerBackendParts extends Omit<SourceParts, 'records' | 'registry' | 'checker'> {
+  sign(leaf: Uint8Array): Promise<Uint8Array>
+  /** Whether the rules of this agent accept the results of that one. */
+  mayWork(worker: AgentId, queue: string): boolean
+}
+
+const noJobs = { waiting: 0, delayed: 0, running: 0, done: 0, dead: 0, cancelled: 0 }
+
+export class BrokerBackend implements QueueBackend {
+  readonly link: BrokerLink
+  readonly #parts: BrokerBackendParts
+  readonly #records: RecordStore
+  readonly #registry: WorkerRegistry
+  readonly #checker: StalledJobChecker
+  readonly #news: JobNews
+  readonly #sources = new Set<BrokerSource>()
+  #seq = 0
+
+  constructor(link: BrokerLink, parts: BrokerBackendParts) {
+    this.link = link
+    this.#parts = parts
+    this.#records = new RecordStore({
+      ...parts,
+      link,
+      delayed: (dueMs) => this.#checker.sweepAt(dueMs),
+    })
+    this.#registry = new WorkerRegistry(link)
+    this.#checker = new StalledJobChecker(this.#records, this.#registry, parts.random)
+    this.#news = new JobNews(link)
+    this.#checker.start()
+  }
+
+  async submit(order: JobOrder): Promise<void> {
+    const records = this.#records
+    const name = records.nameOf(order.id)
+    const task = taskDigest(order.queue, order.input)
+    const signed = await this.link.use(() => this.#parts.sign(orderLeaf(order, task)))
+    for (;;) {
+      const values = new Map<string, Uint8Array>()
+      const record = this.#newRecord(order, { task, order: signed, values })
+      if (await records.write({ name, before: undefined, record, values, drops: [] })) return
+      const found = await records.get(name)
+      if (found === undefined) throw records.undecided()
+      const { entry, task: known } = found.record
+      if (records.isExpired(found)) await records.remove(found)
+      else if (entry.submitter === this.#parts.self && equalConstantTime(known, task)) return
+      else throw conflict(order)
+    }
+  }
+
+  async read({ id, from }: PageQuery, signal: AbortSignal | undefined): Promise<Page> {
+    const records = this.#records
+    using news = await this.#news.follow(records.nameOf(id))
+    let found = await this.#find(id)
+    while (!records.draft(found).states.hasNews(found.record.entry, from)) {
+      const stored = await news.next(signal)
+      if (stored !== undefined && stored.revision <= found.revision) continue
+      found = (stored && records.open(stored)) ?? (await this.#find(id))
+    }
+    // The values of a job go when its time is over.
+    return await this.#page(found, from).catch((error) => {
+      throw records.isExpired(found) ? unknownJob(id) : error
+    })
+  }
+
+  async status(id: string): Promise<JobStatus> {
+    return await this.#statusOf(await this.#find(id))
+  }
+
+  cancel(id: string): Promise<JobStatus> {
+    return this.#act(id, 'cancel')
+  }
+
+  retry(id: string): Promise<JobStatus> {
+    return this.#act(id, 'retry')
+  }
+
+  async list({ before, ...filter }: JobFilter): Promise<readonly JobStatus[]> {
+    const records = this.#records
+    const heartbeats = await this.#registry.present(filter.queue)
+    const workers = Map.groupBy(heartbeats, ({ queue }) => queue)
+    const listed: JobStatus[] = []
+    let seq = before === undefined ? undefined : (await this.#find(before)).record.entry.seq
+    while (listed.length < filter.limit) {
+      const limit = filter.limit - listed.length
+      const page = await this.link.use((broker) => broker.list({ ...filter, limit }, seq))
+      const found = page.flatMap((stored) => records.open(stored) ?? [])
+      for (const one of found) {
+        const { entry } = one.record
+        if (!records.isExpired(one) && entry.state === (filter.state ?? entry.state))
+          listed.push(statusOf(entry, workers.get(entry.queue)?.length ?? 0))
+      }
+      const last = found.at(-1)?.record.entry.seq
+      if (page.length < limit || last === undefined || last >= (seq ?? Infinity)) break
+      seq = last
+    }
+    return listed
+  }
+
+  async queues(): Promise<readonly QueueStatus[]> {
+    const [counts, heartbeats] = await Promise.all([
+      this.link.use((broker) => broker.counts()),
+      this.#registry.present(undefined),
+    ])
+    const byQueue = Map.groupBy(heartbeats, ({ queue }) => queue)
+    return [...new Set([...counts.keys(), ...byQueue.keys()])].sort().map((queue) => ({
+      queue,
+      ...(counts.get(queue) ?? noJobs),
+      workers: (byQueue.get(queue) ?? []).map(({ agent, concurrency, running }) => {
+        return { agent, concurrency, running }
+      }),
+    }))
+  }
+
+  serve(consumer: Consumer): JobSource {
+    const shared = { records: this.#records, registry: this.#registry, checker: this.#checker }
+    const source = new BrokerSource(consumer, { ...this.#parts, ...shared })
+    this.#sources.add(source)
+    void source.left.then(() => this.#sources.delete(source))
+    return source
+  }
+
+  async close(): Promise<void> {
+    for (const source of this.#sources) source.close()
+    const left = Promise.all(Array.from(this.#sources, (source) => source.left))
+    const terms = { clock: this.link.clock, timeoutMs: courtesyMs, what: 'the broker' }
+    await withDeadline(left, terms).catch(() => {})
+    await this.link.close()
+    this.#checker.stop()
+  }
+
+  #newRecord(
+    order: JobOrder,
+    { values, ...signed }: Pick<JobRecord, 'task' | 'order'> & { values: Map<string, Uint8Array> },
+  ): JobRecord {
+    const { self, random } = this.#parts
+    const nowMs = this.link.clock.wallMs()
+    const bytes = random.fill(new Uint8Array(9))
+    // Microseconds, with a random start in each ms, so that two submitters rarely have the same.
+    this.#seq = Math.max(this.#seq + 1, nowMs * 1000 + 3 * (bytes[8] as number))
+    return {
+      entry: newEntry(order, this.#seq, self, nowMs),
+      group: hexEncode(bytes.subarray(0, 8)),
+      ...{ ...signed, input: keep(values, 'input', order.input), stretches: [] },
+      ...{ checkpoint: undefined, result: undefined, proof: undefined, registration: undefined },
+    }
+  }
+
+  async #find(id: string): Promise<Found> {
+    const found = await this.#records.get(this.#records.nameOf(id))
+    const { loss } = this.link
+    if (found === undefined && loss !== undefined)
+      throw jobError('JOB_UNKNOWN', `there is no job ${id}; ${loss}, so submit those again`)
+    if (found === undefined || this.#records.isExpired(found)) throw unknownJob(id)
+    return found
+  }
+
+  async #act(id: string, step: 'cancel' | 'retry'): Promise<JobStatus> {
+    const after = await this.#records.change(await this.#find(id), ({ states, entry }, found) => {
+      if (this.#records.isExpired(found)) throw unknownJob(id)
+      states[step](entry)
+    })
+    if (after === undefined) throw unknownJob(id)
+    return await this.#statusOf(after)
+  }
+
+  async #statusOf({ record: { entry } }: Found): Promise<JobStatus> {
+    return statusOf(entry, (await this.#registry.present(entry.queue)).length)
+  }
+
+  async #page(found: Found, given: Position | undefined): Promise<Page> {
+    const { entry, result: kept, proof } = found.record
+    const { state, marks, parts: count, error } = entry
+    const from = given === undefined ? { fence: 0, index: count } : resume(marks, count, given)
+    const parts = await this.#records.parts(found, from.index)
+    if (!isEnd(state) || from.index + parts.length < count) return { from, parts, end: undefined }
+    const result = state === 'done' && kept ? await this.#records.value(found, kept) : undefined
+    if (state === 'done') await this.#checkWorker(found, result ?? emptyBytes)
+    return { from, parts, end: { state, error, result, proof } as JobEnd }
+  }
+
+  /** Any agent with the key can write the record, so the queue counts only as the worker has signed it. */
+  async #checkWorker(found: Found, result: Uint8Array): Promise<void> {
+    const { entry, input, proof = emptyBytes } = found.record
+    const { id, queue } = entry
+    const task = taskDigest(queue, await this.#records.value(found, input))
+    const proven = checkResult(proof, { id, task, result })
+    if (!proven.ok || proven.value.fence === 0)
+      throw jobError('JOB_PROTOCOL', `the result of the job ${id} is not what a worker has signed`)
+    const { worker } = proven.value
+    if (this.#parts.mayWork(worker, queue)) return
+    const message = `the job ${id} was done by ${worker}, and no role of that agent here allows "myelin-job-work" about "job/${queue}"`
+    throw jobError('JOB_FORBIDDEN', message)
+  }
+}

@@ -1,0 +1,176 @@
+// Reads and changes the sealed records of jobs. A step is taken again if another agent was faster.
+
+import type { Logger, Random } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import { isEnd } from '../backend.ts'
+import { type JobError, jobError } from '../errors.ts'
+import { decodeField, encodeField } from '../rpc/fields.ts'
+import type { Filing, Stored } from './broker.ts'
+import type { BrokerLink } from './broker-link.ts'
+import { JobDraft } from './job-draft.ts'
+import { type JobRecord, type Kept, recordField } from './job-record.ts'
+import { damagedMs } from './limits.ts'
+import { StoredParts } from './stored-parts.ts'
+
+export interface Found extends Stored {
+  readonly record: JobRecord
+}
+
+export interface RecordStoreParts {
+  readonly link: BrokerLink
+  readonly random: Random
+  readonly logger: Logger
+  /** Called when this agent has made a job wait for a time. */
+  delayed(dueMs: number): void
+}
+
+interface Writing extends Pick<JobDraft, 'record' | 'values' | 'drops'> {
+  readonly name: string
+  readonly before: Found | undefined
+  /** Whether the worker of the job takes this step itself. */
+  readonly isOwn?: boolean
+}
+
+export class RecordStore {
+  readonly link: BrokerLink
+  readonly #parts: RecordStoreParts
+  readonly #storedParts = new StoredParts()
+
+  constructor(parts: RecordStoreParts) {
+    this.link = parts.link
+    this.#parts = parts
+  }
+
+  nameOf(id: string): string {
+    return this.link.key.nameOf(`job ${id}`)
+  }
+
+  sourceOf(submitter: AgentId): string {
+    return this.link.key.nameOf(`submitter ${submitter}`).slice(0, 16)
+  }
+
+  /** Undefined for a record that was changed in the broker. */
+  open(stored: Stored): Found | undefined {
+    const plain = this.link.key.open(`record ${stored.name}`, stored.sealed)
+    const record = plain && decodeField(recordField, plain)
+    return record && { ...stored, record }
+  }
+
+  /** Leaves a job of `pick` or `due` alone if it cannot be opened. It goes on if its record is repaired. */
+  async openOrDefer(stored: Stored): Promise<Found | undefined> {
+    const found = this.open(stored)
+    if (found !== undefined) return found
+    this.#parts.logger.log('warn', 'job-damaged', { record: stored.name })
+    await this.link.use((broker) => broker.putBack(stored.name, damagedMs))
+    return undefined
+  }
+
+  /** Throws `JOB_PROTOCOL` for a record that was changed. */
+  async get(name: string): Promise<Found | undefined> {
+    const stored = await this.link.use((broker) => broker.get(name))
+    const found = stored && this.open(stored)
+    if (stored !== undefined && found === undefined) throw this.damaged('the record of the job')
+    return found
+  }
+
+  isExpired({ record: { entry } }: Found): boolean {
+    return isEnd(entry.state) && (entry.dueMs ?? 0) <= this.link.clock.wallMs()
+  }
+
+  draft({ record }: Found): JobDraft {
+    return new JobDraft(record, { clock: this.link.clock, random: this.#parts.random })
+  }
+
+  /** Resolves with the job after the step, or with undefined if it is gone. */
+  async change(
+    known: Found,
+    step: (draft: JobDraft, found: Found) => void,
+    { isOwn = false }: { readonly isOwn?: boolean } = {},
+  ): Promise<Found | undefined> {
+    const { name } = known
+    for (let before: Found | undefined = known; before; before = await this.#after(before)) {
+      const draft = this.draft(before)
+      step(draft, before)
+      if (!draft.isChanged) return before
+      const { record, values, drops } = draft
+      const after = await this.write({ name, before, record, values, drops, isOwn })
+      if (after !== undefined) return after
+    }
+    return undefined
+  }
+
+  /** Undefined if the job is no longer as it was `before`. */
+  async write({ name, before, record, drops, ...rest }: Writing): Promise<Found | undefined> {
+    const { key } = this.link
+    const { group, entry } = record
+    const sealed = key.seal(`record ${name}`, encodeField(recordField, record))
+    const values = new Map<string, Uint8Array>()
+    for (const [at, value] of rest.values)
+      values.set(at, key.seal(`value ${name} ${group} ${at}`, value))
+    const [filing, old] = [this.#filingOf(record), before && this.#filingOf(before.record)]
+    const revokes = rest.isOwn || filing.state === 'running' ? undefined : old?.registration
+    const change = { name, sealed, filing, before: old, group, values, drops, revokes }
+    const revision = await this.link.use((broker) =>
+      broker.commit({ ...change, revision: before?.revision ?? 0 }),
+    )
+    if (revision === undefined) return undefined
+    const { state, queue, id: job, error: reason, dueMs = 0 } = entry
+    if (state === 'delayed') this.#parts.delayed(dueMs)
+    if (state === 'dead' && old?.state !== 'dead')
+      this.#parts.logger.log('warn', 'job-dead', { queue, job, reason })
+    return { name, revision, sealed, record }
+  }
+
+  async remove(found: Found): Promise<void> {
+    const { group, input, checkpoint, result, stretches } = found.record
+    const isApart = (kept: Kept | undefined) => kept !== undefined && kept.inline === undefined
+    // An attempt that was cut off may have left values of which the record knows nothing.
+    const hasValues =
+      stretches.length > 0 ||
+      [input, checkpoint, result].some(isApart) ||
+      found.record.entry.attempt > 1 ||
+      found.record.entry.state !== 'done'
+    await this.link.use((broker) => broker.remove(found, hasValues ? group : undefined))
+  }
+
+  async value(found: Found, { key, inline }: Kept): Promise<Uint8Array> {
+    return inline ?? ((await this.#values(found, [key]))[0] as Uint8Array)
+  }
+
+  parts(found: Found, index: number): Promise<readonly Uint8Array[]> {
+    return this.#storedParts.read(found.record, index, (keys) => this.#values(found, keys))
+  }
+
+  undecided(): JobError {
+    const message = `${this.link.broker.title} has refused a change, and shows no other`
+    return jobError('JOB_UNREACHABLE', message)
+  }
+
+  damaged(what: string): JobError {
+    return jobError('JOB_PROTOCOL', `${what} was changed or lost in ${this.link.broker.title}`)
+  }
+
+  /** The record that has replaced this one. */
+  async #after({ name, revision }: Found): Promise<Found | undefined> {
+    const found = await this.get(name)
+    if (Object.is(found?.revision, revision)) throw this.undecided()
+    return found
+  }
+
+  async #values({ name, record }: Found, keys: readonly string[]): Promise<Uint8Array[]> {
+    const { group, entry } = record
+    const sealed = await this.link.use((broker) => broker.values(name, group, keys))
+    return keys.map((at, i) => {
+      const value = this.link.key.open(`value ${name} ${group} ${at}`, sealed[i])
+      if (value !== undefined) return value
+      throw this.damaged(`the value "${at.split('-')[0]}" of the job ${entry.id}`)
+    })
+  }
+
+  #filingOf({ entry, registration }: JobRecord): Filing {
+    const { queue, state, seq, priority, lane, dueMs, fence } = entry
+    const source = this.sourceOf(entry.submitter)
+    const filing = { queue, state, seq, priority, source, lane, dueMs, fence }
+    return { ...filing, registration: state === 'running' ? registration : undefined }
+  }
+}

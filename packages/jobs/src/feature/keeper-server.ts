@@ -1,0 +1,174 @@
+// The streams that submitters and workers have opened to this agent. Rights are asked for each call.
+
+import type { AgentId } from '@myelin/identity'
+import type { Page, PageQuery } from '../backend.ts'
+import { closed, type JobError, jobError, unknownJob } from '../errors.ts'
+import type { WorkerLink } from '../keeper/dispatcher.ts'
+import type { Caller, Keeper } from '../keeper/keeper.ts'
+import type { Registration } from '../keeper/leases.ts'
+import { awayIfFailed, type LocalBackend } from '../keeper/local-backend.ts'
+import { reasonLengthMax, workersPerPeerMax } from '../limits.ts'
+import { beat, type Greeting, keeperNotices, submitterCalls, workerCalls } from '../rpc/calls.ts'
+import { keepAlive } from '../rpc/keep-alive.ts'
+import { type Answering, type ByteStream, RpcStream } from '../rpc/rpc-stream.ts'
+import type { JobsHost } from './host.ts'
+import { manageType, resourceOf, submitType, workType } from './names.ts'
+
+export interface KeeperServerParts {
+  readonly host: JobsHost
+  readonly backend: LocalBackend
+  /** Called for a worker that was told that this agent keeps no jobs. */
+  declined(worker: AgentId): void
+}
+
+export class KeeperServer {
+  readonly #parts: KeeperServerParts
+  readonly #rpcs = new Map<RpcStream, AgentId>()
+  #isClosed = false
+
+  constructor(parts: KeeperServerParts) {
+    this.#parts = parts
+  }
+
+  /** Resolves when the stream has ended. */
+  async accept(stream: ByteStream & { readonly type: string }, from: AgentId): Promise<void> {
+    const rpc = new RpcStream(stream, this.#parts.host.clock, from)
+    const others = [...this.#rpcs.values()].filter((agent) => agent === from)
+    const isAway = this.#isClosed || !this.#parts.host.settings.jobs.servesPeers
+    if (isAway || others.length > workersPerPeerMax) return rpc.close(closed('agent'))
+    this.#rpcs.set(rpc, from)
+    if (stream.type === submitType) this.#serveSubmitter(rpc, from)
+    else this.#serveWorker(rpc, from)
+    await rpc.start({ onlyAnswers: stream.type === submitType }).ended
+    this.#rpcs.delete(rpc)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const rpc of this.#rpcs.keys()) rpc.close(closed('agent'))
+  }
+
+  #serveSubmitter(rpc: RpcStream, agent: AgentId): void {
+    const { backend } = this.#parts
+    const reach = (queue: string) =>
+      !this.#may(agent, submitType, queue)
+        ? 'none'
+        : this.#may(agent, manageType, queue)
+          ? 'all'
+          : 'own'
+    const caller: Caller = { agent, reach }
+    const keeperOf = (id: string) => {
+      const keeper = backend.openIfUsed()
+      if (keeper === undefined) throw unknownJob(id)
+      return keeper
+    }
+    rpc.serve(submitterCalls.submit, (order) => backend.open().submit(caller, order))
+    rpc.serve(submitterCalls.read, (query, answering) =>
+      read(keeperOf(query.id), { rpc, caller, query, answering }),
+    )
+    for (const step of ['status', 'cancel', 'retry'] as const)
+      rpc.serve(submitterCalls[step], (id) => keeperOf(id).act(caller, id, step))
+    rpc.serve(submitterCalls.list, (filter, { hold }) => {
+      hold(filter.limit * listedBytes)
+      return backend.openIfUsed()?.list(caller, filter) ?? []
+    })
+    rpc.serve(submitterCalls.queues, () => backend.openIfUsed()?.queues(caller) ?? [])
+  }
+
+  #serveWorker(rpc: RpcStream, agent: AgentId): void {
+    const { host, backend } = this.#parts
+    const { leaseMs } = host.settings.jobs
+    let serving:
+      | { readonly keeper: Keeper; readonly registration: Registration; readonly link: WorkerLink }
+      | undefined
+    const served = () => {
+      if (serving?.link.mayWork() !== true)
+        throw jobError('JOB_LOST', 'this worker has no jobs here')
+      return serving
+    }
+    rpc.serve(workerCalls.serve, (greeting) => {
+      if (serving !== undefined) throw jobError('JOB_PROTOCOL', 'a line serves one worker')
+      if (!this.#may(agent, workType, greeting.queue)) throw notWorker(greeting.queue)
+      const keeper = greeting.insists ? backend.open() : backend.openIfUsed()
+      if (keeper === undefined) return void this.#parts.declined(agent)
+      const link = this.#linkOf(rpc, agent, greeting)
+      serving = { keeper, link, registration: keeper.serve(link, greeting.holds) }
+      return leaseMs
+    })
+    rpc.serve(workerCalls.limit, (count) => serving?.registration.limit(count))
+    rpc.serve(workerCalls.report, ({ id, fence, report }) => {
+      const { keeper, link } = served()
+      return keeper.report(link, { id, fence }, report)
+    })
+    rpc.serve(workerCalls.stored, (query, { hold }) => {
+      if (rpc.isFull) throw jobError('JOB_FULL', 'the line is full')
+      const { keeper, link } = served()
+      return keeper.stored(link, query, (parts) => hold(bytesOf(parts)))
+    })
+    rpc.serve(beat, () => {})
+    keepAlive(rpc, host.clock, leaseMs, {
+      beats: () => serving?.link.mayWork(),
+      silent: () => serving?.registration.close(`its worker was silent for ${leaseMs} ms`, 0),
+    })
+    void rpc.ended.then(() => serving?.registration.close('its worker was lost'))
+  }
+
+  #linkOf(rpc: RpcStream, agent: AgentId, { queue, concurrency, number }: Greeting): WorkerLink {
+    const room = async () => {
+      while (rpc.isFull) await rpc.room()
+    }
+    return {
+      ...{ agent, queue, concurrency, number },
+      mayWork: () => {
+        if (!this.#may(agent, workType, queue)) rpc.close(notWorker(queue))
+        return !rpc.isEnded
+      },
+      give: (assignment) => {
+        rpc.tell(keeperNotices.give, assignment)
+        return rpc.isFull ? room() : undefined
+      },
+      revoke: ({ id, fence }, fault) => rpc.tell(keeperNotices.revoke, { id, fence, fault }),
+      more: (hasMore) => rpc.tell(keeperNotices.more, hasMore),
+    }
+  }
+
+  #may(agent: AgentId, type: string, queue: string): boolean {
+    return this.#parts.host.judge.gateOf(agent)?.maySend(type, resourceOf(queue)) === true
+  }
+}
+
+/** About the most that one status takes. */
+const listedBytes = 300 + 4 * reasonLengthMax
+
+async function read(
+  keeper: Keeper,
+  parts: { rpc: RpcStream; caller: Caller; query: PageQuery; answering: Answering },
+): Promise<Page> {
+  const { rpc, caller, query, answering } = parts
+  try {
+    await new Promise<void>((resolve, reject) => {
+      const leave = keeper.whenNews(caller, query, resolve)
+      answering.abandoned = () => {
+        leave?.()
+        reject(jobError('JOB_UNREACHABLE', 'the wait has ended'))
+      }
+    })
+    while (rpc.isFull) await rpc.room()
+    return await keeper.page(caller, query, ({ parts, end }) =>
+      answering.hold(bytesOf(parts) + (end?.result?.length ?? 0)),
+    )
+  } catch (error) {
+    throw awayIfFailed(error)
+  }
+}
+
+function bytesOf(parts: readonly Uint8Array[]): number {
+  return parts.reduce((sum, { length }) => sum + length, 0)
+}
+
+function notWorker(queue: string): JobError {
+  return jobError(
+    'JOB_FORBIDDEN',
+    `no role of this agent at the keeper allows "${workType}" about "${resourceOf(queue)}"`,
+  )
+}

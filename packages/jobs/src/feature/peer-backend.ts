@@ -1,0 +1,153 @@
+// The queues of another agent. One stream carries all calls, and ends when it is idle.
+
+import { MyelinError, type Timer } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import type {
+  Consumer,
+  JobFilter,
+  JobOrder,
+  JobSource,
+  JobStatus,
+  Page,
+  PageQuery,
+  QueueBackend,
+  QueueStatus,
+} from '../backend.ts'
+import { closed, jobError } from '../errors.ts'
+import { rpcIdleMs } from '../limits.ts'
+import { type Call, submitterCalls as calls } from '../rpc/calls.ts'
+import type { RpcStream } from '../rpc/rpc-stream.ts'
+import type { JobsHost } from './host.ts'
+import { resourceOf, submitType } from './names.ts'
+import { explained, openRpc } from './open-rpc.ts'
+import { PeerSource } from './peer-source.ts'
+
+/** A keeper that has just started may not know the members of its mesh for so long, in ms. */
+const distrustMsMax = 5000
+
+interface BackendOwner {
+  /** A backend is in this set while it has a stream, so that the owner can close it. */
+  readonly open: Set<QueueBackend>
+  isClosed(): boolean
+}
+
+export class PeerBackend implements QueueBackend {
+  readonly #host: JobsHost
+  readonly #keeper: AgentId
+  readonly #owner: BackendOwner
+  #rpc: RpcStream | undefined
+  #opening: Promise<RpcStream> | undefined
+  /** When the keeper began to refuse each session. */
+  #distrustedMs: number | undefined
+  #isUsed = false
+
+  constructor(host: JobsHost, keeper: AgentId, owner: BackendOwner) {
+    this.#owner = owner
+    this.#host = host
+    this.#keeper = keeper
+  }
+
+  submit(order: JobOrder): Promise<void> {
+    return this.#call(calls.submit, order, { queue: order.queue })
+  }
+
+  /** A reader waits without limit for a keeper that is away, but not for one that has shut it out. */
+  async read(query: PageQuery, signal: AbortSignal | undefined): Promise<Page> {
+    try {
+      return await this.#call(calls.read, query, { signal })
+    } catch (error) {
+      const nowMs = this.#host.clock.monotonicMs()
+      if (!isDistrust(error) || nowMs - (this.#distrustedMs ?? nowMs) < distrustMsMax) throw error
+      throw jobError('JOB_FORBIDDEN', error.message, error)
+    }
+  }
+
+  status(id: string): Promise<JobStatus> {
+    return this.#call(calls.status, id)
+  }
+
+  cancel(id: string): Promise<JobStatus> {
+    return this.#call(calls.cancel, id)
+  }
+
+  retry(id: string): Promise<JobStatus> {
+    return this.#call(calls.retry, id)
+  }
+
+  list(filter: JobFilter): Promise<readonly JobStatus[]> {
+    return this.#call(calls.list, filter)
+  }
+
+  queues(): Promise<readonly QueueStatus[]> {
+    return this.#call(calls.queues, undefined)
+  }
+
+  serve(consumer: Consumer): JobSource {
+    return new PeerSource({ host: this.#host, keeper: this.#keeper, consumer, search: undefined })
+  }
+
+  async close(): Promise<void> {
+    this.#rpc?.close(closed('agent'))
+  }
+
+  async #call<Params, Result>(
+    call: Call<Params, Result>,
+    params: Params,
+    { signal, queue }: { readonly signal?: AbortSignal | undefined; readonly queue?: string } = {},
+  ): Promise<Result> {
+    if (this.#owner.isClosed()) throw closed('agent')
+    this.#isUsed = true
+    try {
+      if (this.#rpc?.isEnded !== false) this.#opening ??= this.#open()
+      const rpc = this.#opening === undefined ? (this.#rpc as RpcStream) : await this.#opening
+      if (queue !== undefined) this.#requireKeeps(queue)
+      return await rpc.call(call, params, signal)
+    } catch (error) {
+      throw explained(error, this.#keeper, submitType)
+    }
+  }
+
+  /** The stream was allowed by its type alone. Without a gate, its session has ended. */
+  #requireKeeps(queue: string): void {
+    const about = resourceOf(queue)
+    const verdict = this.#host.judge.gateOf(this.#keeper)?.hears(submitType, about)
+    if (verdict === undefined || verdict === 'allowed') return
+    const message = `no role of ${this.#keeper} here receives "${submitType}" about "${about}"`
+    throw jobError('JOB_FORBIDDEN', message)
+  }
+
+  async #open(): Promise<RpcStream> {
+    try {
+      const rpc = await openRpc(this.#host, this.#keeper, submitType)
+      this.#rpc = rpc.start()
+      this.#owner.open.add(this)
+      void rpc.ended.then(() => this.#rpc === rpc && this.#owner.open.delete(this))
+      if (this.#owner.isClosed()) rpc.close(closed('agent'))
+      this.#endWhenIdle(rpc)
+      this.#distrustedMs = undefined
+      return rpc
+    } catch (error) {
+      if (isDistrust(error)) this.#distrustedMs ??= this.#host.clock.monotonicMs()
+      else this.#distrustedMs = undefined
+      throw error
+    } finally {
+      this.#opening = undefined
+    }
+  }
+
+  #endWhenIdle(rpc: RpcStream): void {
+    let timer: Timer | undefined
+    const look = () => {
+      if (!this.#isUsed && rpc.openCalls === 0) return rpc.close(closed('line'))
+      this.#isUsed = false
+      timer = this.#host.clock.setTimer(rpcIdleMs, look)
+    }
+    timer = this.#host.clock.setTimer(rpcIdleMs, look)
+    void rpc.ended.then(() => timer?.cancel())
+  }
+}
+
+function isDistrust(error: unknown): error is Error {
+  const cause = error instanceof Error ? error.cause : undefined
+  return cause instanceof MyelinError && cause.code === 'SESSION_NOT_TRUSTED'
+}

@@ -1,0 +1,227 @@
+// The jobs that one other agent has for one worker. Attempts go on while the stream is down, until their lease ends.
+
+import { backoffMs, describeError, type Timer, withDeadline } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import type { Consumer, JobSource } from '../backend.ts'
+import { closed, hasCode, jobError, lostLease } from '../errors.ts'
+import { type HoldCalls, Holds } from '../holds.ts'
+import { callMsDefault } from '../limits.ts'
+import { beat, type Call, keeperNotices, workerCalls } from '../rpc/calls.ts'
+import { keepAlive } from '../rpc/keep-alive.ts'
+import type { RpcStream } from '../rpc/rpc-stream.ts'
+import type { JobsHost } from './host.ts'
+import { resourceOf, workType } from './names.ts'
+import { explained, openRpc } from './open-rpc.ts'
+
+export interface PeerSourceParts {
+  readonly host: JobsHost
+  readonly keeper: AgentId
+  readonly consumer: Consumer
+  /** For a peer that the worker has found by itself, and that may have no jobs. */
+  readonly search: { mayCall(): boolean; ended(): void } | undefined
+}
+
+/** The longest pauses between calls, in ms: with jobs under way, to a keeper, to any peer, and after a refusal. */
+const pausesMs = { holding: 250, keeper: 2000, peer: 30_000, refused: 60_000 }
+
+export class PeerSource implements JobSource {
+  trouble: string | undefined
+  readonly #parts: PeerSourceParts
+  readonly #holds: Holds
+  readonly #calls: HoldCalls
+  #rpc: RpcStream | undefined
+  #isServing = false
+  #wasKeeper: boolean
+  #wanted = 0
+  /** Jobs that this stream has brought, and the limit that it was told last. */
+  #received = 0
+  #limit = 0
+  #expiry: Timer | undefined
+  #wake: (() => void) | undefined
+  #isWoken = false
+  #isClosed = false
+
+  constructor(parts: PeerSourceParts) {
+    this.#parts = parts
+    this.#wasKeeper = parts.search === undefined
+    this.#holds = new Holds(parts.consumer, this)
+    this.#calls = {
+      from: parts.keeper,
+      stored: ({ id, fence }, index) => this.#call(workerCalls.stored, { id, fence, index }),
+      report: ({ id, fence }, report) => this.#call(workerCalls.report, { id, fence, report }),
+    }
+    void this.#run()
+  }
+
+  want(count: number): void {
+    this.#wanted = count
+    if (!this.#isServing || this.#limit === this.#received + count) return
+    this.#limit = this.#received + count
+    this.#rpc?.tell(workerCalls.limit, this.#limit)
+  }
+
+  /** Call this when the peer has connected or left, or has said that it has jobs. */
+  wake(): void {
+    this.#isWoken = true
+    this.#wake?.()
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#expiry?.cancel()
+    this.#rpc?.close(closed('worker'))
+    this.#holds.loseAll(() => closed('worker'))
+    this.wake()
+  }
+
+  async #run(): Promise<void> {
+    const { host, keeper, search } = this.#parts
+    const isWanted = () =>
+      search?.mayCall() !== false || this.#holds.size > 0 || host.fabric.isConnected(keeper)
+    for (let round = 1; !this.#isClosed && isWanted(); round += 1) {
+      this.#isWoken = false
+      const startMs = host.clock.monotonicMs()
+      const pauseMs = await this.#serve().then(
+        // A peer without jobs says when it has some.
+        () => Number.POSITIVE_INFINITY,
+        (error: unknown) => this.#failed(explained(error, keeper, workType), round),
+      )
+      if (host.clock.monotonicMs() - startMs > pausesMs.keeper) round = 0
+      await this.#pause(pauseMs, round)
+    }
+    search?.ended()
+  }
+
+  /** Rejects when the stream ends. */
+  async #serve(): Promise<void> {
+    const { host, keeper, consumer, search } = this.#parts
+    const { queue, concurrency, number } = consumer
+    if (!host.fabric.isConnected(keeper) && search !== undefined) await host.fabric.connect(keeper)
+    if (!this.#mayGive())
+      throw jobError(
+        'JOB_FORBIDDEN',
+        `no role of ${keeper} here receives "${workType}" about "${resourceOf(queue)}"`,
+      )
+    const rpc = await openRpc(host, keeper, workType)
+    try {
+      if (this.#isClosed) return
+      this.#listen(rpc)
+      const greeting = {
+        queue,
+        concurrency,
+        number,
+        insists: search === undefined,
+        holds: this.#holds.all,
+      }
+      const limit = {
+        clock: host.clock,
+        timeoutMs: callMsDefault,
+        what: 'the answer of the keeper',
+      }
+      const leaseMs = await withDeadline(rpc.call(workerCalls.serve, greeting), limit)
+      this.trouble = undefined
+      if (leaseMs === undefined) return this.#holds.loseAll(lostLease)
+      await this.#work(rpc, leaseMs)
+    } finally {
+      rpc.close(jobError('JOB_UNREACHABLE', 'the line has ended'))
+    }
+  }
+
+  #listen(rpc: RpcStream): void {
+    const { consumer } = this.#parts
+    this.#rpc = rpc
+    this.#received = 0
+    this.#limit = 0
+    rpc.serve(keeperNotices.give, (assignment) => {
+      this.#received += 1
+      // A job is kept in memory until the keeper answers its report, also after it was revoked.
+      const isFlood = Math.max(this.#holds.size, rpc.openCalls) >= 8 * consumer.concurrency + 64
+      if (!isFlood && this.#mayGive()) this.#holds.take(assignment, this.#calls)
+      else
+        rpc.close(jobError('JOB_FORBIDDEN', 'the keeper may not give this job'), {
+          isAbrupt: true,
+        })
+    })
+    rpc.serve(keeperNotices.revoke, ({ fault, ...hold }) =>
+      this.#holds.revoke(hold, jobError(fault.code, fault.message)),
+    )
+    rpc.serve(keeperNotices.more, (hasMore) => consumer.hasMore(this, hasMore))
+    rpc.serve(beat, () => {})
+    rpc.start()
+  }
+
+  async #work(rpc: RpcStream, leaseMs: number): Promise<never> {
+    const { host, consumer } = this.#parts
+    this.#expiry?.cancel()
+    this.#wasKeeper = true
+    this.#isServing = true
+    this.want(this.#wanted)
+    keepAlive(rpc, host.clock, leaseMs)
+    const reason = await rpc.ended
+    this.#isServing = false
+    consumer.hasMore(this, false)
+    const leftMs = rpc.heardMs + leaseMs - host.clock.monotonicMs()
+    if (!this.#isClosed) this.#expiry = host.clock.setTimer(leftMs, () => this.#expire())
+    throw reason
+  }
+
+  /** A greeting that is under way has named the attempts, and the keeper would wait for them for ever. */
+  #expire(): void {
+    if (this.#holds.size > 0) this.#rpc?.close(jobError('JOB_UNREACHABLE', 'the lease has ended'))
+    this.#holds.loseAll(lostLease)
+  }
+
+  #call<Params, Result>(call: Call<Params, Result>, params: Params): Promise<Result> {
+    if (this.#isServing && this.#rpc?.isEnded === false) return this.#rpc.call(call, params)
+    return Promise.reject(jobError('JOB_UNREACHABLE', 'the keeper is away'))
+  }
+
+  /** A peer that the worker has not named learns of it only if it may be told what is not addressed to it. */
+  #mayGive(): boolean {
+    const { host, keeper, consumer, search } = this.#parts
+    const about = resourceOf(consumer.queue)
+    if (search !== undefined)
+      return host.fabric.audience.includes(keeper, { type: workType, about }) === true
+    return host.judge.gateOf(keeper)?.hears(workType, about) === 'allowed'
+  }
+
+  /** Returns the time until the next call, in ms. */
+  #failed(error: unknown, round: number): number {
+    const { host, keeper, consumer } = this.#parts
+    const isRefused = hasCode(error, 'JOB_FORBIDDEN', 'JOB_PROTOCOL')
+    const reason = describeError(error)
+    // A submitter that ends with its jobs is no trouble.
+    const isMissed = this.#parts.search === undefined || this.#holds.size > 0 || isRefused
+    if (!isMissed) this.trouble = undefined
+    else if (this.#wasKeeper && !this.#isClosed) {
+      if (this.trouble === undefined)
+        host.logger.log('warn', 'job-keeper-lost', { queue: consumer.queue, keeper, reason })
+      this.trouble = reason
+    }
+    if (hasCode(error, 'JOB_FORBIDDEN')) this.#holds.loseAll(lostLease)
+    if (isRefused && !this.#wasKeeper) return Number.POSITIVE_INFINITY
+    const usual =
+      this.#holds.size > 0 ? pausesMs.holding : this.#wasKeeper ? pausesMs.keeper : pausesMs.peer
+    const bounds = isRefused
+      ? { firstMs: pausesMs.keeper, maxMs: pausesMs.refused }
+      : { firstMs: 50, maxMs: usual }
+    return backoffMs(round, host.random, { ...bounds, jitter: 0.5 })
+  }
+
+  /** A peer that keeps waking this one cannot make it call faster than its first pauses allow. */
+  async #pause(pauseMs: number, round: number): Promise<void> {
+    const { clock } = this.#parts.host
+    const wait = (delayMs: number, isOver: () => boolean) =>
+      new Promise<void>((resolve) => {
+        if (isOver()) return resolve()
+        const timer = clock.setTimer(delayMs, resolve)
+        this.#wake = () => {
+          if (!isOver()) return
+          timer.cancel()
+          resolve()
+        }
+      })
+    await wait(Math.min(pauseMs, 10 * round, 250), () => this.#isClosed)
+    await wait(pauseMs, () => this.#isWoken || this.#isClosed)
+  }
+}

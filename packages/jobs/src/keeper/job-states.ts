@@ -1,0 +1,269 @@
+// The states of a keeper's jobs and the steps between them, on one opening of its file. Every step
+// changes the row at once. Its caller confirms it when `rows.settled()` has resolved.
+
+import { type Clock, emptyBytes, equalBytes, type Random } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import {
+  type Assignment,
+  isEnd,
+  type JobEnd,
+  type JobOrder,
+  type JobState,
+  type Outcome,
+  type Page,
+  type Position,
+  type Report,
+} from '../backend.ts'
+import { cancelledJob, jobError, lostLease } from '../errors.ts'
+import { nextFence, resume, retryDelayMs, withMark } from '../job-rules.ts'
+import { partsBytesMax, queuesMax, sweptMax } from '../limits.ts'
+import { checkResult, taskDigest } from '../result-proof.ts'
+import type { Hold } from '../rpc/calls.ts'
+import { type JobEntry, newEntry } from './job-entry.ts'
+import type { JobRows } from './job-rows.ts'
+
+/** What a store needs of its file. */
+export interface StateRows
+  extends Pick<
+    JobRows,
+    'tallies' | 'running' | 'find' | 'lanes' | 'due' | 'nextSeq' | 'insert' | 'update' | 'delete'
+  > {
+  readonly values: Pick<
+    JobRows['values'],
+    | `put${'Input' | 'Checkpoint' | 'Result' | 'Parts'}`
+    | ('input' | 'checkpoint' | 'result' | 'parts' | 'cutParts')
+  >
+}
+
+export interface StatesParts<Rows = JobRows> {
+  readonly rows: Rows
+  readonly clock: Clock
+  readonly random: Random
+  /** Called after each step. */
+  changed(entry: JobEntry, before: JobState | undefined): void
+}
+
+export class JobStates<Rows extends StateRows = JobRows> {
+  readonly rows: Rows
+  readonly #parts: StatesParts<Rows>
+  /** The running jobs, each with the digest of its task once that is known. */
+  readonly #running = new Map<string, { readonly entry: JobEntry; task?: Uint8Array }>()
+  readonly #lanes = new Map<string, Set<number>>()
+
+  constructor(parts: StatesParts<Rows>) {
+    this.#parts = parts
+    this.rows = parts.rows
+    for (const entry of this.rows.running()) this.#running.set(entry.id, { entry })
+  }
+
+  get running(): readonly JobEntry[] {
+    return Array.from(this.#running.values(), ({ entry }) => entry)
+  }
+
+  find(id: string): JobEntry | undefined {
+    return this.#running.get(id)?.entry ?? this.rows.find(id)
+  }
+
+  /** Those in which jobs may wait. The caller removes the empty ones. */
+  lanesOf(queue: string): Set<number> {
+    const lanes = this.#lanes.get(queue) ?? this.rows.lanes(queue)
+    if (this.rows.tallies.has(queue)) this.#lanes.set(queue, lanes)
+    return lanes
+  }
+
+  /** Whether the order has been submitted before. Throws `JOB_CONFLICT` if its id names another job. */
+  knows(order: JobOrder, submitter: AgentId): boolean {
+    const entry = this.find(order.id)
+    if (entry === undefined) return false
+    const isOwn = entry.submitter === submitter && entry.queue === order.queue
+    if (isOwn && equalBytes(this.rows.values.input(entry.seq), order.input)) return true
+    throw conflict(order)
+  }
+
+  add(order: JobOrder, submitter: AgentId): void {
+    const { rows } = this
+    if (rows.tallies.size >= queuesMax && !rows.tallies.has(order.queue))
+      throw jobError('JOB_FULL', `the keeper has ${queuesMax} queues; use one of them`)
+    const entry = newEntry(order, rows.nextSeq(), submitter, this.#nowMs)
+    rows.insert(entry)
+    rows.values.putInput(entry.seq, order.input)
+    this.#changed(entry, undefined)
+  }
+
+  begin(entry: JobEntry, worker: AgentId): Assignment {
+    const { values } = this.rows
+    const { id, seq, submitter, timeLimitMs, trace, parts, checkpointAt: index } = entry
+    const input = values.input(seq)
+    const checkpoint = index === undefined ? undefined : { value: values.checkpoint(seq), index }
+    entry.startedMs = this.#nowMs
+    entry.attempt += 1
+    entry.fence = nextFence(entry.fence, entry.startedMs)
+    entry.serial = 0
+    entry.worker = worker
+    this.#running.set(id, { entry, task: taskDigest(entry.queue, input) })
+    this.#move(entry, 'running', undefined)
+    const { attempt, fence } = entry
+    return { id, submitter, input, attempt, fence, timeLimitMs, trace, checkpoint, parts }
+  }
+
+  /** The job, if the attempt still runs. Throws `JOB_LOST` or `JOB_CANCELLED`. */
+  held({ id, fence }: Hold, worker: AgentId): JobEntry {
+    const entry = this.find(id)
+    const isOwn = entry?.fence === fence && entry.worker === worker
+    if (isOwn && entry.state === 'running') return entry
+    throw isOwn && entry.state === 'cancelled' ? cancelledJob(id) : lostLease(id)
+  }
+
+  isRepeated({ id, fence }: Hold, worker: AgentId, { serial }: Report): boolean {
+    const entry = this.find(id)
+    return entry?.fence === fence && entry.worker === worker && serial <= entry.serial
+  }
+
+  /** A report that cannot be true ends the attempt. It then throws `JOB_LOST`. */
+  report(entry: JobEntry, report: Report): void {
+    const { outcome, parts, checkpoint, result = emptyBytes, proof = emptyBytes } = report
+    const bytes = parts.reduce((sum, part) => sum + part.length + 4, 0)
+    const objection = this.#objection(entry, report, bytes)
+    if (objection !== undefined) {
+      this.fail(entry, objection.outcome, objection.reason)
+      throw jobError('JOB_LOST', objection.reason)
+    }
+    entry.serial = report.serial
+    entry.partBytes += bytes
+    if (parts.length > 0 || (outcome === 'done' && report.index < entry.parts))
+      this.#write(entry, report)
+    if (checkpoint !== undefined) {
+      this.rows.values.putCheckpoint(entry.seq, checkpoint.value)
+      entry.checkpointAt = checkpoint.index
+    }
+    if (outcome === 'running') this.#move(entry, 'running', undefined)
+    else if (outcome !== 'done') this.fail(entry, outcome, report.error)
+    else {
+      this.rows.values.putResult(entry.seq, result, proof)
+      entry.error = undefined
+      this.#end(entry, 'done')
+    }
+  }
+
+  fail(
+    entry: JobEntry,
+    outcome: Exclude<Outcome, 'running' | 'done'>,
+    reason: string | undefined,
+  ): void {
+    if (outcome === 'returned') entry.attempt -= 1
+    else entry.error = reason ?? 'the worker has given no reason'
+    const delayMs = retryDelayMs(entry, outcome, this.#parts.random)
+    if (delayMs === undefined) this.#end(entry, 'dead')
+    else if (delayMs === 0) this.#move(entry, 'waiting', undefined)
+    else this.#move(entry, 'delayed', this.#nowMs + delayMs)
+  }
+
+  cancel(entry: JobEntry): void {
+    if (!isEnd(entry.state)) this.#end(entry, 'cancelled')
+  }
+
+  retry(entry: JobEntry): void {
+    if (entry.state !== 'dead' && entry.state !== 'cancelled') return
+    entry.attempt = 0
+    entry.endedMs = undefined
+    this.#move(entry, 'waiting', undefined)
+  }
+
+  /** Ends the delay of a job. */
+  release(entry: JobEntry): void {
+    this.#move(entry, 'waiting', undefined)
+  }
+
+  /** Lets delayed jobs wait for their turn, and deletes those whose time is over. */
+  sweep(): void {
+    for (const entry of this.rows.due(this.#nowMs, sweptMax)) {
+      if (isEnd(entry.state)) this.rows.delete(entry)
+      else this.release(entry)
+      if (!this.rows.tallies.has(entry.queue)) this.#lanes.delete(entry.queue)
+    }
+  }
+
+  /** Whether a reader has something to learn. */
+  hasNews(entry: JobEntry, from: Position | undefined): boolean {
+    if (isEnd(entry.state) || from === undefined) return isEnd(entry.state)
+    const { index } = resume(entry.marks, entry.parts, from)
+    return index < from.index || index < entry.parts
+  }
+
+  page(entry: JobEntry, given: Position | undefined): Page {
+    const { seq, state, marks, parts: count } = entry
+    const from = given === undefined ? { fence: 0, index: count } : resume(marks, count, given)
+    const parts = from.index < count ? this.rows.values.parts(seq, from.index) : []
+    if (!isEnd(state) || from.index + parts.length < count) return { from, parts, end: undefined }
+    const { result, proof } = state === 'done' ? this.rows.values.result(seq) : {}
+    return { from, parts, end: { state, error: entry.error, result, proof } as JobEnd }
+  }
+
+  get #nowMs(): number {
+    return Math.floor(this.#parts.clock.wallMs())
+  }
+
+  #objection(
+    entry: JobEntry,
+    { outcome, index, parts, checkpoint, serial, result = emptyBytes, proof = emptyBytes }: Report,
+    bytes: number,
+  ): { readonly outcome: 'failed' | 'refused'; readonly reason: string } | undefined {
+    // An attempt replaces neither its own parts nor those before the checkpoint.
+    const floor =
+      entry.marks.at(-1)?.fence === entry.fence ? entry.parts : (entry.checkpointAt ?? 0)
+    const isInOrder =
+      index >= floor &&
+      index <= entry.parts &&
+      (checkpoint === undefined ||
+        (checkpoint.index >= (entry.checkpointAt ?? 0) &&
+          checkpoint.index <= index + parts.length)) &&
+      (outcome !== 'returned' || (serial === 1 && parts.length === 0 && checkpoint === undefined))
+    if (!isInOrder)
+      return { outcome: 'failed', reason: 'the report of its worker does not fit its stored parts' }
+    if (entry.partBytes + bytes > partsBytesMax)
+      return { outcome: 'refused', reason: `its parts exceed the limit of ${partsBytesMax} bytes` }
+    if (outcome !== 'done') return undefined
+    const { id, queue, seq } = entry
+    const task = this.#running.get(id)?.task ?? taskDigest(queue, this.rows.values.input(seq))
+    const proven = checkResult(proof, { id, task, result })
+    if (proven.ok && proven.value.worker === entry.worker && proven.value.fence === entry.fence)
+      return undefined
+    return { outcome: 'failed', reason: 'its worker has sent a result without its valid signature' }
+  }
+
+  #write(entry: JobEntry, { index, parts }: Report): void {
+    const { values } = this.rows
+    const { fence, seq } = entry
+    if (index < entry.parts) values.cutParts(seq, index)
+    values.putParts(seq, index, parts)
+    entry.marks = withMark(entry.marks, { fence, index })
+    entry.parts = index + parts.length
+  }
+
+  #end(entry: JobEntry, state: JobEnd['state']): void {
+    entry.endedMs = this.#nowMs
+    this.#move(entry, state, entry.endedMs + entry.keepMs)
+  }
+
+  #move(entry: JobEntry, state: JobState, dueMs: number | undefined): void {
+    const before = entry.state
+    entry.state = state
+    entry.dueMs = dueMs
+    this.rows.update(entry, before)
+    if (state !== 'running') this.#running.delete(entry.id)
+    this.#changed(entry, before)
+  }
+
+  #changed(entry: JobEntry, before: JobState | undefined): void {
+    if (entry.state === 'waiting') this.#lanes.get(entry.queue)?.add(entry.lane)
+    this.#parts.changed(entry, before)
+  }
+}
+
+export function conflict({ id, idempotencyKey }: JobOrder): Error {
+  const what = idempotencyKey === undefined ? 'the id' : 'the idempotency key'
+  return jobError(
+    'JOB_CONFLICT',
+    `${what} names the job ${id}, which has another input; use a new key`,
+  )
+}

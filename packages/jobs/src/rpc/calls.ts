@@ -1,0 +1,180 @@
+// What submitters, workers and keepers say to each other (docs/reference/jobs.md).
+
+import type { AgentId } from '@myelin/identity'
+import {
+  type Assignment,
+  type Checkpoint,
+  type JobEnd,
+  type JobFilter,
+  type JobOrder,
+  type JobStatus,
+  jobStates,
+  outcomes,
+  type Page,
+  type PageQuery,
+  type Position,
+  type QueueStatus,
+  type Report,
+} from '../backend.ts'
+import type { JobErrorCode } from '../errors.ts'
+import { jobIdPattern } from '../job-rules.ts'
+import * as limits from '../limits.ts'
+import { queuePattern, tracePattern } from '../options.ts'
+import { proofBytesMax } from '../result-proof.ts'
+import {
+  bytes,
+  type Field,
+  flag,
+  listOf,
+  nothing,
+  oneOf,
+  optional,
+  record,
+  text,
+  whole,
+} from './fields.ts'
+
+/** Without a `result`, it is a notice, which gets no answer. */
+export interface Call<Params, Result = never> {
+  /** Numbers stay as they are. A peer answers one that it does not know with `JOB_PROTOCOL`. */
+  readonly number: number
+  readonly params: Field<Params>
+  readonly result?: Field<Result>
+}
+
+/** Names one attempt. */
+export interface Hold {
+  readonly id: string
+  readonly fence: number
+}
+
+export interface Greeting {
+  readonly queue: string
+  readonly concurrency: number
+  readonly number: number
+  /** False if the worker only asks whether this agent keeps jobs. */
+  readonly insists: boolean
+  /** The attempts that it still runs. */
+  readonly holds: readonly Hold[]
+}
+
+export interface Fault {
+  readonly code: JobErrorCode
+  readonly message: string
+}
+
+const id = text(32, jobIdPattern)
+const queue = text(limits.queueBytesMax, queuePattern)
+const agent = text<AgentId>(52, /^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/)
+const count = whole()
+const time = optional(whole(0, 8.64e15))
+const span = whole(0, limits.spanMsMax)
+const priority = whole(-limits.priorityMax, limits.priorityMax)
+const reason = text(4 * limits.reasonLengthMax)
+const trace = optional(text(55, tracePattern))
+const value = bytes(limits.valueBytesMax)
+const proof = optional(bytes(proofBytesMax))
+const position = record<Position>({ fence: count, index: count })
+const checkpoint = optional(
+  record<Checkpoint>({ value: bytes(limits.checkpointBytesMax), index: count }),
+)
+const hold = { id, fence: count }
+
+export const partsField = listOf(bytes(limits.partBytesMax), limits.batchPartsMax)
+export const faultField = record<Fault>({
+  code: text<JobErrorCode>(32, /^JOB_[A-Z_]+$/),
+  message: reason,
+})
+
+export const orderField = record<JobOrder>({
+  ...{ id, queue, input: value, priority, delayMs: span },
+  attempts: whole(1, limits.attemptsMax),
+  backoffMs: span,
+  timeLimitMs: optional(whole(1, limits.spanMsMax)),
+  keepMs: whole(limits.keepMsMin, limits.spanMsMax),
+  lane: whole(0, limits.lanesCount),
+  idempotencyKey: optional(text(limits.keyBytesMax)),
+  trace,
+})
+
+const status = record<JobStatus>({
+  ...{ id, queue, state: oneOf(jobStates), submitter: agent, worker: optional(agent) },
+  ...{ workers: count, priority, attempt: count, attempts: count, parts: count },
+  ...{ error: optional(reason), createdMs: whole(0, 8.64e15), startedMs: time, dueMs: time },
+  ...{ endedMs: time, expiresMs: time, trace },
+})
+
+const queueStatus = record<QueueStatus>({
+  ...{ queue, waiting: count, delayed: count, running: count },
+  ...{ done: count, dead: count, cancelled: count },
+  workers: listOf(record({ agent, concurrency: count, running: count }), 100_000),
+})
+
+const end = record<JobEnd>({
+  state: oneOf(['done', 'dead', 'cancelled']),
+  ...{ error: optional(reason), result: optional(value), proof },
+})
+
+const report = record<Report>({
+  ...{ serial: whole(1), index: count, parts: partsField, checkpoint, outcome: oneOf(outcomes) },
+  ...{ error: optional(reason), result: optional(value), proof },
+})
+
+const assignment = record<Assignment>({
+  ...{ id, submitter: agent, input: value, attempt: count, fence: count },
+  ...{ timeLimitMs: optional(span), trace, checkpoint, parts: count },
+})
+
+const filter = record<JobFilter>({
+  ...{ queue: optional(queue), state: optional(oneOf(jobStates)), before: optional(id) },
+  limit: whole(1, limits.listedMax),
+})
+
+const greeting = record<Greeting>({
+  queue,
+  concurrency: whole(1, limits.concurrencyMax),
+  number: count,
+  insists: flag,
+  holds: listOf(record<Hold>(hold), 10 * limits.concurrencyMax),
+})
+
+const call = <Params, Result = never>(
+  number: number,
+  params: Field<Params>,
+  result?: Field<Result>,
+): Call<Params, Result> => ({ number, params, ...(result && { result }) })
+
+/** On a stream of the type `myelin-job-submit`. */
+export const submitterCalls = {
+  submit: call(1, orderField, nothing),
+  read: call(
+    2,
+    record<PageQuery>({ id, from: optional(position) }),
+    record<Page>({ from: position, parts: partsField, end: optional(end) }),
+  ),
+  status: call(3, id, status),
+  cancel: call(4, id, status),
+  retry: call(5, id, status),
+  list: call(6, filter, listOf(status, limits.listedMax)),
+  queues: call(7, nothing, listOf(queueStatus, 100_000)),
+} as const
+
+/** On a stream of the type `myelin-job-work`, from the worker. */
+export const workerCalls = {
+  /** Answers with the length of leases in ms, or nothing if the agent keeps no jobs. */
+  serve: call(16, greeting, optional(whole(100, limits.spanMsMax))),
+  /** How many jobs the stream may have brought in all. */
+  limit: call(17, count),
+  report: call(19, record<Hold & { report: Report }>({ ...hold, report }), nothing),
+  stored: call(20, record<Hold & { index: number }>({ ...hold, index: count }), partsField),
+} as const
+
+/** Both ends of that stream show that they are alive. Any other bytes do so too. */
+export const beat = call(18, nothing)
+
+/** On the same stream, from the keeper. */
+export const keeperNotices = {
+  give: call(32, assignment),
+  revoke: call(33, record<Hold & { fault: Fault }>({ ...hold, fault: faultField })),
+  more: call(34, flag),
+} as const

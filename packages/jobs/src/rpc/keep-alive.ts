@@ -1,0 +1,41 @@
+// The heartbeat of a worker's stream, which renews all its leases at once.
+
+import type { Clock, Timer } from '@myelin/base'
+import { jobError } from '../errors.ts'
+import { beat } from './calls.ts'
+import type { RpcStream } from './rpc-stream.ts'
+
+const beatsPerLease = 4
+
+export interface AliveHooks {
+  /** Called with each beat of this side. */
+  beats?(): void
+  /** Called before the stream ends for silence. */
+  silent?(): void
+}
+
+/** Ends the stream if its peer is silent for a whole lease. */
+export function keepAlive(
+  rpc: RpcStream,
+  clock: Clock,
+  leaseMs: number,
+  hooks: AliveHooks = {},
+): void {
+  let timer: Timer
+  const isSilent = () => clock.monotonicMs() - rpc.heardMs >= leaseMs
+  // After a pause of this process, what has arrived meanwhile is read before the verdict.
+  const tick = (isSecondLook: boolean) => {
+    if (isSilent() && isSecondLook) {
+      hooks.silent?.()
+      return rpc.close(jobError('JOB_UNREACHABLE', `the peer was silent for ${leaseMs} ms`), {
+        isAbrupt: true,
+      })
+    }
+    hooks.beats?.()
+    rpc.tell(beat, undefined)
+    const isDoubtful = isSilent()
+    timer = clock.setTimer(isDoubtful ? 20 : leaseMs / beatsPerLease, () => tick(isDoubtful))
+  }
+  timer = clock.setTimer(leaseMs / beatsPerLease, () => tick(false))
+  void rpc.ended.then(() => timer.cancel())
+}

@@ -1,0 +1,59 @@
+// The heartbeat of a worker at a broker, by which others find its jobs when it is lost.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { setImmediate as turn } from 'node:timers/promises'
+import { systemRandom } from '@myelin/base/system'
+import { VirtualClock } from '@myelin/testkit'
+import type { Consumer } from '../src/backend.ts'
+import { BrokerSource, type SourceParts } from '../src/brokers/broker-source.ts'
+
+const leaseMs = 3000
+
+/** A worker whose second beat waits for the broker. */
+async function heldUp() {
+  const clock = new VirtualClock()
+  const heartbeats: string[] = []
+  const back = Promise.withResolvers<void>()
+  const listening = () => ({ ready: Promise.resolve(), [Symbol.dispose]: () => {} })
+  const broker = { onWaiting: listening, onRevoked: listening }
+  const use = async (call: () => unknown) => {
+    if (heartbeats.length > 0) await back.promise
+    return call()
+  }
+  let registrationsCount = 0
+  const parts = {
+    ...{ leaseMs, random: systemRandom },
+    records: { link: { clock, broker, use, resets: new Set() } },
+    checker: { members: new Set(), start: () => {}, reclaim: async () => {} },
+    registry: {
+      newName: () => `shift-${++registrationsCount}`,
+      beat: async (registration: string) => void heartbeats.push(registration),
+      get: async () => ({}),
+    },
+  }
+  const source = new BrokerSource({ queue: 'q' } as Consumer, parts as unknown as SourceParts)
+  await turn()
+  await clock.advance(leaseMs / 2)
+  const resume = async () => {
+    back.resolve()
+    await turn()
+  }
+  return { clock, heartbeats, source, resume }
+}
+
+test('a beat that outlasts the lease leaves the last card of that shift, which names its jobs', async () => {
+  const { clock, heartbeats, source, resume } = await heldUp()
+  await clock.advance(leaseMs)
+  await resume()
+  source.tick([])
+  await turn()
+  assert.deepEqual(heartbeats, ['shift-1', 'shift-2'])
+})
+
+test('a beat that outlasts the close of its worker leaves the last card', async () => {
+  const { heartbeats, source, resume } = await heldUp()
+  source.close()
+  await resume()
+  assert.deepEqual(heartbeats, ['shift-1'])
+})
