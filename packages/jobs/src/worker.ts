@@ -108,6 +108,13 @@ export class QueueWorker implements Consumer {
     return this.#closing.finally(() => timer.cancel())
   }
 
+  /** Closes at once, because the program that runs the handlers has died or hangs. Its attempts count as lost. */
+  abandon(): Promise<void> {
+    const reason = jobError('JOB_LOST', 'its worker was lost')
+    for (const attempt of this.#attempts) attempt.interrupt('stopped', reason)
+    return this.close(0)
+  }
+
   async #close(): Promise<void> {
     const { clock } = this.#parts
     const drain = () =>

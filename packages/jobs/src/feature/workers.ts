@@ -35,6 +35,8 @@ export interface WorkerTerms extends WorkerHooks {
 
 export interface StartedWorker {
   close(drainMs: number): Promise<void>
+  /** Closes at once, and reports the running attempts as lost with their worker. */
+  abandon(): Promise<void>
 }
 
 /** An agent registers a metric once, also if the feature is ended and opened again. */
@@ -77,14 +79,18 @@ export class Workers {
     worker.add(backend.serve(worker))
     const search = searches ? new KeeperSearch(host, worker) : undefined
     const holding = retrier.hold()
-    const close = async (drainMs: number) => {
+    const stop = async (closing: Promise<void>) => {
       search?.[Symbol.dispose]()
-      await worker.close(drainMs)
+      await closing
       holding[Symbol.dispose]()
       if (this.#started.delete(worker)) ended?.()
     }
-    this.#started.set(worker, { close, search })
-    return { close }
+    const started: StartedWorker = {
+      close: (drainMs) => stop(worker.close(drainMs)),
+      abandon: () => stop(worker.abandon()),
+    }
+    this.#started.set(worker, { ...started, search })
+    return started
   }
 
   /** A peer has said that it has jobs. */
