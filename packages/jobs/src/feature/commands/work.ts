@@ -13,10 +13,10 @@ import { concurrencyMax, graceMsDefault, spanMsMax } from '../../limits.ts'
 import { checkQueue } from '../../options.ts'
 import type { WorkHost } from '../host.ts'
 import { jobVariables } from '../names.ts'
+import { CommandWorker } from './command-worker.ts'
 import { placeOptions } from './job-agent.ts'
 import { forTerminal } from './job-output.ts'
 import { ProcessGroups, requireProgram } from './process-groups.ts'
-import { Shift } from './shift.ts'
 import { withWorkAgent } from './work-agent.ts'
 
 const define: DefineCommand<WorkHost> = defineCommand
@@ -93,7 +93,7 @@ export const work = define({
         !(name in known) && (Array.isArray(value) ? value.length > 0 : Boolean(value)),
     )
     const context = { host, output, environment, signal, options, needsOwn }
-    await withWorkAgent(context, (calls) => new Shift(calls, terms).run()).catch(
+    await withWorkAgent(context, (calls) => new CommandWorker(calls, terms).run()).catch(
       (error: unknown) => {
         if (!(error instanceof StopRequest)) throw error
       },

@@ -6,7 +6,7 @@ import type { GivenJob, Working } from '../protocol.ts'
 import { type CommandTerms, runCommand } from './command-run.ts'
 import { inTurn, type JobCalls } from './job-agent.ts'
 
-export interface ShiftTerms extends CommandTerms {
+export interface CommandWorkerTerms extends CommandTerms {
   readonly asked: Working & { readonly leaseMs: number }
   readonly drainMs: number
   readonly output: Output
@@ -17,9 +17,9 @@ export interface ShiftTerms extends CommandTerms {
 /** A connection can have 32 calls in progress. The others are for the channel, the heartbeat and the drain. */
 const callsMax = 24
 
-export class Shift {
+export class CommandWorker {
   readonly #calls: JobCalls
-  readonly #terms: ShiftTerms
+  readonly #terms: CommandWorkerTerms
   readonly #runs = new Map<
     number,
     { readonly stop: AbortController; readonly over: Promise<void> }
@@ -27,7 +27,7 @@ export class Shift {
   readonly #waiting: (() => void)[] = []
   #free = callsMax
 
-  constructor(calls: JobCalls, terms: ShiftTerms) {
+  constructor(calls: JobCalls, terms: CommandWorkerTerms) {
     this.#calls = calls
     this.#terms = terms
   }
