@@ -5,6 +5,7 @@ import { describeError } from '@myelin/base'
 import { reasonLengthMax } from '../../limits.ts'
 import type { jobVariables } from '../names.ts'
 import type { GivenJob } from '../protocol.ts'
+import { outputOf } from './command-output.ts'
 import { bytesOf } from './job-output.ts'
 import { OutputLines } from './output-lines.ts'
 import type { Environment, Group, ProcessGroups } from './process-groups.ts'
@@ -46,7 +47,6 @@ export async function runCommand(terms: CommandTerms, parts: RunParts): Promise<
     group = terms.groups.start(terms.command, { ...inherited, ...variablesOf(job) })
     const { child } = group
     await once(child, 'spawn')
-    const closed = once(child, 'close')
     let tail = ''
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       tail = (tail + text).slice(-tailLengthMax)
@@ -63,9 +63,9 @@ export async function runCommand(terms: CommandTerms, parts: RunParts): Promise<
         void stop()
       })
     }
-    for await (const chunk of child.stdout) await send(lines.push(chunk))
+    for await (const chunk of outputOf(group)) await send(lines.push(chunk))
     await send(lines.rest())
-    const [code, killer] = await closed
+    const { exitCode: code, signalCode: killer } = child
     if (isStopped) throw failure ?? signal.reason
     if (code === 0) return { result: lines.result() }
     const how = code === null ? `was killed by ${killer}` : `has ended with the exit code ${code}`

@@ -2,86 +2,88 @@
 // ending one ends all that it has started.
 
 import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import { accessSync, constants, statSync } from 'node:fs'
 import { delimiter, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { CliError, printable } from '@myelin/command'
+import { ProcessGuard } from './process-guard.ts'
+import { markDescriptor, markVariable, openMark, ProcessTree } from './process-tree.ts'
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
 export interface Group {
   readonly child: ChildProcessWithoutNullStreams
-  /** Sends TERM, and KILL after the grace. Resolves when nothing of the group runs. */
+  readonly graceMs: number
+  /** Whether the command or a descendant is known to compute. */
+  isBusy(): boolean
+  /** Sends TERM, and KILL after the grace. Resolves when neither the command nor a descendant runs. */
   end(): Promise<void>
 }
 
 const isWindows = process.platform === 'win32'
-const lookMs = 20
-
-/** Each line lists the groups. Its input ends with this process, also after a KILL, and it then ends them. */
-const guardScript = `trap '' INT TERM HUP
-groups=; while read -r line; do groups=$line; done
-left=$1; signal=TERM
-while [ -n "$groups" ]; do
-  alive=; for group in $groups; do kill -s $signal -- "-$group" && alive="$alive $group"; done
-  [ $signal = KILL ] && break
-  groups=$alive; signal=0
-  if [ $left -gt 0 ]; then sleep 1; left=$((left - 1)); else signal=KILL; fi
-done`
+/** The pause between two looks at processes that should end doubles up to the second, in ms. */
+const lookMsMin = 10
+const lookMsMax = 200
+/** A process may fork just before its KILL, and one that waits for a disk outlasts it. */
+const killsMax = 10
 
 export class ProcessGroups implements Disposable {
   readonly #graceMs: number
+  readonly #mark = `myelin-work-${randomUUID()}`
   readonly #groups = new Set<number>()
-  readonly #guard: ChildProcess | undefined
+  readonly #guard: ProcessGuard | undefined
 
   constructor(graceMs: number) {
     this.#graceMs = graceMs
-    if (isWindows) return
-    const words = ['-c', guardScript, 'myelin-work-guard', `${Math.ceil(graceMs / 1000)}`]
-    this.#guard = spawn('/bin/sh', words, { detached: true, stdio: ['pipe', 'ignore', 'ignore'] })
-    // A system without a shell has no guard.
-    this.#guard.on('error', () => {}).stdin?.on('error', () => {})
-    this.#guard.unref()
+    this.#guard = isWindows ? undefined : new ProcessGuard(graceMs, this.#mark)
   }
 
   start([program = '', ...words]: readonly string[], environment: Environment): Group {
+    const [graceMs, mark] = [this.#graceMs, `${this.#mark}-${randomUUID()}`]
+    using file = openMark(mark)
+    const further = file ? [...Array<'ignore'>(markDescriptor - 3).fill('ignore'), file.fd] : []
     const child = spawn(program, words, {
-      env: environment,
+      env: { ...environment, [markVariable]: mark },
+      stdio: ['pipe', 'pipe', 'pipe', ...further],
       detached: !isWindows,
       windowsHide: true,
-    })
+    }) as ChildProcessWithoutNullStreams
     const { pid } = child
-    if (pid === undefined) return { child, end: async () => {} }
+    if (pid === undefined) return { child, graceMs, isBusy: () => false, end: async () => {} }
+    const tree = isWindows ? undefined : new ProcessTree(pid, mark)
     this.#groups.add(pid)
-    this.#tellGuard()
+    this.#guard?.watch(this.#groups)
+    const end = async (): Promise<void> => {
+      if (tree === undefined) endTasks(child)
+      else await endTree(tree, graceMs)
+      this.#groups.delete(pid)
+      this.#guard?.watch(this.#groups)
+    }
     let ending: Promise<void> | undefined
-    return { child, end: () => (ending ??= this.#end(child, pid)) }
+    return { child, graceMs, isBusy: () => tree?.isBusy() === true, end: () => (ending ??= end()) }
   }
 
   [Symbol.dispose](): void {
-    this.#guard?.stdin?.end()
+    this.#guard?.[Symbol.dispose]()
   }
+}
 
-  async #end(child: ChildProcess, pid: number): Promise<void> {
-    if (isWindows) {
-      if (child.exitCode === null)
-        spawn('taskkill', ['/pid', `${pid}`, '/t', '/f'], { stdio: 'ignore' }).on('error', () =>
-          child.kill(),
-        )
-    } else {
-      const endMs = performance.now() + this.#graceMs
-      let isAlive = signalGroup(pid, 'SIGTERM')
-      for (; isAlive && performance.now() < endMs; isAlive = signalGroup(pid, 0))
-        await delay(lookMs)
-      if (isAlive) signalGroup(pid, 'SIGKILL')
-    }
-    this.#groups.delete(pid)
-    this.#tellGuard()
+async function endTree(tree: ProcessTree, graceMs: number): Promise<void> {
+  if (!tree.signal('SIGTERM')) return
+  const endMs = performance.now() + graceMs
+  for (let lookMs = lookMsMin; performance.now() < endMs; lookMs *= 2) {
+    await delay(Math.min(lookMs, lookMsMax))
+    if (!tree.signal(0)) return
   }
+  for (let kills = 0; kills < killsMax && tree.signal('SIGKILL'); kills += 1) await delay(lookMsMin)
+}
 
-  #tellGuard(): void {
-    if (this.#guard?.stdin?.writable) this.#guard.stdin.write(`${[...this.#groups].join(' ')}\n`)
-  }
+/** Windows finds the descendants only of a process that runs. */
+function endTasks(child: ChildProcess): void {
+  if (child.exitCode !== null) return
+  const words = ['/pid', `${child.pid}`, '/t', '/f']
+  spawn('taskkill', words, { stdio: 'ignore' }).on('error', () => child.kill())
 }
 
 /** Throws `CLI_INPUT` unless the system would find the program and run it. */
@@ -103,15 +105,6 @@ function isProgram(path: string): boolean {
   try {
     accessSync(path, constants.X_OK)
     return statSync(path).isFile()
-  } catch {
-    return false
-  }
-}
-
-/** Returns false if the group has no process that this one may signal. */
-function signalGroup(group: number, signal: NodeJS.Signals | 0): boolean {
-  try {
-    return process.kill(-group, signal)
   } catch {
     return false
   }

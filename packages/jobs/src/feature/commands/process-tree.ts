@@ -1,0 +1,143 @@
+// A command and its descendants, wherever they have moved. Not for Windows.
+//
+// A process belongs to the tree if it is in the command's session or process group, if its parent
+// belongs to it, or if it once did. A daemon has none of these ties, so on Linux it is known by a mark
+// that it inherits twice: as a variable, which `env -i` and a new process title remove, and as an
+// open file, which some programs close.
+
+import { spawnSync } from 'node:child_process'
+import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, unlinkSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+/** Without the first character, a `myelin` inside the command would take it for a setting. */
+export const markVariable = '_MYELIN_COMMAND'
+/** Above those that shell scripts can name, and those that shells take for themselves. */
+export const markDescriptor = 19
+
+/** A daemon may fork and exit while the table is read, so new entries are read too, this often. */
+const listingsMax = 4
+const psMsMax = 5000
+
+interface Process {
+  readonly pid: number
+  readonly parent: number
+  readonly group: number
+  readonly session?: number
+  /** The letter of ps(1). */
+  readonly state: string
+  /** Tells it from a later process with the same id. */
+  readonly start: number
+}
+
+export class ProcessTree {
+  readonly #root: number
+  readonly #mark: string
+  /** Undefined without /proc. */
+  readonly #start: number | undefined
+  #known = new Map<number, Process>()
+
+  /** `root` leads a session, and has not been waited for. */
+  constructor(root: number, mark: string) {
+    this.#root = root
+    this.#mark = mark
+    this.#start = hasProc() ? readProcess(root)?.start : undefined
+  }
+
+  /** Whether one of its processes computes or waits for a disk. */
+  isBusy(): boolean {
+    return this.#members().some(({ state }) => 'RDU'.includes(state))
+  }
+
+  /** Signals each process once. Returns false if none is left that this one may signal. */
+  signal(signal: NodeJS.Signals | 0): boolean {
+    const targets = this.#members().map(({ pid, group }) => (group === this.#root ? -group : pid))
+    if (this.#start === undefined) targets.push(-this.#root)
+    return [...new Set(targets)].filter((target) => send(target, signal)).length > 0
+  }
+
+  #members(): readonly Process[] {
+    const table = this.#table()
+    const children = Map.groupBy(table, ({ parent }) => parent)
+    const members = new Set(table.filter((one) => this.#isTied(one)))
+    for (const { pid } of members) for (const child of children.get(pid) ?? []) members.add(child)
+    this.#known = new Map(Array.from(members, (one) => [one.pid, one]))
+    // In a container, there may be no process that collects orphans.
+    return [...members].filter(({ state }) => state !== 'Z')
+  }
+
+  #table(): readonly Process[] {
+    if (this.#start !== undefined) return readProc(this.#start)
+    return this.#known.size > 0 || send(-this.#root, 0) ? runPs() : []
+  }
+
+  #isTied({ pid, group, session, start }: Process): boolean {
+    if (group === this.#root || session === this.#root) return true
+    if (this.#known.get(pid)?.start === start) return true
+    if (this.#start === undefined) return false
+    return [
+      () => readlinkSync(`/proc/${pid}/fd/${markDescriptor}`),
+      () => readFileSync(`/proc/${pid}/environ`, 'latin1'),
+    ].some((read) => orNothing(read)?.includes(this.#mark))
+  }
+}
+
+/** Whether there is a /proc, and its ids are not those of another namespace. */
+export function hasProc(): boolean {
+  if (process.platform !== 'linux') return false
+  return orNothing(() => readlinkSync('/proc/self')) === `${process.pid}`
+}
+
+/** Opens a deleted file that is named after the mark, if that is possible and of use. */
+export function openMark(mark: string): (Disposable & { readonly fd: number }) | undefined {
+  const path = join(tmpdir(), mark)
+  const fd = hasProc() ? orNothing(() => openSync(path, 'wx', 0o600)) : undefined
+  if (fd === undefined) return undefined
+  orNothing(() => unlinkSync(path))
+  return { fd, [Symbol.dispose]: () => closeSync(fd) }
+}
+
+function readProc(startMin: number): readonly Process[] {
+  const read = new Map<number, Process | undefined>()
+  for (let listing = 0; listing < listingsMax; listing += 1) {
+    const listed = orNothing(() => readdirSync('/proc')) ?? []
+    const unread = listed.map(Number).filter((pid) => pid > 0 && !read.has(pid))
+    if (unread.length === 0) break
+    for (const pid of unread) read.set(pid, readProcess(pid))
+  }
+  return [...read.values()].flatMap((one) => (one && one.start >= startMin ? [one] : []))
+}
+
+/** proc_pid_stat(5). The name before these fields can contain anything. */
+function readProcess(pid: number): Process | undefined {
+  const line = orNothing(() => readFileSync(`/proc/${pid}/stat`, 'utf8'))
+  if (!line) return undefined
+  const [state = '', ...fields] = line.slice(line.lastIndexOf(')') + 2).split(' ', 20)
+  const [parent = 0, group = 0, session = 0] = fields.map(Number)
+  // A process whose first thread has ended is shown as a zombie.
+  const livesOn = state === 'Z' && Number(fields[16]) > 1
+  return { pid, parent, group, session, state: livesOn ? 'S' : state, start: Number(fields[18]) }
+}
+
+function runPs(): readonly Process[] {
+  const columns = ['pid', 'ppid', 'pgid', 'state', 'lstart'].flatMap((name) => ['-o', `${name}=`])
+  const { stdout } = spawnSync('/bin/ps', ['-A', ...columns], { env: {}, timeout: psMsMax })
+  const rows = `${stdout}`.matchAll(/^ *(\d+) +(\d+) +(\d+) +(\S)\S* +(.*)$/gm)
+  return Array.from(rows, ([, pid, parent, group, state = '', start = '']) => ({
+    ...{ pid: Number(pid), parent: Number(parent), group: Number(group) },
+    ...{ state, start: Date.parse(start) },
+  }))
+}
+
+function send(target: number, signal: NodeJS.Signals | 0): boolean {
+  return orNothing(() => process.kill(target, signal)) === true
+}
+
+/** A process can end at any moment, or belong to another user. */
+function orNothing<Value>(work: () => Value): Value | undefined {
+  try {
+    return work()
+  } catch {
+    return undefined
+  }
+}
