@@ -32,6 +32,18 @@ test('flags limit the program that has started its agent', async () => {
   assert.deepEqual(await exited, [0, null])
 })
 
+for (const signal of process.platform === 'win32' ? [] : (['SIGTERM', 'SIGINT'] as const))
+  test(`after ${signal}, a private agent serves its program until that ends`, async (t) => {
+    const agent = spawn(commandProgram, [...commandWords, 'door'], here)
+    t.after(() => void agent.kill('SIGKILL'))
+    const [program, exited] = [new DoorClient(agent.stdout, agent.stdin), once(agent, 'exit')]
+    assert.equal(await program.outcome(), 'ok')
+    agent.kill(signal)
+    for (let id = 2; id < 50; id += 1) assert.equal(await listen(program, id, `task-${id}`), 'ok')
+    agent.stdin.end()
+    assert.deepEqual(await exited, [0, null])
+  })
+
 test('programs that open one home at once share its agent, which stays for the last', async () => {
   using opened = new DisposableStack()
   const words = [...commandWords, 'door', '--home', 'common', '--stay']

@@ -17,7 +17,7 @@ from pathlib import Path
 from unittest import mock
 
 import myelin
-from myelin import AgentGone, _life, _watchdog
+from myelin import AgentGone, _life, _runtime, _watchdog
 from myelin.sync import Agent
 
 from .fake_door import PATIENCE
@@ -141,7 +141,15 @@ class Ends(unittest.TestCase):
         self.assertTrue(has_ended(pid))
 
     def test_readers_raise_when_the_agent_stops_in_order(self):
-        agent = self.enterContext(Agent(self.enterContext(tempfile.TemporaryDirectory())))
+        home = self.enterContext(tempfile.TemporaryDirectory())
+        self.enterContext(mock.patch.object(_life, "RETURN_SECONDS", 0))
+        Agent(home).start().close()
+        alone = ["--home", home, "--listen", LOOPBACK, "--set", "discovery.use=static"]
+        pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "env": _runtime.environment()}
+        shared = self.enterContext(subprocess.Popen([*_runtime.command(), "up", "--json", *alone], **pipes))
+        self.addCleanup(shared.kill)
+        self.assertTrue(any(b'"ready"' in line for line in shared.stdout))
+        agent = self.enterContext(Agent(home))
         readers = agent.inbox(), agent.subscribe("news"), agent.groups.create("team").messages()
         with self.assertLogs("myelin", "WARNING"):
             os.kill(agent.status()["pid"], signal.SIGTERM)

@@ -1,5 +1,6 @@
 // myelin door: connects programs in other languages with an agent.
 
+import { isatty } from 'node:tty'
 import { agentOptions, defineCommand } from '@myelin/command'
 import { aborted, daemonOptions, settingFlags } from '../agent/agent-daemon.ts'
 import { meshOptions } from '../agent/mesh-agent.ts'
@@ -11,6 +12,7 @@ export const door = defineCommand({
   details: [
     'A program starts this command and exchanges binary frames with it over the standard input and output. The packages for Python, C, Go, Java and Rust do this for you; docs/reference/sdk-protocol.md describes the frames.',
     'If the agent of the home is running, the program shares it. Otherwise the agent runs inside this command, and ends with the program. Without --home, it is a new agent that lives in memory, whatever is in this folder.',
+    'After SIGTERM or SIGINT, the agent waits for its program to end. A second signal ends it at once.',
     'With --socket, programs connect to a socket instead, for example in a container. --only-type and --only-peer limit what they can do.',
   ],
   options: {
@@ -50,7 +52,10 @@ export const door = defineCommand({
     const peers = options['only-peer']
     const only = { ...(types.length > 0 && { types }), ...(peers.length > 0 && { peers }) }
     const request = { options, environment, flags, only, signal }
-    if (options.socket === undefined) await serveDoorHere(request)
+    // The signal that stops a service or a process group has reached the program too, which needs
+    // its agent to finish its work. At a terminal there is no program.
+    const ending = isatty(0) ? signal : new AbortController().signal
+    if (options.socket === undefined) await serveDoorHere({ ...request, signal: ending })
     else {
       const { home, close } = await serveDoorAt(options.socket, request)
       output.result({ socket: options.socket, home }, () => [`socket ${options.socket}`])
