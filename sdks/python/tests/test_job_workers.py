@@ -6,11 +6,12 @@ import signal
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 from unittest import mock
 
 import myelin
-from myelin import AgentGone, _life
+from myelin import AgentGone, _interrupts, _life
 from myelin.sync import Agent
 
 from .fake_door import PATIENCE
@@ -67,11 +68,22 @@ class Signals(unittest.TestCase):
             self.assertEqual(job.result(PATIENCE), mode)
             self.assertEqual((worker.communicate(timeout=PATIENCE), worker.returncode), (("None\n", ""), 0))
 
+    def test_a_copy_of_the_first_signal_is_not_a_second_one(self):
+        seconds = []
+        before = signal.signal(signal.SIGTERM, lambda *_: seconds.append(now))
+        self.addCleanup(signal.signal, signal.SIGTERM, before)
+        with mock.patch.object(_interrupts, "time", create=True) as clock, _interrupts.interrupts():
+            for now in (0, 0.1, 1):
+                clock.monotonic.return_value = now
+                signal.raise_signal(signal.SIGTERM)
+        self.assertEqual(seconds, [1])
+
     def test_a_second_ctrl_c_aborts_the_job_and_gives_it_back(self):
         for mode in ("sync", "async"):
             worker, job, _ = self.begin(mode)
             worker.send_signal(signal.SIGINT)
             worker.stderr.readline()
+            time.sleep(_interrupts._COPY_SECONDS)
             worker.send_signal(signal.SIGINT)
             self.assertEqual(worker.communicate(timeout=PATIENCE)[0], "JOB_CLOSED\n")
             self.take_over(job)

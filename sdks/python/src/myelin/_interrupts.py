@@ -6,11 +6,16 @@ import contextlib
 import os
 import signal
 import threading
+import time
 from collections.abc import Iterator
 from concurrent.futures import Future
 from typing import Any
 
 from ._reports import promise
+
+# A terminal and systemd signal a whole group of processes, and uv, sudo or timeout above this one pass their
+# copy on. What arrives within this time after the first signal is such a copy.
+_COPY_SECONDS = 0.5
 
 
 @contextlib.contextmanager
@@ -18,17 +23,20 @@ def interrupts() -> Iterator[Future[None]]:
     """Gives a future that the first one resolves. Only the main thread can have signals."""
     asked, pid = promise(), os.getpid()
     before: dict[int, Any] = {}
+    first: float | None = None
 
     def restore() -> None:
         for number, handler in before.items():
             signal.signal(number, handler)
 
     def ask(number: int, _: object) -> None:
-        restore()
-        if os.getpid() != pid:
-            # A forked process has inherited this handler, as those of ``multiprocessing`` do.
+        nonlocal first
+        # A forked process inherits this handler, as those of ``multiprocessing`` do.
+        if os.getpid() != pid or (first is not None and time.monotonic() - first > _COPY_SECONDS):
+            restore()
             signal.raise_signal(number)
-        elif not asked.done():
+        elif first is None:
+            first = time.monotonic()
             asked.set_result(None)
 
     if threading.current_thread() is threading.main_thread():
