@@ -51,3 +51,25 @@ test('all descendants end with their command, and no others', { skip }, async (t
   worker.kill('SIGKILL')
   await Promise.all(neighbours.map(ends))
 })
+
+test('a command that dies of the signal that stops its worker has not failed', {
+  skip,
+}, async (t) => {
+  const { run, start, submit, pidIn } = await folder(t)
+  const worker = start('work', '--concurrency', '3', ...shell.slice(1))
+  await worker.line(/working on/)
+  const alone = await submit('kill $$', '--attempts', '1')
+  await worker.line(new RegExp(`${alone} failed: the command was killed by SIGTERM`))
+  const traps = ['-', '"exit 143"', '"sleep 1; exit 0"']
+  const ids = await Promise.all(
+    traps.map((trap, at) => submit(`trap ${trap} TERM; sleep 120 & echo $$ >pid${at}; wait`)),
+  )
+  const pids = await Promise.all(ids.map((_, at) => pidIn(`pid${at}`)))
+  worker.kill('SIGTERM')
+  for (const pid of pids) process.kill(pid, 'SIGTERM')
+  for (const [at, event] of ['aborted', 'aborted', 'finished'].entries())
+    await worker.line(new RegExp(`${ids[at]} ${event}`))
+  assert.equal(await worker.exit, 0)
+  const [{ waiting, done }] = JSON.parse((await run('job', 'queues', '--json')).stdout).queues
+  assert.deepEqual({ waiting, done }, { waiting: 2, done: 1 })
+})

@@ -23,12 +23,17 @@ export interface RunParts {
   readonly signal: AbortSignal
   /** The command waits while this does. */
   send(parts: readonly unknown[]): Promise<unknown>
+  /** Called if SIGTERM or SIGINT from elsewhere has ended the command. */
+  interrupted(): void
 }
 
 export type CommandEnding = { readonly result: unknown } | { readonly error: string }
 
 /** The words before it take the rest of a reason. */
 const tailLengthMax = reasonLengthMax - 100
+
+/** The exit codes are those of a shell or runtime that has caught one of the signals. */
+const interruptions: readonly unknown[] = ['SIGINT', 'SIGTERM', 130, 143]
 
 /** Never rejects. Resolves when nothing of the command runs any more. */
 export async function runCommand(terms: CommandTerms, parts: RunParts): Promise<CommandEnding> {
@@ -68,6 +73,7 @@ export async function runCommand(terms: CommandTerms, parts: RunParts): Promise<
     const { exitCode: code, signalCode: killer } = child
     if (isStopped) throw failure ?? signal.reason
     if (code === 0) return { result: lines.result() }
+    if (interruptions.includes(code ?? killer)) parts.interrupted()
     const how = code === null ? `was killed by ${killer}` : `has ended with the exit code ${code}`
     const words = tail.trim().toWellFormed()
     return { error: `the command ${how}${words === '' ? '' : `: ${words}`}` }

@@ -1,5 +1,7 @@
 // The work of `myelin work` over one connection to its agent.
 
+import { once } from 'node:events'
+import { setTimeout as delay } from 'node:timers/promises'
 import { systemClock } from '@myelin/base/system'
 import { type Output, printableReason } from '@myelin/command'
 import type { GivenJob, Working } from '../protocol.ts'
@@ -16,6 +18,10 @@ export interface CommandWorkerTerms extends CommandTerms {
 
 /** A connection can have 32 calls in progress. The others are for the channel, the heartbeat and the drain. */
 const callsMax = 24
+/** The signal that stops a service may reach a command so long before its worker, in ms. */
+const signalLagMs = 1000
+/** Before a drain is cut short, the agent has this time to sign the last results, in ms. */
+const lastResultsMs = 250
 
 export class CommandWorker {
   readonly #calls: JobCalls
@@ -26,6 +32,9 @@ export class CommandWorker {
   >()
   readonly #waiting: (() => void)[] = []
   #free = callsMax
+  /** Runs whose commands the stop of the service has ended. They wait for the end of the drain. */
+  #interrupted = 0
+  #drain: ((drainMs: number) => void) | undefined
 
   constructor(calls: JobCalls, terms: CommandWorkerTerms) {
     this.#calls = calls
@@ -62,8 +71,10 @@ export class CommandWorker {
       systemClock.setTimer(asked.leaseMs / 10, beat)
     }
     beat()
+    this.#drain = (ms) =>
+      void this.#calls.call('job-drain', { worker, drainMs: ms }).catch(() => {})
     const drain = () => {
-      void this.#calls.call('job-drain', { worker, drainMs }).catch(() => {})
+      this.#drain?.(drainMs)
       if (this.#runs.size > 0)
         output.note(`finishing the jobs that run (${this.#runs.size}); a second signal aborts them`)
     }
@@ -84,7 +95,10 @@ export class CommandWorker {
       this.#tell({ event: 'started', id, attempt }, `${id} started, attempt ${attempt}`)
       const send = (parts: readonly unknown[]) =>
         this.#limited(() => this.#calls.call('job-yield', { run, parts }, stop.signal))
-      const ending = await runCommand(this.#terms, { job, signal: stop.signal, send })
+      let isInterrupted = false
+      const interrupted = () => (isInterrupted = true)
+      const ending = await runCommand(this.#terms, { job, signal: stop.signal, send, interrupted })
+      if (isInterrupted) await this.#handOverIfStopping(stop.signal)
       const finishing = this.#limited(() => this.#calls.call('job-finish', { run, ...ending }))
       const refused = await finishing.then(
         () => undefined,
@@ -94,7 +108,28 @@ export class CommandWorker {
       const event = stop.signal.aborted ? 'aborted' : reason === undefined ? 'finished' : 'failed'
       this.#tell({ event, id, attempt, reason }, `${id} ${event}${reason ? `: ${reason}` : ''}`)
     }
-    this.#runs.set(run, { stop, over: work().finally(() => this.#runs.delete(run)) })
+    const over = work().finally(() => {
+      this.#runs.delete(run)
+      this.#shortenDrain()
+    })
+    this.#runs.set(run, { stop, over })
+  }
+
+  /** The job is not at fault then, so it is left to the close of the worker, which aborts it. */
+  async #handOverIfStopping(aborted: AbortSignal): Promise<void> {
+    const { signal } = this.#terms
+    await delay(signalLagMs, undefined, { signal }).catch(() => {})
+    if (!signal.aborted || aborted.aborted) return
+    this.#interrupted += 1
+    this.#shortenDrain()
+    await once(aborted, 'abort')
+    this.#interrupted -= 1
+  }
+
+  #shortenDrain(): void {
+    if (this.#interrupted === 0 || this.#interrupted < this.#runs.size) return
+    this.#drain?.(lastResultsMs)
+    this.#drain = undefined
   }
 
   async #limited(call: () => Promise<unknown>): Promise<void> {
