@@ -2,7 +2,7 @@
 
 A plain function or generator runs in one thread from its first line to its last. A coroutine or asynchronous
 generator runs in one task, which an abort cancels. The run ends only when the handler has, ``finally``
-included, because until then it keeps its place among those of ``concurrency``.
+included, because until then it keeps its slot among those of ``concurrency``.
 """
 
 from __future__ import annotations

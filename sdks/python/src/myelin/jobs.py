@@ -18,7 +18,7 @@ from ._calls import call, given
 from ._interrupts import interrupts
 from ._job_values import pack, span, span_from
 from .job import Job, JobState, JobStatus, status_from
-from .workers import DRAIN_SECONDS, GRACE_SECONDS, LEASE_SECONDS, Shift, Terms, Worker
+from .workers import DRAIN_SECONDS, GRACE_SECONDS, LEASE_SECONDS, Terms, Worker, WorkerSession
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -37,7 +37,7 @@ class WorkOptions(TypedDict, total=False):
     """How many jobs run at once. The default is 1."""
     at: str | None
     grace: float
-    """How long a handler keeps its place after its signal is set. The default is 5."""
+    """How long a handler keeps its slot after its signal is set. The default is 5."""
     lease: float | None
     """The jobs go to other workers if this program stands still for so long. The default is 30. Pass None
     if a handler blocks the event loop, or holds the GIL, for longer."""
@@ -70,13 +70,13 @@ class Jobs:
     def __init__(self, agent: Agent) -> None:
         self._agent = agent
         self._spawn: Spawn = asyncio.ensure_future
-        self._shifts: dict[Shift, Worker] = {}
+        self._sessions: dict[WorkerSession, Worker] = {}
         self._failures: set[asyncio.Future[None]] = set()
         _fork.watch(self)
 
     def forked(self) -> None:
-        _fork.keep(self._shifts, self._failures)
-        self._shifts, self._failures = {}, set()
+        _fork.keep(self._sessions, self._failures)
+        self._sessions, self._failures = {}, set()
 
     # Submitting
 
@@ -186,19 +186,19 @@ class Jobs:
             raise TypeError(f"the handler must be a function, not {type(handler).__name__}")
         return Worker(self._agent._life, Terms(handler, params, self._spawn), self._opened)
 
-    def _opened(self, shift: Shift, worker: Worker) -> None:
+    def _opened(self, session: WorkerSession, worker: Worker) -> None:
         def ended(_: object) -> None:
             for failed in self._failures:
-                if shift.failure is not None and not failed.done():
-                    failed.set_exception(shift.failure)
+                if session.failure is not None and not failed.done():
+                    failed.set_exception(session.failure)
 
-        shift.reading.add_done_callback(ended)
-        self._shifts = self._here() | {shift: worker}
+        session.reading.add_done_callback(ended)
+        self._sessions = self._here() | {session: worker}
 
-    def _here(self) -> dict[Shift, Worker]:
+    def _here(self) -> dict[WorkerSession, Worker]:
         """Without those that are over, or that an earlier ``asyncio.run`` has left."""
-        loop, shifts = asyncio.get_running_loop(), self._shifts.items()
-        return {one: worker for one, worker in shifts if one.offers.link.loop is loop and not one.is_over}
+        loop, sessions = asyncio.get_running_loop(), self._sessions.items()
+        return {one: worker for one, worker in sessions if one.offers.link.loop is loop and not one.is_over}
 
     async def _serve(self, asked: Future[None], drain: float) -> None:
         failed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
@@ -213,17 +213,17 @@ class Jobs:
         for end in done:
             end.result()
         if asked.done():
-            if running := sum(shift.running for shift in self._shifts):
+            if running := sum(session.running for session in self._sessions):
                 log.warning("waiting up to %g s for running jobs (%d); Ctrl-C aborts them", drain, running)
             await self.drain(drain)
 
     async def _settle(self) -> None:
         """After the agent has closed, lets the handlers clean up."""
-        shifts = self._here()
-        for shift in shifts:
-            shift.stop()
-        if shifts:
-            await asyncio.gather(*(shift.settle() for shift in shifts))
+        sessions = self._here()
+        for session in sessions:
+            session.stop()
+        if sessions:
+            await asyncio.gather(*(session.settle() for session in sessions))
 
 
 def _work_params(

@@ -33,7 +33,7 @@ class Terms:
     spawn: Spawn
 
 
-class Shift:
+class WorkerSession:
     """The time of a worker on one connection with the agent."""
 
     def __init__(self, terms: Terms, offers: Flow[Any], number: int) -> None:
@@ -51,7 +51,7 @@ class Shift:
         self.reading = asyncio.ensure_future(self._read())
 
     @classmethod
-    async def open(cls, terms: Terms, link: Link) -> Shift:
+    async def open(cls, terms: Terms, link: Link) -> WorkerSession:
         offers: Flow[Any] = await follow(link, "job-work", terms.params, dict)
         try:
             ready = await anext(offers, None)
@@ -136,12 +136,12 @@ class Shift:
 class Worker:
     """Works on a queue until you close it or the agent, also after ``start`` has followed a loss."""
 
-    def __init__(self, life: Life, terms: Terms, opened: Callable[[Shift, Worker], None]) -> None:
+    def __init__(self, life: Life, terms: Terms, opened: Callable[[WorkerSession, Worker], None]) -> None:
         self.queue: str = terms.params["queue"]
         self._life = life
         self._terms = terms
         self._opened = opened
-        self._shift: Shift | None = None
+        self._session: WorkerSession | None = None
         self._first: Flow[Any] | None = None
         self._closing: set[asyncio.Future[None]] = set()
 
@@ -149,9 +149,9 @@ class Worker:
         return f"<Worker of {self.queue!r}>"
 
     async def _open(self, link: Link) -> Flow[Any]:
-        self._shift = await Shift.open(self._terms, link)
-        self._opened(self._shift, self)
-        return self._shift.offers
+        self._session = await WorkerSession.open(self._terms, link)
+        self._opened(self._session, self)
+        return self._session.offers
 
     async def _start(self) -> Worker:
         self._first = await self._life.lasting(self._open)
@@ -164,14 +164,14 @@ class Worker:
         closing = asyncio.ensure_future(self._close(drain))
         self._closing.add(closing)
         closing.add_done_callback(self._closing.discard)
-        if self._shift is None or not self._shift.is_calling:
+        if self._session is None or not self._session.is_calling:
             await closing
 
     async def _close(self, drain: float) -> None:
         if self._first is not None:
             self._life.forget(self._first)
-        if self._shift is not None:
-            await self._shift.drain(drain)
+        if self._session is not None:
+            await self._session.drain(drain)
 
     async def __aenter__(self) -> Worker:
         return self
