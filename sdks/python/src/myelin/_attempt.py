@@ -60,6 +60,9 @@ class Attempt:
         self._task: asyncio.Task[Any] | None = None
         self.is_dropped = False
         """Whether the worker's channel has ended, so that the agent has given the job back."""
+        self.is_stalled = False
+        """Whether nothing works on the job at the moment, so that a drain need not wait for it."""
+        self.has_thread = False
 
     async def run(self, handler: JobHandler, threads: Threads, spawn: Spawn) -> None:
         current.set(self)
@@ -103,14 +106,22 @@ class Attempt:
         if inspect.iscoroutinefunction(handler) or inspect.isasyncgenfunction(handler):
             result = handler(self.job)
         else:
-            result = await in_thread(partial(copy_context().run, self._work_plainly, handler), threads)
+            result = await self._in_thread(partial(self._work_plainly, handler), threads)
         if inspect.isawaitable(result) or inspect.isasyncgen(result):
             result, error = await spawn(self._work_in_task(result))
             if error is not None:
                 raise error
         if inspect.isgenerator(result):
-            result = await in_thread(partial(copy_context().run, self._stream_plainly, result), threads)
+            result = await self._in_thread(partial(self._stream_plainly, result), threads)
         return self.job._result if result is None else result
+
+    async def _in_thread(self, work: Callable[[], Any], threads: Threads) -> Any:
+        def begin() -> Any:
+            self.is_stalled, self.has_thread = False, True
+            return work()
+
+        self.is_stalled = True
+        return await in_thread(partial(copy_context().run, begin), threads)
 
     def _work_plainly(self, handler: JobHandler) -> Any:
         result = handler(self.job) if self._aborted is None else None

@@ -42,7 +42,9 @@ class Threads:
     """Begins jobs in the order of their arrival, ``limit`` at a time. Jobs that wait for the agent do not
     count, but a ``serial`` job never begins before the last one of these has ended."""
 
-    def __init__(self, limit: int = THREADS_MAX) -> None:
+    def __init__(self, limit: int = THREADS_MAX, refused: Callable[[], None] | None = None) -> None:
+        """If the system has no further thread, ``refused`` is called, in any thread, and the job waits."""
+        self._refused = refused
         self._limit = limit
         lock = threading.RLock()
         self._work = threading.Condition(lock)
@@ -63,6 +65,14 @@ class Threads:
         with self._work:
             (self._serial if serial else self._others).append((next(self._numbers), job))
             self._wake()
+
+    def reserve(self) -> bool:
+        """Makes sure that the next job finds a thread. False if the system has none."""
+        with self._work, contextlib.suppress(RuntimeError):
+            if not self._has_spare:
+                self._start()
+            return True
+        return False
 
     def close(self) -> None:
         """Threads end when they have nothing more to do."""
@@ -86,9 +96,15 @@ class Threads:
         if self._has_spare:
             self._work.notify()
         elif self._threads < max(THREADS_MAX, self._limit):
-            threading.Thread(target=self._serve, name="myelin-handler", daemon=True).start()
-            self._threads += 1
-            self._has_spare = True
+            if self._refused is None:
+                self._start()
+            elif not self.reserve():
+                self._refused()
+
+    def _start(self) -> None:
+        threading.Thread(target=self._serve, name="myelin-handler", daemon=True).start()
+        self._threads += 1
+        self._has_spare = True
 
     def _serve(self) -> None:
         when_waiting(self._waiting)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
+import sys
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
@@ -23,6 +24,12 @@ DRAIN_SECONDS = 10.0
 GRACE_SECONDS = 5.0
 LEASE_SECONDS = 30.0
 _BEATS_PER_LEASE = 4
+# How often a worker that drains or pauses looks at its handlers.
+_LOOK_SECONDS = 0.1
+# Before a drain is cut short, the agent has this time to sign the last results.
+_LAST_RESULTS_SECONDS = 0.25
+# A pause aborts no job that runs.
+_PAUSE_DRAIN_SECONDS = 365 * 86_400
 
 
 @dataclass(frozen=True)
@@ -34,7 +41,11 @@ class Terms:
 
 
 class WorkerSession:
-    """The time of a worker on one connection with the agent."""
+    """The time of a worker on one connection with the agent.
+
+    A thread cannot be ended from outside, so handlers that ignore their abort add up. When there are too
+    many, the worker pauses: it drains its channel, and opens another one when a thread has returned.
+    """
 
     def __init__(self, terms: Terms, offers: Flow[Any], number: int) -> None:
         self.offers = offers
@@ -43,8 +54,10 @@ class WorkerSession:
         self._terms = terms
         self._queue: str = terms.params["queue"]
         self._number = number
-        # The agent limits the jobs. Further threads are for those whose predecessors ignore their abort.
-        self._threads = Threads(terms.params["concurrency"] + THREADS_MAX)
+        # The agent and the pause limit the threads, so a job that was given never waits for one here.
+        self._threads = Threads(sys.maxsize, self._lacks_thread)
+        self._pausing: asyncio.Future[None] | None = None
+        self._is_closing = False
         self._running: dict[int, tuple[Attempt, asyncio.Task[None]]] = {}
         self._is_abandoned = False
         self._beating = asyncio.ensure_future(self._beat())
@@ -52,15 +65,7 @@ class WorkerSession:
 
     @classmethod
     async def open(cls, terms: Terms, link: Link) -> WorkerSession:
-        offers: Flow[Any] = await follow(link, "job-work", terms.params, dict)
-        try:
-            ready = await anext(offers, None)
-            if ready is None:
-                raise AgentGone("the agent is stopping; start() connects again")
-        except BaseException:
-            offers.close()
-            raise
-        return cls(terms, offers, ready["worker"])
+        return cls(terms, *await _open_channel(terms, link))
 
     @property
     def is_calling(self) -> bool:
@@ -85,17 +90,61 @@ class WorkerSession:
 
     async def _read(self) -> None:
         try:
-            async for told in self.offers:
-                if told["kind"] == "job" and not self.offers.is_ended:
-                    self._begin(told)
-                elif told["kind"] == "abort" and told["run"] in self._running:
-                    self._running[told["run"]][0].abort(MyelinError(told["code"], told["message"], "usage"))
+            await self._take_offers()
+            while self._pausing is not None and await self._resume():
+                await self._take_offers()
         except MyelinError as error:
             if self.offers.link.is_open and not error.code.endswith("_CLOSED"):
                 self.failure = error
                 log.error("the worker of %r has ended: %s", self._queue, error)
         finally:
             self.stop()
+
+    async def _take_offers(self) -> None:
+        async for told in self.offers:
+            if told["kind"] == "job" and not self.offers.is_ended:
+                self._begin(told)
+                if self._is_crowded(self._terms.params["concurrency"]):
+                    self._pause("too many threads are held by handlers that ignore their signal")
+            elif told["kind"] == "abort" and told["run"] in self._running:
+                attempt, _ = self._running[told["run"]]
+                attempt.abort(MyelinError(told["code"], told["message"], "usage"))
+                # Its slot may get the next job while it keeps its thread.
+                if attempt.has_thread and not self._threads.reserve():
+                    self._lacks_thread()
+
+    def _is_crowded(self, slots: int) -> bool:
+        """Whether too many aborted handlers hold threads, beyond the attempts that may have a slot."""
+        if self.running - slots < THREADS_MAX:
+            return False
+        return (
+            sum(one.has_thread and one.job.signal.is_set() for one, _ in self._running.values())
+            >= THREADS_MAX
+        )
+
+    def _lacks_thread(self) -> None:
+        # A thread may outlive the loop.
+        with contextlib.suppress(RuntimeError):
+            self.offers.link.loop.call_soon_threadsafe(self._pause, "the system has no further thread for it")
+
+    def _pause(self, reason: str) -> None:
+        if self._pausing is None and not self._is_closing:
+            mend = "give the calls of the handler a timeout, or restart the program"
+            log.error("the worker of %r takes no more jobs: %s; %s", self._queue, reason, mend)
+            self._pausing = asyncio.ensure_future(self._drain_channel(_PAUSE_DRAIN_SECONDS))
+
+    async def _resume(self) -> bool:
+        """Waits for a thread, and opens the next channel. False if the worker has closed instead."""
+        link = self.offers.link
+        self._beating.cancel()
+        while link.is_open and not self._is_closing:
+            if not self._is_crowded(0) and self._threads.reserve():
+                self.offers, self._number = await _open_channel(self._terms, link)
+                self._beating, self._pausing = asyncio.ensure_future(self._beat()), None
+                log.warning("the worker of %r has threads again", self._queue)
+                return not self._is_closing
+            await asyncio.sleep(_LOOK_SECONDS)
+        return False
 
     def _begin(self, told: dict[str, Any]) -> None:
         attempt, run = Attempt(self.offers.link, told), told["run"]
@@ -105,6 +154,7 @@ class WorkerSession:
 
     def stop(self) -> None:
         """Gives all jobs back at once, and aborts their handlers."""
+        self._is_closing = True
         self.offers.close()
         self._beating.cancel()
         for attempt, _ in self._running.values():
@@ -122,15 +172,48 @@ class WorkerSession:
                 log.warning("%d handlers of %r ignore their signal", len(left), self._queue)
 
     async def drain(self, seconds: float) -> None:
+        self._is_closing = True
         try:
             if not self.offers.is_ended:
-                params = {"worker": self._number, "drainMs": span(seconds)}
-                # It fails if the worker or the agent has closed meanwhile.
-                with contextlib.suppress(MyelinError):
-                    await call(self.offers.link, "job-drain", params)
+                await self._drain_channel(seconds)
         finally:
             self.stop()
         await self.settle()
+
+    async def _drain_channel(self, seconds: float) -> None:
+        """Ends early if only stalled attempts are left. Their jobs then go to other workers."""
+        link, number = self.offers.link, self._number
+
+        async def ask(limit: float) -> None:
+            # It fails if the worker or the agent has closed meanwhile.
+            with contextlib.suppress(MyelinError):
+                await call(link, "job-drain", {"worker": number, "drainMs": span(limit)})
+
+        async def shorten() -> None:
+            while True:
+                await asyncio.sleep(_LOOK_SECONDS)
+                left = [one for one, _ in self._running.values() if not one.job.signal.is_set()]
+                if left and all(one.is_stalled for one in left):
+                    return await ask(_LAST_RESULTS_SECONDS)
+
+        shortening = asyncio.ensure_future(shorten())
+        try:
+            await ask(seconds)
+        finally:
+            shortening.cancel()
+
+
+async def _open_channel(terms: Terms, link: Link) -> tuple[Flow[Any], int]:
+    """Starts a worker in the agent, and returns its offers and its number."""
+    offers: Flow[Any] = await follow(link, "job-work", terms.params, dict)
+    try:
+        ready = await anext(offers, None)
+        if ready is None:
+            raise AgentGone("the agent is stopping; start() connects again")
+    except BaseException:
+        offers.close()
+        raise
+    return offers, ready["worker"]
 
 
 class Worker:
