@@ -2,6 +2,7 @@
 
 import asyncio
 import logging
+import subprocess
 import threading
 from unittest import mock
 
@@ -56,3 +57,17 @@ class Troubles(JobCase):
             await self.without_worker(job)
             self.assertNotIn("thread", (await job.status()).error or "")
         self.assertEqual(await job.result(PATIENCE), "done")
+
+    async def test_a_subprocess_that_dies_of_the_stop_signal_does_not_fail_its_job(self):
+        signalled = asyncio.Event()
+
+        async def handler(_):
+            yield "began"
+            await signalled.wait()
+            raise subprocess.CalledProcessError(-15, "tool")
+
+        job = await self.run_job(handler)
+        await anext(job.parts(timeout=PATIENCE))
+        signalled.set()
+        await asyncio.wait_for(self.jobs.drain(3600), PATIENCE)
+        self.assertNotIn("tool", (await job.status()).error or "")

@@ -11,6 +11,7 @@ import asyncio
 import contextlib
 import inspect
 import logging
+import subprocess
 import threading
 import time
 from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Generator
@@ -21,6 +22,7 @@ from typing import Any
 
 from ._callbacks import in_thread, passable
 from ._calls import call
+from ._child import until
 from ._job_values import Kind, pack
 from ._link import Link
 from ._msgpack import Packed
@@ -41,6 +43,9 @@ Spawn = Callable[[Coroutine[Any, Any, Any]], Awaitable[Any]]
 _BUSY_SECONDS = 0.005
 _TURNS = 4
 _REASON_CHARACTERS_MAX = 2000
+# The return codes after SIGINT and SIGTERM, and how much later than a subprocess its worker may get them.
+_INTERRUPTIONS = (-2, -15, 130, 143)
+_SIGNAL_LAG_SECONDS = 1
 
 current: ContextVar[Attempt | None] = ContextVar("attempt", default=None)
 """The attempt whose handler is calling."""
@@ -51,7 +56,8 @@ class _Unstorable(Refused):
 
 
 class Attempt:
-    def __init__(self, link: Link, told: dict[str, Any]) -> None:
+    def __init__(self, link: Link, told: dict[str, Any], is_closing: Callable[[], bool]) -> None:
+        self._is_closing = is_closing
         self._link = link
         self._run: int = told["run"]
         self._reports = Reports(link, self._run, self.abort)
@@ -70,6 +76,8 @@ class Attempt:
         try:
             ending = {"result": _packed("result", await self._work(handler, threads, spawn))}
         except Exception as error:
+            if isinstance(error, subprocess.CalledProcessError) and error.returncode in _INTERRUPTIONS:
+                await self._hand_over_if_closing()
             ending = self._failure(error)
         await self._reports.flush()
         if self._aborted is not None:
@@ -84,6 +92,12 @@ class Attempt:
                 refusal = self._failure(_Unstorable(f"the result cannot be stored: {error.message}"))
                 with contextlib.suppress(MyelinError):
                     await call(self._link, "job-finish", {"run": self._run, **refusal})
+
+    async def _hand_over_if_closing(self) -> None:
+        """The signal that stops a service reaches its subprocesses too. The job is not at fault then."""
+        if self._aborted is None and await until(self._is_closing, _SIGNAL_LAG_SECONDS):
+            self.is_stalled = True
+            await self.job.signal
 
     def abort(self, reason: MyelinError) -> None:
         if self._aborted is not None:

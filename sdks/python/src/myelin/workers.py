@@ -147,7 +147,7 @@ class WorkerSession:
         return False
 
     def _begin(self, told: dict[str, Any]) -> None:
-        attempt, run = Attempt(self.offers.link, told), told["run"]
+        attempt, run = Attempt(self.offers.link, told, lambda: self._is_closing), told["run"]
         task = asyncio.ensure_future(attempt.run(self._terms.handler, self._threads, self._terms.spawn))
         self._running[run] = attempt, task
         task.add_done_callback(lambda _: self._running.pop(run))
