@@ -90,6 +90,7 @@ typedef struct waiting {
 } waiting;
 
 struct myelin {
+  pid_t follower; /* the process that has last followed a method */
   int fd;
   pid_t child;
   void (*closed)(void *context); /* waits for an embedded agent */
@@ -799,6 +800,7 @@ int64_t myelin_begin_call(myelin *m, const char *method, const char *parameters)
 
 int64_t myelin_follow(myelin *m, const char *method, const char *parameters) {
   parts p = {FOLLOW, 0, 0, NULL, method, "{" VALUES_CREDIT "}", parameters, parameters == NULL ? 0 : strlen(parameters), 0};
+  m->follower = getpid();
   return open_values(m, &p, FOLLOWED);
 }
 
@@ -1148,8 +1150,22 @@ static void await_exit(pid_t child) {
   waitpid(child, NULL, 0);
 }
 
+/* The agent takes a worker that ends with its connection for lost. This does not wait for an agent that is not reading. */
+static void close_followed(myelin *m) {
+  unsigned char head[HEAD_BYTES] = {0};
+  put32(head, HEAD_BYTES - 4);
+  head[4] = CLOSE;
+  for (entry *one = m->entries; one != NULL && !m->is_closed; one = one->next) {
+    if (one->values != FOLLOWED || one->is_ended) continue;
+    put32(head + 8, one->id);
+    if (send(m->fd, head, HEAD_BYTES, MSG_NOSIGNAL) != HEAD_BYTES) return;
+  }
+}
+
 void myelin_destroy(myelin *m) {
   if (m == NULL) return;
+  /* A forked process gives up only its copy of the connection. */
+  if (m->follower == getpid()) close_followed(m);
   /* A child of the program may have a copy of the socket, which would keep the agent waiting. */
   if (m->closed != NULL) shutdown(m->fd, SHUT_RDWR);
   if (m->fd >= 0) close(m->fd);

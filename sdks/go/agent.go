@@ -31,6 +31,8 @@ type Agent struct {
 	nextID  uint32
 	answers map[uint32]chan *frame
 	entries map[uint32]entry
+	// workers has each open *Worker as a key.
+	workers sync.Map
 }
 
 // An entry is something open under a number: a listener, a stream, values that
@@ -75,6 +77,7 @@ func open(ctx context.Context, stream io.ReadWriteCloser, limits []Option) (*Age
 // Close ends the connection, and with it everything that is open. An agent that this program has
 // started ends, too.
 func (a *Agent) Close() error {
+	a.closeWorkers()
 	a.stop(&Error{Code: CodeClosed, Message: "the connection was closed", Kind: "usage"})
 	return a.stream.Close()
 }

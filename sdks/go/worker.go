@@ -95,6 +95,7 @@ func (a *Agent) Work(ctx context.Context, queue string, handler JobHandler, opti
 	if json.Unmarshal(written, &leaseMs) == nil && leaseMs > 0 {
 		go worker.beat(leaseMs * time.Millisecond / 4)
 	}
+	a.workers.Store(worker, nil)
 	go worker.work(handler)
 	return worker, nil
 }
@@ -110,6 +111,23 @@ func (w *Worker) Close() error {
 	w.isClosed.Store(true)
 	w.values.Close()
 	return nil
+}
+
+// closeWorkers comes before the end of the connection, after which the agent would take them for lost.
+// An agent that does not read holds it up for a second at most.
+func (a *Agent) closeWorkers() {
+	told := make(chan struct{})
+	go func() {
+		defer close(told)
+		a.workers.Range(func(worker, _ any) bool {
+			_ = a.write(worker.(*Worker).values.flow.stop)
+			return true
+		})
+	}()
+	select {
+	case <-told:
+	case <-time.After(time.Second):
+	}
 }
 
 // Done is closed when no more jobs arrive. Err says why.
@@ -141,6 +159,7 @@ func (w *Worker) beat(interval time.Duration) {
 func (w *Worker) work(handler JobHandler) {
 	working, stop := context.WithCancelCause(context.Background())
 	defer close(w.done)
+	defer w.agent.workers.Delete(w)
 	defer stop(&Error{Code: "JOB_CLOSED", Message: "the worker is closed", Kind: "usage"})
 	var aborts sync.Map
 	for {

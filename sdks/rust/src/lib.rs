@@ -355,6 +355,10 @@ impl Drop for Listener {
 
 impl Drop for Agent {
     fn drop(&mut self) {
+        // The agent takes a worker that ends with its connection for lost.
+        for id in link::lock(&self.link.workers).drain(..) {
+            self.link.send(&Frame::about(frame::CLOSE, id));
+        }
         self.link.close(Error::closed("the connection is closed"));
         let Some(child) = &mut self.child else { return };
         let started = Instant::now();

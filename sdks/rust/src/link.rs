@@ -18,6 +18,8 @@ type Answered = Sender<Result<Frame, Error>>;
 
 pub struct Link {
     pub is_recent: AtomicBool,
+    /// The channels of the workers that have not been dropped.
+    pub workers: Mutex<Vec<u32>>,
     state: Mutex<State>,
     /// Tells that the window or the end has changed.
     changed: Condvar,
@@ -52,6 +54,7 @@ impl Link {
         let output: Box<dyn Write + Send> = Box::new(output);
         let link = Arc::new(Link {
             is_recent: AtomicBool::new(false),
+            workers: Mutex::default(),
             state: Mutex::new(state),
             changed: Condvar::new(),
             output: Mutex::new(output),

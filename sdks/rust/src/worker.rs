@@ -68,6 +68,7 @@ impl Agent {
             closed,
             stop: news.stop_frame(),
         };
+        lock(&self.link.workers).push(worker.stop.id);
 
         let (link, closed) = (self.link.clone(), worker.closed.clone());
         std::thread::spawn(move || take_jobs(&link, news, &closed, Arc::new(handler)));
@@ -107,6 +108,7 @@ impl Drop for Worker {
     fn drop(&mut self) {
         // First, or the end of an aborted handler would count as its failure.
         self.link.stop(&self.stop);
+        lock(&self.link.workers).retain(|id| *id != self.stop.id);
         self.closed.abort(closed_worker());
     }
 }

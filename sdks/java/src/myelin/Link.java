@@ -57,6 +57,8 @@ final class Link {
     private final BlockingQueue<Frame> writing = new LinkedBlockingQueue<>();
     private final Map<Integer, CompletableFuture<Frame>> answers = new HashMap<>();
     private final Map<Integer, Entry> entries = new HashMap<>();
+    /** The entries that are workers. Some may have ended. */
+    private final List<Integer> workers = new ArrayList<>();
     /** Operations that wait for the window. */
     private final Queue<Operation> waiting = new ArrayDeque<>();
     private long window = 1;
@@ -131,6 +133,10 @@ final class Link {
             // The end of a streamed answer has to follow its values.
             if ((next.frame.flags() & Frame.STREAMED) == 0) answers.put(lastId, next.answer);
             if (next.opened != null) entries.put(lastId, next.opened);
+            if (next.frame.op() == Frame.FOLLOW && next.frame.type().equals("job-work")) {
+                workers.retainAll(entries.keySet());
+                workers.add(lastId);
+            }
             window -= next.frame.size();
             writing.add(next.frame.withId(lastId));
         }
@@ -159,6 +165,8 @@ final class Link {
         List<Entry> opened;
         synchronized (this) {
             if (end != null) return;
+            // The agent takes a worker that ends with its connection for lost.
+            for (int id : workers) if (entries.containsKey(id)) writing.add(Frame.about(Frame.CLOSE, id));
             end = reason;
             unanswered = new ArrayList<>(answers.values());
             opened = new ArrayList<>(entries.values());

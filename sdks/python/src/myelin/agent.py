@@ -102,6 +102,7 @@ class Agent:
 
     async def close(self) -> None:
         """Sends what is left. A private agent then ends, as soon as no other program shares it."""
+        self.jobs._stop()
         await self._life.close()
         await self.jobs._settle()
 

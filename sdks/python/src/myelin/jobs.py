@@ -217,12 +217,15 @@ class Jobs:
                 log.warning("waiting up to %g s for running jobs (%d); Ctrl-C aborts them", drain, running)
             await self.drain(drain)
 
+    def _stop(self) -> None:
+        """Closes the workers at once. The agent takes one that ends with its connection for lost."""
+        for session in self._here():
+            session.stop()
+
     async def _settle(self) -> None:
         """After the agent has closed, lets the handlers clean up."""
-        sessions = self._here()
-        for session in sessions:
-            session.stop()
-        if sessions:
+        self._stop()
+        if sessions := self._here():
             await asyncio.gather(*(session.settle() for session in sessions))
 
 
