@@ -49,6 +49,10 @@ export function compliance({ language, needs, folder, build, driver }: Complianc
         }
       })
     }
+    await t.test('A worker is lost if its program is killed, and not if that closes', async () => {
+      assert.doesNotMatch(await reasonAfter('close', drivers), /lost/)
+      assert.match(await reasonAfter('kill', drivers), /lost/)
+    })
   })
 
   test(`${language} notices that its agent was killed, and takes its agent along`, {
@@ -71,6 +75,18 @@ export function compliance({ language, needs, folder, build, driver }: Complianc
     await using program = openDriver()
     await replayTranscript((command) => program.run(command))
   })
+}
+
+/** Why a job with one attempt is dead after its worker's program has ended in this way. */
+async function reasonAfter(end: 'close' | 'kill', drivers: Drivers): Promise<string> {
+  await drivers.run('a', `work ${end} {}`)
+  const id = (await drivers.run('b', `submit ${end} {"attempts":1} ["wait"]`)).slice('ok '.length)
+  assert.equal(await drivers.run('a', 'next'), `ok ${end} wait`)
+  await drivers.run('a', end)
+  assert.equal(await drivers.run('b', 'job-result'), 'error JOB_DEAD')
+  const status = await drivers.run('b', `call job-status {"id":"${id}"}`)
+  drivers.kill()
+  return JSON.parse(status.slice('ok '.length)).error
 }
 
 /** Rejects if the process is still there after ten seconds. */

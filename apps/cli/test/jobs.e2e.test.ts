@@ -57,8 +57,9 @@ test('a cancellation, and the death of the worker, end all processes of a job', 
   const orphan = await pidIn('second')
   worker.kill('SIGKILL')
   await ends(orphan)
-  const { state, attempt } = JSON.parse((await run('job', 'show', id, '--json')).stdout)
+  const { state, attempt, error } = JSON.parse((await run('job', 'show', id, '--json')).stdout)
   assert.deepEqual([state, attempt], ['waiting', 1])
+  assert.match(error, /lost/)
 })
 
 test('Ctrl-C lets a job finish, and a second worker then takes the agent over', async (t) => {

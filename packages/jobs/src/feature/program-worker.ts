@@ -1,7 +1,7 @@
 // A worker whose handler is a program at the door, or the command `myelin work`.
 
 import type { Timer } from '@myelin/base'
-import { type CallBasics, perConnection } from '@myelin/feature'
+import { type CallBasics, NodeError, perConnection } from '@myelin/feature'
 import type { RunningJob } from '../attempt.ts'
 import { closed, type JobError, jobError } from '../errors.ts'
 import type { WorkOptions } from '../options.ts'
@@ -150,7 +150,7 @@ export class ProgramWorker {
       logger.log('warn', 'job-program-silent', { queue, leaseMs, jobs: this.#runs.size })
       const reason = jobError('JOB_LOST', `the program was silent for more than ${leaseMs} ms`)
       for (const abort of this.#runs.values()) abort(reason)
-      void this.#close(0)
+      void this.#abandon()
       this.#started = undefined
     })
   }
@@ -160,13 +160,19 @@ export class ProgramWorker {
     await started?.close(drainMs)
   }
 
-  /** The channel has closed. */
+  async #abandon(): Promise<void> {
+    const started = await this.#started?.catch(() => undefined)
+    await started?.abandon()
+  }
+
+  /** The channel has closed. A program that has begun to drain was stopped on purpose, however it ends. */
   async #leave(): Promise<void> {
+    const isLost = !this.#isClosing && hasHungUp(this.#call)
     this.#isClosing = true
     this.#stop({})
     for (const news of this.#news.splice(0))
       if (news.kind === 'job') this.#own.runs.delete(news.run)
-    await this.#close(0)
+    await (isLost ? this.#abandon() : this.#close(0))
     for (const run of this.#runs.keys()) run.leave()
   }
 
@@ -176,4 +182,9 @@ export class ProgramWorker {
     this.#own.workers.delete(this.#number)
     this.#wake?.()
   }
+}
+
+/** The control socket ends the channels of a caller that has gone, with this error, before its connection. */
+function hasHungUp({ connection, signal: { reason } }: ProgramCall): boolean {
+  return connection.aborted || (reason instanceof NodeError && reason.code === 'NODE_CONTROL')
 }
