@@ -6,10 +6,15 @@ import subprocess
 import threading
 from unittest import mock
 
-from myelin import workers
+from myelin import _attempt, workers
 
 from .fake_door import PATIENCE
 from .job_case import JobCase
+
+
+def ask_model(_):
+    error = RuntimeError("no model")
+    raise error from KeyError("key")
 
 
 class Troubles(JobCase):
@@ -71,3 +76,10 @@ class Troubles(JobCase):
         signalled.set()
         await asyncio.wait_for(self.jobs.drain(3600), PATIENCE)
         self.assertNotIn("tool", (await job.status()).error or "")
+
+    async def test_a_failure_reaches_the_agent_with_its_causes_and_traceback(self):
+        with mock.patch.object(_attempt, "call", wraps=_attempt.call) as call:
+            job = await self.run_job(ask_model, attempts=1)
+            await self.fails("JOB_DEAD", job.result(PATIENCE))
+        self.assertEqual((await job.status()).error, "RuntimeError: no model; caused by KeyError: 'key'")
+        self.assertRegex(call.call_args.args[2]["error"], r"Traceback.*\n.*line \d+, in ask_model")

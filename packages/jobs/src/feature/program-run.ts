@@ -1,8 +1,8 @@
 // One attempt whose handler is a program at the door. Its calls take effect in their order.
 
-import { Refusal } from '@myelin/fabric'
 import type { RunningJob } from '../attempt.ts'
 import type { ValueKind } from '../values.ts'
+import { programFailure } from './program-failure.ts'
 import { fromProgram } from './program-values.ts'
 import type { Finishing } from './protocol.ts'
 
@@ -23,14 +23,14 @@ export class ProgramRun {
   #ending: Ending | undefined
   /** Why no more parts or checkpoints are taken. */
   #failure: { readonly reason: unknown } | undefined
-  #refusal: Refusal | undefined
+  #refusal: Error | undefined
   #wake: (() => void) | undefined
 
   constructor(job: RunningJob) {
     this.#job = job
   }
 
-  /** The handler. It keeps its place until the program has finished, also after an abort. */
+  /** The handler. It keeps its slot until the program has finished, also after an abort. */
   async *handle(): AsyncGenerator<unknown, unknown> {
     try {
       for (;;) {
@@ -67,9 +67,7 @@ export class ProgramRun {
   async finish({ error, isFinal }: Finishing, packed: Uint8Array | undefined): Promise<void> {
     try {
       if (error === undefined) this.#ending = { result: this.#orRefuse('result', packed) }
-      // As a text, it is the reason without anything before it.
-      else
-        this.#ending = { error: isFinal === true ? new Refusal(error) : error || 'no reason given' }
+      else this.#ending = { error: programFailure(error, isFinal === true) }
     } finally {
       this.leave()
     }
@@ -103,7 +101,7 @@ export class ProgramRun {
       return fromProgram(kind, packed)
     } catch (reason) {
       this.#failure ??= { reason }
-      this.#refusal ??= new Refusal((reason as Error).message)
+      this.#refusal ??= programFailure((reason as Error).message, true)
       throw reason
     }
   }

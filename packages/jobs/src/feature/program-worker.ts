@@ -8,6 +8,7 @@ import type { WorkOptions } from '../options.ts'
 import type { ValueKind } from '../values.ts'
 import type { Jobs } from './agent-jobs.ts'
 import type { JobsHost } from './host.ts'
+import { stackSeparator } from './program-failure.ts'
 import { ProgramRun } from './program-run.ts'
 import { toProgram } from './program-values.ts'
 import type { WorkNews } from './protocol.ts'
@@ -101,7 +102,7 @@ export class ProgramWorker {
   }
 
   async *#handle(job: RunningJob): AsyncGenerator<unknown, unknown> {
-    const { signal, save: _, ...facts } = job
+    const { signal, save: _, ...facts } = { ...job, stackSeparator }
     const [run, number] = [new ProgramRun(job), nextNumber(this.#call.host)]
     let isAborted = false
     const abort = (reason: JobError) => {

@@ -23,6 +23,7 @@ from typing import Any
 from ._callbacks import in_thread, passable
 from ._calls import call
 from ._child import until
+from ._failures import reason_of, stack_of
 from ._job_values import Kind, pack
 from ._link import Link
 from ._msgpack import Packed
@@ -42,7 +43,6 @@ Spawn = Callable[[Coroutine[Any, Any, Any]], Awaitable[Any]]
 # leaves or an abort arrives.
 _BUSY_SECONDS = 0.005
 _TURNS = 4
-_REASON_CHARACTERS_MAX = 2000
 # The return codes after SIGINT and SIGTERM, and how much later than a subprocess its worker may get them.
 _INTERRUPTIONS = (-2, -15, 130, 143)
 _SIGNAL_LAG_SECONDS = 1
@@ -60,6 +60,7 @@ class Attempt:
         self._is_closing = is_closing
         self._link = link
         self._run: int = told["run"]
+        self._stack_separator: str | None = told.get("stackSeparator")
         self._reports = Reports(link, self._run, self.abort)
         self.job = RunningJob(told, Signal(), self._reports)
         self._aborted: MyelinError | None = None
@@ -190,8 +191,11 @@ class Attempt:
         is_refusal = isinstance(error, Refused)
         if self._aborted is None and (not is_refusal or isinstance(error, _Unstorable)):
             trace = None if is_refusal else error
-            log.error("%r has failed: %s", self.job, _reason(error), exc_info=trace)
-        return {"error": _reason(error), "isFinal": is_refusal}
+            log.error("%r has failed: %s", self.job, reason_of(error), exc_info=trace)
+        text = reason_of(error)
+        if self._stack_separator is not None and not is_refusal:
+            text += self._stack_separator + stack_of(error)
+        return {"error": text, "isFinal": is_refusal}
 
 
 def _packed(kind: Kind, value: Any) -> Packed:
@@ -199,14 +203,3 @@ def _packed(kind: Kind, value: Any) -> Packed:
         return pack(kind, value)
     except MyelinError as error:
         raise _Unstorable(error.message) from None
-
-
-def _reason(error: Exception) -> str:
-    name = type(error).__name__
-    try:
-        text = str(error)
-    except Exception:
-        text = ""
-    if text and not isinstance(error, Refused):
-        text = f"{name}: {text}"
-    return (text or name)[:_REASON_CHARACTERS_MAX].encode(errors="replace").decode()

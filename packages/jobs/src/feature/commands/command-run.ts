@@ -27,7 +27,9 @@ export interface RunParts {
   interrupted(): void
 }
 
-export type CommandEnding = { readonly result: unknown } | { readonly error: string }
+export type CommandEnding =
+  | { readonly result: unknown }
+  | { readonly error: string; readonly stack?: string }
 
 /** The words before it take the rest of a reason. */
 const tailLengthMax = reasonLengthMax - 100
@@ -76,7 +78,7 @@ export async function runCommand(terms: CommandTerms, parts: RunParts): Promise<
     if (interruptions.includes(code ?? killer)) parts.interrupted()
     const how = code === null ? `was killed by ${killer}` : `has ended with the exit code ${code}`
     const words = tail.trim().toWellFormed()
-    return { error: `the command ${how}${words === '' ? '' : `: ${words}`}` }
+    return { error: `the command ${how}${words === '' ? '' : `: ${words}`}`, stack: words }
   } catch (error) {
     return { error: describeError(signal.aborted ? signal.reason : error) }
   } finally {

@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import { systemClock } from '@myelin/base/system'
 import { type Output, printableReason } from '@myelin/command'
+import { failureText } from '../program-failure.ts'
 import type { GivenJob, Working } from '../protocol.ts'
 import { type CommandTerms, runCommand } from './command-run.ts'
 import { inTurn, type JobCalls } from './job-agent.ts'
@@ -99,7 +100,9 @@ export class CommandWorker {
       const interrupted = () => (isInterrupted = true)
       const ending = await runCommand(this.#terms, { job, signal: stop.signal, send, interrupted })
       if (isInterrupted) await this.#handOverIfStopping(stop.signal)
-      const finishing = this.#limited(() => this.#calls.call('job-finish', { run, ...ending }))
+      const told =
+        'error' in ending ? { error: failureText(job, ending.error, ending.stack) } : ending
+      const finishing = this.#limited(() => this.#calls.call('job-finish', { run, ...told }))
       const refused = await finishing.then(
         () => undefined,
         (error: Error) => error.message,

@@ -1,0 +1,19 @@
+// What the handler inside the agent throws when that of a program has failed.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { RunningJob } from '../src/attempt.ts'
+import { failureText, stackSeparator } from '../src/feature/program-failure.ts'
+import { ProgramRun } from '../src/feature/program-run.ts'
+
+test('a failure has the stack of its program, and never that of the agent', async () => {
+  for (const isFinal of [false, true])
+    for (const [job, stack] of [
+      [{ stackSeparator }, 'line 7'],
+      [{}, undefined],
+    ] as const) {
+      const run = new ProgramRun({} as RunningJob)
+      void run.finish({ run: 1, error: failureText(job, 'no key', 'line 7'), isFinal }, undefined)
+      await assert.rejects(run.handle().next(), { message: 'no key', stack })
+    }
+})

@@ -1,0 +1,54 @@
+"""The exception of a job's handler, as the job keeps it."""
+
+from __future__ import annotations
+
+import traceback
+
+from .errors import Refused
+
+_REASON_CHARACTERS_MAX = 2000
+_STACK_CHARACTERS_MAX = 4000
+_CAUSES_MAX = 8
+
+
+def reason_of(error: BaseException) -> str:
+    """The class and text of the exception and of its causes. A refusal has only its own words."""
+    chain = [error]
+    while len(chain) <= _CAUSES_MAX and not isinstance(error, Refused):
+        last = chain[-1]
+        cause = last.__cause__ if last.__suppress_context__ else last.__context__
+        if cause is None:
+            # A task group has its causes as members.
+            members = getattr(last, "exceptions", None)
+            cause = members[0] if isinstance(members, tuple) and members else None
+        if not isinstance(cause, BaseException) or any(cause is one for one in chain):
+            break
+        chain.append(cause)
+    return _storable("; caused by ".join(map(_text, chain))[:_REASON_CHARACTERS_MAX])
+
+
+def stack_of(error: BaseException) -> str:
+    """The traceback from the handler on. Of a long one, the end says most."""
+    frames = error.__traceback__
+    while frames is not None and frames.tb_frame.f_globals.get("__package__") == __package__:
+        frames = frames.tb_next
+    # A long message must not push the frames out.
+    pieces = traceback.format_exception(type(error), error, frames)
+    most = _STACK_CHARACTERS_MAX // 4
+    text = "".join(piece if len(piece) <= most else f"{piece[:most]}...\n" for piece in pieces)
+    return _storable(text.rstrip()[-_STACK_CHARACTERS_MAX:])
+
+
+def _text(error: BaseException) -> str:
+    name = type(error).__name__
+    try:
+        text = str(error)
+    except Exception:
+        text = ""
+    if text and not isinstance(error, Refused):
+        text = f"{name}: {text}"
+    return text or name
+
+
+def _storable(text: str) -> str:
+    return text.encode(errors="replace").decode()
