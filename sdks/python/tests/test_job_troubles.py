@@ -6,7 +6,7 @@ import subprocess
 import threading
 from unittest import mock
 
-from myelin import _attempt, workers
+from myelin import _attempt, _child, workers
 
 from .fake_door import PATIENCE
 from .job_case import JobCase
@@ -83,3 +83,11 @@ class Troubles(JobCase):
             await self.fails("JOB_DEAD", job.result(PATIENCE))
         self.assertEqual((await job.status()).error, "RuntimeError: no model; caused by KeyError: 'key'")
         self.assertRegex(call.call_args.args[2]["error"], r"Traceback.*\n.*line \d+, in ask_model")
+
+    async def test_a_failure_is_logged_once(self):
+        with self.assertLogs("myelin", "DEBUG") as logs:
+            await self.run_job(ask_model, attempts=1)
+            told = f"job-attempt-failed queue={self.queue}"
+            self.assertTrue(await _child.until(lambda: told in "".join(logs.output), PATIENCE))
+        shown = "".join(line for line in logs.output if not line.startswith("DEBUG"))
+        self.assertEqual(shown.count("no model"), 1, shown)

@@ -22,7 +22,7 @@ from typing import Any
 
 from ._callbacks import in_thread, passable
 from ._calls import call
-from ._child import until
+from ._child import mark_logged, until
 from ._failures import reason_of, stack_of
 from ._job_values import Kind, pack
 from ._link import Link
@@ -188,11 +188,13 @@ class Attempt:
         return self._reports.add(_packed("part", part))
 
     def _failure(self, error: Exception) -> dict[str, Any]:
-        is_refusal = isinstance(error, Refused)
+        text, is_refusal = reason_of(error), isinstance(error, Refused)
         if self._aborted is None and (not is_refusal or isinstance(error, _Unstorable)):
-            trace = None if is_refusal else error
-            log.error("%r has failed: %s", self.job, reason_of(error), exc_info=trace)
-        text = reason_of(error)
+            mark_logged(self.job.id, text)
+            if is_refusal:
+                log.error("%r has failed: %s", self.job, text)
+            else:
+                log.error("%r has failed", self.job, exc_info=error)
         if self._stack_separator is not None and not is_refusal:
             text += self._stack_separator + stack_of(error)
         return {"error": text, "isFinal": is_refusal}

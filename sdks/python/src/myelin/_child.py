@@ -22,6 +22,14 @@ _END_SECONDS = 15
 _SIGNAL_SECONDS = 5
 _POLL_SECONDS = 0.005
 
+_REASON_CHARACTERS = 60
+_logged_failures: deque[tuple[str, str]] = deque(maxlen=1024)
+
+
+def mark_logged(job: str, reason: str) -> None:
+    """This program has logged the failure of a job, so the lines of its agent need not repeat it."""
+    _logged_failures.append((job, reason[:_REASON_CHARACTERS]))
+
 
 class Child:
     def __init__(self, process: subprocess.Popen[bytes], errors: BinaryIO) -> None:
@@ -78,6 +86,10 @@ def _read_line(line: str) -> tuple[int, str]:
     try:
         entry = json.loads(line)
         level = {"warn": "WARNING"}.get(entry["level"], entry["level"].upper())
+        if (entry.get("job"), str(entry.get("reason"))[:_REASON_CHARACTERS]) in _logged_failures.copy():
+            del entry["reason"]
+            if entry["event"] in ("job-attempt-failed", "job-handler-failed"):
+                level = "DEBUG"
         about = {key: value for key, value in entry.items() if key not in ("time", "level", "event")}
         text = " ".join([entry["event"], *(f"{key}={value}" for key, value in about.items())])
         return getattr(logging, level, logging.DEBUG), text
