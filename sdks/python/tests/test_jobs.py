@@ -11,6 +11,13 @@ from .job_case import JobCase, read
 
 
 class Submitters(JobCase):
+    async def test_only_its_size_limits_a_value(self):
+        largest = bytes((8 << 20) - 5)
+        for value in (largest, [1] * (2**21 + 1)):
+            job = await self.run_job(lambda job: job.input, value)
+            self.assertTrue(await job.result() == value)
+        await self.fails("JOB_INPUT", self.jobs.submit(self.queue, largest + b"x"), "the limit is 8 MiB")
+
     async def test_many_and_large_parts_arrive_in_order(self):
         self.assertEqual(
             await read(await self.run_job(lambda _: (n for n in range(30_000)))), [*range(30_000)]

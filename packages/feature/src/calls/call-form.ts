@@ -19,7 +19,7 @@ export function jsonCall(payload: Uint8Array): CallForm {
   const params = payload.length === 0 ? {} : readJson(utf8Decode(payload) ?? '')
   if (!isPlainObject(params)) throw parameterFault('the parameters must be a JSON object')
   const encode = (result: unknown) => utf8Encode(JSON.stringify(toJsonForm(result, true) ?? null))
-  return { params, values: plainValues(params), encode }
+  return { params, values: { ...plainValues(params), isJsonOnly: true }, encode }
 }
 
 /** Throws `NODE_CONTROL`. */

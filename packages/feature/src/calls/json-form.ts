@@ -4,7 +4,7 @@
 import { base64Decode, base64Encode, isJsonTooDeep, jsonDepthMax } from '@myelin/base'
 import { encodeMsgpack, MsgpackExtension, MsgpackTimestamp } from '@myelin/wire'
 import { parameterFault } from '../control/faults.ts'
-import { isPlainObject, unfit, unpack } from './packed-form.ts'
+import { isPlainObject, pack, unfit, unpack } from './packed-form.ts'
 
 const { rawJSON } = JSON as JSON & { rawJSON(text: string): unknown }
 
@@ -55,6 +55,11 @@ export function fromJsonForm(value: unknown): unknown {
   if (read !== undefined) return read
   const mend = 'if it is meant as an object, write {"$object": …} around it'
   throw parameterFault(`an object with the only member "${tag}" is malformed; ${mend}`)
+}
+
+/** Another form of the same value. Floats and control characters take much less room in it. */
+export function packJsonForm(form: unknown): unknown {
+  return { $msgpack: base64Encode(pack(fromJsonForm(form))) }
 }
 
 /** Parses the JSON of another program, whose integers may have 64 bits. Throws `NODE_CONTROL`. */

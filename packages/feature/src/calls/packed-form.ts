@@ -7,7 +7,8 @@ import { parameterFault } from '../control/faults.ts'
 
 /** The 32 levels of a value, and those of the parameters or the result around it. */
 const depthMax = 40
-const itemsMax = 2 ** 21
+/** An item can be one byte, and a job comes with an input of 8 MiB and a checkpoint of 4 MiB. */
+const itemsMax = 13_000_000
 const limits = {
   ...{ depthMax, itemsMax, arrayLengthMax: itemsMax, mapLengthMax: itemsMax },
   ...{ stringBytesMax: packetPayloadBytesMax, extensionBytesMax: packetPayloadBytesMax },

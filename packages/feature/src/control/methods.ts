@@ -32,6 +32,8 @@ export interface CallValues {
   packed(...path: readonly (string | number)[]): Uint8Array | undefined
   /** What stands for this MessagePack in a result. Throws `NODE_CONTROL` if it is malformed. */
   unpacked(bytes: Uint8Array): unknown
+  /** True for a program at the door whose results have to fit a frame as JSON. */
+  readonly isJsonOnly?: boolean
 }
 
 /** What every call has, whichever feature it is for. */

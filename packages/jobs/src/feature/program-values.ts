@@ -6,7 +6,7 @@ import { decodeWholeMsgpack, hasBigintFloats, withPlainIntegers } from '@myelin/
 import { jobError } from '../errors.ts'
 import { decodeValue, EncodedValue, encodeValue, plainMark, type ValueKind } from '../values.ts'
 
-/** What a frame or a line holds of one value as JSON, in bytes. It writes six for a control character. */
+/** What a frame holds of one value as JSON, in bytes. It writes six for a control character. */
 const jsonBytesMax = 15 * mib
 
 /** Takes well-formed MessagePack. Throws `JOB_INPUT` for a value that cannot be stored. */
@@ -34,17 +34,12 @@ export function toProgram(values: CallValues, kind: ValueKind, bytes: Uint8Array
     bytes[0] === plainMark ? new Uint8Array(bytes.subarray(1)) : withPlainIntegers(bytes),
   )
   // It would end the channel of a worker, with all its other jobs.
-  if (bytes.length > mib && speaksJson(values) && jsonBytesOf(value) > jsonBytesMax)
+  if (bytes.length > mib && values.isJsonOnly === true && jsonBytesOf(value) > jsonBytesMax)
     throw jobError(
       'JOB_INPUT',
-      `the ${kind} is too large for a program that reads JSON; pass it as bytes`,
+      `the ${kind} is too large for a program that reads JSON, whose limit is ${jsonBytesMax / mib} MiB of JSON; pass it as bytes`,
     )
   return value
-}
-
-/** Only then is nil decoded. */
-function speaksJson(values: CallValues): boolean {
-  return values.unpacked(Uint8Array.of(0xc0)) === null
 }
 
 function jsonBytesOf(value: unknown): number {

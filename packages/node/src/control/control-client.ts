@@ -1,11 +1,11 @@
 // The client of the control endpoint (control.ts).
 
-import { MyelinError, utf8Encode } from '@myelin/base'
+import { MyelinError } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
 import { followPages, type ItemOf, toJsonForm } from '@myelin/feature/calls'
 import { type ByteStream, ipc, TransportError } from '@myelin/transport'
 import { nearControlAddress } from './control-address.ts'
-import { parseControlResponse } from './control-lines.ts'
+import { encodeControlLine, parseControlResponse } from './control-lines.ts'
 import type { ControlFault, ControlMethod, ControlMethods } from './control-protocol.ts'
 import { controlLineBytesMax } from './limits.ts'
 import { LineReader } from './line-reader.ts'
@@ -86,7 +86,7 @@ class ControlClient implements Control {
     if (this.#failure !== undefined) return Promise.reject(this.#failure)
     const id = this.#nextId
     this.#nextId += 1
-    const line = utf8Encode(`${JSON.stringify({ id, method, params: toJsonForm(params) })}\n`)
+    const line = encodeControlLine({ id, method, params: toJsonForm(params) })
     if (line.length > controlLineBytesMax) {
       const message = `a call can have at most ${controlLineBytesMax} bytes; send less at once`
       return Promise.reject(new NodeError('NODE_CONTROL', message, { kind: 'usage' }))

@@ -1,4 +1,4 @@
-// Reads the lines of the control protocol (control-protocol.ts). Pure.
+// Reads and writes the lines of the control protocol (control-protocol.ts). Pure.
 
 import {
   describeError,
@@ -8,10 +8,12 @@ import {
   parseBoundedJson,
   type Result,
   utf8Decode,
+  utf8Encode,
 } from '@myelin/base'
-import { fromJsonForm } from '@myelin/feature/calls'
+import { fromJsonForm, packJsonForm } from '@myelin/feature/calls'
 import { type Check, checks } from '@myelin/wire'
 import type { ControlMethod, ControlRequest, ControlResponse } from './control-protocol.ts'
+import { controlLineBytesMax } from './limits.ts'
 
 export type ParameterChecks = Readonly<Record<string, Check<unknown>>>
 
@@ -76,6 +78,19 @@ export function checkParams(
 
 export function unknownMethod(methods: MethodChecks): string {
   return `method must be one of ${[...methods.keys()].join(', ')}`
+}
+
+/** Takes a call or an answer in its JSON form. If that is too long for a line, it is written as MessagePack. */
+export function encodeControlLine(form: object): Uint8Array {
+  const text = JSON.stringify(form)
+  const line = utf8Encode(`${text}\n`)
+  if (line.length <= controlLineBytesMax) return line
+  try {
+    return utf8Encode(`${JSON.stringify(packJsonForm(JSON.parse(text)))}\n`)
+  } catch {
+    // MessagePack cannot express it, so it is refused for its length.
+    return line
+  }
 }
 
 function parseObject(line: Uint8Array): Result<Record<string, unknown>, string> {

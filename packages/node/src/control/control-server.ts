@@ -19,7 +19,7 @@ import type { NodeAgent } from '../agent/node-agent.ts'
 import { runnerOf } from '../features/agent-features.ts'
 import { controlAddress, nearControlAddress } from './control-address.ts'
 import type { Control } from './control-client.ts'
-import { parseControlRequest } from './control-lines.ts'
+import { encodeControlLine, parseControlRequest } from './control-lines.ts'
 import type { ControlParts } from './control-parts.ts'
 import type { ControlFault, ControlRequest, ControlResponse } from './control-protocol.ts'
 import {
@@ -216,15 +216,15 @@ class ControlConnection {
 
   #handOver(lines: RawLines) {
     this.#next = lines
-    return { write: (line: string) => this.#write(line), end: () => this.#end() }
+    return { write: (line: string) => this.#write(utf8Encode(`${line}\n`)), end: () => this.#end() }
   }
 
   #answer(response: ControlResponse): void {
-    this.#write(JSON.stringify(response))
+    this.#write(encodeControlLine(response))
   }
 
-  #write(line: string): void {
-    if (!this.#writer.write(utf8Encode(`${line}\n`))) this.#stream.pause()
+  #write(line: Uint8Array): void {
+    if (!this.#writer.write(line)) this.#stream.pause()
   }
 
   #end(): void {
