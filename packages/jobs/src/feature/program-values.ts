@@ -9,6 +9,11 @@ import { decodeValue, EncodedValue, encodeValue, plainMark, type ValueKind } fro
 /** What a frame holds of one value as JSON, in bytes. It writes six for a control character. */
 const jsonBytesMax = 15 * mib
 
+const causes: Readonly<Record<string, string>> = {
+  msgpack_depth: 'it has more than 32 levels',
+  msgpack_key: 'a key must be a text other than "__proto__"',
+}
+
 /** Takes well-formed MessagePack. Throws `JOB_INPUT` for a value that cannot be stored. */
 export function fromProgram(
   kind: ValueKind,
@@ -16,8 +21,11 @@ export function fromProgram(
 ): EncodedValue | undefined {
   if (packed === undefined) return undefined
   const isNested = packed.length > 1 && isContainer(packed[0] as number)
-  if (isNested && !decodeWholeMsgpack(packed).ok)
-    throw jobError('JOB_INPUT', `the ${kind} cannot be stored: it has more than 32 levels`)
+  const decoded = isNested ? decodeWholeMsgpack(packed) : undefined
+  if (decoded?.ok === false) {
+    const cause = causes[decoded.fault] ?? `it is malformed (${decoded.fault})`
+    throw jobError('JOB_INPUT', `the ${kind} cannot be stored: ${cause}`)
+  }
   const value = new EncodedValue(
     hasBigintFloats(packed)
       ? concatBytes(Uint8Array.of(plainMark), packed)
