@@ -1,5 +1,7 @@
 // The files with which systemd and launchd run an agent. Pure. They never hold a secret.
 
+import { printable, usageError } from '@myelin/command'
+
 export interface ServicePlan {
   /** Without a suffix. */
   readonly name: string
@@ -17,14 +19,15 @@ export interface ServicePlan {
   readonly uid?: number | undefined
 }
 
-/** It is not restarted after exit code 0, so that `myelin down` stops it. */
+/** It is not restarted after exit code 0, so that `myelin down` stops it. Throws `CLI_USAGE` for a path that no unit can name. */
 export function systemdUnit(plan: ServicePlan): string {
+  requireWritable(plan)
   const { home, words, folder, environment, secretsFile, stopSeconds, uid } = plan
   const isSystem = uid !== undefined
   // systemd.unit(5), "Specifiers", and systemd.service(5), "Command lines".
   const plain = (text: string) => text.replaceAll('%', '%%')
   const quoted = (text: string) => `"${plain(text).replace(/["\\]/g, '\\$&')}"`
-  const [program = '', ...rest] = words.map(quoted)
+  const [program = '', ...rest] = startable(words).map(quoted)
   return [
     '[Unit]',
     `Description=Myelin agent in ${plain(home)}`,
@@ -32,12 +35,14 @@ export function systemdUnit(plan: ServicePlan): string {
     '',
     '[Service]',
     ...(isSystem ? [`User=${uid}`] : []),
-    `WorkingDirectory=${plain(folder)}`,
+    // Spaces at the end of a line are dropped.
+    `WorkingDirectory=${plain(folder).replace(/ $/, ' /')}`,
     `ExecStart=${[program, ...rest.map((word) => word.split('$').join('$$'))].join(' ')}`,
     ...Object.entries(environment).map(
       ([name, value]) => `Environment=${quoted(`${name}=${value}`)}`,
     ),
-    `EnvironmentFile=-${plain(secretsFile)}`,
+    // It is read as a pattern of glob(7).
+    `EnvironmentFile=-${plain(secretsFile).replace(/[*?[\\]/g, '\\$&')}`,
     'Restart=on-failure',
     'RestartSec=5',
     `TimeoutStopSec=${stopSeconds}`,
@@ -50,7 +55,9 @@ export function systemdUnit(plan: ServicePlan): string {
   ].join('\n')
 }
 
+/** Throws `CLI_USAGE` for a path that no property list can name. */
 export function launchdAgent(plan: ServicePlan): string {
+  requireWritable(plan)
   const escaped = (text: string) =>
     text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
   const text = (value: string) => `<string>${escaped(value)}</string>`
@@ -79,4 +86,24 @@ export function launchdAgent(plan: ServicePlan): string {
     '</plist>',
     '',
   ].join('\n')
+}
+
+/** systemd starts no program whose path has a quote or a backslash. env does, but takes one with "=" for a variable. */
+function startable(words: readonly string[]): readonly string[] {
+  const [program = ''] = words
+  if (!/['"\\]/.test(program)) return words
+  if (!program.includes('=')) return ['/usr/bin/env', ...words]
+  throw refusal(program, 'has both "=" and a quote or a backslash, so systemd cannot start it')
+}
+
+function requireWritable(plan: ServicePlan): void {
+  const { home, words, folder, environment, outputFile, secretsFile } = plan
+  const paths = [home, ...words, folder, outputFile, secretsFile, ...Object.values(environment)]
+  const odd = paths.find((path) => /[\p{Cc}\p{Cs}\p{Noncharacter_Code_Point}]|\\ *$/u.test(path))
+  if (odd !== undefined)
+    throw refusal(odd, 'has a control character or a noncharacter, or ends in a backslash')
+}
+
+function refusal(path: string, problem: string): Error {
+  return usageError(`the path "${printable(path, path.length)}" ${problem}; rename it`)
 }

@@ -10,7 +10,6 @@ import {
   cacheFolderOf,
   defineCommand,
   lastingProgram,
-  usageError,
 } from '@myelin/command'
 import {
   type AgentSettings,
@@ -146,10 +145,6 @@ async function planOf(
   ]
   const folder = ofMachine !== undefined && files.length === 0 ? home : process.cwd()
   const { XDG_DATA_HOME } = environment
-  if ([...words, folder, XDG_DATA_HOME ?? ''].some((word) => /\p{Cc}|\\$/u.test(word)))
-    throw usageError(
-      'a path of this agent has a control character or ends in a backslash; rename it',
-    )
   return {
     ...{ name: service.name, secretsFile: service.secretsFile, home, words, folder, outputFile },
     environment: XDG_DATA_HOME ? { XDG_DATA_HOME } : {},
