@@ -46,7 +46,7 @@ export async function runCli(words: readonly string[], around: CliEnvironment): 
   try {
     return await dispatch(normalise(words), context, around)
   } catch (error) {
-    return reportError(error, output, environment.MYELIN_DEBUG === '1')
+    return reportError(error, output, { words, isDebugging: environment.MYELIN_DEBUG === '1' })
   }
 }
 
@@ -134,12 +134,26 @@ async function meant(unknown: UnknownName | undefined): Promise<string> {
   return didYouMean(nearest === undefined ? [] : [nearest])
 }
 
-function reportError(error: unknown, output: Output, isDebugging: boolean): number {
+/** Shows the control characters of an error. Its line breaks and tabs stay, unless they come from `words` of the command line. */
+export function errorText(text: string, words: readonly string[] = []): string {
+  const shown = (piece: string): string => printable(piece, piece.length)
+  return words
+    .flatMap((word) => word.split(/[=/]/))
+    .filter((name) => /[\n\t]/.test(name))
+    .reduce((whole, name) => whole.replaceAll(name, shown), text)
+    .replace(/[^\n\t]+/g, shown)
+}
+
+function reportError(
+  error: unknown,
+  output: Output,
+  { words, isDebugging }: { readonly words: readonly string[]; readonly isDebugging: boolean },
+): number {
   const isUsage = isUsageError(error)
   const { code, message } = codeAndMessage(error)
   if (output.isJson) output.result({ error: { code, message } }, () => [])
-  output.note(isUsage ? `myelin: ${message}` : `error: ${code}: ${message}`)
-  if (isDebugging && error instanceof Error) output.note(error.stack ?? '')
+  output.note(errorText(isUsage ? `myelin: ${message}` : `error: ${code}: ${message}`, words))
+  if (isDebugging && error instanceof Error) output.note(errorText(error.stack ?? '', words))
   return isUsage ? 2 : 1
 }
 

@@ -3,7 +3,7 @@
 import { constants } from 'node:os'
 import { describeError } from '@myelin/base'
 import { StopRequest } from '@myelin/command'
-import { runCli } from './cli.ts'
+import { errorText, runCli } from './cli.ts'
 import { faultReporter, lastWordsMs } from './services.ts'
 
 const idleMomentsMax = 8
@@ -37,7 +37,8 @@ export async function runProcess(): Promise<void> {
     environment: process.env,
     signal: takeSignals,
     begins: (command) => {
-      if (command.isService) onFault = faultReporter((line) => process.stderr.write(line))
+      if (command.isService)
+        onFault = faultReporter((line) => process.stderr.write(errorText(line)))
     },
   })
   process.off('beforeExit', onIdle)
@@ -54,7 +55,7 @@ function endAfterOutput(): void {
 /** One line, no stack, exit code 1, as for any other error. */
 function endWith(error: unknown): never {
   const isDebugging = process.env.MYELIN_DEBUG === '1' && error instanceof Error
-  process.stderr.write(`error: ${isDebugging ? error.stack : describeError(error)}\n`)
+  process.stderr.write(errorText(`error: ${isDebugging ? error.stack : describeError(error)}\n`))
   process.exit(1)
 }
 
