@@ -116,7 +116,7 @@ test('a submitter sees only its own jobs, unless it may manage', async (t) => {
 test('roles decide which queues a peer may keep', async (t) => {
   const { boot, guestOf } = scene(t)
   const boss = await boot('boss', { policy })
-  const { id: at } = await guestOf(boss, 'shelf', { roles: ['shelf'] })
+  const { id: at } = await guestOf(boss, 'store', { roles: ['store'] })
   await boss.jobs.submit('paint', 1, { at })
   await assert.rejects(boss.jobs.submit('pay', 2, { at }), { code: 'JOB_FORBIDDEN' })
 })
