@@ -59,6 +59,8 @@ export async function lieAsSubmitter(scene: Scene, { agent }: Liar, known: Known
     () => talk.say(submitterCalls.status, id()),
     () => talk.say(submitterCalls.list, { queue, state, before: id(), limit: 10 }),
     () => talk.say(submitterCalls.queues, undefined),
+    () => talk.say(submitterCalls.delete, [{ id: id(), state: random.pick(jobStates) }]),
+    () => talk.say(submitterCalls.setPaused, { queue: 'unused', isPaused: random.chance(0.5) }),
     () => talk.say(workerCalls.limit, 1),
   ])
 }
@@ -79,7 +81,7 @@ export async function lieAsWorker(scene: Scene, { agent }: Liar, known: Known): 
       const [proof] = await signResults([leaf], { publicKey, sign })
       const parts = outcome === 'returned' ? [] : [value, value]
       const checkpoint = random.chance(0.5) ? { value, index: index + 1 } : undefined
-      const rest = { parts, checkpoint, outcome, error: 'a', result, proof }
+      const rest = { parts, checkpoint, outcome, error: 'a', stack: 'b', result, proof }
       const report = { serial: ++serial, index, ...rest }
       index += parts.length
       await talk.say(workerCalls.report, { id, fence, report })
@@ -105,6 +107,7 @@ export async function lieAsWorker(scene: Scene, { agent }: Liar, known: Known): 
   await talk.inAnyOrder([
     greet,
     () => talk.say(workerCalls.limit, 4),
+    () => talk.say(workerCalls.drain, undefined),
     () => talk.say(beat, undefined),
     () => work({ ...guessed, input: value, checkpoint: undefined }),
     () => talk.say(submitterCalls.queues, undefined),
@@ -125,8 +128,16 @@ export async function lieAsKeeper(scene: Scene, stream: ByteStream): Promise<voi
     talk.say(keeperNotices.give, {
       ...{ ...hold, fence: hold.fence++, submitter: random.pick(twister.ids), input: value },
       ...{ attempt: 1, timeLimitMs: 1000, trace, checkpoint: { value, index: 1 }, parts: 3 },
+      isOnlyAttempt: random.chance(0.3),
+      isolation: random.pick([
+        undefined,
+        { halvings: 1, isAlone: random.chance(0.5), durationMs: 1000 },
+      ]),
     })
-  talk.rpc.serve(workerCalls.serve, () => (random.chance(0.8) ? 100 : talk.sometimes(100)))
+  talk.rpc.serve(workerCalls.serve, () => ({
+    leaseMs: random.chance(0.8) ? 100 : talk.sometimes(100),
+    isDurable: random.chance(0.5),
+  }))
   talk.rpc.serve(workerCalls.stored, () => Array(random.pick([0, 1, 5])).fill(value))
   talk.rpc.serve(workerCalls.report, () => {
     if (random.chance(0.2)) throw fault()

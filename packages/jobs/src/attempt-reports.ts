@@ -11,7 +11,9 @@ import { batchLength } from './job-rules.ts'
 import { unsentBytesMax, unsentPartsMax } from './limits.ts'
 import { pause } from './retrier.ts'
 
-export type Ending = Pick<Report, 'outcome'> & Partial<Pick<Report, 'error' | 'result' | 'proof'>>
+export type Ending = { readonly outcome: Exclude<Report['outcome'], 'running'> } & Partial<
+  Pick<Report, 'error' | 'stack' | 'result' | 'proof'>
+>
 
 export interface ReportsParts {
   readonly lease: Lease
@@ -35,6 +37,8 @@ export class AttemptReports {
   #checkpoint: Checkpoint | undefined
   #ending: Ending | undefined
   #serial = 0
+  #isConfirming = false
+  #expiry: { readonly reason: unknown } | undefined
   #isSending = false
   #failure: { readonly reason: unknown } | undefined
   #progress: PromiseWithResolvers<void> | undefined
@@ -56,7 +60,14 @@ export class AttemptReports {
   }
 
   async room(): Promise<void> {
-    await this.#until(() => !this.isFull)
+    await this.#untilForHandler(() => !this.isFull)
+  }
+
+  /** Resolves when the backend knows that the attempt begins. */
+  async confirmStart(): Promise<void> {
+    this.#isConfirming = true
+    this.#start()
+    await this.#untilForHandler(() => !this.#isConfirming)
   }
 
   /** Resolves when this checkpoint or a later one is stored, with all parts before it. */
@@ -64,7 +75,7 @@ export class AttemptReports {
     if (this.#ending !== undefined) throw jobError('JOB_LOST', 'the attempt has ended')
     this.#checkpoint = { value, index: this.#index + this.#unsent.length }
     this.#start()
-    await this.#until(() => this.#checkpoint === undefined)
+    await this.#untilForHandler(() => this.#checkpoint === undefined)
   }
 
   /** Resolves when everything is stored. */
@@ -79,6 +90,17 @@ export class AttemptReports {
     this.#failure ??= { reason }
     this.#unsent.length = 0
     this.#advance()
+  }
+
+  /** The handler's waits reject, and the reports go on. */
+  releaseHandler(reason: unknown): void {
+    this.#expiry ??= { reason }
+    this.#advance()
+  }
+
+  async #untilForHandler(holds: () => boolean): Promise<void> {
+    await this.#until(() => holds() || this.#expiry !== undefined)
+    if (this.#expiry !== undefined) throw this.#expiry.reason
   }
 
   async #until(holds: () => boolean): Promise<void> {
@@ -110,6 +132,7 @@ export class AttemptReports {
       if (this.#unsent.length > 0 && this.#index < this.#storedEnd) await this.#skipStored()
       else if (
         this.#unsent.length > 0 ||
+        this.#isConfirming ||
         this.#checkpoint !== undefined ||
         this.#ending !== undefined
       )
@@ -142,12 +165,23 @@ export class AttemptReports {
     const due = this.#checkpoint
     const checkpoint = due !== undefined && due.index <= index + parts.length ? due : undefined
     const ending = parts.length === this.#unsent.length ? this.#ending : undefined
-    const { outcome = 'running', error, result, proof } = ending ?? {}
+    const { outcome = 'running', error, stack, result, proof } = ending ?? {}
     this.#serial += 1
-    const report = { serial: this.#serial, index, parts, checkpoint, outcome, error, result, proof }
+    const report: Report = {
+      serial: this.#serial,
+      index,
+      parts,
+      checkpoint,
+      outcome,
+      error,
+      stack,
+      result,
+      proof,
+    }
     const sending = this.#insist(() => this.#parts.lease.report(report))
     if (ending !== undefined) this.#parts.ending()
     await sending
+    this.#isConfirming = false
     this.#drop(parts.length)
     if (checkpoint === this.#checkpoint) this.#checkpoint = undefined
     return ending !== undefined

@@ -10,46 +10,27 @@ import {
 } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
 import { Refusal } from '@myelin/fabric'
-import type { AgentId } from '@myelin/identity'
+import type { Admission, Applicant } from './admission.ts'
 import { AttemptReports, type Ending } from './attempt-reports.ts'
-import type { Lease } from './backend.ts'
-import { hasCode, type JobError, jobError } from './errors.ts'
-import { turnMs } from './limits.ts'
+import type { Lease, LeasedAttempt } from './backend.ts'
+import type { ChildWaits } from './child-waits.ts'
+import { hasCode, type JobError, jobError, lostLease } from './errors.ts'
+import type { JobHandler, RunningJob } from './handler.ts'
+import { detailsOf, reasonOf } from './handler-errors.ts'
+import { lossGraceMs, turnMs } from './limits.ts'
 import { resultLeaf, taskDigest } from './result-proof.ts'
-import { decodeValue, encodeValue, reasonOf, type ValueKind } from './values.ts'
-
-/** What a handler gets. */
-export interface RunningJob<Input = unknown, Saved = unknown> {
-  readonly id: string
-  readonly queue: string
-  readonly input: Input
-  /** Aborts when the job is cancelled, its time is over, its lease is lost or the worker closes. */
-  readonly signal: AbortSignal
-  /** The agent that has given this worker the job. Its identity is proved. */
-  readonly from: AgentId
-  /** The agent that has submitted the job, on the word of `from`. */
-  readonly submitter: AgentId
-  /** Counts from 1. */
-  readonly attempt: number
-  /** Larger than that of each earlier attempt, so that other systems can refuse stale writes. */
-  readonly fence: number
-  /** What an earlier attempt has saved last. */
-  readonly checkpoint: Saved | undefined
-  /** The span of this attempt, as the header `traceparent` has it. */
-  readonly trace: string | undefined
-  /** Stores a checkpoint. The next attempt gets it, and its parts follow those yielded before this call. */
-  save(checkpoint: Saved): Promise<void>
-}
-
-/** Returns the result. A generator yields parts first. Throw a `Refusal` to fail without another attempt. */
-export type JobHandler<Input = unknown, Saved = unknown> = (
-  job: RunningJob<Input, Saved>,
-) => unknown
+import { decodeValue, encodeValue, type ValueKind } from './values.ts'
 
 export interface AttemptParts {
   readonly queue: string
   readonly handler: JobHandler
   readonly graceMs: number
+  readonly concurrency: number
+  /** Shared by the workers whose handlers run in one process. */
+  readonly admission: Admission
+  readonly waits: ChildWaits
+  /** Whether the causes and the stack of an error go to the backend. */
+  readonly sharesStacks: boolean
   readonly clock: Clock
   readonly logger: Logger
   readonly tracer: Tracer
@@ -59,14 +40,20 @@ export interface AttemptParts {
   /** Called once, when the attempt gives up its slot. */
   vacated(): void
   /** Called once, when nothing is left to report. */
-  ended(attempt: Attempt, outcome: AttemptOutcome, durationMs: number): void
+  ended(attempt: Attempt, outcome: AttemptOutcome | 'returned', durationMs: number): void
 }
 
-export type AttemptOutcome = 'done' | 'failed' | 'cancelled' | 'lost'
+export type AttemptOutcome = 'done' | 'failed' | 'cancelled' | 'lost' | 'handover'
 
 type Parts = AsyncGenerator<unknown, unknown> | Generator<unknown, unknown>
 
-export class Attempt {
+export class Attempt implements LeasedAttempt {
+  readonly id: string
+  /** What the attempt reports last, once that is known. */
+  ending: Ending | undefined
+  /** Whether its lease has ended while the backend was silent. */
+  isExpired = false
+  readonly #applicant: Applicant
   readonly #parts: AttemptParts
   readonly #lease: Lease
   readonly #reports: AttemptReports
@@ -77,7 +64,9 @@ export class Attempt {
   /** That of the time limit, and after an abort that of the grace. */
   #timer: Timer | undefined
   #isRunning = true
-  #isReporting = false
+  /** Whether the handler was called, or the backend was told that it would be. */
+  #hasBegun = false
+  #isHandlerCalled = false
   #hasSlot = true
   #isOver = false
 
@@ -85,6 +74,8 @@ export class Attempt {
     const { clock, queue, tracer } = parts
     this.#parts = parts
     this.#lease = lease
+    this.id = lease.id
+    this.#applicant = { worker: parts, isolation: lease.isolation, admit: () => this.#admitted() }
     this.#startMs = clock.monotonicMs()
     this.#reports = new AttemptReports({
       lease,
@@ -99,46 +90,88 @@ export class Attempt {
     })
   }
 
-  /** Never rejects. */
-  async run(): Promise<void> {
-    if (this.#aborted !== undefined) return this.#vacate()
-    const { timeLimitMs } = this.#lease
-    if (timeLimitMs !== undefined)
-      this.#timer = this.#parts.clock.setTimer(timeLimitMs, () =>
-        this.interrupt('failed', jobError('JOB_TIME_LIMIT', timeLimitText(timeLimitMs))),
-      )
-    const ending = await this.#work().catch((error: unknown): Ending => {
-      const isFinal = error instanceof Refusal
-      // Only a program at the door has a decoder, and the stack of its exception is not here.
-      if (!isFinal && this.#aborted === undefined && this.#parts.decode === undefined) {
-        const { logger, queue } = this.#parts
-        const { id: job, attempt } = this.#lease
-        logger.log('warn', 'job-handler-failed', { queue, job, attempt, ...exceptionFields(error) })
-      }
-      return {
-        outcome: isFinal ? 'refused' : 'failed',
-        error: isFinal ? reasonOf(error.message) : reasonOf(error),
-      }
-    })
-    this.#isRunning = false
-    this.#timer?.cancel()
-    if (this.#aborted === undefined) await this.#report(ending)
-    this.#vacate()
+  get hasResult(): boolean {
+    return this.ending?.outcome === 'done'
+  }
+
+  /** Calls the handler in a later microtask, or when the isolation of the job allows it. */
+  start(): void {
+    this.#parts.admission.enter(this.#applicant)
   }
 
   /** Ends the attempt from this side, unless the handler has ended. */
-  interrupt(outcome: 'failed' | 'stopped', reason: JobError): void {
+  interrupt(outcome: 'failed' | 'lost' | 'handover', reason: JobError): void {
     if (!this.#isRunning || this.#aborted !== undefined) return
-    void this.#report({ outcome, error: reason.message })
+    void this.#report(this.#hasBegun ? { outcome, error: reason.message } : { outcome: 'returned' })
     this.#abort(reason)
+  }
+
+  /** Gives the job back if it has not begun. */
+  withdraw(): void {
+    if (!this.#hasBegun) this.interrupt('handover', lostLease(this.id))
+  }
+
+  expire(): void {
+    this.isExpired = true
+    // An absent backend must not hold up the jobs of others.
+    this.#parts.admission.endIsolation(this.#applicant)
+    if (!this.#isRunning) this.#vacate()
+    else if (!this.#lease.isOnlyAttempt) {
+      const reason = lostLease(this.id)
+      this.interrupt('handover', reason)
+      this.#reports.releaseHandler(reason)
+    }
   }
 
   /** The job is no longer this attempt's. */
   lose(reason: unknown): void {
     this.#reports.stop(reason)
     if (this.#isRunning) this.#abort(reason)
-    if (!this.#isReporting)
+    if (this.ending === undefined)
       this.#end(hasCode(reason, 'JOB_CANCELLED') ? 'cancelled' : 'lost', reason)
+  }
+
+  #admitted(): void {
+    const pace = () => this.#parts.admission.pace(() => void this.#run())
+    if (this.#lease.isolation === undefined) pace()
+    else {
+      this.#hasBegun = true
+      // A refusal ends the attempt through `lose`.
+      this.#reports.confirmStart().then(pace, () => {})
+    }
+  }
+
+  /** Never rejects. */
+  async #run(): Promise<void> {
+    const { clock } = this.#parts
+    const { timeLimitMs } = this.#lease
+    // The keeper has been counting the time limit while other handlers blocked this one.
+    if (timeLimitMs !== undefined && clock.monotonicMs() - this.#startMs > lossGraceMs / 2)
+      this.withdraw()
+    if (this.#aborted !== undefined) return
+    this.#hasBegun = true
+    this.#isHandlerCalled = true
+    if (timeLimitMs !== undefined)
+      this.#timer = clock.setTimer(timeLimitMs, () =>
+        this.interrupt('failed', jobError('JOB_TIME_LIMIT', timeLimitText(timeLimitMs))),
+      )
+    const working = this.#parts.waits.parent.run(this.id, () => this.#work())
+    const ending = await working.catch((error: unknown) => this.#failureOf(error))
+    this.#isRunning = false
+    this.#timer?.cancel()
+    if (this.isExpired) this.#vacate()
+    if (this.#aborted === undefined) await this.#report(ending)
+    this.#vacate()
+  }
+
+  #failureOf(error: unknown): Ending {
+    if (error instanceof Refusal) return { outcome: 'refused', error: reasonOf(error.message) }
+    const { logger, queue, decode, sharesStacks } = this.#parts
+    const { id: job, attempt } = this.#lease
+    // Only a program at the door has a decoder, and it prints its exceptions itself.
+    if (this.#aborted === undefined && decode === undefined)
+      logger.log('warn', 'job-handler-failed', { queue, job, attempt, ...exceptionFields(error) })
+    return { outcome: 'failed', ...(sharesStacks ? detailsOf(error) : { error: reasonOf(error) }) }
   }
 
   async #work(): Promise<Ending> {
@@ -149,7 +182,7 @@ export class Attempt {
       'result',
       isParts(returned) ? await this.#stream(returned) : returned,
     )
-    if (this.#aborted !== undefined) return { outcome: 'stopped' }
+    if (this.#aborted !== undefined) return { outcome: 'lost' }
     this.#timer?.cancel()
     const proof = await sign(resultLeaf(id, fence, taskDigest(queue, input), result))
     return { outcome: 'done', result, proof }
@@ -213,10 +246,10 @@ export class Attempt {
   }
 
   async #report(ending: Ending): Promise<void> {
-    this.#isReporting = true
+    this.ending = ending
     try {
       await this.#reports.end(ending)
-      this.#end(ending.outcome === 'done' ? 'done' : 'failed', ending.error)
+      this.#end(ending.outcome === 'refused' ? 'failed' : ending.outcome, ending.error)
     } catch (error) {
       this.#end(hasCode(error, 'JOB_CANCELLED') ? 'cancelled' : 'lost', error)
     }
@@ -231,6 +264,7 @@ export class Attempt {
       logger.log('warn', 'job-handler-abandoned', { queue, job: this.#lease.id, graceMs })
       this.#vacate()
     })
+    if (!this.#isHandlerCalled) this.#vacate()
     this.#stop?.abort(reason)
   }
 
@@ -238,12 +272,16 @@ export class Attempt {
     if (!this.#hasSlot) return
     this.#timer?.cancel()
     this.#hasSlot = false
+    // A job that runs alone would also be blamed for a crash before its last report is stored.
+    if (this.#isOver || !this.#lease.isolation?.isAlone)
+      this.#parts.admission.leave(this.#applicant)
     this.#parts.vacated()
   }
 
-  #end(outcome: AttemptOutcome, why: unknown): void {
+  #end(outcome: AttemptOutcome | 'returned', why: unknown): void {
     if (this.#isOver) return
     this.#isOver = true
+    if (!this.#hasSlot) this.#parts.admission.leave(this.#applicant)
     const { logger, queue, clock, ended } = this.#parts
     const { id: job, attempt } = this.#lease
     if (outcome === 'failed' || outcome === 'lost')

@@ -44,13 +44,24 @@ export interface JobStatus {
   /** How many workers serve the queue now. With 0, a waiting job waits for the first. */
   readonly workers: number
   readonly priority: number
-  /** How many attempts have begun, and how many may. */
+  /** How many attempts have begun. It can exceed `attempts`, because not every attempt counts. */
   readonly attempt: number
+  /** The option `attempts` of the job. */
   readonly attempts: number
+  /** How many failures of the handler count against `attempts`. */
+  readonly failures: number
+  /** How many attempts have ended because their worker was killed, hung or was cut off. */
+  readonly losses: number
+  /** How many attempts a worker has given back in good order, as in a deploy. */
+  readonly handovers: number
+  /** Whether the queue of the job is paused. */
+  readonly isPaused: boolean
   /** The number of stored parts. */
   readonly parts: number
-  /** Why the last attempt has failed. */
+  /** Why the last attempt has failed, with the messages of its causes. */
   readonly error: string | undefined
+  /** The stack trace of that error and of its causes, unless the worker keeps it to itself. */
+  readonly stack: string | undefined
   readonly createdMs: number
   /** When the last attempt began. */
   readonly startedMs: number | undefined
@@ -66,12 +77,20 @@ export interface JobStatus {
 /** The jobs of a queue by their states, and who serves it. */
 export interface QueueStatus extends Readonly<Record<JobState, number>> {
   readonly queue: string
+  /** A paused queue accepts jobs and starts none. */
+  readonly isPaused: boolean
   readonly workers: readonly {
     readonly agent: AgentId
     readonly concurrency: number
     readonly running: number
+    /** Whether it has failed three or more different jobs since its last success. */
+    readonly isFailing: boolean
+    /** Whether it only finishes its running jobs. */
+    readonly isDraining: boolean
   }[]
 }
+
+export type JobInState = Pick<JobStatus, 'id' | 'state'>
 
 export interface JobFilter {
   readonly queue: string | undefined
@@ -121,6 +140,22 @@ export interface Assignment {
   readonly checkpoint: Checkpoint | undefined
   /** The number of parts that earlier attempts have stored. */
   readonly parts: number
+  /** With `attempts: 1`, no other worker can get the job, so it need not stop when its lease ends. */
+  readonly isOnlyAttempt: boolean
+  readonly isolation: Isolation | undefined
+}
+
+/**
+ * How a job that has lost a worker is kept apart from others. Its attempt counts from its first
+ * report, so the worker sends an empty one before it calls the handler.
+ */
+export interface Isolation {
+  /** The share of the slots that such jobs may fill is halved this many times. */
+  readonly halvings: number
+  /** Whether no other job may run in the process. */
+  readonly isAlone: boolean
+  /** The isolation ends this long after the assignment, so that no job waits for ever. */
+  readonly durationMs: number
 }
 
 export interface Checkpoint {
@@ -130,10 +165,18 @@ export interface Checkpoint {
 }
 
 /**
- * `failed` is tried again after a delay, `stopped` at once and `refused` never. `returned` gives
- * back an attempt that has not begun.
+ * `failed` is tried again after a delay, `lost` and `handover` at once, and `refused` never.
+ * `returned` gives back an attempt that has not begun. The order is that of the wire.
  */
-export const outcomes = ['running', 'done', 'failed', 'stopped', 'refused', 'returned'] as const
+export const outcomes = [
+  'running',
+  'done',
+  'failed',
+  'lost',
+  'refused',
+  'returned',
+  'handover',
+] as const
 export type Outcome = (typeof outcomes)[number]
 
 /** What an attempt has done since its last report. It has one under way at a time. */
@@ -146,6 +189,7 @@ export interface Report {
   readonly checkpoint: Checkpoint | undefined
   readonly outcome: Outcome
   readonly error: string | undefined
+  readonly stack: string | undefined
   readonly result: Uint8Array | undefined
   readonly proof: Uint8Array | undefined
 }
@@ -160,14 +204,23 @@ export interface Lease extends Assignment {
   report(report: Report): Promise<void>
 }
 
+/** An attempt, as its source sees it. */
+export interface LeasedAttempt {
+  /** Whether the handler has returned a result. */
+  readonly hasResult: boolean
+  /** The job is cancelled, or no longer belongs to this attempt. */
+  lose(reason: JobError): void
+  /** The backend has been silent for a whole lease. The attempt goes on reporting. */
+  expire(): void
+}
+
 /** A worker, as backends see it. */
 export interface Consumer {
   readonly queue: string
   readonly concurrency: number
   /** Tells the workers of one agent apart. After a restart, the same numbers are used again. */
   readonly number: number
-  /** Call `lose` when the job is cancelled or the lease has ended, unless a report has ended it. */
-  take(source: JobSource, lease: Lease): { lose(reason: JobError): void }
+  take(source: JobSource, lease: Lease): LeasedAttempt
   /** Says whether jobs wait at the source that this worker has not asked for. */
   hasMore(source: JobSource, hasMore: boolean): void
 }
@@ -176,6 +229,8 @@ export interface Consumer {
 export interface JobSource {
   /** Asks for this many further jobs, in place of what was asked for before. */
   want(count: number): void
+  /** The worker takes no more jobs, so its affinity keys go to others. */
+  drain(): void
   /** Why no jobs can come at the moment. */
   readonly trouble: string | undefined
   close(): void
@@ -194,6 +249,9 @@ export interface QueueBackend {
   /** The newest first. */
   list(filter: JobFilter): Promise<readonly JobStatus[]>
   queues(): Promise<readonly QueueStatus[]>
+  /** Deletes those of the jobs that are still in the given state, and returns their number. */
+  delete(jobs: readonly JobInState[]): Promise<number>
+  setPaused(queue: string, isPaused: boolean): Promise<void>
   serve(consumer: Consumer): JobSource
   /** Calls that wait reject with `JOB_CLOSED`. */
   close(): Promise<void>

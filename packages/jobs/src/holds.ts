@@ -1,7 +1,9 @@
 // The attempts that a worker has from one source, until each has ended there.
 
-import type { Assignment, Consumer, JobSource, Lease, Report } from './backend.ts'
-import { hasCode, type JobError } from './errors.ts'
+import type { Clock, Timer } from '@myelin/base'
+import type { Assignment, Consumer, JobSource, Lease, LeasedAttempt, Report } from './backend.ts'
+import { hasCode, type JobError, lostLease } from './errors.ts'
+import { retentionMs } from './limits.ts'
 import type { Hold } from './rpc/calls.ts'
 
 /** How the attempts of a source reach their backend. */
@@ -12,7 +14,7 @@ export interface HoldCalls {
 }
 
 interface Held extends Hold {
-  attempt: { lose(reason: JobError): void } | undefined
+  attempt: LeasedAttempt | undefined
   /** Its last report has left. Only the answer to that tells whether it counts. */
   isEnding: boolean
 }
@@ -21,6 +23,7 @@ export class Holds {
   readonly #consumer: Consumer
   readonly #source: JobSource
   readonly #held = new Map<string, Held>()
+  #retention: readonly Timer[] = []
 
   constructor(consumer: Consumer, source: JobSource) {
     this.#consumer = consumer
@@ -68,7 +71,40 @@ export class Holds {
     held.attempt?.lose(reason)
   }
 
+  hasResult({ id, fence }: Hold): boolean {
+    return this.#held.get(`${id} ${fence}`)?.attempt?.hasResult === true
+  }
+
+  /**
+   * The backend has been silent for a whole lease. The attempts are kept, so that their results count
+   * when it is back. `dropped` is called for each that is given up before that.
+   */
+  expire(parts: { clock: Clock; isDurable: boolean; dropped(hold: Hold): void }): void {
+    const dropAfter = (delayMs: number, keepsResults: boolean) =>
+      parts.clock.setTimer(delayMs, () => {
+        for (const [name, held] of this.#held) {
+          if (keepsResults && held.attempt?.hasResult) continue
+          this.#held.delete(name)
+          held.attempt?.lose(lostLease(held.id))
+          parts.dropped(held)
+        }
+      })
+    this.renew()
+    if (this.#held.size === 0) return
+    this.#retention = parts.isDurable
+      ? [dropAfter(retentionMs.unfinished, true), dropAfter(retentionMs.finished, false)]
+      : [dropAfter(retentionMs.volatile, false)]
+    for (const { attempt } of this.#held.values()) attempt?.expire()
+  }
+
+  /** The backend answers again. */
+  renew(): void {
+    for (const timer of this.#retention) timer.cancel()
+    this.#retention = []
+  }
+
   loseAll(reasonOf: (id: string) => JobError): void {
+    this.renew()
     const all = [...this.#held.values()]
     this.#held.clear()
     for (const { id, attempt } of all) attempt?.lose(reasonOf(id))

@@ -1,7 +1,8 @@
 /** Durable job queues. Programs use them as `agent.jobs` (docs/guides/jobs.md). */
-export type { JobHandler, RunningJob } from './attempt.ts'
+
 export type { JobState, JobStatus, QueueStatus } from './backend.ts'
 export { JobError, type JobErrorCode } from './errors.ts'
+export type { JobHandler, RunningJob } from './handler.ts'
 export type { EventOptions, Job, JobEvent, PartOptions, SignedResult } from './job.ts'
 export type {
   ListOptions,

@@ -1,10 +1,10 @@
-// What all backends decide in the same way: ids, lanes, delays, fences, and where a reader goes on.
+// What all backends decide in the same way: ids, lanes, fences, and where a reader goes on.
 
-import { backoffMs, hexEncode, type Random, utf8Encode } from '@myelin/base'
+import { hexEncode, type Random, utf8Encode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
-import type { Outcome, Position } from './backend.ts'
-import { backoffMsMax, batchBytes, batchPartsMax, lanesCount, marksMax } from './limits.ts'
+import type { Position } from './backend.ts'
+import { batchBytes, batchPartsMax, lanesCount, marksMax } from './limits.ts'
 
 export const jobIdPattern = /^[0-9a-f]{32}$/
 
@@ -46,19 +46,6 @@ export function laneWeights(agent: AgentId, number: number): Uint32Array {
 /** With the time in it, a fence also rises over a restore of the keeper. */
 export function nextFence(last: number, nowMs: number): number {
   return Math.max(last + 1, Math.floor(nowMs))
-}
-
-/** How long a job waits after an attempt that gave no result, in ms. Undefined if it is dead. */
-export function retryDelayMs(
-  job: { readonly attempt: number; readonly attempts: number; readonly backoffMs: number },
-  outcome: Exclude<Outcome, 'running' | 'done'>,
-  random: Random,
-): number | undefined {
-  if (outcome === 'returned') return 0
-  if (outcome === 'refused' || job.attempt >= job.attempts) return undefined
-  if (outcome === 'stopped') return 0
-  const maxMs = Math.max(job.backoffMs, backoffMsMax)
-  return Math.round(backoffMs(job.attempt, random, { firstMs: job.backoffMs, maxMs, jitter: 0.25 }))
 }
 
 /** `marks` says for each attempt that has written parts where it began to. */

@@ -42,6 +42,8 @@ export interface JobParts {
   readonly task: Uint8Array | undefined
   readonly backend: QueueBackend
   readonly retrier: Retrier
+  /** Called when a wait for news of the job begins. The result is disposed when it ends. */
+  waiting?(): Disposable | undefined
   /** What `result` gives for the stored bytes. */
   readonly decode?: typeof decodeValue
 }
@@ -74,12 +76,27 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
     this.#parts = parts
   }
 
-  /** Waits for the end, also while the keeper is away. Rejects with `JOB_DEAD` or `JOB_CANCELLED`. */
+  /**
+   * Waits until the job has ended, also while its keeper is away, and returns its result.
+   *
+   * It rejects with `JOB_DEAD` or `JOB_CANCELLED` if there is none, with `JOB_TIMEOUT` after
+   * `timeoutMs`, and with `JOB_UNKNOWN` if the job has expired or was deleted.
+   *
+   * @example
+   * const answer = await job.result({ timeoutMs: 60_000 })
+   */
   async result(options: WaitOptions = {}): Promise<Result> {
     return (await this.signedResult(options)).value
   }
 
-  /** The same, with the worker that has signed the result. */
+  /**
+   * Waits for the result, and returns it with the worker that has signed it and the proof.
+   *
+   * It rejects as `result` does, and with `JOB_PROTOCOL` if the signature is wrong.
+   *
+   * @example
+   * const { value, worker, proof } = await job.signedResult()
+   */
   async signedResult(options: WaitOptions = {}): Promise<SignedResult<Result>> {
     checkOptions('job.result', options, waitRules)
     try {
@@ -93,7 +110,15 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
     }
   }
 
-  /** Yields each part once, from the first. Ends with the job, and throws what `result` would. */
+  /**
+   * Yields each part of the output once, from the first, until the job ends.
+   *
+   * It throws what `result` would. Without `onRewind`, it throws `JOB_REWOUND` if a later attempt
+   * replaces parts that it has yielded.
+   *
+   * @example
+   * for await (const part of job.parts({ onRewind: (count) => text.splice(count) })) text.push(part)
+   */
   async *parts(options: PartOptions = {}): AsyncGenerator<Part, void> {
     checkOptions('job.parts', options, partRules)
     const { signal, onRewind } = options
@@ -111,7 +136,15 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
     }
   }
 
-  /** The same with cursors, for a reader that comes back. */
+  /**
+   * Yields the parts and rewinds of the job with cursors, so that a reader can continue after its
+   * own restart.
+   *
+   * It throws what `result` would, and `JOB_INPUT` for a malformed cursor.
+   *
+   * @example
+   * for await (const event of job.events({ after: cursor })) cursor = event.cursor
+   */
   async *events(options: EventOptions = {}): AsyncGenerator<JobEvent<Part>, void> {
     for await (const events of Job.storedEvents(this, options))
       for (const event of events) {
@@ -146,22 +179,72 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
     return this.parts()
   }
 
+  /**
+   * Returns the state of the job, its attempts and its last error.
+   *
+   * It rejects with `JOB_UNKNOWN` if the job has expired or was deleted, and with `JOB_UNREACHABLE`
+   * if the keeper does not answer within `timeoutMs`, by default 30 s.
+   *
+   * @example
+   * const { state, error, stack } = await job.status()
+   */
   async status(options: WaitOptions = {}): Promise<JobStatus> {
     return await this.#call('status', options)
   }
 
-  /** Aborts the handler. Resolves with false if the job is done or dead. Loops over this handle then end without an error. */
+  /**
+   * Cancels the job and aborts its handler. Loops over this handle then end without an error. It
+   * resolves with false if the job is already done or dead.
+   *
+   * It rejects as `status` does.
+   *
+   * @example
+   * if (!(await job.cancel())) console.log('it had already ended')
+   */
   cancel(options: WaitOptions = {}): Promise<boolean> {
     const cancelling = this.#call('cancel', options).then(({ state }) => state === 'cancelled')
     this.#cancelling = cancelling
     return cancelling.then((isCancelled) => isCancelled)
   }
 
-  /** Gives a dead or cancelled job all its attempts again. Throws `JOB_CONFLICT` for one that is done. */
+  /**
+   * Gives a dead or cancelled job all its attempts again. The job keeps its checkpoint.
+   *
+   * It rejects with `JOB_CONFLICT` if the job is done, and otherwise as `status` does.
+   *
+   * @example
+   * await job.retry()
+   */
   async retry(options: WaitOptions = {}): Promise<void> {
     this.#cancelling = undefined
     if ((await this.#call('retry', options)).state !== 'done') return
     throw jobError('JOB_CONFLICT', `the job ${this.id} is done; submit a new one`)
+  }
+
+  /**
+   * Deletes the job with its input, parts and result, and frees its idempotency key.
+   *
+   * It rejects with `JOB_CONFLICT` if the job is running, and otherwise as `status` does.
+   *
+   * @example
+   * await job.delete()
+   */
+  async delete(options: WaitOptions = {}): Promise<void> {
+    checkOptions('job.delete', options, waitRules)
+    const { id, backend, retrier } = this.#parts
+    let { state } = await this.#call('status', options)
+    while (state !== 'running') {
+      if ((await retrier.call(() => backend.delete([{ id, state }]), options)) > 0) return
+      // The job has changed its state meanwhile, or the answer to its deletion was lost.
+      const now = await this.#call('status', options).catch((error: unknown) => {
+        if (!hasCode(error, 'JOB_UNKNOWN')) throw error
+      })
+      if (now === undefined) return
+      if (now.state === state)
+        throw jobError('JOB_CONFLICT', `the job ${id} keeps changing; cancel it first`)
+      state = now.state
+    }
+    throw jobError('JOB_CONFLICT', `the job ${id} is running; cancel it first`)
   }
 
   /** `read` is the number of parts that the reader had before the page. */
@@ -181,9 +264,10 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
     }
   }
 
-  #read(from: Position | undefined, options: WaitOptions): Promise<Page> {
+  async #read(from: Position | undefined, options: WaitOptions): Promise<Page> {
     const { id, backend, retrier } = this.#parts
-    return retrier.wait((signal) => backend.read({ id, from }, signal), options)
+    using _ = this.#parts.waiting?.()
+    return await retrier.wait((signal) => backend.read({ id, from }, signal), options)
   }
 
   async #call(method: 'status' | 'cancel' | 'retry', options: WaitOptions): Promise<JobStatus> {
@@ -219,10 +303,18 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
 }
 
 /** What a job that has not ended waits for, in words. */
-export function describeWait({ state, queue, workers, attempt, error }: JobStatus): string {
+export function describeWait({
+  state,
+  queue,
+  workers,
+  attempt,
+  error,
+  isPaused,
+}: JobStatus): string {
   if (state === 'running') return `attempt ${attempt} is running`
   if (state === 'delayed')
     return error === undefined ? 'it is delayed' : `it waits for its next attempt, after: ${error}`
   if (state !== 'waiting') return `it is ${state}`
+  if (isPaused) return `the queue "${queue}" is paused`
   return workers === 0 ? `no worker serves the queue "${queue}"` : 'it waits for its turn'
 }

@@ -16,6 +16,9 @@ export const partBytesMax = mib
 export const partsBytesMax = 1024 * mib
 /** Characters of the reason for which an attempt has failed. */
 export const reasonLengthMax = 2000
+/** Characters of the stack of a failed attempt, and the causes that it includes. */
+export const stackLengthMax = 4000
+export const causesMax = 4
 
 export const attemptsDefault = 5
 export const attemptsMax = 1000
@@ -28,6 +31,39 @@ export const backoffMsMax = 600 * second
 export const spanMsMax = 3660 * day
 export const keepMsMin = second
 export const keepMsDefault = 7 * day
+
+/** A job with more than one attempt may lose at least this many workers in a row. */
+export const lossesMin = 3
+/** A job that saves new checkpoints may lose this many times as many workers. */
+export const progressFactor = 5
+/** Handovers without a new checkpoint after which a job is dead. */
+export const handoversMax = 100
+/** Failures at failing workers that one job is forgiven. */
+export const excusedMax = 100
+/** The workers that a job remembers as having failed it. */
+export const failedWorkersMax = 16
+/** The shortest and longest time for which the job of a lost worker is isolated, in ms. */
+export const isolationMs = { min: 30 * second, max: day } as const
+/** A worker is failing when it has failed this many different jobs since its last success. */
+export const failingJobsMin = 3
+/** The pause of a failing worker, which doubles with each further failure. */
+export const cooldown = { firstMs: second, maxMs: 30 * second } as const
+/** How long a retry waits for a better worker that has a free slot, and for a busy one, in ms. */
+export const preferenceMs = { idle: 2 * second, busy: 600 * second } as const
+/** How long a worker that has left is expected back, in ms. */
+export const departureMs = 30 * second
+/** How often jobs that wait for a better worker or a confirmed restore are looked at, in ms. */
+export const dealAgainMs = 500
+/** The retries that are looked at beyond those for which there is room. */
+export const retriesLookedMax = 64
+/** How long a worker keeps attempts after their lease for an absent backend, in ms. */
+export const retentionMs = {
+  finished: 7 * day,
+  unfinished: 3600 * second,
+  volatile: 60 * second,
+} as const
+/** How long all slots must wait for jobs of their own queue before health warns, in ms. */
+export const deadlockMs = 2 * second
 
 export const concurrencyMax = 10_000
 /** How long a handler keeps its slot after its signal has aborted, in ms. */
@@ -57,6 +93,8 @@ export const marksMax = 64
 
 /** Affinity keys are spread over this many lanes, each of which belongs to one worker. */
 export const lanesCount = 256
+/** Retries wait in this lane, so that a worker can pass over them. */
+export const retryLane = lanesCount + 1
 /** The queues of one keeper, and the workers that one peer has there. */
 export const queuesMax = 1000
 export const workersPerPeerMax = 256
@@ -65,8 +103,6 @@ export const listedMax = 1000
 /** How long a job waits for a worker whose connection has ended, and after a keeper's start, in ms. */
 export const lossGraceMs = second
 export const startGraceMs = 5 * second
-/** How often a restored keeper with workers checks whether the restore is confirmed, in ms. */
-export const heldLookMs = 500
 /** Bytes up to which peers may fill a keeper that has its jobs in memory. */
 export const lentMemoryBytesMax = 256 * mib
 /** Delayed and expired jobs that are handled in one turn. */

@@ -29,7 +29,7 @@ export interface SubmitOptions extends PlaceOptions, WaitOptions {
   /** Higher ones run first. The default is 0. */
   readonly priority?: number | undefined
   readonly delayMs?: number | undefined
-  /** How often the job may begin, also after the loss of a worker. The default is 5. */
+  /** How often the handler may fail, by default 5. Lost workers are counted apart. With 1, the job runs at most once. */
   readonly attempts?: number | undefined
   /** The delay after the first failure, which doubles with each. The default is a second. */
   readonly backoffMs?: number | undefined
@@ -60,6 +60,17 @@ export interface ListOptions extends PlaceOptions, WaitOptions {
   /** 100 by default, and at most 1,000. */
   readonly limit?: number | undefined
 }
+
+/** A job is deleted if it fits all that is given. At least one of the three is required. */
+export interface DeleteOptions extends PlaceOptions, WaitOptions {
+  readonly queue?: string | undefined
+  /** Without it, only jobs that have ended are deleted. */
+  readonly state?: Exclude<JobState, 'running'> | undefined
+  /** The time since the job has ended, or else since it was submitted. */
+  readonly olderThanMs?: number | undefined
+}
+
+export const deletableStates = jobStates.filter((state) => state !== 'running')
 
 export const queuePattern = /^[\p{L}\p{N}_][\p{L}\p{M}\p{N}_.:/-]*$/u
 export const tracePattern = /^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$/
@@ -117,6 +128,13 @@ export const listRules: OptionRules<ListOptions> = {
   state: is.oneOf(...jobStates),
   before: id,
   limit: whole(1, limits.listedMax),
+}
+
+export const deleteRules: OptionRules<DeleteOptions> = {
+  ...callRules,
+  queue,
+  state: is.oneOf(...deletableStates),
+  olderThanMs: span,
 }
 
 /** Throws `JOB_INPUT`, as do the next two. */

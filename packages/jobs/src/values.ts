@@ -5,7 +5,7 @@ import { describeError, emptyBytes, mib } from '@myelin/base'
 import { decodeExactMsgpack, decodeWholeMsgpack, encodeExactMsgpack } from '@myelin/wire'
 import { refusedField } from '@myelin/wire/values'
 import { jobError } from './errors.ts'
-import { checkpointBytesMax, partBytesMax, reasonLengthMax, valueBytesMax } from './limits.ts'
+import { checkpointBytesMax, partBytesMax, valueBytesMax } from './limits.ts'
 
 const bytesMax = {
   input: valueBytesMax,
@@ -70,15 +70,6 @@ export function decodeValue(kind: ValueKind, bytes: Uint8Array): unknown {
     'JOB_PROTOCOL',
     `the ${kind} is malformed (${decoded.fault}); its author is faulty`,
   )
-}
-
-/** What a handler has thrown, as the job keeps it. */
-export function reasonOf(error: unknown): string {
-  try {
-    return (describeError(error) || String(error)).slice(0, reasonLengthMax).toWellFormed()
-  } catch {
-    return 'the handler has thrown something that has no text'
-  }
 }
 
 /**

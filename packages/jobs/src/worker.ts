@@ -6,12 +6,12 @@
 import { type Timer, withDeadline } from '@myelin/base'
 import { Attempt, type AttemptOutcome, type AttemptParts } from './attempt.ts'
 import { AttemptReports } from './attempt-reports.ts'
-import type { Consumer, JobSource, Lease } from './backend.ts'
-import { closed, type JobError, jobError } from './errors.ts'
+import type { Consumer, JobSource, Lease, LeasedAttempt } from './backend.ts'
+import { closed, jobError } from './errors.ts'
 import { farewellMs, reservationMs } from './limits.ts'
+import { FailureStreak } from './worker-choice.ts'
 
 export interface WorkerParts extends Omit<AttemptParts, 'vacated' | 'ended'> {
-  readonly concurrency: number
   readonly number: number
   ended(outcome: AttemptOutcome, durationMs: number): void
 }
@@ -36,6 +36,7 @@ export class QueueWorker implements Consumer {
   readonly #shares = new Map<JobSource, Share>()
   readonly #attempts = new Set<Attempt>()
   readonly #returns = new Set<Promise<unknown>>()
+  readonly #streak = new FailureStreak()
   #running = 0
   #isAllotting = false
   #watch: Timer | undefined
@@ -51,17 +52,35 @@ export class QueueWorker implements Consumer {
       vacated: () => {
         this.#running -= 1
         this.#allot()
+        this.#checkDrained()
       },
       ended: (attempt, outcome, durationMs) => {
         this.#attempts.delete(attempt)
-        parts.ended(outcome, durationMs)
-        if (this.#attempts.size === 0) this.#drained?.()
+        if (outcome === 'done') this.#streak.succeeded()
+        else if (attempt.ending?.outcome === 'failed') this.#streak.failed(attempt.id)
+        if (outcome !== 'returned') parts.ended(outcome, durationMs)
+        this.#checkDrained()
       },
     }
+    parts.admission.watchers.add(this.#allot)
   }
 
   get running(): number {
     return this.#running
+  }
+
+  /** The ids of the jobs whose handlers have not ended. */
+  get jobs(): readonly string[] {
+    return [...this.#attempts].filter(({ ending }) => ending === undefined).map(({ id }) => id)
+  }
+
+  /** The number of results that wait for an absent backend. */
+  get keptResults(): number {
+    return [...this.#attempts].filter((one) => one.isExpired && one.hasResult).length
+  }
+
+  get isFailing(): boolean {
+    return this.#streak.standing === 'failing'
   }
 
   get sources(): Iterable<JobSource> {
@@ -78,20 +97,18 @@ export class QueueWorker implements Consumer {
     this.#allot()
   }
 
-  take(source: JobSource, lease: Lease): { lose(reason: JobError): void } {
+  take(source: JobSource, lease: Lease): LeasedAttempt {
     const share = this.#shares.get(source)
     if (share !== undefined) {
       share.wanted = Math.max(0, share.wanted - 1)
       share.isIdle = false
     }
     this.#allot()
-    if (this.#running >= this.concurrency || this.#closing !== undefined)
-      return this.#giveBack(lease)
+    if (this.#freeSlots <= 0 || this.#closing !== undefined) return this.#giveBack(lease)
     const attempt = new Attempt(lease, this.#parts)
     this.#running += 1
     this.#attempts.add(attempt)
-    // The source first learns how to abort it.
-    this.#parts.clock.defer(() => void attempt.run())
+    attempt.start()
     return attempt
   }
 
@@ -111,7 +128,7 @@ export class QueueWorker implements Consumer {
   /** Closes at once, because the program that runs the handlers has died or hangs. Its attempts count as lost. */
   abandon(): Promise<void> {
     const reason = jobError('JOB_LOST', 'its worker was lost')
-    for (const attempt of this.#attempts) attempt.interrupt('stopped', reason)
+    for (const attempt of this.#attempts) attempt.interrupt('lost', reason)
     return this.close(0)
   }
 
@@ -120,13 +137,15 @@ export class QueueWorker implements Consumer {
     const drain = () =>
       new Promise<void>((resolve) => {
         this.#drained = resolve
-        if (this.#attempts.size === 0) resolve()
+        this.#checkDrained()
       })
     this.#watch?.cancel()
-    for (const source of this.#shares.keys()) source.want(0)
+    for (const source of this.#shares.keys()) source.drain()
+    for (const attempt of this.#attempts) attempt.withdraw()
+    this.#parts.admission.watchers.delete(this.#allot)
     await drain()
     const reason = jobError('JOB_CLOSED', 'its worker has stopped')
-    for (const attempt of this.#attempts) attempt.interrupt('stopped', reason)
+    for (const attempt of this.#attempts) attempt.interrupt('handover', reason)
     const reported = Promise.all([drain(), ...this.#returns])
     await withDeadline(reported, { clock, timeoutMs: farewellMs, what: 'the keeper' }).catch(
       () => {},
@@ -135,7 +154,19 @@ export class QueueWorker implements Consumer {
     for (const attempt of this.#attempts) attempt.lose(closed('worker'))
   }
 
-  #giveBack(lease: Lease): { lose(reason: JobError): void } {
+  /** An attempt that has only a failure to tell an absent backend is not worth the wait. */
+  #checkDrained(): void {
+    if (this.#drained === undefined) return
+    for (const { isExpired, ending, hasResult } of this.#attempts)
+      if (!isExpired || ending === undefined || hasResult) return
+    this.#drained()
+  }
+
+  get #freeSlots(): number {
+    return this.#parts.admission.isExclusive ? 0 : this.concurrency - this.#running
+  }
+
+  #giveBack(lease: Lease): LeasedAttempt {
     const { clock } = this.#parts
     const reports = new AttemptReports({ lease, clock, ending: () => {}, refused: () => {} })
     const returning: Promise<unknown> = reports
@@ -143,17 +174,17 @@ export class QueueWorker implements Consumer {
       .catch(() => {})
       .then(() => this.#returns.delete(returning))
     this.#returns.add(returning)
-    return { lose: (reason) => reports.stop(reason) }
+    return { hasResult: false, lose: (reason) => reports.stop(reason), expire: () => {} }
   }
 
   /** Once for all that has happened in this turn. */
-  #allot(): void {
+  readonly #allot = (): void => {
     if (this.#isAllotting) return
     this.#isAllotting = true
     this.#parts.clock.defer(() => {
       this.#isAllotting = false
       if (this.#closing !== undefined) return
-      this.#share(this.concurrency - this.#running)
+      this.#share(this.#freeSlots)
       for (const [source, { wanted }] of this.#shares) source.want(wanted)
     })
   }

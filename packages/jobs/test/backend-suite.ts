@@ -10,6 +10,8 @@ import { aborted, reaches, served } from './job-scene.ts'
 /** Agents whose calls reach one new, empty backend without an option. */
 export interface Cast {
   readonly submitter: NodeAgent
+  /** An agent that may manage the queues, if the submitter may not. */
+  readonly manager?: NodeAgent
   /** Each call gives a further agent, unless all work is done by the submitter. */
   worker(): Promise<NodeAgent>
 }
@@ -26,8 +28,8 @@ export function backendSuite(
     run: (parts: { jobs: NodeAgent['jobs']; hand: NodeAgent } & Cast) => Promise<void>,
   ) =>
     test(`${backend}: ${title}`, options, async (t) => {
-      const { submitter, worker } = await cast(t)
-      await run({ submitter, worker, jobs: submitter.jobs, hand: await worker() })
+      const agents = await cast(t)
+      await run({ ...agents, jobs: agents.submitter.jobs, hand: await agents.worker() })
     })
 
   it('a job streams its parts and ends with a result that its worker has signed', async ({
@@ -294,6 +296,101 @@ export function backendSuite(
     await first.close({ drainMs: 0 })
     ;(await worker()).jobs.work('move', ({ attempt }) => attempt)
     assert.equal(await job.result(), 2)
+  })
+
+  it('a failed attempt keeps its causes and its stack, without logins', async ({ jobs, hand }) => {
+    hand.jobs.work('ask', function askTheModel() {
+      throw new TypeError('fetch failed', {
+        cause: new Error('refused by https://me:hunter2@model.test/'),
+      })
+    })
+    const job = await jobs.submit('ask', 0, { attempts: 1 })
+    await assert.rejects(job.result(), { message: /fetch failed: refused by/ })
+    const status = await job.status()
+    assert.match(
+      status.stack ?? '',
+      /^TypeError: fetch failed\n +at askTheModel.*caused by Error: refused/s,
+    )
+    assert.doesNotMatch(JSON.stringify(status), /hunter2/)
+  })
+
+  it('handovers cost no attempts, but a job with one attempt runs at most once', async ({
+    jobs,
+    hand,
+  }) => {
+    const [job, once] = [
+      await jobs.submit('long', 0, { attempts: 2 }),
+      await jobs.submit('long', 1, { attempts: 1 }),
+    ]
+    let runs = 0
+    for (const deploy of range(4)) {
+      const old = hand.jobs.work('long', ({ signal }) => ++runs && aborted(signal), {
+        concurrency: 2,
+      })
+      await eventually(() => runs === deploy + 2)
+      await old.close({ drainMs: 0 })
+    }
+    hand.jobs.work('long', () => 'done')
+    assert.equal(await job.result(), 'done')
+    const { attempt, failures, losses, handovers } = await job.status()
+    assert.deepEqual([attempt, failures, losses, handovers], [5, 0, 0, 4])
+    await assert.rejects(once.result(), { code: 'JOB_DEAD', message: /its worker has stopped/ })
+  })
+
+  it('jobs are deleted by id, queue, state and age, but not while they run', async ({
+    jobs,
+    hand,
+  }) => {
+    hand.jobs.work('a', ({ input, signal }) => (input === 'long' ? aborted(signal) : input))
+    const done = await jobs.submit('a', 'x'.repeat(5000), { idempotencyKey: 'key' })
+    await done.result()
+    const running = await jobs.submit('a', 'long')
+    const [cancelled, named, waiting] = [
+      await jobs.submit('b'),
+      await jobs.submit('b'),
+      await jobs.submit('b'),
+    ]
+    await cancelled.cancel()
+    await reaches(running, 'running')
+    assert.equal((await jobs.list()).length, 5)
+    await assert.rejects(jobs.delete({ queue: undefined }), { code: 'JOB_INPUT' })
+    await assert.rejects(running.delete(), { code: 'JOB_CONFLICT' })
+    assert.equal(await jobs.delete({ olderThanMs: 3_600_000 }), 0)
+    assert.equal(await jobs.delete({ queue: 'b' }), 1)
+    await named.delete()
+    await assert.rejects(named.delete(), { code: 'JOB_UNKNOWN' })
+    const reading = assert.rejects(waiting.result(), { code: /JOB_UNKNOWN|JOB_CANCELLED/ })
+    assert.equal(await jobs.delete({ state: 'waiting' }), 1)
+    await reading
+    await eventually(async () => (await jobs.delete({ olderThanMs: 1 })) === 1)
+    assert.deepEqual(
+      (await jobs.queues()).map((one) => [one.queue, one.done, one.running]),
+      [['a', 0, 1]],
+    )
+    assert.equal((await jobs.submit('a', 'other', { idempotencyKey: 'key' })).id, done.id)
+  })
+
+  it('a paused queue accepts jobs, and starts them when it is resumed', async ({
+    jobs,
+    hand,
+    submitter,
+    manager = submitter,
+  }) => {
+    hand.jobs.work('a.é', () => 'ran')
+    hand.jobs.work('b', () => {})
+    await (await jobs.submit('a.é')).result()
+    if (manager !== submitter) await assert.rejects(jobs.pause('a.é'), { code: 'JOB_FORBIDDEN' })
+    await manager.jobs.pause('a.é')
+    const job = await jobs.submit('a.é')
+    await (await jobs.submit('b')).result()
+    await assert.rejects(job.result({ timeoutMs: 30 }), { code: 'JOB_TIMEOUT' })
+    assert.partialDeepStrictEqual(await job.status(), { state: 'waiting', isPaused: true })
+    assert.deepEqual(
+      (await jobs.queues()).map(({ isPaused }) => isPaused),
+      [true, false],
+    )
+    await manager.jobs.resume('a.é')
+    assert.equal(await job.result(), 'ran')
   })
 
   it('jobs are listed in pages, the newest first', async ({ jobs }) => {

@@ -19,6 +19,7 @@ backendSuite('at a third agent', async (t) => {
   const keeper = await boot('hub')
   const jobs = { at: keeper.id }
   return {
+    manager: keeper,
     submitter: await guestOf(keeper, 'boss', { jobs, roles: ['coordinator'] }),
     worker: () => guestOf(keeper, 'hand', { jobs, roles: ['worker'] }),
   }

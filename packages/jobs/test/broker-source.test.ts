@@ -23,11 +23,11 @@ async function heldUp() {
   }
   let registrationsCount = 0
   const parts = {
-    ...{ leaseMs, random: systemRandom },
+    ...{ self: 'agent', leaseMs, random: systemRandom },
     records: { link: { clock, broker, use, resets: new Set() } },
     checker: { members: new Set(), start: () => {}, reclaim: async () => {} },
     registry: {
-      newName: () => `shift-${++registrationsCount}`,
+      newName: () => `worker-${++registrationsCount}`,
       beat: async (registration: string) => void heartbeats.push(registration),
       get: async () => ({}),
     },
@@ -42,18 +42,18 @@ async function heldUp() {
   return { clock, heartbeats, source, resume }
 }
 
-test('a beat that outlasts the lease leaves the last card of that shift, which names its jobs', async () => {
+test('a worker keeps its registration beyond its lease, because it keeps its attempts', async () => {
   const { clock, heartbeats, source, resume } = await heldUp()
   await clock.advance(leaseMs)
   await resume()
-  source.tick([])
+  source.tick({ names: [], flags: new Set() })
   await turn()
-  assert.deepEqual(heartbeats, ['shift-1', 'shift-2'])
+  assert.deepEqual(heartbeats, ['worker-1', 'worker-1', 'worker-1'])
 })
 
-test('a beat that outlasts the close of its worker leaves the last card', async () => {
+test('a beat that outlasts the close of its worker leaves the last heartbeat', async () => {
   const { heartbeats, source, resume } = await heldUp()
   source.close()
   await resume()
-  assert.deepEqual(heartbeats, ['shift-1'])
+  assert.deepEqual(heartbeats, ['worker-1'])
 })

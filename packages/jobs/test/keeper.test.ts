@@ -11,6 +11,7 @@ import type { Assignment, JobOrder, Report } from '../src/backend.ts'
 import { newJobId } from '../src/job-rules.ts'
 import type { WorkerLink } from '../src/keeper/dispatcher.ts'
 import { type Caller, Keeper } from '../src/keeper/keeper.ts'
+import { workerLost } from '../src/keeper/leases.ts'
 import { batchPartsMax, lentMemoryBytesMax } from '../src/limits.ts'
 import { scene } from './job-scene.ts'
 
@@ -32,7 +33,14 @@ function order(terms: Partial<JobOrder> = {}): JobOrder {
 
 function linkOf(give: (assignment: Assignment) => void = () => {}): WorkerLink {
   return {
-    ...{ agent: worker, queue: 'work', concurrency: 1, number: 0, mayWork: () => true },
+    ...{
+      agent: worker,
+      queue: 'work',
+      concurrency: 1,
+      number: 0,
+      canIsolate: true,
+      mayWork: () => true,
+    },
     ...{ give: (assignment) => void give(assignment), revoke: () => {}, more: () => {} },
   }
 }
@@ -63,10 +71,10 @@ test('a worker that keeps connecting again does not outlast the time limit', asy
   const { clock, open } = keepers(t)
   const keeper = open()
   const { registration, hold } = await begin(keeper, { timeLimitMs: 1000 })
-  registration.close('lost')
+  registration.close(workerLost)
   for (let round = 0; round < 10; round += 1) {
     await clock.advance(500)
-    keeper.serve(linkOf(), [hold]).close('lost')
+    keeper.serve(linkOf(), [hold]).close(workerLost)
   }
   assert.match((await keeper.act(caller, hold.id, 'status')).error ?? '', /time limit/)
 })

@@ -5,12 +5,13 @@ import { type TestContext, test } from 'node:test'
 import { emptyBytes, silentLogger } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
 import { AgentKeys } from '@myelin/identity'
-import { VirtualClock } from '@myelin/testkit'
+import { SeededRandom, VirtualClock } from '@myelin/testkit'
 import type { Assignment, Lease, Report } from '../src/backend.ts'
 import { jobError, lostLease } from '../src/errors.ts'
 import type { JobsHost } from '../src/feature/host.ts'
 import { PeerSource } from '../src/feature/peer-source.ts'
 import { newJobId } from '../src/job-rules.ts'
+import { retentionMs } from '../src/limits.ts'
 import { beat, keeperNotices, workerCalls } from '../src/rpc/calls.ts'
 import { RpcStream } from '../src/rpc/rpc-stream.ts'
 import { joinedEnds } from './stream-ends.ts'
@@ -22,7 +23,15 @@ const report = { serial: 1, index: 0, parts: [], outcome: 'running' } as unknown
 function assignment(): Assignment {
   return {
     ...{ id: newJobId(0, systemRandom), submitter: keeper, input: emptyBytes, attempt: 1 },
-    ...{ fence: 1, timeLimitMs: undefined, trace: undefined, checkpoint: undefined, parts: 0 },
+    ...{
+      fence: 1,
+      timeLimitMs: undefined,
+      trace: undefined,
+      checkpoint: undefined,
+      parts: 0,
+      isOnlyAttempt: false,
+      isolation: undefined,
+    },
   }
 }
 
@@ -33,20 +42,26 @@ async function supplied(t: TestContext) {
   const stream = async () => {
     const [near, far] = joinedEnds()
     const rpc = new RpcStream(far, clock, 'worker')
-    rpc.serve(workerCalls.serve, () => (rpc === rpcs[0] ? leaseMs : new Promise(() => {})))
+    rpc.serve(workerCalls.serve, () =>
+      rpc === rpcs[0] ? { leaseMs, isDurable: true } : new Promise(() => {}),
+    )
     rpc.serve(workerCalls.report, () => new Promise(() => {}))
     for (const notice of [beat, workerCalls.limit]) rpc.serve(notice as never, () => {})
     rpcs.push(rpc.start())
     return near
   }
   const host = {
-    ...{ clock, random: systemRandom, logger: silentLogger },
+    ...{ clock, random: new SeededRandom(1), logger: silentLogger },
     fabric: { isConnected: () => true, stream },
     judge: { gateOf: () => ({ hears: () => 'allowed' }) },
   } as unknown as JobsHost
   const take = (_: unknown, lease: Lease) => {
     leases.push(lease)
-    return { lose: ({ code }: { code: string }) => void losses.push(code) }
+    return {
+      hasResult: false,
+      expire: () => void losses.push('expired'),
+      lose: ({ code }: { code: string }) => void losses.push(code),
+    }
   }
   const consumer = { queue: 'work', concurrency: 1, number: 0, take, hasMore: () => {} }
   const source = new PeerSource({ host, keeper, consumer, search: undefined })
@@ -63,10 +78,13 @@ async function reconnecting(t: TestContext) {
   return { ...cast, second: cast.rpcs[1] as RpcStream }
 }
 
-test('a worker whose lease ends during its greeting does not leave the job held', async (t) => {
-  const { clock, second, losses } = await reconnecting(t)
-  await clock.advance(leaseMs)
-  assert.deepEqual([losses, second.isEnded], [['JOB_LOST'], true])
+test('a worker that gives an attempt up during its greeting does not leave the job held', async (t) => {
+  const { clock, rpcs, losses } = await reconnecting(t)
+  await clock.advance(leaseMs + retentionMs.unfinished - 1001)
+  const greeting = rpcs.at(-1) as RpcStream
+  assert.deepEqual([losses, greeting.isEnded], [['expired'], false])
+  await clock.advance(1)
+  assert.deepEqual([losses, greeting.isEnded], [['expired', 'JOB_LOST'], true])
 })
 
 test('a report waits until the keeper has accepted the greeting', async (t) => {

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { RunningJob } from '../src/attempt.ts'
 import { failureText, stackSeparator } from '../src/feature/program-failure.ts'
 import { ProgramRun } from '../src/feature/program-run.ts'
+import type { RunningJob } from '../src/handler.ts'
 
 test('a failure has the stack of its program, and never that of the agent', async () => {
   for (const isFinal of [false, true])

@@ -89,6 +89,6 @@ test('frames are whole, however their bytes are cut', async () => {
 
 test('a call that cannot be written leaves nothing to reject later', () => {
   const rpc = new RpcStream(streamEnd(), systemClock, 'peer')
-  assert.throws(() => rpc.call({ ...ask, params: bytes(1) }, undefined as never))
+  assert.throws(() => rpc.call({ number: ask.number, params: bytes(1) }, undefined as never))
   assert.equal(rpc.openCalls, 0)
 })

@@ -8,6 +8,7 @@ import {
   isEnd,
   type JobEnd,
   type JobFilter,
+  type JobInState,
   type JobOrder,
   type JobSource,
   type JobStatus,
@@ -19,11 +20,12 @@ import {
 } from '../backend.ts'
 import { jobError, unknownJob } from '../errors.ts'
 import { resume } from '../job-rules.ts'
-import { newEntry, statusOf } from '../keeper/job-entry.ts'
+import { type JobEntry, newEntry, statusOf } from '../keeper/job-entry.ts'
 import { conflict } from '../keeper/job-states.ts'
 import { checkResult, taskDigest } from '../result-proof.ts'
 import type { BrokerLink } from './broker-link.ts'
 import { BrokerSource, type SourceParts } from './broker-source.ts'
+import { pausedQueues, pauseFlag } from './flags.ts'
 import { keep } from './job-draft.ts'
 import { JobNews } from './job-news.ts'
 import { type JobRecord, orderLeaf } from './job-record.ts'
@@ -111,8 +113,7 @@ export class BrokerBackend implements QueueBackend {
 
   async list({ before, ...filter }: JobFilter): Promise<readonly JobStatus[]> {
     const records = this.#records
-    const heartbeats = await this.#registry.present(filter.queue)
-    const workers = Map.groupBy(heartbeats, ({ queue }) => queue)
+    const describe = await this.#describer(filter.queue)
     const listed: JobStatus[] = []
     let seq = before === undefined ? undefined : (await this.#find(before)).record.entry.seq
     while (listed.length < filter.limit) {
@@ -122,7 +123,7 @@ export class BrokerBackend implements QueueBackend {
       for (const one of found) {
         const { entry } = one.record
         if (!records.isExpired(one) && entry.state === (filter.state ?? entry.state))
-          listed.push(statusOf(entry, workers.get(entry.queue)?.length ?? 0))
+          listed.push(describe(entry))
       }
       const last = found.at(-1)?.record.entry.seq
       if (page.length < limit || last === undefined || last >= (seq ?? Infinity)) break
@@ -132,18 +133,36 @@ export class BrokerBackend implements QueueBackend {
   }
 
   async queues(): Promise<readonly QueueStatus[]> {
+    const view = await this.#registry.view()
+    const paused = pausedQueues(view.flags)
     const [counts, heartbeats] = await Promise.all([
       this.link.use((broker) => broker.counts()),
-      this.#registry.present(undefined),
+      this.#registry.present(view, undefined),
     ])
     const byQueue = Map.groupBy(heartbeats, ({ queue }) => queue)
-    return [...new Set([...counts.keys(), ...byQueue.keys()])].sort().map((queue) => ({
+    return [...new Set([...counts.keys(), ...byQueue.keys(), ...paused])].sort().map((queue) => ({
       queue,
       ...(counts.get(queue) ?? noJobs),
-      workers: (byQueue.get(queue) ?? []).map(({ agent, concurrency, running }) => {
-        return { agent, concurrency, running }
-      }),
+      isPaused: paused.includes(queue),
+      workers: (byQueue.get(queue) ?? []).map(
+        ({ agent, concurrency, running, standing, isDraining }) => {
+          return { agent, concurrency, running, isFailing: standing === 'failing', isDraining }
+        },
+      ),
     }))
+  }
+
+  async delete(jobs: readonly JobInState[]): Promise<number> {
+    try {
+      return (await Promise.all(jobs.map((job) => this.#records.delete(job)))).filter(Boolean)
+        .length
+    } finally {
+      await this.link.use(async (broker) => await broker.announceDeletion?.())
+    }
+  }
+
+  setPaused(queue: string, isPaused: boolean): Promise<void> {
+    return this.#registry.setFlag(pauseFlag(queue), isPaused)
   }
 
   serve(consumer: Consumer): JobSource {
@@ -199,7 +218,18 @@ export class BrokerBackend implements QueueBackend {
   }
 
   async #statusOf({ record: { entry } }: Found): Promise<JobStatus> {
-    return statusOf(entry, (await this.#registry.present(entry.queue)).length)
+    return (await this.#describer(entry.queue))(entry)
+  }
+
+  /** Reads what the statuses of one queue, or of all, say about its workers and its pause. */
+  async #describer(queue: string | undefined): Promise<(entry: JobEntry) => JobStatus> {
+    const view = await this.#registry.view()
+    const workers = Map.groupBy(await this.#registry.present(view, queue), (one) => one.queue)
+    return (entry) =>
+      statusOf(entry, {
+        workers: workers.get(entry.queue)?.length ?? 0,
+        isPaused: view.flags.has(pauseFlag(entry.queue)),
+      })
   }
 
   async #page(found: Found, given: Position | undefined): Promise<Page> {

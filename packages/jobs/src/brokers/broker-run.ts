@@ -9,12 +9,14 @@ import { taskDigest } from '../result-proof.ts'
 import { pause } from '../retrier.ts'
 import { isSignedBySubmitter } from './job-record.ts'
 import type { Found, RecordStore } from './record-store.ts'
+import type { WorkerStanding } from './worker-standing.ts'
 
 export interface RunParts {
   readonly records: RecordStore
   readonly self: AgentId
   readonly registration: string
-  /** False once the registration has lost its lease. */
+  readonly standing: WorkerStanding
+  /** False once the worker has given the attempt up. */
   isRegistered(): boolean
 }
 
@@ -46,7 +48,7 @@ export class BrokerRun {
     const { record, values, drops, entry, states } = draft
     const assignment = states.begin(entry, self)
     record.registration = registration
-    if (!isSignedBySubmitter(record)) states.fail(entry, 'refused', unsigned)
+    if (!isSignedBySubmitter(record)) states.fail(entry, { outcome: 'refused', reason: unsigned })
     this.fence = entry.fence
     // A change without an answer may yet take effect, so it is repeated until there is one.
     const found = await this.#insist(
@@ -75,7 +77,7 @@ export class BrokerRun {
     const found = await this.#parts.records.get(this.name)
     if (found?.record.registration !== this.#parts.registration) return
     this.#found = found
-    await this.#fail('stopped', 'its worker was told that it had lost its lease')
+    await this.#fail('lost', 'its worker was told that it had lost its lease')
   }
 
   async stored(index: number): Promise<readonly Uint8Array[]> {
@@ -86,8 +88,12 @@ export class BrokerRun {
     })
   }
 
-  async report(report: Report): Promise<void> {
-    const { records, self } = this.#parts
+  /** With `hasResult`, the report also counts if the job was reclaimed and no other attempt has begun. */
+  async report(report: Report, { hasResult }: { readonly hasResult: boolean }): Promise<void> {
+    const { records, self, standing } = this.#parts
+    const blame = await standing
+      .assess(this.id, report.outcome)
+      .catch((error) => Promise.reject(passing(error)))
     let objection: unknown
     const changing = records.change(
       this.#found,
@@ -95,8 +101,9 @@ export class BrokerRun {
         objection = undefined
         draft.input = this.#input ?? draft.input
         try {
-          if (!draft.states.isRepeated(this, self, report))
-            draft.states.report(draft.states.held(this, self), report)
+          if (draft.states.isRepeated(this, self, report)) return
+          if (hasResult) draft.states.reinstate(this, self)
+          draft.states.report(draft.states.held(this, self), report, blame)
         } catch (error) {
           objection = error
         }
@@ -129,9 +136,9 @@ export class BrokerRun {
     }
   }
 
-  async #fail(outcome: 'failed' | 'refused' | 'stopped', reason: string): Promise<undefined> {
+  async #fail(outcome: 'failed' | 'refused' | 'lost', reason: string): Promise<undefined> {
     await this.#parts.records.change(this.#found, ({ states, entry }, found) => {
-      if (this.#lossIn(found) === undefined) states.fail(entry, outcome, reason)
+      if (this.#lossIn(found) === undefined) states.fail(entry, { outcome, reason })
     })
   }
 

@@ -5,12 +5,16 @@ import { type Random, sleep, type Timer } from '@myelin/base'
 import type { Consumer, JobSource, Report } from '../backend.ts'
 import { closed, lostLease } from '../errors.ts'
 import { Holds, isPassing } from '../holds.ts'
+import type { Hold } from '../rpc/calls.ts'
+import { workerKey } from '../worker-choice.ts'
 import type { Listening } from './broker.ts'
 import { BrokerRun } from './broker-run.ts'
 import { JobPicker, type PickerParts } from './job-picker.ts'
 import * as limits from './limits.ts'
 import type { Found } from './record-store.ts'
 import type { Member, StalledJobChecker } from './stalled-job-checker.ts'
+import type { RegistryView } from './worker-registry.ts'
+import { WorkerStanding } from './worker-standing.ts'
 
 export interface SourceParts extends PickerParts {
   readonly leaseMs: number
@@ -19,7 +23,7 @@ export interface SourceParts extends PickerParts {
 }
 
 export class BrokerSource implements JobSource, Member {
-  registration = ''
+  readonly registration: string
   /** Resolves when it has closed, and has left the broker. */
   readonly left: Promise<void>
   readonly #parts: SourceParts
@@ -31,6 +35,7 @@ export class BrokerSource implements JobSource, Member {
   /** Since when attempts count as lost. An old copy may have said so, so they are looked at once more. */
   readonly #lost = new Map<BrokerRun, number>()
   readonly #picker: JobPicker
+  readonly #standing: WorkerStanding
   readonly #leaving = Promise.withResolvers<void>()
   #listening: readonly Listening[] = []
   #lease: Timer | undefined
@@ -47,10 +52,22 @@ export class BrokerSource implements JobSource, Member {
     this.#parts = parts
     this.#consumer = consumer
     this.#holds = new Holds(consumer, this)
+    const { registry, records, random, self: agent } = parts
+    const { queue, number } = consumer
+    const registration = registry.newName(queue, random)
+    this.registration = registration
+    this.#standing = new WorkerStanding({
+      queue,
+      registration,
+      key: workerKey({ agent, number }),
+      clock: records.link.clock,
+      registry,
+    })
     this.#picker = new JobPicker(consumer, parts, {
-      registration: () => this.registration,
+      registration,
+      standing: this.#standing,
       begin: (found) => {
-        const isReady = !this.#isClosed && this.#lease !== undefined
+        const isReady = !this.#isClosed && this.#lease !== undefined && !this.#standing.isCooling
         if (isReady) void this.#begin(found)
         return isReady
       },
@@ -70,9 +87,16 @@ export class BrokerSource implements JobSource, Member {
     void this.#pump()
   }
 
-  tick(names: readonly string[]): void {
-    if (this.#hasNews || !names.includes(this.registration)) void this.#beat()
-    this.#picker.learn(names).then(this.#wake, () => {})
+  drain(): void {
+    this.#standing.isDraining = true
+    this.#wanted = 0
+  }
+
+  tick(view: RegistryView): void {
+    const isListed = view.names.includes(this.registration)
+    if (isListed) this.#standing.publish(view).catch(() => {})
+    if (this.#hasNews || !isListed) void this.#beat()
+    this.#picker.learn(view).then(this.#wake, () => {})
   }
 
   close(): void {
@@ -93,9 +117,7 @@ export class BrokerSource implements JobSource, Member {
   readonly #reset = (): void => void this.#beat({ checks: true })
 
   #register(): void {
-    const { records, registry, random } = this.#parts
-    this.#unregister()
-    this.registration = registry.newName(this.#consumer.queue, random)
+    const { records } = this.#parts
     this.#listening = [
       records.link.broker.onWaiting(this.#consumer.queue, this.#wake),
       records.link.broker.onRevoked(this.registration, (name) => {
@@ -124,11 +146,10 @@ export class BrokerSource implements JobSource, Member {
     const isBusy = () => this.#isPicking || this.#isBeating || this.#runs.size > 0
     while (isBusy() && clock.monotonicMs() < endMs) await sleep(clock, 5)
     this.#unregister()
-    await checker.reclaim(
-      this.registration,
-      await registry.get(this.registration),
-      'its worker has stopped',
-    )
+    await checker.reclaim(this.registration, await registry.get(this.registration), {
+      outcome: 'handover',
+      reason: 'its worker has stopped',
+    })
   }
 
   async #beat({ checks = false }: { readonly checks?: boolean } = {}): Promise<void> {
@@ -146,15 +167,13 @@ export class BrokerSource implements JobSource, Member {
       const heartbeat = { agent, queue, number, concurrency, running: this.#holds.size, untilMs }
       const begun = [...this.#lost.keys(), ...this.#runs].filter((run) => !this.#beginning.has(run))
       // Others find the jobs of a registration that has ended by its last heartbeat, so that must stay as it is.
-      if (registration !== this.registration || this.#isClosed) this.#hasNews = true
-      else
+      if (!this.#isClosed)
         await registry.beat(
           registration,
           heartbeat,
           new Map(begun.map(({ name, fence }) => [name, fence])),
         )
-      if (registration === this.registration && !this.#isClosed)
-        this.#renew(sentMs + leaseMs - clock.monotonicMs())
+      if (!this.#isClosed) this.#renew(sentMs + leaseMs - clock.monotonicMs())
     } catch {
       this.#hasNews = true
     }
@@ -169,11 +188,16 @@ export class BrokerSource implements JobSource, Member {
   }
 
   #renew(leftMs: number): void {
+    const { clock } = this.#parts.records.link
+    const dropped = ({ id, fence }: Hold) => {
+      for (const run of this.#runs) if (run.id === id && run.fence === fence) this.#forget(run)
+    }
     this.#lease?.cancel()
-    this.#lease = this.#parts.records.link.clock.setTimer(Math.max(0, leftMs), () => {
-      if (this.#isClosed) return
-      this.#register()
-      this.#next = undefined
+    this.#holds.renew()
+    this.#lease = clock.setTimer(Math.max(0, leftMs), () => {
+      this.#lease = undefined
+      this.#hasNews = true
+      this.#holds.expire({ clock, isDurable: true, dropped })
     })
   }
 
@@ -194,7 +218,8 @@ export class BrokerSource implements JobSource, Member {
     else
       run.loss().then(
         (loss) => {
-          if (loss === undefined) return
+          // Only its report can tell whether a result still counts.
+          if (loss === undefined || this.#holds.hasResult(run)) return
           this.#holds.revoke(run, loss)
           this.#forget(run)
         },
@@ -233,6 +258,7 @@ export class BrokerSource implements JobSource, Member {
       records,
       self,
       registration: this.registration,
+      standing: this.#standing,
       isRegistered,
     })
     const beginning = { isDoubted: false }
@@ -249,7 +275,7 @@ export class BrokerSource implements JobSource, Member {
       throw error
     }
     const report = async (_: unknown, given: Report) => {
-      await run.report(given).catch(ended)
+      await run.report(given, { hasResult: this.#holds.hasResult(run) }).catch(ended)
       if (given.outcome !== 'running') this.#forget(run, { isReported: true })
     }
     const stored = (_: unknown, index: number) => run.stored(index).catch(ended)

@@ -10,6 +10,8 @@ export interface Stored {
   /** Rises with each change, and is never used again for this name. */
   readonly revision: number
   readonly sealed: Uint8Array
+  /** The format version and what format 2 adds (record-extension.ts). News of a change lacks it. */
+  readonly extension?: Uint8Array | undefined
 }
 
 /** What the broker knows of a job. */
@@ -19,7 +21,7 @@ export interface Filing {
   /** Orders jobs by age. */
   readonly seq: number
   readonly priority: number
-  /** Stands for the submitter. */
+  /** Stands for the submitter, or for its retries. */
   readonly source: string
   readonly lane: number
   readonly dueMs: number | undefined
@@ -48,6 +50,8 @@ export interface PickRequest {
   readonly lanes: string
   /** Sources not to pick from. */
   readonly excluded: readonly string[]
+  /** Nothing is picked while this flag is set. */
+  readonly pauseFlag: string
 }
 
 export interface RegistrationState {
@@ -95,6 +99,8 @@ export interface Broker extends AsyncDisposable {
   values(name: string, group: string, keys: readonly string[]): Promise<(Uint8Array | undefined)[]>
   /** Deletes this revision, and the values if there is a group. */
   remove(stored: Stored, group: string | undefined): Promise<void>
+  /** Call it after jobs were removed before their expiry, so that all agents list and count anew. */
+  announceDeletion?(): Promise<void>
 
   /** The next waiting jobs, and running ones whose registration is unknown. Each comes again unless it is changed. */
   pick(
@@ -109,10 +115,14 @@ export interface Broker extends AsyncDisposable {
   list(filter: Omit<JobFilter, 'before'>, beforeSeq: number | undefined): Promise<readonly Stored[]>
   counts(): Promise<ReadonlyMap<string, Counts>>
 
-  /** A registration is one worker for as long as it keeps its lease. `held` has the fences of its jobs by their names. */
+  /** A registration is one worker from its start to its close. `held` has the fences of its jobs by their names. */
   beat(registration: string, sealed: Uint8Array, held: ReadonlyMap<string, number>): Promise<void>
   registrations(): Promise<readonly string[]>
   registration(registration: string): Promise<RegistrationState>
+
+  /** A set of names that all agents share (flags.ts). */
+  flags(): Promise<readonly string[]>
+  setFlag(flag: string, isSet: boolean): Promise<void>
 
   onChange(name: string, changed: (stored: Stored) => void): Listening
   onWaiting(queue: string, woken: () => void): Listening

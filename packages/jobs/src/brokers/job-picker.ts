@@ -3,12 +3,15 @@
 
 import type { Logger } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import { waitingLane } from '../attempt-rules.ts'
 import type { Consumer } from '../backend.ts'
-import { queuesMax } from '../limits.ts'
+import { dealAgainMs, queuesMax, retryLane } from '../limits.ts'
 import type { Stored } from './broker.ts'
+import { pauseFlag } from './flags.ts'
 import * as limits from './limits.ts'
 import type { Found, RecordStore } from './record-store.ts'
-import type { WorkerRegistry } from './worker-registry.ts'
+import { isActive, type RegistryView, type WorkerRegistry } from './worker-registry.ts'
+import type { WorkerStanding } from './worker-standing.ts'
 
 export interface PickerParts {
   readonly self: AgentId
@@ -20,7 +23,8 @@ export interface PickerParts {
 }
 
 interface Work {
-  registration(): string
+  readonly registration: string
+  readonly standing: WorkerStanding
   /** False if the worker takes no jobs at the moment. */
   begin(found: Found): boolean
 }
@@ -30,6 +34,9 @@ export class JobPicker {
   readonly #parts: PickerParts
   readonly #work: Work
   readonly #excluded = new Set<AgentId>()
+  /** Submitters whose next retry this worker has left to a better one, and when it looks again. */
+  readonly #passedOver = new Map<AgentId, number>()
+  #isPaused = false
   #lanes: { readonly others: string; readonly own: string } | undefined
 
   constructor(consumer: Consumer, parts: PickerParts, work: Work) {
@@ -46,10 +53,13 @@ export class JobPicker {
   }
 
   /** Resolves with the lanes of this worker among these registrations. */
-  async learn(names: readonly string[]): Promise<string> {
+  async learn(view: RegistryView): Promise<string> {
     const { self: agent, registry } = this.#parts
     const { queue, number } = this.#consumer
-    const others = registry.among(names, queue).filter((name) => name !== this.#work.registration())
+    const others = registry
+      .among(view.names, queue)
+      .filter((name) => name !== this.#work.registration && isActive(view, name))
+    this.#isPaused = view.flags.has(pauseFlag(queue))
     if (this.#lanes?.others !== others.join())
       this.#lanes = {
         others: others.join(),
@@ -60,28 +70,51 @@ export class JobPicker {
 
   /** Resolves with true if more may wait. */
   async pick(count: number): Promise<boolean> {
-    const { records, registry, mayGive } = this.#parts
+    const { records, registry } = this.#parts
     const { queue } = this.#consumer
-    for (const agent of this.#excluded) if (mayGive(agent, queue)) this.#excluded.delete(agent)
-    const excluded = Array.from(this.#excluded, (agent) => records.sourceOf(agent))
-    let lanes = this.#lanes?.own ?? (await this.learn(await registry.names()))
-    const request = { queue, count, lanes, excluded }
+    if (this.#isPaused || this.#work.standing.isCooling) return false
+    let lanes = this.#lanes?.own ?? (await this.learn(await registry.view()))
+    const request = {
+      queue,
+      count,
+      lanes,
+      excluded: this.#excludedSources(),
+      pauseFlag: pauseFlag(queue),
+    }
     const { jobs, hasMore } = await records.link.use((broker) => broker.pick(request))
     const found = await Promise.all(jobs.map((stored) => records.openOrDefer(stored)))
     // A worker that has just come owns some of the lanes.
-    if (found.some((one) => one?.record.entry.lane))
-      lanes = await this.learn(await registry.names())
+    if (found.some((one) => one?.record.entry.lane)) lanes = await this.learn(await registry.view())
     await Promise.all(found.map((one) => one && this.#consider(one, lanes)))
     return hasMore
   }
 
+  #excludedSources(): readonly string[] {
+    const { records, mayGive } = this.#parts
+    const nowMs = records.link.clock.monotonicMs()
+    for (const agent of this.#excluded)
+      if (mayGive(agent, this.#consumer.queue)) this.#excluded.delete(agent)
+    for (const [agent, untilMs] of this.#passedOver)
+      if (untilMs <= nowMs) this.#passedOver.delete(agent)
+    return [
+      ...Array.from(this.#excluded, (agent) => records.sourceOf(agent, 'submitter')),
+      ...[...this.#excluded, ...this.#passedOver.keys()].map((agent) =>
+        records.sourceOf(agent, 'retries'),
+      ),
+    ]
+  }
+
   async #consider(found: Found, lanes: string): Promise<unknown> {
     const { records, mayGive, logger } = this.#parts
-    const { state, fence, queue, lane, submitter } = found.record.entry
+    const { state, fence, queue, submitter } = found.record.entry
     if (state === 'running')
       return await records.change(found, ({ states, entry }) => {
         if (entry.state === 'running' && entry.fence === fence)
-          states.fail(entry, 'stopped', 'its worker was lost')
+          states.fail(
+            entry,
+            { outcome: 'lost', reason: 'its worker was lost' },
+            { isReclaimed: true },
+          )
       })
     if (state !== 'waiting' || queue !== this.#consumer.queue)
       return await this.#putBack(found, limits.damagedMs)
@@ -93,7 +126,17 @@ export class JobPicker {
       this.#excluded.add(submitter)
       return await this.#putBack(found, 0)
     }
-    return (lanes[lane] === '1' && this.#work.begin(found)) || (await this.#putBack(found, 0))
+    const isOwn = await this.#isOwn(found, lanes)
+    return (isOwn && this.#work.begin(found)) || (await this.#putBack(found, 0))
+  }
+
+  async #isOwn({ record: { entry } }: Found, lanes: string): Promise<boolean> {
+    const lane = waitingLane(entry)
+    if (lane !== retryLane) return lanes[lane] === '1'
+    if (await this.#work.standing.takesRetry(entry)) return true
+    const nowMs = this.#parts.records.link.clock.monotonicMs()
+    this.#passedOver.set(entry.submitter, nowMs + dealAgainMs)
+    return false
   }
 
   #putBack({ name }: Stored, delayMs: number): Promise<void> {

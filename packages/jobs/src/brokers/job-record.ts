@@ -10,6 +10,7 @@ import { lanesCount, marksMax, priorityMax, queueBytesMax, reasonLengthMax } fro
 import { queuePattern, tracePattern } from '../options.ts'
 import { checkResult, proofBytesMax, resultLeaf } from '../result-proof.ts'
 import {
+  absent,
   bytes,
   encodeField,
   type Field,
@@ -75,6 +76,7 @@ export const recordField: Field<JobRecord> = record<JobRecord>({
     ...{ error: optional(text(4 * reasonLengthMax)), parts: count, partBytes: count },
     marks: listOf(record<Position>({ fence: count, index: count }), marksMax),
     checkpointAt: time,
+    history: absent<JobEntry['history']>(undefined),
   }),
   ...{ group: word, task: bytes(32), order: bytes(proofBytesMax), input: kept },
   ...{ checkpoint: optional(kept), result: optional(kept), proof: optional(bytes(proofBytesMax)) },

@@ -135,6 +135,10 @@ export class NatsBroker implements Broker {
     this.#tickets.removed(name, revision)
   }
 
+  async announceDeletion(): Promise<void> {
+    await this.#streams.put({ subject: 'state.deletion', body: emptyBytes })
+  }
+
   pick(request: PickRequest): ReturnType<Broker['pick']> {
     return this.#tickets.pick(request)
   }
@@ -188,6 +192,17 @@ export class NatsBroker implements Broker {
       held: async () => Object.keys(heartbeat?.held ?? {}),
       drop: async () => message && (await streams.delete('STATE', message.revision)),
     }
+  }
+
+  flags(): Promise<readonly string[]> {
+    return this.#streams.subjects('STATE', 'state.flag')
+  }
+
+  async setFlag(flag: string, isSet: boolean): Promise<void> {
+    const subject = `state.flag.${flag}`
+    if (isSet) return void (await this.#streams.put({ subject, body: emptyBytes }))
+    const message = await this.#streams.last('STATE', subject)
+    if (message !== undefined) await this.#streams.delete('STATE', message.revision)
   }
 
   onChange(name: string, changed: (stored: Stored) => void): Listening {

@@ -21,7 +21,8 @@ export class NatsCensus {
   readonly #streams: NatsStreams
   readonly #nowMs: () => number
   readonly #rows = new Map<string, Row>()
-  #created = ''
+  /** Changes when the stream is made anew, and when jobs are deleted, which leaves no message. */
+  #generation = ''
   #revision = 0
   #updating: Promise<unknown> = Promise.resolve()
 
@@ -60,11 +61,13 @@ export class NatsCensus {
 
   async #catchUp(): Promise<void> {
     const stream = this.#streams.nameOf('RECORDS')
+    const deletion = await this.#streams.last('STATE', 'state.deletion')
     const { created, state } = (await this.#streams.api(`STREAM.INFO.${stream}`, {})) as StreamInfo
-    if (created !== this.#created || state.last_seq < this.#revision) {
+    const generation = `${created} ${deletion?.revision}`
+    if (generation !== this.#generation || state.last_seq < this.#revision) {
       this.#rows.clear()
       this.#revision = 0
-      this.#created = created
+      this.#generation = generation
     }
     if (state.last_seq > this.#revision) await this.#read(stream)
     const nowMs = this.#nowMs()

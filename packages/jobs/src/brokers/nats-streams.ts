@@ -4,6 +4,7 @@
 //   VALUES    value.NAME.GROUP.KEY.N        what is too large for it, in chunks
 //   TICKETS   ticket.…                      the order in which jobs are looked at (nats-tickets.ts)
 //   STATE     state.key, .clock, .shift.S   the mark of the key, the time, and the heartbeats of workers
+//             state.flag.FLAG, .deletion    the flags of flags.ts, and the last deletion of jobs
 
 import type { NatsLink, NatsRequest } from '@myelin/engines/brokers'
 import type { JobState } from '../backend.ts'
@@ -45,6 +46,7 @@ export const natsCodes = {
 } as const
 
 export const filingHeader = 'Myelin-Filing'
+export const extensionHeader = 'Myelin-Extension'
 export const nanosPerMs = 1_000_000
 
 export class NatsStreams {
@@ -128,12 +130,23 @@ export class NatsStreams {
     const message = await this.last('RECORDS', `job.${name}`)
     if (message === undefined) return undefined
     const { revision, body: sealed } = message
-    return { name, revision, sealed, ...decodeFiling(message.header(filingHeader)) }
+    const extension = Buffer.from(message.header(extensionHeader) ?? '', 'base64')
+    return { name, revision, sealed, extension, ...decodeFiling(message.header(filingHeader)) }
   }
 
   /** Resolves like `put`. */
-  putRecord({ name, revision, sealed, filing, group }: Filed): Promise<number | undefined> {
-    const headers = { [filingHeader]: encodeFiling(filing, group) }
+  putRecord({
+    name,
+    revision,
+    sealed,
+    extension,
+    filing,
+    group,
+  }: Filed): Promise<number | undefined> {
+    const headers = {
+      [filingHeader]: encodeFiling(filing, group),
+      [extensionHeader]: Buffer.from(extension ?? []).toString('base64'),
+    }
     return this.put({ subject: `job.${name}`, body: sealed, headers }, revision)
   }
 

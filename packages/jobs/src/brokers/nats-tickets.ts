@@ -97,7 +97,13 @@ export class NatsTickets {
     this.#consumers.clear()
   }
 
-  async pick({ queue, count, lanes, excluded }: PickRequest): ReturnType<Broker['pick']> {
+  async pick({
+    queue,
+    count,
+    lanes,
+    excluded,
+    pauseFlag,
+  }: PickRequest): ReturnType<Broker['pick']> {
     const start = `wait.${tokenOf(queue)}`
     const all = (await this.#parts.streams.subjects('TICKETS', `ticket.${start}`)).flatMap(
       (rest) => {
@@ -114,8 +120,13 @@ export class NatsTickets {
       drawn.push(...(await this.#draw(subject, { batch: count - drawn.length, no_wait: true })))
       if (drawn.length >= count) break
     }
-    const jobs = await this.#redeem(drawn, (_, found) => this.#isToPick(found))
-    return { jobs, hasMore: drawn.length >= count }
+    const [jobs, pause] = await Promise.all([
+      this.#redeem(drawn, (_, found) => this.#isToPick(found)),
+      drawn.length > 0 && this.#parts.streams.last('STATE', `state.flag.${pauseFlag}`),
+    ])
+    if (!pause) return { jobs, hasMore: drawn.length >= count }
+    for (const { name } of jobs) this.settle(name, 0)
+    return { jobs: [], hasMore: false }
   }
 
   async due(): ReturnType<Broker['due']> {

@@ -2,14 +2,17 @@
 
 import type { Logger, Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { isEnd } from '../backend.ts'
+import { waitingLane } from '../attempt-rules.ts'
+import { isEnd, type JobInState } from '../backend.ts'
 import { type JobError, jobError } from '../errors.ts'
+import { retryLane } from '../limits.ts'
 import { decodeField, encodeField } from '../rpc/fields.ts'
 import type { Filing, Stored } from './broker.ts'
 import type { BrokerLink } from './broker-link.ts'
 import { JobDraft } from './job-draft.ts'
 import { type JobRecord, type Kept, recordField } from './job-record.ts'
 import { damagedMs } from './limits.ts'
+import { formatOf, formatVersion, openHistory, sealExtension } from './record-extension.ts'
 import { StoredParts } from './stored-parts.ts'
 
 export interface Found extends Stored {
@@ -45,22 +48,24 @@ export class RecordStore {
     return this.link.key.nameOf(`job ${id}`)
   }
 
-  sourceOf(submitter: AgentId): string {
-    return this.link.key.nameOf(`submitter ${submitter}`).slice(0, 16)
+  sourceOf(submitter: AgentId, kind: 'submitter' | 'retries'): string {
+    return this.link.key.nameOf(`${kind} ${submitter}`).slice(0, 16)
   }
 
-  /** Undefined for a record that was changed in the broker. */
+  /** Undefined for a record that was changed in the broker, or has a later format. */
   open(stored: Stored): Found | undefined {
     const plain = this.link.key.open(`record ${stored.name}`, stored.sealed)
     const record = plain && decodeField(recordField, plain)
-    return record && { ...stored, record }
+    if (record === undefined || formatOf(stored) > formatVersion) return undefined
+    record.entry.history = openHistory(this.link.key, stored)
+    return { ...stored, record }
   }
 
   /** Leaves a job of `pick` or `due` alone if it cannot be opened. It goes on if its record is repaired. */
   async openOrDefer(stored: Stored): Promise<Found | undefined> {
     const found = this.open(stored)
     if (found !== undefined) return found
-    this.#parts.logger.log('warn', 'job-damaged', { record: stored.name })
+    this.#parts.logger.log('warn', 'job-damaged', { record: stored.name, format: formatOf(stored) })
     await this.link.use((broker) => broker.putBack(stored.name, damagedMs))
     return undefined
   }
@@ -69,8 +74,10 @@ export class RecordStore {
   async get(name: string): Promise<Found | undefined> {
     const stored = await this.link.use((broker) => broker.get(name))
     const found = stored && this.open(stored)
-    if (stored !== undefined && found === undefined) throw this.damaged('the record of the job')
-    return found
+    if (stored === undefined || found !== undefined) return found
+    if (formatOf(stored) <= formatVersion) throw this.damaged('the record of the job')
+    const message = `the job has the format ${formatOf(stored)} of a newer Myelin; upgrade this agent`
+    throw jobError('JOB_PROTOCOL', message)
   }
 
   isExpired({ record: { entry } }: Found): boolean {
@@ -109,7 +116,8 @@ export class RecordStore {
       values.set(at, key.seal(`value ${name} ${group} ${at}`, value))
     const [filing, old] = [this.#filingOf(record), before && this.#filingOf(before.record)]
     const revokes = rest.isOwn || filing.state === 'running' ? undefined : old?.registration
-    const change = { name, sealed, filing, before: old, group, values, drops, revokes }
+    const extension = sealExtension(key, sealed, entry.history)
+    const change = { name, sealed, extension, filing, before: old, group, values, drops, revokes }
     const revision = await this.link.use((broker) =>
       broker.commit({ ...change, revision: before?.revision ?? 0 }),
     )
@@ -119,6 +127,18 @@ export class RecordStore {
     if (state === 'dead' && old?.state !== 'dead')
       this.#parts.logger.log('warn', 'job-dead', { queue, job, reason })
     return { name, revision, sealed, record }
+  }
+
+  /** Deletes a job that is still in this state. One that has not ended is cancelled first, for its readers. */
+  async delete({ id, state }: JobInState): Promise<boolean> {
+    const found = await this.get(this.nameOf(id))
+    if (found?.record.entry.state !== state) return false
+    const ended = await this.change(found, ({ states, entry }) => {
+      if (entry.state === state) states.cancel(entry)
+    })
+    if (ended?.record.entry.state !== (isEnd(state) ? state : 'cancelled')) return false
+    await this.remove(ended)
+    return (await this.get(found.name))?.record.group !== found.record.group
   }
 
   async remove(found: Found): Promise<void> {
@@ -168,8 +188,11 @@ export class RecordStore {
   }
 
   #filingOf({ entry, registration }: JobRecord): Filing {
-    const { queue, state, seq, priority, lane, dueMs, fence } = entry
-    const source = this.sourceOf(entry.submitter)
+    const { queue, state, seq, priority, dueMs, fence } = entry
+    // Workers with format 1 know no retry lane, and pick from every source.
+    const isRetry = waitingLane(entry) === retryLane
+    const source = this.sourceOf(entry.submitter, isRetry ? 'retries' : 'submitter')
+    const lane = isRetry ? 0 : entry.lane
     const filing = { queue, state, seq, priority, source, lane, dueMs, fence }
     return { ...filing, registration: state === 'running' ? registration : undefined }
   }

@@ -17,7 +17,7 @@ import { dueMax, pickMs } from './limits.ts'
 import { scripts, seqDigits } from './redis-scripts.ts'
 
 type Word = string | number | Uint8Array
-type Row = readonly [name: Buffer, revision: Buffer, sealed: Buffer]
+type Row = readonly [name: Buffer, revision: Buffer, sealed: Buffer, extension: Buffer]
 
 export class RedisBroker implements Broker {
   readonly title: string
@@ -44,13 +44,15 @@ export class RedisBroker implements Broker {
   }
 
   async get(name: string): Promise<Stored | undefined> {
-    const words = ['HMGET', `${this.#prefix}job:${name}`, 'revision', 'sealed']
-    const [revision, sealed] = await this.#send<(Buffer | null)[]>(...words)
-    return sealed ? { name, revision: Number(revision), sealed } : undefined
+    const words = ['HMGET', `${this.#prefix}job:${name}`, 'revision', 'sealed', 'extension']
+    const [revision, sealed, extension] = await this.#send<(Buffer | null)[]>(...words)
+    return sealed
+      ? { name, revision: Number(revision), sealed, extension: extension ?? undefined }
+      : undefined
   }
 
   async commit(change: Change): Promise<number | undefined> {
-    const { name, revision, sealed, drops, values, revokes = '' } = change
+    const { name, revision, sealed, drops, values, revokes = '', extension = '' } = change
     const {
       queue,
       state,
@@ -70,7 +72,7 @@ export class RedisBroker implements Broker {
       registration,
       dueMs,
     ]
-    const rest = [revokes, drops.length, ...drops, ...[...values].flat()]
+    const rest = [revokes, drops.length, extension, ...drops, ...[...values].flat()]
     return (
       (await this.#run<number>('commit', name, revision, sealed, ...filing, ...rest)) || undefined
     )
@@ -87,8 +89,14 @@ export class RedisBroker implements Broker {
     await this.#run('remove', name, revision)
   }
 
-  async pick({ queue, count, lanes, excluded }: PickRequest): ReturnType<Broker['pick']> {
-    const words = [queue, count, lanes, excluded.join(), pickMs]
+  async pick({
+    queue,
+    count,
+    lanes,
+    excluded,
+    pauseFlag,
+  }: PickRequest): ReturnType<Broker['pick']> {
+    const words = [queue, count, lanes, excluded.join(), pickMs, pauseFlag]
     const [rows, hasMore] = await this.#run<[Row[], number]>('pick', ...words)
     return { jobs: rows.map(storedOf), hasMore: hasMore === 1 }
   }
@@ -138,6 +146,14 @@ export class RedisBroker implements Broker {
     }
   }
 
+  async flags(): Promise<readonly string[]> {
+    return (await this.#send<Buffer[]>('SMEMBERS', `${this.#prefix}flags`)).map(String)
+  }
+
+  async setFlag(flag: string, isSet: boolean): Promise<void> {
+    await this.#run('setFlag', flag, Number(isSet))
+  }
+
   onChange(name: string, changed: (stored: Stored) => void): Listening {
     return this.#listen(`job:${name}`, (message) => {
       const at = message.indexOf(' ')
@@ -181,6 +197,6 @@ function wordOf(word: Word): string | Buffer {
     : `${word}`
 }
 
-function storedOf([name, revision, sealed]: Row): Stored {
-  return { name: String(name), revision: Number(revision), sealed }
+function storedOf([name, revision, sealed, extension]: Row): Stored {
+  return { name: String(name), revision: Number(revision), sealed, extension }
 }

@@ -1,12 +1,13 @@
 // The scripts that keep the records of jobs and their lists in step, inside Redis. The first argument of
 // each is the prefix of all keys:
 //
-//   job:NAME                 hash: revision, sealed record, and the fields by which it is filed
+//   job:NAME                 hash: revision, sealed record, its extension, and the fields by which it is filed
 //   values:NAME              hash: what is too large for the record
 //   list:STATE[:QUEUE]       all jobs by age
 //   wait:SOURCE.LANE:QUEUE   waiting jobs by priority and age; lanes:QUEUE names those that have any
 //   due                      jobs by the time at which somebody must look at them
-//   shifts, held:SHIFT       the cards of workers, and their running jobs
+//   shifts, held:WORKER      the heartbeats of workers, and their running jobs
+//   flags                    the set of flags.ts
 //
 // Picking moves a job from `wait` to `due`, from where it comes back unless it begins.
 
@@ -24,8 +25,8 @@ end
 local function stored(names)
   local all = {}
   for _, name in ipairs(names) do
-    local f = call('HMGET', p .. 'job:' .. name, 'revision', 'sealed')
-    if f[1] then all[#all + 1] = { name, f[1], f[2] or '' } else call('ZREM', p .. 'due', name) end
+    local f = call('HMGET', p .. 'job:' .. name, 'revision', 'sealed', 'extension')
+    if f[1] then all[#all + 1] = { name, f[1], f[2] or '', f[3] or '' } else call('ZREM', p .. 'due', name) end
   end
   return all
 end
@@ -61,9 +62,9 @@ if old.state then unfile(name, old) else call('SADD', p .. 'queues', f.queue) en
 local next = call('INCR', p .. 'revision')
 local digits = string.format('%d', next)
 call('HSET', p .. 'job:' .. name, 'revision', digits, 'sealed', sealed, 'queue', f.queue, 'state', f.state,
-  'rank', f.rank, 'priority', f.priority, 'lane', f.lane, 'shift', f.shift)
-for i = 14, 13 + drops do call('HDEL', p .. 'values:' .. name, ARGV[i]) end
-for i = 14 + drops, #ARGV, 2 do call('HSET', p .. 'values:' .. name, ARGV[i], ARGV[i + 1]) end
+  'rank', f.rank, 'priority', f.priority, 'lane', f.lane, 'shift', f.shift, 'extension', ARGV[14])
+for i = 15, 14 + drops do call('HDEL', p .. 'values:' .. name, ARGV[i]) end
+for i = 15 + drops, #ARGV, 2 do call('HSET', p .. 'values:' .. name, ARGV[i], ARGV[i + 1]) end
 call('ZADD', p .. 'list:' .. f.state, 0, f.rank)
 call('ZADD', p .. 'list:' .. f.state .. ':' .. f.queue, 0, f.rank)
 if due ~= '' then call('ZADD', p .. 'due', due, name) end
@@ -89,6 +90,7 @@ call('SREM', p .. 'queues', f.queue)`,
 
   pick: `${common}
 local queue, count, lanes, shunned, back = ARGV[2], tonumber(ARGV[3]), ARGV[4], ARGV[5], now() + ARGV[6]
+if call('SISMEMBER', p .. 'flags', ARGV[7]) == 1 then return { {}, 0 } end
 local heads, names = {}, {}
 local function look(lane)
   local key = p .. 'wait:' .. lane .. ':' .. queue
@@ -151,6 +153,10 @@ return all`,
   beat: `
 redis.call('HDEL', ARGV[1] .. 'shifts', ARGV[2])
 redis.call('HSET', ARGV[1] .. 'shifts', ARGV[2], ARGV[3])`,
+
+  setFlag: `
+redis.call('SREM', ARGV[1] .. 'flags', ARGV[2])
+if ARGV[3] == '1' then redis.call('SADD', ARGV[1] .. 'flags', ARGV[2]) end`,
 
   drop: `
 if redis.call('EXISTS', ARGV[1] .. 'held:' .. ARGV[2]) == 0 then redis.call('HDEL', ARGV[1] .. 'shifts', ARGV[2]) end`,

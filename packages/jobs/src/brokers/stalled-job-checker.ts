@@ -2,17 +2,19 @@
 // their turn, deletes expired ones, and takes back those of lost workers. Two that do the same do no harm.
 
 import type { Random, Timer } from '@myelin/base'
+import type { Failure } from '../attempt-rules.ts'
 import { hasCode } from '../errors.ts'
+import { workerKey } from '../worker-choice.ts'
 import type { Stored } from './broker.ts'
 import * as limits from './limits.ts'
 import type { RecordStore } from './record-store.ts'
-import type { Registration, WorkerRegistry } from './worker-registry.ts'
+import type { Registration, RegistryView, WorkerRegistry } from './worker-registry.ts'
 
 /** A worker of this agent. */
 export interface Member {
   readonly registration: string
-  /** Called a few times a second, with the names of all registrations. */
-  tick(names: readonly string[]): void
+  /** Called a few times a second. */
+  tick(view: RegistryView): void
 }
 
 export class StalledJobChecker {
@@ -65,14 +67,15 @@ export class StalledJobChecker {
   }
 
   /** Ends the attempts of a registration, and forgets it. */
-  async reclaim(name: string, registration: Registration, reason: string): Promise<void> {
+  async reclaim(name: string, registration: Registration, failure: Failure): Promise<void> {
+    const worker = registration.heartbeat && workerKey(registration.heartbeat)
     const records = this.#records
     const takeBack = async (job: string) => {
       const found = await records.get(job)
       if (found === undefined) return
       await records.change(found, ({ states, entry, record }) => {
         if (entry.state === 'running' && record.registration === name)
-          states.fail(entry, 'stopped', reason)
+          states.fail(entry, { ...failure, worker }, { isReclaimed: true })
       })
     }
     const ends = await Promise.allSettled((await records.link.use(registration.held)).map(takeBack))
@@ -83,9 +86,10 @@ export class StalledJobChecker {
 
   /** The registrations form a ring. An agent looks after those that follow its own, or a random one. */
   async #tick(): Promise<void> {
-    const names = await this.#registry.names()
+    const view = await this.#registry.view()
+    const { names } = view
     const own = Array.from(this.members, ({ registration }) => registration)
-    for (const member of this.members) member.tick(names)
+    for (const member of this.members) member.tick(view)
     const others = names.filter((name) => !own.includes(name))
     const [byte = 0] = this.#random.fill(new Uint8Array(1))
     const starts = own.map(
@@ -107,6 +111,7 @@ export class StalledJobChecker {
     }
     await Promise.all(others.filter((name) => this.#absent.has(name)).map(check))
     this.#absent = absent
+    await this.#registry.clearStaleFlags(view)
   }
 
   async #isPresent(name: string, absent: Map<string, number>): Promise<boolean> {
@@ -120,7 +125,7 @@ export class StalledJobChecker {
     const reason = registration.isConnected
       ? 'its worker was silent for too long'
       : 'its worker was lost'
-    await this.reclaim(name, registration, reason)
+    await this.reclaim(name, registration, { outcome: 'lost', reason })
     return false
   }
 

@@ -1,12 +1,14 @@
-// The workers at a broker. Each keeps a sealed heartbeat there, and renews it as its heartbeat.
+// The workers at a broker. Each keeps a sealed heartbeat there, which it renews, and its flags.
 
 import { hexEncode, type Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { laneWeights } from '../job-rules.ts'
 import { lanesCount } from '../limits.ts'
 import { decodeField, encodeField, record, whole } from '../rpc/fields.ts'
+import type { Standing } from '../worker-choice.ts'
 import type { RegistrationState } from './broker.ts'
 import type { BrokerLink } from './broker-link.ts'
+import { registrationOf, type WorkerFlag, workerFlag } from './flags.ts'
 import { agentField, queueField } from './job-record.ts'
 
 export interface Heartbeat {
@@ -21,6 +23,24 @@ export interface Heartbeat {
 
 export interface Registration extends RegistrationState {
   readonly heartbeat: Heartbeat | undefined
+}
+
+/** The registrations of all queues, sorted, and all flags. */
+export interface RegistryView {
+  readonly names: readonly string[]
+  readonly flags: ReadonlySet<string>
+}
+
+export interface PresentWorker extends Heartbeat {
+  readonly name: string
+  readonly standing: Standing
+  readonly isDraining: boolean
+  readonly isActive: boolean
+}
+
+/** A worker that drains or cools down takes no jobs, and owns no lanes. */
+export function isActive({ flags }: RegistryView, name: string): boolean {
+  return !flags.has(workerFlag(name, 'draining')) && !flags.has(workerFlag(name, 'cooling'))
 }
 
 const count = whole()
@@ -46,11 +66,23 @@ export class WorkerRegistry {
     await this.#link.use((broker) => broker.beat(name, sealed, held))
   }
 
-  async names(): Promise<readonly string[]> {
-    const names = (await this.#link.use((broker) => broker.registrations())).toSorted()
+  async view(): Promise<RegistryView> {
+    const [flags, names] = await this.#link.use((broker) =>
+      Promise.all([broker.flags(), broker.registrations()]),
+    )
     const known = new Set(names)
     for (const name of this.#weights.keys()) if (!known.has(name)) this.#weights.delete(name)
-    return names
+    return { names: names.toSorted(), flags: new Set(flags) }
+  }
+
+  setFlag(flag: string, isSet: boolean): Promise<void> {
+    return this.#link.use((broker) => broker.setFlag(flag, isSet))
+  }
+
+  /** Clears the flags of workers that have gone. One that comes back sets them again. */
+  async clearStaleFlags({ names, flags }: RegistryView): Promise<void> {
+    const known = new Set([undefined, ...names])
+    for (const flag of flags) if (!known.has(registrationOf(flag))) await this.setFlag(flag, false)
   }
 
   async get(name: string): Promise<Registration> {
@@ -60,13 +92,23 @@ export class WorkerRegistry {
   }
 
   /** The workers that are there now. */
-  async present(queue: string | undefined): Promise<readonly Heartbeat[]> {
-    const names = this.among(await this.names(), queue)
-    const registry = await Promise.all(names.map((name) => this.get(name)))
-    const nowMs = this.#link.clock.wallMs()
-    return registry.flatMap(({ heartbeat, isConnected }) =>
-      heartbeat !== undefined && isConnected && heartbeat.untilMs > nowMs ? [heartbeat] : [],
-    )
+  async present(view: RegistryView, queue: string | undefined): Promise<readonly PresentWorker[]> {
+    const describe = async (name: string): Promise<PresentWorker[]> => {
+      const { heartbeat, isConnected } = await this.get(name)
+      if (!isConnected || !heartbeat || heartbeat.untilMs <= this.#link.clock.wallMs()) return []
+      const has = (flag: WorkerFlag) => view.flags.has(workerFlag(name, flag))
+      const standing = has('failing') ? 'failing' : has('sound') ? 'sound' : 'unknown'
+      return [
+        {
+          ...heartbeat,
+          name,
+          standing,
+          isDraining: has('draining'),
+          isActive: isActive(view, name),
+        },
+      ]
+    }
+    return (await Promise.all(this.among(view.names, queue).map(describe))).flat()
   }
 
   among(names: readonly string[], queue: string | undefined): readonly string[] {

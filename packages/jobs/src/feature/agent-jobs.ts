@@ -7,9 +7,10 @@ import type { HealthLine, RemainingParts } from '@myelin/feature'
 import { blockOf } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import { restoreHold } from '@myelin/storage'
-import { type JobHandler, spanFacts } from '../attempt.ts'
-import type { JobOrder, JobStatus, QueueStatus } from '../backend.ts'
+import { spanFacts } from '../attempt.ts'
+import type { JobOrder, JobStatus, QueueBackend, QueueStatus } from '../backend.ts'
 import { jobError } from '../errors.ts'
+import type { JobHandler } from '../handler.ts'
 import { Job, type JobParts } from '../job.ts'
 import { keyedJobId, laneOf, newJobId } from '../job-rules.ts'
 import { Keeper } from '../keeper/keeper.ts'
@@ -20,6 +21,8 @@ import {
   checkId,
   checkOptions,
   checkQueue,
+  type DeleteOptions,
+  deleteRules,
   type ListOptions,
   listRules,
   type PlaceOptions,
@@ -33,6 +36,7 @@ import { Retrier } from '../retrier.ts'
 import type { ByteStream } from '../rpc/rpc-stream.ts'
 import { encodeValue } from '../values.ts'
 import { Backends } from './backends.ts'
+import { deleteAll } from './delete-all.ts'
 import { WorkerSearch } from './discovery.ts'
 import type { JobsHost } from './host.ts'
 import { measureQueues } from './job-gauges.ts'
@@ -93,7 +97,16 @@ export class Jobs {
     measureQueues(host.metrics, this.own)
   }
 
-  /** Resolves when the job is on the disk of its keeper. */
+  /**
+   * Adds a job to a queue, and resolves with its handle when the job is on the disk of its keeper.
+   *
+   * It rejects with `JOB_INPUT` for a malformed name, option or input, with `JOB_FULL`,
+   * `JOB_FORBIDDEN` or `JOB_CONFLICT` if the keeper refuses the job, and with `JOB_UNREACHABLE` if
+   * the keeper does not answer within `timeoutMs`, by default 30 s.
+   *
+   * @example
+   * const job = await agent.jobs.submit('summarise', text, { attempts: 3 })
+   */
   async submit<Result = unknown, Part = unknown>(
     queue: string,
     input?: unknown,
@@ -117,15 +130,20 @@ export class Jobs {
     }
     span.end()
     return new Job({
-      id,
-      queue,
+      ...this.#partsAt(backend, { id, queue }),
       task: taskDigest(queue, order.input),
-      backend,
-      retrier: this.#retrier,
     })
   }
 
-  /** The handle of a job that was submitted earlier. Rejects with `JOB_UNKNOWN`. */
+  /**
+   * Returns the handle of a job that was submitted earlier, also by another process.
+   *
+   * It rejects with `JOB_UNKNOWN` if the job has expired or was deleted, and with `JOB_UNREACHABLE`
+   * if the keeper does not answer within `timeoutMs`, by default 30 s.
+   *
+   * @example
+   * const result = await (await agent.jobs.get(id)).result()
+   */
   async get<Result = unknown, Part = unknown>(
     id: string,
     options: PlaceOptions & WaitOptions = {},
@@ -134,7 +152,7 @@ export class Jobs {
     checkOptions('jobs.get', options, callRules)
     const backend = await this.#backends.of(options.at, options)
     const { queue } = await this.#retrier.call(() => backend.status(id), options)
-    return new Job({ id, queue, task: undefined, backend, retrier: this.#retrier })
+    return new Job(this.#partsAt(backend, { id, queue }))
   }
 
   async isOwn(at: string | undefined): Promise<boolean> {
@@ -146,10 +164,19 @@ export class Jobs {
     checkId(id)
     checkOptions('jobs.get', options, callRules)
     const backend = await this.#backends.of(options.at, options)
-    return { id, queue: '', task: undefined, backend, retrier: this.#retrier }
+    return this.#partsAt(backend, { id, queue: '' })
   }
 
-  /** The newest first. */
+  /**
+   * Returns the statuses of jobs, the newest first. For the next page, pass the last id as
+   * `before`.
+   *
+   * It rejects with `JOB_UNKNOWN` if that job has gone, and with `JOB_UNREACHABLE` if the keeper
+   * does not answer within `timeoutMs`, by default 30 s.
+   *
+   * @example
+   * const dead = await agent.jobs.list({ queue: 'summarise', state: 'dead' })
+   */
   async list(options: ListOptions = {}): Promise<readonly JobStatus[]> {
     checkOptions('jobs.list', options, listRules)
     const { queue, state, before, limit = limits.listedDefault } = options
@@ -157,11 +184,66 @@ export class Jobs {
     return await this.#retrier.call(() => backend.list({ queue, state, before, limit }), options)
   }
 
-  /** The queues with their counts and workers. */
+  /**
+   * Returns each queue with the number of its jobs in each state, and with its workers.
+   *
+   * It rejects with `JOB_UNREACHABLE` if the keeper does not answer within `timeoutMs`, by default
+   * 30 s.
+   *
+   * @example
+   * for (const { queue, waiting } of await agent.jobs.queues()) console.log(queue, waiting)
+   */
   async queues(options: PlaceOptions & WaitOptions = {}): Promise<readonly QueueStatus[]> {
     checkOptions('jobs.queues', options, callRules)
     const backend = await this.#backends.of(options.at, options)
     return await this.#retrier.call(() => backend.queues(), options)
+  }
+
+  /**
+   * Deletes jobs by queue, state and age, and resolves with their number. Without `state`, it
+   * deletes only jobs that have ended. It never deletes a running job.
+   *
+   * It rejects with `JOB_INPUT` if none of the three is given, and with `JOB_UNREACHABLE` if the
+   * keeper does not answer within `timeoutMs`, by default 30 s. Some jobs may have been deleted by
+   * then.
+   *
+   * @example
+   * await agent.jobs.delete({ state: 'done', olderThanMs: 86_400_000 })
+   */
+  async delete(options: DeleteOptions): Promise<number> {
+    checkOptions('jobs.delete', options, deleteRules)
+    if ((options?.queue ?? options?.state ?? options?.olderThanMs) === undefined)
+      throw jobError(
+        'JOB_INPUT',
+        'say which jobs to delete, with "queue", "state" or "olderThanMs"',
+      )
+    return await deleteAll(await this.#backends.of(options.at, options), this.#retrier, options)
+  }
+
+  /**
+   * Pauses a queue for all its workers, also across restarts. It still accepts jobs, and running
+   * ones finish.
+   *
+   * It rejects with `JOB_FORBIDDEN` without the right to manage the queue, and with
+   * `JOB_UNREACHABLE` if the keeper does not answer within `timeoutMs`, by default 30 s.
+   *
+   * @example
+   * await agent.jobs.pause('summarise')
+   */
+  async pause(queue: string, options: PlaceOptions & WaitOptions = {}): Promise<void> {
+    await this.#setPaused('pause', queue, options)
+  }
+
+  /**
+   * Lets a paused queue start jobs again. It does nothing to a queue that is not paused.
+   *
+   * It rejects as `pause` does.
+   *
+   * @example
+   * await agent.jobs.resume('summarise')
+   */
+  async resume(queue: string, options: PlaceOptions & WaitOptions = {}): Promise<void> {
+    await this.#setPaused('resume', queue, options)
   }
 
   /** The arguments have been checked. */
@@ -192,7 +274,8 @@ export class Jobs {
 
   health(): readonly HealthLine[] {
     const { bytesMax } = this.#host.settings.jobs
-    const own = jobsHealth(this.own.openIfUsed(), this.workers, bytesMax)
+    const nameOf = (agent: AgentId) => this.#host.fabric.known(agent)?.name
+    const own = jobsHealth(this.own.openIfUsed(), this.workers, { bytesMax, nameOf })
     return [...own, ...this.#backends.brokers.health()]
   }
 
@@ -215,6 +298,22 @@ export class Jobs {
     this.#server.close()
     await this.#backends.close()
     await this.#tracing[Symbol.asyncDispose]()
+  }
+
+  #partsAt(backend: QueueBackend, { id, queue }: Pick<JobParts, 'id' | 'queue'>): JobParts {
+    const waiting = () => this.workers.waits.begin(queue)
+    return { id, queue, task: undefined, backend, retrier: this.#retrier, waiting }
+  }
+
+  async #setPaused(
+    step: 'pause' | 'resume',
+    queue: string,
+    options: PlaceOptions & WaitOptions,
+  ): Promise<void> {
+    checkQueue(queue)
+    checkOptions(`jobs.${step}`, options, callRules)
+    const backend = await this.#backends.of(options.at, options)
+    await this.#retrier.call(() => backend.setPaused(queue, step === 'pause'), options)
   }
 
   #orderOf(queue: string, input: unknown, options: SubmitOptions): JobOrder {

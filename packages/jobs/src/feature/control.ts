@@ -8,6 +8,7 @@ import { Job, type JobParts } from '../job.ts'
 import { drainMsDefault, programLeaseMsMin, spanMsMax } from '../limits.ts'
 import {
   callRules,
+  checkId,
   checkOptions,
   checkQueue,
   type PlaceOptions,
@@ -22,7 +23,7 @@ import { lending } from './lending.ts'
 import type { ProgramRun } from './program-run.ts'
 import { fromProgram, toProgram } from './program-values.ts'
 import { type ProgramCall, ProgramWorker, programOf } from './program-worker.ts'
-import { type AboutJob, type JobMethods, jobSchemas } from './protocol.ts'
+import { type AboutJob, type Awaiting, type JobMethods, jobSchemas } from './protocol.ts'
 
 type Call = ProgramCall & { readonly slot: { open(): Promise<Jobs> } }
 
@@ -67,6 +68,22 @@ const calls: MethodCalls<JobMethods, Call> = {
   'job-queues': async (options, call) => ({
     queues: await (await call.slot.open()).queues(permitted(options, call)),
   }),
+  'job-delete': async ({ id, ...options }, call) => {
+    if (id === undefined)
+      return { deleted: await (await call.slot.open()).delete(permitted(options, call)) }
+    checkOptions<PlaceOptions>('job.delete', options, callRules)
+    const job = new Job(await partsOf({ ...options, id }, call))
+    await job.delete({ timeoutMs: options.timeoutMs, signal: call.signal })
+    return { deleted: 1 }
+  },
+  'job-pause': async ({ queue, ...options }, call) => {
+    await (await call.slot.open()).pause(queue, permitted(options, call))
+    return {}
+  },
+  'job-resume': async ({ queue, ...options }, call) => {
+    await (await call.slot.open()).resume(queue, permitted(options, call))
+    return {}
+  },
   'job-work': async ({ queue, ...given }, call) => {
     checkQueue(queue)
     checkOptions('jobs.work', given, programRules)
@@ -123,8 +140,18 @@ function requireKeyFile(wished: string, at: string | undefined, { host }: Call):
   throw jobError('JOB_INPUT', `the agent is running with ${has} jobs.keyFile; ${mend}`)
 }
 
-async function partsOf({ id, ...options }: AboutJob, call: Call): Promise<JobParts> {
-  return await (await call.slot.open()).partsOf(id, permitted(options, call))
+async function partsOf({ id, parent, ...options }: Awaiting, call: Call): Promise<JobParts> {
+  const jobs = await call.slot.open()
+  const parts = await jobs.partsOf(id, permitted(options, call))
+  if (parent === undefined) return parts
+  checkId(parent)
+  // The wait itself must not depend on this answer.
+  const status = parts.backend.status(id).catch(() => undefined)
+  const waiting = () => {
+    const wait = status.then((child) => child && jobs.workers.waits.begin(child.queue, parent))
+    return { [Symbol.dispose]: () => void wait.then((one) => one?.[Symbol.dispose]()) }
+  }
+  return { ...parts, waiting }
 }
 
 async function ask(

@@ -117,7 +117,8 @@ export class WorkerSearch implements Disposable {
   #search(): void {
     const { core, clock, logger } = this.#host
     const queues = this.#queues().filter(
-      ({ waiting, running, workers }) => waiting > 0 || (running > 0 && workers.length === 0),
+      ({ waiting, running, workers }) =>
+        waiting > 0 || running > workers.reduce((sum, one) => sum + one.running, 0),
     )
     const unserved = queues.filter(({ workers }) => workers.length === 0).map(({ queue }) => queue)
     for (const { queue } of queues)

@@ -1,7 +1,7 @@
 // Jobs as a feature of an agent.
 
 import { type Feature, forwardTo } from '@myelin/feature'
-import type { JobHandler } from '../attempt.ts'
+import type { JobHandler } from '../handler.ts'
 import type { WorkOptions } from '../options.ts'
 import type { Jobs } from './agent-jobs.ts'
 import type { JobsCore, WorkHost } from './host.ts'
@@ -15,10 +15,19 @@ export type { JobWorker } from './job-worker.ts'
 /** A shell does not wait long for a keeper that is away. */
 const hurried = { timeoutMs: 1000 }
 
-const methods = ['get', 'list', 'queues', 'submit'] as const
+const methods = ['delete', 'get', 'list', 'pause', 'queues', 'resume', 'submit'] as const
 
 export interface AgentJobs extends Pick<Jobs, (typeof methods)[number]> {
-  /** Runs the jobs of a queue: those of this agent and of its peers, or those of the backend `at`. */
+  /**
+   * Starts a worker that runs the jobs of a queue: those of this agent and of its peers, or those
+   * at the keeper or broker `at`.
+   *
+   * It throws `JOB_INPUT` for a malformed name, handler or option. If the worker cannot start, its
+   * promise `ready` rejects.
+   *
+   * @example
+   * const worker = agent.jobs.work<string>('shout', ({ input }) => input.toUpperCase())
+   */
   work<Input = unknown, Saved = unknown>(
     queue: string,
     handler: JobHandler<Input, Saved>,
@@ -71,6 +80,9 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
     'job-events': 'whole',
     'job-list': 'whole',
     'job-queues': 'whole',
+    'job-delete': 'whole',
+    'job-pause': 'whole',
+    'job-resume': 'whole',
     'job-work': 'whole',
     'job-yield': 'whole',
     'job-save': 'whole',
@@ -92,6 +104,9 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
     'job watch': async () => (await import('./commands/watch.ts')).jobWatch,
     'job cancel': async () => (await import('./commands/change.ts')).jobCancel,
     'job retry': async () => (await import('./commands/change.ts')).jobRetry,
+    'job delete': async () => (await import('./commands/delete.ts')).jobDelete,
+    'job pause': async () => (await import('./commands/pause.ts')).jobPause,
+    'job resume': async () => (await import('./commands/pause.ts')).jobResume,
     work: async () => (await import('./commands/work.ts')).work,
   },
   completions: {

@@ -38,15 +38,20 @@ function queueRow(status: QueueStatus, nameOf: NameOf): Row {
   const counts = jobStates.flatMap((state) =>
     status[state] > 0 ? `${status[state]} ${state}` : [],
   )
+  if (status.isPaused) counts.unshift('paused')
   const workers = status.workers
     .slice(0, workersMax)
-    .map(({ agent, running, concurrency }) => `${nameOf(agent)} runs ${running} of ${concurrency}`)
+    .map((one) => `${nameOf(one.agent)} runs ${one.running} of ${one.concurrency}${remarkOn(one)}`)
   if (status.workers.length > workersMax) workers.push(`${status.workers.length - workersMax} more`)
   return {
     key: status.queue,
     value: counts.join(', ') || 'no jobs',
     by: workers.join(', ') || 'no worker',
   }
+}
+
+export function remarkOn({ isFailing, isDraining }: QueueStatus['workers'][number]): string {
+  return isDraining ? ' (draining)' : isFailing ? ' (failing)' : ''
 }
 
 function jobRow(job: JobStatus, nameOf: NameOf): Row {

@@ -1,7 +1,7 @@
 // What `agent.jobs.work` returns at once, while the feature may still be loading.
 
-import type { JobHandler } from '../attempt.ts'
 import { jobError } from '../errors.ts'
+import type { JobHandler } from '../handler.ts'
 import { drainMsDefault } from '../limits.ts'
 import { checkOptions, checkQueue, span, type WorkOptions, workRules } from '../options.ts'
 import type { Jobs } from './agent-jobs.ts'
@@ -10,7 +10,15 @@ import type { Jobs } from './agent-jobs.ts'
 export interface JobWorker extends AsyncDisposable {
   /** Rejects if the worker cannot start. It does not wait for a keeper. */
   readonly ready: Promise<void>
-  /** Takes no more jobs. Those that still run after `drainMs`, by default 10 s, are aborted and go to other workers. */
+  /**
+   * Stops taking jobs, and waits for the running ones. Those that still run after `drainMs`, by
+   * default 10 s, are aborted and handed to other workers at no cost in attempts.
+   *
+   * It rejects with `JOB_INPUT` for a malformed option.
+   *
+   * @example
+   * process.once('SIGTERM', () => worker.close({ drainMs: 30_000 }))
+   */
   close(options?: { readonly drainMs?: number | undefined }): Promise<void>
 }
 

@@ -2,71 +2,126 @@
 
 import { describeError } from '@myelin/base'
 import type { HealthLine } from '@myelin/feature'
+import type { AgentId } from '@myelin/identity'
+import type { QueueStatus } from '../backend.ts'
 import type { Keeper } from '../keeper/keeper.ts'
+import { deletionAdvice } from '../keeper/reopening-store.ts'
+import type { QueueWorker } from '../worker.ts'
 import type { Workers } from './workers.ts'
 
 /** The share of `jobs.bytesMax` from which the store counts as nearly full. */
 const fullShare = 0.9
+const namedMax = 5
+
+export interface HealthParts {
+  readonly bytesMax: number
+  nameOf(agent: AgentId): string | undefined
+}
 
 export function jobsHealth(
   keeper: Keeper | undefined,
   workers: Workers,
-  bytesMax: number,
+  parts: HealthParts,
 ): readonly HealthLine[] {
-  return [...(keeper === undefined ? [] : keeperHealth(keeper, bytesMax)), ...workerHealth(workers)]
+  return [
+    ...(keeper === undefined ? [] : keeperHealth(keeper, parts)),
+    ...workers.all.map(workerHealth),
+    ...deadlocks(workers),
+  ]
 }
 
-function keeperHealth(keeper: Keeper, bytesMax: number): readonly HealthLine[] {
+function* keeperHealth(keeper: Keeper, { bytesMax, nameOf }: HealthParts): Generator<HealthLine> {
   if (keeper.failure !== undefined) {
     const mend =
       'make room on the disk of the home, or repair it; the queues then go on by themselves'
-    return [{ check: 'store', state: 'fault', says: describeError(keeper.failure), mend }]
+    return yield { check: 'store', state: 'fault', says: describeError(keeper.failure), mend }
   }
   const queues = keeper.queues()
   const sum = (state: 'waiting' | 'running' | 'dead') =>
     queues.reduce((all, one) => all + one[state], 0)
   const figures = { waiting: sum('waiting'), running: sum('running'), dead: sum('dead') }
   const says = `${figures.waiting} jobs wait, ${figures.running} run and ${figures.dead} are dead`
-  const lines: HealthLine[] = [{ check: 'queues', state: 'ok', says, figures }]
-  const unserved = queues.filter(({ waiting, workers }) => waiting > 0 && workers.length === 0)
-  if (unserved.length > 0) {
-    const names = unserved.slice(0, 5).map(({ queue }) => `"${queue}"`)
-    const mend = 'start a worker for the queue, or check its name'
-    lines.push({
-      check: 'workers',
-      state: 'warning',
-      says: `jobs wait without a worker in ${names.join(', ')}`,
-      mend,
-    })
-  }
-  if (keeper.usedBytes >= fullShare * bytesMax) {
-    const mend = 'keep jobs for a shorter time, or raise jobs.bytesMax'
-    lines.push({
-      check: 'store',
-      state: 'warning',
-      says: `the jobs take ${keeper.usedBytes} of ${bytesMax} bytes`,
-      mend,
-    })
-  }
-  return lines
+  yield { check: 'queues', state: 'ok', says, figures }
+  yield* queueWarnings(queues, nameOf)
+  if (keeper.usedBytes >= fullShare * bytesMax)
+    yield warning(
+      'store',
+      `the jobs take ${keeper.usedBytes} of ${bytesMax} bytes`,
+      `${deletionAdvice}, or raise jobs.bytesMax`,
+    )
 }
 
-function workerHealth({ all }: Workers): readonly HealthLine[] {
-  return all.map((worker) => {
-    const { queue, running, concurrency } = worker
-    const trouble = [...worker.sources].find((source) => source.trouble !== undefined)?.trouble
-    if (trouble === undefined)
-      return {
-        check: 'worker',
-        state: 'ok',
-        says: `a worker of "${queue}" runs ${running} of ${concurrency} jobs`,
-      }
-    const mend = 'check that the keeper of the queue runs, and which roles it gives this agent'
-    return {
-      check: 'worker',
-      state: 'warning',
-      says: `a worker of "${queue}" gets no jobs from a keeper: ${trouble}`,
-      mend,
-    }
-  })
+function* queueWarnings(
+  queues: readonly QueueStatus[],
+  nameOf: HealthParts['nameOf'],
+): Generator<HealthLine> {
+  const waitingIn = (fits: (queue: QueueStatus) => boolean) =>
+    queues
+      .filter((one) => one.waiting > 0 && fits(one))
+      .slice(0, namedMax)
+      .map(({ queue }) => `"${queue}"`)
+      .join(', ')
+  const unserved = waitingIn(({ workers }) => workers.every(({ isDraining }) => isDraining))
+  if (unserved !== '')
+    yield warning(
+      'workers',
+      `jobs wait without a worker in ${unserved}`,
+      'start a worker for the queue, or check its name',
+    )
+  const paused = waitingIn(({ isPaused }) => isPaused)
+  if (paused !== '')
+    yield warning(
+      'paused',
+      `jobs wait in paused queues: ${paused}`,
+      'run "myelin job resume QUEUE"',
+    )
+  const failing = queues.flatMap(({ queue, workers }) =>
+    workers.filter(({ isFailing }) => isFailing).map(({ agent }) => ({ queue, agent })),
+  )
+  for (const { queue, agent } of failing.slice(0, namedMax)) {
+    const name = nameOf(agent)
+    yield warning(
+      'failing',
+      `the worker ${name ? `${name} (${agent})` : agent} fails every job of "${queue}"`,
+      `read the errors in its log, or with "myelin job list --queue ${queue}"`,
+    )
+  }
+}
+
+function workerHealth(worker: QueueWorker): HealthLine {
+  const { queue, running, concurrency, keptResults } = worker
+  const trouble = [...worker.sources].find((source) => source.trouble !== undefined)?.trouble
+  if (trouble !== undefined) {
+    const kept = keptResults === 0 ? '' : `; results that it keeps for it: ${keptResults}`
+    return warning(
+      'worker',
+      `a worker of "${queue}" gets no jobs from a keeper: ${trouble}${kept}`,
+      'check that the keeper of the queue runs, and which roles it gives this agent',
+    )
+  }
+  if (worker.isFailing)
+    return warning('worker', `a worker of "${queue}" fails every job`, 'read the errors in its log')
+  return {
+    check: 'worker',
+    state: 'ok',
+    says: `a worker of "${queue}" runs ${running} of ${concurrency} jobs`,
+  }
+}
+
+function* deadlocks({ all, waits }: Workers): Generator<HealthLine> {
+  for (const [queue, workers] of Map.groupBy(all, (worker) => worker.queue)) {
+    const blocked = waits.blockedBy(queue)
+    const isBlocked = ({ jobs, concurrency }: QueueWorker) =>
+      jobs.filter((id) => blocked.has(id)).length >= concurrency
+    if (workers.every(isBlocked))
+      yield warning(
+        'slots',
+        `all slots of "${queue}" at this agent wait for jobs of the same queue`,
+        'give the child jobs a queue of their own, or start another worker',
+      )
+  }
+}
+
+function warning(check: string, says: string, mend: string): HealthLine {
+  return { check, state: 'warning', says, mend }
 }

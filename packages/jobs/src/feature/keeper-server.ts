@@ -5,7 +5,7 @@ import type { Page, PageQuery } from '../backend.ts'
 import { closed, type JobError, jobError, unknownJob } from '../errors.ts'
 import type { WorkerLink } from '../keeper/dispatcher.ts'
 import type { Caller, Keeper } from '../keeper/keeper.ts'
-import type { Registration } from '../keeper/leases.ts'
+import { keeperWasAway, type Loss, type Registration, workerLost } from '../keeper/leases.ts'
 import { awayIfFailed, type LocalBackend } from '../keeper/local-backend.ts'
 import { reasonLengthMax, workersPerPeerMax } from '../limits.ts'
 import { beat, type Greeting, keeperNotices, submitterCalls, workerCalls } from '../rpc/calls.ts'
@@ -73,6 +73,10 @@ export class KeeperServer {
       return backend.openIfUsed()?.list(caller, filter) ?? []
     })
     rpc.serve(submitterCalls.queues, () => backend.openIfUsed()?.queues(caller) ?? [])
+    rpc.serve(submitterCalls.delete, (jobs) => backend.openIfUsed()?.delete(caller, jobs) ?? 0)
+    rpc.serve(submitterCalls.setPaused, ({ queue, isPaused }) =>
+      backend.open().setPaused(caller, queue, isPaused),
+    )
   }
 
   #serveWorker(rpc: RpcStream, agent: AgentId): void {
@@ -93,8 +97,9 @@ export class KeeperServer {
       if (keeper === undefined) return void this.#parts.declined(agent)
       const link = this.#linkOf(rpc, agent, greeting)
       serving = { keeper, link, registration: keeper.serve(link, greeting.holds) }
-      return leaseMs
+      return { leaseMs, isDurable: host.home.path !== undefined }
     })
+    rpc.serve(workerCalls.drain, () => serving?.registration.drain())
     rpc.serve(workerCalls.limit, (count) => serving?.registration.limit(count))
     rpc.serve(workerCalls.report, ({ id, fence, report }) => {
       const { keeper, link } = served()
@@ -106,11 +111,13 @@ export class KeeperServer {
       return keeper.stored(link, query, (parts) => hold(bytesOf(parts)))
     })
     rpc.serve(beat, () => {})
-    keepAlive(rpc, host.clock, leaseMs, {
+    const lose = (loss: Loss) =>
+      serving?.registration.close(alive.wasFrozen() ? keeperWasAway : loss)
+    const alive = keepAlive(rpc, host.clock, leaseMs, {
       beats: () => serving?.link.mayWork(),
-      silent: () => serving?.registration.close(`its worker was silent for ${leaseMs} ms`, 0),
+      silent: (): void => lose({ reason: `its worker was silent for ${leaseMs} ms`, graceMs: 0 }),
     })
-    void rpc.ended.then(() => serving?.registration.close('its worker was lost'))
+    void rpc.ended.then(() => lose(workerLost))
   }
 
   #linkOf(rpc: RpcStream, agent: AgentId, { queue, concurrency, number }: Greeting): WorkerLink {
@@ -119,6 +126,7 @@ export class KeeperServer {
     }
     return {
       ...{ agent, queue, concurrency, number },
+      canIsolate: !rpc.isLegacy,
       mayWork: () => {
         if (!this.#may(agent, workType, queue)) rpc.close(notWorker(queue))
         return !rpc.isEnded

@@ -5,6 +5,7 @@ import type { AgentId } from '@myelin/identity'
 import type {
   Consumer,
   JobFilter,
+  JobInState,
   JobOrder,
   JobSource,
   JobStatus,
@@ -80,6 +81,14 @@ export class PeerBackend implements QueueBackend {
 
   queues(): Promise<readonly QueueStatus[]> {
     return this.#call(calls.queues, undefined)
+  }
+
+  delete(jobs: readonly JobInState[]): Promise<number> {
+    return this.#call(calls.delete, jobs)
+  }
+
+  setPaused(queue: string, isPaused: boolean): Promise<void> {
+    return this.#call(calls.setPaused, { queue, isPaused })
   }
 
   serve(consumer: Consumer): JobSource {

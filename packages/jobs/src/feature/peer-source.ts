@@ -1,4 +1,5 @@
-// The jobs that one other agent has for one worker. Attempts go on while the stream is down, until their lease ends.
+// The jobs that one other agent has for one worker. Attempts go on while the stream is down, until
+// their lease ends. What they have to report is kept beyond that.
 
 import { backoffMs, describeError, type Timer, withDeadline } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
@@ -6,7 +7,7 @@ import type { Consumer, JobSource } from '../backend.ts'
 import { closed, hasCode, jobError, lostLease } from '../errors.ts'
 import { type HoldCalls, Holds } from '../holds.ts'
 import { callMsDefault } from '../limits.ts'
-import { beat, type Call, keeperNotices, workerCalls } from '../rpc/calls.ts'
+import { beat, type Call, keeperNotices, type LeaseTerms, workerCalls } from '../rpc/calls.ts'
 import { keepAlive } from '../rpc/keep-alive.ts'
 import type { RpcStream } from '../rpc/rpc-stream.ts'
 import type { JobsHost } from './host.ts'
@@ -39,6 +40,7 @@ export class PeerSource implements JobSource {
   #expiry: Timer | undefined
   #wake: (() => void) | undefined
   #isWoken = false
+  #isDraining = false
   #isClosed = false
 
   constructor(parts: PeerSourceParts) {
@@ -58,6 +60,12 @@ export class PeerSource implements JobSource {
     if (!this.#isServing || this.#limit === this.#received + count) return
     this.#limit = this.#received + count
     this.#rpc?.tell(workerCalls.limit, this.#limit)
+  }
+
+  drain(): void {
+    this.#isDraining = true
+    this.want(0)
+    if (this.#isServing) this.#rpc?.tell(workerCalls.drain, undefined)
   }
 
   /** Call this when the peer has connected or left, or has said that it has jobs. */
@@ -118,10 +126,10 @@ export class PeerSource implements JobSource {
         timeoutMs: callMsDefault,
         what: 'the answer of the keeper',
       }
-      const leaseMs = await withDeadline(rpc.call(workerCalls.serve, greeting), limit)
+      const terms = await withDeadline(rpc.call(workerCalls.serve, greeting), limit)
       this.trouble = undefined
-      if (leaseMs === undefined) return this.#holds.loseAll(lostLease)
-      await this.#work(rpc, leaseMs)
+      if (terms === undefined) return this.#holds.loseAll(lostLease)
+      await this.#work(rpc, terms)
     } finally {
       rpc.close(jobError('JOB_UNREACHABLE', 'the line has ended'))
     }
@@ -150,25 +158,28 @@ export class PeerSource implements JobSource {
     rpc.start()
   }
 
-  async #work(rpc: RpcStream, leaseMs: number): Promise<never> {
+  async #work(rpc: RpcStream, { leaseMs, isDurable }: LeaseTerms): Promise<never> {
     const { host, consumer } = this.#parts
     this.#expiry?.cancel()
+    this.#holds.renew()
     this.#wasKeeper = true
     this.#isServing = true
-    this.want(this.#wanted)
+    if (this.#isDraining) this.drain()
+    else this.want(this.#wanted)
     keepAlive(rpc, host.clock, leaseMs)
     const reason = await rpc.ended
     this.#isServing = false
     consumer.hasMore(this, false)
     const leftMs = rpc.heardMs + leaseMs - host.clock.monotonicMs()
-    if (!this.#isClosed) this.#expiry = host.clock.setTimer(leftMs, () => this.#expire())
+    if (!this.#isClosed) this.#expiry = host.clock.setTimer(leftMs, () => this.#expire(isDurable))
     throw reason
   }
 
-  /** A greeting that is under way has named the attempts, and the keeper would wait for them for ever. */
-  #expire(): void {
-    if (this.#holds.size > 0) this.#rpc?.close(jobError('JOB_UNREACHABLE', 'the lease has ended'))
-    this.#holds.loseAll(lostLease)
+  #expire(isDurable: boolean): void {
+    this.#expiry = undefined
+    // A greeting that is under way has named the attempt, and the keeper would wait for it for ever.
+    const dropped = () => this.#rpc?.close(jobError('JOB_UNREACHABLE', 'the lease has ended'))
+    this.#holds.expire({ clock: this.#parts.host.clock, isDurable, dropped })
   }
 
   #call<Params, Result>(call: Call<Params, Result>, params: Params): Promise<Result> {
@@ -200,8 +211,8 @@ export class PeerSource implements JobSource {
     }
     if (hasCode(error, 'JOB_FORBIDDEN')) this.#holds.loseAll(lostLease)
     if (isRefused && !this.#wasKeeper) return Number.POSITIVE_INFINITY
-    const usual =
-      this.#holds.size > 0 ? pausesMs.holding : this.#wasKeeper ? pausesMs.keeper : pausesMs.peer
+    const isLeased = this.#holds.size > 0 && this.#expiry !== undefined
+    const usual = isLeased ? pausesMs.holding : this.#wasKeeper ? pausesMs.keeper : pausesMs.peer
     const bounds = isRefused
       ? { firstMs: pausesMs.keeper, maxMs: pausesMs.refused }
       : { firstMs: 50, maxMs: usual }

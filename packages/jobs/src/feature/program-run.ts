@@ -1,6 +1,6 @@
 // One attempt whose handler is a program at the door. Its calls take effect in their order.
 
-import type { RunningJob } from '../attempt.ts'
+import type { RunningJob } from '../handler.ts'
 import type { ValueKind } from '../values.ts'
 import { programFailure } from './program-failure.ts'
 import { fromProgram } from './program-values.ts'

@@ -2,8 +2,8 @@
 
 import type { Timer } from '@myelin/base'
 import { type CallBasics, NodeError, perConnection } from '@myelin/feature'
-import type { RunningJob } from '../attempt.ts'
 import { closed, type JobError, jobError } from '../errors.ts'
+import type { RunningJob } from '../handler.ts'
 import type { WorkOptions } from '../options.ts'
 import type { ValueKind } from '../values.ts'
 import type { Jobs } from './agent-jobs.ts'
@@ -92,6 +92,7 @@ export class ProgramWorker {
   #start(): Promise<StartedWorker> {
     const { queue, options } = this.#terms
     const started = this.#jobs.startWorker(queue, (job) => this.#handle(job), options, {
+      program: this.#own,
       decode: (kind: ValueKind, bytes) => toProgram(this.#call.values, kind, bytes),
       ended: () => {
         if (this.#started === started && !this.#isClosing) this.#stop({ failure: closed('agent') })

@@ -3,11 +3,13 @@
 import type { MethodSchemas } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { type Check, checks, type Schema } from '@myelin/wire'
-import type { RunningJob } from '../attempt.ts'
 import type { JobStatus, QueueStatus } from '../backend.ts'
+import type { RunningJob } from '../handler.ts'
 import type { JobEvent } from '../job.ts'
 import {
   callRules,
+  type DeleteOptions,
+  deleteRules,
   type ListOptions,
   listRules,
   type PlaceOptions,
@@ -19,6 +21,9 @@ import {
 
 export type Asking = PlaceOptions & { readonly timeoutMs?: number | undefined }
 export type AboutJob = Asking & { readonly id: string }
+
+/** `parent` is the job whose handler waits, so that health can tell when a queue waits for itself. */
+export type Awaiting = AboutJob & { readonly parent?: string | undefined }
 
 export type Submitting = Omit<SubmitOptions, 'signal'> & {
   readonly queue: string
@@ -70,11 +75,11 @@ export interface JobMethods {
   'job-cancel': { params: AboutJob; result: JobStatus }
   'job-retry': { params: AboutJob; result: JobStatus }
   'job-result': {
-    params: AboutJob
+    params: Awaiting
     result: { readonly value: unknown; readonly worker: AgentId; readonly proof: Uint8Array }
   }
   'job-events': {
-    params: Omit<AboutJob, 'timeoutMs'> & { readonly after?: string | undefined }
+    params: Omit<Awaiting, 'timeoutMs'> & { readonly after?: string | undefined }
     result: AsyncIterable<{ readonly events: readonly JobEvent[] }>
   }
   'job-list': {
@@ -82,6 +87,13 @@ export interface JobMethods {
     result: { readonly jobs: readonly JobStatus[] }
   }
   'job-queues': { params: Asking; result: { readonly queues: readonly QueueStatus[] } }
+  /** With `id` it deletes one job, and takes no filter. */
+  'job-delete': {
+    params: Omit<DeleteOptions, 'signal'> & { readonly id?: string | undefined }
+    result: { readonly deleted: number }
+  }
+  'job-pause': { params: Asking & { readonly queue: string }; result: object }
+  'job-resume': { params: Asking & { readonly queue: string }; result: object }
   'job-work': { params: Working; result: AsyncIterable<WorkNews> }
   'job-yield': {
     params: { readonly run: number; readonly parts: readonly unknown[] }
@@ -122,10 +134,13 @@ export const jobSchemas: MethodSchemas<JobMethods> = {
   'job-status': aboutJob,
   'job-cancel': aboutJob,
   'job-retry': aboutJob,
-  'job-result': aboutJob,
-  'job-events': { id: later, at: later, after: later },
+  'job-result': { ...aboutJob, parent: later },
+  'job-events': { id: later, at: later, after: later, parent: later },
   'job-list': named(listRules),
   'job-queues': named(callRules),
+  'job-delete': { ...named(deleteRules), id: later },
+  'job-pause': { ...named(callRules), queue: later },
+  'job-resume': { ...named(callRules), queue: later },
   'job-work': { ...named(workRules), queue: later, leaseMs: later },
   'job-yield': { run: count, parts: kind('a list', Array.isArray) },
   'job-save': { run: count, checkpoint: later },

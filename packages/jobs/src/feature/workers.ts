@@ -2,9 +2,12 @@
 
 import type { Counter, Histogram, Tracer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import type { AttemptParts, JobHandler } from '../attempt.ts'
+import { Admission } from '../admission.ts'
+import type { AttemptParts } from '../attempt.ts'
 import type { QueueBackend } from '../backend.ts'
+import { ChildWaits } from '../child-waits.ts'
 import { closed } from '../errors.ts'
+import type { JobHandler } from '../handler.ts'
 import { graceMsDefault } from '../limits.ts'
 import type { WorkOptions } from '../options.ts'
 import { signingInTurns } from '../result-signing.ts'
@@ -20,6 +23,8 @@ export interface WorkersParts {
 }
 
 export interface WorkerHooks extends Pick<AttemptParts, 'decode'> {
+  /** Stands for the process in which the handlers run, if that is not the agent's. */
+  readonly program?: object
   /** Called when the worker has closed, whoever has closed it. */
   readonly ended?: () => void
 }
@@ -43,7 +48,9 @@ export interface StartedWorker {
 const meters = new WeakMap<object, { readonly attempts: Counter; readonly seconds: Histogram }>()
 
 export class Workers {
+  readonly waits: ChildWaits
   readonly #parts: WorkersParts
+  readonly #admissions = new WeakMap<object, Admission>()
   readonly #sign: (leaf: Uint8Array) => Promise<Uint8Array>
   readonly #started = new Map<
     QueueWorker,
@@ -53,6 +60,7 @@ export class Workers {
 
   constructor(parts: WorkersParts) {
     this.#parts = parts
+    this.waits = new ChildWaits(parts.host.clock)
     this.#sign = signingInTurns(parts.host.home.keys, parts.host.clock)
   }
 
@@ -60,7 +68,8 @@ export class Workers {
     return [...this.#started.keys()]
   }
 
-  start({ queue, handler, options, backend, searches, decode, ended }: WorkerTerms): StartedWorker {
+  start(terms: WorkerTerms): StartedWorker {
+    const { queue, handler, options, backend, searches, decode, ended, program = this } = terms
     if (this.#isClosed) throw closed('agent')
     const { host, tracer, retrier } = this.#parts
     const { concurrency = 1, graceMs = graceMsDefault } = options
@@ -68,9 +77,14 @@ export class Workers {
     const taken = new Set(this.all.filter((one) => one.queue === queue).map(({ number }) => number))
     let number = 0
     while (taken.has(number)) number += 1
+    const admission = this.#admissions.get(program) ?? new Admission(host.clock)
+    this.#admissions.set(program, admission)
     const worker = new QueueWorker({
       ...{ queue, handler, concurrency, graceMs, number, tracer, decode },
       ...{ clock: host.clock, logger: host.logger, sign: this.#sign },
+      admission,
+      waits: this.waits,
+      sharesStacks: host.settings.jobs.sharesStacks,
       ended: (outcome, durationMs) => {
         attempts.add(1, queue, outcome)
         seconds.observe(durationMs / 1000, queue)

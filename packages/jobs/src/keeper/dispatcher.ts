@@ -1,10 +1,20 @@
 // The workers that a keeper has for one queue, and which of them gets which job.
 
+import type { Clock } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { Assignment } from '../backend.ts'
 import type { JobError } from '../errors.ts'
 import { laneWeights } from '../job-rules.ts'
+import { retriesLookedMax, retryLane, rpcBytesMax } from '../limits.ts'
 import type { Hold } from '../rpc/calls.ts'
+import {
+  type Candidate,
+  Departures,
+  FailureStreak,
+  takesRetry,
+  workerKey,
+} from '../worker-choice.ts'
+import type { JobEntry } from './job-entry.ts'
 import type { Turn } from './job-rows.ts'
 
 /** A worker, as its keeper reaches it. */
@@ -13,6 +23,8 @@ export interface WorkerLink {
   readonly queue: string
   readonly concurrency: number
   readonly number: number
+  /** False for a worker with version 1 of the protocol. */
+  readonly canIsolate: boolean
   /** Asked before it gets jobs. */
   mayWork(): boolean
   /** A promise resolves when there is room for more. */
@@ -23,6 +35,8 @@ export interface WorkerLink {
 
 export class RegisteredWorker {
   readonly link: WorkerLink
+  readonly key: string
+  readonly streak = new FailureStreak()
   /** The ids of its jobs. */
   readonly jobs = new Set<string>()
   /** How many jobs it may have been given in all, and how many it has. */
@@ -31,10 +45,25 @@ export class RegisteredWorker {
   /** Of the inputs that are on their way to it. */
   pendingBytes = 0
   hasMore = false
+  isDraining = false
+  /** False while it drains or cools down. It then gets no jobs, and owns no lanes. */
+  isActive = true
   #weights: Uint32Array | undefined
 
   constructor(link: WorkerLink) {
     this.link = link
+    this.key = workerKey(link)
+  }
+
+  /** How many jobs it can be given now. */
+  get room(): number {
+    const { concurrency } = this.link
+    if (!this.isActive || this.pendingBytes >= rpcBytesMax) return 0
+    return Math.min(this.limit - this.given, 2 * concurrency - this.jobs.size, concurrency)
+  }
+
+  get candidate(): Candidate {
+    return { key: this.key, standing: this.streak.standing, hasRoom: this.room > 0 }
   }
 
   weightFor(lane: number): number {
@@ -43,10 +72,27 @@ export class RegisteredWorker {
   }
 }
 
+/** The waiting jobs of a queue. */
+export interface Backlog {
+  /** Those that turn out to be empty are removed. */
+  readonly lanes: Set<number>
+  turns(lane: number, limit: number): readonly Turn[]
+  entryAt(seq: number): JobEntry
+  /** Whether the retry must wait for workers that may not have connected yet. */
+  awaitsOthers(worker: RegisteredWorker, entry: JobEntry): boolean
+  give(worker: RegisteredWorker, entry: JobEntry): void
+}
+
 export class Dispatcher {
   /** The one that has waited longest for a job comes first. */
   readonly workers = new Set<RegisteredWorker>()
+  readonly #clock: Clock
   readonly #owners = new Map<number, RegisteredWorker>()
+  readonly #departures = new Departures()
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
 
   add(worker: RegisteredWorker): void {
     this.workers.add(worker)
@@ -54,61 +100,106 @@ export class Dispatcher {
   }
 
   remove(worker: RegisteredWorker): void {
+    this.candidates()
     this.workers.delete(worker)
     this.#owners.clear()
   }
 
-  /** Undefined for the lane 0, whose jobs go to any worker. */
-  ownerOf(lane: number): RegisteredWorker | undefined {
-    if (lane === 0) return undefined
+  /** The workers that are there or have just left. Each call notes who is there. */
+  candidates(): readonly Candidate[] {
+    const present = Array.from(this.workers, ({ candidate }) => candidate)
+    return this.#departures.including(present, this.#clock.monotonicMs())
+  }
+
+  /**
+   * Gives the next jobs of all lanes to workers with room, by priority and age. Returns whether a
+   * later call may give more although nothing else has changed.
+   */
+  deal(backlog: Backlog): boolean {
+    const { lanes } = backlog
+    const isCooling = this.#updateActive()
+    const all = lanes.size === 0 ? [] : [...this.workers]
+    const ready = all.filter((worker) => worker.room > 0 && worker.link.mayWork())
+    for (const { seq, lane } of this.#nextTurns(backlog, ready)) {
+      const worker =
+        lane === retryLane
+          ? this.#takerOfRetry(backlog, seq, ready)
+          : (this.#ownerOf(lane) ?? leastBusy(ready))
+      if (worker === undefined || worker.room <= 0) lanes.add(lane)
+      else {
+        backlog.give(worker, backlog.entryAt(seq))
+        if (this.workers.delete(worker)) this.workers.add(worker)
+      }
+    }
+    const hasPassedOver = lanes.has(retryLane) && leastBusy(ready) !== undefined
+    this.#tellMore(lanes, lanes.has(0) || (lanes.has(retryLane) && !hasPassedOver))
+    return hasPassedOver || (isCooling && lanes.size > 0)
+  }
+
+  /** Returns whether any worker cools down. */
+  #updateActive(): boolean {
+    const nowMs = this.#clock.monotonicMs()
+    let isAnyCooling = false
+    for (const worker of this.workers) {
+      const isCooling = worker.streak.isCooling(nowMs)
+      const isActive = !worker.isDraining && !isCooling
+      if (worker.isActive !== isActive) this.#owners.clear()
+      worker.isActive = isActive
+      isAnyCooling ||= isCooling
+    }
+    return isAnyCooling
+  }
+
+  #nextTurns(
+    { lanes, turns }: Backlog,
+    ready: readonly RegisteredWorker[],
+  ): readonly (Turn & { readonly lane: number })[] {
+    const room = ready.reduce((sum, worker) => sum + worker.room, 0)
+    const next: (Turn & { readonly lane: number })[] = []
+    for (const lane of room === 0 ? [] : [...lanes]) {
+      const owner = this.#ownerOf(lane)
+      const shared = lane === retryLane ? room + retriesLookedMax : room
+      const limit = owner === undefined ? shared : ready.includes(owner) ? owner.room : 0
+      if (limit === 0) continue
+      // One more than fits shows whether the lane will be empty.
+      const found = turns(lane, limit + 1)
+      if (found.length <= limit) lanes.delete(lane)
+      for (const { seq, priority } of found.slice(0, limit)) next.push({ seq, priority, lane })
+    }
+    return next.sort((a, b) => b.priority - a.priority || a.seq - b.seq)
+  }
+
+  #takerOfRetry(
+    backlog: Backlog,
+    seq: number,
+    ready: readonly RegisteredWorker[],
+  ): RegisteredWorker | undefined {
+    if (leastBusy(ready) === undefined) return undefined
+    const entry = backlog.entryAt(seq)
+    const among = { others: this.candidates(), nowMs: this.#clock.wallMs() }
+    const takes = (one: RegisteredWorker) =>
+      takesRetry(one.candidate, entry, among) && !backlog.awaitsOthers(one, entry)
+    return leastBusy(ready, takes)
+  }
+
+  /** Undefined for the lanes whose jobs go to any worker. */
+  #ownerOf(lane: number): RegisteredWorker | undefined {
+    if (lane === 0 || lane === retryLane) return undefined
     let owner = this.#owners.get(lane)
     if (owner !== undefined) return owner
     for (const worker of this.workers)
-      if (owner === undefined || worker.weightFor(lane) >= owner.weightFor(lane)) owner = worker
+      if (worker.isActive && worker.weightFor(lane) >= (owner?.weightFor(lane) ?? 0)) owner = worker
     if (owner !== undefined) this.#owners.set(lane, owner)
     return owner
   }
 
-  /**
-   * Gives the next jobs of all lanes to workers with room, by priority and age. Lanes that turn out
-   * to be empty are removed.
-   */
-  deal(parts: {
-    readonly lanes: Set<number>
-    roomOf(worker: RegisteredWorker): number
-    turns(lane: number, limit: number): readonly Turn[]
-    give(worker: RegisteredWorker, seq: number): void
-  }): void {
-    const { lanes, roomOf } = parts
-    const ready = [...this.workers].filter((worker) => roomOf(worker) > 0 && worker.link.mayWork())
-    const room = ready.reduce((sum, worker) => sum + roomOf(worker), 0)
-    const next: (Turn & { readonly lane: number })[] = []
-    for (const lane of room === 0 ? [] : [...lanes]) {
-      const owner = this.ownerOf(lane)
-      const limit = owner === undefined ? room : ready.includes(owner) ? roomOf(owner) : 0
-      if (limit === 0) continue
-      // One more than fits shows whether the lane will be empty.
-      const turns = parts.turns(lane, limit + 1)
-      if (turns.length <= limit) lanes.delete(lane)
-      for (const { seq, priority } of turns.slice(0, limit)) next.push({ seq, priority, lane })
-    }
-    for (const { seq, lane } of next.sort((a, b) => b.priority - a.priority || a.seq - b.seq)) {
-      const worker = this.ownerOf(lane) ?? leastBusy(ready, roomOf)
-      if (worker === undefined || roomOf(worker) <= 0) lanes.add(lane)
-      else {
-        parts.give(worker, seq)
-        if (this.workers.delete(worker)) this.workers.add(worker)
-      }
-    }
-  }
-
   /** Tells each worker whether jobs wait that it could have had. */
-  tellMore(lanes: ReadonlySet<number>): void {
-    const owners = lanes.has(0)
+  #tellMore(lanes: ReadonlySet<number>, isForAll: boolean): void {
+    const owners = isForAll
       ? this.workers
-      : new Set(Array.from(lanes, (lane) => this.ownerOf(lane)))
+      : new Set(Array.from(lanes, (lane) => this.#ownerOf(lane)))
     for (const worker of this.workers) {
-      if (worker.hasMore === owners.has(worker)) continue
+      if (worker.hasMore === (worker.isActive && owners.has(worker))) continue
       worker.hasMore = !worker.hasMore
       worker.link.more(worker.hasMore)
     }
@@ -117,11 +208,13 @@ export class Dispatcher {
 
 function leastBusy(
   workers: readonly RegisteredWorker[],
-  roomOf: (worker: RegisteredWorker) => number,
+  fits?: (worker: RegisteredWorker) => boolean,
 ): RegisteredWorker | undefined {
   const loadOf = ({ jobs, link }: RegisteredWorker) => jobs.size / link.concurrency
   let best: RegisteredWorker | undefined
-  for (const worker of workers)
-    if (roomOf(worker) > 0 && (best === undefined || loadOf(worker) < loadOf(best))) best = worker
+  for (const worker of workers) {
+    const isBetter = worker.room > 0 && (best === undefined || loadOf(worker) < loadOf(best))
+    if (isBetter && fits?.(worker) !== false) best = worker
+  }
   return best
 }

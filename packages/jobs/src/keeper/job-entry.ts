@@ -1,6 +1,7 @@
 // A job as its keeper has it, without its values.
 
 import type { AgentId } from '@myelin/identity'
+import { type AttemptHistory, historyOf } from '../attempt-rules.ts'
 import type { JobOrder, JobState, JobStatus, Position } from '../backend.ts'
 import { isEnd } from '../backend.ts'
 
@@ -38,6 +39,7 @@ export interface JobEntry
   marks: readonly Position[]
   /** The index of the checkpoint, if there is one. */
   checkpointAt: number | undefined
+  history: AttemptHistory | undefined
 }
 
 export function newEntry(
@@ -74,14 +76,36 @@ export function newEntry(
     partBytes: 0,
     marks: [],
     checkpointAt: undefined,
+    history: undefined,
   }
 }
 
-export function statusOf(entry: JobEntry, workers: number): JobStatus {
+export function statusOf(
+  entry: JobEntry,
+  { workers, isPaused }: Pick<JobStatus, 'workers' | 'isPaused'>,
+): JobStatus {
+  const { failures, losses, handovers, stack } = historyOf(entry)
   const { id, queue, state, submitter, worker, priority, attempt, attempts, parts, error } = entry
   const { createdMs, startedMs, dueMs, endedMs, trace } = entry
   return {
-    ...{ id, queue, state, submitter, worker, workers, priority, attempt, attempts, parts, error },
+    ...{
+      id,
+      queue,
+      state,
+      submitter,
+      worker,
+      workers,
+      priority,
+      attempt,
+      attempts,
+      failures,
+      losses,
+      handovers,
+      isPaused,
+      parts,
+      error,
+      stack,
+    },
     ...{ createdMs, startedMs, dueMs: isEnd(state) ? undefined : dueMs, endedMs },
     ...{ expiresMs: isEnd(state) ? dueMs : undefined, trace },
   }

@@ -6,35 +6,14 @@
 import type { SQLInputValue } from 'node:sqlite'
 import { describeError } from '@myelin/base'
 import { Database, GroupCommit, type Row } from '@myelin/storage'
-import { type JobFilter, type JobState, jobStates, type Position } from '../backend.ts'
+import { type JobFilter, type JobState, jobStates } from '../backend.ts'
 import { type JobError, jobError } from '../errors.ts'
 import type { JobEntry } from './job-entry.ts'
-import { JobValues, valuesSchema } from './job-values.ts'
+import { changingOf, entryOf, format, insert, update } from './job-schema.ts'
+import { JobValues } from './job-values.ts'
 
-const schema = `
-  CREATE TABLE job (
-    seq INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE, queue TEXT NOT NULL, submitter TEXT NOT NULL,
-    created INTEGER NOT NULL, lane INTEGER NOT NULL, priority INTEGER NOT NULL, attempts INTEGER NOT NULL,
-    backoff INTEGER NOT NULL, time_limit INTEGER, keep INTEGER NOT NULL, trace TEXT,
-    state INTEGER NOT NULL, due INTEGER, attempt INTEGER NOT NULL, fence INTEGER NOT NULL,
-    serial INTEGER NOT NULL, worker TEXT, started INTEGER, ended INTEGER, error TEXT,
-    parts INTEGER NOT NULL, part_bytes INTEGER NOT NULL, marks TEXT, checkpoint_at INTEGER);
-  CREATE INDEX job_turn ON job (state, queue, lane, priority DESC);
-  CREATE INDEX job_due ON job (due) WHERE due IS NOT NULL;
-  CREATE TABLE tally (
-    queue TEXT PRIMARY KEY, waiting INTEGER, delayed INTEGER, running INTEGER,
-    done INTEGER, dead INTEGER, cancelled INTEGER) WITHOUT ROWID;
-  ${valuesSchema}`
-
-const insert = `INSERT INTO job VALUES (${Array(25).fill('?').join()})`
-const update = `UPDATE job SET state = ?, due = ?, attempt = ?, fence = ?, serial = ?, worker = ?, started = ?,
-  ended = ?, error = ?, parts = ?, part_bytes = ?, marks = ?, checkpoint_at = ? WHERE seq = ?`
-
-const newest = `WHERE state = ?1 AND queue = ?2 AND seq < ?3 AND (?4 IS NULL OR submitter = ?4) AND seq > ?6
-  ORDER BY seq DESC LIMIT ?5`
-
-/** The index has the jobs of a state in another order. If there are more than this, so many of the newest rows are tried first. */
-const scannedMax = 20_000
+const newest = `SELECT seq FROM job INDEXED BY job_age
+  WHERE state = ?1 AND queue = ?2 AND seq < ?3 AND (?4 IS NULL OR submitter = ?4) ORDER BY seq DESC LIMIT ?5`
 
 export type Tally = Record<JobState, number>
 
@@ -46,6 +25,7 @@ export interface Turn {
 export class JobRows {
   readonly values: JobValues
   readonly tallies = new Map<string, Tally>()
+  readonly paused = new Set<string>()
   readonly #database: Database
   readonly #commits: GroupCommit
   readonly #changed = new Set<string>()
@@ -71,6 +51,7 @@ export class JobRows {
     const inMemory = { sync: async () => {}, close: () => {} }
     for (const [queue, ...counts] of database.rows('SELECT * FROM tally'))
       this.tallies.set(String(queue), tallyOf(counts))
+    for (const [queue] of database.rows('SELECT queue FROM paused')) this.paused.add(String(queue))
     this.#lastSeq = Number(database.rows('SELECT max(seq) FROM job')[0]?.[0] ?? 0)
     this.#commits = new GroupCommit(parts, path === undefined ? inMemory : undefined)
     this.values = new JobValues(database, (sql, values) => this.#run(sql, values))
@@ -80,8 +61,6 @@ export class JobRows {
   static open(path: string | undefined, failed: (error: JobError) => void): JobRows {
     using undo = new DisposableStack()
     try {
-      const unknown = (found: number) => new Error(`its format ${found} is that of a newer Myelin`)
-      const format = { version: 1, schema, unknown }
       const pragmas = 'PRAGMA synchronous = NORMAL'
       const database = undo.use(
         Database.open(path ?? ':memory:', { access: 'one-writer', format, pragmas }),
@@ -146,6 +125,12 @@ export class JobRows {
     this.#count(entry.queue, entry.state, -1)
   }
 
+  setPaused(queue: string, isPaused: boolean): void {
+    const sql = isPaused ? 'REPLACE INTO paused VALUES (?)' : 'DELETE FROM paused WHERE queue = ?'
+    this.#run(sql, [queue])
+    this.paused[isPaused ? 'add' : 'delete'](queue)
+  }
+
   find(id: string): JobEntry | undefined {
     return this.#entries('SELECT * FROM job WHERE id = ?', [id])[0]
   }
@@ -173,14 +158,14 @@ export class JobRows {
   latest(limit: number, deadOf?: string): readonly JobEntry[] {
     if (deadOf === undefined)
       return this.#entries('SELECT * FROM job ORDER BY seq DESC LIMIT ?', [limit])
-    const sql = `SELECT * FROM job WHERE state = 4 AND queue = ?
-      ORDER BY lane DESC, priority, seq DESC LIMIT ?`
+    const sql = 'SELECT * FROM job WHERE state = 4 AND queue = ? ORDER BY seq DESC LIMIT ?'
     return this.#entries(sql, [deadOf, limit])
   }
 
   /** The lanes in which jobs wait. */
   lanes(queue: string): Set<number> {
-    const sql = 'SELECT min(lane) FROM job WHERE state = 0 AND queue = ? AND lane > ?'
+    const sql = `SELECT min(waiting_lane) FROM job INDEXED BY job_turn
+      WHERE state = 0 AND queue = ? AND waiting_lane > ?`
     const after = (lane: number) => this.#database.rows(sql, [queue, lane])[0]?.[0] as number | null
     const lanes = new Set<number>()
     for (let lane = after(-1); lane !== null; lane = after(lane)) lanes.add(lane)
@@ -189,8 +174,8 @@ export class JobRows {
 
   /** The next jobs of a lane. */
   turns(queue: string, lane: number, limit: number): readonly Turn[] {
-    const sql = `SELECT seq, priority FROM job WHERE state = 0 AND queue = ? AND lane = ?
-      ORDER BY priority DESC, seq LIMIT ?`
+    const sql = `SELECT seq, priority FROM job INDEXED BY job_turn
+      WHERE state = 0 AND queue = ? AND waiting_lane = ? ORDER BY priority DESC, seq LIMIT ?`
     const rows = this.#database.rows(sql, [queue, lane, limit])
     return rows.map(([seq, priority]) => ({ seq, priority }) as Turn)
   }
@@ -208,12 +193,7 @@ export class JobRows {
         const count = this.tallies.get(queue)?.[one] ?? 0
         if (count === 0) continue
         const filter = [jobStates.indexOf(one), queue, beforeSeq, owner ?? null, limit]
-        const above = (way: string, floor: number) =>
-          this.#database.rows(`SELECT seq FROM job ${way} ${newest}`, [...filter, floor])
-        const edge = Math.min(beforeSeq, this.#lastSeq) - scannedMax
-        const recent = count > scannedMax ? above('NOT INDEXED', edge) : []
-        for (const [seq] of recent.length === limit ? recent : above('INDEXED BY job_turn', 0))
-          seqs.push(seq as number)
+        for (const [seq] of this.#database.rows(newest, filter)) seqs.push(seq as number)
       }
     return seqs
       .sort((a, b) => b - a)
@@ -250,55 +230,6 @@ export class JobRows {
 
 export function tallyOf(counts: Row): Tally {
   return Object.fromEntries(jobStates.map((state, i) => [state, Number(counts[i] ?? 0)])) as Tally
-}
-
-function changingOf(entry: JobEntry): readonly SQLInputValue[] {
-  const { state, dueMs, attempt, fence, serial, worker, startedMs, endedMs, error, marks } = entry
-  return [
-    jobStates.indexOf(state),
-    dueMs ?? null,
-    attempt,
-    fence,
-    serial,
-    worker ?? null,
-    startedMs ?? null,
-    endedMs ?? null,
-    error ?? null,
-    entry.parts,
-    entry.partBytes,
-    marks.length === 0 ? null : JSON.stringify(marks),
-    entry.checkpointAt ?? null,
-  ]
-}
-
-function entryOf(row: Row): JobEntry {
-  return {
-    seq: row[0],
-    id: row[1],
-    queue: row[2],
-    submitter: row[3],
-    createdMs: row[4],
-    lane: row[5],
-    priority: row[6],
-    attempts: row[7],
-    backoffMs: row[8],
-    timeLimitMs: row[9] ?? undefined,
-    keepMs: row[10],
-    trace: row[11] ?? undefined,
-    state: jobStates[row[12] as number],
-    dueMs: row[13] ?? undefined,
-    attempt: row[14],
-    fence: row[15],
-    serial: row[16],
-    worker: row[17] ?? undefined,
-    startedMs: row[18] ?? undefined,
-    endedMs: row[19] ?? undefined,
-    error: row[20] ?? undefined,
-    parts: row[21],
-    partBytes: row[22],
-    marks: row[23] === null ? [] : (JSON.parse(row[23] as string) as Position[]),
-    checkpointAt: row[24] ?? undefined,
-  } as JobEntry
 }
 
 function storeError(verb: string, path: string | undefined, cause: unknown): JobError {

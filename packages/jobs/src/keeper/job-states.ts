@@ -4,18 +4,25 @@
 import { type Clock, emptyBytes, equalBytes, type Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import {
+  type AttemptHistory,
+  type Failure,
+  isolationOf,
+  judgeFailure,
+  waitingLane,
+  withCheckpoint,
+} from '../attempt-rules.ts'
+import {
   type Assignment,
   isEnd,
   type JobEnd,
   type JobOrder,
   type JobState,
-  type Outcome,
   type Page,
   type Position,
   type Report,
 } from '../backend.ts'
 import { cancelledJob, jobError, lostLease } from '../errors.ts'
-import { nextFence, resume, retryDelayMs, withMark } from '../job-rules.ts'
+import { nextFence, resume, withMark } from '../job-rules.ts'
 import { partsBytesMax, queuesMax, sweptMax } from '../limits.ts'
 import { checkResult, taskDigest } from '../result-proof.ts'
 import type { Hold } from '../rpc/calls.ts'
@@ -42,6 +49,9 @@ export interface StatesParts<Rows = JobRows> {
   /** Called after each step. */
   changed(entry: JobEntry, before: JobState | undefined): void
 }
+
+/** What the backend knows about the worker of a failed attempt. */
+export type Blame = Pick<Failure, 'worker' | 'isExcused'>
 
 export class JobStates<Rows extends StateRows = JobRows> {
   readonly rows: Rows
@@ -90,7 +100,10 @@ export class JobStates<Rows extends StateRows = JobRows> {
     this.#changed(entry, undefined)
   }
 
-  begin(entry: JobEntry, worker: AgentId): Assignment {
+  /** A worker with version 1 of the protocol cannot isolate a job. */
+  begin(entry: JobEntry, worker: AgentId, { canIsolate = true } = {}): Assignment {
+    const isolation = canIsolate ? isolationOf(entry) : undefined
+    amend(entry, { lease: isolation && 'unconfirmed' })
     const { values } = this.rows
     const { id, seq, submitter, timeLimitMs, trace, parts, checkpointAt: index } = entry
     const input = values.input(seq)
@@ -103,7 +116,31 @@ export class JobStates<Rows extends StateRows = JobRows> {
     this.#running.set(id, { entry, task: taskDigest(entry.queue, input) })
     this.#move(entry, 'running', undefined)
     const { attempt, fence } = entry
-    return { id, submitter, input, attempt, fence, timeLimitMs, trace, checkpoint, parts }
+    return {
+      id,
+      submitter,
+      input,
+      attempt,
+      fence,
+      timeLimitMs,
+      trace,
+      checkpoint,
+      parts,
+      isOnlyAttempt: entry.attempts === 1,
+      isolation,
+    }
+  }
+
+  /** Gives a job back to the attempt from which it was reclaimed, unless another has begun since. */
+  reinstate({ id, fence }: Hold, worker: AgentId): boolean {
+    const entry = this.find(id)
+    if (entry?.state !== 'waiting' || entry.history?.lease !== 'reclaimed') return false
+    if (entry.fence !== fence || entry.worker !== worker) return false
+    // The loss stays counted, or a handler that always blocks beyond its lease would never end.
+    amend(entry, { lease: undefined })
+    this.#running.set(id, { entry })
+    this.#move(entry, 'running', undefined)
+    return true
   }
 
   /** The job, if the attempt still runs. Throws `JOB_LOST` or `JOB_CANCELLED`. */
@@ -120,39 +157,47 @@ export class JobStates<Rows extends StateRows = JobRows> {
   }
 
   /** A report that cannot be true ends the attempt. It then throws `JOB_LOST`. */
-  report(entry: JobEntry, report: Report): void {
+  report(entry: JobEntry, report: Report, blame: Blame = {}): void {
     const { outcome, parts, checkpoint, result = emptyBytes, proof = emptyBytes } = report
     const bytes = parts.reduce((sum, part) => sum + part.length + 4, 0)
     const objection = this.#objection(entry, report, bytes)
     if (objection !== undefined) {
-      this.fail(entry, objection.outcome, objection.reason)
+      this.fail(entry, { ...objection, ...blame })
       throw jobError('JOB_LOST', objection.reason)
     }
     entry.serial = report.serial
+    amend(entry, { lease: undefined })
     entry.partBytes += bytes
     if (parts.length > 0 || (outcome === 'done' && report.index < entry.parts))
       this.#write(entry, report)
     if (checkpoint !== undefined) {
       this.rows.values.putCheckpoint(entry.seq, checkpoint.value)
       entry.checkpointAt = checkpoint.index
+      entry.history = withCheckpoint(entry, checkpoint.value)
     }
     if (outcome === 'running') this.#move(entry, 'running', undefined)
-    else if (outcome !== 'done') this.fail(entry, outcome, report.error)
+    else if (outcome !== 'done')
+      this.fail(entry, { outcome, reason: report.error, stack: report.stack, ...blame })
     else {
       this.rows.values.putResult(entry.seq, result, proof)
       entry.error = undefined
+      amend(entry, { stack: undefined })
       this.#end(entry, 'done')
     }
   }
 
-  fail(
-    entry: JobEntry,
-    outcome: Exclude<Outcome, 'running' | 'done'>,
-    reason: string | undefined,
-  ): void {
-    if (outcome === 'returned') entry.attempt -= 1
-    else entry.error = reason ?? 'the worker has given no reason'
-    const delayMs = retryDelayMs(entry, outcome, this.#parts.random)
+  /** With `isReclaimed`, the worker has not ended the attempt itself, and may still be running it. */
+  fail(entry: JobEntry, failure: Failure, { isReclaimed = false } = {}): void {
+    const { outcome, reason = 'the worker has given no reason' } = failure
+    if (outcome === 'returned' || (outcome === 'lost' && entry.history?.lease === 'unconfirmed')) {
+      entry.attempt -= 1
+      this.#move(entry, 'waiting', undefined)
+      return
+    }
+    const { random } = this.#parts
+    const { history, delayMs } = judgeFailure(entry, failure, { nowMs: this.#nowMs, random })
+    entry.error = reason
+    entry.history = isReclaimed ? { ...history, lease: 'reclaimed' } : history
     if (delayMs === undefined) this.#end(entry, 'dead')
     else if (delayMs === 0) this.#move(entry, 'waiting', undefined)
     else this.#move(entry, 'delayed', this.#nowMs + delayMs)
@@ -165,6 +210,7 @@ export class JobStates<Rows extends StateRows = JobRows> {
   retry(entry: JobEntry): void {
     if (entry.state !== 'dead' && entry.state !== 'cancelled') return
     entry.attempt = 0
+    entry.history = undefined
     entry.endedMs = undefined
     this.#move(entry, 'waiting', undefined)
   }
@@ -177,10 +223,16 @@ export class JobStates<Rows extends StateRows = JobRows> {
   /** Lets delayed jobs wait for their turn, and deletes those whose time is over. */
   sweep(): void {
     for (const entry of this.rows.due(this.#nowMs, sweptMax)) {
-      if (isEnd(entry.state)) this.rows.delete(entry)
+      if (isEnd(entry.state)) this.delete(entry)
       else this.release(entry)
-      if (!this.rows.tallies.has(entry.queue)) this.#lanes.delete(entry.queue)
     }
+  }
+
+  /** A job that has not ended is cancelled first, so that its readers stop waiting. */
+  delete(entry: JobEntry): void {
+    this.cancel(entry)
+    this.rows.delete(entry)
+    if (!this.rows.tallies.has(entry.queue)) this.#lanes.delete(entry.queue)
   }
 
   /** Whether a reader has something to learn. */
@@ -255,9 +307,13 @@ export class JobStates<Rows extends StateRows = JobRows> {
   }
 
   #changed(entry: JobEntry, before: JobState | undefined): void {
-    if (entry.state === 'waiting') this.#lanes.get(entry.queue)?.add(entry.lane)
+    if (entry.state === 'waiting') this.#lanes.get(entry.queue)?.add(waitingLane(entry))
     this.#parts.changed(entry, before)
   }
+}
+
+function amend(entry: JobEntry, changes: Partial<AttemptHistory>): void {
+  if (entry.history !== undefined) entry.history = { ...entry.history, ...changes }
 }
 
 export function conflict({ id, idempotencyKey }: JobOrder): Error {

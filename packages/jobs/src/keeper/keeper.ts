@@ -5,6 +5,7 @@ import type { AgentId } from '@myelin/identity'
 import {
   isEnd,
   type JobFilter,
+  type JobInState,
   type JobOrder,
   type JobState,
   type JobStatus,
@@ -15,7 +16,7 @@ import {
 } from '../backend.ts'
 import { jobError, lostLease, unknownJob } from '../errors.ts'
 import { isIdOfOrder } from '../job-rules.ts'
-import { sweptMax } from '../limits.ts'
+import { queuesMax, sweptMax } from '../limits.ts'
 import type { Hold } from '../rpc/calls.ts'
 import type { WorkerLink } from './dispatcher.ts'
 import { type JobEntry, statusOf } from './job-entry.ts'
@@ -147,19 +148,57 @@ export class Keeper {
     })
   }
 
+  async delete(caller: Caller, jobs: readonly JobInState[]): Promise<number> {
+    return await this.#store.confirm((states) => {
+      let count = 0
+      for (const { id, state } of jobs) {
+        const entry = states.find(id)
+        if (entry?.state !== state || !maySee(caller, entry)) continue
+        states.delete(entry)
+        count += 1
+      }
+      this.#store.shrunk()
+      return count
+    })
+  }
+
+  async setPaused(caller: Caller, queue: string, isPaused: boolean): Promise<void> {
+    if (caller.reach(queue) !== 'all')
+      throw jobError(
+        'JOB_FORBIDDEN',
+        `no role of this agent at the keeper allows "myelin-job-manage" about "job/${queue}"`,
+      )
+    await this.#store.confirm(({ rows }) => {
+      if (isPaused && rows.paused.size >= queuesMax && !rows.paused.has(queue))
+        throw jobError('JOB_FULL', `the keeper has ${queuesMax} paused queues; resume one of them`)
+      rows.setPaused(queue, isPaused)
+      this.#leases.wake(queue)
+    })
+  }
+
   /** Without a caller, all of them, as they are in memory. */
   queues(caller?: Caller): readonly QueueStatus[] {
-    const { tallies } = this.#store.use(({ rows }) => rows)
+    const { tallies, paused } = this.#store.use(({ rows }) => rows)
     const { dispatchers } = this.#leases
-    const names = [...new Set([...tallies.keys(), ...dispatchers.keys()])].sort()
+    const names = [...new Set([...tallies.keys(), ...dispatchers.keys(), ...paused])].sort()
     return names
       .filter((queue) => caller?.reach(queue) !== 'none')
       .map((queue) => ({
         queue,
         ...(tallies.get(queue) ?? tallyOf([])),
-        workers: Array.from(dispatchers.get(queue)?.workers ?? [], ({ link, jobs }) => {
-          return { agent: link.agent, concurrency: link.concurrency, running: jobs.size }
-        }),
+        isPaused: paused.has(queue),
+        workers: Array.from(
+          dispatchers.get(queue)?.workers ?? [],
+          ({ link, jobs, streak, isDraining }) => {
+            return {
+              agent: link.agent,
+              concurrency: link.concurrency,
+              running: jobs.size,
+              isFailing: streak.standing === 'failing',
+              isDraining,
+            }
+          },
+        ),
       }))
   }
 
@@ -185,7 +224,7 @@ export class Keeper {
       if (bytes > 0) this.#store.reserve(worker.agent, bytes, 2)
       this.#isReporting = true
       try {
-        states.report(entry, report)
+        states.report(entry, report, this.#leases.assess(entry.id, report.outcome))
       } finally {
         this.#isReporting = false
       }
@@ -233,14 +272,15 @@ export class Keeper {
   /** A job that the caller may not see is unknown to it. */
   #find(states: JobStates, caller: Caller, id: string): JobEntry {
     const entry = states.find(id)
-    const reach = entry && caller.reach(entry.queue)
-    if (entry === undefined || reach === 'none') throw unknownJob(id)
-    if (reach === 'own' && entry.submitter !== caller.agent) throw unknownJob(id)
+    if (entry === undefined || !maySee(caller, entry)) throw unknownJob(id)
     return entry
   }
 
   #statusOf(entry: JobEntry): JobStatus {
-    return statusOf(entry, this.#leases.dispatchers.get(entry.queue)?.workers.size ?? 0)
+    return statusOf(entry, {
+      workers: this.#leases.dispatchers.get(entry.queue)?.workers.size ?? 0,
+      isPaused: this.#store.use(({ rows }) => rows.paused.has(entry.queue)),
+    })
   }
 
   #changed(entry: JobEntry, before: JobState | undefined): void {
@@ -289,4 +329,9 @@ function heldBy(states: JobStates, { agent, queue }: Reporter, hold: Hold): JobE
   const entry = states.held(hold, agent)
   if (entry.queue !== queue) throw lostLease(hold.id)
   return entry
+}
+
+function maySee(caller: Caller, { queue, submitter }: JobEntry): boolean {
+  const reach = caller.reach(queue)
+  return reach === 'all' || (reach === 'own' && submitter === caller.agent)
 }

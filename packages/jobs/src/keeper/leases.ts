@@ -4,12 +4,14 @@
 import type { Clock, Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { timeLimitText } from '../attempt.ts'
+import { type Failure, historyOf, isAtLastFailure } from '../attempt-rules.ts'
+import type { Outcome } from '../backend.ts'
 import { cancelledJob, type JobError, lostLease } from '../errors.ts'
-import { heldLookMs, lossGraceMs, rpcBytesMax, startGraceMs } from '../limits.ts'
+import { dealAgainMs, lossGraceMs, rpcBytesMax, startGraceMs } from '../limits.ts'
 import type { Hold } from '../rpc/calls.ts'
 import { Dispatcher, RegisteredWorker, type WorkerLink } from './dispatcher.ts'
 import type { JobEntry } from './job-entry.ts'
-import type { JobStates } from './job-states.ts'
+import type { Blame, JobStates } from './job-states.ts'
 import type { ReopeningStore } from './reopening-store.ts'
 
 export interface LeasesParts {
@@ -25,9 +27,23 @@ export interface LeasesParts {
 /** What a worker can do at its keeper. */
 export interface Registration {
   limit(count: number): void
-  /** Its jobs wait for a moment, in case it connects again. */
-  close(reason: string, graceMs?: number): void
+  drain(): void
+  close(loss: Loss): void
 }
+
+export interface Loss {
+  readonly reason: string
+  /** How long the jobs wait, in case the worker connects again. */
+  readonly graceMs: number
+  /** Whether the keeper itself was away. */
+  readonly isExcused?: boolean
+}
+
+export const workerLost: Loss = { reason: 'its worker was lost', graceMs: lossGraceMs }
+export const keeperWasAway: Loss = { ...workerLost, graceMs: startGraceMs, isExcused: true }
+
+/** A report that was made in time may have waited for this keeper. A worker that stays away is lost before this. */
+const lateReportMs = startGraceMs + lossGraceMs
 
 interface Run extends Hold {
   worker: RegisteredWorker | undefined
@@ -44,7 +60,8 @@ export class Leases {
   /** Runs that the store has ended. If that does not become durable, they go on. */
   readonly #ending = new Set<Run>()
   readonly #due = new Set<string>()
-  #heldTimer: Timer | undefined
+  #restartMs = Number.NEGATIVE_INFINITY
+  #dealTimer: Timer | undefined
 
   constructor(parts: LeasesParts) {
     this.#parts = parts
@@ -52,20 +69,20 @@ export class Leases {
 
   /** Makes the leases agree with a store that has just been opened. */
   load(states: JobStates, { isStart }: { readonly isStart: boolean }): void {
+    if (isStart && states.rows.tallies.size > 0) this.#restartMs = this.#parts.clock.monotonicMs()
     const known = [...this.#ending, ...this.#runs.values()]
     for (const run of known) this.#drop(run)
     this.#ending.clear()
     this.#runs.clear()
     const workers = new Map(known.map(({ id, fence, worker }) => [`${id} ${fence}`, worker]))
     for (const entry of states.running) {
-      // A report that was made in time may have waited for this keeper.
-      const run = this.#add(entry, startGraceMs)
+      const run = this.#add(entry, lateReportMs)
       const worker = workers.get(`${run.id} ${run.fence}`)
       workers.delete(`${run.id} ${run.fence}`)
-      const graceMs =
-        isStart && entry.worker === this.#parts.self ? 0 : isStart ? startGraceMs : lossGraceMs
+      const atStart =
+        entry.worker === this.#parts.self ? { ...workerLost, graceMs: 0 } : keeperWasAway
       if (worker !== undefined && this.#isRegistered(worker)) this.#hold(run, worker)
-      else this.#takeBack(run, graceMs, 'its worker was lost')
+      else this.#takeBack(run, isStart ? atStart : workerLost)
     }
     for (const run of known)
       if (workers.has(`${run.id} ${run.fence}`))
@@ -76,12 +93,15 @@ export class Leases {
   /** `holds` are the attempts that the worker still runs. Those that are no longer its own are revoked. */
   serve(link: WorkerLink, holds: readonly Hold[]): Registration {
     const worker = new RegisteredWorker(link)
-    const dispatcher = this.dispatchers.get(link.queue) ?? new Dispatcher()
+    const dispatcher = this.dispatchers.get(link.queue) ?? new Dispatcher(this.#parts.clock)
     const restore = (states: JobStates) => {
       for (const hold of holds) {
-        const [run, entry] = [this.#runs.get(hold.id), states.find(hold.id)]
+        const entry = states.find(hold.id)
         const isOwn =
           entry?.worker === link.agent && entry.queue === link.queue && entry.fence === hold.fence
+        const isBack =
+          isOwn && this.#parts.isHeld?.() !== true && states.reinstate(hold, link.agent)
+        const run = isBack ? this.#add(entry, lateReportMs) : this.#runs.get(hold.id)
         if (isOwn && run !== undefined) this.#hold(run, worker)
         else link.revoke(hold, isOwn ? this.#reasonFor(hold, states) : lostLease(hold.id))
       }
@@ -95,15 +115,29 @@ export class Leases {
         worker.limit = count
         this.wake(link.queue)
       },
-      close: (reason, graceMs = lossGraceMs) => {
+      drain: () => {
+        worker.isDraining = true
+        this.wake(link.queue)
+      },
+      close: (loss) => {
         if (!this.#isRegistered(worker)) return
         dispatcher.remove(worker)
         if (dispatcher.workers.size === 0) this.dispatchers.delete(link.queue)
-        for (const id of [...worker.jobs])
-          this.#takeBack(this.#runs.get(id) as Run, graceMs, reason)
+        for (const id of [...worker.jobs]) this.#takeBack(this.#runs.get(id) as Run, loss)
         this.wake(link.queue)
       },
     }
+  }
+
+  /** Notes how a worker has done with a job. Call it before the job leaves the state `running`. */
+  assess(id: string, outcome: Outcome): Blame {
+    const worker = this.#runs.get(id)?.worker
+    if (outcome === 'done') worker?.streak.succeeded()
+    if (outcome !== 'failed' || worker === undefined) return { worker: worker?.key }
+    worker.streak.failed(id)
+    const others = this.dispatchers.get(worker.link.queue)?.candidates() ?? []
+    const isExcused = worker.streak.blame(others, this.#parts.clock.monotonicMs())
+    return { worker: worker.key, isExcused }
   }
 
   /** Call this when a running job has left that state. */
@@ -135,7 +169,7 @@ export class Leases {
   }
 
   close(): void {
-    this.#heldTimer?.cancel()
+    this.#dealTimer?.cancel()
     for (const { timer, limit } of this.#runs.values())
       for (const one of [timer, limit]) one?.cancel()
   }
@@ -143,25 +177,27 @@ export class Leases {
   #deal(states: JobStates, queue: string): void {
     const dispatcher = this.dispatchers.get(queue)
     if (dispatcher === undefined) return
-    if (this.#parts.isHeld?.()) {
-      this.#heldTimer ??= this.#parts.clock.setTimer(heldLookMs, () => {
-        this.#heldTimer = undefined
-        for (const one of this.dispatchers.keys()) this.wake(one)
-      })
-      return
-    }
-    const lanes = states.lanesOf(queue)
-    if (lanes.size > 0)
+    const { rows } = states
+    const isUnfinished =
+      this.#parts.isHeld?.() ||
       dispatcher.deal({
-        lanes,
-        roomOf: ({ limit, given, pendingBytes, link, jobs }) =>
-          pendingBytes >= rpcBytesMax
-            ? 0
-            : Math.min(limit - given, 2 * link.concurrency - jobs.size, link.concurrency),
-        turns: (lane, limit) => states.rows.turns(queue, lane, limit),
-        give: (worker, seq) => this.#give(states, worker, states.rows.at(seq)),
+        lanes: rows.paused.has(queue) ? new Set() : states.lanesOf(queue),
+        turns: (lane, limit) => rows.turns(queue, lane, limit),
+        entryAt: (seq) => rows.at(seq),
+        awaitsOthers: (worker, entry) => this.#awaitsOthers(worker, entry),
+        give: (worker, entry) => this.#give(states, worker, entry),
       })
-    dispatcher.tellMore(lanes)
+    if (!isUnfinished) return
+    this.#dealTimer ??= this.#parts.clock.setTimer(dealAgainMs, () => {
+      this.#dealTimer = undefined
+      for (const one of this.dispatchers.keys()) this.wake(one)
+    })
+  }
+
+  /** After a restart, a broken worker may be the first to connect. It must not get a last attempt. */
+  #awaitsOthers({ key }: RegisteredWorker, entry: JobEntry): boolean {
+    const isStarting = this.#parts.clock.monotonicMs() - this.#restartMs < startGraceMs
+    return isStarting && isAtLastFailure(entry) && historyOf(entry).failedAt.includes(key)
   }
 
   #give(states: JobStates, worker: RegisteredWorker, entry: JobEntry): void {
@@ -170,7 +206,7 @@ export class Leases {
       this.wake(entry.queue)
       return
     }
-    const assignment = states.begin(entry, worker.link.agent)
+    const assignment = states.begin(entry, worker.link.agent, worker.link)
     const run = this.#add(entry)
     const bytes = assignment.input.length + (assignment.checkpoint?.value.length ?? 0)
     this.#hold(run, worker)
@@ -193,15 +229,26 @@ export class Leases {
     }, failed)
   }
 
-  #add({ id, fence, timeLimitMs, startedMs = 0 }: JobEntry, leftMsMin = 0): Run {
+  #add(entry: JobEntry, leftMsMin = 0): Run {
+    const { id, fence, timeLimitMs, startedMs = 0, history } = entry
     const run: Run = { id, fence, worker: undefined, timer: undefined, limit: undefined }
     this.#runs.set(id, run)
     if (timeLimitMs === undefined) return run
     // The worker ends the attempt by itself. This is for one that hangs or lies.
-    const leftMs = startedMs + timeLimitMs + lossGraceMs - this.#parts.clock.wallMs()
-    const reason = timeLimitText(timeLimitMs)
-    run.limit = this.#failAfter(run, Math.max(leftMs, leftMsMin), 'failed', reason)
+    const graceMs = lossGraceMs + (history?.isolationMs ?? 0)
+    const leftMs = startedMs + timeLimitMs + graceMs - this.#parts.clock.wallMs()
+    this.#limit(run, Math.max(leftMs, leftMsMin), timeLimitText(timeLimitMs))
     return run
+  }
+
+  #limit(run: Run, delayMs: number, reason: string): void {
+    const { clock } = this.#parts
+    const dueMs = clock.monotonicMs() + delayMs
+    run.limit = clock.setTimer(delayMs, () => {
+      const wasFrozen = clock.monotonicMs() - dueMs > lossGraceMs
+      if (wasFrozen) this.#limit(run, lateReportMs, reason)
+      else this.#fail(run, { outcome: 'failed', reason, ...this.assess(run.id, 'failed') })
+    })
   }
 
   #hold(run: Run, worker: RegisteredWorker): void {
@@ -210,18 +257,20 @@ export class Leases {
     worker.jobs.add(run.id)
   }
 
-  #takeBack(run: Run, graceMs: number, reason: string): void {
+  #takeBack(run: Run, { graceMs, ...loss }: Loss): void {
+    const worker = run.worker?.key
     this.#release(run)
     run.worker = undefined
-    run.timer = this.#failAfter(run, graceMs, 'stopped', reason)
+    run.timer = this.#parts.clock.setTimer(graceMs, () =>
+      this.#fail(run, { outcome: 'lost', worker, ...loss }),
+    )
   }
 
-  #failAfter(run: Run, delayMs: number, outcome: 'failed' | 'stopped', reason: string): Timer {
-    return this.#parts.clock.setTimer(delayMs, () =>
-      this.#parts
-        .store()
-        .tryTo((states) => states.fail(states.find(run.id) as JobEntry, outcome, reason)),
-    )
+  #fail({ id }: Run, failure: Failure): void {
+    const isReclaimed = failure.outcome === 'lost'
+    this.#parts
+      .store()
+      .tryTo((states) => states.fail(states.find(id) as JobEntry, failure, { isReclaimed }))
   }
 
   #drop(run: Run): void {

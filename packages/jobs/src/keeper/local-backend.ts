@@ -4,6 +4,7 @@ import type { AgentId } from '@myelin/identity'
 import type {
   Consumer,
   JobFilter,
+  JobInState,
   JobOrder,
   JobSource,
   JobStatus,
@@ -104,6 +105,14 @@ export class LocalBackend implements QueueBackend {
     return this.openIfUsed()?.queues() ?? []
   }
 
+  async delete(jobs: readonly JobInState[]): Promise<number> {
+    return (await this.openIfUsed()?.delete(this.#caller, jobs)) ?? 0
+  }
+
+  async setPaused(queue: string, isPaused: boolean): Promise<void> {
+    await this.open().setPaused(this.#caller, queue, isPaused)
+  }
+
   serve(consumer: Consumer): JobSource {
     const source = new LocalSource(this.#parts.self, consumer, () => this.#sources.delete(source))
     this.#sources.add(source)
@@ -136,6 +145,7 @@ class LocalSource implements JobSource {
   #registration: Registration | undefined
   #wanted = 0
   #received = 0
+  #isDraining = false
 
   constructor(self: AgentId, consumer: Consumer, closed: () => void) {
     this.#self = self
@@ -153,7 +163,7 @@ class LocalSource implements JobSource {
       report: (hold, report) => keeper.report(link, hold, report),
     }
     const link: WorkerLink = {
-      ...{ agent: from, queue, concurrency, number, mayWork: () => true },
+      ...{ agent: from, queue, concurrency, number, canIsolate: true, mayWork: () => true },
       give: (assignment) => {
         this.#received += 1
         holds.take(assignment, calls)
@@ -164,6 +174,7 @@ class LocalSource implements JobSource {
     }
     this.#registration = keeper.serve(link, [])
     this.#registration.limit(this.#wanted)
+    if (this.#isDraining) this.drain()
   }
 
   want(count: number): void {
@@ -171,8 +182,13 @@ class LocalSource implements JobSource {
     this.#registration?.limit(this.#received + count)
   }
 
+  drain(): void {
+    this.#isDraining = true
+    this.#registration?.drain()
+  }
+
   close(): void {
-    this.#registration?.close('its worker has stopped', 0)
+    this.#registration?.close({ reason: 'its worker has stopped', graceMs: 0 })
     this.#closed()
   }
 }

@@ -26,6 +26,9 @@ const measureMs = 1000
 /** A job takes about this many bytes beside its values. */
 export const rowBytes = 300
 
+export const deletionAdvice =
+  'delete finished jobs with "myelin job delete --state done" or jobs.delete'
+
 export class ReopeningStore {
   /** The last failure, until a later change is durable. */
   failure: JobError | undefined
@@ -91,13 +94,18 @@ export class ReopeningStore {
     const isLent = path === undefined && author !== self && setBytes > lentMemoryBytesMax
     const bytesMax = isLent ? lentMemoryBytesMax : setBytes
     if (this.usedBytes + bytes > share * bytesMax) {
-      const mend = `keep jobs for a shorter time, or ${isLent ? 'give it a home' : 'raise jobs.bytesMax'}`
+      const mend = `${deletionAdvice}, or ${isLent ? 'give it a home' : 'raise jobs.bytesMax'}`
       throw jobError(
         'JOB_FULL',
         `the jobs of the keeper have reached its limit of ${bytesMax} bytes; ${mend}`,
       )
     }
     this.#used.bytes += bytes
+  }
+
+  /** Call this when jobs were deleted, so that their room is free at once. */
+  shrunk(): void {
+    this.#used.atMs = Number.NEGATIVE_INFINITY
   }
 
   async close(): Promise<void> {

@@ -4,11 +4,14 @@ import type { AgentId } from '@myelin/identity'
 import {
   type Assignment,
   type Checkpoint,
+  type Isolation,
   type JobEnd,
   type JobFilter,
+  type JobInState,
   type JobOrder,
   type JobStatus,
   jobStates,
+  type Outcome,
   outcomes,
   type Page,
   type PageQuery,
@@ -22,6 +25,7 @@ import * as limits from '../limits.ts'
 import { queuePattern, tracePattern } from '../options.ts'
 import { proofBytesMax } from '../result-proof.ts'
 import {
+  absent,
   bytes,
   type Field,
   flag,
@@ -40,6 +44,8 @@ export interface Call<Params, Result = never> {
   readonly number: number
   readonly params: Field<Params>
   readonly result?: Field<Result>
+  /** The form that the call has in version 1 of the protocol, where that differs. */
+  readonly legacy?: Call<Params, Result>
 }
 
 /** Names one attempt. */
@@ -58,6 +64,12 @@ export interface Greeting {
   readonly holds: readonly Hold[]
 }
 
+export interface LeaseTerms {
+  readonly leaseMs: number
+  /** Whether the jobs survive a restart of the keeper. */
+  readonly isDurable: boolean
+}
+
 export interface Fault {
   readonly code: JobErrorCode
   readonly message: string
@@ -71,6 +83,7 @@ const time = optional(whole(0, 8.64e15))
 const span = whole(0, limits.spanMsMax)
 const priority = whole(-limits.priorityMax, limits.priorityMax)
 const reason = text(4 * limits.reasonLengthMax)
+export const stackField = optional(text(4 * limits.stackLengthMax))
 const trace = optional(text(55, tracePattern))
 const value = bytes(limits.valueBytesMax)
 const proof = optional(bytes(proofBytesMax))
@@ -97,33 +110,86 @@ export const orderField = record<JobOrder>({
   trace,
 })
 
-const status = record<JobStatus>({
-  ...{ id, queue, state: oneOf(jobStates), submitter: agent, worker: optional(agent) },
-  ...{ workers: count, priority, attempt: count, attempts: count, parts: count },
-  ...{ error: optional(reason), createdMs: whole(0, 8.64e15), startedMs: time, dueMs: time },
-  ...{ endedMs: time, expiresMs: time, trace },
-})
+type Version = 1 | 2
 
-const queueStatus = record<QueueStatus>({
-  ...{ queue, waiting: count, delayed: count, running: count },
-  ...{ done: count, dead: count, cancelled: count },
-  workers: listOf(record({ agent, concurrency: count, running: count }), 100_000),
-})
+/** A field that version 2 has added, and what it is in version 1. */
+const added = <Value>(version: Version, field: Field<Value>, before: Value): Field<Value> =>
+  version === 1 ? absent(before) : field
+
+const status = (version: Version) =>
+  record<JobStatus>({
+    ...{ id, queue, state: oneOf(jobStates), submitter: agent, worker: optional(agent) },
+    ...{ workers: count, priority, attempt: count, attempts: count, parts: count },
+    ...{ error: optional(reason), createdMs: whole(0, 8.64e15), startedMs: time, dueMs: time },
+    ...{ endedMs: time, expiresMs: time, trace },
+    failures: added(version, count, 0),
+    losses: added(version, count, 0),
+    handovers: added(version, count, 0),
+    isPaused: added(version, flag, false),
+    stack: added(version, stackField, undefined),
+  })
+
+const queueStatus = (version: Version) =>
+  record<QueueStatus>({
+    ...{ queue, waiting: count, delayed: count, running: count },
+    ...{ done: count, dead: count, cancelled: count },
+    workers: listOf(
+      record({
+        agent,
+        concurrency: count,
+        running: count,
+        isFailing: added(version, flag, false),
+        isDraining: added(version, flag, false),
+      }),
+      100_000,
+    ),
+    isPaused: added(version, flag, false),
+  })
 
 const end = record<JobEnd>({
   state: oneOf(['done', 'dead', 'cancelled']),
   ...{ error: optional(reason), result: optional(value), proof },
 })
 
-const report = record<Report>({
-  ...{ serial: whole(1), index: count, parts: partsField, checkpoint, outcome: oneOf(outcomes) },
-  ...{ error: optional(reason), result: optional(value), proof },
+const outcome = oneOf(outcomes)
+/** Version 1 does not tell a handover from a lost worker. */
+const legacyOutcome: Field<Outcome> = {
+  write: (writer, one) => outcome.write(writer, one === 'handover' ? 'lost' : one),
+  read: outcome.read,
+}
+
+const report = (version: Version) =>
+  record<Report>({
+    ...{
+      serial: whole(1),
+      index: count,
+      parts: partsField,
+      checkpoint,
+      outcome: version === 1 ? legacyOutcome : outcome,
+    },
+    ...{ error: optional(reason), result: optional(value), proof },
+    stack: added(version, stackField, undefined),
+  })
+
+const isolation = record<Isolation>({
+  halvings: count,
+  isAlone: flag,
+  durationMs: whole(0, limits.isolationMs.max),
 })
 
-const assignment = record<Assignment>({
-  ...{ id, submitter: agent, input: value, attempt: count, fence: count },
-  ...{ timeLimitMs: optional(span), trace, checkpoint, parts: count },
-})
+const leaseTerms = (version: Version) =>
+  record<LeaseTerms>({
+    leaseMs: whole(100, limits.spanMsMax),
+    isDurable: added(version, flag, true),
+  })
+
+const assignment = (version: Version) =>
+  record<Assignment>({
+    ...{ id, submitter: agent, input: value, attempt: count, fence: count },
+    ...{ timeLimitMs: optional(span), trace, checkpoint, parts: count },
+    isOnlyAttempt: added(version, flag, false),
+    isolation: added(version, optional(isolation), undefined),
+  })
 
 const filter = record<JobFilter>({
   ...{ queue: optional(queue), state: optional(oneOf(jobStates)), before: optional(id) },
@@ -144,6 +210,14 @@ const call = <Params, Result = never>(
   result?: Field<Result>,
 ): Call<Params, Result> => ({ number, params, ...(result && { result }) })
 
+/** A call whose fields differ between the versions. Its number in version 2 is higher by 64. */
+function versioned<Params, Result>(
+  formIn: (version: Version) => Call<Params, Result>,
+): Call<Params, Result> {
+  const legacy = formIn(1)
+  return { ...formIn(2), number: legacy.number + 64, legacy }
+}
+
 /** On a stream of the type `myelin-job-submit`. */
 export const submitterCalls = {
   submit: call(1, orderField, nothing),
@@ -152,21 +226,31 @@ export const submitterCalls = {
     record<PageQuery>({ id, from: optional(position) }),
     record<Page>({ from: position, parts: partsField, end: optional(end) }),
   ),
-  status: call(3, id, status),
-  cancel: call(4, id, status),
-  retry: call(5, id, status),
-  list: call(6, filter, listOf(status, limits.listedMax)),
-  queues: call(7, nothing, listOf(queueStatus, 100_000)),
+  status: versioned((version) => call(3, id, status(version))),
+  cancel: versioned((version) => call(4, id, status(version))),
+  retry: versioned((version) => call(5, id, status(version))),
+  list: versioned((version) => call(6, filter, listOf(status(version), limits.listedMax))),
+  queues: versioned((version) => call(7, nothing, listOf(queueStatus(version), 100_000))),
+  delete: call(
+    8,
+    listOf(record<JobInState>({ id, state: oneOf(jobStates) }), limits.listedMax),
+    count,
+  ),
+  setPaused: call(9, record({ queue, isPaused: flag }), nothing),
 } as const
 
 /** On a stream of the type `myelin-job-work`, from the worker. */
 export const workerCalls = {
-  /** Answers with the length of leases in ms, or nothing if the agent keeps no jobs. */
-  serve: call(16, greeting, optional(whole(100, limits.spanMsMax))),
+  /** Answers with nothing if the agent keeps no jobs. */
+  serve: versioned((version) => call(16, greeting, optional(leaseTerms(version)))),
   /** How many jobs the stream may have brought in all. */
   limit: call(17, count),
-  report: call(19, record<Hold & { report: Report }>({ ...hold, report }), nothing),
+  report: versioned((version) =>
+    call(19, record<Hold & { report: Report }>({ ...hold, report: report(version) }), nothing),
+  ),
   stored: call(20, record<Hold & { index: number }>({ ...hold, index: count }), partsField),
+  /** The worker takes no more jobs. */
+  drain: call(21, nothing),
 } as const
 
 /** Both ends of that stream show that they are alive. Any other bytes do so too. */
@@ -174,7 +258,7 @@ export const beat = call(18, nothing)
 
 /** On the same stream, from the keeper. */
 export const keeperNotices = {
-  give: call(32, assignment),
+  give: versioned((version) => call(32, assignment(version))),
   revoke: call(33, record<Hold & { fault: Fault }>({ ...hold, fault: faultField })),
   more: call(34, flag),
 } as const

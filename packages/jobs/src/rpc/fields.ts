@@ -38,6 +38,11 @@ export function decodeField<Value>(field: Field<Value>, bytes: Uint8Array): Valu
 
 export const nothing: Field<void> = { write: () => {}, read: () => undefined }
 
+/** A field that an earlier format lacks. It takes no bytes, and reads as the given value. */
+export function absent<Value>(value: Value): Field<Value> {
+  return { write: () => {}, read: () => value }
+}
+
 export const flag: Field<boolean> = {
   write: (writer, value) => writer.u8(value ? 1 : 0),
   read: (reader) => reader.u8() !== 0,

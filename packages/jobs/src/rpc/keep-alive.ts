@@ -14,17 +14,22 @@ export interface AliveHooks {
   silent?(): void
 }
 
-/** Ends the stream if its peer is silent for a whole lease. */
+/** Ends the stream if its peer is silent for a whole lease. `wasFrozen` tells whether this process has just been. */
 export function keepAlive(
   rpc: RpcStream,
   clock: Clock,
   leaseMs: number,
   hooks: AliveHooks = {},
-): void {
+): { wasFrozen(): boolean } {
   let timer: Timer
+  // The monotonic clock stands still while a machine sleeps.
+  let [tickMs, thawedMs] = [clock.wallMs(), Number.NEGATIVE_INFINITY]
+  const isLate = () => clock.wallMs() - tickMs >= leaseMs
   const isSilent = () => clock.monotonicMs() - rpc.heardMs >= leaseMs
   // After a pause of this process, what has arrived meanwhile is read before the verdict.
   const tick = (isSecondLook: boolean) => {
+    if (isLate()) thawedMs = clock.monotonicMs()
+    tickMs = clock.wallMs()
     if (isSilent() && isSecondLook) {
       hooks.silent?.()
       return rpc.close(jobError('JOB_UNREACHABLE', `the peer was silent for ${leaseMs} ms`), {
@@ -38,4 +43,5 @@ export function keepAlive(
   }
   timer = clock.setTimer(leaseMs / beatsPerLease, () => tick(false))
   void rpc.ended.then(() => timer.cancel())
+  return { wasFrozen: () => isLate() || clock.monotonicMs() - thawedMs < 2 * leaseMs }
 }

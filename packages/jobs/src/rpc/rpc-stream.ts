@@ -12,6 +12,7 @@ import { type Field, nothing, readField } from './fields.ts'
 import { Frames } from './frames.ts'
 
 const kinds = { answer: 255, fault: 254, abandon: 253 } as const
+/** Callers recognise it by its text. */
 const unknownCall: Fault = {
   code: 'JOB_PROTOCOL',
   message: 'the agent does not know this call; upgrade it',
@@ -53,6 +54,8 @@ export class RpcStream {
   readonly ended: Promise<JobError>
   /** When the last bytes came, by the monotonic clock. */
   heardMs: number
+  /** Whether the peer has turned out to speak version 1 of the protocol. */
+  isLegacy = false
   readonly #stream: ByteStream
   readonly #clock: Clock
   readonly #peer: string
@@ -110,6 +113,11 @@ export class RpcStream {
     ) => [Result] extends [never] ? unknown : Result | Promise<Result>,
   ): void {
     this.#served.set(call.number, { call, run } as Served)
+    if (call.legacy === undefined) return
+    this.serve(call.legacy, (params, answering) => {
+      this.isLegacy = true
+      return run(params, answering)
+    })
   }
 
   /** Begins to read. A stream that only answers reads no further while its peer does not. */
@@ -124,6 +132,20 @@ export class RpcStream {
     call: Call<Params, Result>,
     params: Params,
     signal?: AbortSignal,
+  ): Promise<Result> {
+    const { legacy } = call
+    if (legacy === undefined || this.isLegacy) return this.#call(legacy ?? call, params, signal)
+    return this.#call(call, params, signal).catch((error: unknown) => {
+      if (!(error instanceof JobError) || error.message !== unknownCall.message) throw error
+      this.isLegacy = true
+      return this.#call(legacy, params, signal)
+    })
+  }
+
+  #call<Params, Result>(
+    call: Call<Params, Result>,
+    params: Params,
+    signal: AbortSignal | undefined,
   ): Promise<Result> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure)
     if (signal?.aborted) return Promise.reject(signal.reason)
@@ -147,7 +169,8 @@ export class RpcStream {
   }
 
   tell<Params>(notice: Call<Params>, params: Params): void {
-    this.#write(notice.number, 0, notice.params, params)
+    const form = this.isLegacy ? (notice.legacy ?? notice) : notice
+    this.#write(form.number, 0, form.params, params)
   }
 
   /** What was written still leaves, unless `isAbrupt`. */

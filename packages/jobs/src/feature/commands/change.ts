@@ -92,9 +92,7 @@ async function changeEach(
     signal,
   }: { step: Step; ids: readonly string[]; at: string | undefined; signal: AbortSignal },
 ): Promise<Changes> {
-  // An unknown job is found before any is changed.
-  const jobs: JobStatus[] = []
-  for (const id of ids) jobs.push(await calls.call('job-status', { id, at }, signal))
+  const jobs = await statusesOf(calls, ids, { at, signal })
   const unchanged: Pick<JobStatus, 'id' | 'state'>[] = []
   for (const { id, state: before } of jobs) {
     const isDue = step === 'cancel' || before === 'dead' || before === 'cancelled'
@@ -102,4 +100,15 @@ async function changeEach(
     if (!isDue || (step === 'cancel' && state !== 'cancelled')) unchanged.push({ id, state })
   }
   return { changed: jobs.length - unchanged.length, unchanged }
+}
+
+/** Call it first, so that an unknown job is found before any is changed. */
+export async function statusesOf(
+  calls: JobCalls,
+  ids: Iterable<string>,
+  { at, signal }: { at: string | undefined; signal: AbortSignal },
+): Promise<readonly JobStatus[]> {
+  const jobs: JobStatus[] = []
+  for (const id of ids) jobs.push(await calls.call('job-status', { id, at }, signal))
+  return jobs
 }

@@ -2,6 +2,7 @@
 
 import { agentNaming, defineCommand, storedLine } from '@myelin/command'
 import { jobStates } from '../../backend.ts'
+import { remarkOn } from '../job-tables.ts'
 import { placeOptions, withJobs } from './job-agent.ts'
 
 export const jobQueues = defineCommand({
@@ -16,10 +17,13 @@ export const jobQueues = defineCommand({
       nameOf: await agentNaming(calls, output),
     }))
     const rows = found.queues.map((one) => [
-      storedLine(output, one.queue),
+      storedLine(output, one.queue) + (one.isPaused ? ' (paused)' : ''),
       ...jobStates.map((state) => `${one[state]}`),
       one.workers
-        .map(({ agent, running, concurrency }) => `${nameOf(agent)} ${running}/${concurrency}`)
+        .map(
+          (worker) =>
+            `${nameOf(worker.agent)} ${worker.running}/${worker.concurrency}${remarkOn(worker)}`,
+        )
         .join(', ') || 'none',
     ])
     const titles = ['queue', ...jobStates, 'workers'].map((title) => title.toUpperCase())

@@ -1,0 +1,26 @@
+// The flags in a broker. They say which queues are paused, and how each worker is doing, so that one
+// read shows all of that. They are not sealed, since the broker can delay and reorder jobs anyway.
+
+export const workerFlags = ['sound', 'failing', 'cooling', 'draining'] as const
+export type WorkerFlag = (typeof workerFlags)[number]
+
+const pausedPrefix = 'paused.'
+
+export function pauseFlag(queue: string): string {
+  return pausedPrefix + Buffer.from(queue).toString('base64url')
+}
+
+export function workerFlag(registration: string, flag: WorkerFlag): string {
+  return `worker.${registration}.${flag}`
+}
+
+export function pausedQueues(flags: Iterable<string>): readonly string[] {
+  return [...flags]
+    .filter((flag) => flag.startsWith(pausedPrefix))
+    .map((flag) => Buffer.from(flag.slice(pausedPrefix.length), 'base64url').toString())
+}
+
+/** Undefined for a flag that is not a worker's. */
+export function registrationOf(flag: string): string | undefined {
+  return /^worker\.(\w+)\./.exec(flag)?.[1]
+}

@@ -1,0 +1,47 @@
+// What a handler has thrown, as its job keeps it.
+
+import { describeError, redactUrls } from '@myelin/base'
+import { causesMax, reasonLengthMax, stackLengthMax } from './limits.ts'
+
+/** The message of the error alone. */
+export function reasonOf(error: unknown): string {
+  try {
+    return (describeError(error) || String(error)).slice(0, reasonLengthMax).toWellFormed()
+  } catch {
+    return 'the handler has thrown something that has no text'
+  }
+}
+
+/** The message with those of its causes, and the stacks of all. Logins in URLs are left out of what this adds. */
+export function detailsOf(thrown: unknown): { error: string; stack: string | undefined } {
+  try {
+    const chain = chainOf(thrown)
+    let error = reasonOf(thrown)
+    for (const cause of chain.slice(1).map(reasonOf))
+      if (!error.includes(cause)) error += `: ${redactUrls(cause)}`
+    const stacks = chain.flatMap((one) => (one instanceof Error && one.stack ? one.stack : []))
+    const stack = stacks
+      .map((one) => shortened(redactUrls(one), stackLengthMax / stacks.length - 20))
+      .join('\ncaused by ')
+    return { error: reasonOf(error), stack: stack.toWellFormed() || undefined }
+  } catch {
+    // A getter of the error has thrown.
+    return { error: reasonOf(thrown), stack: undefined }
+  }
+}
+
+function chainOf(thrown: unknown): readonly unknown[] {
+  const chain = new Set([thrown])
+  for (const one of chain) {
+    const inner: unknown[] = one instanceof AggregateError ? one.errors : []
+    for (const cause of [one instanceof Error ? one.cause : undefined, ...inner])
+      if (cause !== undefined && cause !== null && chain.size <= causesMax) chain.add(cause)
+  }
+  return [...chain]
+}
+
+/** JavaScript puts the failing line first and Python puts it last, so both ends stay. */
+function shortened(text: string, lengthMax: number): string {
+  const half = Math.floor(lengthMax / 2)
+  return text.length <= lengthMax ? text : `${text.slice(0, half)}\n…\n${text.slice(-half)}`
+}
