@@ -45,7 +45,6 @@ interface Story {
 }
 
 function* judgeAttempts(attempts: readonly Attempt[]): Generator<string> {
-  if (attempts.length > attemptsDefault) yield `it has run ${attempts.length} times`
   for (const [at, { fence, saved }] of attempts.entries()) {
     const next = attempts[at + 1]
     if (next?.fence === fence) yield 'two attempts have the same fence'
@@ -61,6 +60,8 @@ function* judgeJob(story: Story): Generator<string> {
   const parts = views[0]?.parts ?? []
   if (end === undefined || views.filter(({ ends }) => ends.length > 0).length < 2)
     return yield 'its submitter and the auditor have not both seen it end'
+  if (story.attempts.length > end.attempt) yield 'it has run more often than its status says'
+  if (end.failures > attemptsDefault) yield `it has failed ${end.failures} times`
   if (!ends.every((other) => isDeepStrictEqual(other, end))) yield 'it has two different ends'
   if (!views.every((view) => isDeepStrictEqual(view.parts, parts)))
     yield 'two readers have different parts'
@@ -85,9 +86,13 @@ function* judgeResult(story: Story, end: End, parts: readonly string[]): Generat
   if (!isDeepStrictEqual(result?.parts, parts)) yield 'its parts are not those of its result'
 }
 
-function* judgeDeath({ number }: Story, { error = '', attempt }: End): Generator<string> {
+function* judgeDeath(
+  { number }: Story,
+  { error = '', attempt, failures, losses }: End,
+): Generator<string> {
   if (error === `refused ${number}`) return
-  const isTrue =
-    error.endsWith(`failing ${number}`) || /^its worker was (?:lost|silent)/.test(error)
-  if (!isTrue || attempt !== attemptsDefault) yield `it is dead after ${attempt} attempts: ${error}`
+  const isTrue = error.endsWith(`failing ${number}`)
+    ? failures === attemptsDefault
+    : /^its worker was (?:lost|silent)/.test(error) && losses >= attemptsDefault
+  if (!isTrue) yield `it is dead after ${attempt} attempts: ${error}`
 }

@@ -117,13 +117,13 @@ async function read(job: TrialJob, after: string | undefined, notes: Notes): Pro
   }
   await readEvents().catch(unlessEnded)
   const signed = await job.signedResult().catch(unlessEnded)
-  const { state, attempt, error } = await insist(() => job.status())
+  const { state, attempt, failures, losses, error } = await insist(() => job.status())
   const done = signed && {
     result: signed.value,
     worker: signed.worker,
     proof: hexEncode(signed.proof),
   }
-  notes.add({ is: 'end', id, state, attempt, error, ...done })
+  notes.add({ is: 'end', id, state, attempt, failures, losses, error, ...done })
 }
 
 /** A call gives up when its keeper is away for 30 s. */

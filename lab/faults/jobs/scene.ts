@@ -60,6 +60,8 @@ export interface Hold {
 export interface End {
   readonly state: string
   readonly attempt: number
+  readonly failures: number
+  readonly losses: number
   readonly error?: string | undefined
   readonly result?: Result
   readonly worker?: AgentId
