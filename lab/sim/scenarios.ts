@@ -8,6 +8,7 @@ import { dagScenario } from './dag.ts'
 import { deliveryScenario } from './delivery.ts'
 import { gossipScenario } from './gossip.ts'
 import { groupsScenario } from './groups.ts'
+import { jobsScenario } from './jobs.ts'
 import { joiningScenario } from './joining.ts'
 import { mailboxScenario } from './mailbox.ts'
 import { membershipScenario } from './membership.ts'
@@ -26,6 +27,7 @@ export const scenarios: readonly Scenario[] = [
   mailboxScenario,
   groupsScenario,
   bundlesScenario,
+  jobsScenario,
   coordinatorScenario,
   swarmScenario,
   crowdScenario,

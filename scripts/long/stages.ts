@@ -46,6 +46,10 @@ export const stages: Readonly<Record<string, Stage>> = {
     summary: 'what the tests in memory cover of all sources',
     command: lab('unit-coverage'),
   },
+  jobs: {
+    summary: '1,000 simulated queues with broken workers, crashes, deploys and an absent keeper',
+    command: lab('sim', '--scenario', 'jobs', '--seeds', '1000'),
+  },
   'mail-storm': {
     summary: 'mail and certificates under kills, full disks and wrong clocks',
     command: lab('storm', '--minutes', '2', '--mail-only'),

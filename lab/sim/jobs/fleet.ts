@@ -1,0 +1,149 @@
+// A keeper and workers of jobs on simulated hosts. They run the product's code from the RPC streams up,
+// with a real SQLite file; only the sessions between them are stood in for.
+
+import { AsyncQueue, noTracer, silentLogger } from '@myelin/base'
+import { type AgentId, AgentKeys } from '@myelin/identity'
+import type { Simulation } from '@myelin/testkit'
+import { Admission } from '../../../packages/jobs/src/admission.ts'
+import { ChildWaits } from '../../../packages/jobs/src/child-waits.ts'
+import type { JobsHost } from '../../../packages/jobs/src/feature/host.ts'
+import { KeeperServer } from '../../../packages/jobs/src/feature/keeper-server.ts'
+import { workType } from '../../../packages/jobs/src/feature/names.ts'
+import { PeerSource } from '../../../packages/jobs/src/feature/peer-source.ts'
+import type { RunningJob } from '../../../packages/jobs/src/handler.ts'
+import { Keeper } from '../../../packages/jobs/src/keeper/keeper.ts'
+import { LocalBackend } from '../../../packages/jobs/src/keeper/local-backend.ts'
+import { signingInTurns } from '../../../packages/jobs/src/result-signing.ts'
+import type { ByteStream } from '../../../packages/jobs/src/rpc/rpc-stream.ts'
+import { QueueWorker } from '../../../packages/jobs/src/worker.ts'
+
+export const queue = 'work'
+export const leaseMs = 30_000
+const latencyMs = 5
+const judge = { gateOf: () => ({ hears: () => 'allowed', maySend: () => true }) }
+
+type Host = ReturnType<Simulation['host']>
+
+export interface WorkerProcess {
+  readonly host: Host
+  readonly worker: QueueWorker
+  kill(): void
+}
+
+export class Fleet {
+  /** Undefined while the keeper is away. */
+  backend: LocalBackend | undefined
+  readonly #simulation: Simulation
+  readonly #path: string
+  readonly #keeper: AgentId
+  readonly #keys = new Map<string, AgentKeys>()
+  #server: KeeperServer | undefined
+
+  constructor(simulation: Simulation, path: string) {
+    this.#simulation = simulation
+    this.#path = path
+    this.#keeper = this.#keysOf('keeper').agent
+  }
+
+  startKeeper(): void {
+    const { clock, random } = this.#simulation.host('keeper')
+    const [self, path] = [this.#keeper, this.#path]
+    const parts = { self, path, bytesMax: 2 ** 30, clock, random, logger: silentLogger }
+    const create = () => new Keeper({ ...parts, isRemoved: () => false, waits: () => {} })
+    const backend = new LocalBackend({ self, isStored: () => true, create, opened: () => {} })
+    const settings = { jobs: { leaseMs, servesPeers: true } }
+    const host = { clock, judge, settings, home: { path } } as unknown as JobsHost
+    backend.open()
+    this.backend = backend
+    this.#server = new KeeperServer({ host, backend, declined: () => {} })
+  }
+
+  async stopKeeper(): Promise<void> {
+    const { backend } = this
+    this.#server?.close()
+    this.#server = undefined
+    this.backend = undefined
+    await backend?.close()
+    this.#simulation.host('keeper').crash()
+  }
+
+  /** Runs one event, and waits for the disk, so that its speed does not change the run. */
+  async step(): Promise<void> {
+    const { eventCount } = this.#simulation
+    await this.#simulation.until(() => this.#simulation.eventCount > eventCount, Infinity)
+    // What follows a commit may write again.
+    for (let round = 0; round < 2; round += 1) await this.backend?.delete([])
+  }
+
+  /** The same name gives the same agent again. */
+  startWorker(
+    name: string,
+    concurrency: number,
+    handler: (job: RunningJob, process: WorkerProcess) => unknown,
+  ): WorkerProcess {
+    const host = this.#simulation.host(name)
+    const { clock, random } = host
+    const keys = this.#keysOf(name)
+    let near: ByteStream | undefined
+    const stream = async () => {
+      if (this.#server === undefined || !host.isUp) throw new Error('the keeper is away')
+      const ends = this.#connect(host)
+      void this.#server.accept({ ...ends.far, type: workType }, keys.agent)
+      near = ends.near
+      return near
+    }
+    const worker = new QueueWorker({
+      queue,
+      concurrency,
+      number: 0,
+      graceMs: 5000,
+      clock,
+      logger: silentLogger,
+      tracer: noTracer,
+      admission: new Admission(clock),
+      waits: new ChildWaits(clock),
+      sharesStacks: false,
+      handler: (job) => (host.isUp ? handler(job, process) : new Promise(() => {})),
+      sign: signingInTurns(keys, clock),
+      ended: () => {},
+    })
+    const fabric = { isConnected: () => true, stream }
+    const parts = { clock, random, judge, fabric, logger: silentLogger } as unknown as JobsHost
+    worker.add(
+      new PeerSource({ host: parts, keeper: this.#keeper, consumer: worker, search: undefined }),
+    )
+    const kill = () => {
+      near?.reset()
+      if (host.isUp) host.crash()
+    }
+    const process: WorkerProcess = { host, worker, kill }
+    return process
+  }
+
+  #connect(host: Host): { readonly near: ByteStream; readonly far: ByteStream } {
+    const later = (run: () => unknown) => {
+      if (host.isUp) this.#simulation.schedule(latencyMs, run)
+    }
+    const end = (inbox: AsyncQueue<Uint8Array>, outbox: AsyncQueue<Uint8Array>): ByteStream => ({
+      queuedBytes: 0,
+      write: (bytes) => {
+        later(() => outbox.push(bytes))
+        return true
+      },
+      drained: async () => {},
+      finish: () => later(() => outbox.close()),
+      reset: () => later(() => outbox.close()),
+      stop: () => void inbox.return(),
+      [Symbol.asyncIterator]: () => inbox,
+    })
+    const [down, up] = [new AsyncQueue<Uint8Array>(2 ** 24), new AsyncQueue<Uint8Array>(2 ** 24)]
+    return { near: end(down, up), far: end(up, down) }
+  }
+
+  #keysOf(name: string): AgentKeys {
+    const keys =
+      this.#keys.get(name) ?? AgentKeys.generate(this.#simulation.random(`key of ${name}`))
+    this.#keys.set(name, keys)
+    return keys
+  }
+}
