@@ -58,10 +58,12 @@ async function check({ caller, worker }: Pair, plan: Plan): Promise<void> {
   const total = plan.sizes.reduce((sum: number, size) => sum + size, 0)
   const seen = { isEnded: false, isConfirmed: false, isSuccess: false }
   const chunks: Uint8Array[] = []
+  // A pipeline that has failed may still read ahead in its source, which must not hit the next plan.
+  let isOver = false
   const stepOf = (stream: SessionStream, fault: Plan['ofWriter']): Step => {
     return async (bytes) => {
       if (plan.pauses) await nextTurn()
-      if (fault === null || bytes < fault.share * total) return
+      if (isOver || fault === null || bytes < fault.share * total) return
       if (fault.act === 'reset' || fault.act === 'stop') stream[fault.act](100)
       if (fault.act === 'dispose') await stream[Symbol.asyncDispose]()
       if (fault.act === 'lose') await caller.disconnect(worker.id)
@@ -96,6 +98,7 @@ async function check({ caller, worker }: Pair, plan: Plan): Promise<void> {
     await opener(stream)
   }
   await Promise.allSettled([opening(), handled.promise])
+  isOver = true
 
   const got = Buffer.concat(chunks)
   assert.ok(got.equals(content.subarray(0, got.length)), 'the reader got other bytes')
