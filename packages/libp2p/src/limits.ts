@@ -31,6 +31,9 @@ export const relayCircuitBytesMax = 120 * mib
 
 /** How often a node without connections tries its bootstrap peers, in ms. */
 export const bootstrapRetryMs = 15_000
+
+/** The pauses after a bootstrap before a node with few contacts looks for more, in ms. */
+export const lookupPausesMs: readonly number[] = [5000, 15_000, 45_000]
 /**
  * A node connects to peers nearby until it has this many, which is the size of one bucket of the
  * DHT.

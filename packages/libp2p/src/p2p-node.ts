@@ -3,6 +3,7 @@
 // property `swarm`.
 
 import type { Connection } from '@libp2p/interface'
+import type { SingleKadDHT } from '@libp2p/kad-dht'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { describeError, type Logger, silentLogger, type Timer } from '@myelin/base'
@@ -12,7 +13,7 @@ import type { Discovery } from '@myelin/mesh'
 import type { StreamTransport } from '@myelin/transport'
 import { dhtDiscovery } from './dht-discovery.ts'
 import { checkOptions, Libp2pError } from './errors.ts'
-import { bootstrapRetryMs, peersWanted } from './limits.ts'
+import { bootstrapRetryMs, lookupPausesMs, peersWanted } from './limits.ts'
 import type { NatStatus } from './nat-status.ts'
 import { checkP2PConfig, type P2PConfig } from './p2p-config.ts'
 import { askQuantumKey, showQuantumKey } from './quantum-identity.ts'
@@ -215,7 +216,23 @@ export class P2PNode implements AsyncDisposable {
   async #begin(): Promise<void> {
     const { bootstrap } = this.config
     await Promise.all(bootstrap.map((address) => this.#tryDial(address)))
-    if (bootstrap.length > 0 && this.peers.length === 0) this.#beginAgain()
+    if (bootstrap.length === 0) return
+    if (this.peers.length === 0) this.#beginAgain()
+    else this.#fillTable(lookupPausesMs)
+  }
+
+  /** The DHT pings a new contact once, and would come back to one that was slow only after five minutes. */
+  #fillTable([pauseMs, ...later]: readonly number[]): void {
+    if (pauseMs === undefined || this.#closing.signal.aborted) return
+    this.#retry?.cancel()
+    this.#retry = this.#parts.clock.setTimer(pauseMs, () => {
+      const dht = this.swarm.services.dht as SingleKadDHT
+      if (dht.routingTable.size >= dht.k) return
+      const signal = AbortSignal.any([this.#closing.signal, AbortSignal.timeout(pauseMs)])
+      const self = this.swarm.peerId.toMultihash().bytes
+      Array.fromAsync(dht.getClosestPeers(self, { signal })).catch(() => {})
+      this.#fillTable(later)
+    })
   }
 
   #beginAgain(): void {
