@@ -28,7 +28,11 @@ export const bench: Bench = defineBench({
 async function* contestsOf(options: BenchOptions): AsyncGenerator<Contest> {
   const { only = '', size = options.isQuick ? 2000 : 1_000_000 } = options
   const backlog = `${size.toLocaleString('en-US')} jobs waiting`
-  if (only === '' || !backlog.includes(only)) yield* running(options, ['submitter', 'third'])
+  const keyedCount = options.isQuick ? 1000 : 20_000
+  const keyed = `${keyedCount.toLocaleString('en-US')} jobs with keys`
+  if (only === '' || ![backlog, keyed].some((title) => title.includes(only)))
+    yield* running(options, ['submitter', 'third'])
+  if (keyed.includes(only)) yield* growing(keyed, keyedCount)
   if (backlog.includes(only)) yield* waiting(backlog, size)
 }
 
@@ -91,6 +95,23 @@ export async function* running(
         return await crew.submitter.ask('failOver')
       },
     )
+  }
+}
+
+async function* growing(title: string, count: number): AsyncGenerator<Contest> {
+  await using crew = await Crew.myelin('submitter')
+  const peer = `${(count / 10).toLocaleString('en-US')} jobs`
+  yield {
+    title,
+    metrics: ['page through', 'run'].map((verb) => ({
+      metric: `processor time to ${verb} ${title}`,
+      unit: 'ms',
+      goals: [{ peer, atMost: 11 }],
+    })),
+    contenders: [
+      { name: 'myelin', sample: () => crew.submitter.ask<number[]>('growth', count) },
+      { name: peer, sample: () => crew.submitter.ask<number[]>('growth', count / 10) },
+    ],
   }
 }
 

@@ -130,6 +130,38 @@ serve({
       (done) => done >= count,
       (input) => agent.jobs.submit('backlog', input),
     ),
+  /** Returns the processor time in ms to page through so many jobs with keys, and to run them. */
+  async growth(count: number) {
+    const { jobs } = agent
+    const queue = 'keyed'
+    const processorMs = async (work: () => Promise<void>) => {
+      const before = process.cpuUsage()
+      await work()
+      const { user, system } = process.cpuUsage(before)
+      return (user + system) / 1000
+    }
+    await repeat(
+      100,
+      (done) => done >= count,
+      (input) => jobs.submit(queue, input, { affinity: input }),
+    )
+    const pagingMs = await processorMs(async () => {
+      let listed = 0
+      for (let page = await jobs.list({ queue }); page.length > 0; ) {
+        listed += page.length
+        page = await jobs.list({ queue, before: page.at(-1)?.id })
+      }
+      assert.equal(listed, count)
+    })
+    const drainingMs = await processorMs(async () => {
+      const { promise, resolve } = Promise.withResolvers<void>()
+      let left = count
+      await using _ = jobs.work(queue, () => void (--left === 0 && resolve()), { concurrency })
+      await promise
+    })
+    assert.equal(await jobs.delete({ queue, state: 'done' }), count)
+    return [pagingMs, drainingMs]
+  },
   memory() {
     globalThis.gc?.()
     const { heapUsed, rss } = process.memoryUsage()
