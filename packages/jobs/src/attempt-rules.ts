@@ -164,8 +164,8 @@ function afterLoss(job: AttemptedJob, { isExcused }: Failure, nowMs: number): Ve
   // A first loss is mostly that of a machine, so it delays jobs only briefly. A job that crashes
   // its worker tends to do so after the same time, which later isolations outlast.
   const { min, max } = limits.isolationMs
-  const isolationMs =
-    recentLosses === 1 && !isAtLastLoss(job) ? min : Math.min(min + 2 * ranMs, max)
+  const isBrief = recentLosses === 1 && losses + 1 < limits.progressFactor * lossLimit(job)
+  const isolationMs = isBrief ? min : Math.min(min + 2 * ranMs, max)
   return {
     history: { ...before, losses, recentLosses, isolationMs },
     delayMs: isGuilty || isHopeless ? undefined : 0,

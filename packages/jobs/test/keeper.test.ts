@@ -140,3 +140,31 @@ test('a worker does not learn of a cancellation that the store then loses', asyn
   ]
   await Promise.all(calls.map((call) => assert.rejects(call, { code: 'JOB_STORE' })))
 })
+
+test('a worker that comes back gets its job again, unless another attempt has begun', async (t) => {
+  const { clock, open } = keepers(t)
+  const keeper = open()
+  const { registration, hold } = await begin(keeper, { attempts: 5 })
+  registration.close(workerLost)
+  await clock.advance(5000)
+  const again = keeper.serve(linkOf(), [hold])
+  await keeper.report(linkOf(), hold, blank)
+  again.close(workerLost)
+  keeper.serve(linkOf(), []).limit(1)
+  await clock.advance(5000)
+  keeper.serve(linkOf(), [hold])
+  await assert.rejects(keeper.report(linkOf(), hold, { ...blank, serial: 2 }), { code: 'JOB_LOST' })
+})
+
+test('a pause outlasts a restart, and a submitter deletes only its own jobs', async (t) => {
+  const { open } = keepers(t)
+  const [first, job] = [open(), order()]
+  await first.setPaused(caller, 'work', true)
+  await first.submit(caller, job)
+  await first.close()
+  const keeper = open()
+  keeper.serve(linkOf(), []).limit(1)
+  const other: Caller = { agent: worker, reach: () => 'own' }
+  assert.equal(await keeper.delete(other, [{ id: job.id, state: 'waiting' }]), 0)
+  assert.equal((await keeper.act(caller, job.id, 'status')).state, 'waiting')
+})

@@ -64,3 +64,11 @@ test('an agent that lives for one command cancels the jobs of a removed peer, an
   assert.ok(ended?.some(({ kind }) => kind === 'jobs'))
   assert.equal((await (await agent.jobs.get(id)).status()).state, 'cancelled')
 })
+
+test('a worker that does not share stacks sends only the message', async (t) => {
+  const { jobs } = await scene(t).boot('solo', { jobs: { sharesStacks: false } })
+  jobs.work('q', () => Promise.reject(new Error('no paper', { cause: new Error('tray 2') })))
+  const job = await jobs.submit('q', 0, { attempts: 1 })
+  await assert.rejects(job.result(), { message: /no paper$/ })
+  assert.equal((await job.status()).stack, undefined)
+})
