@@ -83,6 +83,8 @@ export interface Backlog {
   give(worker: RegisteredWorker, entry: JobEntry): void
 }
 
+type LaneTurn = Turn & { readonly lane: number }
+
 export class Dispatcher {
   /** The one that has waited longest for a job comes first. */
   readonly workers = new Set<RegisteredWorker>()
@@ -150,23 +152,18 @@ export class Dispatcher {
     return isAnyCooling
   }
 
-  #nextTurns(
-    { lanes, turns }: Backlog,
-    ready: readonly RegisteredWorker[],
-  ): readonly (Turn & { readonly lane: number })[] {
+  #nextTurns(backlog: Backlog, ready: readonly RegisteredWorker[]): readonly LaneTurn[] {
     const room = ready.reduce((sum, worker) => sum + worker.room, 0)
-    const next: (Turn & { readonly lane: number })[] = []
-    for (const lane of room === 0 ? [] : [...lanes]) {
-      const owner = this.#ownerOf(lane)
-      const shared = lane === retryLane ? room + retriesLookedMax : room
-      const limit = owner === undefined ? shared : ready.includes(owner) ? owner.room : 0
-      if (limit === 0) continue
-      // One more than fits shows whether the lane will be empty.
-      const found = turns(lane, limit + 1)
-      if (found.length <= limit) lanes.delete(lane)
-      for (const { seq, priority } of found.slice(0, limit)) next.push({ seq, priority, lane })
-    }
-    return next.sort((a, b) => b.priority - a.priority || a.seq - b.seq)
+    if (room === 0) return []
+    return [...Map.groupBy(backlog.lanes, (lane) => this.#ownerOf(lane))]
+      .flatMap(([owner, lanes]) => {
+        if (owner !== undefined)
+          return ready.includes(owner) ? firstTurns(backlog, lanes, owner.room) : []
+        return lanes.flatMap((lane) =>
+          firstTurns(backlog, [lane], lane === retryLane ? room + retriesLookedMax : room),
+        )
+      })
+      .sort(byTurn)
   }
 
   #takerOfRetry(
@@ -204,6 +201,34 @@ export class Dispatcher {
       worker.link.more(worker.hasMore)
     }
   }
+}
+
+/** The first `count` jobs of these lanes together. Lanes that have no others are removed from the backlog. */
+function firstTurns(
+  backlog: Backlog,
+  lanes: readonly number[],
+  count: number,
+): readonly LaneTurn[] {
+  const read = (lane: number, limit: number) =>
+    backlog.turns(lane, limit).map(({ seq, priority }) => ({ seq, priority, lane }))
+  // One more than a lane's share shows whether it has more to give. Only then is it read further.
+  const share = Math.ceil(count / lanes.length)
+  const heads = lanes.map((lane) => read(lane, share + 1))
+  const last = heads.flat().sort(byTurn)[count - 1]
+  const all = heads
+    .flatMap((head) => {
+      const next = head[share]
+      const hasMore = next !== undefined && (last === undefined || byTurn(next, last) <= 0)
+      return hasMore ? read(next.lane, count + 1) : head
+    })
+    .sort(byTurn)
+  for (const lane of lanes) backlog.lanes.delete(lane)
+  for (const { lane } of all.splice(count)) backlog.lanes.add(lane)
+  return all
+}
+
+function byTurn(a: Turn, b: Turn): number {
+  return b.priority - a.priority || a.seq - b.seq
 }
 
 function leastBusy(
