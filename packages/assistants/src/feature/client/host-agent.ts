@@ -90,7 +90,8 @@ function startHost(path: string, environment: HostRequest['environment']): void 
     detached: true,
     stdio: ['ignore', log, log],
     cwd: path,
-    env: { ...environment, MYELIN_HOME: undefined },
+    // With the mark of a job's command, the agent would be ended with that job.
+    env: { ...environment, MYELIN_HOME: undefined, _MYELIN_COMMAND: undefined },
   })
   child.unref()
   closeSync(log)
