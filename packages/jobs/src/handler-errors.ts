@@ -12,18 +12,18 @@ export function reasonOf(error: unknown): string {
   }
 }
 
-/** The message with those of its causes, and the stacks of all. Logins in URLs are left out of what this adds. */
+/** The message with those of its causes, and the stacks of all, without the logins and queries of URLs. */
 export function detailsOf(thrown: unknown): { error: string; stack: string | undefined } {
   try {
     const chain = chainOf(thrown)
     let error = reasonOf(thrown)
     for (const cause of chain.slice(1).map(reasonOf))
-      if (!error.includes(cause)) error += `: ${redactUrls(cause)}`
+      if (!error.includes(cause)) error += `: ${cause}`
     const stacks = chain.flatMap((one) => (one instanceof Error && one.stack ? one.stack : []))
     const stack = stacks
       .map((one) => shortened(redactUrls(one), stackLengthMax / stacks.length - 20))
       .join('\ncaused by ')
-    return { error: reasonOf(error), stack: stack.toWellFormed() || undefined }
+    return { error: reasonOf(redactUrls(error)), stack: stack.toWellFormed() || undefined }
   } catch {
     // A getter of the error has thrown.
     return { error: reasonOf(thrown), stack: undefined }
