@@ -60,7 +60,7 @@ export interface JobStatus {
   readonly parts: number
   /** Why the last attempt has failed, with the messages of its causes. */
   readonly error: string | undefined
-  /** The stack trace of that error and of its causes, unless the worker keeps it to itself. */
+  /** The stack trace of that error and of its causes, unless the worker keeps it to itself. Lists leave it out. */
   readonly stack: string | undefined
   readonly createdMs: number
   /** When the last attempt began. */

@@ -86,6 +86,8 @@ export const batchPartsMax = 8192
 /** A handler waits while so many bytes or parts are not stored. */
 export const unsentBytesMax = mib
 export const unsentPartsMax = 2 * batchPartsMax
+/** Parts in one call of a program at the door. */
+export const yieldedPartsMax = 2 ** 21
 /** Results that share a signature. */
 export const signedResultsMax = 64
 /** The attempts that a job remembers as authors of its parts. */

@@ -6,6 +6,7 @@ import { type Check, checks, type Schema } from '@myelin/wire'
 import type { JobStatus, QueueStatus } from '../backend.ts'
 import type { RunningJob } from '../handler.ts'
 import type { JobEvent } from '../job.ts'
+import { yieldedPartsMax } from '../limits.ts'
 import {
   callRules,
   type DeleteOptions,
@@ -142,7 +143,13 @@ export const jobSchemas: MethodSchemas<JobMethods> = {
   'job-pause': { ...named(callRules), queue: later },
   'job-resume': { ...named(callRules), queue: later },
   'job-work': { ...named(workRules), queue: later, leaseMs: later },
-  'job-yield': { run: count, parts: kind('a list', Array.isArray) },
+  'job-yield': {
+    run: count,
+    parts: kind(
+      `a list of at most ${yieldedPartsMax} parts`,
+      (value) => Array.isArray(value) && value.length <= yieldedPartsMax,
+    ),
+  },
   'job-save': { run: count, checkpoint: later },
   'job-finish': {
     run: count,

@@ -144,7 +144,9 @@ export class Keeper {
       }
       const beforeSeq =
         before === undefined ? Number.MAX_SAFE_INTEGER : this.#find(states, caller, before).seq
-      return states.rows.list(filter, beforeSeq, owners).map((entry) => this.#statusOf(entry))
+      return states.rows
+        .list(filter, beforeSeq, owners)
+        .map((entry) => ({ ...this.#statusOf(entry), stack: undefined }))
     })
   }
 
