@@ -17,7 +17,7 @@ import type { ChildWaits } from './child-waits.ts'
 import { hasCode, type JobError, jobError, lostLease } from './errors.ts'
 import type { JobHandler, RunningJob } from './handler.ts'
 import { detailsOf, reasonOf } from './handler-errors.ts'
-import { lossGraceMs, turnMs } from './limits.ts'
+import { callMsDefault, lossGraceMs, turnMs } from './limits.ts'
 import { resultLeaf, taskDigest } from './result-proof.ts'
 import { decodeValue, encodeValue, type ValueKind } from './values.ts'
 
@@ -111,10 +111,13 @@ export class Attempt implements LeasedAttempt {
     if (!this.#hasBegun) this.interrupt('handover', lostLease(this.id))
   }
 
+  endIsolation(): void {
+    if (this.#lease.isolation !== undefined) this.#parts.admission.endIsolation(this.#applicant)
+  }
+
   expire(): void {
     this.isExpired = true
-    // An absent backend must not hold up the jobs of others.
-    this.#parts.admission.endIsolation(this.#applicant)
+    this.endIsolation()
     if (!this.#isRunning) this.#vacate()
     else if (!this.#lease.isOnlyAttempt) {
       const reason = lostLease(this.id)
@@ -133,21 +136,34 @@ export class Attempt implements LeasedAttempt {
 
   #admitted(): void {
     const pace = () => this.#parts.admission.pace(() => void this.#run())
-    if (this.#lease.isolation === undefined) pace()
+    const { isolation } = this.#lease
+    if (isolation === undefined) pace()
+    else if (this.#isLate(isolation.durationMs)) this.withdraw()
     else {
       this.#hasBegun = true
       // A refusal ends the attempt through `lose`.
-      this.#reports.confirmStart().then(pace, () => {})
+      this.#unlessStalled(this.#reports.confirmStart()).then(pace, () => {})
     }
+  }
+
+  /** Whether the keeper has been counting the time limit while other jobs held this one up. */
+  #isLate(allowedMs: number): boolean {
+    if (this.#lease.timeLimitMs === undefined) return false
+    return this.#parts.clock.monotonicMs() - this.#startMs > allowedMs + lossGraceMs / 2
+  }
+
+  /** A backend that does not answer must not hold up the jobs of others. */
+  #unlessStalled(answer: Promise<void>): Promise<void> {
+    if (this.#lease.isolation === undefined) return answer
+    const timer = this.#parts.clock.setTimer(callMsDefault, () => this.endIsolation())
+    return answer.finally(() => timer.cancel())
   }
 
   /** Never rejects. */
   async #run(): Promise<void> {
     const { clock } = this.#parts
     const { timeLimitMs } = this.#lease
-    // The keeper has been counting the time limit while other handlers blocked this one.
-    if (timeLimitMs !== undefined && clock.monotonicMs() - this.#startMs > lossGraceMs / 2)
-      this.withdraw()
+    if (this.#isLate(0)) this.withdraw()
     if (this.#aborted !== undefined) return
     this.#hasBegun = true
     this.#isHandlerCalled = true
@@ -248,7 +264,7 @@ export class Attempt implements LeasedAttempt {
   async #report(ending: Ending): Promise<void> {
     this.ending = ending
     try {
-      await this.#reports.end(ending)
+      await this.#unlessStalled(this.#reports.end(ending))
       this.#end(ending.outcome === 'refused' ? 'failed' : ending.outcome, ending.error)
     } catch (error) {
       this.#end(hasCode(error, 'JOB_CANCELLED') ? 'cancelled' : 'lost', error)

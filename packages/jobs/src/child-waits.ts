@@ -13,6 +13,8 @@ interface Wait {
 export class ChildWaits {
   /** Has the id of the job whose handler runs. */
   readonly parent: AsyncLocalStorage<string | undefined> = new AsyncLocalStorage()
+  /** Each is called with the id of a job when that begins to wait. */
+  readonly watchers: Set<(parent: string) => void> = new Set()
   readonly #clock: Clock
   readonly #waits = new Set<Wait>()
 
@@ -25,6 +27,7 @@ export class ChildWaits {
     if (parent === undefined) return undefined
     const wait = { parent, queue, sinceMs: this.#clock.monotonicMs() }
     this.#waits.add(wait)
+    for (const watcher of this.watchers) watcher(parent)
     return { [Symbol.dispose]: () => void this.#waits.delete(wait) }
   }
 

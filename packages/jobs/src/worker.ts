@@ -63,6 +63,7 @@ export class QueueWorker implements Consumer {
       },
     }
     parts.admission.watchers.add(this.#allot)
+    parts.waits.watchers.add(this.#letChildRun)
   }
 
   get running(): number {
@@ -152,6 +153,13 @@ export class QueueWorker implements Consumer {
     )
     for (const source of [...this.#shares.keys()]) source.close()
     for (const attempt of this.#attempts) attempt.lose(closed('worker'))
+    this.#parts.waits.watchers.delete(this.#letChildRun)
+  }
+
+  /** A job that runs alone would keep the job that it waits for from starting. */
+  readonly #letChildRun = (parent: string): void => {
+    if (!this.#parts.admission.isExclusive) return
+    for (const attempt of this.#attempts) if (attempt.id === parent) attempt.endIsolation()
   }
 
   /** An attempt that has only a failure to tell an absent backend is not worth the wait. */

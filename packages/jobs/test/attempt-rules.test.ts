@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { emptyBytes, noTracer, silentLogger } from '@myelin/base'
 import { SeededRandom, VirtualClock } from '@myelin/testkit'
 import { Admission, type Applicant } from '../src/admission.ts'
 import {
@@ -11,6 +12,9 @@ import {
   judgeFailure,
   withCheckpoint,
 } from '../src/attempt-rules.ts'
+import type { JobSource, Lease } from '../src/backend.ts'
+import { ChildWaits } from '../src/child-waits.ts'
+import { QueueWorker } from '../src/worker.ts'
 import { type Candidate, FailureStreak, takesRetry } from '../src/worker-choice.ts'
 
 const random = new SeededRandom(1)
@@ -143,3 +147,33 @@ test('a last try waits for the jobs of all queues in its process', async () => {
     ['abc', 'abc', false],
   )
 })
+
+for (const cause of ['waits for a child', 'has a keeper that accepts no report'])
+  test(`a job that runs alone and ${cause} lets others run`, async () => {
+    const clock = new VirtualClock()
+    const [admission, waits] = [new Admission(clock), new ChildWaits(clock)]
+    const worker = new QueueWorker({
+      queue: 'q',
+      concurrency: 2,
+      number: 0,
+      graceMs: 0,
+      sharesStacks: false,
+      clock,
+      admission,
+      waits,
+      logger: silentLogger,
+      tracer: noTracer,
+      handler: () => new Promise(() => waits.begin('children')),
+      sign: async () => emptyBytes,
+      ended: () => {},
+    })
+    const isolation = { halvings: 2, isAlone: true, durationMs: 3_600_000 }
+    const report = async () => cause === 'waits for a child' || new Promise(() => {})
+    worker.take(
+      {} as JobSource,
+      { id: 'a', input: emptyBytes, isolation, report } as unknown as Lease,
+    )
+    assert.equal(admission.isExclusive, true)
+    await clock.advance(30_000)
+    assert.equal(admission.isExclusive, false)
+  })

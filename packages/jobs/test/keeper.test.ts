@@ -6,7 +6,7 @@ import { type TestContext, test } from 'node:test'
 import { emptyBytes, silentLogger } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
 import { AgentKeys } from '@myelin/identity'
-import { VirtualClock } from '@myelin/testkit'
+import { eventually, SeededRandom, VirtualClock } from '@myelin/testkit'
 import type { Assignment, JobOrder, Report } from '../src/backend.ts'
 import { newJobId } from '../src/job-rules.ts'
 import type { WorkerLink } from '../src/keeper/dispatcher.ts'
@@ -167,4 +167,34 @@ test('a pause outlasts a restart, and a submitter deletes only its own jobs', as
   const other: Caller = { agent: worker, reach: () => 'own' }
   assert.equal(await keeper.delete(other, [{ id: job.id, state: 'waiting' }]), 0)
   assert.equal((await keeper.act(caller, job.id, 'status')).state, 'waiting')
+})
+
+test('jobs with and without keys start by priority and age', async (t) => {
+  const keeper = keepers(t).open({ hasHome: false })
+  const random = new SeededRandom(1)
+  const orders = Array.from({ length: 200 }, () =>
+    order({ lane: random.pick([0, 1, 1, random.between(2, 40)]), priority: random.between(0, 2) }),
+  )
+  await Promise.all(orders.map((one) => keeper.submit(caller, one)))
+  const given: string[] = []
+  const registration = keeper.serve({ ...linkOf(({ id }) => given.push(id)), concurrency: 200 }, [])
+  for (let limit = 20; limit <= 200; limit += 20) {
+    registration.limit(limit)
+    await eventually(() => given.length === limit)
+  }
+  assert.deepEqual(
+    given,
+    orders.toSorted((a, b) => b.priority - a.priority).map(({ id }) => id),
+  )
+})
+
+test('the time limit of an isolated job costs nothing before the job has begun', async (t) => {
+  const { clock, open } = keepers(t)
+  const keeper = open({ hasHome: false })
+  const { registration, hold } = await begin(keeper, { attempts: 5, timeLimitMs: 5000 })
+  registration.close(workerLost)
+  keeper.serve(linkOf(), []).limit(1)
+  await clock.advance(60_000)
+  const { state, failures, losses } = await keeper.act(caller, hold.id, 'status')
+  assert.deepEqual([state, failures, losses], ['waiting', 0, 1])
 })

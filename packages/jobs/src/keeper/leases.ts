@@ -247,7 +247,12 @@ export class Leases {
     run.limit = clock.setTimer(delayMs, () => {
       const wasFrozen = clock.monotonicMs() - dueMs > lossGraceMs
       if (wasFrozen) this.#limit(run, lateReportMs, reason)
-      else this.#fail(run, { outcome: 'failed', reason, ...this.assess(run.id, 'failed') })
+      else
+        this.#fail(run, ({ history }) =>
+          history?.lease === 'unconfirmed'
+            ? { outcome: 'returned', reason }
+            : { outcome: 'failed', reason, ...this.assess(run.id, 'failed') },
+        )
     })
   }
 
@@ -262,15 +267,16 @@ export class Leases {
     this.#release(run)
     run.worker = undefined
     run.timer = this.#parts.clock.setTimer(graceMs, () =>
-      this.#fail(run, { outcome: 'lost', worker, ...loss }),
+      this.#fail(run, () => ({ outcome: 'lost', worker, ...loss })),
     )
   }
 
-  #fail({ id }: Run, failure: Failure): void {
-    const isReclaimed = failure.outcome === 'lost'
-    this.#parts
-      .store()
-      .tryTo((states) => states.fail(states.find(id) as JobEntry, failure, { isReclaimed }))
+  #fail({ id }: Run, failureOf: (entry: JobEntry) => Failure): void {
+    this.#parts.store().tryTo((states) => {
+      const entry = states.find(id) as JobEntry
+      const failure = failureOf(entry)
+      states.fail(entry, failure, { isReclaimed: failure.outcome === 'lost' })
+    })
   }
 
   #drop(run: Run): void {
