@@ -36,6 +36,7 @@ class Job(Twin[job.Job], of=job.Job):
     status = blocking(job.Job.status)
     cancel = blocking(job.Job.cancel)
     retry = blocking(job.Job.retry)
+    delete = blocking(job.Job.delete)
 
     def result(self, timeout: float | None = None, *, signal: Signal | None = None) -> Any:
         return self.signed_result(timeout, signal=signal).value
@@ -98,6 +99,9 @@ class Jobs(Twin[jobs.Jobs]):
     get = blocking(jobs.Jobs.get, Job)
     list = blocking(jobs.Jobs.list)
     queues = blocking(jobs.Jobs.queues)
+    delete = blocking(jobs.Jobs.delete)
+    pause = blocking(jobs.Jobs.pause)
+    resume = blocking(jobs.Jobs.resume)
     drain = blocking(jobs.Jobs.drain)
 
     def worker(self, queue: str, **options: Unpack[WorkOptions]) -> Callable[[Function], Function]:

@@ -34,7 +34,7 @@ class JobStatus:
     """How many workers serve the queue now. With 0, a waiting job waits for the first."""
     priority: int
     attempt: int
-    """How many attempts have begun, of ``attempts``."""
+    """How many attempts have begun. It can exceed ``attempts``, because not every attempt counts."""
     attempts: int
     parts: int
     error: str | None
@@ -47,6 +47,16 @@ class JobStatus:
     expires: float | None
     """When a job that has ended is deleted."""
     trace: str | None
+    failures: int = 0
+    """How many failures of the handler count against ``attempts``."""
+    losses: int = 0
+    """How many attempts have ended because their worker was killed, hung or was cut off."""
+    handovers: int = 0
+    """How many attempts a worker has given back in good order, as in a deploy."""
+    stack: str | None = None
+    """The stack trace of ``error``, unless the worker keeps it to itself."""
+    is_paused: bool = False
+    """Whether the queue of the job is paused."""
 
 
 @dataclass(frozen=True)
@@ -89,7 +99,7 @@ class Job:
         return (await self.signed_result(timeout)).value
 
     async def signed_result(self, timeout: float | None = None) -> SignedResult:
-        """The same, with the worker that has signed the result."""
+        """Waits and raises as ``result`` does, and also returns the worker that has signed the result."""
         signed = await self._call("job-result", timeout)
         return SignedResult(signed.get("value"), signed["worker"], signed["proof"])
 
@@ -116,13 +126,14 @@ class Job:
     async def events(
         self, *, after: str | None = None, timeout: float | None = None
     ) -> AsyncGenerator[JobEvent, None]:
-        """The same with cursors, for a reader that comes back."""
+        """Yields parts and rewinds with cursors, so that you can resume. Raises what ``result`` would."""
         async with contextlib.aclosing(self._pages(after, timeout)) as pages:
             async for page in pages:
                 for event in page:
                     yield event
 
     async def status(self, timeout: float | None = None) -> JobStatus:
+        """Returns the state of the job. Raises ``JOB_UNKNOWN`` if it has expired or was deleted."""
         return status_from(await self._call("job-status", timeout))
 
     async def cancel(self, timeout: float | None = None) -> bool:
@@ -136,6 +147,10 @@ class Job:
         self._is_cancelled_here = False
         if (await self._call("job-retry", timeout))["state"] == "done":
             raise MyelinError("JOB_CONFLICT", f"the job {self.id} is done; submit a new one", "usage")
+
+    async def delete(self, timeout: float | None = None) -> None:
+        """Deletes the job with its input, parts and result. Raises ``JOB_CONFLICT`` if it is running."""
+        await self._call("job-delete", timeout)
 
     async def _call(self, method: str, timeout: float | None) -> Any:
         return await call(self._agent.link, method, given(id=self.id, at=self._at, timeoutMs=span(timeout)))
@@ -164,11 +179,12 @@ class Job:
 def status_from(told: dict[str, Any]) -> JobStatus:
     names = ("id", "queue", "state", "submitter", "workers", "priority", "attempt", "attempts", "parts")
     fields = {name: told[name] for name in names}
-    fields |= {name: told.get(name) for name in ("worker", "error", "trace")}
+    fields |= {name: told.get(name) for name in ("worker", "error", "stack", "trace")}
+    fields |= {name: told.get(name, 0) for name in ("failures", "losses", "handovers")}
     for name in ("created", "started", "due", "ended", "expires"):
         ms = told.get(f"{name}Ms")
         fields[name] = None if ms is None else ms / 1000
-    return JobStatus(**fields)
+    return JobStatus(**fields, is_paused=told.get("isPaused", False))
 
 
 def _events_from(told: dict[str, Any]) -> list[JobEvent]:

@@ -17,6 +17,7 @@ from ._attempt import JobHandler, Spawn
 from ._calls import call, given
 from ._interrupts import interrupts
 from ._job_values import pack, span, span_from
+from .errors import MyelinError
 from .job import Job, JobState, JobStatus, status_from
 from .workers import DRAIN_SECONDS, GRACE_SECONDS, LEASE_SECONDS, Terms, Worker, WorkerSession
 
@@ -45,9 +46,15 @@ class WorkOptions(TypedDict, total=False):
 
 @dataclass(frozen=True)
 class QueueWorker:
+    """A worker that serves a queue."""
+
     agent: str
     concurrency: int
     running: int
+    is_failing: bool = False
+    """Whether it has failed three or more different jobs since its last success."""
+    is_draining: bool = False
+    """Whether it only finishes its running jobs."""
 
 
 @dataclass(frozen=True)
@@ -62,6 +69,8 @@ class QueueStatus:
     dead: int
     cancelled: int
     workers: list[QueueWorker]
+    is_paused: bool = False
+    """A paused queue accepts jobs and starts none."""
 
 
 class Jobs:
@@ -97,11 +106,13 @@ class Jobs:
         trace: str | None = None,
         timeout: float | None = None,
     ) -> Job:
-        """Returns when the job is on the disk of its keeper.
+        """Returns when the job is on the disk of its keeper. Raises ``JOB_INPUT`` for a bad value or option,
+        ``JOB_FULL`` if the store is full, and ``JOB_UNREACHABLE`` after ``timeout``.
 
         :param input: None, bool, int, float, str, bytes, and lists and dicts of them.
         :param priority: higher ones run first. The default is 0.
-        :param attempts: how often the job may begin, also after the loss of a worker. The default is 5.
+        :param attempts: how often the handler may fail. The default is 5. Lost and closed workers are
+            counted apart, but with 1 the job runs at most once.
         :param backoff: the delay after the first failure, which doubles with each. The default is 1.
         :param time_limit: how long one attempt may run.
         :param keep: how long the job is kept after its end. The default is seven days.
@@ -118,7 +129,7 @@ class Jobs:
         return Job(self._agent, submitted["id"], queue, at)
 
     async def get(self, id: str, *, at: str | None = None, timeout: float | None = None) -> Job:
-        """The handle of a job that was submitted earlier. Raises ``JOB_UNKNOWN``."""
+        """Returns the handle of a job that was submitted earlier. Raises ``JOB_UNKNOWN``."""
         return Job(self._agent, id, (await self._call("job-status", timeout, id=id, at=at))["queue"], at)
 
     async def list(
@@ -131,14 +142,46 @@ class Jobs:
         at: str | None = None,
         timeout: float | None = None,
     ) -> builtins.list[JobStatus]:
-        """The newest first, 100 unless you set ``limit``. ``before`` is the last id of the page before."""
+        """Returns the newest jobs, 100 unless you set ``limit``. ``before`` is the last id of the page
+        before. Raises ``JOB_UNREACHABLE`` after ``timeout``."""
         which = given(queue=queue, state=state, before=before, limit=limit, at=at)
         return [status_from(one) for one in (await self._call("job-list", timeout, **which))["jobs"]]
 
     async def queues(
         self, *, at: str | None = None, timeout: float | None = None
     ) -> builtins.list[QueueStatus]:
+        """Returns the counts and workers of each queue. Raises ``JOB_UNREACHABLE`` after ``timeout``."""
         return [_queue_from(one) for one in (await self._call("job-queues", timeout, at=at))["queues"]]
+
+    async def delete(
+        self,
+        *,
+        queue: str | None = None,
+        state: JobState | None = None,
+        older_than: float | None = None,
+        at: str | None = None,
+        timeout: float | None = None,
+    ) -> int:
+        """Deletes the jobs that fit all given filters, and returns their number. Raises ``JOB_INPUT``
+        without a filter, or for the state ``running``.
+
+        :param state: without it, only jobs that have ended are deleted.
+        :param older_than: the age counts from the end of a job, or else from its submission.
+        """
+        which = given(queue=queue, state=state, olderThanMs=span(older_than))
+        if not which:
+            message = "pass queue, state or older_than; older_than=0 deletes all jobs that have ended"
+            raise MyelinError("JOB_INPUT", message, "usage")
+        return int((await self._call("job-delete", timeout, at=at, **which))["deleted"])
+
+    async def pause(self, queue: str, *, at: str | None = None, timeout: float | None = None) -> None:
+        """Stops the queue from starting jobs. It still accepts them, and running ones finish. Raises
+        ``JOB_FORBIDDEN`` if this agent may not manage the queue."""
+        await self._call("job-pause", timeout, queue=queue, at=at)
+
+    async def resume(self, queue: str, *, at: str | None = None, timeout: float | None = None) -> None:
+        """Lets a paused queue start jobs again. Raises what ``pause`` would."""
+        await self._call("job-resume", timeout, queue=queue, at=at)
 
     async def _call(self, method: str, timeout: float | None, **params: Any) -> Any:
         return await call(self._agent.link, method, given(**params, timeoutMs=span(timeout)))
@@ -245,5 +288,10 @@ def _work_params(
 
 def _queue_from(told: dict[str, Any]) -> QueueStatus:
     counts = {state: told[state] for state in ("waiting", "delayed", "running", "done", "dead", "cancelled")}
-    workers = [QueueWorker(one["agent"], one["concurrency"], one["running"]) for one in told["workers"]]
-    return QueueStatus(told["queue"], workers=workers, **counts)
+    workers = [_worker_from(one) for one in told["workers"]]
+    return QueueStatus(told["queue"], workers=workers, is_paused=told.get("isPaused", False), **counts)
+
+
+def _worker_from(told: dict[str, Any]) -> QueueWorker:
+    is_failing, is_draining = told.get("isFailing", False), told.get("isDraining", False)
+    return QueueWorker(told["agent"], told["concurrency"], told["running"], is_failing, is_draining)
