@@ -103,7 +103,9 @@ export class ProgramWorker {
   }
 
   async *#handle(job: RunningJob): AsyncGenerator<unknown, unknown> {
-    const { signal, save: _, ...facts } = { ...job, stackSeparator }
+    // Only the program can tell the message of an error from those of its causes.
+    const { sharesStacks } = this.#call.host.settings.jobs
+    const { signal, save: _, ...facts } = { ...job, stackSeparator, sharesStacks }
     const [run, number] = [new ProgramRun(job), nextNumber(this.#call.host)]
     let isAborted = false
     const abort = (reason: JobError) => {

@@ -61,6 +61,7 @@ class Attempt:
         self._link = link
         self._run: int = told["run"]
         self._stack_separator: str | None = told.get("stackSeparator")
+        self._shares_stacks: bool = told.get("sharesStacks", True)
         self._reports = Reports(link, self._run, self.abort)
         self.job = RunningJob(told, Signal(), self._reports)
         self._aborted: MyelinError | None = None
@@ -188,14 +189,14 @@ class Attempt:
         return self._reports.add(_packed("part", part))
 
     def _failure(self, error: Exception) -> dict[str, Any]:
-        text, is_refusal = reason_of(error), isinstance(error, Refused)
+        text, is_refusal = reason_of(error, with_causes=self._shares_stacks), isinstance(error, Refused)
         if self._aborted is None and (not is_refusal or isinstance(error, _Unstorable)):
             mark_logged(self.job.id, text)
             if is_refusal:
                 log.error("%r has failed: %s", self.job, text)
             else:
                 log.error("%r has failed", self.job, exc_info=error)
-        if self._stack_separator is not None and not is_refusal:
+        if self._shares_stacks and self._stack_separator is not None and not is_refusal:
             text += self._stack_separator + stack_of(error)
         return {"error": text, "isFinal": is_refusal}
 

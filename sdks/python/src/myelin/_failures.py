@@ -11,10 +11,10 @@ _STACK_CHARACTERS_MAX = 4000
 _CAUSES_MAX = 8
 
 
-def reason_of(error: BaseException) -> str:
+def reason_of(error: BaseException, *, with_causes: bool = True) -> str:
     """The class and text of the exception and of its causes. A refusal has only its own words."""
     chain = [error]
-    while len(chain) <= _CAUSES_MAX and not isinstance(error, Refused):
+    while with_causes and len(chain) <= _CAUSES_MAX and not isinstance(error, Refused):
         last = chain[-1]
         cause = last.__cause__ if last.__suppress_context__ else last.__context__
         if cause is None:
