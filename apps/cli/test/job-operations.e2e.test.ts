@@ -1,0 +1,45 @@
+// The commands with which an operator looks at jobs, deletes them and pauses queues.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { folder, shell } from './job-folder.ts'
+import { runMyelin } from './run-myelin.ts'
+
+test('a pause outlasts the agent, and a failed job shows its stack line by line', async (t) => {
+  const { run, start, submit, place } = await folder(t)
+  const id = await submit(
+    String.raw`printf 'no key\n  at call\n' >&2; exit 3`,
+    '--attempts',
+    '1',
+  )
+  assert.equal((await run('job', 'pause', 'q')).stdout, 'paused "q"\n')
+  await start(...shell).line(/working on/)
+  assert.match((await run('job', 'show', id)).stdout, /^state +waiting: .*paused/m)
+  assert.match((await run('job', 'resume', 'typo')).stderr, /no jobs or workers of "typo"/)
+  assert.equal((await run('job', 'resume', 'q')).stdout, 'resumed "q"\n')
+  const environment = { ...place.environment, MYELIN_JOB_ID: 'not an id' }
+  assert.equal((await runMyelin(['job', 'watch', id], { ...place, environment })).code, 3)
+  const { stdout } = await run('job', 'show', id)
+  assert.match(stdout, /^failures +1$/m)
+  assert.match(stdout, /\n\nno key\n {2}at call\n$/)
+})
+
+test('jobs are deleted by id, state and age, but not while they run', async (t) => {
+  const { run, start, submit, pidIn } = await folder(t)
+  await start(...shell).line(/working on/)
+  await submit('true', '--wait')
+  const running = await submit('echo $$ > pid; sleep 600')
+  await pidIn('pid')
+  const [waiting] = [await submit('true'), await submit('true')]
+  const named = await run('job', 'delete', running, waiting)
+  assert.deepEqual([named.code, named.stdout], [1, 'deleted 1 job\n'])
+  assert.ok(named.stderr.includes(`myelin job cancel ${running}`))
+  assert.equal((await run('job', 'delete')).code, 2)
+  for (const [words, count] of [
+    [['--older-than', '1h'], 0],
+    [['--queue', 'other'], 0],
+    [['--all'], 1],
+    [['--queue', 'q', '--state', 'waiting'], 1],
+  ] as const)
+    assert.equal(JSON.parse((await run('job', 'delete', '--json', ...words)).stdout).deleted, count)
+})
