@@ -1,10 +1,11 @@
 """What an operator can see of jobs, and do with them."""
 
 import asyncio
-
-from job_case import JobCase
+from unittest import mock
 
 import myelin.sync
+
+from .job_case import JobCase, read
 
 
 def fail(job):
@@ -61,3 +62,23 @@ class Operations(JobCase):
             job = agent.jobs.submit(self.queue, attempts=1)
             self.assertRaisesRegex(myelin.MyelinError, "JOB_DEAD", job.result)
             self.assertEqual((job.status().error, job.status().stack), ("RuntimeError: no answer", None))
+
+    async def test_every_wait_of_a_handler_names_its_job(self):
+        child = await self.run_job(lambda job: None)
+        twin = self.blocking.jobs.get(child.id)
+
+        async def in_task(job):
+            return [await child.result(), await read(child)]
+
+        await self.jobs.work("task", in_task)
+        self.blocking.jobs.work("thread", lambda job: [twin.result(), list(twin)])
+        spies = [
+            self.enterContext(mock.patch.object(myelin.job, name, wraps=getattr(myelin.job, name)))
+            for name in ("call", "follow")
+        ]
+        for queue in ("task", "thread"):
+            parent = await self.jobs.submit(queue)
+            await parent.result()
+            for spy in spies:
+                waits = [one.args[2] for one in spy.call_args_list if one.args[2]["id"] == child.id]
+                self.assertEqual(waits[-1]["parent"], parent.id)

@@ -95,6 +95,10 @@ class Attempt:
                 with contextlib.suppress(MyelinError):
                     await call(self._link, "job-finish", {"run": self._run, **refusal})
 
+    def parent_on(self, link: Link) -> str | None:
+        """The ``parent`` of a wait on that connection. An agent that takes no stacks refuses it."""
+        return self.job.id if link is self._link and self._stack_separator is not None else None
+
     async def _hand_over_if_closing(self) -> None:
         """The signal that stops a service reaches its subprocesses too. The job is not at fault then."""
         if self._aborted is None and await until(self._is_closing, _SIGNAL_LAG_SECONDS):

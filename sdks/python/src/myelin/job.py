@@ -9,6 +9,7 @@ from collections.abc import AsyncGenerator, Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal
 
+from ._attempt import current
 from ._calls import call, follow, given
 from ._job_values import span
 from .errors import MyelinError
@@ -100,7 +101,7 @@ class Job:
 
     async def signed_result(self, timeout: float | None = None) -> SignedResult:
         """Waits and raises as ``result`` does, and also returns the worker that has signed the result."""
-        signed = await self._call("job-result", timeout)
+        signed = await self._call("job-result", timeout, parent=self._parent())
         return SignedResult(signed.get("value"), signed["worker"], signed["proof"])
 
     def __aiter__(self) -> AsyncGenerator[Any, None]:
@@ -152,12 +153,18 @@ class Job:
         """Deletes the job with its input, parts and result. Raises ``JOB_CONFLICT`` if it is running."""
         await self._call("job-delete", timeout)
 
-    async def _call(self, method: str, timeout: float | None) -> Any:
-        return await call(self._agent.link, method, given(id=self.id, at=self._at, timeoutMs=span(timeout)))
+    async def _call(self, method: str, timeout: float | None, parent: str | None = None) -> Any:
+        params = given(id=self.id, at=self._at, timeoutMs=span(timeout), parent=parent)
+        return await call(self._agent.link, method, params)
+
+    def _parent(self) -> str | None:
+        """The job whose handler is calling, so that health can tell when a queue waits for itself."""
+        attempt = current.get()
+        return None if attempt is None else attempt.parent_on(self._agent.link)
 
     async def _pages(self, after: str | None, timeout: float | None) -> AsyncGenerator[list[JobEvent], None]:
         span(timeout)
-        params = given(id=self.id, at=self._at, after=after)
+        params = given(id=self.id, at=self._at, after=after, parent=self._parent())
         try:
             async with await follow(self._agent.link, "job-events", params, _events_from) as pages:
                 while (page := await pages.next(timeout)) is not None:

@@ -5,6 +5,7 @@ import { type OptionSpecs, type Output, printableReason, tellingStop } from '@my
 import { isEnd } from '../../backend.ts'
 import { jobError } from '../../errors.ts'
 import { describeWait, type JobEvent } from '../../job.ts'
+import { jobIdPattern } from '../../job-rules.ts'
 import {
   codeOf,
   isAgentGone,
@@ -18,6 +19,7 @@ import { isInParts, roomForOutput, shown, ValueWriter } from './job-output.ts'
 
 export interface Following extends Reaching {
   readonly output: Output
+  readonly environment: Readonly<Record<string, string | undefined>>
   readonly id: string
   readonly at: string | undefined
   readonly after?: string | undefined
@@ -73,11 +75,14 @@ class Follower {
   readonly #writer: ValueWriter
   #after: string | undefined
   #said: string | undefined
+  /** The job whose command this is, so that health can tell when a queue waits for itself. */
+  #parent: string | undefined
 
   constructor(terms: Following) {
     this.#terms = terms
     this.#writer = new ValueWriter(terms.output)
     this.#after = terms.after
+    this.#parent = jobIdPattern.exec(terms.environment.MYELIN_JOB_ID ?? '')?.[0]
   }
 
   async run(): Promise<void> {
@@ -115,7 +120,9 @@ class Follower {
       return true
     } catch (error) {
       if (calls.isDaemon && isAgentGone(error)) return false
-      throw error
+      if (this.#parent === undefined || !refusesParent(error)) throw error
+      this.#parent = undefined
+      return await this.#follow(calls)
     }
   }
 
@@ -123,7 +130,7 @@ class Follower {
     const { id, at, signal } = this.#terms
     for await (const { events } of await calls.follow(
       'job-events',
-      { id, at, after: this.#after },
+      { id, at, after: this.#after, parent: this.#parent },
       signal,
     )) {
       for (const event of events) this.#print(event)
@@ -151,7 +158,8 @@ class Follower {
 
   async #printResult(calls: JobCalls): Promise<void> {
     const { id, at, signal, output, hasParts } = this.#terms
-    const { value, worker, proof } = await calls.call('job-result', { id, at }, signal)
+    const asked = { id, at, parent: this.#parent }
+    const { value, worker, proof } = await calls.call('job-result', asked, signal)
     if (output.isJson) {
       const result = { kind: 'result', id, ...shown(value), worker, proof: base64urlEncode(proof) }
       return output.record(result, () => '')
@@ -173,4 +181,9 @@ class Follower {
     if (text !== this.#said) this.#terms.output.note(printableReason(text))
     this.#said = text
   }
+}
+
+/** An agent of an earlier version does not know the parameter. */
+function refusesParent(error: unknown): boolean {
+  return /job-(?:events|result) has no parameter "parent"$/.test(String(error))
 }

@@ -86,7 +86,8 @@ export const jobSubmit = defineCommand({
     const submitted = { id, queue: order.queue, state, workers, isAgentRunning }
     if (isWaiting) {
       if (output.isJson) output.record({ kind: 'submitted', ...submitted }, () => '')
-      return await followJob({ ...reaching, output, id, at, hasParts: options.watch, timeoutMs })
+      const hasParts = options.watch
+      return await followJob({ ...reaching, output, environment, id, at, hasParts, timeoutMs })
     }
     output.result(submitted, () => [id])
     if (output.isJson || state === undefined) return 0

@@ -19,11 +19,11 @@ export const jobWatch = defineCommand({
   },
   operands: { job: jobOperand },
   examples: ['myelin job watch 019b5e3c8f00a1b2c3d4e5f60718293a'],
-  run: async ({ operands, options, host, output, signal }) => {
+  run: async ({ operands, options, host, output, environment, signal }) => {
     const { at, after, wait } = options
     if (after !== undefined && (wait || !output.isJson))
       throw usageError('--after needs --json, and no --wait')
     const terms = { id: operands.job, at, after, hasParts: !wait, timeoutMs: timeoutOf(options) }
-    return await followJob({ host, options, output, signal, ...terms })
+    return await followJob({ host, options, output, environment, signal, ...terms })
   },
 })
