@@ -7,11 +7,7 @@ import { runMyelin } from './run-myelin.ts'
 
 test('a pause outlasts the agent, and a failed job shows its stack line by line', async (t) => {
   const { run, start, submit, place } = await folder(t)
-  const id = await submit(
-    String.raw`printf 'no key\n  at call\n' >&2; exit 3`,
-    '--attempts',
-    '1',
-  )
+  const id = await submit(String.raw`printf 'no key\n  at call\n' >&2; exit 3`, '--attempts', '1')
   assert.equal((await run('job', 'pause', 'q')).stdout, 'paused "q"\n')
   await start(...shell).line(/working on/)
   assert.match((await run('job', 'show', id)).stdout, /^state +waiting: .*paused/m)
