@@ -145,6 +145,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'packages/htx/src/tls/server-choice.ts': 'the fields of a ServerHello, which is not encrypted',
   'packages/session/src/handshake/newest-records.ts': 'public keys',
   'packages/session/src/handshake/resumptions.ts': 'our own peer record, as it was and as it is',
+  'packages/session/src/post-quantum/binding.ts': 'the DER head of a public key',
   'packages/transport/src/quic/quic-native.ts': 'the DER head of a public key in a certificate',
   'packages/transport/src/shm/shm-handshake.ts':
     'the mark of a segment, which whoever may open it can read',

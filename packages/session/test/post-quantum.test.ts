@@ -116,6 +116,11 @@ test('forged, cut, foreign, expired and oversize bindings are refused by name', 
     random,
     nowMs: now.nowMs - 30 * 86_400_000,
   })
+  const padded = {
+    algorithm: bob.key.algorithm,
+    publicKey: concatBytes(bob.key.publicKey, Uint8Array.of(0)),
+    sign: (message: Uint8Array) => bob.key.sign(message),
+  }
   const vouchAt = 2 + bob.key.publicKey.length
   const cases = [
     [flip(encoded, -100), 'binding_signature'],
@@ -125,6 +130,7 @@ test('forged, cut, foreign, expired and oversize bindings are refused by name', 
     [alice.binding.encoded, 'binding_vouch'],
     [encoded.subarray(0, -1), 'binding_malformed'],
     [concatBytes(encoded, Uint8Array.of(0)), 'binding_malformed'],
+    [(await signBinding(bob.keys, padded, now)).encoded, 'binding_malformed'],
     [new Uint8Array(40_000), 'binding_oversize'],
     [expired.encoded, 'binding_expired'],
   ] as const

@@ -7,7 +7,9 @@ import {
   ByteReader,
   ByteWriter,
   concatBytes,
+  equalBytes,
   err,
+  hexDecode,
   hexEncode,
   ok,
   type Random,
@@ -15,12 +17,18 @@ import {
   type Result,
   utf8Encode,
 } from '@myelin/base'
-import { MlKem768KeyPair, MlKem768PublicKey, sha256, verifyEd25519 } from '@myelin/crypto'
+import {
+  MlKem768KeyPair,
+  MlKem768PublicKey,
+  sha256,
+  verifyEd25519,
+  verifyMlDsa65,
+  verifyMlDsa87,
+} from '@myelin/crypto'
 import {
   type AgentId,
   type AgentKeys,
   type ProvidedAgentKeys,
-  publicKeyFrom,
   publicKeyOf,
   type SigningKey,
 } from '@myelin/identity'
@@ -33,7 +41,25 @@ const vouchLabel = utf8Encode('myelin post-quantum key 1')
 const bindingLabel = utf8Encode('myelin post-quantum binding 1')
 const vouchBytes = 64
 const kemKeyBytes = 1_184
-const algorithms: readonly string[] = ['ml-dsa-65', 'ml-dsa-87']
+/**
+ * RFC 9881 §4: the SPKI is a fixed head and the key. Comparing the head is faster than OpenSSL's
+ * decoder, which also takes other encodings, so that one key would have many fingerprints.
+ */
+const keyForms = [
+  {
+    algorithm: 'ml-dsa-65',
+    head: hexDecode('308207b2300b0609608648016503040312038207a100') as Uint8Array,
+    keyBytes: 1_952,
+    isSignature: verifyMlDsa65,
+  },
+  {
+    algorithm: 'ml-dsa-87',
+    head: hexDecode('30820a32300b060960864801650304031303820a2100') as Uint8Array,
+    keyBytes: 2_592,
+    isSignature: verifyMlDsa87,
+  },
+]
+const algorithms = keyForms.map(({ algorithm }) => algorithm)
 
 /** A binding whose signatures are correct. */
 export interface Binding {
@@ -107,9 +133,10 @@ function verify(agentKey: Uint8Array, bytes: Uint8Array): Result<Binding, Bindin
   const signature = reader.bytes16(bindingBytesMax)
   if (!reader.isComplete) return err('binding_malformed')
   if (!verifyEd25519(agentKey, concatBytes(vouchLabel, spki), vouch)) return err('binding_vouch')
-  const key = publicKeyFrom(spki)
-  if (key === undefined || !algorithms.includes(key.algorithm)) return err('binding_malformed')
-  if (!key.isSignature(signature, concatBytes(bindingLabel, agentKey, body)))
+  const form = keyForms.find(({ head, keyBytes }) => equalBytes(spki.subarray(0, -keyBytes), head))
+  if (form === undefined) return err('binding_malformed')
+  const key = spki.subarray(form.head.length)
+  if (!form.isSignature(key, concatBytes(bindingLabel, agentKey, body), signature))
     return err('binding_signature')
   const kemKey = MlKem768PublicKey.fromBytes(kemBytes)
   if (kemKey === undefined) return err('binding_malformed')
