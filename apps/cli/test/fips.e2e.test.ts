@@ -48,12 +48,13 @@ test('init names the mode, and leaves nothing if the process has the other', slo
 })
 
 test('an agent is examined, saved and restored, and needs the provider', slow, async () => {
-  const { cwd, done, plain, start } = folder()
+  const { cwd, done, fips, plain, start } = folder()
   const { agent } = JSON.parse(await done('init --fips --json'))
   const { findings } = JSON.parse(await done('doctor --json'))
   const [provider, off] = findings.filter(({ about }: { about: string }) => about === 'fips')
   assert.match(provider.says, /self-tests passed: SHA-256.*ML-KEM-768/)
   assert.match(off.says, /groups.*QUIC/)
+  assert.deepEqual(JSON.parse(await done('lint --json')).issues, [])
   const without = await plain('doctor')
   assert.equal(without.code, 1)
   assert.match(without.stdout, /openssl-provider-fips/)

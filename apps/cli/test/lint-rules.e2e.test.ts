@@ -188,6 +188,21 @@ test('a key file with less work than RFC 9106 §4 recommends is found', async ()
   }
 })
 
+test('a key file of FIPS mode counts as encrypted, and too few iterations are found', async () => {
+  const home = join(folder, 'fips-home')
+  await (await createAgent({ home })).close()
+  const file = join(home, 'agent.key')
+  const content = JSON.parse(readFileSync(file, 'utf8'))
+  for (const iterations of [600_000, 599_999]) {
+    writeFileSync(file, JSON.stringify({ ...content, pbkdf2: { iterations } }))
+    const { issues } = await lint({ paths: [home] })
+    assert.deepEqual(
+      issues.map(({ rule }) => rule),
+      iterations < 600_000 ? ['argon2id-parameters'] : [],
+    )
+  }
+})
+
 test('a post-quantum key without a requirement is noted, and so is the reverse', async () => {
   const [key, rule] = ['keys.postQuantum = "ml-dsa-65"', 'session.postQuantumPeers = "require"']
   for (const lines of [[key], [rule], [key, rule]]) {

@@ -37,3 +37,6 @@ export const balancerPrefixBitsMin = { 4: 8, 16: 7 } as const
 
 /** The least cost of argon2id that RFC 9106 §4 recommends: 64 MiB and three passes, or 2 GiB and one. */
 export const argon2idCostMin = { memoryKib: 65_536, kibPasses: 3 * 65_536 } as const
+
+/** FIPS mode writes no key file with fewer iterations of PBKDF2. */
+export const keyFileIterationsMin = 600_000

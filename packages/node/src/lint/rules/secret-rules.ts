@@ -5,7 +5,7 @@ import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { shellWord } from '@myelin/base'
 import { keyFileName, staticKeyFileName } from '../../home/agent-keys.ts'
-import { argon2idCostMin, secretsShownMax } from '../model/limits.ts'
+import { argon2idCostMin, keyFileIterationsMin, secretsShownMax } from '../model/limits.ts'
 import type { Finding, Rule } from '../model/rule.ts'
 import {
   type Judged,
@@ -71,7 +71,9 @@ export const secretRules: readonly Rule[] = [
     judges: [
       async (subject) =>
         (await keyFilesOf(subject))
-          .filter(({ cost, hasSecret }) => hasSecret && cost === undefined)
+          .filter(
+            ({ argon2id, pbkdf2, hasSecret }) => hasSecret && (argon2id ?? pbkdf2) === undefined,
+          )
           .map(({ file }) => ({
             message: 'Any copy of this file gives away its key.',
             place: { file },
@@ -81,20 +83,15 @@ export const secretRules: readonly Rule[] = [
   {
     id: 'argon2id-parameters',
     severity: 'error',
-    summary: 'A key file is encrypted with less work than RFC 9106 recommends.',
+    summary:
+      'A key file is encrypted with less work than RFC 9106 recommends, or than FIPS mode uses.',
     mend: 'Myelin does not write such files. Find out what did, and replace the key.',
     judges: [
       async (subject) =>
-        (await keyFilesOf(subject)).flatMap(({ file, cost }) => {
+        (await keyFilesOf(subject)).flatMap(({ file, argon2id, pbkdf2 }) => {
+          const cost = lowArgon2idCost(argon2id) ?? lowPbkdf2Cost(pbkdf2)
           if (cost === undefined) return []
-          const [memoryKib, passes] = ['memoryKib', 'passes'].map((name) =>
-            Number(valueAt(cost, [name])),
-          ) as [number, number]
-          const isEnough =
-            memoryKib >= argon2idCostMin.memoryKib &&
-            memoryKib * passes >= argon2idCostMin.kibPasses
-          const message = `A guess at the passphrase costs only ${memoryKib} KiB and ${passes} passes.`
-          return isEnough ? [] : [{ message, place: { file } }]
+          return [{ message: `A guess at the passphrase costs only ${cost}.`, place: { file } }]
         }),
     ],
   },
@@ -183,6 +180,21 @@ function readable(path: string): Finding {
   return { message: `Other users can read ${path}.`, mend: `Run: chmod o= ${shellWord(path)}` }
 }
 
+function lowArgon2idCost(cost: unknown): string | undefined {
+  if (cost === undefined) return undefined
+  const memoryKib = Number(valueAt(cost, ['memoryKib']))
+  const passes = Number(valueAt(cost, ['passes']))
+  const isEnough =
+    memoryKib >= argon2idCostMin.memoryKib && memoryKib * passes >= argon2idCostMin.kibPasses
+  return isEnough ? undefined : `${memoryKib} KiB and ${passes} passes`
+}
+
+function lowPbkdf2Cost(cost: unknown): string | undefined {
+  if (cost === undefined) return undefined
+  const iterations = Number(valueAt(cost, ['iterations']))
+  return iterations >= keyFileIterationsMin ? undefined : `${iterations} iterations of PBKDF2`
+}
+
 async function keyFilesOf(subject: Judged) {
   const { home } = subject
   if (home === undefined) notApplicable('there is no home')
@@ -195,7 +207,8 @@ async function keyFilesOf(subject: Judged) {
     try {
       const content: unknown = JSON.parse(text)
       if (typeof valueAt(content, ['secrets']) !== 'string') throw new SyntaxError()
-      return { file, cost: valueAt(content, ['argon2id']), hasSecret: name === keyFileName }
+      const [argon2id, pbkdf2] = [valueAt(content, ['argon2id']), valueAt(content, ['pbkdf2'])]
+      return { file, argon2id, pbkdf2, hasSecret: name === keyFileName }
     } catch {
       return notChecked(`${file} is not a key file`)
     }
