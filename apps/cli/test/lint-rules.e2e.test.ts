@@ -203,6 +203,9 @@ test('a key file of FIPS mode counts as encrypted, and too few iterations are fo
   }
 })
 
+test('a call without options says what the linter needs', () =>
+  assert.rejects(lint(undefined as never), /needs one of the first four/))
+
 test('a post-quantum key without a requirement is noted, and so is the reverse', async () => {
   const [key, rule] = ['keys.postQuantum = "ml-dsa-65"', 'session.postQuantumPeers = "require"']
   for (const lines of [[key], [rule], [key, rule]]) {

@@ -60,7 +60,7 @@ const lintRules: OptionRules<LintOptions> = {
  */
 export async function lint(options: LintOptions): Promise<LintResults> {
   checkOptions('lint', options, lintRules)
-  const reading = await readAll(options)
+  const reading = await readAll(options ?? {})
   const { waivers, faults } = readWaivers(reading.texts, options.waivers ?? {})
   const files = new Set([...reading.texts.keys()].map((file) => resolve(file)))
   const parts = {
