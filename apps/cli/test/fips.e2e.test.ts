@@ -55,6 +55,7 @@ test('an agent is examined, saved and restored, and needs the provider', slow, a
   assert.match(provider.says, /self-tests passed: SHA-256.*ML-KEM-768/)
   assert.match(off.says, /groups.*QUIC/)
   assert.deepEqual(JSON.parse(await done('lint --json')).issues, [])
+  assert.match((await fips('keys post-quantum')).stderr, /FIPS mode has no post-quantum auth/)
   const without = await plain('doctor')
   assert.equal(without.code, 1)
   assert.match(without.stdout, /openssl-provider-fips/)

@@ -12,6 +12,10 @@ export const keysPostQuantum = defineCommand({
   examples: ['myelin keys post-quantum'],
   run: async ({ options, environment, output, signal }) => {
     const settings = await loadAgentSettings({ options, environment })
+    if (settings.configuration.crypto.isFips)
+      throw usageError(
+        'FIPS mode has no post-quantum authentication, so this agent has no such key',
+      )
     await using control = await openAgentControl(settings)
     const { ownPostQuantumKey: fingerprint } = await control.call('trust-list', {}, signal)
     if (fingerprint === undefined)
