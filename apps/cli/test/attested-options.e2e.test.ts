@@ -14,6 +14,8 @@ async function refuses(options: string, says: RegExp): Promise<void> {
 test('a claim cannot be given twice', () =>
   refuses('--claim pcr1=A --claim pcr1=B', /--claim names "pcr1" twice/))
 
+test('a day that its month lacks is refused', () => refuses('--at 2022-02-31', /--at takes a date/))
+
 test('a root is refused for evidence that is checked by its key', { tags: ['slow'] }, async () => {
   for (const options of ['--kind tpm', '--kind psa', '--kind cca', '--key absent'])
     await refuses(`${options} --root absent`, /--root has no effect/)

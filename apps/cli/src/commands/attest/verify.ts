@@ -43,6 +43,7 @@ export const attestVerify = defineCommand({
       throw usageError(
         '--root has no effect on tpm, psa and cca, which are checked by --key; leave it out, or name another --kind',
       )
+    const atMs = timeOf(options.at)
     const requirements = await requirementsFrom(options)
     const nonce = options.nonce === undefined ? undefined : hexDecode(options.nonce)
     if (options.nonce !== undefined && !nonce?.length)
@@ -55,7 +56,7 @@ export const attestVerify = defineCommand({
       eventLog: log === undefined ? undefined : await read(log, (bytes) => bytes),
     }
     const verdict = await verifyEvidence(evidence, {
-      ...{ kind, atMs: timeOf(options.at), nonce, ...requirements },
+      ...{ kind, atMs, nonce, ...requirements },
       measurements: measurement.length > 0 ? measurement : undefined,
     })
     const found = verdict.ok ? verdict.value : verdict.found
@@ -83,6 +84,8 @@ export const attestVerify = defineCommand({
 function timeOf(written: string | undefined): number | undefined {
   if (written === undefined) return undefined
   const ms = Date.parse(/T[\d:.]+$/.test(written) ? `${written}Z` : written)
-  if (/^\d{4}-\d\d-\d\d(?:T|$)/.test(written) && Number.isFinite(ms)) return ms
+  const [day] = /^\d{4}-\d\d-\d\d(?=T|$)/.exec(written) ?? []
+  // Date.parse takes 31 February for a day in March.
+  if (day !== undefined && Number.isFinite(ms) && new Date(day).toJSON()?.startsWith(day)) return ms
   throw usageError('--at takes a date such as 2025-06-21 or 2025-06-21T10:32:27')
 }
