@@ -1,7 +1,8 @@
-// Options about evidence that would have no effect are refused.
+// Options about evidence that would have no effect are refused, and missing ones are named.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { sharedPath, skipWithout } from '@myelin/testkit'
 import { testAuthority } from '../../../packages/authority/test/test-authority.ts'
 import { runMyelin } from './run-myelin.ts'
 
@@ -15,6 +16,23 @@ test('a claim cannot be given twice', () =>
   refuses('--claim pcr1=A --claim pcr1=B', /--claim names "pcr1" twice/))
 
 test('a day that its month lacks is refused', () => refuses('--at 2022-02-31', /--at takes a date/))
+
+test('a refusal names the option that is missing', {
+  skip: skipWithout('vectors/attestation'),
+  tags: ['slow'],
+}, async () => {
+  const cwd = sharedPath('vectors/attestation') ?? ''
+  for (const [words, says] of [
+    ['sev-snp/turin-a.report', /--certificates/],
+    ['intel-dcap/tdx_quote', /--collateral/],
+    ['arm/cca_token.cbor', /--key/],
+    ['arm/cca_token.cbor --key arm/cca_platform.pub', /--kind/],
+  ] as const) {
+    const { code, stdout } = await runMyelin(`attest verify ${words}`.split(' '), { cwd })
+    assert.match(stdout, says)
+    assert.equal(code, 1)
+  }
+})
 
 test('a root is refused for evidence that is checked by its key', { tags: ['slow'] }, async () => {
   for (const options of ['--kind tpm', '--kind psa', '--kind cca', '--key absent'])

@@ -1,5 +1,6 @@
 // myelin attest verify: checks evidence of trusted hardware. It needs no such hardware.
 
+import type { EvidenceFault } from '@myelin/attestation'
 import { hexDecode } from '@myelin/base'
 import { defineCommand, printable, usageError } from '@myelin/command'
 import {
@@ -9,6 +10,13 @@ import {
   readAll,
   requirementsFrom,
 } from '../../authority/attested-options.ts'
+
+/** The verifier's reasons name no options, because programs and authorities get them too. */
+const hints: Readonly<Partial<Record<EvidenceFault, string>>> = {
+  evidence_incomplete: 'SEV-SNP needs --certificates, and SGX and TDX need --collateral.',
+  evidence_key: 'Only TPMs and Arm take --key, and they need it.',
+  evidence_kind: 'Name the kind that you expect with --kind; with --key, its default is tpm.',
+}
 
 export const attestVerify = defineCommand({
   name: 'attest verify',
@@ -65,6 +73,8 @@ export const attestVerify = defineCommand({
       { isAccepted: verdict.ok, isGenuine: found !== undefined, ...refusal, ...found },
       function* () {
         yield verdict.ok ? 'accepted' : `refused (${verdict.fault}): ${printable(verdict.reason)}`
+        const hint = verdict.ok ? undefined : hints[verdict.fault]
+        if (hint !== undefined) yield hint
         if (found === undefined) return
         const fields = {
           kind: found.kind,
