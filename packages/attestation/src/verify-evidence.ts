@@ -1,6 +1,6 @@
 // Finds the kind of evidence, checks that it is genuine, and then applies the policy.
 
-import { hexEncode, latin1Decode } from '@myelin/base'
+import { BaseError, hexEncode, latin1Decode } from '@myelin/base'
 import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
 import { readAndroid } from './android.ts'
 import { readCca, readPsa } from './arm.ts'
@@ -23,6 +23,13 @@ import { readSevSnp } from './sev-snp.ts'
 import { decodeSign1, mapOf, untagged } from './signatures.ts'
 import { readTpm } from './tpm.ts'
 
+const evidenceRules: OptionRules<Evidence> = {
+  report: is.bytes,
+  certificates: is.list,
+  collateral: is.text,
+  eventLog: guarantee(is.bytes),
+}
+
 const evidencePolicyRules: OptionRules<EvidencePolicy> = {
   kind: is.oneOf(...evidenceKinds),
   atMs: is.number,
@@ -39,6 +46,11 @@ export async function verifyEvidence(
   evidence: Evidence,
   policy: EvidencePolicy = {},
 ): Promise<EvidenceVerdict> {
+  if (!is.bytes.accepts(evidence?.report)) {
+    const message = 'verifyEvidence takes the bytes of the evidence as { report }'
+    throw new BaseError('BASE_OPTION', message, { kind: 'usage' })
+  }
+  checkOptions('verifyEvidence', evidence, evidenceRules)
   checkOptions('verifyEvidence', policy, evidencePolicyRules)
   const { report, collateral = '', certificates = [] } = evidence
   if (

@@ -140,3 +140,9 @@ test('oversize evidence is refused, and a missing package names its installation
     /myelin install attestation/,
   )
 })
+
+test('evidence of another shape is refused with the right one', async () => {
+  const report = new Uint8Array(8)
+  for (const evidence of [undefined, report, {}, { report: 'text' }, { report, collateral: {} }])
+    await assert.rejects(verifyEvidence(evidence as never), { code: 'BASE_OPTION' })
+})
