@@ -66,6 +66,7 @@ test('three agents run an authority of which none has the keys', {
     const init = 'ca init --members bob,cem --threshold'
     await refused(ann, `${init} 1`, /threshold_of_one/)
     await refused(ann, `${init} 4`, /--threshold/)
+    await refused(ann, 'ca init --members bob,bob --threshold 3', /names "bob" twice/)
     await refused(ann, `${init} 2 --algorithm ml-dsa-65-ed25519`, /members_unsupported/)
     assert.ok(!existsSync(file('.myelin-ca')))
   })

@@ -70,6 +70,11 @@ export async function foundAuthority(folder: string, founding: Founding): Promis
   const { connectControl } = await import('@myelin/node/control')
   await using control = await connectControl(home)
   const names = options.members.split(',').map((name) => name.trim())
+  const repeated = names.find((name, at) => names.indexOf(name) !== at)
+  if (repeated !== undefined)
+    throw usageError(
+      `--members names ${JSON.stringify(repeated.slice(0, 80))} twice; name each member once`,
+    )
   const { agents: members } = await control.call('threshold-agents', { names })
   if (members.length < 2 || members.length > 16)
     throw usageError('an authority has 2 to 16 members; this agent is one of them')
