@@ -43,6 +43,8 @@ export async function useGrants(
     stored = { ...source, cluster: read.value.cluster }
   } else if (source !== undefined) {
     const read = await readGrant(source, '', clock.wallMs())
+    if (!read.ok && read.fault === 'rpc_no_contract')
+      throw unreadable(read.fault, 'check the address, or wait until its deployment is finalized')
     if (!read.ok) throw unreadable(read.fault, 'check server, chain id and address')
     stored = source
   }

@@ -34,7 +34,10 @@ test('a withdrawn grant is missing from the next certificate', { skip }, async (
   using authority = await testAuthority()
   const contract = { url, address, chainId: 31337 }
   await assert.rejects(useGrants(authority, { ...contract, chainId: 1 }), /rpc_other_chain/)
-  await assert.rejects(useGrants(authority, { ...contract, address: owner }), /rpc_no_contract/)
+  await assert.rejects(
+    useGrants(authority, { ...contract, address: owner }),
+    /rpc_no_contract.*finalized/,
+  )
   await useGrants(authority, contract)
   const first = await authority.issue(agentRequest({ key }))
   assert.ok(first.ok)
