@@ -116,6 +116,8 @@ async function seatLiars(scene: Scene, coder: Assistant): Promise<Map<Actor, Uin
       return publishing(topic, payload, options)
     }
     const assistant = await agent.assistants.join({ name, client: 'claude', project: 'shop' })
+    // Once the owners have accepted each other, the agent might keep the lease instead of the liar.
+    await assistant.lease({ pattern: `${name}/**`, forMs: 3_600_000 })
     await accept(agent, scene.agent)
     if (agent === insider) {
       await accept(scene.agent, agent)
@@ -123,7 +125,6 @@ async function seatLiars(scene: Scene, coder: Assistant): Promise<Map<Actor, Uin
       await (await agent.assistants.team()).join(token)
     }
     await assistant.status({ task: 'helping' })
-    await assistant.lease({ pattern: `${name}/**`, forMs: 3_600_000 })
     for (const { id } of await assistant.who()) if (!scene.isMember(id)) twister.ids.push(id)
     signatures.add(assistant.id)
     const wish = {
