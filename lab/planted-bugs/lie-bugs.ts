@@ -34,6 +34,14 @@ export const plantedLieBugs: readonly PlantedBug[] = [
     by: { finding: 'joined by its name' },
   },
   {
+    name: 'lies-grant-taken',
+    what: 'a member of a cluster changes the grants of another',
+    edits: [
+      edit('consensus/src/store/grant-lists.ts', 'list?.owner !== author', 'list === undefined'),
+    ],
+    by: { finding: 'a grant was forged' },
+  },
+  {
     name: 'lies-vote-counted',
     what: 'a member of a cluster votes in the names of the others',
     edits: [

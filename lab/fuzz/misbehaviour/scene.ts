@@ -153,6 +153,7 @@ export class Scene implements AsyncDisposable {
     return {
       ...{ name, listen: [address], transports: [streamFence], datagramTransport: datagramFence },
       logger: this.#loggerOf(name),
+      keys: { postQuantum: ['agent', 'ann', 'insider'].includes(name) ? 'ml-dsa-65' : 'off' },
       discovery: { use: ['static', 'gossip'] },
       mesh: { isOn: true, probeMs: 200, heartbeatMs: 200 },
       relay: { isOn: true },

@@ -33,6 +33,7 @@ export const openCluster: OpenSubject = async (scene) => {
   await (await insider.cluster.lock('own'))[Symbol.asyncDispose]()
   await insider.cluster.put('own', some)
   await insider.cluster.delete('own')
+  const checkGrants = await openGrants(scene)
   await ben.cluster.propose('deploy', some)
   void insider.cluster
     .propose('deploy', some, { level: 'gossip', timeoutMs: answerMs })
@@ -88,6 +89,7 @@ export const openCluster: OpenSubject = async (scene) => {
         .lock('release', { signal: AbortSignal.timeout(100) })
         .catch(() => {})
       assert.ok(taken === undefined && !lock.signal.aborted, 'a lock was taken from its owner')
+      await checkGrants()
       const signal = AbortSignal.timeout(checkMs)
       const ended = await Promise.race([
         cluster.propose('open', some, { timeoutMs: 50 }),
@@ -99,6 +101,27 @@ export const openCluster: OpenSubject = async (scene) => {
       assert.ok(!isRemoved && supersededBy === undefined, 'a liar has ended the membership')
       assert.equal(await inTheEnd('a claim', () => claims.take('captain')), scene.agent.id)
     },
+  }
+}
+
+/** Gives a friend and the insider a list each, by commands of every kind. Returns the check of the friend's. */
+async function openGrants(scene: Scene): Promise<() => Promise<void>> {
+  const { ann, insider } = scene.cast
+  const agent = insider.id
+  for (const { cluster, name, id } of [insider, ann]) {
+    await cluster.changeGrants(name, { action: 'create' })
+    await cluster.changeGrants(name, { action: 'grant', agent, capabilities: 3 })
+    await cluster.changeGrants(name, { action: 'withdraw', agent, capabilities: 2 })
+    await cluster.changeGrants(name, { action: 'hand-over', agent: id })
+  }
+  return async () => {
+    const forged = { action: 'grant', agent, capabilities: 4 } as const
+    await Promise.race([
+      insider.cluster.changeGrants(ann.name, forged).catch(() => {}),
+      once(AbortSignal.timeout(answerMs), 'abort'),
+    ])
+    const { owner, grants } = await inTheEnd('grants', () => scene.agent.cluster.grants(ann.name))
+    assert.deepEqual([owner, grants], [ann.id, [{ agent, capabilities: 1 }]], 'a grant was forged')
   }
 }
 
