@@ -230,7 +230,10 @@ export class P2PNode implements AsyncDisposable {
       if (dht.routingTable.size >= dht.k) return
       const signal = AbortSignal.any([this.#closing.signal, AbortSignal.timeout(pauseMs)])
       const self = this.swarm.peerId.toMultihash().bytes
-      Array.fromAsync(dht.getClosestPeers(self, { signal })).catch(() => {})
+      const lookUp = async () => {
+        for await (const _ of dht.getClosestPeers(self, { signal }));
+      }
+      lookUp().catch(() => {})
       this.#fillTable(later)
     })
   }
