@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import inspect
 import logging
 import sys
+import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
@@ -24,6 +26,8 @@ DRAIN_SECONDS = 10.0
 GRACE_SECONDS = 5.0
 LEASE_SECONDS = 30.0
 _BEATS_PER_LEASE = 4
+# The turns of the event loop in which the answer to a beat arrives and the next beat leaves.
+_BEAT_TURNS = 8
 # How often a worker that drains or pauses looks at its handlers.
 _LOOK_SECONDS = 0.1
 # Before a drain is cut short, the agent has this time to sign the last results.
@@ -83,9 +87,11 @@ class WorkerSession:
     async def _beat(self) -> None:
         """The agent outlives a program that is frozen, and would hold its jobs for ever."""
         lease_ms = self._terms.params.get("leaseMs")
+        sent = time.monotonic()
         with contextlib.suppress(MyelinError):
             while lease_ms is not None:
-                await asyncio.sleep(lease_ms / 1000 / _BEATS_PER_LEASE)
+                await asyncio.sleep(sent + lease_ms / 1000 / _BEATS_PER_LEASE - time.monotonic())
+                sent = time.monotonic()
                 await call(self.offers.link, "job-beat", {"worker": self._number})
 
     async def _read(self) -> None:
@@ -106,12 +112,20 @@ class WorkerSession:
                 self._begin(told)
                 if self._is_crowded(self._terms.params["concurrency"]):
                     self._pause("too many threads are held by handlers that ignore their signal")
+                await self._let_beat_leave()
             elif told["kind"] == "abort" and told["run"] in self._running:
                 attempt, _ = self._running[told["run"]]
                 attempt.abort(MyelinError(told["code"], told["message"], "usage"))
                 # Its slot may get the next job while it keeps its thread.
                 if attempt.has_thread and not self._threads.reserve():
                     self._lacks_thread()
+
+    async def _let_beat_leave(self) -> None:
+        """Handlers that begin in one turn of the loop would add up the times for which they block it."""
+        handler = self._terms.handler
+        if inspect.iscoroutinefunction(handler) or inspect.isasyncgenfunction(handler):
+            for _ in range(_BEAT_TURNS):
+                await asyncio.sleep(0)
 
     def _is_crowded(self, slots: int) -> bool:
         """Whether too many aborted handlers hold threads, beyond the attempts that may have a slot."""
