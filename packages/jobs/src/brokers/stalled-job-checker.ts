@@ -6,6 +6,7 @@ import type { Failure } from '../attempt-rules.ts'
 import { hasCode } from '../errors.ts'
 import { workerKey } from '../worker-choice.ts'
 import type { Stored } from './broker.ts'
+import { workerFlag } from './flags.ts'
 import * as limits from './limits.ts'
 import type { RecordStore } from './record-store.ts'
 import type { Registration, RegistryView, WorkerRegistry } from './worker-registry.ts'
@@ -66,7 +67,7 @@ export class StalledJobChecker {
     this.#sweep?.timer.cancel()
   }
 
-  /** Ends the attempts of a registration, and forgets it. */
+  /** Ends the attempts of a registration, and forgets it unless it holds a job that cannot be read. */
   async reclaim(name: string, registration: Registration, failure: Failure): Promise<void> {
     const worker = registration.heartbeat && workerKey(registration.heartbeat)
     const records = this.#records
@@ -81,7 +82,11 @@ export class StalledJobChecker {
     const ends = await Promise.allSettled((await records.link.use(registration.held)).map(takeBack))
     for (const end of ends)
       if (end.status === 'rejected' && !hasCode(end.reason, 'JOB_PROTOCOL')) throw end.reason
-    await records.link.use(registration.drop)
+    if (ends.every(({ status }) => status === 'fulfilled'))
+      return void (await records.link.use(registration.drop))
+    // A newer agent finds that job only through the registration, which must own no lanes meanwhile.
+    const flag = workerFlag(name, 'draining')
+    if (!(await this.#registry.view()).flags.has(flag)) await this.#registry.setFlag(flag, true)
   }
 
   /** The registrations form a ring. An agent looks after those that follow its own, or a random one. */
