@@ -3,13 +3,20 @@
 import { silentLogger } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import { NatsLink, RedisLink, readBrokerAddress } from '@myelin/engines/brokers'
-import { filingHeader, type Message, NatsStreams } from '../src/brokers/nats-streams.ts'
+import {
+  extensionHeader,
+  filingHeader,
+  type Message,
+  NatsStreams,
+} from '../src/brokers/nats-streams.ts'
 
 /** Keys begin with `job.` or `value.`. */
 export interface Insides extends AsyncDisposable {
   keys(): Promise<readonly string[]>
   get(key: string): Promise<Buffer>
   put(key: string, value: Buffer): Promise<unknown>
+  /** Gives the record of a job this format version. */
+  setFormat(key: string, version: number): Promise<unknown>
 }
 
 const parts = { clock: systemClock, logger: silentLogger, reset: () => {} }
@@ -44,6 +51,8 @@ function redisInsides(link: RedisLink, prefix: string): Insides {
     },
     get: (key) => link.send(['HGET', ...placeOf(key)]),
     put: (key, value) => link.send(['HSET', ...placeOf(key), value]),
+    setFormat: (key, version) =>
+      link.send(['HSET', ...placeOf(`${key}.extension`), Buffer.of(version)]),
     [Symbol.asyncDispose]: async () => link[Symbol.dispose](),
   }
 }
@@ -61,6 +70,14 @@ function natsInsides(streams: NatsStreams): Insides {
       const name = key.startsWith('job') ? filingHeader : 'Myelin-Chunks'
       const headers = { [name]: (await last(key)).header(name) ?? '' }
       return await streams.put({ subject: key, body, headers })
+    },
+    setFormat: async (key, version) => {
+      const message = await last(key)
+      const headers = {
+        [filingHeader]: message.header(filingHeader) ?? '',
+        [extensionHeader]: Buffer.of(version).toString('base64'),
+      }
+      return await streams.put({ subject: key, body: message.body, headers })
     },
     [Symbol.asyncDispose]: () => streams.link[Symbol.asyncDispose](),
   }
