@@ -22,7 +22,7 @@ export interface Run {
 const usage = `npm test [-- WORD|FILE …]            the checks and the quick tests, or the tests of a package or feature
 npm run test:gate [-- WORD …]        the lint of the package, and the tests that .ci/run adds to npm test
 npm run test:full [-- WORD …]        the checks and the whole suite
-npm run test:lab [-- WORD …]         floods, benches, simulations, crashes, proofs, coverage
+npm run test:lab [-- WORD …]         floods, benches, simulations, crashes, queues, proofs, coverage
   --memory       only the tests in memory
   --repeat N     runs the tests N times, and fails if one round does
   --retry        an end-to-end file that fails runs once more, alone, and is listed as flaky if it passes then

@@ -107,6 +107,12 @@ export const lab: Readonly<Record<string, readonly string[]>> = {
     'lab/test/job-kills.e2e.test.ts',
     'lab/test/troubles.e2e.test.ts',
   ],
+  queues: [
+    'lab/test/job-workers-sqlite.e2e.test.ts',
+    'lab/test/job-workers-redis.e2e.test.ts',
+    'lab/test/job-workers-nats.e2e.test.ts',
+    'lab/test/job-upgrade.e2e.test.ts',
+  ],
   projects: ['lab/test/projects.e2e.test.ts'],
   proofs: ['packages/scores/test/real-proof.e2e.test.ts'],
   coverage: ['apps/cli/test/coverage.e2e.test.ts'],
