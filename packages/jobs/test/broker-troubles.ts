@@ -152,6 +152,16 @@ export async function troubleSuite(kind: BrokerKind) {
     assert.deepEqual([await Array.fromAsync(again), await again.result()], [['fresh'], 'fresh'])
   })
 
+  it('a retry that waits for a busy worker does not hold up the retries behind it', async (t) => {
+    const { submitter, worker } = await brokerScene(t, shared.url)
+    const { jobs } = submitter
+    ;(await worker()).jobs.work('ask', ({ signal }) => aborted(signal))
+    await reaches(await jobs.submit('ask'), 'running')
+    jobs.work('ask', ({ attempt }) => (attempt === 1 ? assert.fail('once') : 'done'))
+    await reaches(await jobs.submit('ask', 1, { attempts: 2, backoffMs: 0 }), 'waiting', 1)
+    assert.equal(await (await jobs.submit('ask', 2, { backoffMs: 0 })).result(), 'done')
+  })
+
   it('the largest input, checkpoint, part and result arrive whole', async (t) => {
     const { submitter } = await brokerScene(t, shared.url)
     const filled = (mib: number) => Buffer.alloc(mib * 2 ** 20 - 5, `${mib} large`)

@@ -70,6 +70,21 @@ export class JobPicker {
 
   /** Resolves with true if more may wait. */
   async pick(count: number): Promise<boolean> {
+    // Retries that are left to a better worker stay picked meanwhile, so that those behind them come.
+    const declined: Found[] = []
+    let [wanted, hasMore] = [count, true]
+    while (hasMore && wanted > 0 && declined.length < limits.declinedMax) {
+      const before = declined.length
+      hasMore = await this.#pickOnce(wanted, declined)
+      wanted = declined.length - before
+    }
+    const untilMs = this.#parts.records.link.clock.monotonicMs() + dealAgainMs
+    for (const { record } of declined) this.#passedOver.set(record.entry.submitter, untilMs)
+    await Promise.all(declined.map((found) => this.#putBack(found, 0)))
+    return hasMore
+  }
+
+  async #pickOnce(count: number, declined: Found[]): Promise<boolean> {
     const { records, registry } = this.#parts
     const { queue } = this.#consumer
     if (this.#isPaused || this.#work.standing.isCooling) return false
@@ -85,7 +100,7 @@ export class JobPicker {
     const found = await Promise.all(jobs.map((stored) => records.openOrDefer(stored)))
     // A worker that has just come owns some of the lanes.
     if (found.some((one) => one?.record.entry.lane)) lanes = await this.learn(await registry.view())
-    await Promise.all(found.map((one) => one && this.#consider(one, lanes)))
+    await Promise.all(found.map((one) => one && this.#consider(one, lanes, declined)))
     return hasMore
   }
 
@@ -104,7 +119,7 @@ export class JobPicker {
     ]
   }
 
-  async #consider(found: Found, lanes: string): Promise<unknown> {
+  async #consider(found: Found, lanes: string, declined: Found[]): Promise<unknown> {
     const { records, mayGive, logger } = this.#parts
     const { state, fence, queue, submitter } = found.record.entry
     if (state === 'running')
@@ -126,17 +141,11 @@ export class JobPicker {
       this.#excluded.add(submitter)
       return await this.#putBack(found, 0)
     }
-    const isOwn = await this.#isOwn(found, lanes)
+    const lane = waitingLane(found.record.entry)
+    if (lane === retryLane && !(await this.#work.standing.takesRetry(found.record.entry)))
+      return declined.push(found)
+    const isOwn = lane === retryLane || lanes[lane] === '1'
     return (isOwn && this.#work.begin(found)) || (await this.#putBack(found, 0))
-  }
-
-  async #isOwn({ record: { entry } }: Found, lanes: string): Promise<boolean> {
-    const lane = waitingLane(entry)
-    if (lane !== retryLane) return lanes[lane] === '1'
-    if (await this.#work.standing.takesRetry(entry)) return true
-    const nowMs = this.#parts.records.link.clock.monotonicMs()
-    this.#passedOver.set(entry.submitter, nowMs + dealAgainMs)
-    return false
   }
 
   #putBack({ name }: Stored, delayMs: number): Promise<void> {

@@ -15,6 +15,8 @@ export const beatMsMax = 5000
 /** How long a job that a worker has picked is hidden from the others before it has begun, in ms. */
 export const pickMs = 1000
 export const pickedMax = 128
+/** Retries that a worker passes over in search of one that it may take. */
+export const declinedMax = 8
 /** Due jobs that are handled at once. */
 export const dueMax = 256
 /** How long a job is left alone whose record cannot be opened, in ms. */
