@@ -253,6 +253,9 @@ export class BrokerSource implements JobSource, Member {
     const { records, self } = this.#parts
     // The job has come again while its first beginning has no answer.
     for (const other of this.#beginning.keys()) if (other.name === found.name) return
+    // A new attempt would fence off the result that this worker is about to report.
+    for (const other of found.record.entry.attempt > 0 ? this.#runs : [])
+      if (other.name === found.name && this.#holds.hasResult(other)) return
     const isRegistered = (): boolean => this.#runs.has(run)
     const run = new BrokerRun(found, {
       records,
