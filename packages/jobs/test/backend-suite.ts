@@ -312,6 +312,7 @@ export function backendSuite(
       /^TypeError: fetch failed\n +at askTheModel.*caused by Error: refused/s,
     )
     assert.doesNotMatch(JSON.stringify(status), /hunter2/)
+    assert.equal((await jobs.list())[0]?.stack, undefined)
   })
 
   it('handovers cost no attempts, but a job with one attempt runs at most once', async ({

@@ -123,7 +123,7 @@ export class BrokerBackend implements QueueBackend {
       for (const one of found) {
         const { entry } = one.record
         if (!records.isExpired(one) && entry.state === (filter.state ?? entry.state))
-          listed.push(describe(entry))
+          listed.push({ ...describe(entry), stack: undefined })
       }
       const last = found.at(-1)?.record.entry.seq
       if (page.length < limit || last === undefined || last >= (seq ?? Infinity)) break
