@@ -45,6 +45,10 @@ export async function* outputOf(group: Group): AsyncGenerator<Buffer> {
       if (isOver) return
       idle = roomBytes <= 0 || group.isBusy() ? 0 : idle + 1
     }
+    if (roomBytes <= 0)
+      failure ??= new Error(
+        'the command has exited, and a process of it still had output after --grace-ms',
+      )
     end()
   })
   while (!isOver || chunks.length > 0) {
