@@ -36,6 +36,8 @@ export class ProcessTree {
   /** Undefined without /proc. */
   readonly #start: number | undefined
   #known = new Map<number, Process>()
+  /** Whether an unrelated process has got the id of the command. */
+  #isRootReused = false
 
   /** `root` leads a session, and has not been waited for. */
   constructor(root: number, mark: string) {
@@ -58,6 +60,9 @@ export class ProcessTree {
 
   #members(): readonly Process[] {
     const table = this.#table()
+    this.#isRootReused ||= table.some(
+      ({ pid, start }) => pid === this.#root && start !== (this.#start ?? start),
+    )
     const children = Map.groupBy(table, ({ parent }) => parent)
     const members = new Set(table.filter((one) => this.#isTied(one)))
     for (const { pid } of members) for (const child of children.get(pid) ?? []) members.add(child)
@@ -72,7 +77,7 @@ export class ProcessTree {
   }
 
   #isTied({ pid, group, session, start }: Process): boolean {
-    if (group === this.#root || session === this.#root) return true
+    if (!this.#isRootReused && (group === this.#root || session === this.#root)) return true
     if (this.#known.get(pid)?.start === start) return true
     if (this.#start === undefined) return false
     return [
