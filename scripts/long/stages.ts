@@ -29,7 +29,7 @@ export const stages: Readonly<Record<string, Stage>> = {
     environment: strict,
   },
   lab: {
-    summary: 'floods, benches, long simulations, crashes, projects of users and proofs',
+    summary: 'floods, benches, long simulations, crashes, job queues, projects of users and proofs',
     command: script('test:lab'),
     environment: strict,
   },
