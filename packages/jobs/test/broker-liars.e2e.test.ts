@@ -191,22 +191,30 @@ test(
   inBoth(async ({ submitter, worker, settings }) => {
     const clock = systemClock
     const forger = await openBroker(settings.at, {
-      ...{ self: submitter.id, keyFile: settings.keyFile, leaseMs: 30_000, clock },
-      ...{ random: systemRandom, logger: silentLogger, mayGive: () => true, mayWork: () => true },
+      self: submitter.id,
+      keyFile: settings.keyFile,
+      leaseMs: 30_000,
+      clock,
+      random: systemRandom,
+      logger: silentLogger,
+      mayGive: () => true,
+      mayWork: () => true,
       sign: signingInTurns(AgentKeys.generate(systemRandom), clock),
     })
     const id = newJobId(clock.wallMs(), systemRandom)
     const submitting = forger.submit({
-      ...{
-        id,
-        queue: 'open',
-        input: encodeValue('input', 1),
-        priority: 0,
-        delayMs: 0,
-        attempts: 5,
-      },
-      ...{ backoffMs: 0, keepMs: 3_600_000, lane: 0 },
-      ...{ timeLimitMs: undefined, idempotencyKey: undefined, trace: undefined },
+      id,
+      queue: 'open',
+      input: encodeValue('input', 1),
+      priority: 0,
+      delayMs: 0,
+      attempts: 5,
+      backoffMs: 0,
+      keepMs: 3_600_000,
+      lane: 0,
+      timeLimitMs: undefined,
+      idempotencyKey: undefined,
+      trace: undefined,
     })
     await submitting.finally(() => forger.close())
     ;(await worker()).jobs.work('open', () => 'forged')

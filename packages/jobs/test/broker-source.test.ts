@@ -23,7 +23,9 @@ async function heldUp() {
   }
   let registrationsCount = 0
   const parts = {
-    ...{ self: 'agent', leaseMs, random: systemRandom },
+    self: 'agent',
+    leaseMs,
+    random: systemRandom,
     records: { link: { clock, broker, use, resets: new Set() } },
     checker: { members: new Set(), start: () => {}, reclaim: async () => {} },
     registry: {

@@ -25,23 +25,33 @@ const blank = { serial: 1, index: 0, parts: [], outcome: 'running' } as unknown 
 
 function order(terms: Partial<JobOrder> = {}): JobOrder {
   return {
-    ...{ id: newJobId(0, systemRandom), queue: 'work', input: emptyBytes, priority: 0, delayMs: 0 },
-    ...{ attempts: 1, backoffMs: 0, timeLimitMs: undefined, keepMs: 3_600_000, lane: 0 },
-    ...{ idempotencyKey: undefined, trace: undefined, ...terms },
+    id: newJobId(0, systemRandom),
+    queue: 'work',
+    input: emptyBytes,
+    priority: 0,
+    delayMs: 0,
+    attempts: 1,
+    backoffMs: 0,
+    timeLimitMs: undefined,
+    keepMs: 3_600_000,
+    lane: 0,
+    idempotencyKey: undefined,
+    trace: undefined,
+    ...terms,
   }
 }
 
 function linkOf(give: (assignment: Assignment) => void = () => {}): WorkerLink {
   return {
-    ...{
-      agent: worker,
-      queue: 'work',
-      concurrency: 1,
-      number: 0,
-      canIsolate: true,
-      mayWork: () => true,
-    },
-    ...{ give: (assignment) => void give(assignment), revoke: () => {}, more: () => {} },
+    agent: worker,
+    queue: 'work',
+    concurrency: 1,
+    number: 0,
+    canIsolate: true,
+    mayWork: () => true,
+    give: (assignment) => void give(assignment),
+    revoke: () => {},
+    more: () => {},
   }
 }
 

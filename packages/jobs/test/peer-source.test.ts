@@ -22,16 +22,17 @@ const report = { serial: 1, index: 0, parts: [], outcome: 'running' } as unknown
 
 function assignment(): Assignment {
   return {
-    ...{ id: newJobId(0, systemRandom), submitter: keeper, input: emptyBytes, attempt: 1 },
-    ...{
-      fence: 1,
-      timeLimitMs: undefined,
-      trace: undefined,
-      checkpoint: undefined,
-      parts: 0,
-      isOnlyAttempt: false,
-      isolation: undefined,
-    },
+    id: newJobId(0, systemRandom),
+    submitter: keeper,
+    input: emptyBytes,
+    attempt: 1,
+    fence: 1,
+    timeLimitMs: undefined,
+    trace: undefined,
+    checkpoint: undefined,
+    parts: 0,
+    isOnlyAttempt: false,
+    isolation: undefined,
   }
 }
 
@@ -51,7 +52,9 @@ async function supplied(t: TestContext) {
     return near
   }
   const host = {
-    ...{ clock, random: new SeededRandom(1), logger: silentLogger },
+    clock,
+    random: new SeededRandom(1),
+    logger: silentLogger,
     fabric: { isConnected: () => true, stream },
     judge: { gateOf: () => ({ hears: () => 'allowed' }) },
   } as unknown as JobsHost

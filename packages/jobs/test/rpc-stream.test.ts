@@ -56,7 +56,9 @@ test('slow calls of one peer leave turns to the others', async () => {
   const [end, clock] = [streamEnd(), new VirtualClock()]
   let served = 0
   const slow = {
-    ...{ wallMs: () => 0, monotonicMs: () => served, defer: queueMicrotask },
+    wallMs: () => 0,
+    monotonicMs: () => served,
+    defer: queueMicrotask,
     setTimer: clock.setTimer.bind(clock),
   }
   const rpc = new RpcStream(end, slow, 'liar')

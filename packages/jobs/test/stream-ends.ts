@@ -13,7 +13,9 @@ export interface StreamEnd extends ByteStream {
 export function streamEnd(): StreamEnd {
   const inbox = new AsyncQueue<Uint8Array>(2 ** 24)
   const end: StreamEnd = {
-    ...{ inbox, peer: undefined, queuedBytes: 0 },
+    inbox,
+    peer: undefined,
+    queuedBytes: 0,
     write: (bytes) => {
       if (end.peer === undefined) end.queuedBytes += bytes.length
       else end.peer.inbox.push(bytes)

@@ -194,8 +194,13 @@ export class BrokerBackend implements QueueBackend {
     return {
       entry: newEntry(order, this.#seq, self, nowMs),
       group: hexEncode(bytes.subarray(0, 8)),
-      ...{ ...signed, input: keep(values, 'input', order.input), stretches: [] },
-      ...{ checkpoint: undefined, result: undefined, proof: undefined, registration: undefined },
+      ...signed,
+      input: keep(values, 'input', order.input),
+      stretches: [],
+      checkpoint: undefined,
+      result: undefined,
+      proof: undefined,
+      registration: undefined,
     }
   }
 

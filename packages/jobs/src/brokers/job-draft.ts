@@ -38,12 +38,20 @@ export class JobDraft {
     const { record, entry, values } = this
     const nothing = () => {}
     return {
-      ...{ tallies: new Map(), running: () => [], due: () => [], lanes: () => new Set() },
-      ...{ insert: nothing, update: nothing, delete: nothing },
+      tallies: new Map(),
+      running: () => [],
+      due: () => [],
+      lanes: () => new Set(),
+      insert: nothing,
+      update: nothing,
+      delete: nothing,
       nextSeq: () => entry.seq,
       find: () => entry,
       values: {
-        ...{ putInput: nothing, cutParts: nothing, parts: () => [], checkpoint: () => emptyBytes },
+        putInput: nothing,
+        cutParts: nothing,
+        parts: () => [],
+        checkpoint: () => emptyBytes,
         input: () => this.input,
         result: () => ({ result: emptyBytes, proof: emptyBytes }),
         putCheckpoint: (_, value) => {

@@ -78,8 +78,12 @@ export class NatsCensus {
   async #read(stream: string): Promise<void> {
     const streams = this.#streams
     const config = {
-      ...{ deliver_policy: 'by_start_sequence', opt_start_seq: this.#revision + 1 },
-      ...{ ack_policy: 'none', headers_only: true, mem_storage: true, num_replicas: 1 },
+      deliver_policy: 'by_start_sequence',
+      opt_start_seq: this.#revision + 1,
+      ack_policy: 'none',
+      headers_only: true,
+      mem_storage: true,
+      num_replicas: 1,
       inactive_threshold: 2 * silenceMs * nanosPerMs,
     }
     const body = { stream_name: stream, config }

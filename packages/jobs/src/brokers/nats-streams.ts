@@ -210,9 +210,15 @@ export function decodeFiling(header = ''): Pick<Filed, 'filing' | 'group'> {
     group = '',
   ] = header.split(',')
   const filing: Filing = {
-    ...{ queue: Buffer.from(token, 'base64url').toString(), state: state as JobState, source },
-    ...{ seq: Number(seq), priority: Number(priority), lane: Number(lane), fence: Number(fence) },
-    ...{ dueMs: due ? Number(due) : undefined, registration: registration || undefined },
+    queue: Buffer.from(token, 'base64url').toString(),
+    state: state as JobState,
+    source,
+    seq: Number(seq),
+    priority: Number(priority),
+    lane: Number(lane),
+    fence: Number(fence),
+    dueMs: due ? Number(due) : undefined,
+    registration: registration || undefined,
   }
   return { filing, group }
 }

@@ -218,8 +218,11 @@ export class NatsTickets {
     const askedMs = clock.monotonicMs()
     if (askedMs - (this.#consumers.get(subject) ?? -Infinity) > limits.consumerMs / 4) {
       const config = {
-        ...{ durable_name: name, filter_subject: `${streams.prefix}.ticket.${subject}` },
-        ...{ ack_policy: 'explicit', ack_wait: limits.pickMs * nanosPerMs, max_waiting: 10_000 },
+        durable_name: name,
+        filter_subject: `${streams.prefix}.ticket.${subject}`,
+        ack_policy: 'explicit',
+        ack_wait: limits.pickMs * nanosPerMs,
+        max_waiting: 10_000,
         max_ack_pending: subject.startsWith('due') ? 4 * limits.dueMax : -1,
         inactive_threshold: limits.consumerMs * nanosPerMs,
       }

@@ -45,8 +45,12 @@ export function isActive({ flags }: RegistryView, name: string): boolean {
 
 const count = whole()
 const heartbeatField = record<Heartbeat>({
-  ...{ agent: agentField, queue: queueField, number: count },
-  ...{ concurrency: count, running: count, untilMs: count },
+  agent: agentField,
+  queue: queueField,
+  number: count,
+  concurrency: count,
+  running: count,
+  untilMs: count,
 })
 
 export class WorkerRegistry {

@@ -76,8 +76,12 @@ export class Jobs {
       isStored: () => path !== undefined && existsSync(path),
       create: () =>
         new Keeper({
-          ...{ self: fabric.id, path, bytesMax: settings.jobs.bytesMax },
-          ...{ clock: host.clock, random: host.random, logger: host.logger },
+          self: fabric.id,
+          path,
+          bytesMax: settings.jobs.bytesMax,
+          clock: host.clock,
+          random: host.random,
+          logger: host.logger,
           isRemoved: (submitter) => blockOf(host.guard, submitter) === 'removed',
           isHeld: restoreHold(host.home.path, 'jobs'),
           waits: () => search.start(),

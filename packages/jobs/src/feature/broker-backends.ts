@@ -51,7 +51,13 @@ export class BrokerBackends {
     const self = fabric.id
     const { openBroker } = await import('../brokers/open-broker.ts')
     const backend = await openBroker(url, {
-      ...{ self, keyFile, leaseMs, clock, random, logger, sign: signingInTurns(home.keys, clock) },
+      self,
+      keyFile,
+      leaseMs,
+      clock,
+      random,
+      logger,
+      sign: signingInTurns(home.keys, clock),
       mayGive: (agent, queue) =>
         agent === self || judge.gateOf(agent)?.hears(workType, resourceOf(queue)) === 'allowed',
       mayWork: (agent, queue) =>

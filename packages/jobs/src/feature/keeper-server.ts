@@ -125,7 +125,10 @@ export class KeeperServer {
       while (rpc.isFull) await rpc.room()
     }
     return {
-      ...{ agent, queue, concurrency, number },
+      agent,
+      queue,
+      concurrency,
+      number,
       canIsolate: !rpc.isLegacy,
       mayWork: () => {
         if (!this.#may(agent, workType, queue)) rpc.close(notWorker(queue))

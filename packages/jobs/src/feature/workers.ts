@@ -80,8 +80,16 @@ export class Workers {
     const admission = this.#admissions.get(program) ?? new Admission(host.clock)
     this.#admissions.set(program, admission)
     const worker = new QueueWorker({
-      ...{ queue, handler, concurrency, graceMs, number, tracer, decode },
-      ...{ clock: host.clock, logger: host.logger, sign: this.#sign },
+      queue,
+      handler,
+      concurrency,
+      graceMs,
+      number,
+      tracer,
+      decode,
+      clock: host.clock,
+      logger: host.logger,
+      sign: this.#sign,
       admission,
       waits: this.waits,
       sharesStacks: host.settings.jobs.sharesStacks,

@@ -163,7 +163,12 @@ class LocalSource implements JobSource {
       report: (hold, report) => keeper.report(link, hold, report),
     }
     const link: WorkerLink = {
-      ...{ agent: from, queue, concurrency, number, canIsolate: true, mayWork: () => true },
+      agent: from,
+      queue,
+      concurrency,
+      number,
+      canIsolate: true,
+      mayWork: () => true,
       give: (assignment) => {
         this.#received += 1
         holds.take(assignment, calls)

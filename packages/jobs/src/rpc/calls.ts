@@ -100,7 +100,11 @@ export const faultField = record<Fault>({
 })
 
 export const orderField = record<JobOrder>({
-  ...{ id, queue, input: value, priority, delayMs: span },
+  id,
+  queue,
+  input: value,
+  priority,
+  delayMs: span,
   attempts: whole(1, limits.attemptsMax),
   backoffMs: span,
   timeLimitMs: optional(whole(1, limits.spanMsMax)),
@@ -118,10 +122,23 @@ const added = <Value>(version: Version, field: Field<Value>, before: Value): Fie
 
 const status = (version: Version) =>
   record<JobStatus>({
-    ...{ id, queue, state: oneOf(jobStates), submitter: agent, worker: optional(agent) },
-    ...{ workers: count, priority, attempt: count, attempts: count, parts: count },
-    ...{ error: optional(reason), createdMs: whole(0, 8.64e15), startedMs: time, dueMs: time },
-    ...{ endedMs: time, expiresMs: time, trace },
+    id,
+    queue,
+    state: oneOf(jobStates),
+    submitter: agent,
+    worker: optional(agent),
+    workers: count,
+    priority,
+    attempt: count,
+    attempts: count,
+    parts: count,
+    error: optional(reason),
+    createdMs: whole(0, 8.64e15),
+    startedMs: time,
+    dueMs: time,
+    endedMs: time,
+    expiresMs: time,
+    trace,
     failures: added(version, count, 0),
     losses: added(version, count, 0),
     handovers: added(version, count, 0),
@@ -131,8 +148,13 @@ const status = (version: Version) =>
 
 const queueStatus = (version: Version) =>
   record<QueueStatus>({
-    ...{ queue, waiting: count, delayed: count, running: count },
-    ...{ done: count, dead: count, cancelled: count },
+    queue,
+    waiting: count,
+    delayed: count,
+    running: count,
+    done: count,
+    dead: count,
+    cancelled: count,
     workers: listOf(
       record({
         agent,
@@ -148,7 +170,9 @@ const queueStatus = (version: Version) =>
 
 const end = record<JobEnd>({
   state: oneOf(['done', 'dead', 'cancelled']),
-  ...{ error: optional(reason), result: optional(value), proof },
+  error: optional(reason),
+  result: optional(value),
+  proof,
 })
 
 const outcome = oneOf(outcomes)
@@ -160,14 +184,14 @@ const legacyOutcome: Field<Outcome> = {
 
 const report = (version: Version) =>
   record<Report>({
-    ...{
-      serial: whole(1),
-      index: count,
-      parts: partsField,
-      checkpoint,
-      outcome: version === 1 ? legacyOutcome : outcome,
-    },
-    ...{ error: optional(reason), result: optional(value), proof },
+    serial: whole(1),
+    index: count,
+    parts: partsField,
+    checkpoint,
+    outcome: version === 1 ? legacyOutcome : outcome,
+    error: optional(reason),
+    result: optional(value),
+    proof,
     stack: added(version, stackField, undefined),
   })
 
@@ -185,14 +209,23 @@ const leaseTerms = (version: Version) =>
 
 const assignment = (version: Version) =>
   record<Assignment>({
-    ...{ id, submitter: agent, input: value, attempt: count, fence: count },
-    ...{ timeLimitMs: optional(span), trace, checkpoint, parts: count },
+    id,
+    submitter: agent,
+    input: value,
+    attempt: count,
+    fence: count,
+    timeLimitMs: optional(span),
+    trace,
+    checkpoint,
+    parts: count,
     isOnlyAttempt: added(version, flag, false),
     isolation: added(version, optional(isolation), undefined),
   })
 
 const filter = record<JobFilter>({
-  ...{ queue: optional(queue), state: optional(oneOf(jobStates)), before: optional(id) },
+  queue: optional(queue),
+  state: optional(oneOf(jobStates)),
+  before: optional(id),
   limit: whole(1, limits.listedMax),
 })
 

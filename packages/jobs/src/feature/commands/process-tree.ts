@@ -129,8 +129,11 @@ function runPs(): readonly Process[] {
   const { stdout } = spawnSync('/bin/ps', ['-A', ...columns], { env: {}, timeout: psMsMax })
   const rows = `${stdout}`.matchAll(/^ *(\d+) +(\d+) +(\d+) +(\S)\S* +(.*)$/gm)
   return Array.from(rows, ([, pid, parent, group, state = '', start = '']) => ({
-    ...{ pid: Number(pid), parent: Number(parent), group: Number(group) },
-    ...{ state, start: Date.parse(start) },
+    pid: Number(pid),
+    parent: Number(parent),
+    group: Number(group),
+    state,
+    start: Date.parse(start),
   }))
 }
 

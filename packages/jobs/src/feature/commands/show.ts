@@ -49,17 +49,25 @@ export const jobShow = defineCommand({
       const count = (times: number) => (times > 0 ? `${times}` : undefined)
       const why = isAsleep ? `the agent is not running; ${withoutAgent}` : describeWait(job)
       const facts = {
-        ...{ job: job.id, queue: job.queue },
+        job: job.id,
+        queue: job.queue,
         state: isEnd(job.state) ? job.state : `${job.state}: ${why}`,
         attempt: `${job.attempt} of ${job.attempts}`,
         failures: count(job.failures),
         losses: count(job.losses),
         handovers: count(job.handovers),
-        ...{ priority: `${job.priority}`, parts: `${job.parts}` },
-        ...{ submitter: nameOf(job.submitter), worker: job.worker && nameOf(job.worker) },
-        ...{ submitted: time(job.createdMs), started: time(job.startedMs), due: time(job.dueMs) },
-        ...{ ended: time(job.endedMs), expires: time(job.expiresMs), trace: job.trace },
-        ...{ error: job.error, result: signed && resultText(signed.value) },
+        priority: `${job.priority}`,
+        parts: `${job.parts}`,
+        submitter: nameOf(job.submitter),
+        worker: job.worker && nameOf(job.worker),
+        submitted: time(job.createdMs),
+        started: time(job.startedMs),
+        due: time(job.dueMs),
+        ended: time(job.endedMs),
+        expires: time(job.expiresMs),
+        trace: job.trace,
+        error: job.error,
+        result: signed && resultText(signed.value),
       }
       const rows = alignColumns(
         Object.entries(facts).flatMap(([name, fact]) =>

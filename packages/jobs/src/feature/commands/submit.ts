@@ -60,11 +60,15 @@ export const jobSubmit = defineCommand({
     const span = (name: 'delay-ms' | 'backoff-ms' | 'time-limit-ms' | 'keep-ms', min = 0) =>
       numberOption(name, options[name], { min, max: limits.spanMsMax })
     const order = {
-      ...{ queue: operands.queue, at, affinity: options.affinity },
+      queue: operands.queue,
+      at,
+      affinity: options.affinity,
       priority: priorityOf(options.priority),
       attempts: numberOption('attempts', options.attempts, { min: 1, max: limits.attemptsMax }),
-      ...{ delayMs: span('delay-ms'), backoffMs: span('backoff-ms') },
-      ...{ timeLimitMs: span('time-limit-ms', 1), keepMs: span('keep-ms', limits.keepMsMin) },
+      delayMs: span('delay-ms'),
+      backoffMs: span('backoff-ms'),
+      timeLimitMs: span('time-limit-ms', 1),
+      keepMs: span('keep-ms', limits.keepMsMin),
       idempotencyKey: options['idempotency-key'],
       trace: tracePattern.exec(environment.TRACEPARENT ?? '')?.[0],
       timeoutMs,
