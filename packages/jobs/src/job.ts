@@ -3,7 +3,7 @@
 import { is, type OptionRules } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
 import type { JobEnd, JobStatus, Page, Position, QueueBackend } from './backend.ts'
-import { cancelledJob, hasCode, JobError, jobError } from './errors.ts'
+import { cancelledJob, hasCode, JobError, jobError, unknownJob } from './errors.ts'
 import { checkOptions, text, type WaitOptions, waitRules } from './options.ts'
 import { checkResult } from './result-proof.ts'
 import type { Retrier } from './retrier.ts'
@@ -68,6 +68,8 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
   readonly #parts: JobParts
   /** A result never changes. */
   #done: JobEnd | undefined
+  /** A later job with the same idempotency key has the same id, and is not this one. */
+  #isDeleted = false
   #cancelling: Promise<boolean> | undefined
 
   constructor(parts: JobParts) {
@@ -231,6 +233,11 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
    */
   async delete(options: WaitOptions = {}): Promise<void> {
     checkOptions('job.delete', options, waitRules)
+    await this.#delete(options)
+    this.#isDeleted = true
+  }
+
+  async #delete(options: WaitOptions): Promise<void> {
     const { id, backend, retrier } = this.#parts
     let { state } = await this.#call('status', options)
     while (state !== 'running') {
@@ -266,6 +273,7 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
 
   async #read(from: Position | undefined, options: WaitOptions): Promise<Page> {
     const { id, backend, retrier } = this.#parts
+    if (this.#isDeleted) throw unknownJob(id)
     using _ = this.#parts.waiting?.()
     return await retrier.wait((signal) => backend.read({ id, from }, signal), options)
   }
@@ -273,6 +281,7 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
   async #call(method: 'status' | 'cancel' | 'retry', options: WaitOptions): Promise<JobStatus> {
     checkOptions(`job.${method}`, options, waitRules)
     const { id, backend, retrier } = this.#parts
+    if (this.#isDeleted) throw unknownJob(id)
     return await retrier.call(() => backend[method](id), options)
   }
 

@@ -371,6 +371,21 @@ export function backendSuite(
     assert.equal((await jobs.submit('a', 'other', { idempotencyKey: 'key' })).id, done.id)
   })
 
+  it('two deletions at once count each job once, and a deleted handle spares its successor', async ({
+    jobs,
+  }) => {
+    await Promise.all(range(10).map(async () => (await jobs.submit('a')).cancel()))
+    const [one, other] = await Promise.all([
+      jobs.delete({ queue: 'a' }),
+      jobs.delete({ queue: 'a' }),
+    ])
+    assert.equal(one + other, 10)
+    const first = await jobs.submit('a', 1, { idempotencyKey: 'key' })
+    await first.delete()
+    await jobs.submit('a', 2, { idempotencyKey: 'key' })
+    await assert.rejects(first.cancel(), { code: 'JOB_UNKNOWN' })
+  })
+
   it('a paused queue accepts jobs, and starts them when it is resumed', async ({
     jobs,
     hand,

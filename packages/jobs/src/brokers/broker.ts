@@ -97,8 +97,8 @@ export interface Broker extends AsyncDisposable {
   /** Resolves with the new revision, or with undefined if the record is another one by now. */
   commit(change: Change): Promise<number | undefined>
   values(name: string, group: string, keys: readonly string[]): Promise<(Uint8Array | undefined)[]>
-  /** Deletes this revision, and the values if there is a group. */
-  remove(stored: Stored, group: string | undefined): Promise<void>
+  /** Deletes this revision, and the values if there is a group. False if the record is another one, or gone. */
+  remove(stored: Stored, group: string | undefined): Promise<boolean>
   /** Call it after jobs were removed before their expiry, so that all agents list and count anew. */
   announceDeletion?(): Promise<void>
 

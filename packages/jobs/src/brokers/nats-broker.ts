@@ -121,18 +121,19 @@ export class NatsBroker implements Broker {
     return Promise.all(keys.map((key) => this.#value(`${name}.${group}.${key}`)))
   }
 
-  async remove({ name, revision }: Stored, group: string | undefined): Promise<void> {
+  async remove({ name, revision }: Stored, group: string | undefined): Promise<boolean> {
     const streams = this.#streams
     let last: number | undefined = revision
     if (group !== undefined) {
       // A new revision keeps others from reviving the job while its values go.
       const found = await streams.record(name)
       last = found?.revision === revision ? await streams.putRecord(found) : undefined
-      if (last === undefined) return
+      if (last === undefined) return false
       await streams.dropValues(name, group)
     }
-    await streams.delete('RECORDS', last)
+    const isDeleted = await streams.delete('RECORDS', last)
     this.#tickets.removed(name, revision)
+    return isDeleted
   }
 
   async announceDeletion(): Promise<void> {
@@ -190,7 +191,7 @@ export class NatsBroker implements Broker {
       sealed: heartbeat?.sealed,
       isConnected: isHeard,
       held: async () => Object.keys(heartbeat?.held ?? {}),
-      drop: async () => message && (await streams.delete('STATE', message.revision)),
+      drop: async () => message && void (await streams.delete('STATE', message.revision)),
     }
   }
 

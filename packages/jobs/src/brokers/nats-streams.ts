@@ -158,9 +158,11 @@ export class NatsStreams {
     return Object.keys(info?.state.subjects ?? {}).map((subject) => subject.slice(common.length))
   }
 
-  async delete(kind: StreamKind, seq: number): Promise<void> {
+  /** False if the message has gone before. */
+  async delete(kind: StreamKind, seq: number): Promise<boolean> {
     const expected = [natsCodes.messageMissing, ...natsCodes.deleteFailed]
-    await this.api(`STREAM.MSG.DELETE.${this.nameOf(kind)}`, { seq, no_erase: true }, ...expected)
+    const call = `STREAM.MSG.DELETE.${this.nameOf(kind)}`
+    return (await this.api(call, { seq, no_erase: true }, ...expected)) !== undefined
   }
 
   async dropValues(...start: readonly string[]): Promise<void> {

@@ -137,11 +137,10 @@ export class RecordStore {
       if (entry.state === state) states.cancel(entry)
     })
     if (ended?.record.entry.state !== (isEnd(state) ? state : 'cancelled')) return false
-    await this.remove(ended)
-    return (await this.get(found.name))?.record.group !== found.record.group
+    return await this.remove(ended)
   }
 
-  async remove(found: Found): Promise<void> {
+  async remove(found: Found): Promise<boolean> {
     const { group, input, checkpoint, result, stretches } = found.record
     const isApart = (kept: Kept | undefined) => kept !== undefined && kept.inline === undefined
     // An attempt that was cut off may have left values of which the record knows nothing.
@@ -150,7 +149,7 @@ export class RecordStore {
       [input, checkpoint, result].some(isApart) ||
       found.record.entry.attempt > 1 ||
       found.record.entry.state !== 'done'
-    await this.link.use((broker) => broker.remove(found, hasValues ? group : undefined))
+    return await this.link.use((broker) => broker.remove(found, hasValues ? group : undefined))
   }
 
   async value(found: Found, { key, inline }: Kept): Promise<Uint8Array> {

@@ -85,8 +85,8 @@ export class RedisBroker implements Broker {
     )
   }
 
-  async remove({ name, revision }: Stored): Promise<void> {
-    await this.#run('remove', name, revision)
+  async remove({ name, revision }: Stored): Promise<boolean> {
+    return (await this.#run<number>('remove', name, revision)) === 1
   }
 
   async pick({

@@ -80,13 +80,14 @@ return next`,
   remove: `${common}
 local name = ARGV[2]
 local f = filed(name)
-if f.revision ~= ARGV[3] then return end
+if f.revision ~= ARGV[3] then return 0 end
 unfile(name, f)
 call('UNLINK', p .. 'job:' .. name, p .. 'values:' .. name)
 for _, state in ipairs(states) do
-  if call('EXISTS', p .. 'list:' .. state .. ':' .. f.queue) == 1 then return end
+  if call('EXISTS', p .. 'list:' .. state .. ':' .. f.queue) == 1 then return 1 end
 end
-call('SREM', p .. 'queues', f.queue)`,
+call('SREM', p .. 'queues', f.queue)
+return 1`,
 
   pick: `${common}
 local queue, count, lanes, shunned, back = ARGV[2], tonumber(ARGV[3]), ARGV[4], ARGV[5], now() + ARGV[6]

@@ -153,7 +153,7 @@ export class StalledJobChecker {
     const records = this.#records
     const found = await records.openOrDefer(stored)
     if (found === undefined) return
-    if (records.isExpired(found)) return await records.remove(found)
+    if (records.isExpired(found)) return void (await records.remove(found))
     const { state, dueMs = 0 } = found.record.entry
     const leftMs = Math.max(0, dueMs - records.link.clock.wallMs())
     if (state !== 'delayed' || leftMs > 0) {
