@@ -6,7 +6,9 @@ import { causesMax, reasonLengthMax, stackLengthMax } from './limits.ts'
 /** The message of the error alone. */
 export function reasonOf(error: unknown): string {
   try {
-    return (describeError(error) || String(error)).slice(0, reasonLengthMax).toWellFormed()
+    return (fieldsOf(error) || describeError(error) || String(error))
+      .slice(0, reasonLengthMax)
+      .toWellFormed()
   } catch {
     return 'the handler has thrown something that has no text'
   }
@@ -28,6 +30,15 @@ export function detailsOf(thrown: unknown): { error: string; stack: string | und
     // A getter of the error has thrown.
     return { error: reasonOf(thrown), stack: undefined }
   }
+}
+
+/** The error body of an API. Its other fields may hold the request with its keys. */
+function fieldsOf(thrown: unknown): string {
+  if (typeof thrown !== 'object' || thrown === null || thrown instanceof Error) return ''
+  const { status, code, message, error } = thrown as Record<string, unknown>
+  return [status, code, message, error, Object(error).message]
+    .filter((field) => typeof field === 'string' || typeof field === 'number')
+    .join(' ')
 }
 
 function chainOf(thrown: unknown): readonly unknown[] {

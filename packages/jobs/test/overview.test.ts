@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { systemClock as clock } from '@myelin/base/system'
 import { localControl } from '@myelin/node'
 import { runnerOf } from '../../node/src/features/agent-features.ts'
+import { detailsOf } from '../src/handler-errors.ts'
 import { reaches, scene } from './job-scene.ts'
 
 test('the dashboard and the metrics show queues, workers and dead jobs, also after an end', async (t) => {
@@ -71,4 +72,9 @@ test('a worker that does not share stacks sends only the message', async (t) => 
   const job = await jobs.submit('q', 0, { attempts: 1 })
   await assert.rejects(job.result(), { message: /no paper$/ })
   assert.equal((await job.status()).stack, undefined)
+})
+
+test('the error body of an API keeps its status and message, and nothing else', () => {
+  const cause = { status: 401, error: { message: 'bad key' }, headers: { authorization: 'secret' } }
+  assert.equal(detailsOf(new Error('no answer', { cause })).error, 'no answer: 401 bad key')
 })
