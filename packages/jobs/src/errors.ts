@@ -57,7 +57,8 @@ export function hasCode(error: unknown, ...codes: readonly JobErrorCode[]): erro
 }
 
 export function unknownJob(id: string): JobError {
-  const mend = 'it may have expired, or be kept elsewhere: name that place with "at"'
+  const mend =
+    'it may have expired or been deleted, or be kept elsewhere: name that place with "at"'
   return jobError('JOB_UNKNOWN', `there is no job ${id}; ${mend}`)
 }
 

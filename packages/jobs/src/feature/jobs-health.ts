@@ -40,7 +40,7 @@ function* keeperHealth(keeper: Keeper, { bytesMax, nameOf }: HealthParts): Gener
   const sum = (state: 'waiting' | 'running' | 'dead') =>
     queues.reduce((all, one) => all + one[state], 0)
   const figures = { waiting: sum('waiting'), running: sum('running'), dead: sum('dead') }
-  const says = `${figures.waiting} jobs wait, ${figures.running} run and ${figures.dead} are dead`
+  const says = `jobs: ${figures.waiting} waiting, ${figures.running} running, ${figures.dead} dead`
   yield { check: 'queues', state: 'ok', says, figures }
   yield* queueWarnings(queues, nameOf)
   if (keeper.usedBytes >= fullShare * bytesMax)
@@ -83,7 +83,7 @@ function* queueWarnings(
     yield warning(
       'failing',
       `the worker ${name ? `${name} (${agent})` : agent} fails every job of "${queue}"`,
-      `read the errors in its log, or with "myelin job list --queue ${queue}"`,
+      'read the errors in the log of that worker',
     )
   }
 }
@@ -92,7 +92,7 @@ function workerHealth(worker: QueueWorker): HealthLine {
   const { queue, running, concurrency, keptResults } = worker
   const trouble = [...worker.sources].find((source) => source.trouble !== undefined)?.trouble
   if (trouble !== undefined) {
-    const kept = keptResults === 0 ? '' : `; results that it keeps for it: ${keptResults}`
+    const kept = keptResults === 0 ? '' : `; finished jobs that wait for the keeper: ${keptResults}`
     return warning(
       'worker',
       `a worker of "${queue}" gets no jobs from a keeper: ${trouble}${kept}`,

@@ -23,7 +23,7 @@ import {
 } from '../backend.ts'
 import { cancelledJob, jobError, lostLease } from '../errors.ts'
 import { nextFence, resume, withMark } from '../job-rules.ts'
-import { partsBytesMax, queuesMax, sweptMax } from '../limits.ts'
+import { partsBytesMax, queuesMax, reasonLengthMax, sweptMax } from '../limits.ts'
 import { checkResult, taskDigest } from '../result-proof.ts'
 import type { Hold } from '../rpc/calls.ts'
 import { type JobEntry, newEntry } from './job-entry.ts'
@@ -196,7 +196,11 @@ export class JobStates<Rows extends StateRows = JobRows> {
     }
     const { random } = this.#parts
     const { history, delayMs } = judgeFailure(entry, failure, { nowMs: this.#nowMs, random })
-    entry.error = reason
+    const isSuspect = outcome === 'lost' && delayMs === undefined && history.losses > 1
+    const hint = `; the job has lost ${history.losses} workers, so it probably crashes or blocks them`
+    entry.error = isSuspect
+      ? reason.slice(0, reasonLengthMax - hint.length).toWellFormed() + hint
+      : reason
     entry.history = isReclaimed ? { ...history, lease: 'reclaimed' } : history
     if (delayMs === undefined) this.#end(entry, 'dead')
     else if (delayMs === 0) this.#move(entry, 'waiting', undefined)

@@ -55,6 +55,10 @@ export const jobDelete = defineCommand({
     output.result({ deleted, unchanged }, () => [
       `deleted ${deleted} ${deleted === 1 ? 'job' : 'jobs'}`,
     ])
+    if (deleted === 0 && ids.length === 0 && state === undefined && !output.isJson)
+      output.note(
+        'only jobs that have ended are deleted, unless you name a --state such as waiting',
+      )
     for (const { id } of unchanged)
       output.note(`the job ${id} is running; stop it first with: myelin job cancel ${id}`)
     return unchanged.length === 0 ? 0 : 1

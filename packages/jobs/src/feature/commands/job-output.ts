@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { utf8Decode, utf8Encode } from '@myelin/base'
 import { type Output, payloadLine, printable, showValue } from '@myelin/command'
+import type { JobStatus } from '../../backend.ts'
 
 /** The result of `myelin work` for an output that is too large for one. */
 export interface OutputInParts {
@@ -91,4 +92,11 @@ function jsonOf(value: unknown): string {
   return JSON.stringify(showValue(value).payload, (_name, item: unknown) =>
     typeof item === 'bigint' ? rawJSON(`${item}`) : item,
   )
+}
+
+/** `attempts` limits only failures, so it stands beside those when other attempts did not count. */
+export function attemptText({ attempt, attempts, failures }: JobStatus, of: string): string {
+  return attempt > failures + 1
+    ? `${attempt} (${failures}${of}${attempts} failed)`
+    : `${attempt}${of}${attempts}`
 }

@@ -4,6 +4,7 @@ import { defineCommand, numberOption, storedLine, usageError } from '@myelin/com
 import { jobStates } from '../../backend.ts'
 import { listedDefault, listedMax } from '../../limits.ts'
 import { placeOptions, withJobs } from './job-agent.ts'
+import { attemptText } from './job-output.ts'
 
 export const jobList = defineCommand({
   name: 'job list',
@@ -33,7 +34,7 @@ export const jobList = defineCommand({
       job.id,
       storedLine(output, job.queue),
       job.state,
-      `${job.attempt}/${job.attempts}`,
+      attemptText(job, '/'),
       new Date(job.createdMs).toISOString(),
       job.state === 'done' ? '' : storedLine(output, job.error ?? ''),
     ])

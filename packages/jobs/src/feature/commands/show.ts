@@ -13,7 +13,7 @@ import { isEnd } from '../../backend.ts'
 import { describeWait } from '../../job.ts'
 import { withoutAgent } from './following.ts'
 import { jobOperand, placeOptions, withJobs } from './job-agent.ts'
-import { bytesOf, shown } from './job-output.ts'
+import { attemptText, bytesOf, shown } from './job-output.ts'
 
 /** Characters of a reason or a result that a terminal gets. */
 const lengthMax = 2000
@@ -52,7 +52,7 @@ export const jobShow = defineCommand({
         job: job.id,
         queue: job.queue,
         state: isEnd(job.state) ? job.state : `${job.state}: ${why}`,
-        attempt: `${job.attempt} of ${job.attempts}`,
+        attempt: attemptText(job, ' of '),
         failures: count(job.failures),
         losses: count(job.losses),
         handovers: count(job.handovers),

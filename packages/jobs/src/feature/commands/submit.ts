@@ -97,7 +97,9 @@ export const jobSubmit = defineCommand({
     if (output.isJson || state === undefined) return 0
     if (isEnd(state)) {
       if (order.idempotencyKey !== undefined) output.note(`the job of this key is ${state}`)
-    } else if (!isAgentRunning) output.note(`stored; it runs when the agent does: ${withoutAgent}`)
+    } else if (status?.isPaused)
+      output.note(`stored; the queue is paused until: myelin job resume ${order.queue}`)
+    else if (!isAgentRunning) output.note(`stored; it runs when the agent does: ${withoutAgent}`)
     else if (workers === 0) output.note(`stored; no worker serves "${order.queue}" at the moment`)
     return 0
   },
