@@ -41,6 +41,7 @@ class Operations(JobCase):
         first.delete()
         second.cancel()
         self.assertRaisesRegex(myelin.MyelinError, "JOB_INPUT.*older_than", jobs.delete)
+        self.assertRaisesRegex(TypeError, "number of seconds, not str", jobs.delete, older_than="7d")
         self.assertEqual(jobs.delete(queue=self.queue, older_than=60), 0)
         self.assertEqual(jobs.delete(queue=self.queue, older_than=0), 1)
         self.assertEqual(jobs.delete(queue=self.queue, state="waiting"), 1)

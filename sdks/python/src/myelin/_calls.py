@@ -43,6 +43,8 @@ def given(**params: Any) -> dict[str, Any]:
 def milliseconds(seconds: float | None) -> int | None:
     if seconds is None:
         return None
+    if not hasattr(seconds, "__float__"):
+        raise TypeError(f"a time must be a number of seconds, not {type(seconds).__name__}")
     if not 0 <= seconds < float("inf"):
         raise ValueError(f"a time must be a number of seconds from 0, not {seconds}")
     return max(1, round(seconds * 1000))
