@@ -46,12 +46,12 @@ export async function verifyEvidence(
   evidence: Evidence,
   policy: EvidencePolicy = {},
 ): Promise<EvidenceVerdict> {
+  checkOptions('verifyEvidence', policy, evidencePolicyRules)
   if (!is.bytes.accepts(evidence?.report)) {
     const message = 'verifyEvidence takes the bytes of the evidence as { report }'
     throw new BaseError('BASE_OPTION', message, { kind: 'usage' })
   }
   checkOptions('verifyEvidence', evidence, evidenceRules)
-  checkOptions('verifyEvidence', policy, evidencePolicyRules)
   const { report, collateral = '', certificates = [] } = evidence
   if (
     report.length > reportBytesMax ||
