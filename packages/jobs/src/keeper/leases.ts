@@ -7,7 +7,7 @@ import { timeLimitText } from '../attempt.ts'
 import { type Failure, historyOf, isAtLastFailure } from '../attempt-rules.ts'
 import type { Outcome } from '../backend.ts'
 import { cancelledJob, type JobError, lostLease } from '../errors.ts'
-import { dealAgainMs, lossGraceMs, rpcBytesMax, startGraceMs } from '../limits.ts'
+import { dealAgainMs, departureMs, lossGraceMs, rpcBytesMax, startGraceMs } from '../limits.ts'
 import type { Hold } from '../rpc/calls.ts'
 import { Dispatcher, RegisteredWorker, type WorkerLink } from './dispatcher.ts'
 import type { JobEntry } from './job-entry.ts'
@@ -61,6 +61,8 @@ export class Leases {
   readonly #ending = new Set<Run>()
   readonly #due = new Set<string>()
   #restartMs = Number.NEGATIVE_INFINITY
+  /** How long after a restart workers may still be missing. */
+  #settlingMs = startGraceMs
   #dealTimer: Timer | undefined
 
   constructor(parts: LeasesParts) {
@@ -122,6 +124,8 @@ export class Leases {
       close: (loss) => {
         if (!this.#isRegistered(worker)) return
         dispatcher.remove(worker)
+        // The next worker to connect would pass for the replacement of this one.
+        if (this.#isSettling) this.#settlingMs = departureMs
         if (dispatcher.workers.size === 0) this.dispatchers.delete(link.queue)
         for (const id of [...worker.jobs]) this.#takeBack(this.#runs.get(id) as Run, loss)
         this.wake(link.queue)
@@ -196,8 +200,11 @@ export class Leases {
 
   /** After a restart, a broken worker may be the first to connect. It must not get a last attempt. */
   #awaitsOthers({ key }: RegisteredWorker, entry: JobEntry): boolean {
-    const isStarting = this.#parts.clock.monotonicMs() - this.#restartMs < startGraceMs
-    return isStarting && isAtLastFailure(entry) && historyOf(entry).failedAt.includes(key)
+    return this.#isSettling && isAtLastFailure(entry) && historyOf(entry).failedAt.includes(key)
+  }
+
+  get #isSettling(): boolean {
+    return this.#parts.clock.monotonicMs() - this.#restartMs < this.#settlingMs
   }
 
   #give(states: JobStates, worker: RegisteredWorker, entry: JobEntry): void {
