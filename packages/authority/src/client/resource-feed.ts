@@ -66,11 +66,14 @@ export class ResourceFeed implements AsyncDisposable {
     let failures = 0
     while (!signal.aborted) {
       try {
-        const next = await this.#ask(url, etag)
+        // After a failure, a quick answer shows that the server is back. A wait that the next outage
+        // ends would not, so the pauses would grow, and delay revocations.
+        const waits = failures === 0 || etag === undefined
+        const next = await this.#ask(url, etag, { waits })
         etag = next.etag
         failures = 0
         // A server that does not wait for changes is asked at intervals.
-        if (!next.isNew && !next.isHeld) await sleep(clock, waitMsMax, signal)
+        if (waits && !next.isNew && !next.isHeld) await sleep(clock, waitMsMax, signal)
       } catch (error) {
         if (signal.aborted) return
         failures += 1
@@ -85,9 +88,16 @@ export class ResourceFeed implements AsyncDisposable {
     }
   }
 
-  async #ask(url: string, etag: string | undefined): Promise<FeedAnswer> {
+  async #ask(
+    url: string,
+    etag: string | undefined,
+    { waits }: { waits: boolean },
+  ): Promise<FeedAnswer> {
     const seconds = Math.floor(waitMsMax / 1000) - 5
-    const headers = etag === undefined ? {} : { 'if-none-match': etag, prefer: `wait=${seconds}` }
+    const headers =
+      etag === undefined
+        ? {}
+        : { 'if-none-match': etag, ...(waits && { prefer: `wait=${seconds}` }) }
     const timeoutMs = waitMsMax + requestMsMax
     const answer = await askHttp(url, { headers, timeoutMs, signal: this.#closing.signal })
     if (answer.status === 304)
