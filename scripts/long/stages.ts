@@ -49,8 +49,6 @@ export const stages: Readonly<Record<string, Stage>> = {
   jobs: {
     summary: '1,000 simulated queues with broken workers, crashes, deploys and an absent keeper',
     command: lab('sim', '--scenario', 'jobs', '--seeds', '1000'),
-    // On a disk, most of its time would go to syncs.
-    environment: { TMPDIR: '/dev/shm' },
   },
   'mail-storm': {
     summary: 'mail and certificates under kills, full disks and wrong clocks',
