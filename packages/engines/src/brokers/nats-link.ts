@@ -1,120 +1,185 @@
-// Requests, pulls and subscriptions at one of the servers of NATS. It moves to the next server when
-// its own is down, or has given no useful answer for a while.
+// Requests, pulls and subscriptions at whichever server of NATS answers, for jobs and mail.
 
-import { describeError, redactUrls } from '@myelin/base'
+import { describeError, redactUrls, type Timer } from '@myelin/base'
+import { ConsensusError } from '@myelin/consensus'
 import type { Msg, NatsConnection } from '@nats-io/transport-node'
 import { EngineError, loadClient } from '../errors.ts'
-import { answerMs, busyPatienceMs } from '../key-values/limits.ts'
-import { JetStreamFault } from '../key-values/nats-faults.ts'
+import { answerMs } from '../key-values/limits.ts'
+import { type NatsClient, NatsDialer } from '../key-values/nats-dialer.ts'
 import {
-  type Inbox,
-  type NatsClient,
-  NatsServer,
-  type NatsServerParts,
-  type Outgoing,
-} from '../key-values/nats-server.ts'
+  errorOfClient,
+  faultOf,
+  isSubscriptionLimit,
+  nanosIn,
+  readAnswer,
+} from '../key-values/nats-faults.ts'
+import type { NatsSession, Outgoing } from '../key-values/nats-inbox.ts'
+import { NatsServer } from '../key-values/nats-server.ts'
+import {
+  type NatsWarning,
+  type StreamInfo,
+  StreamSetup,
+  type StreamTerms,
+} from '../key-values/nats-stream-setup.ts'
 import type { StoreAddress } from '../key-values/store-address.ts'
-import { Trouble } from '../key-values/trouble.ts'
+import { refused, Trouble } from '../key-values/trouble.ts'
 import type { LinkParts, Subscription } from './link.ts'
+import { NatsRequests, type PullTerms } from './nats-requests.ts'
 
 export type NatsMessage = Msg
 export type NatsRequest = Outgoing
 
+export interface NatsLinkParts extends LinkParts {
+  /** The distance of pings, if a silent server has to be noticed sooner than usual. */
+  readonly pingMs?: number
+  /** Called when the connection is lost. */
+  lost?(): void
+}
+
 interface Line {
-  readonly server: NatsServer
   readonly connection: NatsConnection
+  readonly requests: NatsRequests
+  /** What consumers have said that a pull may ask for. */
+  readonly pullMax: { batch: number; expires: number }
 }
 
 interface Interest {
   readonly subject: string
+  readonly queue: string | undefined
   heard(message: Msg): void
   subscription?: { unsubscribe(): void }
 }
 
-const replicas = 3
+/** How long health names a limit after it has last refused something, in ms. */
+const limitShownMs = 2 * answerMs
+const defaultPayloadBytesMax = 1024 * 1024
+/** The statuses of a pull that has found no more messages. */
+const exhausted: readonly unknown[] = [404, 408]
 
 export class NatsLink implements AsyncDisposable {
   readonly title: string
-  readonly #parts: LinkParts
-  readonly #servers: NatsServer[]
+  readonly #parts: NatsLinkParts
+  readonly #server: NatsServer
+  readonly #setup: StreamSetup
   readonly #interests = new Set<Interest>()
-  #connecting: Promise<Line> | undefined
   #line: Line | undefined
   #wasConnected = false
-  /** Since when calls have waited without any useful answer. */
-  #askedMs: number | undefined
-  #isClosed = false
+  #limit: (NatsWarning & { readonly atMs: number }) | undefined
+  #resubscribing: Timer | undefined
 
-  constructor(client: NatsClient, address: StoreAddress, parts: LinkParts) {
-    this.title = `NATS at ${address.hosts.join(', ')}`
+  constructor(client: NatsClient, address: StoreAddress, parts: NatsLinkParts) {
+    const { clock, pingMs } = parts
+    const dialer = new NatsDialer({ client, address, clock, pingMs })
+    this.title = dialer.place
     this.#parts = parts
-    const shared: NatsServerParts = {
-      ...{ client, address, place: this.title },
-      found: (hosts, name) => {
-        for (const host of address.hosts.length > 1 ? [] : hosts)
-          if (!this.#servers.some((known) => known.host === host))
-            this.#servers.push(new NatsServer(host, shared, name))
-      },
-    }
-    this.#servers = address.hosts.map((host) => new NatsServer(host, shared))
+    this.#server = new NatsServer({ dialer, clock, changed: (session) => this.#changed(session) })
+    this.#setup = new StreamSetup(address, clock)
   }
 
   /** It does not connect yet. Throws `ENGINE_PACKAGE`. */
-  static async load(address: StoreAddress, parts: LinkParts): Promise<NatsLink> {
+  static async load(address: StoreAddress, parts: NatsLinkParts): Promise<NatsLink> {
     const load = () => import('@nats-io/transport-node')
     return new NatsLink(await loadClient(load, 'nats'), address, parts)
   }
 
-  /** What a new stream should have. */
-  get replicas(): number {
-    const { cluster, connect_urls: told = [] } = this.#line?.server.info ?? {}
-    const count = Math.max(this.#servers.length, told.length)
-    return cluster && this.replicatesSafely && count >= replicas ? replicas : 1
+  get isConnected(): boolean {
+    return this.#line !== undefined
   }
 
   get replicatesSafely(): boolean {
-    return this.#line?.server.replicatesSafely !== false
+    return this.#server.replicatesSafely
+  }
+
+  /** The limit for the body and the headers of a message together. */
+  get payloadBytesMax(): number {
+    return this.#server.info?.max_payload ?? defaultPayloadBytesMax
+  }
+
+  /** A limit that has lately refused something, and streams with too few replicas. */
+  get warnings(): readonly NatsWarning[] {
+    const limit = this.#limit
+    const isRecent = limit && this.#parts.clock.monotonicMs() - limit.atMs < limitShownMs
+    return [...(isRecent ? [{ says: limit.says, mend: limit.mend }] : []), ...this.#setup.warnings]
+  }
+
+  /** Creates a stream if it is missing, with the replicas and the size that the servers allow. */
+  async ensureStream(terms: StreamTerms): Promise<StreamInfo> {
+    try {
+      const { requests } = await this.#connected()
+      const call = async <Answer>(request: Outgoing): Promise<Answer> =>
+        this.#server.read(await requests.call(request))
+      return await this.#setup.ensure({ call, replicatesSafely: this.replicatesSafely }, terms)
+    } catch (error) {
+      return this.#rethrow(error)
+    }
   }
 
   /** Asks JetStream. Resolves with undefined if it refuses with one of the `expected` codes. */
-  call<Answer>(request: Outgoing, ...expected: readonly number[]): Promise<Answer | undefined> {
-    return this.#ask(answerMs, async (inbox, server) => {
-      inbox.send(request)
-      return answerOf<Answer>(server, await inbox.next(), expected)
-    })
+  async call<Answer>(
+    request: Outgoing,
+    ...expected: readonly number[]
+  ): Promise<Answer | undefined> {
+    try {
+      const { requests } = this.#line ?? (await this.#connected())
+      return readAnswer<Answer>(this.title, await requests.call(request), expected)
+    } catch (error) {
+      return this.#rethrow(error)
+    }
   }
 
-  /** The same, and whether anybody listens to a subject. If not, the server says so before it answers. */
-  probe<Answer>(
+  /** Whether each subject has a subscriber, which gets an empty message. */
+  hasListeners(subjects: readonly string[]): Promise<boolean[]> {
+    return this.#connected()
+      .then(({ requests }) => requests.hasListeners(subjects))
+      .catch(this.#rethrow)
+  }
+
+  /** `hasListeners` and `call` at once. */
+  async probe<Answer>(
     subject: string,
     request: Outgoing,
     ...expected: readonly number[]
   ): Promise<{ readonly isHeard: boolean; readonly answer: Answer | undefined }> {
-    return this.#ask(answerMs, async (inbox, server) => {
-      inbox.send({ subject, body: new Uint8Array() }, 'probe')
-      inbox.send(request)
-      const first = await inbox.next()
-      const isHeard = !first.subject.endsWith('.probe')
-      const answer = answerOf<Answer>(server, isHeard ? first : await inbox.next(), expected)
-      return { isHeard, answer }
-    })
+    const [[isHeard = false], answer] = await Promise.all([
+      this.hasListeners([subject]),
+      this.call<Answer>(request, ...expected),
+    ])
+    return { isHeard, answer }
   }
 
-  /** Takes up to `batch` messages from a consumer. Undefined if that does not answer, since it may be gone. */
-  pull(subject: string, body: { readonly batch: number }): Promise<readonly Msg[] | undefined> {
-    return this.#ask(busyPatienceMs, async (inbox) => {
-      const messages: Msg[] = []
-      inbox.send({ subject, body })
-      while (messages.length < body.batch) {
-        const message = await inbox.next().catch((error) => {
-          if (!(error instanceof Trouble)) throw error
-        })
-        if (message?.reply) messages.push(message)
-        else if (messages.length > 0 || [404, 408].includes(message?.headers?.code ?? 0)) break
+  /**
+   * Takes up to `batch` messages from a consumer, in several requests if that allows fewer at once.
+   * Undefined if it does not answer, since it may be gone. The signal ends the wait.
+   */
+  async pull(
+    subject: string,
+    terms: PullTerms,
+    signal?: AbortSignal,
+  ): Promise<readonly Msg[] | undefined> {
+    const all: Msg[] = []
+    try {
+      const { requests, pullMax } = this.#line ?? (await this.#connected())
+      while (all.length < terms.batch && !signal?.aborted) {
+        const batch = Math.min(terms.batch - all.length, pullMax.batch)
+        const expires = Math.min(terms.expires ?? 0, pullMax.expires)
+        const next = all.length > 0 ? { batch, no_wait: true } : { ...terms, batch, expires }
+        const { messages, status } = await requests.pull(subject, next, signal)
+        all.push(...messages)
+        if (messages.length === batch) continue
+        if (all.length > 0 || exhausted.includes(status?.code) || signal?.aborted) break
+        const reason = status?.description ?? ''
+        const batchMax = Number(/MaxRequestBatch of ([1-9]\d*)/.exec(reason)?.[1])
+        if (batchMax < batch) pullMax.batch = batchMax
+        else if (/MaxRequestExpires/.test(reason) && nanosIn(reason) < expires)
+          pullMax.expires = nanosIn(reason)
+        else if (/^Exceeded/.test(reason))
+          throw refused(this.title, `${reason}; raise the limit with: nats consumer edit`)
         else return undefined
       }
-      return messages
-    })
+      return all
+    } catch (error) {
+      return this.#rethrow(error)
+    }
   }
 
   /** It may get lost. */
@@ -123,10 +188,15 @@ export class NatsLink implements AsyncDisposable {
     if (connection?.isClosed() === false) connection.publish(subject, text)
   }
 
-  subscribe(subject: string, heard: (message: Msg) => void): Subscription {
-    const interest: Interest = { subject, heard }
+  /** Of the subscribers with the same `queue`, only one gets each message. */
+  subscribe(
+    subject: string,
+    heard: (message: Msg) => void,
+    { queue }: { readonly queue?: string } = {},
+  ): Subscription {
+    const interest: Interest = { subject, queue, heard }
     this.#interests.add(interest)
-    if (this.#line?.connection.isClosed() === false) listen(this.#line.connection, interest)
+    this.#listen(interest)
     return {
       // The server takes it before any later request of this connection.
       ready: () => this.#connected().then(() => {}, this.#rethrow),
@@ -137,112 +207,81 @@ export class NatsLink implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#isClosed = true
-    for (const server of this.#servers) await server[Symbol.asyncDispose]()
+    this.#resubscribing?.cancel()
+    await this.#server[Symbol.asyncDispose]()
   }
 
-  async #ask<Answer>(
-    timeoutMs: number,
-    ask: (inbox: Inbox, server: NatsServer) => Promise<Answer>,
-  ): Promise<Answer> {
+  async #connected(): Promise<Line> {
+    await this.#server.session()
+    if (this.#line === undefined) throw new Trouble('down', 'the connection was lost')
+    return this.#line
+  }
+
+  #changed(session: NatsSession | undefined): void {
     const { clock } = this.#parts
-    const stop = new AbortController()
-    const timer = clock.setTimer(timeoutMs, () => stop.abort())
-    try {
-      this.#leaveIfUseless()
-      const { server } = this.#line ?? (await this.#connected())
-      using inbox = await server.inbox(stop.signal)
-      const answer = await ask(inbox, server)
-      if (!stop.signal.aborted) this.#askedMs = undefined
-      return answer
-    } catch (error) {
-      return this.#rethrow(error)
-    } finally {
-      timer.cancel()
+    this.#line = session && {
+      connection: session.connection,
+      requests: new NatsRequests(session, clock, () => this.#server.doubt()),
+      pullMax: { batch: Number.POSITIVE_INFINITY, expires: Number.POSITIVE_INFINITY },
     }
+    if (session === undefined) {
+      this.#parts.lost?.()
+      this.#connected().catch(() => {})
+      return
+    }
+    session.waiting.add(
+      (reason) => isSubscriptionLimit(reason) && this.#subscriptionRefused(reason),
+    )
+    for (const interest of this.#interests) this.#listen(interest)
+    if (this.#wasConnected) clock.defer(() => this.#parts.reset())
+    this.#wasConnected = true
   }
 
-  /** A server that is frozen, or cut off from the others, keeps its connections. */
-  #leaveIfUseless(): void {
-    const nowMs = this.#parts.clock.monotonicMs()
-    this.#askedMs ??= nowMs
-    if (this.#line === undefined || this.#servers.length === 1) return
-    if (nowMs - this.#askedMs < busyPatienceMs) return
-    void this.#line.connection.close()
-    this.#lose(this.#line)
-  }
-
-  #lose(line: Line): void {
-    if (this.#line !== line) return
-    this.#line = undefined
-    this.#connecting = undefined
-    this.#servers.push(...this.#servers.splice(this.#servers.indexOf(line.server), 1))
-    this.#connected().catch(() => {})
-  }
-
-  #connected(): Promise<Line> {
-    this.#connecting ??= this.#connect().catch((error) => {
-      this.#connecting = undefined
-      throw error
+  #listen(interest: Interest): void {
+    const connection = this.#line?.connection
+    if (connection?.isClosed() !== false) return
+    interest.subscription?.unsubscribe()
+    interest.subscription = connection.subscribe(interest.subject, {
+      ...(interest.queue !== undefined && { queue: interest.queue }),
+      callback: (error, message) => void (error === null && interest.heard(message)),
     })
-    return this.#connecting
   }
 
-  async #connect(): Promise<Line> {
-    let failure: unknown = new Trouble('down', 'the link is closed')
-    for (const server of [...this.#servers])
-      try {
-        if (this.#isClosed) break
-        const line = { server, connection: await server.connection() }
-        for (const interest of this.#interests) listen(line.connection, interest)
-        this.#line = line
-        this.#askedMs = undefined
-        void line.connection.closed().then(() => this.#lose(line))
-        if (this.#wasConnected) this.#parts.clock.defer(() => this.#parts.reset())
-        this.#wasConnected = true
-        return line
-      } catch (error) {
-        failure = error
-      }
-    throw failure
+  /** The server does not say which one it has refused, so all are made again. */
+  #subscriptionRefused(reason: unknown): void {
+    this.#noteLimit(errorOfClient(this.title, reason).message)
+    this.#resubscribing ??= this.#parts.clock.setTimer(answerMs / 2, () => {
+      this.#resubscribing = undefined
+      for (const interest of this.#interests) this.#listen(interest)
+      this.#parts.reset()
+    })
+  }
+
+  #noteLimit(message: string): void {
+    const [, says, mend] = /^(.*); (raise .*)$/.exec(message) ?? []
+    if (says && mend) this.#limit = { says, mend, atMs: this.#parts.clock.monotonicMs() }
   }
 
   readonly #rethrow = (error: unknown): never => {
     const reason = redactUrls(describeError(error))
-    const hasCode = error instanceof Error && 'code' in error && /^CONSENSUS_/.test(`${error.code}`)
-    if (hasCode && /raise the limit/.test(reason)) {
+    if (error instanceof ConsensusError) {
+      this.#noteLimit(reason)
+      if (!/raise the limit/.test(reason))
+        throw new EngineError('ENGINE_REFUSED', reason, { kind: 'usage' })
       // 2.9 replaces the last message of a subject before it checks the limit of the account.
-      const risk = '; NATS 2.9 may have lost a job that was being changed, so upgrade to 2.10.29'
-      const message = reason + (this.replicatesSafely ? '' : risk)
-      throw new EngineError('ENGINE_FULL', message, { kind: 'recoverable' })
+      const isAtRisk = !this.replicatesSafely && /max_file/.test(reason)
+      const risk = '; NATS 2.9 may have lost a record that was being changed, so upgrade to 2.10.29'
+      throw new EngineError('ENGINE_FULL', reason + (isAtRisk ? risk : ''), { kind: 'recoverable' })
     }
-    if (hasCode) throw new EngineError('ENGINE_REFUSED', reason, { kind: 'usage' })
     if (error instanceof Trouble && error.kind === 'refused') {
       const message = `${this.title} cannot be used: ${reason}`
       if (!this.#wasConnected) throw new EngineError('ENGINE_REFUSED', message, { kind: 'usage' })
       // A login that has worked may work again, so calls wait as they do in an outage.
       throw new EngineError('ENGINE_UNREACHABLE', message, { kind: 'recoverable' })
     }
-    const message = `${this.title} does not answer: ${reason}`
+    this.#server.doubt()
+    const hasAnswered = faultOf(error) !== undefined || /raise the limit/.test(reason)
+    const message = `${this.title} ${hasAnswered ? 'refuses' : 'does not answer'}: ${reason}`
     throw new EngineError('ENGINE_UNREACHABLE', message, { kind: 'recoverable' })
-  }
-}
-
-function listen(connection: NatsConnection, interest: Interest): void {
-  interest.subscription = connection.subscribe(interest.subject, {
-    callback: (error, message) => void (error === null && interest.heard(message)),
-  })
-}
-
-function answerOf<Answer>(
-  server: NatsServer,
-  message: Msg,
-  expected: readonly number[],
-): Answer | undefined {
-  try {
-    return server.read<Answer>(message)
-  } catch (error) {
-    if (error instanceof JetStreamFault && expected.includes(error.code)) return undefined
-    throw error
   }
 }

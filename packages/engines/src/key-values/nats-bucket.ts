@@ -9,16 +9,17 @@ import type { Clock } from '@myelin/base'
 import type { KeyValues } from '@myelin/consensus'
 import { type AskOptions, type Attempt, Failover } from './failover.ts'
 import { barriersMax, busyPatienceMs } from './limits.ts'
+import { type NatsClient, NatsDialer } from './nats-dialer.ts'
 import { hasCode, natsCodes } from './nats-faults.ts'
 import { isDeletion, NatsKeys, operationHeader } from './nats-keys.ts'
-import { type NatsClient, NatsServer, type NatsServerParts } from './nats-server.ts'
+import { NatsServer } from './nats-server.ts'
+import { type StreamInfo, StreamSetup } from './nats-stream-setup.ts'
 import type { StoreAddress } from './store-address.ts'
 import { Trouble } from './trouble.ts'
 
 export const nanosPerMs = 1_000_000
 /** How many values of each key a new bucket keeps for watchers: the most that NATS allows. */
 const history = 64
-const replicas = 3
 /** How long a new bucket recognises a write that is sent again, in ms. */
 const repeatMs = 600_000
 
@@ -67,25 +68,22 @@ export class NatsBucket implements AsyncDisposable {
   known: BucketInfo | undefined
   /** The filters of the folders that have turned out to hold very many keys. */
   readonly largeFolders = new Set<string>()
+  readonly #address: StoreAddress
+  readonly #setup: StreamSetup
   #barriers = randomInt(barriersMax)
   /** The barrier that is about to be written, which all reads share that begin until then. */
   #nextBarrier: Promise<Barrier> | undefined
 
   constructor(client: NatsClient, address: StoreAddress, clock: Clock) {
-    const place = `NATS at ${address.hosts.join(', ')}`
-    const parts: NatsServerParts = {
-      ...{ client, address, place },
-      found: (hosts, name) => {
-        const { servers } = this.failover
-        // Addresses that the servers tell may be of no use from here, so those that were named win.
-        if (address.hosts.length > 1) return
-        for (const host of hosts)
-          if (!servers.some((known) => known.host === host))
-            servers.push(new NatsServer(host, parts, name))
-      },
+    const serverAt = (host: string): NatsServer => new NatsServer({ dialer, clock, host })
+    const found = (host: string): void => {
+      const { servers } = this.failover
+      if (!servers.some((known) => known.host === host)) servers.push(serverAt(host))
     }
-    const servers = address.hosts.map((host) => new NatsServer(host, parts))
-    this.failover = new Failover(place, servers, clock)
+    const dialer = new NatsDialer({ client, address, clock, found })
+    this.#address = address
+    this.#setup = new StreamSetup(address, clock)
+    this.failover = new Failover(dialer.place, address.hosts.map(serverAt), clock)
     this.keys = new NatsKeys(address.name)
     this.stream = `KV_${address.name}`
   }
@@ -96,7 +94,8 @@ export class NatsBucket implements AsyncDisposable {
 
   get warning(): KeyValues['warning'] {
     const old = this.failover.servers.find((server) => server.info && !server.replicatesSafely)
-    if (old === undefined || this.known === undefined || !this.isReplicated) return undefined
+    if (old === undefined || this.known === undefined || !this.isReplicated)
+      return this.#setup.warnings[0]
     const risk = 'the replicas of a bucket can come to differ, and two agents can get one lock'
     const mend = 'upgrade the servers to 2.10.29 or later, or give the bucket one replica'
     return { says: `with NATS ${old.info?.version}, ${risk}`, mend }
@@ -105,7 +104,11 @@ export class NatsBucket implements AsyncDisposable {
   /** Asks any server, and possibly several. The bucket is made if it is missing. */
   async ask<Answer>(attempt: Attempt<NatsServer, Answer>, options?: AskOptions): Promise<Answer> {
     let isInDoubt = false
+    let attempts = 0
     return await this.failover.ask(async (server, signal, progress) => {
+      attempts += 1
+      // Behind a single address, only a new connection leads to another server.
+      if (attempts > 1 && this.#address.hosts.length === 1) this.failover.servers[0]?.doubt()
       if (this.known === undefined || isInDoubt) await this.info(server, signal)
       try {
         return await attempt(server, signal, progress)
@@ -119,12 +122,22 @@ export class NatsBucket implements AsyncDisposable {
   /** With `subject`, it also says how many messages that has. */
   async info(server: NatsServer, signal: AbortSignal, subject?: string): Promise<BucketInfo> {
     const body = subject === undefined ? new Uint8Array() : { subjects_filter: subject }
-    const info = await server
-      .call<BucketInfo>({ subject: `$JS.API.STREAM.INFO.${this.stream}`, body }, signal)
-      .catch((error) => {
-        if (!hasCode(error, natsCodes.streamMissing)) throw error
-        return this.#create(server, signal)
-      })
+    const terms = {
+      name: this.stream,
+      subjects: [this.keys.all],
+      max_msgs_per_subject: history,
+      duplicate_window: repeatMs * nanosPerMs,
+      ...{ discard: 'new', allow_rollup_hdrs: true, deny_delete: true, allow_direct: true },
+    }
+    await server.session()
+    const info = await this.#setup.ensure<BucketInfo & StreamInfo>(
+      {
+        replicatesSafely: server.replicatesSafely,
+        call: (request) => server.call(request, signal),
+      },
+      terms,
+      body,
+    )
     this.known = { config: info.config, state: { ...info.state, subjects: {} } }
     return info
   }
@@ -181,7 +194,7 @@ export class NatsBucket implements AsyncDisposable {
   /** A revision that is not before any write that was confirmed before the call. */
   async present(): Promise<{ readonly revision: number; readonly barrier?: Barrier }> {
     if (this.known === undefined || !this.isReplicated) {
-      const { state } = await this.failover.ask((server, signal) => this.info(server, signal))
+      const { state } = await this.ask((server, signal) => this.info(server, signal))
       if (!this.isReplicated) return { revision: state.last_seq }
     }
     const barrier = await this.#sharedBarrier()
@@ -207,27 +220,6 @@ export class NatsBucket implements AsyncDisposable {
       return this.ask((server, signal) => this.barrier(server, signal))
     })
     return this.#nextBarrier
-  }
-
-  /** An operator may have made the bucket before, with other settings; they stay. */
-  async #create(server: NatsServer, signal: AbortSignal): Promise<BucketInfo> {
-    const { cluster, connect_urls: told = [] } = server.info ?? {}
-    const count =
-      cluster && server.replicatesSafely ? Math.max(this.failover.servers.length, told.length) : 1
-    const body = {
-      name: this.stream,
-      subjects: [this.keys.all],
-      num_replicas: count >= replicas ? replicas : 1,
-      max_msgs_per_subject: history,
-      duplicate_window: repeatMs * nanosPerMs,
-      ...{ discard: 'new', allow_rollup_hdrs: true, deny_delete: true, allow_direct: true },
-    }
-    const call = (verb: string, body: object) =>
-      server.call<BucketInfo>({ subject: `$JS.API.STREAM.${verb}.${this.stream}`, body }, signal)
-    // Of two agents that make it at once, the server may refuse one.
-    return await call('CREATE', body).catch((refusal: unknown) =>
-      call('INFO', {}).catch(() => Promise.reject(refusal)),
-    )
   }
 }
 

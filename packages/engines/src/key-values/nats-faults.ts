@@ -3,6 +3,7 @@
 
 import { describeError, redactUrls } from '@myelin/base'
 import { ConsensusError } from '@myelin/consensus'
+import type { Msg } from '@nats-io/transport-node'
 import { refused, Trouble, tooLarge, troubleOfSocket } from './trouble.ts'
 
 export const natsCodes = {
@@ -11,9 +12,25 @@ export const natsCodes = {
   wrongLastSequence: 10071,
 } as const
 
-const limitMend = 'raise the limit of the bucket, the account or the server'
+export const noResponders = 503
+
+/** The setting behind each code. */
+const limitNames: ReadonlyMap<number, string> = new Map([
+  [10002, 'max_file of the account'],
+  [10023, 'max_file_store or max_ha_assets of the servers'],
+  [10026, 'max_consumers of the stream or account, or default_max_consumers of the server'],
+  [10027, 'max_streams of the account: jobs need 4 streams, mail 2 and a cluster 1'],
+  [10028, 'max_mem of the account or max_memory_store of the server'],
+  [10047, 'max_file of the account or max_file_store of the server'],
+  [10121, 'max_ack_pending of the account or server'],
+  [10122, 'disk_max_stream_bytes of the account, or lower max-bytes= in the address'],
+  [10125, 'max_request_batch of the server'],
+  [10153, 'inactive_threshold in the consumer_limits of the stream'],
+])
 const mends: ReadonlyMap<number, string> = new Map([
-  ...[10002, 10023, 10026, 10027, 10028, 10047, 10113].map((code) => [code, limitMend] as const),
+  ...Array.from(limitNames, ([code, name]) => [code, `raise the limit ${name}`] as const),
+  [10074, 'remove replicas= from the address, or run a cluster'],
+  [10120, 'set replicas= in the address to a tier that the account has'],
   [10039, 'enable JetStream for the account'],
   [10065, 'choose another bucket in the address'],
   [10076, 'start the server with -js'],
@@ -36,13 +53,57 @@ export function hasCode(error: unknown, code: number): boolean {
   return error instanceof JetStreamFault && error.code === code
 }
 
-export function errorOfJetStream(place: string, code: number, description: string): Error {
+/** The fault behind an error of `readAnswer`. */
+export function faultOf(error: unknown): JetStreamFault | undefined {
+  const fault = error instanceof ConsensusError ? error.cause : error
+  return fault instanceof JetStreamFault ? fault : undefined
+}
+
+/** Returns an answer of JetStream, undefined for an `expected` refusal, or throws. */
+export function readAnswer<Answer>(
+  place: string,
+  message: Msg,
+  expected: readonly number[] = [],
+): Answer | undefined {
+  if (message.headers?.code === noResponders)
+    throw new Trouble('unsure', 'the stream has no leader, or JetStream is off (-js)')
+  let error: { readonly err_code: number; readonly description: string }
+  try {
+    const answer = message.json<{ readonly error?: typeof error }>()
+    if (!answer.error) return answer as Answer
+    error = answer.error
+  } catch {
+    throw new Trouble('unsure', 'the answer is not one of JetStream')
+  }
+  if (expected.includes(error.err_code)) return undefined
+  throw errorOfJetStream(place, new JetStreamFault(error.err_code, error.description))
+}
+
+function errorOfJetStream(place: string, fault: JetStreamFault): Error {
+  const { code, message } = fault
   if (code === messageTooLarge)
-    return tooLarge(`the value is too large for NATS (${description}); raise its max_msg_size`)
-  const isFull = code === storeFailed && /maximum/.test(description)
-  const mend = isFull ? limitMend : mends.get(code)
-  if (mend === undefined) return new JetStreamFault(code, description)
-  return refused(place, `${description}; ${mend}`)
+    return tooLarge(`the value is too large for NATS (${message}); raise its max_msg_size`)
+  const mend = code === storeFailed ? mendOfStream(message) : mends.get(code)
+  return mend === undefined ? fault : refused(place, `${message}; ${mend}`, fault)
+}
+
+function mendOfStream(description: string): string | undefined {
+  const unit = /maximum (bytes|messages per subject|messages)/.exec(description)?.[1]
+  const name = unit?.replace('messages', 'msgs').replaceAll(' ', '_')
+  return name && `raise the limit max_${name} of the stream, with: nats stream edit`
+}
+
+/** Reads the duration at the end of a refusal, such as "1m30s". */
+export function nanosIn(description: string): number {
+  const nanos: Readonly<Record<string, number>> = { h: 3600e9, m: 60e9, s: 1e9, ms: 1e6 }
+  const terms = description.slice(description.lastIndexOf(' ')).matchAll(/([\d.]+)(ms|h|m|s)/g)
+  return Math.round(
+    terms.reduce((sum, [, count, unit = '']) => sum + Number(count) * (nanos[unit] ?? 0), 0),
+  )
+}
+
+export function isSubscriptionLimit(error: unknown): boolean {
+  return error instanceof Error && /maximum subscriptions/i.test(error.message)
 }
 
 /** Sorts what the client library throws. */
@@ -54,11 +115,34 @@ export function errorOfClient(place: string, error: unknown): Error {
   if (/permissions violation/i.test(reason))
     return refused(place, `${reason}; allow the user this subject`, error)
   if (/authorization violation|authentication (expired|revoked)/i.test(reason))
-    return new Trouble('refused', `${reason}; check user, password and certificate`, error)
+    return new Trouble(
+      'refused',
+      `${reason}; check user, password, token, credentials and certificate`,
+      error,
+    )
+  if (isSubscriptionLimit(error))
+    return refused(
+      place,
+      `${reason}; raise the limit max_subscriptions of the server, account or user`,
+      error,
+    )
+  // Another server may have room, and this one may have it later.
+  if (/maximum (account active )?connections/i.test(reason))
+    return new Trouble(
+      'down',
+      `${reason}; raise the limit max_connections of the server or account`,
+      error,
+    )
+  if (/maximum control line/i.test(reason))
+    return new Trouble('unsure', `${reason}; raise the limit max_control_line of the server`, error)
+  if (/maximum payload/i.test(reason))
+    return new Trouble(
+      'unsure',
+      `${reason}; raise the limit max_payload of the account or user`,
+      error,
+    )
   if (/'tls'/.test(reason))
     return new Trouble('refused', `${reason}; turn TLS on there, or write nats://`, error)
-  if (/no responders/i.test(reason))
-    return new Trouble('unsure', 'the bucket has no leader, or JetStream is off (-js)', error)
   // The client wraps some failures of the socket.
   const { cause } = error as Error
   return troubleOfSocket(cause instanceof Error && 'code' in cause ? cause : error)

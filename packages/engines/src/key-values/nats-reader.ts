@@ -30,6 +30,12 @@ export interface PullRequest {
   readonly expires?: number
 }
 
+interface ConsumerInfo {
+  readonly name: string
+  /** The server fills in its `max_request_batch`. */
+  readonly config: { readonly max_batch?: number }
+}
+
 export interface NatsReader extends AsyncDisposable {
   readonly server: NatsServer
   /**
@@ -49,7 +55,7 @@ export async function openReader(
     ...{ ack_policy: 'none', mem_storage: true, num_replicas: 1, ...settings },
     inactive_threshold: idleMs * nanosPerMs,
   }
-  const { name } = await server.call<{ readonly name: string }>(
+  const { name, config: granted } = await server.call<ConsumerInfo>(
     {
       subject: `$JS.API.CONSUMER.CREATE.${bucket.stream}`,
       body: { stream_name: bucket.stream, config },
@@ -59,7 +65,13 @@ export async function openReader(
   const consumer = `${bucket.stream}.${name}`
   return {
     server,
-    messages: (body, stop) => pull(bucket, server, { consumer, body, signal: stop }),
+    messages: (request, stop) => {
+      const body = {
+        ...request,
+        batch: Math.min(request.batch, granted.max_batch || request.batch),
+      }
+      return pull(bucket, server, { consumer, body, signal: stop })
+    },
     [Symbol.asyncDispose]: async () => {
       // Nobody waits for the answer: the server deletes the consumer anyway, only later.
       if (server.info === undefined) return

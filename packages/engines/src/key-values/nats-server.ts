@@ -1,75 +1,48 @@
-// Speaks to one server of NATS. The client library could move among the servers by itself, but only
-// when a connection breaks, and a server that is cut off from the others keeps its connections.
+// Keeps a connection to one server of NATS at a time. A server that is frozen, or cut off from the
+// others, keeps its connections. So while requests go unanswered, a second connection looks for a
+// better server, also behind the same address, and the first stays until one is found.
 
-import { isIP } from 'node:net'
-import { utf8Encode } from '@myelin/base'
+import type { Clock } from '@myelin/base'
 import type { Msg, NatsConnection } from '@nats-io/transport-node'
-import { answerMs } from './limits.ts'
-import { errorOfClient, errorOfJetStream } from './nats-faults.ts'
-import type { StoreAddress } from './store-address.ts'
+import { within } from './failover.ts'
+import { answerMs, patienceMs, quietMs } from './limits.ts'
+import type { NatsDialer } from './nats-dialer.ts'
+import { errorOfClient, isSubscriptionLimit, readAnswer } from './nats-faults.ts'
+import { type Inbox, type NatsSession, type Outgoing, openInbox } from './nats-inbox.ts'
 import { Trouble } from './trouble.ts'
 
-export type NatsClient = typeof import('@nats-io/transport-node')
-
-/** A connection is closed when two pings in a row, at this distance in ms, get no answer. */
-const pingMs = 10_000
-/** How long a connection may take to open, in ms. Until then no other one is tried. */
-const connectMs = 5000
-const noResponders = 503
-
 export interface NatsServerParts {
-  readonly client: NatsClient
-  readonly address: StoreAddress
-  readonly place: string
-  /** Called with the other servers of which this one has told, and the name to expect of them. */
-  found(hosts: readonly string[], certifiedName: string | undefined): void
-}
-
-export interface Outgoing {
-  readonly subject: string
-  readonly body: Uint8Array | object
-  readonly headers?: Readonly<Record<string, string>>
-}
-
-/** Gets the answers to any number of requests, until it is disposed. */
-export interface Inbox extends Disposable {
-  /** The subjects of the answers end with the tag. */
-  send(request: Outgoing, tag?: string): void
-  /** Rejects when the connection is lost or the signal aborts. */
-  next(): Promise<Msg>
-}
-
-interface Link {
-  readonly connection: NatsConnection
-  /** Told why no answer will come: to all requests, or to those for one subject. */
-  readonly waiting: Set<(reason: unknown, subject?: string) => void>
+  readonly dialer: NatsDialer
+  readonly clock: Clock
+  /** Without it, any host of the dialer will do. */
+  readonly host?: string
+  /** Called with each new session, and with undefined when there is none any more. */
+  changed?(session: NatsSession | undefined): void
 }
 
 /** All methods throw `Trouble` for what another server may do better. */
 export class NatsServer implements AsyncDisposable {
-  readonly host: string
-  readonly #certifiedName: string
+  readonly host: string | undefined
   readonly #parts: NatsServerParts
-  #link: Promise<Link> | undefined
-  #connection: NatsConnection | undefined
+  #opening: Promise<NatsSession> | undefined
+  #session: NatsSession | undefined
+  #doubts = { firstMs: 0, lastMs: Number.NEGATIVE_INFINITY, moves: 0 }
+  #isSeeking = false
   #isClosed = false
 
-  constructor(host: string, parts: NatsServerParts, certifiedName?: string) {
-    const name = host.replace(/:\d+$/, '').replace(/^\[|\]$/g, '')
-    this.host = host
+  constructor(parts: NatsServerParts) {
+    this.host = parts.host
     this.#parts = parts
-    this.#certifiedName = isIP(name) === 0 ? name : (certifiedName ?? name)
   }
 
   /** What the server has said of itself, while there is a connection. */
   get info(): NatsConnection['info'] {
-    return this.#connection?.info
+    return this.#session?.connection.info
   }
 
   /** In 2.9, replicas can give one message different revisions after a restart. */
   get replicatesSafely(): boolean {
-    const [major = 0, minor = 0] = (this.info?.version ?? '').split('.').map(Number)
-    return major > 2 || minor >= 10
+    return !/^2\.\d\./.test(this.info?.version ?? '')
   }
 
   /** Makes a request to JetStream. */
@@ -81,132 +54,121 @@ export class NatsServer implements AsyncDisposable {
 
   /** Returns an answer of JetStream, or throws its refusal. */
   read<Answer>(message: Msg): Answer {
-    const { place } = this.#parts
-    if (message.headers?.code === noResponders)
-      throw errorOfClient(place, new Error('no responders'))
-    let answer: { readonly error?: { readonly err_code: number; readonly description: string } }
-    try {
-      answer = { ...message.json<object>() }
-    } catch {
-      throw new Trouble('unsure', 'the answer is not one of JetStream')
-    }
-    if (answer.error) throw errorOfJetStream(place, answer.error.err_code, answer.error.description)
-    return answer as Answer
+    return readAnswer(this.#parts.dialer.place, message) as Answer
   }
 
-  /** For subscriptions, which end with it. */
-  async connection(): Promise<NatsConnection> {
-    this.#link ??= this.#connect()
-    return (await this.#link).connection
+  async session(): Promise<NatsSession> {
+    if (this.#session !== undefined) return this.#session
+    this.#opening ??= this.#dial()
+      .then((connection) => this.#adopt(connection))
+      .finally(() => {
+        this.#opening = undefined
+      })
+    return await this.#opening
   }
 
   async inbox(signal: AbortSignal): Promise<Inbox> {
-    const { client, place } = this.#parts
-    this.#link ??= this.#connect()
-    const link = await this.#link
+    const session = await this.session()
     // A write that was given up must not be sent later.
     signal.throwIfAborted()
-    return openInbox(link, { client, place, signal })
+    return openInbox(session, signal)
+  }
+
+  /** Call it whenever a request is overdue, or finds no leader. */
+  doubt(): void {
+    const nowMs = this.#parts.clock.monotonicMs()
+    if (nowMs - this.#doubts.lastMs > answerMs / 2)
+      this.#doubts = { firstMs: nowMs, lastMs: nowMs, moves: 0 }
+    const doubts = this.#doubts
+    doubts.lastMs = nowMs
+    // If moving has not helped, the cause may be the same at all servers.
+    const isDue = nowMs - doubts.firstMs >= Math.min(quietMs * (doubts.moves + 1), answerMs)
+    const hasOthers = this.info?.cluster || this.#parts.dialer.hosts.length > 1
+    if (!isDue || !hasOthers || this.#isSeeking || this.#session === undefined) return
+    this.#isSeeking = true
+    const pause = (): void =>
+      void this.#parts.clock.setTimer(patienceMs / 4, () => {
+        this.#isSeeking = false
+      })
+    this.#seek(this.#session).then(pause, pause)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true
-    // Closing waits for the socket to take what was written, which a frozen server never does.
-    void this.#connection?.close()
+    if (this.#session !== undefined) this.#end(this.#session, 'the connection is closed')
   }
 
-  async #connect(): Promise<Link> {
-    const { client, address, place } = this.#parts
-    const { scheme, user, password, ca, cert, key } = address
-    // The client gives TLS no name for an IP address, so a certificate for "localhost" would pass.
-    const tls = { host: this.#certifiedName, ...(ca && { ca }), ...(cert && { cert, key }) }
-    try {
-      const connection = await client.connect({
-        servers: this.host,
-        ...(scheme === 'tls' && { tls: tls as object }),
-        ...(user !== undefined && { user }),
-        ...(password !== undefined && { pass: password }),
-        ...{ reconnect: false, timeout: connectMs, pingInterval: pingMs, maxPingOut: 2 },
-      })
-      const link: Link = { connection, waiting: new Set() }
-      this.#connection = connection
-      if (this.#isClosed) void connection.close()
-      void this.#follow(link)
-      return link
-    } catch (cause) {
-      this.#link = undefined
-      const error = errorOfClient(place, cause)
-      const isUnsure = error instanceof Trouble && error.kind === 'unsure'
-      throw isUnsure ? new Trouble('down', error.message, cause) : error
-    }
+  async #dial(): Promise<NatsConnection> {
+    const hosts = this.host === undefined ? undefined : [this.host]
+    const connection = this.#isClosed ? undefined : await this.#parts.dialer.dial(hosts)
+    if (connection !== undefined && !this.#isClosed) return connection
+    void connection?.close()
+    throw new Trouble('down', 'the connection is closed')
   }
 
-  async #follow({ connection, waiting }: Link): Promise<void> {
-    const name = isIP(this.#certifiedName) === 0 ? this.#certifiedName : undefined
-    const tell = () => this.#parts.found(connection.info?.connect_urls ?? [], name)
-    void connection.closed().then((cause) => {
-      this.#link = undefined
-      this.#connection = undefined
-      const reason = `the connection was lost${cause ? `: ${cause.message}` : ''}`
-      for (const fail of waiting) fail(new Trouble('unsure', reason, cause))
-    })
-    tell()
+  async #seek(old: NatsSession): Promise<void> {
+    const { clock } = this.#parts
+    const pong = old.connection.flush().then(
+      () => true,
+      () => false,
+    )
+    const other = await this.#dial()
+    const isBetter =
+      other.info?.server_id !== old.connection.info?.server_id &&
+      (!(await within(clock, patienceMs / 2, pong)) || (await reachesLeader(other)))
+    if (!isBetter || this.#session !== old) return await other.close()
+    this.#doubts.firstMs = clock.monotonicMs()
+    this.#doubts.moves += 1
+    this.#adopt(other)
+    this.#end(old, 'there was no answer, so another server takes over')
+  }
+
+  #adopt(connection: NatsConnection): NatsSession {
+    const { client, place } = this.#parts.dialer
+    if (connection.isClosed()) throw new Trouble('down', 'the connection was lost')
+    const session: NatsSession = { client, place, connection, waiting: new Set() }
+    this.#session = session
+    void this.#follow(session)
+    this.#parts.changed?.(session)
+    return session
+  }
+
+  async #follow(session: NatsSession): Promise<void> {
+    const { connection, place, waiting } = session
+    let complaint: Error | undefined
+    const lose = (cause: unknown = complaint): void =>
+      this.#end(
+        session,
+        `the connection was lost${cause ? `: ${errorOfClient(place, cause).message}` : ''}`,
+      )
+    void connection.closed().then(lose)
     for await (const status of connection.status()) {
-      if (status.type === 'update') tell()
-      if (status.type !== 'error' || !('subject' in status.error)) continue
+      if (status.type === 'staleConnection') lose()
+      if (status.type !== 'error') continue
+      const { error } = status
       // A subject for which the user has no permission.
-      for (const fail of waiting) fail(status.error, String(status.error.subject))
+      if ('subject' in error) for (const fail of waiting) fail(error, String(error.subject))
+      else if (isSubscriptionLimit(error)) for (const fail of waiting) fail(error)
+      else complaint = error
     }
+  }
+
+  #end(session: NatsSession, reason: string): void {
+    // Closing waits for the socket to take what was written, which a frozen server never does.
+    void session.connection.close()
+    for (const fail of session.waiting) fail(new Trouble('unsure', reason))
+    if (this.#session !== session) return
+    this.#session = undefined
+    this.#parts.changed?.(undefined)
   }
 }
 
-function openInbox(
-  { connection, waiting }: Link,
-  { client, place, signal }: { client: NatsClient; place: string; signal: AbortSignal },
-): Inbox {
-  const name = client.createInbox()
-  const subjects = new Set<string>()
-  const arrived: Msg[] = []
-  let failure: Error | undefined
-  let wake = () => {}
-  const fail = (reason: unknown, subject?: string) => {
-    if (subject === undefined || subjects.has(subject)) failure ??= errorOfClient(place, reason)
-    wake()
-  }
-  const abort = () => fail(new Trouble('unsure', `there was no answer for ${answerMs / 1000} s`))
-  const callback = (error: Error | null, message: Msg) => {
-    if (error === null) arrived.push(message)
-    else fail(error)
-    wake()
-  }
-  if (connection.isClosed()) throw new Trouble('down', 'the connection was lost')
-  const subscription = connection.subscribe(`${name}.*`, { callback })
-  waiting.add(fail)
-  signal.addEventListener('abort', abort)
-  return {
-    send: ({ subject, body, headers: fields }, tag = 'answer') => {
-      const headers = fields && client.headers()
-      for (const [field, text] of Object.entries(fields ?? {})) headers?.set(field, text)
-      const bytes = body instanceof Uint8Array ? body : utf8Encode(JSON.stringify(body))
-      subjects.add(subject)
-      try {
-        connection.publish(subject, bytes, { reply: `${name}.${tag}`, ...(headers && { headers }) })
-      } catch (error) {
-        throw errorOfClient(place, error)
-      }
-    },
-    next: async () => {
-      while (arrived.length === 0 && failure === undefined)
-        await new Promise<void>((resolve) => {
-          wake = resolve
-        })
-      return arrived.shift() ?? Promise.reject(failure)
-    },
-    [Symbol.dispose]: () => {
-      waiting.delete(fail)
-      signal.removeEventListener('abort', abort)
-      if (!connection.isClosed()) subscription.unsubscribe()
-      abort()
-    },
+/** Only the leader of the cluster answers this. A user who may not ask has to try the server. */
+async function reachesLeader(connection: NatsConnection): Promise<boolean> {
+  try {
+    const answer = await connection.request('$JS.API.INFO', '', { timeout: patienceMs })
+    return !('error' in answer.json<object>())
+  } catch (error) {
+    return /permissions violation/i.test(String(error))
   }
 }

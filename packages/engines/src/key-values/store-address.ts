@@ -19,6 +19,15 @@ export interface StoreAddress {
   readonly ca: string | undefined
   readonly cert: string | undefined
   readonly key: string | undefined
+  /** Logins of NATS: a token, the contents of a credentials file, or the seed of an NKey. */
+  readonly token?: string | undefined
+  readonly creds?: string | undefined
+  readonly nkey?: string | undefined
+  /** What each new stream of NATS gets. */
+  readonly replicas?: number | undefined
+  readonly bytesMax?: number | undefined
+  /** Reads the files again, since credentials and certificates are renewed. */
+  readAgain?(): Promise<StoreAddress>
 }
 
 export type StoreScheme = 'etcd' | 'etcds' | 'nats' | 'tls' | 'memory' | 'redis' | 'rediss'
@@ -26,6 +35,8 @@ export type StoreScheme = 'etcd' | 'etcds' | 'nats' | 'tls' | 'memory' | 'redis'
 const form =
   /^(etcds?|nats|tls|memory|rediss?):\/\/(?:([^/?]*)@)?([^/?@]+)(?:\/([A-Za-z0-9_-]*))?(?:\?(.*))?$/
 const files = ['ca', 'cert', 'key', 'password-file'] as const
+const natsFiles = ['token-file', 'creds-file', 'nkey-file'] as const
+const natsParameters = [...natsFiles, 'replicas', 'max-bytes'] as const
 const defaultName = 'myelin'
 const defaultPorts: Readonly<Record<StoreScheme, string>> = {
   ...{ etcd: ':2379', etcds: ':2379', nats: ':4222', tls: ':4222', memory: '' },
@@ -53,10 +64,12 @@ async function read(text: string, schemes: RegExp, mend: string): Promise<StoreA
   const [, scheme, login = '', hosts = '', name, query = ''] = form.exec(text) ?? []
   if (scheme === undefined || !schemes.test(text)) throw invalid(mend)
   const options = new URLSearchParams(query)
-  const unknown = [...options.keys()].find((key) => !files.includes(key as (typeof files)[number]))
-  if (unknown !== undefined) throw invalid(`after the question mark, use ${files.join(', ')}`)
+  const isNats = scheme === 'nats' || scheme === 'tls'
+  const known: readonly string[] = [...files, ...(isNats ? natsParameters : [])]
+  if ([...options.keys()].some((key) => !known.includes(key)))
+    throw invalid(`after the question mark, use ${known.join(', ')}`)
   const contents = new Map<string, string>()
-  for (const option of files) {
+  for (const option of [...files, ...natsFiles]) {
     const path = options.get(option)
     if (path !== null) contents.set(option, await readOption(option, path))
   }
@@ -73,6 +86,33 @@ async function read(text: string, schemes: RegExp, mend: string): Promise<StoreA
     ca: contents.get('ca'),
     cert: contents.get('cert'),
     key: contents.get('key'),
+    ...(isNats && natsPartsOf(options, contents)),
+    readAgain: () => read(text, schemes, mend),
+  }
+}
+
+function natsPartsOf(
+  options: URLSearchParams,
+  contents: ReadonlyMap<string, string>,
+): Pick<StoreAddress, 'token' | 'creds' | 'nkey' | 'replicas' | 'bytesMax'> {
+  const [token, creds, nkeyFile] = natsFiles.map((option) => contents.get(option)?.trim())
+  const seed = /\bSU[A-Z2-7]{56}\b/
+  const nkey = seed.exec(nkeyFile ?? '')?.[0]
+  if (token === '') throw invalid('the file after token-file= is empty')
+  if (nkeyFile !== undefined && nkey === undefined)
+    throw invalid('the file after nkey-file= needs the seed of a user, which begins with SU')
+  if (creds !== undefined && !(creds.includes('USER JWT') && seed.test(creds)))
+    throw invalid('the file after creds-file= needs a JWT and a seed, as from nsc generate creds')
+  const [replicas, size] = [options.get('replicas'), options.get('max-bytes')]
+  if (replicas !== null && !/^[1-5]$/.test(replicas)) throw invalid('replicas= takes 1 to 5')
+  const [, count, unit = ' '] = /^([1-9]\d*)(?:([KMGT])(?:i?B)?)?$/i.exec(size ?? '') ?? []
+  const bytesMax = Number(count) * 1024 ** ' KMGT'.indexOf(unit.toUpperCase())
+  if (size !== null && !Number.isSafeInteger(bytesMax))
+    throw invalid('max-bytes= takes a size such as 500MB or 2GB')
+  return {
+    ...{ token, creds, nkey },
+    replicas: replicas === null ? undefined : Number(replicas),
+    bytesMax: size === null ? undefined : bytesMax,
   }
 }
 

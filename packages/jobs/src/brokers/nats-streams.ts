@@ -61,6 +61,10 @@ export class NatsStreams {
     this.#space = space
   }
 
+  get warnings(): NatsLink['warnings'] {
+    return this.link.warnings
+  }
+
   nameOf(kind: StreamKind): string {
     return `JOBS_${this.#space}_${kind}`
   }
@@ -78,18 +82,11 @@ export class NatsStreams {
     }
     const make = async ([kind, terms]: [string, object]) => {
       const name = this.nameOf(kind as StreamKind)
-      const look = () => this.api<StreamInfo>(`STREAM.INFO.${name}`, {}, natsCodes.streamMissing)
-      const known = await look()
-      // Only now has the link heard whether there is a cluster.
-      const common = { name, storage: 'file', discard: 'new', num_replicas: this.link.replicas }
-      const create = () =>
-        this.api<StreamInfo>(`STREAM.CREATE.${name}`, { ...common, ...terms }).catch(
-          // Of two agents that make it at once, the server may refuse one.
-          async (error: unknown) => (await look()) ?? Promise.reject(error),
-        )
-      const info = known ?? (await create())
-      this.isReplicated ||= info?.config.num_replicas !== 1
-      if (info?.config.storage !== 'file')
+      const { config } = await this.link
+        .ensureStream({ name, discard: 'new', ...terms })
+        .catch(asJobError)
+      this.isReplicated ||= config.num_replicas !== 1
+      if (config.storage !== 'file')
         throw jobError('JOB_STORE', `NATS would lose jobs: give the stream ${name} file storage`)
     }
     await Promise.all(Object.entries(streams).map(make))

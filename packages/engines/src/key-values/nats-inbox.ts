@@ -1,0 +1,87 @@
+// Requests on one connection to NATS, with a subscription of their own for the answers.
+
+import { utf8Encode } from '@myelin/base'
+import type { Msg, NatsConnection } from '@nats-io/transport-node'
+import { answerMs } from './limits.ts'
+import type { NatsClient } from './nats-dialer.ts'
+import { errorOfClient } from './nats-faults.ts'
+import { Trouble } from './trouble.ts'
+
+export interface Outgoing {
+  readonly subject: string
+  readonly body: Uint8Array | object
+  readonly headers?: Readonly<Record<string, string>>
+}
+
+/** Gets the answers to any number of requests, until it is disposed. */
+export interface Inbox extends Disposable {
+  /** The subjects of the answers end with the tag. */
+  send(request: Outgoing, tag?: string): void
+  /** Rejects when the connection is lost or the signal aborts. */
+  next(): Promise<Msg>
+}
+
+export interface NatsSession {
+  readonly client: NatsClient
+  readonly place: string
+  readonly connection: NatsConnection
+  /** Told why no answer will come: to all requests, or to those for one subject. */
+  readonly waiting: Set<(reason: unknown, subject?: string) => void>
+}
+
+export function openInbox(session: NatsSession, signal: AbortSignal): Inbox {
+  const { client, connection, place, waiting } = session
+  const name = client.createInbox()
+  const subjects = new Set<string>()
+  const arrived: Msg[] = []
+  let failure: Error | undefined
+  let wake = () => {}
+  const fail = (reason: unknown, subject?: string) => {
+    if (subject === undefined || subjects.has(subject)) failure ??= errorOfClient(place, reason)
+    wake()
+  }
+  const abort = () => fail(new Trouble('unsure', `there was no answer for ${answerMs / 1000} s`))
+  const callback = (error: Error | null, message: Msg) => {
+    if (error === null) arrived.push(message)
+    else fail(error)
+    wake()
+  }
+  if (connection.isClosed()) throw new Trouble('down', 'the connection was lost')
+  const subscription = connection.subscribe(`${name}.*`, { callback })
+  waiting.add(fail)
+  signal.addEventListener('abort', abort)
+  return {
+    send: (request, tag = 'answer') => {
+      subjects.add(request.subject)
+      sendRequest(session, request, `${name}.${tag}`)
+    },
+    next: async () => {
+      while (arrived.length === 0 && failure === undefined)
+        await new Promise<void>((resolve) => {
+          wake = resolve
+        })
+      return arrived.shift() ?? Promise.reject(failure)
+    },
+    [Symbol.dispose]: () => {
+      waiting.delete(fail)
+      signal.removeEventListener('abort', abort)
+      if (!connection.isClosed()) subscription.unsubscribe()
+      abort()
+    },
+  }
+}
+
+export function sendRequest(
+  { client, connection, place }: NatsSession,
+  { subject, body, headers: fields }: Outgoing,
+  reply: string,
+): void {
+  const headers = fields && client.headers()
+  for (const field in fields) headers?.set(field, fields[field] as string)
+  const bytes = body instanceof Uint8Array ? body : utf8Encode(JSON.stringify(body))
+  try {
+    connection.publish(subject, bytes, headers ? { reply, headers } : { reply })
+  } catch (error) {
+    throw errorOfClient(place, error)
+  }
+}

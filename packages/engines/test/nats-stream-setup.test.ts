@@ -1,0 +1,67 @@
+// How a request for a stream follows the refusals of a server.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { VirtualClock } from '@myelin/testkit'
+import { JetStreamFault } from '../src/key-values/nats-faults.ts'
+import type { Outgoing } from '../src/key-values/nats-inbox.ts'
+import { type StreamInfo, StreamSetup } from '../src/key-values/nats-stream-setup.ts'
+import { readBrokerAddress } from '../src/key-values/store-address.ts'
+
+type Config = StreamInfo['config']
+
+/** A cluster with one stream. `refusal` decides on each request to create or change it. */
+async function scene(refusal: (config: Config) => JetStreamFault | false, query = '') {
+  const clock = new VirtualClock()
+  const setup = new StreamSetup(await readBrokerAddress(`nats://host${query}`), clock)
+  const stream: { config?: Config } = {}
+  const call = async <Answer>({ subject, body }: Outgoing): Promise<Answer> => {
+    if (!subject.includes('INFO')) {
+      const fault = refusal(body as Config)
+      if (fault) throw fault
+      stream.config = body as Config
+    }
+    if (stream.config === undefined) throw new JetStreamFault(10059, 'stream not found')
+    return { ...stream, cluster: { name: 'c' } } as Answer
+  }
+  const ensure = () => setup.ensure({ call, replicatesSafely: true }, { name: 'S' })
+  return { clock, setup, stream, ensure }
+}
+
+const offline = new JetStreamFault(10005, 'no suitable peers for placement, peer offline')
+
+test('a stream that another agent makes in the same moment is used', async () => {
+  const overlap = new JetStreamFault(10065, 'subjects overlap with an existing stream')
+  const { stream, ensure } = await scene((config) => {
+    stream.config = config
+    return overlap
+  })
+  await assert.doesNotReject(ensure())
+  await assert.rejects((await scene(() => overlap)).ensure(), /subjects overlap/)
+})
+
+test('a stream that is made while a server is down gets its third replica later', async () => {
+  let servers = 1
+  const { clock, setup, stream, ensure } = await scene(
+    (config) => config.num_replicas > servers && offline,
+  )
+  await assert.rejects(ensure(), /offline/)
+  servers = 2
+  await ensure()
+  assert.match(setup.warnings[0]?.says ?? '', /two replicas of S/)
+  servers = 3
+  await clock.advance(10_000)
+  await ensure()
+  assert.equal(stream.config?.num_replicas, 3)
+  assert.deepEqual(setup.warnings, [])
+})
+
+test('replicas and a size from the address are neither lowered nor warned of', async () => {
+  const strict = await scene((config) => config.num_replicas > 2 && offline, '?replicas=3')
+  await assert.rejects(strict.ensure(), /offline/)
+  const { setup, ensure } = await scene(() => false, '?replicas=1&max-bytes=2MB')
+  const { config } = await ensure()
+  assert.deepEqual([config.num_replicas, config.max_bytes, setup.warnings], [1, 2 * 2 ** 20, []])
+  for (const url of ['nats://a?replicas=0', 'nats://a?max-bytes=much', 'redis://a?max-bytes=1'])
+    await assert.rejects(readBrokerAddress(url), { code: 'ENGINE_OPTION' })
+})
