@@ -31,5 +31,4 @@ export { type KeyValuesOptions, openKeyValues } from './key-values/open-key-valu
 export type { MailEngine, Taking } from './mail-engine.ts'
 export { type NatsOptions, nats } from './nats.ts'
 export { openEngine } from './open-engine.ts'
-export { redis } from './redis.ts'
-export type { RedisOptions } from './redis-connection.ts'
+export { type RedisOptions, redis } from './redis.ts'

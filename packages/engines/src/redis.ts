@@ -1,86 +1,111 @@
-// Keeps mail in Redis Streams. Each recipient has a stream whose keys contain `{<agent>}`, so that
-// a cluster would keep everything of one agent in one place.
-//
-// Redis confirms a parcel only when it is on the disk; the settings for that are checked on each
-// connection. Each agent has one reader, so a parcel can be deleted once it was taken, and no
-// consumer group is needed.
+// Keeps mail in Redis Streams, one for each recipient. Each agent has one reader, so a parcel can be
+// deleted once it was taken, and no consumer group is needed.
 
-import { describeError, sleep } from '@myelin/base'
+import { type Clock, describeError, type Logger, sleep } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import { RedisLink, type RedisReader } from './brokers/redis-link.ts'
 import { EngineTrouble } from './engine-trouble.ts'
 import { EngineError } from './errors.ts'
+import { readBrokerAddress, type StoreAddress } from './key-values/store-address.ts'
 import * as limits from './limits.ts'
 import type { MailEngine, Taking } from './mail-engine.ts'
-import { RedisConnection, type RedisOptions } from './redis-connection.ts'
+import type { Warning } from './redis/faults.ts'
+import { rollbackShownMs } from './redis/limits.ts'
 
-/**
- * KEYS: the stream, the mark of the parcel. ARGV: the parcel, the most parcels, how long the mark
- * lives in ms, how long the stream lives in ms.
- */
+/** Options of `redis`. */
+export interface RedisOptions {
+  /**
+   * The address of the server: `redis://host:6379`, or `rediss://…` for TLS. Add `?sentinel=NAME` or
+   * `?cluster=true` for Sentinel and Cluster.
+   */
+  readonly url: string
+  /** The user name, if the server asks for one. */
+  readonly user?: string | undefined
+  /** The password of `user`. */
+  readonly password?: string | undefined
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+type Take = (sealed: Uint8Array) => Promise<Taking>
+
+/** Streams by name, each with its entries. An entry has an id, and one field with its value. */
+type Streams = readonly [Buffer, readonly [id: Buffer, fields: readonly [Buffer, Buffer]][]][]
+
 const keepScript = `
-if redis.call('EXISTS', KEYS[2]) == 1 then return 1 end
-if redis.call('XLEN', KEYS[1]) >= tonumber(ARGV[2]) then return 0 end
-redis.call('XADD', KEYS[1], '*', 'mail', ARGV[1])
-redis.call('SET', KEYS[2], '1', 'PX', ARGV[3])
-redis.call('PEXPIRE', KEYS[1], ARGV[4])
+local stream, mark, parcel, parcelsMax, markMs, streamMs = unpack(ARGV)
+if redis.call('EXISTS', mark) == 1 then return 1 end
+if redis.call('XLEN', stream) >= tonumber(parcelsMax) then return 0 end
+redis.call('XADD', stream, '*', 'mail', parcel)
+redis.call('SET', mark, '1', 'PX', markMs)
+redis.call('PEXPIRE', stream, streamMs)
 return 1`
 
 /**
  * Connects to Redis. Throws `ENGINE_PACKAGE`, `ENGINE_UNREACHABLE`, `ENGINE_NOT_DURABLE`, and
- * `ENGINE_OPTION` for a cluster.
+ * `ENGINE_OPTION` for an address that does not fit the server.
  */
 export async function redis(options: RedisOptions): Promise<MailEngine> {
-  const connection = await RedisConnection.open(options)
-  try {
-    await connection.requireDurable()
-    return new RedisEngine(connection, options, await storeIdOf(connection))
-  } catch (error) {
-    connection[Symbol.dispose]()
-    throw error
-  }
+  await using undo = new AsyncDisposableStack()
+  const engine = undo.use(new RedisEngine(await addressOf(options), options))
+  await engine.open()
+  undo.move()
+  return engine
 }
 
-/** Mail needs no name, so a user that may not read this key can still work. */
-function storeIdOf(connection: RedisConnection): Promise<string | undefined> {
-  return connection.storeId('myelin:mail:store').catch(() => undefined)
+async function addressOf(options: RedisOptions): Promise<StoreAddress> {
+  const address = await readBrokerAddress(options.url)
+  const { user = options.user, password = options.password } = address
+  return { ...address, user, password, readAgain: () => addressOf(options) }
 }
 
 class RedisEngine implements MailEngine {
   readonly name = 'Redis'
-  readonly #connection: RedisConnection
+  readonly #link: RedisLink
+  readonly #prefix: string
   readonly #options: RedisOptions
   readonly #trouble: EngineTrouble
   readonly #watchers = new Set<() => void>()
-  readonly #watching: Disposable
-  storeId: string | undefined
+  #store: { readonly id: string; readonly rollbacks: number } | undefined
+  #rolledBackMs = Number.NEGATIVE_INFINITY
+  #wasOpen = true
 
-  constructor(connection: RedisConnection, options: RedisOptions, storeId: string | undefined) {
-    this.#connection = connection
+  constructor(address: StoreAddress, options: RedisOptions) {
+    const { clock, logger } = options
+    this.#link = new RedisLink(address, {
+      ...{ clock, logger, use: 'mail' },
+      reset: () => this.#reconnected(),
+      lost: (error) => this.#disconnected(error),
+    })
+    this.#prefix = this.#link.keyPrefix(this.#link.name)
     this.#options = options
-    this.#trouble = new EngineTrouble(this.name, options)
-    this.storeId = storeId
-    let wasOpen = this.isOpen
-    this.#watching = connection.watch(() => {
-      const { failure } = connection
-      if (failure === undefined) this.#trouble.connected()
-      else this.#trouble.disconnected(failure)
-      if (wasOpen === this.isOpen) return
-      wasOpen = this.isOpen
-      if (wasOpen) void this.#readStoreId()
-      for (const changed of this.#watchers) changed()
-    })
-    connection.watchDurability((error) => {
-      const reason = describeError(error)
-      options.logger.log('warn', 'engine-unfit', { engine: this.name, reason })
-    })
+    this.#trouble = new EngineTrouble(this.name, { ...options, url: `redis://${address.hosts[0]}` })
   }
 
   get isOpen(): boolean {
-    return this.#connection.isReady
+    return this.#link.isConnected
   }
 
   get trouble(): EngineError | undefined {
     return this.#trouble.current
+  }
+
+  /** A rollback changes it too, so that senders repeat their mail. */
+  get storeId(): string | undefined {
+    const { id, rollbacks = 0 } = this.#store ?? {}
+    return rollbacks === 0 ? id : `${id}.${rollbacks}`
+  }
+
+  get warnings(): readonly Warning[] {
+    const { title, warnings } = this.#link
+    if (this.#options.clock.monotonicMs() - this.#rolledBackMs > rollbackShownMs) return warnings
+    const says = `${title} went back in time and has lost confirmed mail, which is sent again`
+    return [{ says, mend: 'check its replicas and its disk' }, ...warnings]
+  }
+
+  async open(): Promise<void> {
+    await this.#link.send(['PING']).catch(asOutage)
+    await this.#readStore()
   }
 
   watch(changed: () => void): Disposable {
@@ -88,115 +113,109 @@ class RedisEngine implements MailEngine {
     return { [Symbol.dispose]: () => void this.#watchers.delete(changed) }
   }
 
-  async #readStoreId(): Promise<void> {
-    const storeId = await storeIdOf(this.#connection)
-    if (storeId === undefined || storeId === this.storeId) return
-    this.storeId = storeId
-    for (const changed of this.#watchers) changed()
-  }
-
   keep(to: AgentId, id: string, sealed: Uint8Array): Promise<void> {
-    return this.#trouble.keeping(this.#keep(to, id, sealed))
+    return this.#trouble.keeping(this.#keep(to, id, sealed).catch(asOutage))
   }
 
-  async #keep(to: AgentId, id: string, sealed: Uint8Array): Promise<void> {
-    await this.#connection.requireDurable()
-    const [stream, mark] = [streamOf(to), `myelin:had:{${to}}:${id}`]
-    const bounds = [limits.engineParcelsMax, limits.engineRepeatMs, limits.engineMailMs].map(String)
-    const words = ['EVAL', keepScript, '2', stream, mark, Buffer.from(sealed), ...bounds]
-    const isKept = await this.#connection.send<number>(words)
-    if (isKept === 1) return
-    const message = `Redis holds ${limits.engineParcelsMax} parcels for this agent already, which is the limit; the mail waits until the agent has fetched some`
-    throw new EngineError('ENGINE_FULL', message, { kind: 'recoverable' })
-  }
-
-  fetch(self: AgentId, take: (sealed: Uint8Array) => Promise<Taking>): AsyncDisposable {
+  fetch(self: AgentId, take: Take): AsyncDisposable {
     const stop = new AbortController()
-    // A command that waits for new parcels blocks all others on its connection, so it gets one of
-    // its own.
-    const reader = this.#connection.duplicate()
-    const running = this.#fetchAll(reader, self, take, stop.signal)
+    const running = this.#fetchAll(this.#keyOf('mail', self), take, stop.signal)
     return {
       [Symbol.asyncDispose]: async () => {
         stop.abort()
-        reader[Symbol.dispose]()
         await running
       },
     }
   }
 
-  async #fetchAll(
-    reader: RedisConnection,
-    self: AgentId,
-    take: (sealed: Uint8Array) => Promise<Taking>,
-    signal: AbortSignal,
-  ): Promise<void> {
+  async tellRecord(agent: AgentId, encoded: Uint8Array): Promise<void> {
+    const [key, ms] = [this.#keyOf('record', agent), String(limits.engineMailMs)]
+    await this.#link.send(['SET', key, Buffer.from(encoded), 'PX', ms]).catch(asOutage)
+  }
+
+  async findRecord(agent: AgentId): Promise<Uint8Array | undefined> {
+    const words = ['GET', this.#keyOf('record', agent)]
+    const found = await this.#link.send<Buffer | null>(words).catch(asOutage)
+    return found === null ? undefined : new Uint8Array(found)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#link[Symbol.dispose]()
+  }
+
+  async #keep(to: AgentId, id: string, sealed: Uint8Array): Promise<void> {
+    const keys = [this.#keyOf('mail', to), `${this.#keyOf('had', to)}:${id}`]
+    const bounds = [limits.engineParcelsMax, limits.engineRepeatMs, limits.engineMailMs].map(String)
+    const words = [...keys, Buffer.from(sealed), ...bounds]
+    if ((await this.#link.confirmed(() => this.#link.evaluate(keepScript, words))) === 1) return
+    const message = `Redis holds ${limits.engineParcelsMax} parcels for this agent already, which is the limit; the mail waits until the agent has fetched some`
+    throw new EngineError('ENGINE_FULL', message, { kind: 'recoverable' })
+  }
+
+  async #fetchAll(stream: string, take: Take, signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.#options
-    let after = '0'
+    const read = this.#link.reader(signal)
     while (!signal.aborted) {
       try {
-        await reader.connect()
-        after = await this.#fetchSome(reader, { self, take, after })
+        await this.#fetchSome(read, stream, take)
       } catch (error) {
         if (signal.aborted) return
-        // A parcel that was taken but not deleted comes again; its recipient recognises it.
-        after = '0'
         logger.log('debug', 'engine-delayed', { engine: this.name, reason: describeError(error) })
         await sleep(clock, limits.enginePauseMs, signal).catch(() => {})
       }
     }
   }
 
-  /** Returns the id of the last entry that was read, where the next call goes on. */
-  async #fetchSome(
-    reader: RedisConnection,
-    options: {
-      readonly self: AgentId
-      readonly take: (sealed: Uint8Array) => Promise<Taking>
-      readonly after: string
-    },
-  ): Promise<string> {
-    const { self, take } = options
-    let { after } = options
-    const [stream, count] = [streamOf(self), String(limits.engineFetchMax)]
-    const block = String(limits.engineFetchMs)
-    const answerMs = limits.engineFetchMs + limits.engineAnswerMs
-    const words = ['XREAD', 'COUNT', count, 'BLOCK', block, 'STREAMS', stream, after]
-    const answer = await reader.send<Streams | null>(words, answerMs)
+  /** A parcel that was taken but not deleted comes again; its recipient recognises it. */
+  async #fetchSome(read: RedisReader, stream: string, take: Take): Promise<void> {
+    const bounds = ['COUNT', `${limits.engineFetchMax}`, 'BLOCK', `${limits.engineFetchMs}`]
+    const answer = await read<Streams | null>(['XREAD', ...bounds, 'STREAMS', stream, '0'])
     // FLUSHALL ends no connection.
-    if (answer === null) await this.#readStoreId()
+    if (answer === null) await this.#readStore()
     for (const [id, [, sealed]] of answer?.[0]?.[1] ?? []) {
       if ((await take(new Uint8Array(sealed))) === 'later') throw new Error('there is no room')
-      await this.#connection.send(['XDEL', stream, id])
-      after = id.toString()
+      await this.#link.sendUnchecked(['XDEL', stream, id])
     }
-    return after
   }
 
-  async tellRecord(agent: AgentId, encoded: Uint8Array): Promise<void> {
-    const ms = String(limits.engineMailMs)
-    const words = ['SET', recordOf(agent), Buffer.from(encoded), 'PX', ms]
-    await this.#connection.send(words)
+  #disconnected({ message }: EngineError): void {
+    this.#trouble.disconnected(message.replace(/^Redis at .*? (?:answer|used): /, ''))
+    if (this.#wasOpen) this.#changed()
   }
 
-  async findRecord(agent: AgentId): Promise<Uint8Array | undefined> {
-    const found = await this.#connection.send<Buffer | null>(['GET', recordOf(agent)])
-    return found === null ? undefined : new Uint8Array(found)
+  #reconnected(): void {
+    this.#trouble.connected()
+    this.#link.send(['PING']).catch(({ code, message: reason }: EngineError) => {
+      if (code === 'ENGINE_NOT_DURABLE')
+        this.#options.logger.log('warn', 'engine-unfit', { engine: this.name, reason })
+    })
+    void this.#readStore()
+    this.#changed()
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#watching[Symbol.dispose]()
-    this.#connection[Symbol.dispose]()
+  /** Mail needs no name of the store, so a user that may not read this key can still work. */
+  async #readStore(): Promise<void> {
+    const id = await this.#link.storeId(`${this.#prefix}:mail:store`).catch(() => undefined)
+    const [known, { rollbacks }] = [this.#store, this.#link]
+    if (id === undefined || (id === known?.id && rollbacks === known.rollbacks)) return
+    if (id === known?.id) this.#rolledBackMs = this.#options.clock.monotonicMs()
+    this.#store = { id, rollbacks }
+    this.#changed()
+  }
+
+  #changed(): void {
+    this.#wasOpen = this.isOpen
+    for (const changed of this.#watchers) changed()
+  }
+
+  /** Only the first hash tag of a key counts, which in a cluster is the prefix. */
+  #keyOf(kind: 'mail' | 'had' | 'record', agent: AgentId): string {
+    return `${this.#prefix}:${kind}:{${agent}}`
   }
 }
 
-/** Streams by name, each with its entries. An entry has an id, and one field with its value. */
-type Streams = readonly [Buffer, readonly [id: Buffer, fields: readonly [Buffer, Buffer]][]][]
-
-function streamOf(agent: AgentId): string {
-  return `myelin:mail:{${agent}}`
-}
-
-function recordOf(agent: AgentId): string {
-  return `myelin:record:{${agent}}`
+/** Mail waits for a refused login as for a server that is away. */
+function asOutage(error: EngineError): never {
+  if (error.code !== 'ENGINE_REFUSED') throw error
+  throw new EngineError('ENGINE_UNREACHABLE', error.message, { kind: 'recoverable' })
 }

@@ -87,7 +87,7 @@ export async function redisServer(settings: readonly string[] = synced): Promise
 
 export const synced = ['--appendonly', 'yes', '--appendfsync', 'always']
 
-async function server(
+export async function server(
   program: string,
   scheme: string,
   words: (folder: string, port: number) => string[],

@@ -23,9 +23,15 @@ export interface StoreAddress {
   readonly token?: string | undefined
   readonly creds?: string | undefined
   readonly nkey?: string | undefined
-  /** What each new stream of NATS gets. */
+  /** What each new stream of NATS gets. In Redis, so many replicas must have each write. */
   readonly replicas?: number | undefined
   readonly bytesMax?: number | undefined
+  /** For Redis: the hosts are sentinels with this login, which know the primary as `group`. */
+  readonly sentinel?: Pick<StoreAddress, 'user' | 'password'> & { readonly group: string }
+  /** The hosts are nodes of a Redis Cluster. */
+  readonly isCluster?: boolean
+  /** The user accepts a Redis that may confirm a write before it is on the disk. */
+  readonly isRelaxed?: boolean
   /** Reads the files again, since credentials and certificates are renewed. */
   readAgain?(): Promise<StoreAddress>
 }
@@ -37,6 +43,9 @@ const form =
 const files = ['ca', 'cert', 'key', 'password-file'] as const
 const natsFiles = ['token-file', 'creds-file', 'nkey-file'] as const
 const natsParameters = [...natsFiles, 'replicas', 'max-bytes'] as const
+const sentinelLogin = ['sentinel-user', 'sentinel-password-file'] as const
+const redisParameters = ['sentinel', ...sentinelLogin, 'cluster', 'durability', 'replicas'] as const
+const sentinelPort = ':26379'
 const defaultName = 'myelin'
 const defaultPorts: Readonly<Record<StoreScheme, string>> = {
   ...{ etcd: ':2379', etcds: ':2379', nats: ':4222', tls: ':4222', memory: '' },
@@ -49,12 +58,14 @@ export async function readStoreAddress(text: string): Promise<StoreAddress> {
   return await read(text, /^(?:etcds?|nats|tls|memory):/, mend)
 }
 
-/** The same for a broker. Redis has one host. */
+/** The same for a broker. */
 export async function readBrokerAddress(text: string): Promise<StoreAddress> {
   const mend = 'write redis://host:6379 or nats://host:4222; TLS is rediss:// or tls://'
   const address = await read(text, /^(?:rediss?|nats|tls):/, mend)
-  const { scheme, hosts, ca, cert } = address
-  if (scheme.startsWith('redis') && hosts.length > 1) throw invalid('name one server of Redis')
+  const { scheme, hosts, name, ca, cert, sentinel, isCluster } = address
+  if (scheme.startsWith('redis') && hosts.length > 1 && sentinel === undefined && !isCluster)
+    throw invalid('name one server of Redis, or add ?sentinel=NAME or ?cluster=true')
+  if (isCluster && Number(name) > 0) throw invalid('a cluster has no databases, so write /NAME')
   if ((scheme === 'redis' || scheme === 'nats') && (ca ?? cert) !== undefined)
     throw invalid('certificates need TLS, so write rediss:// or tls://')
   return address
@@ -65,16 +76,21 @@ async function read(text: string, schemes: RegExp, mend: string): Promise<StoreA
   if (scheme === undefined || !schemes.test(text)) throw invalid(mend)
   const options = new URLSearchParams(query)
   const isNats = scheme === 'nats' || scheme === 'tls'
-  const known: readonly string[] = [...files, ...(isNats ? natsParameters : [])]
+  const isRedis = scheme.startsWith('redis')
+  const known: readonly string[] = [
+    ...files,
+    ...(isNats ? natsParameters : []),
+    ...(isRedis ? redisParameters : []),
+  ]
   if ([...options.keys()].some((key) => !known.includes(key)))
     throw invalid(`after the question mark, use ${known.join(', ')}`)
   const contents = new Map<string, string>()
-  for (const option of [...files, ...natsFiles]) {
+  for (const option of [...files, ...natsFiles, 'sentinel-password-file']) {
     const path = options.get(option)
     if (path !== null) contents.set(option, await readOption(option, path))
   }
   const [user = '', ...secret] = login.split(':')
-  const port = defaultPorts[scheme as StoreScheme]
+  const port = options.has('sentinel') ? sentinelPort : defaultPorts[scheme as StoreScheme]
   return {
     scheme: scheme as StoreScheme,
     hosts: hosts.split(',').map((host) => (/:\d+$/.test(host) ? host : `${host}${port}`)),
@@ -87,6 +103,7 @@ async function read(text: string, schemes: RegExp, mend: string): Promise<StoreA
     cert: contents.get('cert'),
     key: contents.get('key'),
     ...(isNats && natsPartsOf(options, contents)),
+    ...(isRedis && redisPartsOf(options, contents)),
     readAgain: () => read(text, schemes, mend),
   }
 }
@@ -103,17 +120,48 @@ function natsPartsOf(
     throw invalid('the file after nkey-file= needs the seed of a user, which begins with SU')
   if (creds !== undefined && !(creds.includes('USER JWT') && seed.test(creds)))
     throw invalid('the file after creds-file= needs a JWT and a seed, as from nsc generate creds')
-  const [replicas, size] = [options.get('replicas'), options.get('max-bytes')]
-  if (replicas !== null && !/^[1-5]$/.test(replicas)) throw invalid('replicas= takes 1 to 5')
+  const size = options.get('max-bytes')
   const [, count, unit = ' '] = /^([1-9]\d*)(?:([KMGT])(?:i?B)?)?$/i.exec(size ?? '') ?? []
   const bytesMax = Number(count) * 1024 ** ' KMGT'.indexOf(unit.toUpperCase())
   if (size !== null && !Number.isSafeInteger(bytesMax))
     throw invalid('max-bytes= takes a size such as 500MB or 2GB')
   return {
     ...{ token, creds, nkey },
-    replicas: replicas === null ? undefined : Number(replicas),
+    replicas: replicasOf(options),
     bytesMax: size === null ? undefined : bytesMax,
   }
+}
+
+function redisPartsOf(
+  options: URLSearchParams,
+  contents: ReadonlyMap<string, string>,
+): Pick<StoreAddress, 'sentinel' | 'isCluster' | 'isRelaxed' | 'replicas'> {
+  const {
+    sentinel: group,
+    'sentinel-user': user,
+    cluster,
+    durability,
+  } = Object.fromEntries(options)
+  const password = contents.get('sentinel-password-file')?.trim()
+  if (!group && (group ?? user ?? password) !== undefined)
+    throw invalid('sentinel= needs the name that the sentinels monitor, such as mymaster')
+  if (cluster !== undefined && cluster !== 'true') throw invalid('cluster= takes only true')
+  if (cluster && group) throw invalid('write either sentinel= or cluster=')
+  if (durability !== undefined && durability !== 'relaxed')
+    throw invalid('durability= takes only relaxed')
+  return {
+    ...(group && { sentinel: { group, user, password } }),
+    isCluster: cluster !== undefined,
+    isRelaxed: durability !== undefined,
+    replicas: replicasOf(options),
+  }
+}
+
+function replicasOf(options: URLSearchParams): number | undefined {
+  const replicas = options.get('replicas')
+  if (replicas === null) return undefined
+  if (!/^[1-5]$/.test(replicas)) throw invalid('replicas= takes 1 to 5')
+  return Number(replicas)
 }
 
 /** A password that was not encoded may contain a percent sign. */

@@ -3,7 +3,7 @@
 import type { Clock, Logger } from '@myelin/base'
 import { closed, hasCode, jobError } from '../errors.ts'
 import { startGraceMs } from '../limits.ts'
-import type { Broker } from './broker.ts'
+import type { Broker, Greeting } from './broker.ts'
 import * as limits from './limits.ts'
 import type { QueueKey } from './queue-key.ts'
 
@@ -16,7 +16,8 @@ export class BrokerLink {
   readonly resets: Set<() => void> = new Set()
   readonly #logger: Logger
   #storeId: string | undefined
-  #lostMs: number | undefined
+  #rollbacks = 0
+  #loss: { readonly says: string; readonly atMs: number } | undefined
   #offsetMs = 0
   #greeting: Promise<void> | undefined
   #greetedMs = 0
@@ -44,11 +45,10 @@ export class BrokerLink {
     return this.#failure ?? (isSilent ? `${this.broker.title} does not answer` : undefined)
   }
 
-  /** For a day after the broker was found without its data. */
+  /** For a day after the broker was found without its data, or with older data. */
   get loss(): string | undefined {
-    const lostMs = this.#lostMs
-    if (lostMs === undefined || this.clock.wallMs() - lostMs > limits.lossMs) return undefined
-    return `${this.broker.title} has lost the jobs from before ${new Date(lostMs).toISOString()}`
+    const { says, atMs = 0 } = this.#loss ?? {}
+    return this.clock.wallMs() - atMs > limits.lossMs ? undefined : says
   }
 
   /** False for a while after the broker was away, since the workers have to come back too. */
@@ -111,19 +111,27 @@ export class BrokerLink {
         tookMs = clock.monotonicMs() - startMs
         this.#offsetMs = nowMs - startMs - tookMs / 2
       }
-      this.#met(greeting.storeId)
+      this.#met(greeting)
     } catch (error) {
       this.#greeting = undefined
       throw error
     }
   }
 
-  #met(storeId: string | undefined): void {
-    const known = this.#storeId
-    this.#storeId = storeId ?? known
-    if (known === undefined || known === this.#storeId) return
-    this.#lostMs = this.clock.wallMs()
-    this.#logger.log('error', 'job-broker-emptied', { reason: this.loss })
+  #met({ storeId = this.#storeId, rollbacks = 0 }: Greeting): void {
+    const isEmptied = this.#storeId !== undefined && this.#storeId !== storeId
+    const isRolledBack = rollbacks > this.#rollbacks
+    this.#storeId = storeId
+    this.#rollbacks = rollbacks
+    if (!isEmptied && !isRolledBack) return
+    const atMs = this.clock.wallMs()
+    const what = isEmptied
+      ? 'has lost the'
+      : 'went back in time and has lost its latest results and'
+    const says = `${this.broker.title} ${what} jobs from before ${new Date(atMs).toISOString()}`
+    this.#loss = { says, atMs }
+    if (isEmptied) this.#logger.log('error', 'job-broker-emptied', { reason: says })
+    else this.#logger.log('error', 'job-broker-rolled-back', { reason: says })
   }
 
   #heard(): void {

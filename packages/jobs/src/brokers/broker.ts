@@ -82,13 +82,15 @@ export interface Greeting {
   readonly mark: string
   /** Changes when the broker has lost its data. */
   readonly storeId: string | undefined
+  /** Rises when the broker lacks changes that it has confirmed to this agent. */
+  readonly rollbacks?: number
 }
 
 export interface Broker extends AsyncDisposable {
   /** For messages: its kind and hosts. */
   readonly title: string
   /** What is unsafe about the server, although it can be used. */
-  readonly warning?: { readonly says: string; readonly mend: string } | undefined
+  readonly warnings: readonly { readonly says: string; readonly mend: string }[]
   /** Connects, checks the server, and stores the mark of the key if there is none. */
   greet(mark: string): Promise<Greeting>
   time(): Promise<number>

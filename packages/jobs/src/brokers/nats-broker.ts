@@ -56,10 +56,10 @@ export class NatsBroker implements Broker {
     this.#census = new NatsCensus(streams, nowMs)
   }
 
-  get warning(): Broker['warning'] {
-    if (!this.#streams.isReplicated || this.#link.replicatesSafely) return undefined
+  get warnings(): Broker['warnings'] {
+    if (!this.#streams.isReplicated || this.#link.replicatesSafely) return []
     const mend = 'upgrade the servers to 2.10.29 or later, or give the streams one replica'
-    return { says: 'with NATS 2.9, replicas can come to differ, and a job can end twice', mend }
+    return [{ says: 'with NATS 2.9, replicas can come to differ, and a job can end twice', mend }]
   }
 
   async greet(mark: string): Promise<Greeting> {

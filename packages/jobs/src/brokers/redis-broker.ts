@@ -27,15 +27,20 @@ export class RedisBroker implements Broker {
   constructor(link: RedisLink, space: string) {
     this.title = link.title
     this.#link = link
-    this.#prefix = `${space}:jobs:`
+    this.#prefix = `${link.keyPrefix(space)}:jobs:`
+  }
+
+  get warnings(): Broker['warnings'] {
+    return this.#link.warnings
   }
 
   async greet(mark: string): Promise<Greeting> {
     const key = `${this.#prefix}key`
     const known = await this.#send<Buffer | null>('GET', key)
     if (known === null) await this.#send('SET', key, mark, 'NX')
-    const storeId = await this.#link.storeId(`${this.#prefix}store`)
-    return { mark: String(known ?? (await this.#send('GET', key))), storeId }
+    const storeId = await this.#link.storeId(`${this.#prefix}store`).catch(asJobError)
+    const { rollbacks } = this.#link
+    return { mark: String(known ?? (await this.#send('GET', key))), storeId, rollbacks }
   }
 
   async time(): Promise<number> {
@@ -45,7 +50,9 @@ export class RedisBroker implements Broker {
 
   async get(name: string): Promise<Stored | undefined> {
     const words = ['HMGET', `${this.#prefix}job:${name}`, 'revision', 'sealed', 'extension']
-    const [revision, sealed, extension] = await this.#send<(Buffer | null)[]>(...words)
+    const [revision, sealed, extension] = await this.#confirmed(() =>
+      this.#send<(Buffer | null)[]>(...words),
+    )
     return sealed
       ? { name, revision: Number(revision), sealed, extension: extension ?? undefined }
       : undefined
@@ -73,20 +80,18 @@ export class RedisBroker implements Broker {
       dueMs,
     ]
     const rest = [revokes, drops.length, extension, ...drops, ...[...values].flat()]
-    return (
-      (await this.#run<number>('commit', name, revision, sealed, ...filing, ...rest)) || undefined
-    )
+    const words = [name, revision, sealed, ...filing, ...rest]
+    return (await this.#confirmed(() => this.#run<number>('commit', ...words))) || undefined
   }
 
   async values(name: string, _: string, keys: readonly string[]): Promise<(Buffer | undefined)[]> {
     const key = `${this.#prefix}values:${name}`
-    return (await this.#send<(Buffer | null)[]>('HMGET', key, ...keys)).map(
-      (one) => one ?? undefined,
-    )
+    const reading = this.#link.download<(Buffer | null)[]>(['HMGET', key, ...keys])
+    return (await reading.catch(asJobError)).map((one) => one ?? undefined)
   }
 
   async remove({ name, revision }: Stored): Promise<boolean> {
-    return (await this.#run<number>('remove', name, revision)) === 1
+    return (await this.#confirmed(() => this.#run<number>('remove', name, revision))) === 1
   }
 
   async pick({
@@ -151,13 +156,15 @@ export class RedisBroker implements Broker {
   }
 
   async setFlag(flag: string, isSet: boolean): Promise<void> {
-    await this.#run('setFlag', flag, Number(isSet))
+    await this.#confirmed(() => this.#run('setFlag', flag, Number(isSet)))
   }
 
   onChange(name: string, changed: (stored: Stored) => void): Listening {
     return this.#listen(`job:${name}`, (message) => {
       const at = message.indexOf(' ')
-      changed({ name, revision: Number(message.subarray(0, at)), sealed: message.subarray(at + 1) })
+      const [revision, sealed] = [Number(message.subarray(0, at)), message.subarray(at + 1)]
+      // News comes before a replica has the change. After a failure, the record is read again.
+      this.#link.confirmed(async () => ({ name, revision, sealed })).then(changed, () => {})
     })
   }
 
@@ -175,6 +182,10 @@ export class RedisBroker implements Broker {
 
   #listen(channel: string, heard: (message: Buffer) => void): Listening {
     return listeningTo(this.#link.subscribe(this.#prefix + channel, heard))
+  }
+
+  #confirmed<Answer>(call: () => Promise<Answer>): Promise<Answer> {
+    return this.#link.confirmed(call).catch(asJobError)
   }
 
   #send<Answer>(...words: readonly string[]): Promise<Answer> {

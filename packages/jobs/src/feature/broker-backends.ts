@@ -28,15 +28,15 @@ export class BrokerBackends {
   }
 
   health(): readonly HealthLine[] {
-    return Array.from(this.#open, ({ link: { trouble, loss, broker } }): HealthLine => {
+    return [...this.#open].flatMap(({ link: { trouble, loss, broker } }): HealthLine[] => {
+      const check = 'broker'
       const mend =
         'check that the broker runs, and its address; the queues then go on by themselves'
-      if (trouble !== undefined) return { check: 'broker', state: 'fault', says: trouble, mend }
-      const again = 'submit them again, and give the broker a disk that lasts'
-      if (loss !== undefined) return { check: 'broker', state: 'warning', says: loss, mend: again }
-      if (broker.warning !== undefined)
-        return { check: 'broker', state: 'warning', ...broker.warning }
-      return { check: 'broker', state: 'ok', says: `${broker.title} answers` }
+      if (trouble !== undefined) return [{ check, state: 'fault', says: trouble, mend }]
+      const again = 'submit them again, and check the disk and the replicas of the broker'
+      const warnings = [...(loss ? [{ says: loss, mend: again }] : []), ...broker.warnings]
+      if (warnings.length === 0) return [{ check, state: 'ok', says: `${broker.title} answers` }]
+      return warnings.map((warning) => ({ check, state: 'warning', ...warning }))
     })
   }
 
