@@ -30,6 +30,7 @@ const settingsPage = 'docs/reference/configuration.md'
 const compliancePage = 'docs/reference/compliance.md'
 const stabilityPage = 'docs/reference/stability.md'
 const dutiesPage = 'docs/reference/duties.md'
+const dutyTestsPage = 'docs/evidence/duty-tests.md'
 const languagesPage = 'docs/reference/languages.md'
 const architecturePage = 'ARCHITECTURE.md'
 const threatPages = ['THREAT_MODEL.md', ...globSync('docs/threats/*.md')]
@@ -53,6 +54,7 @@ const faults = [
   ...checkSettings(printed.settings),
   ...checkWritten(compliancePage, printed.compliance),
   ...checkWritten(dutiesPage, printed.duties),
+  ...checkWritten(dutyTestsPage, printed.dutyTests),
   ...checkWritten(stabilityPage, stabilityTables(root)),
   ...checkWritten(languagesPage, languageTable(root)),
   ...checkMarkedNames(root),
@@ -171,15 +173,17 @@ function wireNumbers(source: string): { readonly code: string; readonly number: 
 }
 
 /** A process of its own prints them, so that they are always those of the sources. */
-function printTables(): Readonly<Record<'settings' | 'compliance' | 'duties', string>> {
+function printTables(): Record<'settings' | 'compliance' | 'duties' | 'dutyTests', string> {
   const script = `
     import { complianceTables } from './packages/compliance/src/compliance-page.ts'
     import { settingsTable } from './packages/node/src/configuration/config-reference.ts'
     import { builtInFeatures } from './packages/node/src/features/index.ts'
     import { findUses } from './apps/cli/test/duties/find-uses.ts'
-    import { dutyTables } from './apps/cli/test/duties/page.ts'
-    const duties = dutyTables(builtInFeatures, await findUses())
-    console.log(JSON.stringify({ settings: settingsTable(), compliance: complianceTables(), duties }))`
+    import { dutyTables, dutyTestTables } from './apps/cli/test/duties/page.ts'
+    const uses = await findUses()
+    const duties = dutyTables(builtInFeatures, uses)
+    const dutyTests = dutyTestTables(uses)
+    console.log(JSON.stringify({ settings: settingsTable(), compliance: complianceTables(), duties, dutyTests }))`
   const words = ['--conditions=@myelin/source', '--input-type=module', '--eval', script]
   return JSON.parse(execFileSync(process.execPath, words, { encoding: 'utf8' }))
 }

@@ -1,4 +1,5 @@
-// Writes the tables of docs/reference/duties.md from the declarations of the features and from their uses. Pure.
+// Writes the tables of docs/reference/duties.md and docs/evidence/duty-tests.md from the declarations of the features and from
+// their uses. Pure.
 
 import type { AnyFeature, FeatureStore } from '@myelin/feature'
 import { type DutyName, dutyTitles, type Use } from './use.ts'
@@ -8,20 +9,40 @@ type Cell = Use['duties'][DutyName]
 const names = Object.keys(dutyTitles) as DutyName[]
 const writers = { one: 'one', 'own lock': 'one', several: 'several' } as const
 
+/** What happens to each feature and to its stores. */
 export function dutyTables(features: readonly AnyFeature[], uses: readonly Use[]): string {
-  const sorted = uses.toSorted((one, other) => one.title.localeCompare(other.title, 'en'))
-  const overview = sorted.map(({ title, duties }) => [
-    title,
-    ...names.map((name) => markOf(duties[name])),
-  ])
   const stores = features.flatMap(({ name, stores = [] }) =>
     stores.map((store) => storeRow(name, store)),
   )
   return [
-    `## What is tried\n\n${table(['Feature', ...Object.values(dutyTitles)], overview)}`,
     `## Stores\n\n${table(['Feature', 'In the home', 'Writers', 'Backup', 'After a restore'], stores)}`,
-    ...sorted.map(section),
+    ...byTitle(uses).map(section),
   ].join('\n')
+}
+
+/** Which duties the suite tries, and which other tests show the rest. */
+export function dutyTestTables(uses: readonly Use[]): string {
+  const sorted = byTitle(uses)
+  const overview = sorted.map(({ title, duties }) => [
+    title,
+    ...names.map((name) => markOf(duties[name])),
+  ])
+  return [
+    `## What is tried\n\n${table(['Feature', ...Object.values(dutyTitles)], overview)}`,
+    `## Cited tests\n\n${table(['Feature', 'Duty', 'Test'], sorted.flatMap(citationRows))}`,
+  ].join('\n')
+}
+
+function byTitle(uses: readonly Use[]): Use[] {
+  return uses.toSorted((one, other) => one.title.localeCompare(other.title, 'en'))
+}
+
+function citationRows({ title, duties }: Use): string[][] {
+  return names.flatMap((name) => {
+    const cell = duties[name]
+    if (!('shownBy' in cell)) return []
+    return [[title, dutyTitles[name], `\`${cell.shownBy.path} › "${cell.shownBy.title}"\``]]
+  })
 }
 
 function storeRow(feature: string, store: FeatureStore): string[] {
@@ -46,9 +67,7 @@ function markOf(cell: Cell): string {
 function textOf(cell: Cell): string {
   if ('missing' in cell) return `**Missing.** ${cell.missing}`
   if ('doesNotApply' in cell) return `Nothing to do. ${cell.doesNotApply}`
-  return 'shownBy' in cell
-    ? `${cell.says} \`${cell.shownBy.path} › "${cell.shownBy.title}"\``
-    : cell.says
+  return cell.says
 }
 
 function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
