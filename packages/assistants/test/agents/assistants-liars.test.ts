@@ -166,7 +166,7 @@ test('a machine cannot shorten or share a lease by handing it to its holder', as
   }
 })
 
-test('a keeper refuses calls that it could not tell in its roster', async (t) => {
+test('a machine refuses lease calls that it could not tell in its roster', async (t) => {
   const { coder, liar, ask } = await openScene(t)
   const wish = { ...liar.lease({}), ...minute }
   const wrong = [
@@ -190,7 +190,7 @@ test('a keeper refuses calls that it could not tell in its roster', async (t) =>
   assert.ok(lease !== undefined && Math.max(lease.untilMs, lease.fence) <= Date.now() + 4 * hourMs)
 })
 
-test('if the keeper of another owner refuses or answers nonsense, this machine continues', async (t) => {
+test('if the machine of another owner refuses or answers nonsense, this machine continues', async (t) => {
   const answers: ((wish: LeaseWish) => unknown)[] = [
     () => null,
     () => ({ isHeld: false, leases: [] }),
@@ -219,7 +219,7 @@ test('if the keeper of another owner refuses or answers nonsense, this machine c
   }
 })
 
-test('the keeper of another owner cannot grant one path to two assistants here', async (t) => {
+test('the machine of another owner cannot grant one path to two assistants here', async (t) => {
   const { agent, coder, liar } = await openScene(t)
   await liar.tell({ leases: [{ pattern: 'theirs' }] })
   liar.agent.handle<{ wish?: LeaseWish }>(leaseType.name, ({ payload }) => ({
