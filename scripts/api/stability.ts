@@ -68,6 +68,7 @@ const marks: Readonly<Record<string, EntryMark>> = {
   'myelin/authority': experimental(
     'the [certificate authority](../operations/certificate-authority.md)',
   ),
+  'myelin/feature': experimental('[features of your own](../guides/writing-a-feature.md)'),
   'myelin/embedded': experimental('[agents inside apps](../guides/apps.md)'),
   'myelin/browser': experimental('[agents in web pages](../guides/web-pages.md)'),
   'myelin/compliance': experimental('compliance tests for your own transports and stores'),
