@@ -1,7 +1,7 @@
 # The agent, the authority and the command line: one image. Build it from the root of the repository:
 #   docker build --file deploy/Dockerfile --tag myelin:0.2.0 .
 # with the optional packages that you need, in place of the ones below:
-#   --build-arg OPTIONAL="@chainsafe/libp2p-quic @nats-io/transport-node @nats-io/jetstream"
+#   --build-arg OPTIONAL="@chainsafe/libp2p-quic @nats-io/transport-node"
 
 FROM node:26-bookworm-slim AS build
 WORKDIR /build

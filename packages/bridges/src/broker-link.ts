@@ -13,11 +13,13 @@ import {
 import { systemRandom } from '@myelin/base/system'
 import type { HealthLine } from '@myelin/feature'
 import { BridgeState } from './bridge-state.ts'
+import { placeOf } from './broker-address.ts'
 import { BrokerOutbox, type Outlet } from './broker-outbox.ts'
 import { bridgeError } from './crossing.ts'
 import { brokerBackoff } from './limits.ts'
 
 export interface BrokerOptions {
+  /** With TLS, it can name files: `?ca=FILE&cert=FILE&key=FILE`. */
   readonly url: string
   readonly user?: string | undefined
   readonly password?: string | undefined
@@ -44,7 +46,7 @@ export class BrokerLink<Connection extends BrokerConnection> implements AsyncDis
   #connection: Connection | undefined
 
   constructor(kind: string, { url, logger = silentLogger }: BrokerOptions, clock: Clock) {
-    this.name = `the ${kind} at ${URL.parse(url)?.host ?? 'an invalid address'}`
+    this.name = `the ${kind} at ${placeOf(url)?.hosts ?? 'an invalid address'}`
     this.state = new BridgeState(clock, logger)
     this.#clock = clock
   }

@@ -10,6 +10,7 @@ import { BrokerLink, type BrokerOptions, decodePart } from './broker-link.ts'
 import type { Bus, BusMessage } from './bus.ts'
 import { bridgeError } from './crossing.ts'
 import { answerMs, crossingMax, keptMs, listenMs, passingSessionMs, receiveMax } from './limits.ts'
+import { readCertificates } from './mqtt-certificates.ts'
 import { dialMqtt, type MqttConnection, type MqttDial } from './mqtt-connection.ts'
 import { MqttInbox } from './mqtt-inbox.ts'
 
@@ -70,12 +71,16 @@ class MqttBus implements Bus {
   }
 
   async open(mqtt: MqttDial['mqtt']): Promise<void> {
-    const { url, user, password, clientId, clock } = this.#options
+    const { user, password, clientId, clock } = this.#options
     const sessionExpiryInterval = (clientId === undefined ? passingSessionMs : keptMs) / 1000
-    await this.#link.open((signal) =>
-      dialMqtt({
+    // A wrong file is reported as such, and not as a broker that does not answer.
+    await readCertificates(this.#options.url)
+    await this.#link.open(async (signal) => {
+      const { url, certificates } = await readCertificates(this.#options.url)
+      return await dialMqtt({
         ...{ mqtt, url, signal },
         options: {
+          ...certificates,
           clientId: this.#clientId,
           clean: false,
           properties: { sessionExpiryInterval, receiveMaximum: receiveMax },
@@ -90,8 +95,8 @@ class MqttBus implements Bus {
         },
         // With QoS 1, an answer would queue behind messages whose handlers may be waiting for it.
         qosOf: (filter) => (filter.startsWith(this.#answers) ? 0 : 1),
-      }),
-    )
+      })
+    })
     clock.setTimer(listenMs, this.#listening.resolve)
     // Only requests of peers need it. A refusal is logged, and shown as health.
     this.#link.subscribe(`${this.#answers}+`).catch(() => {})

@@ -3,14 +3,15 @@
 import { describeError } from '@myelin/base'
 import { importOptional } from '@myelin/base/optional'
 import { systemClock } from '@myelin/base/system'
+import { type NatsClient, NatsDialer, readBrokerAddress } from '@myelin/engines/brokers'
 import type { HealthLine } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { Msg, MsgHdrs } from '@nats-io/transport-node'
 import { BrokerLink, type BrokerOptions, decodePart } from './broker-link.ts'
 import type { Bus, BusMessage } from './bus.ts'
 import { bridgeError } from './crossing.ts'
-import { answerMs } from './limits.ts'
-import { type NatsClient, NatsServerConnection } from './nats-connection.ts'
+import { answerMs, pingMs } from './limits.ts'
+import { NatsServerConnection } from './nats-connection.ts'
 
 /** The headers with which services of NATS report errors. */
 const errorHeader = 'Nats-Service-Error'
@@ -40,20 +41,20 @@ class NatsBus implements Bus {
     this.#link = new BrokerLink('NATS server', options, systemClock)
   }
 
-  async open({ url, user, password }: BrokerOptions): Promise<void> {
-    const { protocol, hostname } = new URL(url)
+  async open(options: BrokerOptions): Promise<void> {
+    const given = await readBrokerAddress(options.url).catch((cause: Error) => {
+      throw bridgeError(cause.message, cause)
+    })
+    const { user = given.user, password = given.password } = options
+    const dialer = new NatsDialer({
+      client: this.#nats,
+      address: { ...given, user, password },
+      clock: systemClock,
+      pingMs: pingMs / 2,
+    })
     let last: NatsServerConnection | undefined
     await this.#link.open(async () => {
-      const options = {
-        // The other servers of its cluster take over if this one is away.
-        servers: [url, ...(last?.others ?? [])],
-        noRandomize: true,
-        // By itself, the client uses TLS only if the server offers it.
-        ...(protocol === 'tls:' && { tls: { host: hostname } as object }),
-        ...(user !== undefined && { user }),
-        ...(password !== undefined && { pass: password }),
-      }
-      const next = await NatsServerConnection.dial(this.#nats, options, (address, message) =>
+      const next = new NatsServerConnection(this.#nats, await dialer.dial(), (address, message) =>
         this.#take(address, message).catch(() => {}),
       )
       if (last !== undefined) this.#reportGap(await last.closed)

@@ -3,41 +3,27 @@
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { describeError } from '@myelin/base'
-import type { ConnectionOptions, Msg, MsgHdrs, NatsConnection } from '@nats-io/transport-node'
+import type { NatsClient } from '@myelin/engines/brokers'
+import type { Msg, MsgHdrs, NatsConnection } from '@nats-io/transport-node'
 import type { BrokerConnection } from './broker-link.ts'
-import { connectMs, pingMs, sentMax } from './limits.ts'
-
-export type NatsClient = typeof import('@nats-io/transport-node')
+import { sentMax } from './limits.ts'
 
 export class NatsServerConnection implements BrokerConnection {
   readonly window = sentMax
   readonly closed: Promise<string>
   readonly client: NatsConnection
-  /** The servers of its cluster. */
-  others: readonly string[]
   readonly #take: (address: string, message: Msg) => void
   readonly #unconfirmed = new Set<{ readonly subject: string; refusal?: Error }>()
   #reason: string | undefined
   /** The last complaint of too many subscriptions. It does not say which one it refuses. */
   #excess: Error | undefined
 
-  static async dial(
-    nats: NatsClient,
-    options: ConnectionOptions,
-    take: (address: string, message: Msg) => void,
-  ): Promise<NatsServerConnection> {
-    const watch = { timeout: connectMs, pingInterval: pingMs / 2, maxPingOut: 2 }
-    const client = await nats.connect({ ...options, ...watch, reconnect: false })
-    return new NatsServerConnection(nats, client, take)
-  }
-
-  private constructor(
+  constructor(
     nats: NatsClient,
     client: NatsConnection,
     take: (address: string, message: Msg) => void,
   ) {
     this.client = client
-    this.others = client.info?.connect_urls ?? []
     this.#take = take
     this.closed = Promise.all([client.closed(), this.#watch(nats)]).then(
       ([error]) => this.#reason ?? (error ? describeError(error) : 'it has closed the connection'),
@@ -88,7 +74,6 @@ export class NatsServerConnection implements BrokerConnection {
   async #watch({ PermissionViolationError }: NatsClient): Promise<void> {
     for await (const status of this.client.status()) {
       if (status.type === 'staleConnection') this.#reason = 'it does not answer in time'
-      if (status.type === 'update') this.others = this.client.info?.connect_urls ?? []
       if (status.type !== 'error') continue
       const { error } = status
       if (/maximum subscriptions/i.test(error.message)) this.#excess = error

@@ -18,7 +18,8 @@ export class EngineTrouble {
 
   constructor(name: string, parts: EngineTroubleParts) {
     this.#parts = parts
-    this.#place = `${name} at ${URL.parse(parts.url)?.host}`
+    // With several hosts, the address is no URL.
+    this.#place = `${name} at ${/\/\/(?:[^/?]*@)?([^/?]*)/.exec(parts.url)?.[1]}`
   }
 
   /** A refusal is forgotten after a while, since its mail may have found another path. */

@@ -3,7 +3,6 @@
  * Redis Streams. Stores that keep what a cluster agrees on: etcd and NATS JetStream.
  *
  * ```ts
- * // Needs: the package @nats-io/jetstream
  * // Needs: the package @nats-io/transport-node
  * // Needs: a NATS server with JetStream
  * import { silentLogger } from 'myelin/base'

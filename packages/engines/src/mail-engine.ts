@@ -20,6 +20,8 @@ export interface MailEngine extends AsyncDisposable {
   readonly isOpen: boolean
   /** Why it is not connected, or has lately refused a parcel. */
   readonly trouble?: EngineError | undefined
+  /** A risk or a limit of a server that works, and what to do about it. */
+  readonly warning?: { readonly says: string; readonly mend: string } | undefined
   /** Names the data of the server. It changes when the server has lost them. */
   readonly storeId?: string | undefined
   /** Calls `changed` each time that `isOpen` or `storeId` has changed, until you dispose the result. */

@@ -1,52 +1,60 @@
-// Parcels and records on a connection to NATS that comes back by itself.
+// Parcels and records on a link to NATS. The streams are checked after each failure, since a server
+// may come back without its store.
 
-import { describeError, sleep } from '@myelin/base'
+import { type Clock, describeError, sleep, type Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import type { Consumer, JetStreamClient, JetStreamManager } from '@nats-io/jetstream'
-import type { NatsConnection } from '@nats-io/transport-node'
+import { NatsLink, type NatsRequest } from './brokers/nats-link.ts'
 import { EngineTrouble, type EngineTroubleParts } from './engine-trouble.ts'
 import { EngineError } from './errors.ts'
+import { within } from './key-values/failover.ts'
+import type { NatsClient } from './key-values/nats-dialer.ts'
+import { natsCodes } from './key-values/nats-faults.ts'
+import type { StoreAddress } from './key-values/store-address.ts'
 import * as limits from './limits.ts'
 import type { MailEngine, Taking } from './mail-engine.ts'
-import { fetchSome } from './nats-fetch.ts'
-import { isFull, mailStream, makeConsumer, recordStream } from './nats-streams.ts'
+import { MailConsumer } from './nats-consumer.ts'
+import { makeStreams, recordStream } from './nats-streams.ts'
 
-interface NatsParts extends EngineTroubleParts {
-  readonly storeId: string
-  /** Creates the streams that are missing, and returns the `storeId` of now. */
-  makeAll(): Promise<string>
-  /** Connects once more, since the client does not tell why it cannot reconnect. */
-  knock(): Promise<void>
-}
+const retryMs = limits.enginePauseMs / 2
+/** How often the streams are checked while all is well, in ms, so that warnings stay true. */
+const checkMs = 30_000
+/** A silent server is left after about `engineAnswerMs`. */
+const pingMs = 0.4 * limits.engineAnswerMs
 
 export class NatsEngine implements MailEngine {
   readonly name = 'NATS'
-  readonly #connection: NatsConnection
-  readonly #stream: JetStreamClient
-  readonly #manager: JetStreamManager
-  readonly #options: NatsParts
+  storeId: string | undefined
+  readonly #link: NatsLink
+  readonly #clock: Clock
+  readonly #parts: EngineTroubleParts
   readonly #watchers = new Set<() => void>()
-  readonly #waiting = new Set<(reason: Error) => void>()
   readonly #trouble: EngineTrouble
-  storeId: string
-  #isOpen = true
-  #knockMs = Number.NEGATIVE_INFINITY
-  /** Resolves when the streams exist; undefined when that is in doubt. */
-  #streams: Promise<void> | undefined = Promise.resolve()
+  /** Why the server gives this agent no mail, although it answers. */
+  #fetchRefusal: EngineError | undefined
+  #checking: Promise<void> | undefined
+  #nextCheck: Timer | undefined
+  #isOpen = false
+  #isClosed = false
 
-  constructor(
-    connection: NatsConnection,
-    stream: JetStreamClient,
-    manager: JetStreamManager,
-    options: NatsParts,
-  ) {
-    this.#connection = connection
-    this.#stream = stream
-    this.#manager = manager
-    this.#options = options
-    this.#trouble = new EngineTrouble(this.name, options)
-    this.storeId = options.storeId
-    void this.#follow()
+  constructor(client: NatsClient, address: StoreAddress, parts: EngineTroubleParts) {
+    const reset = (): void => this.#check()
+    const lost = (): void => {
+      if (!this.#isOpen) return
+      this.#failed('the connection was lost')
+      reset()
+    }
+    this.#link = new NatsLink(client, address, { ...parts, pingMs, reset, lost })
+    this.#clock = parts.clock
+    this.#parts = parts
+    this.#trouble = new EngineTrouble(this.name, parts)
+  }
+
+  /** Connects, and creates the streams that are missing. */
+  async open(): Promise<void> {
+    const storeId = await makeStreams(this.#link)
+    this.#trouble.connected()
+    this.#set(!this.#isClosed, storeId)
+    this.#checkAfter(checkMs)
   }
 
   get isOpen(): boolean {
@@ -54,35 +62,11 @@ export class NatsEngine implements MailEngine {
   }
 
   get trouble(): EngineError | undefined {
-    return this.#trouble.current
+    return this.#trouble.current ?? this.#fetchRefusal
   }
 
-  async #follow(): Promise<void> {
-    for await (const { type } of this.#connection.status()) {
-      if (type === 'disconnect' || type === 'reconnect') this.#changed(type === 'reconnect')
-      if (type === 'disconnect') this.#trouble.disconnected('the connection was lost')
-      if (type === 'reconnecting') this.#askWhy()
-    }
-    this.#changed(false)
-  }
-
-  #askWhy(): void {
-    const { clock, knock } = this.#options
-    if (clock.monotonicMs() - this.#knockMs < limits.engineFetchMs) return
-    this.#knockMs = clock.monotonicMs()
-    knock().catch((error) => {
-      if (!this.#isOpen && !this.#connection.isClosed())
-        this.#trouble.disconnected(describeError(error))
-    })
-  }
-
-  #changed(isOpen: boolean): void {
-    if (isOpen === this.#isOpen) return
-    this.#isOpen = isOpen
-    this.#streams = undefined
-    if (isOpen) this.#trouble.connected()
-    else for (const reject of this.#waiting) reject(new Error('the connection was lost'))
-    for (const changed of this.#watchers) changed()
+  get warning(): MailEngine['warning'] {
+    return this.#link.warnings[0]
   }
 
   watch(changed: () => void): Disposable {
@@ -91,124 +75,144 @@ export class NatsEngine implements MailEngine {
   }
 
   async keep(to: AgentId, id: string, sealed: Uint8Array): Promise<void> {
-    await this.#trouble.keeping(this.#publish(`myelin.mail.${to}`, sealed, `${to} ${id}`))
-  }
-
-  #haveStreams(): Promise<void> {
-    this.#streams ??= this.#options.makeAll().then(
-      (storeId) => {
-        if (storeId === this.storeId) return
-        this.storeId = storeId
-        for (const changed of this.#watchers) changed()
-      },
-      (error) => {
-        this.#streams = undefined
-        throw error
-      },
+    const headers = { 'Nats-Msg-Id': `${to} ${id}` }
+    await this.#trouble.keeping(
+      this.#publish({ subject: `myelin.mail.${to}`, body: sealed, headers }),
     )
-    return this.#streams
-  }
-
-  /** The client waits for an answer even after the connection on which it would come has closed. */
-  async #orLost<Answer>(work: Promise<Answer>): Promise<Answer> {
-    const { promise: lost, reject } = Promise.withResolvers<never>()
-    this.#waiting.add(reject)
-    try {
-      return await Promise.race([work, lost])
-    } finally {
-      this.#waiting.delete(reject)
-    }
-  }
-
-  async #publish(subject: string, bytes: Uint8Array, msgID?: string): Promise<void> {
-    if (!this.#isOpen) throw unreachable('there is no connection to NATS')
-    const options = { timeout: limits.engineAnswerMs, ...(msgID !== undefined && { msgID }) }
-    try {
-      const publishing = this.#haveStreams().then(() =>
-        this.#stream.publish(subject, bytes, options),
-      )
-      await this.#orLost(publishing)
-    } catch (cause) {
-      const reason = describeError(cause)
-      if (isFull(cause)) throw fullError(`NATS takes no more mail for this agent: ${reason}`, cause)
-      // The client counts the headers as well.
-      if (reason.includes('max_payload')) {
-        const fact = `mail of ${bytes.length} bytes is too large for the NATS server`
-        throw fullError(`${fact}; raise its max_payload`, cause)
-      }
-      this.#streams = undefined
-      throw unreachable(reason, cause)
-    }
   }
 
   fetch(self: AgentId, take: (sealed: Uint8Array) => Promise<Taking>): AsyncDisposable {
     const stop = new AbortController()
-    const running = this.#fetchAll(self, take, stop.signal)
+    const consumer = new MailConsumer(this.#link, self)
+    let fetching: Promise<void> | undefined
+    const run = async (): Promise<void> => {
+      while (!stop.signal.aborted && !this.#isClosed) {
+        try {
+          if (!this.#isOpen) throw unreachable('there is no connection to NATS')
+          await consumer.create()
+          this.#fetchRefusal = undefined
+          fetching = consumer.fetch(take, stop.signal)
+          await fetching
+        } catch (error) {
+          this.#fetchFailed(error)
+        }
+        const pauseMs = this.#fetchRefusal ? limits.engineFetchMs : retryMs
+        await sleep(this.#clock, pauseMs, stop.signal).catch(() => {})
+      }
+    }
+    const running = run()
     return {
       [Symbol.asyncDispose]: async () => {
         stop.abort()
-        await running
+        await fetching?.catch(() => {})
+        if (!this.#isOpen) return
+        await within(
+          this.#clock,
+          retryMs,
+          running.then(() => consumer.delete()),
+        ).catch(() => {})
       },
     }
   }
 
-  /**
-   * Each round asks for its consumer anew, so a consumer that fell silent or vanished with its
-   * server does no harm.
-   */
-  async #fetchAll(
-    self: AgentId,
-    take: (sealed: Uint8Array) => Promise<Taking>,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const { clock, logger } = this.#options
-    let consumer: Consumer | undefined
-    while (!signal.aborted && !this.#connection.isClosed()) {
-      const lost = new AbortController()
-      const lose = (reason: Error) => lost.abort(reason)
-      this.#waiting.add(lose)
-      try {
-        consumer ??= await this.#orLost(this.#consumer(self))
-        await fetchSome(consumer, take, AbortSignal.any([signal, lost.signal]))
-        lost.signal.throwIfAborted()
-      } catch (error) {
-        consumer = undefined
-        this.#streams = undefined
-        logger.log('debug', 'engine-delayed', { engine: this.name, reason: describeError(error) })
-        await sleep(clock, limits.enginePauseMs, signal).catch(() => {})
-      } finally {
-        this.#waiting.delete(lose)
-      }
-    }
-  }
-
-  async #consumer(self: AgentId): Promise<Consumer> {
-    if (!this.#isOpen) throw unreachable('there is no connection to NATS')
-    await this.#haveStreams()
-    await makeConsumer(this.#manager, self)
-    return await this.#stream.consumers.get(mailStream, self)
-  }
-
   async tellRecord(agent: AgentId, encoded: Uint8Array): Promise<void> {
-    await this.#publish(`myelin.record.${agent}`, encoded)
+    await this.#publish({ subject: `myelin.record.${agent}`, body: encoded })
   }
 
   async findRecord(agent: AgentId): Promise<Uint8Array | undefined> {
-    const query = { last_by_subj: `myelin.record.${agent}` }
-    const found = await this.#manager.streams.getMessage(recordStream, query).catch(() => null)
-    return found?.data
+    const request = {
+      subject: `$JS.API.STREAM.MSG.GET.${recordStream}`,
+      body: { last_by_subj: `myelin.record.${agent}` },
+    }
+    const found = await this.#link
+      .call<{ readonly message: { readonly data?: string } }>(request, natsCodes.messageMissing)
+      .catch(() => undefined)
+    return found && new Uint8Array(Buffer.from(found.message.data ?? '', 'base64'))
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#connection.close()
+    this.#isClosed = true
+    this.#nextCheck?.cancel()
+    this.#set(false)
+    await this.#link[Symbol.asyncDispose]()
   }
+
+  /** Repeats while a cluster elects a leader. The server knows a parcel by its id. */
+  async #publish(request: NatsRequest & { readonly body: Uint8Array }): Promise<void> {
+    const endMs = this.#clock.monotonicMs() + limits.engineAnswerMs
+    while (this.#isOpen)
+      try {
+        return void (await this.#link.call(request))
+      } catch (error) {
+        if (!isOutage(error)) throw refusalOf(error, request.body.length)
+        this.#check()
+        if (this.#clock.monotonicMs() >= endMs) throw unreachable(describeError(error), error)
+        if (this.#isOpen) await sleep(this.#clock, retryMs)
+      }
+    throw unreachable('there is no connection to NATS')
+  }
+
+  #fetchFailed(error: unknown): void {
+    const reason = describeError(error)
+    if (isOutage(error) || !(error instanceof EngineError)) {
+      this.#parts.logger.log('debug', 'engine-delayed', { engine: this.name, reason })
+      if (this.#isOpen) this.#check()
+      return
+    }
+    if (this.#fetchRefusal === undefined)
+      this.#parts.logger.log('warn', 'engine-refuses', { engine: this.name, reason })
+    this.#fetchRefusal = new EngineError('ENGINE_REFUSED', `this agent gets no mail: ${reason}`, {
+      kind: 'recoverable',
+    })
+  }
+
+  #check(): void {
+    this.#checking ??= this.open()
+      .catch((error: unknown) => {
+        this.#failed(withoutPlace(error))
+        this.#checkAfter(retryMs)
+      })
+      .finally(() => {
+        this.#checking = undefined
+      })
+  }
+
+  #checkAfter(delayMs: number): void {
+    this.#nextCheck?.cancel()
+    // While there is no connection, this timer keeps the process alive in its place.
+    if (!this.#isClosed)
+      this.#nextCheck = this.#clock.setTimer(delayMs, () => this.#check(), { keepsAlive: true })
+  }
+
+  #failed(reason: string): void {
+    if (!this.#isClosed) this.#trouble.disconnected(reason)
+    this.#set(false)
+  }
+
+  #set(isOpen: boolean, storeId: string | undefined = this.storeId): void {
+    if (isOpen === this.#isOpen && storeId === this.storeId) return
+    this.#isOpen = isOpen
+    this.storeId = storeId
+    for (const changed of this.#watchers) changed()
+  }
+}
+
+function isOutage(error: unknown): boolean {
+  return error instanceof EngineError && error.code === 'ENGINE_UNREACHABLE'
+}
+
+function withoutPlace(error: unknown): string {
+  return (error as Error).message.replace(/^NATS at .*?: /, '')
+}
+
+function refusalOf(cause: unknown, bytes: number): EngineError {
+  const reason = withoutPlace(cause)
+  if (!reason.includes('; raise ')) return unreachable(reason, cause)
+  const message = `NATS does not take mail of ${bytes} bytes: ${reason}`
+  return new EngineError('ENGINE_FULL', message, { cause, kind: 'recoverable' })
 }
 
 function unreachable(reason: string, cause?: unknown): EngineError {
   const message = `NATS has not confirmed the mail: ${reason}; it will be tried again`
   return new EngineError('ENGINE_UNREACHABLE', message, { cause, kind: 'recoverable' })
-}
-
-function fullError(message: string, cause: unknown): EngineError {
-  return new EngineError('ENGINE_FULL', message, { cause, kind: 'recoverable' })
 }

@@ -18,7 +18,7 @@ const engines: Readonly<Record<string, (options: NatsOptions) => Promise<MailEng
  * throws.
  */
 export async function openEngine(options: NatsOptions): Promise<MailEngine> {
-  const scheme = URL.parse(options.url)?.protocol ?? ''
+  const scheme = /^[a-z][a-z\d+.-]*:/i.exec(options.url)?.[0].toLowerCase() ?? ''
   const open = Object.hasOwn(engines, scheme) ? engines[scheme] : undefined
   if (open !== undefined) return await open(options)
   const message = `no engine has an address with "${scheme}"; write nats://, tls://, redis:// or rediss:// with host and port`

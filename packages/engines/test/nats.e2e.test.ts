@@ -11,6 +11,7 @@ import { type AgentId, AgentKeys } from '@myelin/identity'
 import { eventually, skipWithoutTool } from '@myelin/testkit'
 import { jetstreamManager } from '@nats-io/jetstream'
 import { connect } from '@nats-io/transport-node'
+import { natsAccount } from './nats-deployments.ts'
 import { natsServer, type Server } from './servers.ts'
 
 const skip = skipWithoutTool('nats-server')
@@ -38,6 +39,44 @@ test('mail is fetched by a consumer that somebody has set otherwise', { skip }, 
   await engine.keep(agent, 'a', utf8Encode('a'))
   assert.equal(await fetchOne(engine, agent), 'a')
   await connection.close()
+})
+
+test('an agent that leaves takes its consumer along, and its mail stays', { skip }, async (t) => {
+  await using server = await natsServer()
+  await using engine = await engineAt(server)
+  const connection = await connect({ servers: server.url })
+  t.after(() => connection.close())
+  const { consumers } = await jetstreamManager(connection)
+  const list = () => consumers.list('MYELIN_MAIL').next()
+  const agent = newAgent()
+  {
+    await using _fetching = engine.fetch(agent, async () => 'done')
+    // The threshold removes it after a crash.
+    await eventually(async () => (await list())[0]?.config.inactive_threshold)
+  }
+  await eventually(async () => (await list()).length === 0)
+  await engine.keep(agent, 'a', utf8Encode('a'))
+  {
+    await using _fetching = engine.fetch(agent, async () => 'later')
+    await eventually(async () => (await list())[0]?.num_ack_pending)
+  }
+  await consumers.delete('MYELIN_MAIL', agent)
+  assert.equal(await fetchOne(engine, agent), 'a')
+})
+
+test('at the limit, a consumer that nobody uses makes room', { skip }, async () => {
+  await using server = await natsServer(undefined, natsAccount('jetstream { max_consumers: 1 }'))
+  await using engine = await engineAt(server)
+  const [gone, agent] = [newAgent(), newAgent()]
+  const connection = await connect({ servers: server.url })
+  const left = { durable_name: gone, filter_subject: `myelin.mail.${gone}` }
+  await (await jetstreamManager(connection)).consumers.add('MYELIN_MAIL', {
+    ...left,
+    ack_policy: 'explicit',
+  })
+  await connection.close()
+  await engine.keep(agent, 'a', utf8Encode('a'))
+  assert.equal(await fetchOne(engine, agent), 'a')
 })
 
 test('a server that comes back without its store is used on', { skip }, async () => {

@@ -19,6 +19,7 @@ const refused: readonly (readonly [path: string, variable: string, value: string
   ['relay.engine', 'MYELIN_RELAY__ENGINE', `redis://:${secret}@127.0.0.1:6379`],
   ['relay.engine', 'MYELIN_RELAY__ENGINE', `nats://me:${long}@127.0.0.1:4222`],
   ['relay.engine', 'MYELIN_RELAY__ENGINE', `me:${secret}@127.0.0.1:4222`],
+  ['relay.engine', 'MYELIN_RELAY__ENGINE', `nats://127.0.0.1:4222?token=${secret}`],
   ['relay.engineUser', 'MYELIN_RELAY__ENGINE_USER', `me:${secret}`],
   ['relay.enginePasswordFile', 'MYELIN_RELAY__ENGINE_PASSWORD_FILE', `${secret}\n`],
   ['keys.address', 'MYELIN_KEYS__ADDRESS', `https://root:${secret}@vault.example:8200`],

@@ -49,7 +49,7 @@ export const optionalParts: Readonly<Record<PartName, Readonly<Record<string, st
     multiformats: '^14.0.5',
   },
   mqtt: { mqtt: '^5.17.0' },
-  nats: { '@nats-io/transport-node': '^3.4.0', '@nats-io/jetstream': '^3.4.0' },
+  nats: { '@nats-io/transport-node': '^3.4.0' },
   parquet: { hyparquet: '^1.35.0' },
   quic: { '@chainsafe/libp2p-quic': '^2.1.1' },
   redis: { '@redis/client': '^6.3.1' },

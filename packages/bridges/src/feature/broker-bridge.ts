@@ -2,6 +2,7 @@
 
 import type { OptionSpecs, ServiceContext } from '@myelin/command'
 import { usageError } from '@myelin/command'
+import { placeOf } from '../broker-address.ts'
 import type { BrokerOptions } from '../broker-link.ts'
 import type { Bus } from '../bus.ts'
 import { type BridgeHost, bridgeOptions } from './bridge-command.ts'
@@ -44,8 +45,8 @@ export const passwordVariable = 'BROKER_PASSWORD'
 
 export async function runBrokerBridge(context: Context, { url, schemes, connect }: Broker) {
   const { options, environment, output } = context
-  const parsed = URL.parse(url)
-  if (parsed === null || !schemes.includes(parsed.protocol.slice(0, -1)))
+  const parsed = placeOf(url)
+  if (parsed === undefined || !schemes.includes(parsed.scheme))
     throw usageError(
       `${JSON.stringify(url.slice(0, 80))} is not the address of a broker; write ${schemes[0]}://HOST:PORT`,
     )
@@ -67,7 +68,7 @@ export async function runBrokerBridge(context: Context, { url, schemes, connect 
     runningBridges.set(agent.id, bridge)
     const place = {
       event: 'bridge',
-      url: `${parsed.protocol}//${parsed.host}`,
+      url: `${parsed.scheme}://${parsed.hosts}`,
       prefix,
     }
     output.record(place, () => `bridge to ${place.url}, below ${place.prefix}`)

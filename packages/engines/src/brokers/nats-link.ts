@@ -82,10 +82,6 @@ export class NatsLink implements AsyncDisposable {
     return new NatsLink(await loadClient(load, 'nats'), address, parts)
   }
 
-  get isConnected(): boolean {
-    return this.#line !== undefined
-  }
-
   get replicatesSafely(): boolean {
     return this.#server.replicatesSafely
   }
@@ -263,7 +259,9 @@ export class NatsLink implements AsyncDisposable {
   }
 
   readonly #rethrow = (error: unknown): never => {
-    const reason = redactUrls(describeError(error))
+    const reason = redactUrls(
+      error instanceof ConsensusError ? error.message : describeError(error),
+    )
     if (error instanceof ConsensusError) {
       this.#noteLimit(reason)
       if (!/raise the limit/.test(reason))

@@ -19,6 +19,8 @@ export type NatsClient = typeof import('@nats-io/transport-node')
 const connectMs = 5000
 /** How often a silent address is called, since a load balancer may choose another server. */
 const roundsMax = 3
+/** A full server says so without TLS and closes at once, so the client reports one of these instead. */
+const hangUps = ['EPIPE', 'ECONNRESET', 'ERR_SSL_WRONG_VERSION_NUMBER']
 
 export interface NatsDialerParts {
   readonly client: NatsClient
@@ -153,7 +155,10 @@ async function connect(client: NatsClient, options: ConnectionOptions): Promise<
     return await scope.run(sockets, () => client.connect(options))
   } catch (error) {
     for (const socket of sockets) socket.destroy()
-    throw error
+    const { code = '' } = (error ?? {}) as NodeJS.ErrnoException
+    if (!hangUps.includes(code) || !sockets.at(-1)?.bytesRead) throw error
+    const mend = 'if it is full, raise the limit max_connections, or else check cert= and its log'
+    throw new Trouble('down', `the server hangs up after its greeting; ${mend}`, error)
   } finally {
     unsubscribe('net.client.socket', note)
   }

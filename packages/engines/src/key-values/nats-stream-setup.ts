@@ -14,8 +14,8 @@ const wantedKey = 'myelin.replicas.wanted'
 const raiseMs = 10_000
 /** Where sizes are required, a stream gets this part of the account, so that all seven fit. */
 const accountShare = 1 / 8
-/** The size for an account without a limit, and the least that is worth asking for. */
-const [defaultBytes, bytesMin] = [2 ** 30, 2 ** 20]
+/** The size for an account without a limit, at which all fit in 1 GiB, and the least size. */
+const [defaultBytes, bytesMin] = [140 * 2 ** 20, 2 ** 20]
 const codes = {
   noPeers: 10005,
   noResources: 10023,

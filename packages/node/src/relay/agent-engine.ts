@@ -65,7 +65,7 @@ export async function openAgentEngine(parts: AgentEngineParts): Promise<AgentEng
     if (!stop.signal.aborted) logger.log('error', 'engine-failed', { reason: describeError(error) })
   })
   return {
-    health: () => healthOf(engine === undefined ? failure : engine.trouble),
+    health: () => healthOf(engine === undefined ? failure : engine.trouble, engine?.warning),
     [Symbol.asyncDispose]: async () => {
       stop.abort(new Error('the agent is closed'))
       await seeking
@@ -74,7 +74,8 @@ export async function openAgentEngine(parts: AgentEngineParts): Promise<AgentEng
   }
 }
 
-function healthOf(trouble: EngineError | undefined): HealthLine {
+function healthOf(trouble: EngineError | undefined, warning: MailEngine['warning']): HealthLine {
+  if (trouble === undefined && warning) return { check: 'broker', state: 'warning', ...warning }
   if (trouble === undefined) return { check: 'broker', state: 'ok', says: 'the broker answers' }
   const state = trouble.code === 'ENGINE_FULL' ? 'warning' : 'fault'
   const mend = 'check the server in relay.engine; mail waits in the outbox, and goes on by itself'

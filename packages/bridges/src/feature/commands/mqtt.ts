@@ -11,6 +11,7 @@ export const bridgeMqtt = defineBridge({
   details: [
     'What programs publish to myelin/to/PEER/TYPE goes to the peer, with the rights that the peer has given this agent. Messages of peers appear at myelin/from/PEER/TYPE. A response topic makes a message a request.',
     `It needs the package mqtt. The password of --user comes from the variable ${passwordVariable}.`,
+    'For a client certificate, add ?cert=FILE&key=FILE to the address, and &ca=FILE for a private CA.',
   ],
   options: brokerOptions,
   operands: { url: { describes: 'Address of the broker: mqtt://HOST:PORT or mqtts://HOST:PORT.' } },

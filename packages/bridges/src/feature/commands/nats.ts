@@ -11,6 +11,7 @@ export const bridgeNats = defineBridge({
   details: [
     'What programs publish to myelin.to.PEER.TYPE goes to the peer, with the rights that the peer has given this agent. Messages of peers appear at myelin.from.PEER.TYPE. Requests are answered in both directions.',
     `It needs the package @nats-io/transport-node. The password of --user comes from the variable ${passwordVariable}.`,
+    'For other logins, add ?token-file=FILE, creds-file=FILE or nkey-file=FILE to the address. For a client certificate, add cert=FILE&key=FILE, and ca=FILE for a private CA.',
   ],
   options: brokerOptions,
   operands: { url: { describes: 'Address of the server: nats://HOST:PORT or tls://HOST:PORT.' } },

@@ -9,7 +9,7 @@ export const clusterStart = defineCommand({
   details: [
     'Run it at each of the first members, with the names of the others. Or run it at one agent alone, "myelin cluster join" at the others, and add them with "myelin cluster add".',
     'By default, the cluster runs Raft with leader election: three members tolerate one that is down, and five tolerate two. With --tolerates byzantine it runs PBFT: four members tolerate one that is faulty or malicious.',
-    'With --at, run it at every member. For TLS, write etcds:// or tls://. Add ?password-file=FILE, ca=FILE, cert=FILE and key=FILE to the address, with & between them.',
+    'With --at, run it at every member. For TLS, write etcds:// or tls://. Add ?password-file=FILE, ca=FILE, cert=FILE and key=FILE to the address, with & between them. NATS also takes token-file, creds-file and nkey-file.',
   ],
   options: {
     tolerates: {

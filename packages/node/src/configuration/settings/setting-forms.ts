@@ -86,7 +86,9 @@ export const urlForm: TextForm = {
 }
 
 export const engineForm: TextForm = {
-  pattern: /^(?:nats|tls|rediss?):\/\/[^\s@?#/]+$/,
+  // No parameter holds a secret, since settings are shown.
+  pattern:
+    /^(?:nats|tls|rediss?):\/\/[^\s@?&#/]+(?:[?&](?:[a-z-]+-file|ca|cert|key|replicas|max-bytes|sentinel|sentinel-user|cluster|durability)=[^\s?&#]+)*$/,
   says: 'an address such as nats://127.0.0.1:4222, tls://…, redis://… or rediss://…',
 }
 

@@ -1,0 +1,103 @@
+// The consumer through which an agent fetches its mail from NATS. It exists only while the agent
+// runs. Deleting it loses nothing, since a work queue keeps each parcel until it is acknowledged.
+
+import type { AgentId } from '@myelin/identity'
+import type { NatsLink } from './brokers/nats-link.ts'
+import * as limits from './limits.ts'
+import type { Taking } from './mail-engine.ts'
+import { mailStream, nanosPerMs } from './nats-streams.ts'
+
+/** The error codes of nats-server, from its file `server/errors.json`. */
+const [consumerMissing, tooManyConsumers] = [10014, 10026]
+/** How long the server keeps the consumer of an agent that has crashed, in ms. */
+const idleMs = 60_000
+const comeLater = `-NAK {"delay":${limits.enginePauseMs * nanosPerMs}}`
+
+interface ConsumerInfo {
+  readonly name: string
+  readonly config: { readonly filter_subject?: string; readonly inactive_threshold?: number }
+  readonly num_waiting: number
+  readonly num_ack_pending: number
+}
+
+export class MailConsumer {
+  readonly #link: NatsLink
+  readonly #agent: AgentId
+
+  constructor(link: NatsLink, agent: AgentId) {
+    this.#link = link
+    this.#agent = agent
+  }
+
+  /** One that exists keeps the settings of others, except those that mail needs. */
+  async create(): Promise<void> {
+    const known = (await this.#info())?.config
+    const filter = `myelin.mail.${this.#agent}`
+    const config = {
+      ...{ inactive_threshold: idleMs * nanosPerMs, ...known },
+      ...{ name: this.#agent, durable_name: this.#agent, filter_subject: filter },
+      ...{ ack_policy: 'explicit', ack_wait: limits.engineTakeMs * nanosPerMs },
+    }
+    const subject = apiOf('CREATE', this.#agent, filter)
+    const request = { subject, body: { stream_name: mailStream, config } }
+    // At the limit, older servers also refuse to change a consumer.
+    if ((await this.#link.call(request, tooManyConsumers)) ?? known) return
+    await this.#deleteUnused().catch(() => {})
+    await this.#link.call(request)
+  }
+
+  /** Returns when the consumer does not answer, or the signal aborts. */
+  async fetch(take: (sealed: Uint8Array) => Promise<Taking>, signal: AbortSignal): Promise<void> {
+    // A pull that waits would hold its first parcel back until the batch is full.
+    const first = { batch: 1, expires: limits.engineFetchMs * nanosPerMs }
+    const more = { batch: limits.engineFetchMax, no_wait: true }
+    for (let isBusy = false; !signal.aborted; ) {
+      const parcels = await this.#link.pull(
+        apiOf('MSG.NEXT', this.#agent),
+        isBusy ? more : first,
+        signal,
+      )
+      if (parcels === undefined) return
+      isBusy = parcels.length > 0
+      for (const { data, reply = '' } of parcels) {
+        const taking = await take(data).catch((): Taking => 'later')
+        this.#link.tell(reply, taking === 'done' ? '+ACK' : comeLater)
+      }
+    }
+  }
+
+  /** If an acknowledgement is still on its way, the consumer is left to expire. */
+  async delete(): Promise<void> {
+    if ((await this.#info())?.num_ack_pending === 0) await this.#call('DELETE', this.#agent)
+  }
+
+  #info(): Promise<ConsumerInfo | undefined> {
+    return this.#call('INFO', this.#agent)
+  }
+
+  #call<Answer>(verb: string, name: string): Promise<Answer | undefined> {
+    return this.#link.call({ subject: apiOf(verb, name), body: new Uint8Array() }, consumerMissing)
+  }
+
+  /** Those of Myelin 0.2 never expire. An agent that still runs creates its consumer again. */
+  async #deleteUnused(): Promise<void> {
+    for (let offset = 0; ; ) {
+      const page = await this.#link.call<{ readonly consumers: readonly ConsumerInfo[] | null }>({
+        subject: apiOf('LIST'),
+        body: { offset },
+      })
+      const consumers = page?.consumers ?? []
+      const unused = consumers.filter(
+        ({ name, config, num_waiting, num_ack_pending }) =>
+          config.filter_subject === `myelin.mail.${name}` && num_waiting + num_ack_pending === 0,
+      )
+      await Promise.all(unused.map(({ name }) => this.#call('DELETE', name)))
+      if (unused.length > 0 || consumers.length === 0) return
+      offset += consumers.length
+    }
+  }
+}
+
+function apiOf(verb: string, ...rest: readonly string[]): string {
+  return ['$JS.API.CONSUMER', verb, mailStream, ...rest].join('.')
+}
