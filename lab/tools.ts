@@ -124,6 +124,10 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'lab/faults/jobs/main.ts',
       summary: 'kill workers, submitters and the queue while jobs run',
     },
+    fleet: {
+      file: 'lab/faults/fleet/main.ts',
+      summary: 'run 50 workers and 20 submitters at one broker, and count their commands',
+    },
     stores: {
       file: 'lab/faults/stores/main.ts',
       summary: 'kill, freeze and cut off servers of etcd or NATS under a cluster',

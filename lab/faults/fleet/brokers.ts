@@ -1,0 +1,36 @@
+// The brokers of the fleet, and what they count.
+
+import { execFileSync } from 'node:child_process'
+import { freePort } from '@myelin/testkit'
+import { natsServer, redisServer, type Server } from '../../../packages/engines/test/servers.ts'
+
+export interface CountingBroker extends Server {
+  /** In Redis, these include the commands inside scripts. In NATS, they are the messages from clients. */
+  commands(): Promise<number>
+  consumers?(): Promise<number>
+}
+
+export const brokers: Readonly<Record<string, () => Promise<CountingBroker>>> = {
+  async redis() {
+    const server = await redisServer()
+    const stats = () => String(execFileSync('redis-cli', ['-u', server.url, 'info', 'stats']))
+    const commands = async () => Number(/total_commands_processed:(\d+)/.exec(stats())?.[1])
+    return { ...server, commands }
+  },
+  async nats() {
+    const host = `127.0.0.1:${await freePort()}`
+    const server = await natsServer(undefined, `http: "${host}"`)
+    const read = async <Page>(path: string) =>
+      (await (await fetch(`http://${host}/${path}`)).json()) as Page
+    return {
+      ...server,
+      async commands() {
+        const { connections } = await read<{ connections: { in_msgs: number }[] }>(
+          'connz?state=all',
+        )
+        return connections.reduce((sum, one) => sum + one.in_msgs, 0)
+      },
+      consumers: async () => (await read<{ consumers: number }>('jsz')).consumers,
+    }
+  },
+}
