@@ -16,7 +16,7 @@ async function heldUp() {
   const heartbeats: string[] = []
   const back = Promise.withResolvers<void>()
   const listening = () => ({ ready: Promise.resolve(), [Symbol.dispose]: () => {} })
-  const broker = { onWaiting: listening, onRevoked: listening }
+  const broker = { feed: listening, onRevoked: listening }
   const use = async (call: () => unknown) => {
     if (heartbeats.length > 0) await back.promise
     return call()
@@ -27,11 +27,11 @@ async function heldUp() {
     leaseMs,
     random: systemRandom,
     records: { link: { clock, broker, use, resets: new Set() } },
-    checker: { members: new Set(), start: () => {}, reclaim: async () => {} },
+    maintenance: { members: new Set() },
     registry: {
       newName: () => `worker-${++registrationsCount}`,
       beat: async (registration: string) => void heartbeats.push(registration),
-      get: async () => ({}),
+      get: async () => [],
     },
   }
   const source = new BrokerSource({ queue: 'q' } as Consumer, parts as unknown as SourceParts)
@@ -48,7 +48,7 @@ test('a worker keeps its registration beyond its lease, because it keeps its att
   const { clock, heartbeats, source, resume } = await heldUp()
   await clock.advance(leaseMs)
   await resume()
-  source.tick({ names: [], flags: new Set() })
+  source.tick({ names: [], flags: new Set() }, false)
   await turn()
   assert.deepEqual(heartbeats, ['worker-1', 'worker-1', 'worker-1'])
 })

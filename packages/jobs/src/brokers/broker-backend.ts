@@ -30,11 +30,12 @@ import { keep } from './job-draft.ts'
 import { JobNews } from './job-news.ts'
 import { type JobRecord, orderLeaf } from './job-record.ts'
 import { courtesyMs } from './limits.ts'
+import { Maintenance } from './maintenance.ts'
 import { type Found, RecordStore } from './record-store.ts'
-import { StalledJobChecker } from './stalled-job-checker.ts'
 import { WorkerRegistry } from './worker-registry.ts'
 
-export interface BrokerBackendParts extends Omit<SourceParts, 'records' | 'registry' | 'checker'> {
+export interface BrokerBackendParts
+  extends Omit<SourceParts, 'records' | 'registry' | 'maintenance'> {
   sign(leaf: Uint8Array): Promise<Uint8Array>
   /** Whether the rules of this agent accept the results of that one. */
   mayWork(worker: AgentId, queue: string): boolean
@@ -47,7 +48,7 @@ export class BrokerBackend implements QueueBackend {
   readonly #parts: BrokerBackendParts
   readonly #records: RecordStore
   readonly #registry: WorkerRegistry
-  readonly #checker: StalledJobChecker
+  readonly #maintenance: Maintenance
   readonly #news: JobNews
   readonly #sources = new Set<BrokerSource>()
   #seq = 0
@@ -58,12 +59,16 @@ export class BrokerBackend implements QueueBackend {
     this.#records = new RecordStore({
       ...parts,
       link,
-      delayed: (dueMs) => this.#checker.sweepAt(dueMs),
+      scheduled: (dueMs, state) => this.#maintenance.sweeper.scheduled(dueMs, state),
     })
     this.#registry = new WorkerRegistry(link)
-    this.#checker = new StalledJobChecker(this.#records, this.#registry, parts.random)
     this.#news = new JobNews(link)
-    this.#checker.start()
+    this.#maintenance = new Maintenance({
+      records: this.#records,
+      registry: this.#registry,
+      random: parts.random,
+      isWaiting: () => this.#news.hasReaders,
+    })
   }
 
   async submit(order: JobOrder): Promise<void> {
@@ -166,7 +171,11 @@ export class BrokerBackend implements QueueBackend {
   }
 
   serve(consumer: Consumer): JobSource {
-    const shared = { records: this.#records, registry: this.#registry, checker: this.#checker }
+    const shared = {
+      records: this.#records,
+      registry: this.#registry,
+      maintenance: this.#maintenance,
+    }
     const source = new BrokerSource(consumer, { ...this.#parts, ...shared })
     this.#sources.add(source)
     void source.left.then(() => this.#sources.delete(source))
@@ -179,7 +188,7 @@ export class BrokerBackend implements QueueBackend {
     const terms = { clock: this.link.clock, timeoutMs: courtesyMs, what: 'the broker' }
     await withDeadline(left, terms).catch(() => {})
     await this.link.close()
-    this.#checker.stop()
+    this.#maintenance.stop()
   }
 
   #newRecord(

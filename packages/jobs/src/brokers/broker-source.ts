@@ -1,5 +1,4 @@
-// The jobs that a broker has for one worker. It picks them when the broker says that some wait, and a few
-// times a second in case that was missed.
+// One worker at a broker: its registration, its lease and its attempts.
 
 import { type Random, sleep, type Timer } from '@myelin/base'
 import type { Consumer, JobSource, Report } from '../backend.ts'
@@ -11,15 +10,16 @@ import type { Listening } from './broker.ts'
 import { BrokerRun } from './broker-run.ts'
 import { JobPicker, type PickerParts } from './job-picker.ts'
 import * as limits from './limits.ts'
+import type { Maintenance, Member } from './maintenance.ts'
+import { PickLoop } from './pick-loop.ts'
 import type { Found } from './record-store.ts'
-import type { Member, StalledJobChecker } from './stalled-job-checker.ts'
 import type { RegistryView } from './worker-registry.ts'
 import { WorkerStanding } from './worker-standing.ts'
 
 export interface SourceParts extends PickerParts {
   readonly leaseMs: number
   readonly random: Random
-  readonly checker: StalledJobChecker
+  readonly maintenance: Maintenance
 }
 
 export class BrokerSource implements JobSource, Member {
@@ -35,16 +35,16 @@ export class BrokerSource implements JobSource, Member {
   /** Since when attempts count as lost. An old copy may have said so, so they are looked at once more. */
   readonly #lost = new Map<BrokerRun, number>()
   readonly #picker: JobPicker
+  readonly #loop: PickLoop
   readonly #standing: WorkerStanding
   readonly #leaving = Promise.withResolvers<void>()
   #listening: readonly Listening[] = []
   #lease: Timer | undefined
   #next: Timer | undefined
   #wanted = 0
-  #mayHave = true
-  #hasNews = false
+  /** The attempts that the last heartbeat has named. Undefined if one is overdue. */
+  #stored: string | undefined
   #isBeating = false
-  #isPicking = false
   #isClosed = false
 
   constructor(consumer: Consumer, parts: SourceParts) {
@@ -72,8 +72,16 @@ export class BrokerSource implements JobSource, Member {
         return isReady
       },
     })
-    parts.checker.members.add(this)
-    parts.checker.start()
+    this.#loop = new PickLoop({
+      queue,
+      registration,
+      link: records.link,
+      picker: this.#picker,
+      room: () =>
+        this.#isClosed || this.#lease === undefined ? 0 : this.#wanted - this.#beginning.size,
+      staggerMs: () => parts.maintenance.staggerMs(registry.inQueueOf(registration)),
+    })
+    parts.maintenance.members.add(this)
     parts.records.link.resets.add(this.#reset)
     this.#register()
   }
@@ -82,36 +90,35 @@ export class BrokerSource implements JobSource, Member {
     return this.#parts.records.link.trouble ?? this.#picker.refusal
   }
 
+  get activeMs(): number {
+    return this.#loop.activeMs
+  }
+
   want(count: number): void {
     this.#wanted = count
-    void this.#pump()
+    void this.#loop.run()
   }
 
   drain(): void {
     this.#standing.isDraining = true
-    this.#wanted = 0
+    this.want(0)
   }
 
-  tick(view: RegistryView): void {
+  tick(view: RegistryView, isPoll: boolean): void {
     const isListed = view.names.includes(this.registration)
     if (isListed) this.#standing.publish(view).catch(() => {})
-    if (this.#hasNews || !isListed) void this.#beat()
-    this.#picker.learn(view).then(this.#wake, () => {})
+    if (this.#stored !== this.#summary() || !isListed) void this.#beat()
+    this.#loop.tick(view, isPoll)
   }
 
   close(): void {
     if (this.#isClosed) return
     this.#isClosed = true
-    this.#parts.checker.members.delete(this)
+    this.#parts.maintenance.members.delete(this)
     this.#parts.records.link.resets.delete(this.#reset)
     this.#holds.loseAll(() => closed('worker'))
     for (const run of this.#runs) if (!this.#beginning.has(run)) this.#runs.delete(run)
     void this.#leave().then(this.#leaving.resolve, () => this.#leaving.resolve())
-  }
-
-  readonly #wake = (): void => {
-    this.#mayHave = true
-    void this.#pump()
   }
 
   readonly #reset = (): void => void this.#beat({ checks: true })
@@ -119,7 +126,7 @@ export class BrokerSource implements JobSource, Member {
   #register(): void {
     const { records } = this.#parts
     this.#listening = [
-      records.link.broker.onWaiting(this.#consumer.queue, this.#wake),
+      this.#loop.feed,
       records.link.broker.onRevoked(this.registration, (name) => {
         for (const run of this.#runs) if (run.name === name) this.#check(run)
       }),
@@ -140,16 +147,17 @@ export class BrokerSource implements JobSource, Member {
   }
 
   async #leave(): Promise<void> {
-    const { records, registry, checker } = this.#parts
+    const { records, registry, maintenance } = this.#parts
     const { clock } = records.link
     const endMs = clock.monotonicMs() + limits.courtesyMs
-    const isBusy = () => this.#isPicking || this.#isBeating || this.#runs.size > 0
+    const isBusy = () => this.#loop.isPicking || this.#isBeating || this.#runs.size > 0
     while (isBusy() && clock.monotonicMs() < endMs) await sleep(clock, 5)
     this.#unregister()
-    await checker.reclaim(this.registration, await registry.get(this.registration), {
-      outcome: 'handover',
-      reason: 'its worker has stopped',
-    })
+    for (const registration of await registry.get([this.registration]))
+      await maintenance.checker.reclaim(registration, {
+        outcome: 'handover',
+        reason: 'its worker has stopped',
+      })
   }
 
   async #beat({ checks = false }: { readonly checks?: boolean } = {}): Promise<void> {
@@ -160,22 +168,16 @@ export class BrokerSource implements JobSource, Member {
     const { clock } = records.link
     const { registration } = this
     this.#isBeating = true
-    this.#hasNews = false
     try {
       await records.link.use(() => Promise.all(this.#listening.map(({ ready }) => ready)))
       const [sentMs, untilMs] = [clock.monotonicMs(), clock.wallMs() + leaseMs]
       const heartbeat = { agent, queue, number, concurrency, running: this.#holds.size, untilMs }
-      const begun = [...this.#lost.keys(), ...this.#runs].filter((run) => !this.#beginning.has(run))
+      this.#stored = this.#summary()
       // Others find the jobs of a registration that has ended by its last heartbeat, so that must stay as it is.
-      if (!this.#isClosed)
-        await registry.beat(
-          registration,
-          heartbeat,
-          new Map(begun.map(({ name, fence }) => [name, fence])),
-        )
+      if (!this.#isClosed) await registry.beat(registration, heartbeat, this.#held())
       if (!this.#isClosed) this.#renew(sentMs + leaseMs - clock.monotonicMs())
     } catch {
-      this.#hasNews = true
+      this.#stored = undefined
     }
     this.#isBeating = false
     if (this.#isClosed) return
@@ -184,7 +186,16 @@ export class BrokerSource implements JobSource, Member {
       this.#next = undefined
       void this.#beat({ checks: true })
     })
-    void this.#pump()
+    void this.#loop.run()
+  }
+
+  #held(): ReadonlyMap<string, number> {
+    const begun = [...this.#lost.keys(), ...this.#runs].filter((run) => !this.#beginning.has(run))
+    return new Map(begun.map(({ name, fence }) => [name, fence]))
+  }
+
+  #summary(): string {
+    return `${this.#holds.size} ${[...this.#held()]}`
   }
 
   #renew(leftMs: number): void {
@@ -196,7 +207,7 @@ export class BrokerSource implements JobSource, Member {
     this.#holds.renew()
     this.#lease = clock.setTimer(Math.max(0, leftMs), () => {
       this.#lease = undefined
-      this.#hasNews = true
+      this.#stored = undefined
       this.#holds.expire({ clock, isDurable: true, dropped })
     })
   }
@@ -229,24 +240,7 @@ export class BrokerSource implements JobSource, Member {
 
   #forget(run: BrokerRun, { isReported = false }: { readonly isReported?: boolean } = {}): void {
     if (!this.#runs.delete(run)) return
-    this.#hasNews = true
     if (!isReported) this.#lost.set(run, this.#parts.records.link.clock.monotonicMs())
-  }
-
-  async #pump(): Promise<void> {
-    if (this.#isPicking) return
-    this.#isPicking = true
-    try {
-      const room = () => (this.#isClosed ? 0 : this.#wanted - this.#beginning.size)
-      while (this.#mayHave && this.#lease !== undefined && room() > 0) {
-        this.#mayHave = false
-        if (await this.#picker.pick(Math.min(room(), limits.pickedMax))) this.#mayHave = true
-      }
-    } catch {
-      // What was picked comes again, and the next tick asks for it.
-    } finally {
-      this.#isPicking = false
-    }
   }
 
   async #begin(found: Found): Promise<void> {
@@ -271,7 +265,7 @@ export class BrokerSource implements JobSource, Member {
     this.#beginning.delete(run)
     if (assignment === undefined || !isRegistered()) {
       this.#forget(run)
-      return this.#wake()
+      return await this.#loop.run()
     }
     const ended = (error: unknown): never => {
       if (!isPassing(error)) this.#forget(run)
@@ -283,7 +277,7 @@ export class BrokerSource implements JobSource, Member {
     }
     const stored = (_: unknown, index: number) => run.stored(index).catch(ended)
     this.#wanted -= 1
-    this.#hasNews = true
+    this.#loop.activeMs = records.link.clock.monotonicMs()
     this.#holds.take(assignment, { from: assignment.submitter, stored, report })
     if (beginning.isDoubted) this.#check(run)
   }

@@ -5,6 +5,12 @@
 
 import type { JobFilter, JobState } from '../backend.ts'
 
+/**
+ * Waiting jobs are listed by source and lane. All begin in this source. A worker moves a job that it
+ * will not take to a source for its submitter, which it then leaves out.
+ */
+export const commonSource = '0'.repeat(16)
+
 export interface Stored {
   readonly name: string
   /** Rises with each change, and is never used again for this name. */
@@ -21,8 +27,6 @@ export interface Filing {
   /** Orders jobs by age. */
   readonly seq: number
   readonly priority: number
-  /** Stands for the submitter, or for its retries. */
-  readonly source: string
   readonly lane: number
   readonly dueMs: number | undefined
   readonly fence: number
@@ -44,7 +48,6 @@ export interface Change extends Stored {
 }
 
 export interface PickRequest {
-  readonly queue: string
   readonly count: number
   /** Has a 1 at the index of each lane to pick from. */
   readonly lanes: string
@@ -52,6 +55,42 @@ export interface PickRequest {
   readonly excluded: readonly string[]
   /** Nothing is picked while this flag is set. */
   readonly pauseFlag: string
+  /** Whether to look for jobs of which no notification has told. */
+  readonly isThorough: boolean
+}
+
+export interface Picked {
+  /** The next waiting jobs, and running ones whose registration is unknown. Each comes again unless it is changed. */
+  readonly jobs: readonly Stored[]
+  /** If not, the worker counts as idle until it is woken. */
+  readonly hasMore: boolean
+  /** Whether a job is hidden for a moment, and will come back without a notification. */
+  readonly hasDeferred?: boolean
+}
+
+/**
+ * Whom a new job concerns: every worker, this one among the idle ones, another idle one, or the owner of
+ * the lane with this number.
+ */
+export type Wake = 'all' | 'chosen' | 'other' | number
+
+export interface FeedOwner {
+  readonly queue: string
+  readonly registration: string
+  woken(wake: Wake): void
+}
+
+/** The waiting jobs of a queue, for one worker. */
+export interface Feed extends Listening {
+  pick(request: PickRequest): Promise<Picked>
+  /** The worker is no longer idle. Another one is woken, in case that this one was chosen for a job. */
+  passOn(): Promise<void>
+}
+
+export interface RegistryState {
+  readonly names: readonly string[]
+  /** A set of names that all agents share (flags.ts). */
+  readonly flags: readonly string[]
 }
 
 export interface RegistrationState {
@@ -60,7 +99,7 @@ export interface RegistrationState {
   /** The names of the jobs that it may be running. */
   held(): Promise<readonly string[]>
   /** Forgets the registration, unless it has taken jobs since. */
-  drop(): Promise<void>
+  drop(queue: string | undefined): Promise<void>
 }
 
 export type Counts = Readonly<Record<JobState, number>>
@@ -104,14 +143,15 @@ export interface Broker extends AsyncDisposable {
   /** Call it after jobs were removed before their expiry, so that all agents list and count anew. */
   announceDeletion?(): Promise<void>
 
-  /** The next waiting jobs, and running ones whose registration is unknown. Each comes again unless it is changed. */
-  pick(
-    request: PickRequest,
-  ): Promise<{ readonly jobs: readonly Stored[]; readonly hasMore: boolean }>
-  /** Jobs that may be due, in the same way, and when to ask again. */
-  due(): Promise<{ readonly jobs: readonly Stored[]; readonly nextMs: number | undefined }>
-  /** Gives back an unchanged job of these two calls. */
+  feed(owner: FeedOwner): Feed
+  /** Jobs that may be due, and when to ask again. Each comes again unless it is changed. */
+  due(
+    nowMs: number,
+  ): Promise<{ readonly jobs: readonly Stored[]; readonly nextMs: number | undefined }>
+  /** Gives back an unchanged job of `pick` or `due`. */
   putBack(name: string, delayMs: number): Promise<void>
+  /** Gives back a picked job, which waits in this source from now on. */
+  move(name: string, source: string): Promise<void>
 
   /** The newest first. */
   list(filter: Omit<JobFilter, 'before'>, beforeSeq: number | undefined): Promise<readonly Stored[]>
@@ -119,15 +159,15 @@ export interface Broker extends AsyncDisposable {
 
   /** A registration is one worker from its start to its close. `held` has the fences of its jobs by their names. */
   beat(registration: string, sealed: Uint8Array, held: ReadonlyMap<string, number>): Promise<void>
-  registrations(): Promise<readonly string[]>
-  registration(registration: string): Promise<RegistrationState>
-
-  /** A set of names that all agents share (flags.ts). */
-  flags(): Promise<readonly string[]>
+  registry(): Promise<RegistryState>
+  registrations(names: readonly string[]): Promise<readonly RegistrationState[]>
+  areConnected(registrations: readonly string[]): Promise<readonly boolean[]>
   setFlag(flag: string, isSet: boolean): Promise<void>
 
   onChange(name: string, changed: (stored: Stored) => void): Listening
-  onWaiting(queue: string, woken: () => void): Listening
+  /** Tells all agents that are connected, this one too. It may get lost. */
+  announce(text: string): void
+  onAnnounced(heard: (text: string) => void): Listening
   /** The registration is connected for as long as this lasts. */
   onRevoked(registration: string, revoked: (name: string) => void): Listening
 }

@@ -24,3 +24,8 @@ export function pausedQueues(flags: Iterable<string>): readonly string[] {
 export function registrationOf(flag: string): string | undefined {
   return /^worker\.(\w+)\./.exec(flag)?.[1]
 }
+
+/** Whether the flag keeps a queue or a worker from taking jobs. */
+export function stopsJobs(flag: string): boolean {
+  return flag.startsWith(pausedPrefix) || /\.(?:cooling|draining)$/.test(flag)
+}

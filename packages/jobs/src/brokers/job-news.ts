@@ -2,7 +2,7 @@
 
 import type { Listening, Stored } from './broker.ts'
 import type { BrokerLink } from './broker-link.ts'
-import { rereadMs, slowTickMs } from './limits.ts'
+import { lingerMs, rereadMs } from './limits.ts'
 
 /** Gets the new record, or undefined if there may be one. */
 type Reader = (stored: Stored | undefined) => void
@@ -28,6 +28,10 @@ export class JobNews {
     link.resets.add(() => {
       for (const { readers } of this.#watches.values()) for (const read of readers) read(undefined)
     })
+  }
+
+  get hasReaders(): boolean {
+    return this.#watches.size > 0
   }
 
   async follow(name: string): Promise<News> {
@@ -80,7 +84,7 @@ export class JobNews {
   }
 
   #rest(name: string): void {
-    if (this.#idle.size === 0) this.#link.clock.setTimer(slowTickMs, () => this.#dropIdle())
+    if (this.#idle.size === 0) this.#link.clock.setTimer(lingerMs, () => this.#dropIdle())
     this.#idle.add(name)
   }
 

@@ -1,12 +1,12 @@
 // Chooses the jobs for one worker at a broker: those of its lanes, from submitters that its rules allow.
-// The others stay as they are, since another worker may take them.
+// The others go on waiting, since another worker may take them.
 
 import type { Logger } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { waitingLane } from '../attempt-rules.ts'
 import type { Consumer } from '../backend.ts'
 import { dealAgainMs, queuesMax, retryLane } from '../limits.ts'
-import type { Stored } from './broker.ts'
+import type { Feed, Picked, PickRequest, Stored } from './broker.ts'
 import { pauseFlag } from './flags.ts'
 import * as limits from './limits.ts'
 import type { Found, RecordStore } from './record-store.ts'
@@ -21,6 +21,8 @@ export interface PickerParts {
   /** Whether the rules of this agent let its workers run the jobs of that one. */
   mayGive(submitter: AgentId, queue: string): boolean
 }
+
+type Rest = Omit<Picked, 'jobs'>
 
 interface Work {
   readonly registration: string
@@ -52,13 +54,34 @@ export class JobPicker {
     )
   }
 
+  /** Whether its queue is paused, or the worker cools down. */
+  get isStopped(): boolean {
+    return this.#isPaused || this.#work.standing.isCooling
+  }
+
+  mayOwn(lane: number): boolean {
+    return this.#lanes?.own[lane] !== '0'
+  }
+
+  /** Returns true if a source that was left out may be picked from again. */
+  readmit(): boolean {
+    const { records, mayGive } = this.#parts
+    const before = this.#excluded.size + this.#passedOver.size
+    for (const agent of this.#excluded)
+      if (mayGive(agent, this.#consumer.queue)) this.#excluded.delete(agent)
+    for (const [agent, untilMs] of this.#passedOver)
+      if (untilMs <= records.link.clock.monotonicMs()) this.#passedOver.delete(agent)
+    return this.#excluded.size + this.#passedOver.size < before
+  }
+
   /** Resolves with the lanes of this worker among these registrations. */
   async learn(view: RegistryView): Promise<string> {
     const { self: agent, registry } = this.#parts
     const { queue, number } = this.#consumer
+    const { registration } = this.#work
     const others = registry
-      .among(view.names, queue)
-      .filter((name) => name !== this.#work.registration && isActive(view, name))
+      .inQueueOf(registration)
+      .filter((name) => name !== registration && isActive(view, name))
     this.#isPaused = view.flags.has(pauseFlag(queue))
     if (this.#lanes?.others !== others.join())
       this.#lanes = {
@@ -68,49 +91,41 @@ export class JobPicker {
     return this.#lanes.own
   }
 
-  /** Resolves with true if more may wait. */
-  async pick(count: number): Promise<boolean> {
+  async pick(feed: Feed, count: number, isThorough: boolean): Promise<Rest> {
     // Retries that are left to a better worker stay picked meanwhile, so that those behind them come.
     const declined: Found[] = []
-    let [wanted, hasMore] = [count, true]
-    while (hasMore && wanted > 0 && declined.length < limits.declinedMax) {
+    let rest: Rest = { hasMore: true }
+    for (let wanted = count; rest.hasMore && wanted > 0 && declined.length < limits.declinedMax; ) {
       const before = declined.length
-      hasMore = await this.#pickOnce(wanted, declined)
+      rest = await this.#pickOnce(feed, { count: wanted, isThorough }, declined)
       wanted = declined.length - before
     }
     const untilMs = this.#parts.records.link.clock.monotonicMs() + dealAgainMs
     for (const { record } of declined) this.#passedOver.set(record.entry.submitter, untilMs)
-    await Promise.all(declined.map((found) => this.#putBack(found, 0)))
-    return hasMore
+    await Promise.all(declined.map((found) => this.#move(found, 'retries')))
+    return rest
   }
 
-  async #pickOnce(count: number, declined: Found[]): Promise<boolean> {
+  async #pickOnce(
+    feed: Feed,
+    terms: Pick<PickRequest, 'count' | 'isThorough'>,
+    declined: Found[],
+  ): Promise<Rest> {
     const { records, registry } = this.#parts
-    const { queue } = this.#consumer
-    if (this.#isPaused || this.#work.standing.isCooling) return false
     let lanes = this.#lanes?.own ?? (await this.learn(await registry.view()))
-    const request = {
-      queue,
-      count,
-      lanes,
-      excluded: this.#excludedSources(),
-      pauseFlag: pauseFlag(queue),
-    }
-    const { jobs, hasMore } = await records.link.use((broker) => broker.pick(request))
-    const found = await Promise.all(jobs.map((stored) => records.openOrDefer(stored)))
+    const excluded = this.#excludedSources()
+    const request = { ...terms, lanes, excluded, pauseFlag: pauseFlag(this.#consumer.queue) }
+    const picked = await records.link.use(() => feed.pick(request))
+    const found = await Promise.all(picked.jobs.map((stored) => records.openOrDefer(stored)))
     // A worker that has just come owns some of the lanes.
-    if (found.some((one) => one?.record.entry.lane)) lanes = await this.learn(await registry.view())
+    if (found.some((one) => one?.record.entry.lane))
+      lanes = await this.learn(await registry.current())
     await Promise.all(found.map((one) => one && this.#consider(one, lanes, declined)))
-    return hasMore
+    return picked
   }
 
   #excludedSources(): readonly string[] {
-    const { records, mayGive } = this.#parts
-    const nowMs = records.link.clock.monotonicMs()
-    for (const agent of this.#excluded)
-      if (mayGive(agent, this.#consumer.queue)) this.#excluded.delete(agent)
-    for (const [agent, untilMs] of this.#passedOver)
-      if (untilMs <= nowMs) this.#passedOver.delete(agent)
+    const { records } = this.#parts
     return [
       ...Array.from(this.#excluded, (agent) => records.sourceOf(agent, 'submitter')),
       ...[...this.#excluded, ...this.#passedOver.keys()].map((agent) =>
@@ -135,17 +150,24 @@ export class JobPicker {
       return await this.#putBack(found, limits.damagedMs)
     if (!mayGive(submitter, queue)) {
       const isKnown = this.#excluded.has(submitter)
-      if (isKnown || this.#excluded.size >= queuesMax)
+      if (!isKnown && this.#excluded.size >= queuesMax)
         return await this.#putBack(found, limits.tickMs)
-      logger.log('warn', 'job-submitter-refused', { queue, submitter })
+      if (!isKnown) logger.log('warn', 'job-submitter-refused', { queue, submitter })
       this.#excluded.add(submitter)
-      return await this.#putBack(found, 0)
+      return await this.#move(found, 'submitter')
     }
     const lane = waitingLane(found.record.entry)
     if (lane === retryLane && !(await this.#work.standing.takesRetry(found.record.entry)))
       return declined.push(found)
     const isOwn = lane === retryLane || lanes[lane] === '1'
     return (isOwn && this.#work.begin(found)) || (await this.#putBack(found, 0))
+  }
+
+  #move({ name, record }: Found, kind: 'submitter' | 'retries'): Promise<void> {
+    const { records } = this.#parts
+    return records.link.use((broker) =>
+      broker.move(name, records.sourceOf(record.entry.submitter, kind)),
+    )
   }
 
   #putBack({ name }: Stored, delayMs: number): Promise<void> {

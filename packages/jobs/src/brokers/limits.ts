@@ -3,9 +3,14 @@
 import { assert, kib } from '@myelin/base'
 import { valueBytesMax } from '../limits.ts'
 
-/** How often an agent with workers looks for due jobs and lost workers, and one without, in ms. */
+/** How often an agent looks whether it has something to ask the broker, in ms. */
 export const tickMs = 250
-export const slowTickMs = 1000
+/** How often an agent asks whether its neighbours are connected while jobs run, in ms. */
+export const probeMs = 1000
+/** How often an agent reads what a notification should have told it, in ms. */
+export const pollMs = 10_000
+/** For so long after a worker has come or gone, others may not know it, and its picked jobs are hidden, in ms. */
+export const settleMs = 1250
 /** How long a worker may be without a connection before its jobs go to others, in ms. */
 export const absenceMs = 500
 /** The workers that one agent looks after, besides those that are lost. */
@@ -23,6 +28,8 @@ export const dueMax = 256
 export const damagedMs = 30_000
 /** A waiting reader looks at its job after this time, in case that news was lost, in ms. */
 export const rereadMs = 10_000
+/** How long the subscription to a job outlasts its last reader, in ms. */
+export const lingerMs = 1000
 /** How long a replaced leader of NATS may answer from its old copy, in ms. */
 export const staleMs = 10_000
 /** How long the clock of the broker is not read again, and how long reading it may take, in ms. */
@@ -46,9 +53,14 @@ export const chunksMax = 64
 /** How long a record may follow its ticket in NATS, in ms. The ticket waits twice as long. */
 export const ticketMs = 60_000
 /** How long NATS keeps a consumer that nobody uses, in ms. */
-export const consumerMs = 600_000
+export const consumerMs = 60_000
+/** Jobs without a key have a consumer for each priority up to this size, and for any other such a backlog. */
+export const consumerPriorityMax = 10
+export const consumerBacklogMin = 32
+/** Tickets of one subject that an agent holds without a consumer. */
+export const scannedMax = 10_000
 /** Records that are read at once to list and count the jobs in NATS. */
 export const censusBatch = 1000
 
 assert(chunkBytes * chunksMax > valueBytesMax + kib, 'the chunks hold a sealed value')
-assert(absenceMs + 2 * tickMs <= pickMs, 'a lost worker is known when its picked jobs come back')
+assert(pickMs < settleMs, 'the jobs that a lost worker has picked are back by the second poll')

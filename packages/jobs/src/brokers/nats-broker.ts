@@ -9,23 +9,19 @@ import type {
   Broker,
   Change,
   Counts,
+  Feed,
+  FeedOwner,
   Greeting,
   Listening,
-  PickRequest,
   RegistrationState,
+  RegistryState,
   Stored,
 } from './broker.ts'
 import { asJobError, listeningTo } from './engine-errors.ts'
 import { chunkBytes, chunksMax, ticketMs } from './limits.ts'
 import { NatsCensus } from './nats-census.ts'
-import {
-  type Message,
-  type MessageAnswer,
-  messageOf,
-  NatsStreams,
-  natsCodes,
-  tokenOf,
-} from './nats-streams.ts'
+import { NatsFeed } from './nats-feed.ts'
+import { type Message, NatsStreams } from './nats-streams.ts'
 import { NatsTickets } from './nats-tickets.ts'
 
 export interface NatsBrokerParts {
@@ -57,14 +53,18 @@ export class NatsBroker implements Broker {
   }
 
   get warnings(): Broker['warnings'] {
-    if (!this.#streams.isReplicated || this.#link.replicatesSafely) return []
+    const { warnings, isReplicated } = this.#streams
+    if (!isReplicated || this.#link.replicatesSafely) return warnings
     const mend = 'upgrade the servers to 2.10.29 or later, or give the streams one replica'
-    return [{ says: 'with NATS 2.9, replicas can come to differ, and a job can end twice', mend }]
+    return [
+      ...warnings,
+      { says: 'with NATS 2.9, replicas can come to differ, and a job can end twice', mend },
+    ]
   }
 
   async greet(mark: string): Promise<Greeting> {
     const streams = this.#streams
-    this.#tickets.forgetConsumers()
+    this.#tickets.reader.forget(0)
     await streams.make()
     const known = await streams.last('STATE', 'state.key')
     if (known === undefined) await streams.put({ subject: 'state.key', body: utf8Encode(mark) }, 0)
@@ -106,7 +106,6 @@ export class NatsBroker implements Broker {
       return undefined
     }
     this.#tickets.committed(change)
-    if (filing.state === 'waiting') this.#link.tell(this.#waiting(filing.queue))
     if (revokes !== undefined) this.#link.tell(`${streams.prefix}.alive.${revokes}`, name)
     for (const key of change.drops) streams.dropValues(name, group, key).catch(() => {})
     await issuing.catch(() => this.#tickets.issue(change)).catch(() => {})
@@ -140,8 +139,13 @@ export class NatsBroker implements Broker {
     await this.#streams.put({ subject: 'state.deletion', body: emptyBytes })
   }
 
-  pick(request: PickRequest): ReturnType<Broker['pick']> {
-    return this.#tickets.pick(request)
+  feed(owner: FeedOwner): Feed {
+    return new NatsFeed({
+      ...owner,
+      streams: this.#streams,
+      tickets: this.#tickets,
+      clock: this.#clock,
+    })
   }
 
   due(): ReturnType<Broker['due']> {
@@ -149,7 +153,11 @@ export class NatsBroker implements Broker {
   }
 
   async putBack(name: string, delayMs: number): Promise<void> {
-    this.#tickets.settle(name, delayMs)
+    this.#tickets.putBack(name, delayMs)
+  }
+
+  move(name: string, source: string): Promise<void> {
+    return this.#tickets.move(name, source)
   }
 
   async list(filter: Omit<JobFilter, 'before'>, seq: number | undefined): Promise<Stored[]> {
@@ -171,32 +179,33 @@ export class NatsBroker implements Broker {
     this.#tickets.heartbeatStored(held)
   }
 
-  registrations(): Promise<readonly string[]> {
-    return this.#streams.subjects('STATE', 'state.shift')
+  async registry(): Promise<RegistryState> {
+    const all = await this.#streams.subjects('STATE', 'state')
+    const below = (start: string) =>
+      all.filter((one) => one.startsWith(start)).map((one) => one.slice(start.length))
+    return { names: below('shift.'), flags: below('flag.') }
   }
 
-  async registration(registration: string): Promise<RegistrationState> {
+  async registrations(names: readonly string[]): Promise<readonly RegistrationState[]> {
     const streams = this.#streams
-    const question = streams.questionFor('STATE', `state.shift.${registration}`)
-    const { isHeard, answer } = await this.#link
-      .probe<MessageAnswer>(
-        `${streams.prefix}.alive.${registration}`,
-        question,
-        natsCodes.messageMissing,
-      )
-      .catch(asJobError)
-    const message = messageOf(answer)
-    const heartbeat = heartbeatOf(message)
-    return {
-      sealed: heartbeat?.sealed,
-      isConnected: isHeard,
-      held: async () => Object.keys(heartbeat?.held ?? {}),
-      drop: async () => message && void (await streams.delete('STATE', message.revision)),
-    }
+    const [connected, ...messages] = await Promise.all([
+      this.areConnected(names),
+      ...names.map((name) => streams.last('STATE', `state.shift.${name}`)),
+    ])
+    return messages.map((message, at) => {
+      const heartbeat = heartbeatOf(message)
+      return {
+        sealed: heartbeat?.sealed,
+        isConnected: connected[at] === true,
+        held: async () => Object.keys(heartbeat?.held ?? {}),
+        drop: async () => message && void (await streams.delete('STATE', message.revision)),
+      }
+    })
   }
 
-  flags(): Promise<readonly string[]> {
-    return this.#streams.subjects('STATE', 'state.flag')
+  areConnected(registrations: readonly string[]): Promise<readonly boolean[]> {
+    const subjects = registrations.map((name) => `${this.#streams.prefix}.alive.${name}`)
+    return this.#link.hasListeners(subjects).catch(asJobError)
   }
 
   async setFlag(flag: string, isSet: boolean): Promise<void> {
@@ -212,8 +221,12 @@ export class NatsBroker implements Broker {
     )
   }
 
-  onWaiting(queue: string, woken: () => void): Listening {
-    return this.#listen(this.#waiting(queue), () => woken())
+  announce(text: string): void {
+    this.#link.tell(`${this.#streams.prefix}.announced`, text)
+  }
+
+  onAnnounced(heard: (text: string) => void): Listening {
+    return this.#listen(`${this.#streams.prefix}.announced`, (message) => heard(message.string()))
   }
 
   onRevoked(registration: string, revoked: (name: string) => void): Listening {
@@ -224,10 +237,6 @@ export class NatsBroker implements Broker {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.#link[Symbol.asyncDispose]()
-  }
-
-  #waiting(queue: string): string {
-    return `${this.#streams.prefix}.waiting.${tokenOf(queue)}`
   }
 
   #listen(subject: string, heard: (message: NatsMessage) => void): Listening {

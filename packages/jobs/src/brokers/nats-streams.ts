@@ -9,7 +9,7 @@
 import type { NatsLink, NatsRequest } from '@myelin/engines/brokers'
 import type { JobState } from '../backend.ts'
 import { jobError } from '../errors.ts'
-import type { Filing, Stored } from './broker.ts'
+import { commonSource, type Filing, type Stored } from './broker.ts'
 import { asJobError } from './engine-errors.ts'
 
 export type StreamKind = 'RECORDS' | 'VALUES' | 'TICKETS' | 'STATE'
@@ -180,13 +180,13 @@ export function messageOf(answer: MessageAnswer | undefined): Message | undefine
 export const tokenOf = (queue: string): string => Buffer.from(queue).toString('base64url')
 
 function encodeFiling(filing: Filing, group: string): string {
-  const { queue, state, seq, priority, source, lane, dueMs = '', fence, registration = '' } = filing
+  const { queue, state, seq, priority, lane, dueMs = '', fence, registration = '' } = filing
   return [
     tokenOf(queue),
     state,
     seq,
     priority,
-    source,
+    commonSource,
     lane,
     dueMs,
     fence,
@@ -196,22 +196,11 @@ function encodeFiling(filing: Filing, group: string): string {
 }
 
 export function decodeFiling(header = ''): Pick<Filed, 'filing' | 'group'> {
-  const [
-    token = '',
-    state,
-    seq,
-    priority,
-    source = '',
-    lane,
-    due,
-    fence,
-    registration,
-    group = '',
-  ] = header.split(',')
+  const [token = '', state, seq, priority, , lane, due, fence, registration, group = ''] =
+    header.split(',')
   const filing: Filing = {
     queue: Buffer.from(token, 'base64url').toString(),
     state: state as JobState,
-    source,
     seq: Number(seq),
     priority: Number(priority),
     lane: Number(lane),

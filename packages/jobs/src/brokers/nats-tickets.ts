@@ -4,17 +4,13 @@
 //
 //   ticket.wait.QUEUE.SOURCE.LANE.PRIORITY   until the job has begun, and the heartbeat of its worker names it
 //   ticket.due.delay.N, ticket.due.end.N     for a time that is 2^N to 2^(N+1) seconds ahead
-//
-// Each subject has a consumer, which gives a ticket to one agent, and again if that one does nothing.
 
-import { type Clock, hexEncode, sleep, utf8Encode } from '@myelin/base'
-import { sha256 } from '@myelin/crypto'
-import type { NatsMessage } from '@myelin/engines/brokers'
+import { type Clock, sleep, utf8Encode } from '@myelin/base'
 import { isEnd } from '../backend.ts'
-import type { Broker, Change, Filing, PickRequest } from './broker.ts'
-import { asJobError } from './engine-errors.ts'
+import { type Broker, type Change, commonSource, type Filing } from './broker.ts'
 import * as limits from './limits.ts'
-import { type Filed, type NatsStreams, nanosPerMs, natsCodes, tokenOf } from './nats-streams.ts'
+import { type Filed, type NatsStreams, type StreamInfo, tokenOf } from './nats-streams.ts'
+import { type Delivery, NatsTicketReader } from './nats-ticket-reader.ts'
 
 interface Ticket {
   readonly name: string
@@ -25,13 +21,13 @@ interface Ticket {
   readonly dueMs: number | undefined
 }
 
-interface Drawn extends Ticket {
-  readonly reply: string
+export interface Drawn extends Ticket, Pick<Delivery, 'answer'> {
+  readonly subject: string
 }
 
 /** A ticket that this agent has drawn for a record with this revision. With a fence, that attempt has begun. */
 interface Open {
-  readonly reply: string
+  readonly ticket: Drawn
   readonly revision: number
   readonly drawnMs: number
   fence?: number
@@ -46,14 +42,15 @@ export interface TicketParts {
 }
 
 export class NatsTickets {
+  readonly reader: NatsTicketReader
   readonly #parts: TicketParts
   readonly #open = new Map<string, Open>()
-  /** When the consumers of subjects were last known to exist. */
-  readonly #consumers = new Map<string, number>()
-  #turn = 0
+  /** The subjects whose new tickets are announced at the end of this turn. */
+  readonly #unannounced = new Set<string>()
   #endsMs = Number.NEGATIVE_INFINITY
 
   constructor(parts: TicketParts) {
+    this.reader = new NatsTicketReader(parts.streams, parts.clock)
     this.#parts = parts
   }
 
@@ -70,6 +67,7 @@ export class NatsTickets {
   }
 
   committed({ name, revision, filing }: Change): void {
+    if (filing.state === 'waiting') this.#announce(waitSubject(filing))
     const open = this.#open.get(name)
     if (open === undefined || revision < open.revision) return
     if (filing.state === 'running') open.fence = filing.fence
@@ -90,77 +88,104 @@ export class NatsTickets {
   settle(name: string, delayMs?: number): void {
     const open = this.#open.get(name)
     this.#open.delete(name)
-    if (open !== undefined) this.#answer(open, delayMs)
+    open?.ticket.answer(delayMs)
   }
 
-  forgetConsumers(): void {
-    this.#consumers.clear()
+  putBack(name: string, delayMs: number): void {
+    const subject = this.#open.get(name)?.ticket.subject
+    this.settle(name, delayMs)
+    if (delayMs === 0 && subject?.startsWith('wait.')) this.#announce(subject)
   }
 
-  async pick({
-    queue,
-    count,
-    lanes,
-    excluded,
-    pauseFlag,
-  }: PickRequest): ReturnType<Broker['pick']> {
-    const start = `wait.${tokenOf(queue)}`
-    const all = (await this.#parts.streams.subjects('TICKETS', `ticket.${start}`)).flatMap(
-      (rest) => {
-        const [source = '', lane, priority] = rest.split('.')
-        const isOwn = lanes[Number(lane)] === '1' && !excluded.includes(source)
-        return isOwn ? [{ subject: `${start}.${rest}`, priority: Number(priority) }] : []
-      },
+  async move(name: string, source: string): Promise<void> {
+    const ticket = this.#open.get(name)?.ticket
+    const subject = ticket?.subject.split('.').with(2, source).join('.')
+    if (ticket === undefined || subject === undefined || subject === ticket.subject)
+      return this.settle(name, 0)
+    this.#open.delete(name)
+    await this.#put(subject, ticket)
+    ticket.answer()
+    this.#announce(subject)
+  }
+
+  /** The number of tickets in each subject below the start, by what follows that. */
+  async counts(start: string): Promise<ReadonlyMap<string, number>> {
+    const { streams } = this.#parts
+    const common = `${streams.prefix}.ticket.${start}.`
+    const info = await streams.api<StreamInfo>(`STREAM.INFO.${streams.nameOf('TICKETS')}`, {
+      subjects_filter: `${common}>`,
+    })
+    return new Map(
+      Object.entries(info?.state.subjects ?? {}).map(([subject, count]) => [
+        subject.slice(common.length),
+        count,
+      ]),
     )
-    // Submitters and lanes with the same priority take turns.
-    this.#turn += 1
-    all.push(...all.splice(0, this.#turn % all.length))
-    const drawn: Drawn[] = []
-    for (const { subject } of all.sort((a, b) => b.priority - a.priority)) {
-      drawn.push(...(await this.#draw(subject, { batch: count - drawn.length, no_wait: true })))
-      if (drawn.length >= count) break
-    }
-    const [jobs, pause] = await Promise.all([
-      this.#redeem(drawn, (_, found) => this.#isToPick(found)),
-      drawn.length > 0 && this.#parts.streams.last('STATE', `state.flag.${pauseFlag}`),
-    ])
-    if (!pause) return { jobs, hasMore: drawn.length >= count }
-    for (const { name } of jobs) this.settle(name, 0)
-    return { jobs: [], hasMore: false }
+  }
+
+  async draw(subject: string, batch: number, way: 'consume' | 'scan'): Promise<readonly Drawn[]> {
+    return (await this.reader[way](subject, batch)).flatMap((delivery) => decode(subject, delivery))
+  }
+
+  /** Returns the jobs of these tickets that a worker has to look at. `deferred` is called for each that comes again. */
+  redeemWaiting(
+    drawn: readonly Drawn[],
+    deferred: (delayMs: number) => void,
+  ): Promise<readonly Filed[]> {
+    const watched = drawn.map((ticket) => ({
+      ...ticket,
+      answer: (delayMs?: number) => {
+        if (delayMs) deferred(delayMs)
+        ticket.answer(delayMs)
+      },
+    }))
+    return this.#redeem(watched, (_, found) => this.#isToPick(found))
   }
 
   async due(): ReturnType<Broker['due']> {
-    const { streams, clock, nowMs } = this.#parts
-    const isEndsTurn = clock.monotonicMs() - this.#endsMs > limits.slowTickMs
+    const { clock, nowMs } = this.#parts
+    const isEndsTurn = clock.monotonicMs() - this.#endsMs > limits.probeMs
     if (isEndsTurn) this.#tidy()
-    const levels = await streams.subjects('TICKETS', 'ticket.due')
     const ripe: Drawn[] = []
     let nextMs = Number.POSITIVE_INFINITY
     const look = async (level: string) => {
       const [kind, power] = level.split('.')
+      const spanMs = 1000 * 2 ** Number(power)
+      // The agent that has put off a ticket may have gone.
+      nextMs = Math.min(nextMs, nowMs() + (kind === 'end' ? spanMs : spanMs / 4))
       if (kind === 'end' && !isEndsTurn) return
-      const drawn = await this.#draw(`due.${level}`, {
-        batch: limits.dueMax,
-        expires: 10 * nanosPerMs,
-      })
+      const drawn = await this.draw(`due.${level}`, limits.dueMax, 'consume')
       if (drawn.length === limits.dueMax) [nextMs, this.#endsMs] = [0, Number.NEGATIVE_INFINITY]
       const advance = async (ticket: Drawn) => {
-        const { reply, dueMs = 0, ...rest } = ticket
+        const { dueMs = 0, madeMs } = ticket
         // A long delay moves on to a shorter level in time, since those before it hold it up.
-        const isLong = kind === 'delay' && power !== '0'
-        const ripeMs = isLong ? Math.min(dueMs, rest.madeMs + 1000 * 2 ** Number(power)) : dueMs
+        const ripeMs =
+          kind === 'delay' && power !== '0' ? Math.min(dueMs, madeMs + spanMs / 2) : dueMs
         if (dueMs <= nowMs()) return void ripe.push(ticket)
         nextMs = Math.min(nextMs, ripeMs)
-        if (ripeMs > nowMs()) return this.#answer(ticket, ripeMs - nowMs())
-        const next = { ...rest, dueMs, madeMs: nowMs() }
+        if (ripeMs > nowMs()) return ticket.answer(ripeMs - nowMs())
+        const next = { ...ticket, madeMs: nowMs() }
         await this.#put(dueSubject('delay', next), next)
-        this.#answer(ticket)
+        ticket.answer()
       }
       await Promise.all(drawn.map(advance))
     }
-    await Promise.all(levels.map(look))
+    await Promise.all((await this.counts('due')).keys().map(look))
     const jobs = await this.#redeem(ripe, ({ dueMs }, { filing }) => filing.dueMs === dueMs)
     return { jobs, nextMs }
+  }
+
+  /** See nats-feed.ts. A worker that the jobs fill wakes the next, so one notification is enough for many. */
+  #announce(subject: string): void {
+    const { link, prefix } = this.#parts.streams
+    if (this.#unannounced.has(subject)) return
+    this.#unannounced.add(subject)
+    queueMicrotask(() => {
+      const [, queue, ...list] = subject.split('.')
+      this.#unannounced.delete(subject)
+      link.tell(`${prefix}.waiting.${queue}`, list.join('.'))
+      if (list[0] === commonSource && list[1] === '0') link.tell(`${prefix}.idle.${queue}`)
+    })
   }
 
   /** Returns the records for which the tickets still stand. `stands` gives a delay to be asked again. */
@@ -173,9 +198,9 @@ export class NatsTickets {
       const found = await this.#recordOf(ticket)
       const verdict = found && (await stands(ticket, found))
       if (found === undefined || verdict === undefined) return
-      if (verdict !== true) return this.#answer(ticket, verdict === false ? undefined : verdict)
+      if (verdict !== true) return ticket.answer(verdict === false ? undefined : verdict)
       const drawnMs = this.#parts.clock.monotonicMs()
-      this.#open.set(found.name, { reply: ticket.reply, revision: found.revision, drawnMs })
+      this.#open.set(found.name, { ticket, revision: found.revision, drawnMs })
       jobs.set(found.name, found)
     }
     await Promise.all(tickets.map(redeem))
@@ -194,10 +219,10 @@ export class NatsTickets {
       const ageMs = nowMs() - madeMs
       if (ageMs > 2 * limits.ticketMs) {
         if (found?.group !== group && base === 0) await streams.dropValues(name, group)
-        return void this.#answer(ticket)
+        return void ticket.answer()
       }
       if (pauseMs > 32 || ageMs > limits.pickMs)
-        return void this.#answer(ticket, Math.max(limits.tickMs, ageMs / 4))
+        return void ticket.answer(Math.max(limits.tickMs, ageMs / 4))
       await sleep(clock, pauseMs)
     }
   }
@@ -211,50 +236,10 @@ export class NatsTickets {
     return held === undefined || (held[name] !== fence && limits.tickMs / 2)
   }
 
-  async #draw<Terms extends { batch: number }>(subject: string, terms: Terms): Promise<Drawn[]> {
-    const { streams, clock } = this.#parts
-    const stream = streams.nameOf('TICKETS')
-    const name = hexEncode(sha256(utf8Encode(subject))).slice(0, 32)
-    const askedMs = clock.monotonicMs()
-    if (askedMs - (this.#consumers.get(subject) ?? -Infinity) > limits.consumerMs / 4) {
-      const config = {
-        durable_name: name,
-        filter_subject: `${streams.prefix}.ticket.${subject}`,
-        ack_policy: 'explicit',
-        ack_wait: limits.pickMs * nanosPerMs,
-        max_waiting: 10_000,
-        max_ack_pending: subject.startsWith('due') ? 4 * limits.dueMax : -1,
-        inactive_threshold: limits.consumerMs * nanosPerMs,
-      }
-      const call = `CONSUMER.DURABLE.CREATE.${stream}.${name}`
-      await streams.api(call, { stream_name: stream, config }, ...natsCodes.consumerExists)
-    }
-    const pulling = streams.link.pull(`$JS.API.CONSUMER.MSG.NEXT.${stream}.${name}`, terms)
-    const messages = await pulling.catch(asJobError)
-    if (messages === undefined) this.#consumers.delete(subject)
-    else this.#consumers.set(subject, askedMs)
-    return (messages ?? []).flatMap((message) => this.#read(message))
-  }
-
-  #read({ data, reply = '' }: NatsMessage): Drawn[] {
-    const [, name = '', group = '', base, madeMs, dueMs] =
-      /^([0-9a-f]{32}) ([0-9a-f]{16}) (\d+) (\d+) (\d*)$/.exec(Buffer.from(data).toString()) ?? []
-    const times = { madeMs: Number(madeMs), dueMs: dueMs ? Number(dueMs) : undefined }
-    if (base !== undefined) return [{ name, group, base: Number(base), ...times, reply }]
-    this.#answer({ reply })
-    return []
-  }
-
   #put(subject: string, ticket: Ticket): Promise<number | undefined> {
     const { name, group, base, madeMs, dueMs = '' } = ticket
     const body = utf8Encode([name, group, base, madeMs, dueMs].join(' '))
     return this.#parts.streams.put({ subject: `ticket.${subject}`, body })
-  }
-
-  #answer({ reply }: { readonly reply: string }, delayMs?: number): void {
-    const delay = BigInt(Math.ceil(delayMs ?? 0)) * BigInt(nanosPerMs)
-    const text = delayMs === undefined ? '+ACK' : delay > 0 ? `-NAK {"delay":${delay}}` : '-NAK'
-    this.#parts.streams.link.tell(reply, text)
   }
 
   /** What is forgotten here comes again, or is made again. */
@@ -263,13 +248,22 @@ export class NatsTickets {
     this.#endsMs = nowMs
     for (const [name, { drawnMs }] of this.#open)
       if (nowMs - drawnMs > limits.silenceMs) this.#open.delete(name)
-    for (const [subject, usedMs] of this.#consumers)
-      if (nowMs - usedMs > limits.consumerMs) this.#consumers.delete(subject)
+    this.reader.forget(limits.consumerMs)
   }
 }
 
-function waitSubject({ queue, source, lane, priority }: Filing): string {
-  return `wait.${tokenOf(queue)}.${source}.${lane}.${priority}`
+/** A ticket that cannot be read is deleted. */
+function decode(subject: string, { body, answer }: Delivery): Drawn[] {
+  const [, name = '', group = '', base, madeMs, dueMs] =
+    /^([0-9a-f]{32}) ([0-9a-f]{16}) (\d+) (\d+) (\d*)$/.exec(Buffer.from(body).toString()) ?? []
+  const times = { madeMs: Number(madeMs), dueMs: dueMs ? Number(dueMs) : undefined }
+  if (base !== undefined) return [{ name, group, base: Number(base), ...times, subject, answer }]
+  answer()
+  return []
+}
+
+function waitSubject({ queue, lane, priority }: Filing): string {
+  return `wait.${tokenOf(queue)}.${commonSource}.${lane}.${priority}`
 }
 
 function dueSubject(kind: 'delay' | 'end', { madeMs, dueMs = 0 }: Ticket): string {

@@ -3,7 +3,7 @@
 import type { Logger, Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { waitingLane } from '../attempt-rules.ts'
-import { isEnd, type JobInState } from '../backend.ts'
+import { isEnd, type JobInState, type JobState } from '../backend.ts'
 import { type JobError, jobError } from '../errors.ts'
 import { retryLane } from '../limits.ts'
 import { decodeField, encodeField } from '../rpc/fields.ts'
@@ -23,8 +23,8 @@ export interface RecordStoreParts {
   readonly link: BrokerLink
   readonly random: Random
   readonly logger: Logger
-  /** Called when this agent has made a job wait for a time. */
-  delayed(dueMs: number): void
+  /** Called when this agent has given a job a time, at which its delay ends or it expires. */
+  scheduled(dueMs: number, state: JobState): void
 }
 
 interface Writing extends Pick<JobDraft, 'record' | 'values' | 'drops'> {
@@ -122,8 +122,8 @@ export class RecordStore {
       broker.commit({ ...change, revision: before?.revision ?? 0 }),
     )
     if (revision === undefined) return undefined
-    const { state, queue, id: job, error: reason, dueMs = 0 } = entry
-    if (state === 'delayed') this.#parts.delayed(dueMs)
+    const { state, queue, id: job, error: reason, dueMs } = entry
+    if (dueMs !== undefined) this.#parts.scheduled(dueMs, state)
     if (state === 'dead' && old?.state !== 'dead')
       this.#parts.logger.log('warn', 'job-dead', { queue, job, reason })
     return { name, revision, sealed, record }
@@ -188,11 +188,9 @@ export class RecordStore {
 
   #filingOf({ entry, registration }: JobRecord): Filing {
     const { queue, state, seq, priority, dueMs, fence } = entry
-    // Workers with format 1 know no retry lane, and pick from every source.
-    const isRetry = waitingLane(entry) === retryLane
-    const source = this.sourceOf(entry.submitter, isRetry ? 'retries' : 'submitter')
-    const lane = isRetry ? 0 : entry.lane
-    const filing = { queue, state, seq, priority, source, lane, dueMs, fence }
+    // Workers with format 1 know no retry lane.
+    const lane = waitingLane(entry) === retryLane ? 0 : entry.lane
+    const filing = { queue, state, seq, priority, lane, dueMs, fence }
     return { ...filing, registration: state === 'running' ? registration : undefined }
   }
 }

@@ -2,15 +2,19 @@
 
 import type { RedisLink } from '@myelin/engines/brokers'
 import { type JobFilter, jobStates } from '../backend.ts'
-import type {
-  Broker,
-  Change,
-  Counts,
-  Greeting,
-  Listening,
-  PickRequest,
-  RegistrationState,
-  Stored,
+import { hasCode } from '../errors.ts'
+import {
+  type Broker,
+  type Change,
+  type Counts,
+  commonSource,
+  type Feed,
+  type FeedOwner,
+  type Greeting,
+  type Listening,
+  type RegistrationState,
+  type RegistryState,
+  type Stored,
 } from './broker.ts'
 import { asJobError, listeningTo } from './engine-errors.ts'
 import { dueMax, pickMs } from './limits.ts'
@@ -60,22 +64,13 @@ export class RedisBroker implements Broker {
 
   async commit(change: Change): Promise<number | undefined> {
     const { name, revision, sealed, drops, values, revokes = '', extension = '' } = change
-    const {
-      queue,
-      state,
-      seq,
-      priority,
-      source,
-      lane,
-      registration = '',
-      dueMs = '',
-    } = change.filing
+    const { queue, state, seq, priority, lane, registration = '', dueMs = '' } = change.filing
     const filing = [
       queue,
       state,
       rankOf(seq),
       0 - priority,
-      `${source}.${lane}`,
+      `${commonSource}.${lane}`,
       registration,
       dueMs,
     ]
@@ -94,25 +89,45 @@ export class RedisBroker implements Broker {
     return (await this.#confirmed(() => this.#run<number>('remove', name, revision))) === 1
   }
 
-  async pick({
-    queue,
-    count,
-    lanes,
-    excluded,
-    pauseFlag,
-  }: PickRequest): ReturnType<Broker['pick']> {
-    const words = [queue, count, lanes, excluded.join(), pickMs, pauseFlag]
-    const [rows, hasMore] = await this.#run<[Row[], number]>('pick', ...words)
-    return { jobs: rows.map(storedOf), hasMore: hasMore === 1 }
+  feed({ queue, registration, woken }: FeedOwner): Feed {
+    const listening = this.#listen(`waiting:${queue}`, (message) => {
+      const [kind, which] = String(message).split(' ')
+      if (kind === 'worker') woken(which === registration ? 'chosen' : 'other')
+      else woken(Number(which) || 'all')
+    })
+    return {
+      get ready() {
+        return listening.ready
+      },
+      pick: async ({ count, lanes, excluded, pauseFlag }) => {
+        const words = [queue, count, lanes, excluded.join(), pickMs, pauseFlag, registration]
+        const [rows, hasMore] = await this.#run<[Row[], number]>('pick', ...words)
+        return { jobs: rows.map(storedOf), hasMore: hasMore === 1 }
+      },
+      passOn: () => this.#run('passOn', queue, registration),
+      [Symbol.dispose]: () => listening[Symbol.dispose](),
+    }
   }
 
-  async due(): ReturnType<Broker['due']> {
+  async due(nowMs: number): ReturnType<Broker['due']> {
+    const [, firstMs = Infinity] = await this.#send<Buffer[]>(
+      'ZRANGE',
+      `${this.#prefix}due`,
+      '0',
+      '0',
+      'WITHSCORES',
+    )
+    if (Number(firstMs) > nowMs) return { jobs: [], nextMs: Number(firstMs) }
     const [rows, nextMs] = await this.#run<[Row[], Buffer?]>('due', dueMax, pickMs)
     return { jobs: rows.map(storedOf), nextMs: nextMs && Number(nextMs) }
   }
 
   async putBack(name: string, delayMs: number): Promise<void> {
     await this.#run('putBack', name, delayMs)
+  }
+
+  async move(name: string, source: string): Promise<void> {
+    await this.#run('putBack', name, 0, source)
   }
 
   async list(filter: Omit<JobFilter, 'before'>, seq: number | undefined): Promise<Stored[]> {
@@ -129,30 +144,38 @@ export class RedisBroker implements Broker {
   }
 
   async beat(registration: string, sealed: Uint8Array): Promise<void> {
-    await this.#run('beat', registration, sealed)
+    await this.#send('HSET', `${this.#prefix}shifts`, registration, sealed).catch((error) =>
+      hasCode(error, 'JOB_FULL')
+        ? this.#run('beatWhenFull', registration, sealed)
+        : Promise.reject(error),
+    )
   }
 
-  async registrations(): Promise<readonly string[]> {
-    return (await this.#send<Buffer[]>('HKEYS', `${this.#prefix}shifts`)).map(String)
-  }
-
-  async registration(registration: string): Promise<RegistrationState> {
-    const prefix = this.#prefix
-    const [sealed, [, listeners]] = await Promise.all([
-      this.#send<Buffer | null>('HGET', `${prefix}shifts`, registration),
-      this.#send<[Buffer, number]>('PUBSUB', 'NUMSUB', `${prefix}shift:${registration}`),
+  async registry(): Promise<RegistryState> {
+    const [flags, names] = await Promise.all([
+      this.#texts('SMEMBERS', 'flags'),
+      this.#texts('HKEYS', 'shifts'),
     ])
-    return {
-      sealed: sealed ?? undefined,
-      isConnected: listeners > 0,
-      held: async () =>
-        (await this.#send<Buffer[]>('SMEMBERS', `${prefix}held:${registration}`)).map(String),
-      drop: () => this.#run('drop', registration),
-    }
+    return { names, flags }
   }
 
-  async flags(): Promise<readonly string[]> {
-    return (await this.#send<Buffer[]>('SMEMBERS', `${this.#prefix}flags`)).map(String)
+  async registrations(names: readonly string[]): Promise<readonly RegistrationState[]> {
+    const [heartbeats, connected] = await Promise.all([
+      this.#send<(Buffer | null)[]>('HMGET', `${this.#prefix}shifts`, ...names),
+      this.areConnected(names),
+    ])
+    return names.map((name, at) => ({
+      sealed: heartbeats[at] ?? undefined,
+      isConnected: connected[at] === true,
+      held: () => this.#texts('SMEMBERS', `held:${name}`),
+      drop: (queue = '') => this.#run('drop', name, queue),
+    }))
+  }
+
+  async areConnected(registrations: readonly string[]): Promise<readonly boolean[]> {
+    const channels = registrations.map((name) => `${this.#prefix}shift:${name}`)
+    const pairs = await this.#send<number[]>('PUBSUB', 'NUMSUB', ...channels)
+    return channels.map((_, at) => Number(pairs[2 * at + 1]) > 0)
   }
 
   async setFlag(flag: string, isSet: boolean): Promise<void> {
@@ -168,8 +191,12 @@ export class RedisBroker implements Broker {
     })
   }
 
-  onWaiting(queue: string, woken: () => void): Listening {
-    return this.#listen(`waiting:${queue}`, () => woken())
+  announce(text: string): void {
+    this.#send('PUBLISH', `${this.#prefix}announced`, text).catch(() => {})
+  }
+
+  onAnnounced(heard: (text: string) => void): Listening {
+    return this.#listen('announced', (text) => heard(String(text)))
   }
 
   onRevoked(registration: string, revoked: (name: string) => void): Listening {
@@ -188,8 +215,12 @@ export class RedisBroker implements Broker {
     return this.#link.confirmed(call).catch(asJobError)
   }
 
-  #send<Answer>(...words: readonly string[]): Promise<Answer> {
-    return this.#link.send<Answer>(words).catch(asJobError)
+  async #texts(command: string, key: string): Promise<readonly string[]> {
+    return (await this.#send<Buffer[]>(command, this.#prefix + key)).map(String)
+  }
+
+  #send<Answer>(...words: readonly Word[]): Promise<Answer> {
+    return this.#link.send<Answer>(words.map(wordOf)).catch(asJobError)
   }
 
   #run<Answer = void>(script: keyof typeof scripts, ...words: readonly Word[]): Promise<Answer> {

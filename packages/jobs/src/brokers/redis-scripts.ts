@@ -7,9 +7,13 @@
 //   wait:SOURCE.LANE:QUEUE   waiting jobs by priority and age; lanes:QUEUE names those that have any
 //   due                      jobs by the time at which somebody must look at them
 //   shifts, held:WORKER      the heartbeats of workers, and their running jobs
+//   idle:QUEUE               the workers whose last pick has left them room
 //   flags                    the set of flags.ts
 //
-// Picking moves a job from `wait` to `due`, from where it comes back unless it begins.
+// Picking moves a job from `wait` to `due`, from where it comes back unless it begins. The channel
+// waiting:QUEUE names the lane of a new job, or the idle worker that is to take it. An empty message wakes all.
+
+import { commonSource } from './broker.ts'
 
 const common = `
 local p = ARGV[1]
@@ -30,10 +34,16 @@ local function stored(names)
   end
   return all
 end
+local function choose(queue)
+  local chosen = call('SPOP', p .. 'idle:' .. queue)
+  return chosen and call('PUBLISH', p .. 'waiting:' .. queue, 'worker ' .. chosen)
+end
 local function enqueue(f)
   call('ZADD', p .. 'wait:' .. f.lane .. ':' .. f.queue, f.priority, f.rank)
-  call('SADD', p .. 'lanes:' .. f.queue, f.lane)
-  call('PUBLISH', p .. 'waiting:' .. f.queue, '')
+  local isFirst = call('SADD', p .. 'lanes:' .. f.queue, f.lane) == 1
+  local lane = string.match(f.lane, '^${commonSource}%.(%d+)')
+  if lane == '0' and choose(f.queue) then return end
+  if isFirst or not lane then call('PUBLISH', p .. 'waiting:' .. f.queue, lane and 'lane ' .. lane or '') end
 end
 local function unfile(name, f)
   call('ZREM', p .. 'due', name)
@@ -90,8 +100,7 @@ call('SREM', p .. 'queues', f.queue)
 return 1`,
 
   pick: `${common}
-local queue, count, lanes, shunned, back = ARGV[2], tonumber(ARGV[3]), ARGV[4], ARGV[5], now() + ARGV[6]
-if call('SISMEMBER', p .. 'flags', ARGV[7]) == 1 then return { {}, 0 } end
+local queue, count, lanes, excluded, worker = ARGV[2], tonumber(ARGV[3]), ARGV[4], ARGV[5], ARGV[8]
 local heads, names = {}, {}
 local function look(lane)
   local key = p .. 'wait:' .. lane .. ':' .. queue
@@ -101,8 +110,10 @@ local function look(lane)
 end
 for _, lane in ipairs(call('SMEMBERS', p .. 'lanes:' .. queue)) do
   local source, number = string.match(lane, '(%x+)%.(%d+)')
-  if string.sub(lanes, number + 1, number + 1) == '1' and not string.find(shunned, source, 1, true) then look(lane) end
+  if string.sub(lanes, number + 1, number + 1) == '1' and not string.find(excluded, source, 1, true) then look(lane) end
 end
+if next(heads) and call('SISMEMBER', p .. 'flags', ARGV[7]) == 1 then return { {}, 0 } end
+local back = next(heads) and now() + ARGV[6]
 while #names < count and next(heads) do
   local lane, best
   for at, head in pairs(heads) do
@@ -115,7 +126,17 @@ while #names < count and next(heads) do
   call('ZADD', p .. 'due', back, names[#names])
   look(lane)
 end
-return { stored(names), next(heads) and 1 or 0 }`,
+if #names < count then
+  redis.pcall('SADD', p .. 'idle:' .. queue, worker)
+else
+  call('SREM', p .. 'idle:' .. queue, worker)
+  if heads['${commonSource}.0'] then choose(queue) end
+end
+return { stored(names), #names == count and 1 or 0 }`,
+
+  passOn: `${common}
+call('SREM', p .. 'idle:' .. ARGV[2], ARGV[3])
+if call('EXISTS', p .. 'wait:${commonSource}.0:' .. ARGV[2]) == 1 then choose(ARGV[2]) end`,
 
   due: `${common}
 local time = now()
@@ -127,10 +148,15 @@ end
 return { stored(names), call('ZRANGE', p .. 'due', 0, 0, 'WITHSCORES')[2] }`,
 
   putBack: `${common}
-local name, delay = ARGV[2], tonumber(ARGV[3])
+local name, delay, source = ARGV[2], tonumber(ARGV[3]), ARGV[4]
 local f = filed(name)
 if call('ZREM', p .. 'due', name) == 0 or not f.state or f.state == 'running' then return end
-if f.state == 'waiting' and delay == 0 then enqueue(f) else call('ZADD', p .. 'due', now() + delay, name) end`,
+if f.state ~= 'waiting' or delay > 0 then return call('ZADD', p .. 'due', now() + delay, name) end
+if source then
+  f.lane = source .. string.match(f.lane, '%.%d+')
+  call('HSET', p .. 'job:' .. name, 'lane', f.lane)
+end
+enqueue(f)`,
 
   list: `${common}
 local queue, wanted, before, limit = ARGV[2], ARGV[3], ARGV[4], tonumber(ARGV[5])
@@ -151,7 +177,7 @@ for i, queue in ipairs(call('SMEMBERS', p .. 'queues')) do
 end
 return all`,
 
-  beat: `
+  beatWhenFull: `
 redis.call('HDEL', ARGV[1] .. 'shifts', ARGV[2])
 redis.call('HSET', ARGV[1] .. 'shifts', ARGV[2], ARGV[3])`,
 
@@ -160,5 +186,6 @@ redis.call('SREM', ARGV[1] .. 'flags', ARGV[2])
 if ARGV[3] == '1' then redis.call('SADD', ARGV[1] .. 'flags', ARGV[2]) end`,
 
   drop: `
+redis.call('SREM', ARGV[1] .. 'idle:' .. ARGV[3], ARGV[2])
 if redis.call('EXISTS', ARGV[1] .. 'held:' .. ARGV[2]) == 0 then redis.call('HDEL', ARGV[1] .. 'shifts', ARGV[2]) end`,
 } as const

@@ -6,10 +6,11 @@ import { laneWeights } from '../job-rules.ts'
 import { lanesCount } from '../limits.ts'
 import { decodeField, encodeField, record, whole } from '../rpc/fields.ts'
 import type { Standing } from '../worker-choice.ts'
-import type { RegistrationState } from './broker.ts'
+import type { Broker, RegistrationState } from './broker.ts'
 import type { BrokerLink } from './broker-link.ts'
-import { registrationOf, type WorkerFlag, workerFlag } from './flags.ts'
+import { registrationOf, stopsJobs, type WorkerFlag, workerFlag } from './flags.ts'
 import { agentField, queueField } from './job-record.ts'
+import { settleMs } from './limits.ts'
 
 export interface Heartbeat {
   readonly agent: AgentId
@@ -22,6 +23,7 @@ export interface Heartbeat {
 }
 
 export interface Registration extends RegistrationState {
+  readonly name: string
   readonly heartbeat: Heartbeat | undefined
 }
 
@@ -43,6 +45,11 @@ export function isActive({ flags }: RegistryView, name: string): boolean {
   return !flags.has(workerFlag(name, 'draining')) && !flags.has(workerFlag(name, 'cooling'))
 }
 
+/** Announced when a worker comes or goes, and when a flag changes who may take a job. */
+export const registryChanged = 'registry'
+
+/** The name of a registration begins with so many digits for its queue. */
+const queueDigits = 16
 const count = whole()
 const heartbeatField = record<Heartbeat>({
   agent: agentField,
@@ -54,8 +61,14 @@ const heartbeatField = record<Heartbeat>({
 })
 
 export class WorkerRegistry {
+  /** The view that was read last, with the flags that this agent has set since. */
+  last: RegistryView = { names: [], flags: new Set() }
+  /** When a change was last announced or may have been missed, by the monotonic clock. */
+  changedMs: number = Number.NEGATIVE_INFINITY
   readonly #link: BrokerLink
-  #weights = new Map<string, Uint32Array>()
+  readonly #heartbeats = new Map<string, Heartbeat>()
+  readonly #weights = new Map<string, Uint32Array>()
+  #readMs = Number.NEGATIVE_INFINITY
 
   constructor(link: BrokerLink) {
     this.#link = link
@@ -67,20 +80,41 @@ export class WorkerRegistry {
 
   async beat(name: string, heartbeat: Heartbeat, held: ReadonlyMap<string, number>): Promise<void> {
     const sealed = this.#link.key.seal(`shift ${name}`, encodeField(heartbeatField, heartbeat))
-    await this.#link.use((broker) => broker.beat(name, sealed, held))
+    const beat = (broker: Broker) => broker.beat(name, sealed, held)
+    await (this.last.names.includes(name) ? this.#link.use(beat) : this.#change(beat))
   }
 
   async view(): Promise<RegistryView> {
-    const [flags, names] = await this.#link.use((broker) =>
-      Promise.all([broker.flags(), broker.registrations()]),
-    )
+    const readMs = this.#link.clock.monotonicMs()
+    const { flags, names } = await this.#link.use((broker) => broker.registry())
+    if (readMs < this.#readMs) return this.last
     const known = new Set(names)
-    for (const name of this.#weights.keys()) if (!known.has(name)) this.#weights.delete(name)
-    return { names: names.toSorted(), flags: new Set(flags) }
+    for (const cache of [this.#weights, this.#heartbeats])
+      for (const name of cache.keys()) if (!known.has(name)) cache.delete(name)
+    this.#readMs = readMs
+    this.last = { names: names.toSorted(), flags: new Set(flags) }
+    return this.last
   }
 
-  setFlag(flag: string, isSet: boolean): Promise<void> {
-    return this.#link.use((broker) => broker.setFlag(flag, isSet))
+  /** Reads the view only if a change was announced shortly before the last one, or since. */
+  async current(): Promise<RegistryView> {
+    return this.#readMs > this.changedMs + settleMs ? this.last : await this.view()
+  }
+
+  invalidate(): void {
+    this.changedMs = this.#link.clock.monotonicMs()
+  }
+
+  async setFlag(flag: string, isSet: boolean): Promise<void> {
+    const set = (broker: Broker) => broker.setFlag(flag, isSet)
+    await (stopsJobs(flag) ? this.#change(set) : this.#link.use(set))
+    const flags = new Set(this.last.flags)
+    flags[isSet ? 'add' : 'delete'](flag)
+    this.last = { names: this.last.names, flags }
+  }
+
+  drop({ drop, heartbeat }: Registration): Promise<void> {
+    return this.#change(() => drop(heartbeat?.queue))
   }
 
   /** Clears the flags of workers that have gone. One that comes back sets them again. */
@@ -89,16 +123,24 @@ export class WorkerRegistry {
     for (const flag of flags) if (!known.has(registrationOf(flag))) await this.setFlag(flag, false)
   }
 
-  async get(name: string): Promise<Registration> {
-    const state = await this.#link.use((broker) => broker.registration(name))
-    const plain = this.#link.key.open(`shift ${name}`, state.sealed)
-    return { ...state, heartbeat: plain && decodeField(heartbeatField, plain) }
+  async get(names: readonly string[]): Promise<readonly Registration[]> {
+    if (names.length === 0) return []
+    return (await this.#link.use((broker) => broker.registrations(names))).map((state, at) => {
+      const name = names[at] as string
+      const plain = this.#link.key.open(`shift ${name}`, state.sealed)
+      const heartbeat = plain && decodeField(heartbeatField, plain)
+      if (heartbeat !== undefined) this.#heartbeats.set(name, heartbeat)
+      return { ...state, name, heartbeat }
+    })
+  }
+
+  lastHeartbeat(name: string): Heartbeat | undefined {
+    return this.#heartbeats.get(name)
   }
 
   /** The workers that are there now. */
   async present(view: RegistryView, queue: string | undefined): Promise<readonly PresentWorker[]> {
-    const describe = async (name: string): Promise<PresentWorker[]> => {
-      const { heartbeat, isConnected } = await this.get(name)
+    const describe = ({ name, heartbeat, isConnected }: Registration): PresentWorker[] => {
       if (!isConnected || !heartbeat || heartbeat.untilMs <= this.#link.clock.wallMs()) return []
       const has = (flag: WorkerFlag) => view.flags.has(workerFlag(name, flag))
       const standing = has('failing') ? 'failing' : has('sound') ? 'sound' : 'unknown'
@@ -112,12 +154,14 @@ export class WorkerRegistry {
         },
       ]
     }
-    return (await Promise.all(this.among(view.names, queue).map(describe))).flat()
+    const prefix = queue === undefined ? '' : this.#prefixOf(queue)
+    return (await this.get(view.names.filter((name) => name.startsWith(prefix)))).flatMap(describe)
   }
 
-  among(names: readonly string[], queue: string | undefined): readonly string[] {
-    const prefix = queue === undefined ? '' : this.#prefixOf(queue)
-    return names.filter((name) => name.startsWith(prefix))
+  /** The registrations of the last view that serve the same queue as this one. */
+  inQueueOf(registration: string): readonly string[] {
+    const prefix = registration.slice(0, queueDigits)
+    return this.last.names.filter((name) => name.startsWith(prefix))
   }
 
   /** Has a 1 for each lane that belongs to this registration, among those of its queue. */
@@ -126,19 +170,30 @@ export class WorkerRegistry {
     others: readonly string[],
   ): Promise<string> {
     const mine = laneWeights(own.agent, own.number)
-    const rivals = await Promise.all(others.map((name) => this.#weightsOf(name)))
+    await this.get(others.filter((name) => !this.#heartbeats.has(name)))
+    const rivals = others.map((name) => this.#weightsOf(name))
     const isMine = (at: number) => rivals.every((one) => (one?.[at] ?? 0) <= (mine[at] as number))
     return `1${Array.from({ length: lanesCount }, (_, at) => (isMine(at) ? 1 : 0)).join('')}`
   }
 
-  async #weightsOf(name: string): Promise<Uint32Array | undefined> {
-    const heartbeat = this.#weights.has(name) ? undefined : (await this.get(name)).heartbeat
+  /** It is also announced beforehand, so that nobody can see the change and keep an older view. */
+  async #change(change: (broker: Broker) => Promise<void>): Promise<void> {
+    await this.#link.use(async (broker) => {
+      broker.announce(registryChanged)
+      await change(broker)
+      broker.announce(registryChanged)
+    })
+    this.invalidate()
+  }
+
+  #weightsOf(name: string): Uint32Array | undefined {
+    const heartbeat = this.#weights.has(name) ? undefined : this.#heartbeats.get(name)
     if (heartbeat !== undefined)
       this.#weights.set(name, laneWeights(heartbeat.agent, heartbeat.number))
     return this.#weights.get(name)
   }
 
   #prefixOf(queue: string): string {
-    return this.#link.key.nameOf(`queue ${queue}`).slice(0, 16)
+    return this.#link.key.nameOf(`queue ${queue}`).slice(0, queueDigits)
   }
 }

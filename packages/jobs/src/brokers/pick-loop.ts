@@ -1,0 +1,92 @@
+// When a worker picks jobs. A new job wakes one worker: an idle one, or the owner of its lane. The others
+// look after a random delay, in case that one hangs.
+
+import type { Feed, FeedOwner, Wake } from './broker.ts'
+import type { BrokerLink } from './broker-link.ts'
+import type { JobPicker } from './job-picker.ts'
+import { pickedMax, settleMs } from './limits.ts'
+import type { RegistryView } from './worker-registry.ts'
+
+export interface PickLoopParts extends Omit<FeedOwner, 'woken'> {
+  readonly link: BrokerLink
+  readonly picker: JobPicker
+  /** How many jobs the worker can begin now. */
+  room(): number
+  staggerMs(): number
+}
+
+export class PickLoop {
+  readonly feed: Feed
+  /** When it has last heard of a job, by the monotonic clock. */
+  activeMs: number = Number.NEGATIVE_INFINITY
+  isPicking = false
+  readonly #parts: PickLoopParts
+  #mayHave = true
+  #isThorough = true
+  /** Whether the broker may choose this worker for a job, or has done so. */
+  #isOffered = false
+  #lookMs: number | undefined
+  #failedMs = Number.NEGATIVE_INFINITY
+
+  constructor(parts: PickLoopParts) {
+    this.#parts = parts
+    this.feed = parts.link.broker.feed({ ...parts, woken: (wake) => this.#woken(wake) })
+  }
+
+  tick(view: RegistryView, isPoll: boolean): void {
+    const { link, picker } = this.#parts
+    const nowMs = link.clock.monotonicMs()
+    // What a failed pick has taken stays hidden for a while.
+    const isDue = (this.#lookMs ?? Infinity) <= nowMs || nowMs - this.#failedMs < settleMs
+    if (!(picker.readmit() || isPoll || isDue)) return void this.run()
+    this.#lookMs = undefined
+    picker.learn(view).then(
+      () => this.#look({ isThorough: true }),
+      () => this.#failed(),
+    )
+  }
+
+  /** Picks while there is room, and jobs may wait. */
+  async run(): Promise<void> {
+    if (this.isPicking) return
+    const { link, picker } = this.#parts
+    const room = () => (picker.isStopped ? 0 : Math.min(this.#parts.room(), pickedMax))
+    this.isPicking = true
+    try {
+      while (this.#mayHave && room() > 0) {
+        const isThorough = this.#isThorough
+        this.#mayHave = this.#isThorough = this.#isOffered = false
+        const { hasMore, hasDeferred } = await picker.pick(this.feed, room(), isThorough)
+        if (hasMore) this.#mayHave = true
+        else this.#isOffered = true
+        if (hasDeferred) this.#lookMs = 0
+      }
+    } catch {
+      this.#failed()
+    }
+    this.isPicking = false
+    if (!this.#isOffered || room() > 0) return
+    this.#isOffered = false
+    this.#mayHave = true
+    await link.use(() => this.feed.passOn()).catch(() => {})
+  }
+
+  #woken(wake: Wake): void {
+    const { link, picker, staggerMs } = this.#parts
+    this.activeMs = link.clock.monotonicMs()
+    if (typeof wake === 'number' && !picker.mayOwn(wake)) return
+    this.#lookMs ??= this.activeMs + staggerMs()
+    if (wake === 'chosen') this.#isOffered = true
+    if (wake !== 'other') this.#look({ isThorough: false })
+  }
+
+  #look({ isThorough }: { readonly isThorough: boolean }): void {
+    this.#mayHave = true
+    this.#isThorough ||= isThorough
+    void this.run()
+  }
+
+  #failed(): void {
+    this.#failedMs = this.#parts.link.clock.monotonicMs()
+  }
+}
