@@ -79,7 +79,7 @@ class RedisEngine implements MailEngine {
     })
     this.#prefix = this.#link.keyPrefix(this.#link.name)
     this.#options = options
-    this.#trouble = new EngineTrouble(this.name, { ...options, url: `redis://${address.hosts[0]}` })
+    this.#trouble = new EngineTrouble(this.name, options)
   }
 
   get isOpen(): boolean {
@@ -96,11 +96,14 @@ class RedisEngine implements MailEngine {
     return rollbacks === 0 ? id : `${id}.${rollbacks}`
   }
 
-  get warnings(): readonly Warning[] {
-    const { title, warnings } = this.#link
-    if (this.#options.clock.monotonicMs() - this.#rolledBackMs > rollbackShownMs) return warnings
-    const says = `${title} went back in time and has lost confirmed mail, which is sent again`
-    return [{ says, mend: 'check its replicas and its disk' }, ...warnings]
+  get warning(): Warning | undefined {
+    const all = [...this.#link.warnings]
+    if (this.#options.clock.monotonicMs() - this.#rolledBackMs < rollbackShownMs) {
+      const says = `${this.#link.title} went back in time and has lost mail, which is sent again`
+      all.unshift({ says, mend: 'check its replicas and its disk' })
+    }
+    const joined = (part: keyof Warning): string => all.map((one) => one[part]).join('; ')
+    return all.length === 0 ? undefined : { says: joined('says'), mend: joined('mend') }
   }
 
   async open(): Promise<void> {
