@@ -29,7 +29,13 @@ const queuesIn = (broker: string) =>
   [`${broker}-backend`, `${broker}-troubles`, 'broker-access'].map(
     (file) => `packages/jobs/test/${file}.e2e.test.ts`,
   )
-const redisTests = [...engines, 'packages/engines/test/redis.e2e.test.ts', ...queuesIn('redis')]
+const redisTests = [
+  ...engines,
+  ...['redis', 'redis-link', 'redis-failover'].map(
+    (file) => `packages/engines/test/${file}.e2e.test.ts`,
+  ),
+  ...queuesIn('redis'),
+]
 
 const subjects: readonly Subject[] = [
   {

@@ -67,7 +67,7 @@ export async function etcdctl({ url, folder }: Server, ...words: string[]): Prom
   return run.stdout
 }
 
-function certificate(folder: string, name: string): string {
+export function certificate(folder: string, name: string): string {
   const [key, cert] = [join(folder, 'key.pem'), join(folder, certificateName)]
   const words = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '2', '-subj', '/CN=nats']
   const files = ['-keyout', key, '-out', cert, '-addext', `subjectAltName=${name}`]

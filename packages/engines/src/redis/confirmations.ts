@@ -88,6 +88,7 @@ export class Confirmations {
     if (reached === undefined) session.lacks = 'WAIT'
     const count = reached ?? 0
     if (count < wanted) {
+      // If the sentinels are out of reach too, we are probably cut off together with an old primary.
       await session.search()
       session.signal.throwIfAborted()
       session.replicas.reduce(count)

@@ -51,12 +51,11 @@ export class Discovery {
   /** The caller owns the connection. Throws `ENGINE_OPTION` if the address does not fit the server. */
   async connect(terms: Pick<ConnectionOptions, 'signal' | 'ended'>): Promise<Primary> {
     const [address, clock] = [await this.renewAddress(), this.#clock]
-    const isPlain = address.sentinel === undefined && !address.isCluster
-    const host = isPlain ? (address.hosts[0] ?? '') : await this.#locate(terms.signal)
+    const host = this.#isPlain ? (address.hosts[0] ?? '') : await this.#locate(terms.signal)
     const connection = await RedisConnection.open({ ...terms, address, host, clock })
     try {
       const info = await connection.inTime(connection.ask<Buffer>(['INFO']))
-      if (isPlain) await connection.inTime(requirePlain(connection, info))
+      if (this.#isPlain) await connection.inTime(requirePlain(connection, info))
       if (fieldOf(info, 'role') === 'slave')
         throw new Error(`${host} is a read-only replica, and the address must lead to the primary`)
       return { host, connection, info }
@@ -64,6 +63,18 @@ export class Discovery {
       connection[Symbol.dispose]()
       throw error
     }
+  }
+
+  /** Behind one address, only the id of the process tells two servers apart. */
+  async leadsTo(host: string, runId: string | undefined, signal: AbortSignal): Promise<boolean> {
+    if (!this.#isPlain) return (await this.#locate(signal)) === host
+    const { connection, info } = await this.connect({ signal })
+    connection[Symbol.dispose]()
+    return fieldOf(info, 'run_id') === runId
+  }
+
+  get #isPlain(): boolean {
+    return this.#address.sentinel === undefined && !this.#address.isCluster
   }
 
   /** Asks all at once, since some may be frozen or out of date. */

@@ -93,15 +93,11 @@ export class RedisSession {
     if (error instanceof Error && demotion.test(error.message)) this.#parts.life.abort(error)
   }
 
-  /** Ends the session if a new connection leads to another primary. */
+  /** Ends the session if the address leads to another primary. Rejects if none can be found. */
   search(): Promise<void> {
     this.#searching ??= this.#parts.discovery
-      .connect({ signal: this.signal })
-      .then(({ host, connection, info }) => {
-        connection[Symbol.dispose]()
-        if (host !== this.#host || fieldOf(info, 'run_id') !== this.#runId) this.#end(replaced)
-      })
-      .catch(() => {})
+      .leadsTo(this.#host, this.#runId, this.signal)
+      .then((isSame) => (isSame ? undefined : this.#end(replaced)))
       .finally(() => {
         this.#searching = undefined
       })
@@ -136,7 +132,7 @@ export class RedisSession {
     this.#ticks += 1
     const silentTicks = Math.max(this.commands.tick(), this.#subscriber?.tick() ?? 0)
     if (silentTicks >= limits.silenceTicks) this.#end(noAnswer)
-    else if (silentTicks >= limits.doubtTicks || this.#isSearchDue()) void this.search()
+    else if (silentTicks >= limits.doubtTicks || this.#isSearchDue()) this.search().catch(() => {})
     if (this.#ticks % limits.pingTicks === 0) this.#subscriber?.send(['PING']).catch(() => {})
     if (this.isWriting || this.#ticks % limits.infoTicks === 0) this.#poll().catch(() => {})
     this.isWriting = false
