@@ -12,6 +12,9 @@ const namingMsMax = 60_000
 const recoveryMsMax = 60_000
 const callEveryMs = 1000
 const piecesAround = 3
+/** The load of a failover: callers at once, their pause, and the pieces that are confirmed before it. */
+const load = { callers: 8, pauseMs: 20, pieces: 200 }
+const resumeMsMax = 15_000
 
 export interface Verdict {
   readonly outcome: 'goes on' | 'says why' | 'says what is lost' | 'FAILS'
@@ -27,8 +30,7 @@ export async function judge(cell: Cell, scene: Scene): Promise<Verdict> {
   await work.confirm('before')
   cell.said.clear()
 
-  cell.note('the trouble begins')
-  await trouble.begin()
+  const words = await (trouble.failover ? failOver(cell, scene, work) : begin(cell, scene))
   const beganMs = performance.now()
   const lastsMs = () => performance.now() - beganMs
   const isUnnamed = () => trouble.cause !== undefined && saying(trouble.cause) === undefined
@@ -62,7 +64,34 @@ export async function judge(cell: Cell, scene: Scene): Promise<Verdict> {
   if (cell.untruths.length > 0) return fails(cell.untruths.join('; '))
   if (missing.length > 0) return { outcome: 'says what is lost', words: loss() ?? '' }
   if (cause !== undefined) return { outcome: 'says why', words: cause }
-  return { outcome: 'goes on', words: '' }
+  return { outcome: 'goes on', words: words ?? '' }
+}
+
+async function begin(cell: Cell, { trouble }: Scene): Promise<undefined> {
+  cell.note('the trouble begins')
+  await trouble.begin()
+}
+
+/** Throws unless work that begins after the failover is confirmed in time, and arrives in time. */
+async function failOver(cell: Cell, scene: Scene, work: Work): Promise<string> {
+  let isLoaded = true
+  const call = async (): Promise<void> => {
+    while (isLoaded) await work.attempt('load').then(() => sleep(load.pauseMs))
+  }
+  for (let i = 0; i < load.callers; i += 1) void call()
+  await within('the load', () => work.confirmed.length >= load.pieces)
+  await begin(cell, scene)
+  await scene.trouble.failover?.()
+  cell.note('another server has taken over')
+  const beganMs = performance.now()
+  await work.confirm('resumed')
+  isLoaded = false
+  const resumed = work.confirmed.filter((id) => id.startsWith('resumed'))
+  await within('new work', async () => (await scene.missing(resumed)).length < resumed.length)
+  const tookMs = performance.now() - beganMs
+  const words = `${(tookMs / 1000).toFixed(1)} s after the failover, with ${work.confirmed.length} confirmed`
+  if (tookMs > resumeMsMax) throw new Error(`work went on only ${words}`)
+  return words
 }
 
 export function fails(words: string): Verdict {

@@ -37,7 +37,7 @@ const { values } = parseArgs({
 })
 const { only, trouble: wanted } = values
 const chosen = rows.filter(({ server, use }) =>
-  [undefined, server, `${server} ${use}`].includes(only),
+  [undefined, server, server.split(' ')[0], `${server} ${use}`].includes(only),
 )
 const troubles = troubleNames.filter((name) => name === (wanted ?? name))
 const atOnce = Number(values['at-once'])
@@ -57,7 +57,9 @@ const folder = mkdtempSync(join(tmpdir(), 'myelin-servers-'))
 const env = { ...process.env, NODE_EXTRA_CA_CERTS: makeAuthority(folder) }
 const beganMs = performance.now()
 const waiting = chosen.flatMap((row) =>
-  troubles.filter((trouble) => !row.without?.[trouble]).map((trouble) => ({ row, trouble })),
+  troubles
+    .filter((trouble) => !row.without?.[trouble] && (row.only?.includes(trouble) ?? true))
+    .map((trouble) => ({ row, trouble })),
 )
 const played: Played[] = []
 await Promise.all(

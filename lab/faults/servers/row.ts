@@ -15,7 +15,7 @@ export const troubleNames = [
 export type TroubleName = (typeof troubleNames)[number]
 
 export interface Row {
-  /** One word in lower case, for `--only`. */
+  /** In lower case. `--only` takes it, or its first word. */
   readonly server: string
   /** What Myelin uses it for. */
   readonly use: string
@@ -23,6 +23,8 @@ export interface Row {
   readonly version: readonly [string, ...string[]]
   /** Troubles that this server cannot have, with the reason. */
   readonly without?: Partial<Record<TroubleName, string>>
+  /** The only troubles to play, where another row has the others for the same server. */
+  readonly only?: readonly TroubleName[]
   /** Starts the server and the agents. What is given to the cell ends with it. */
   open(cell: Cell): Promise<Scene>
 }
@@ -45,6 +47,8 @@ export interface Trouble {
   /** Asks the server, not Myelin, while the trouble lasts. False fails the cell. */
   isReal(): Promise<boolean> | boolean
   end(): Promise<unknown> | unknown
+  /** Resolves when another server has taken over. The trouble then comes under load, and work must go on. */
+  failover?(): Promise<unknown>
   /** An error, a line of health or a line of the log must have this beside the server's name. */
   readonly cause?: RegExp
   /** Where the server loses data: what Myelin must say if confirmed work is missing. */

@@ -5,11 +5,13 @@ import { collectorRow } from './collector.ts'
 import { mosquittoBridge } from './mosquitto.ts'
 import { natsBridge } from './nats-bridge.ts'
 import { pebbleRow } from './pebble.ts'
+import { redisFailoverRows } from './redis-failover.ts'
 import type { Row } from './row.ts'
 
 export const rows: readonly Row[] = [
   // Brokers and stores.
   ...brokerRows,
+  ...redisFailoverRows,
   collectorRow,
   // Bridges.
   mosquittoBridge,

@@ -22,7 +22,8 @@ export function tableOf(
 ): string {
   const line = (cells: readonly string[]) => `| ${cells.join(' | ')} |`
   const outcome = (row: Row, trouble: TroubleName) =>
-    played.find((one) => one.row === row && one.trouble === trouble)?.outcome ?? 'not run'
+    played.find((one) => one.row === row && one.trouble === trouble)?.outcome ??
+    (row.only ? '' : 'not run')
   const notes = rows.flatMap(({ server, use, without = {} }) =>
     Object.entries(without).map(([name, why]) => `- Not run: ${server}, ${use}, ${name}: ${why}`),
   )

@@ -20,5 +20,5 @@ export function passwordFile({ folder }: Cell): string {
 
 /** In the form that clusters and jobs take. */
 export function addressWithLogin(cell: Cell, { url }: Troubled): string {
-  return `${url.replace('//', `//${login.user}@`)}?password-file=${passwordFile(cell)}`
+  return `${url.replace('//', `//${login.user}@`)}${url.includes('?') ? '&' : '?'}password-file=${passwordFile(cell)}`
 }
