@@ -75,11 +75,15 @@ export class BrokerBackend implements QueueBackend {
     const records = this.#records
     const name = records.nameOf(order.id)
     const task = taskDigest(order.queue, order.input)
+    const watched = this.#news.expect(name)
     const signed = await this.link.use(() => this.#parts.sign(orderLeaf(order, task)))
     for (;;) {
       const values = new Map<string, Uint8Array>()
       const record = this.#newRecord(order, { task, order: signed, values })
-      if (await records.write({ name, before: undefined, record, values, drops: [] })) return
+      if (
+        await watched(() => records.write({ name, before: undefined, record, values, drops: [] }))
+      )
+        return
       const found = await records.get(name)
       if (found === undefined) throw records.undecided()
       const { entry, task: known } = found.record
@@ -92,7 +96,7 @@ export class BrokerBackend implements QueueBackend {
   async read({ id, from }: PageQuery, signal: AbortSignal | undefined): Promise<Page> {
     const records = this.#records
     using news = await this.#news.follow(records.nameOf(id))
-    let found = await this.#find(id)
+    let found = news.submitted ?? (await this.#find(id))
     while (!records.draft(found).states.hasNews(found.record.entry, from)) {
       const stored = await news.next(signal)
       if (stored !== undefined && stored.revision <= found.revision) continue

@@ -3,6 +3,7 @@
 import type { Listening, Stored } from './broker.ts'
 import type { BrokerLink } from './broker-link.ts'
 import { lingerMs, rereadMs } from './limits.ts'
+import type { Found } from './record-store.ts'
 
 /** Gets the new record, or undefined if there may be one. */
 type Reader = (stored: Stored | undefined) => void
@@ -10,9 +11,14 @@ type Reader = (stored: Stored | undefined) => void
 interface Watch {
   readonly listening: Listening
   readonly readers: Set<Reader>
+  /** The revision of the last news, or infinity if some may have been missed. */
+  latest: number
+  submitted?: Found | undefined
 }
 
 export interface News extends Disposable {
+  /** The job as this agent has just submitted it, if it has not changed since. */
+  readonly submitted: Found | undefined
   /** The latest change since the last call. Undefined if the job has to be read again. */
   next(signal: AbortSignal | undefined): Promise<Stored | undefined>
 }
@@ -22,21 +28,52 @@ export class JobNews {
   readonly #watches = new Map<string, Watch>()
   /** Watches stay for a moment, since a reader of parts comes back at once. */
   readonly #idle = new Set<string>()
+  #readersCount = 0
+  #leftMs = Number.NEGATIVE_INFINITY
 
   constructor(link: BrokerLink) {
     this.#link = link
     link.resets.add(() => {
-      for (const { readers } of this.#watches.values()) for (const read of readers) read(undefined)
+      for (const watch of this.#watches.values()) {
+        watch.latest = Infinity
+        for (const read of watch.readers) read(undefined)
+      }
     })
   }
 
+  /** Also true for a moment after the last one has left. */
   get hasReaders(): boolean {
-    return this.#watches.size > 0
+    return this.#readersCount > 0 || this.#link.clock.monotonicMs() - this.#leftMs < lingerMs
+  }
+
+  /**
+   * An agent that waits for jobs will probably wait for a new one too. If the watch begins before the
+   * record is written, the reader need not read that. Returns the function through which to write.
+   */
+  expect(name: string): (write: () => Promise<Found | undefined>) => Promise<Found | undefined> {
+    if (!this.hasReaders) return (write) => write()
+    const watch = this.#watchOf(name)
+    let isReady = false
+    watch.listening.ready.then(
+      () => {
+        isReady = true
+      },
+      () => {},
+    )
+    this.#rest(name)
+    return async (write) => {
+      if (!isReady) return await write()
+      watch.submitted = await write()
+      return watch.submitted
+    }
   }
 
   async follow(name: string): Promise<News> {
     const { clock } = this.#link
-    const { listening, readers } = this.#watchOf(name)
+    const watch = this.#watchOf(name)
+    const { listening, readers } = watch
+    const submitted = watch.latest <= (watch.submitted?.revision ?? 0) ? watch.submitted : undefined
+    watch.submitted = undefined
     let latest: { readonly stored: Stored | undefined } | undefined
     let wake = () => {}
     const reader: Reader = (stored) => {
@@ -60,8 +97,12 @@ export class JobNews {
       return stored
     }
     const leave = () => {
-      if (readers.delete(reader) && readers.size === 0) this.#rest(name)
+      if (!readers.delete(reader)) return
+      this.#readersCount -= 1
+      this.#leftMs = clock.monotonicMs()
+      if (readers.size === 0) this.#rest(name)
     }
+    this.#readersCount += 1
     readers.add(reader)
     try {
       await this.#link.use(() => listening.ready)
@@ -69,7 +110,7 @@ export class JobNews {
       leave()
       throw error
     }
-    return { next, [Symbol.dispose]: leave }
+    return { submitted, next, [Symbol.dispose]: leave }
   }
 
   #watchOf(name: string): Watch {
@@ -77,10 +118,12 @@ export class JobNews {
     if (known !== undefined) return known
     const readers = new Set<Reader>()
     const listening = this.#link.broker.onChange(name, (stored) => {
+      watch.latest = Math.max(watch.latest, stored.revision)
       for (const read of readers) read(stored)
     })
-    this.#watches.set(name, { listening, readers })
-    return { listening, readers }
+    const watch: Watch = { listening, readers, latest: 0 }
+    this.#watches.set(name, watch)
+    return watch
   }
 
   #rest(name: string): void {

@@ -14,7 +14,7 @@ export const settleMs = 1250
 /** How long a worker may be without a connection before its jobs go to others, in ms. */
 export const absenceMs = 500
 /** The workers that one agent looks after, besides those that are lost. */
-export const neighboursCount = 3
+export const neighboursCount = 2
 /** A worker tells the broker at least this often that it lives, in ms. */
 export const beatMsMax = 5000
 /** How long a job that a worker has picked is hidden from the others before it has begun, in ms. */
@@ -47,9 +47,10 @@ export const pageBatchesMax = 64
 /** Characters that the file with the key must have. */
 export const keyLengthMin = 32
 
-/** NATS takes messages of up to 1 MiB by default, and answers in base 64. */
-export const chunkBytes = 256 * kib
-export const chunksMax = 64
+/** A chunk has half of the max_payload of NATS, which answers in base 64, within these bounds. */
+export const chunkBytesMin = 4 * kib
+export const chunkBytesMax = 256 * kib
+export const chunksMax = 4096
 /** How long a record may follow its ticket in NATS, in ms. The ticket waits twice as long. */
 export const ticketMs = 60_000
 /** How long NATS keeps a consumer that nobody uses, in ms. */
@@ -57,10 +58,12 @@ export const consumerMs = 60_000
 /** Jobs without a key have a consumer for each priority up to this size, and for any other such a backlog. */
 export const consumerPriorityMax = 10
 export const consumerBacklogMin = 32
+/** Ended jobs that share a ticket. */
+export const expiriesMax = 16
 /** Tickets of one subject that an agent holds without a consumer. */
 export const scannedMax = 10_000
 /** Records that are read at once to list and count the jobs in NATS. */
 export const censusBatch = 1000
 
-assert(chunkBytes * chunksMax > valueBytesMax + kib, 'the chunks hold a sealed value')
+assert(chunkBytesMin * chunksMax > valueBytesMax + kib, 'the chunks hold a sealed value')
 assert(pickMs < settleMs, 'the jobs that a lost worker has picked are back by the second poll')

@@ -5,6 +5,7 @@ import { type Clock, concatBytes, emptyBytes, utf8Encode } from '@myelin/base'
 import type { NatsLink, NatsMessage } from '@myelin/engines/brokers'
 import { isEnd, type JobFilter } from '../backend.ts'
 import { jobError } from '../errors.ts'
+import { valueBytesMax } from '../limits.ts'
 import type {
   Broker,
   Change,
@@ -18,7 +19,7 @@ import type {
   Stored,
 } from './broker.ts'
 import { asJobError, listeningTo } from './engine-errors.ts'
-import { chunkBytes, chunksMax, ticketMs } from './limits.ts'
+import { chunkBytesMax, chunkBytesMin, chunksMax, ticketMs } from './limits.ts'
 import { NatsCensus } from './nats-census.ts'
 import { NatsFeed } from './nats-feed.ts'
 import { type Message, NatsStreams } from './nats-streams.ts'
@@ -252,6 +253,10 @@ export class NatsBroker implements Broker {
   }
 
   async #putValue(place: string, value: Uint8Array): Promise<void> {
+    const chunkBytes = Math.min(
+      chunkBytesMax,
+      Math.max(chunkBytesMin, this.#link.payloadBytesMax >> 1),
+    )
     const count = Math.ceil(value.length / chunkBytes)
     const headers = { [chunksHeader]: `${count}` }
     for (let at = 0; at < count; at += 1) {
@@ -262,10 +267,14 @@ export class NatsBroker implements Broker {
 
   async #value(place: string): Promise<Uint8Array | undefined> {
     const chunks: Uint8Array[] = []
-    for (let count = 1; chunks.length < Math.min(count, chunksMax); ) {
+    for (
+      let [count, bytes] = [1, 0];
+      chunks.length < Math.min(count, chunksMax) && bytes < 2 * valueBytesMax;
+    ) {
       const message = await this.#streams.last('VALUES', `value.${place}.${chunks.length}`)
       if (message === undefined) return undefined
       count = Number(message.header(chunksHeader))
+      bytes += message.body.length
       chunks.push(message.body)
     }
     return concatBytes(...chunks)

@@ -14,6 +14,7 @@ import {
   nanosPerMs,
   type StreamInfo,
 } from './nats-streams.ts'
+import { deliveryOf } from './nats-ticket-reader.ts'
 
 type Row = Pick<Filing, 'queue' | 'state' | 'seq' | 'dueMs'>
 
@@ -106,10 +107,8 @@ export class NatsCensus {
     const { queue, state, seq, dueMs } = decodeFiling(headers?.get(filingHeader)).filing
     if (jobStates.includes(state))
       this.#rows.set(subject.slice(subject.lastIndexOf('.') + 1), { queue, state, seq, dueMs })
-    // $JS.ACK[.domain.account].stream.consumer.deliveries.sequence.number.time.pending
-    const tokens = reply.split('.')
-    const [sequence, , , pending] = tokens.slice(tokens.length === 9 ? 5 : 7)
-    this.#revision = Number(sequence)
-    return Number(pending)
+    const { sequence, pending } = deliveryOf(reply)
+    this.#revision = sequence
+    return pending
   }
 }

@@ -15,7 +15,8 @@ import {
 import { listeningTo } from './engine-errors.ts'
 import { consumerBacklogMin, consumerPriorityMax, pollMs, tickMs } from './limits.ts'
 import { type NatsStreams, tokenOf } from './nats-streams.ts'
-import type { Drawn, NatsTickets } from './nats-tickets.ts'
+import type { Drawn } from './nats-ticket-format.ts'
+import type { NatsTickets } from './nats-tickets.ts'
 
 /** The tickets of one subject. */
 interface WaitList {
@@ -35,10 +36,13 @@ export interface NatsFeedParts extends FeedOwner {
 export class NatsFeed implements Feed {
   readonly #parts: NatsFeedParts
   readonly #token: string
+  readonly #idleSubject: string
   readonly #waiting: Listening
   /** Those that may have tickets, in the order of their turns. */
   readonly #lists = new Map<string, WaitList>()
   #idle: Disposable | undefined
+  /** Changes of that subscription which the server may not have yet. A job that comes meanwhile may wake nobody. */
+  #changes = 0
   #isComplete = false
   #deferredMs = Number.NEGATIVE_INFINITY
   #isClosed = false
@@ -47,10 +51,12 @@ export class NatsFeed implements Feed {
     const { link, prefix } = parts.streams
     this.#parts = parts
     this.#token = tokenOf(parts.queue)
+    this.#idleSubject = `${prefix}.idle.${this.#token}`
     this.#waiting = listeningTo(
       link.subscribe(`${prefix}.waiting.${this.#token}`, (message) => {
         const list = this.#note(message.string())
         if (list === undefined) this.#isComplete = false
+        if (list?.lane === 0 && this.#changes > 0) link.tell(this.#idleSubject)
         parts.woken(list?.source === commonSource ? list.lane || 'other' : 'all')
       }),
     )
@@ -83,11 +89,12 @@ export class NatsFeed implements Feed {
   }
 
   async passOn(): Promise<void> {
-    const { link, prefix } = this.#parts.streams
     if (this.#idle === undefined) return
     this.#idle[Symbol.dispose]()
     this.#idle = undefined
-    link.tell(`${prefix}.idle.${this.#token}`)
+    this.#changed()
+    if (this.#lists.values().some(({ lane }) => lane === 0))
+      this.#parts.streams.link.tell(this.#idleSubject)
   }
 
   [Symbol.dispose](): void {
@@ -97,15 +104,18 @@ export class NatsFeed implements Feed {
   }
 
   #becomeIdle(): void {
-    const {
-      streams: { link, prefix },
-      woken,
-    } = this.#parts
+    const { streams, woken } = this.#parts
     if (this.#idle !== undefined || this.#isClosed) return
-    const subject = `${prefix}.idle.${this.#token}`
-    this.#idle = link.subscribe(subject, () => woken('chosen'), { queue: 'idle' })
-    // A job that the server has announced just before this subscription may have found no idle worker.
-    link.tell(subject)
+    this.#idle = streams.link.subscribe(this.#idleSubject, () => woken('chosen'), { queue: 'idle' })
+    this.#changed()
+  }
+
+  #changed(): void {
+    const confirmed = () => {
+      this.#changes -= 1
+    }
+    this.#changes += 1
+    this.#parts.streams.link.hasListeners([]).then(confirmed, confirmed)
   }
 
   async #readLists(): Promise<void> {
@@ -157,7 +167,7 @@ export class NatsFeed implements Feed {
           list.hasConsumer ? 'consume' : 'scan',
         )
         drawn.push(...found)
-        if (found.length === batch) this.#lists.set(list.key, list)
+        if (found.length === batch && !found.at(-1)?.isLast) this.#lists.set(list.key, list)
         else emptied.add(list.key)
       }
       await Promise.all(lists.map(drawFrom))

@@ -18,6 +18,8 @@ import {
 
 export interface Delivery {
   readonly body: Uint8Array
+  /** Whether it is known that no other one waits. */
+  readonly isLast: boolean
   /** Deletes the ticket, or has it come again after a delay. */
   answer(delayMs?: number): void
 }
@@ -33,17 +35,12 @@ export class NatsTicketReader {
   readonly #streams: NatsStreams
   readonly #clock: Clock
   /** When the consumers of subjects were last known to exist, or were refused. */
-  readonly #consumers = new Map<string, { readonly atMs: number; readonly refusal?: string }>()
+  readonly #consumers = new Map<string, { readonly atMs: number; readonly isRefused?: true }>()
   readonly #scans = new Map<string, Scan>()
 
   constructor(streams: NatsStreams, clock: Clock) {
     this.#streams = streams
     this.#clock = clock
-  }
-
-  /** Why the server has lately refused a consumer. */
-  get refusal(): string | undefined {
-    return this.#consumers.values().find(({ refusal }) => refusal !== undefined)?.refusal
   }
 
   /** Scans if the server has no consumer to give. */
@@ -53,7 +50,7 @@ export class NatsTicketReader {
     const atMs = this.#clock.monotonicMs()
     if (atMs - (this.#consumers.get(subject)?.atMs ?? -Infinity) > consumerMs / 2)
       await this.#create(subject)
-    if (this.#consumers.get(subject)?.refusal !== undefined) return await this.scan(subject, batch)
+    if (this.#consumers.get(subject)?.isRefused) return await this.scan(subject, batch)
     // Without a wait, the server may leave out tickets whose delay has just ended.
     const terms = isTimed(subject) ? { batch, expires: 10 * nanosPerMs } : { batch, no_wait: true }
     const messages = await link.pull(`$JS.API.CONSUMER.MSG.NEXT.${name}`, terms).catch(asJobError)
@@ -64,6 +61,7 @@ export class NatsTicketReader {
     this.#consumers.set(subject, { atMs })
     return messages.map(({ data, reply = '' }) => ({
       body: data,
+      isLast: isLast(reply),
       answer: (delayMs) => link.tell(reply, acknowledgement(delayMs)),
     }))
   }
@@ -120,7 +118,11 @@ export class NatsTicketReader {
       )
     scan.nextSeq = Math.max(scan.nextSeq, seq + 1)
     hide(pickMs)
-    return { body, answer: (delayMs) => (delayMs === undefined ? remove() : hide(delayMs)) }
+    return {
+      body,
+      isLast: false,
+      answer: (delayMs) => (delayMs === undefined ? remove() : hide(delayMs)),
+    }
   }
 
   async #create(subject: string): Promise<void> {
@@ -141,7 +143,7 @@ export class NatsTicketReader {
       this.#consumers.delete(subject)
     } catch (error) {
       if (!hasCode(error, 'JOB_FULL', 'JOB_FORBIDDEN', 'JOB_STORE')) throw error
-      this.#consumers.set(subject, { atMs: this.#clock.monotonicMs(), refusal: error.message })
+      this.#consumers.set(subject, { atMs: this.#clock.monotonicMs(), isRefused: true })
     }
   }
 
@@ -152,6 +154,21 @@ export class NatsTicketReader {
 
 function isTimed(subject: string): boolean {
   return !subject.startsWith('wait.')
+}
+
+/** The server does not count the tickets that come again, but delivers those first. */
+function isLast(reply: string): boolean {
+  const { deliveries, pending } = deliveryOf(reply)
+  return deliveries === 1 && pending === 0
+}
+
+/** Reads $JS.ACK[.domain.account].stream.consumer.deliveries.sequence.number.time.pending. */
+export function deliveryOf(
+  reply: string,
+): Readonly<Record<'deliveries' | 'sequence' | 'pending', number>> {
+  const tokens = reply.split('.')
+  const [deliveries, sequence, , , pending] = tokens.slice(tokens.length === 9 ? 4 : 6)
+  return { deliveries: Number(deliveries), sequence: Number(sequence), pending: Number(pending) }
 }
 
 function consumerOf(subject: string): string {

@@ -1,29 +1,21 @@
 // The order of jobs in NATS, which cannot change a record and a list in one step. So a ticket is stored
 // before each record that somebody must come back to. It is deleted only when a later record makes it
 // needless, or when its own can no longer come. A spare ticket costs one look at the record.
-//
-//   ticket.wait.QUEUE.SOURCE.LANE.PRIORITY   until the job has begun, and the heartbeat of its worker names it
-//   ticket.due.delay.N, ticket.due.end.N     for a time that is 2^N to 2^(N+1) seconds ahead
 
-import { type Clock, sleep, utf8Encode } from '@myelin/base'
+import { type Clock, sleep } from '@myelin/base'
 import { isEnd } from '../backend.ts'
-import { type Broker, type Change, commonSource, type Filing } from './broker.ts'
+import { type Broker, type Change, commonSource } from './broker.ts'
 import * as limits from './limits.ts'
-import { type Filed, type NatsStreams, type StreamInfo, tokenOf } from './nats-streams.ts'
-import { type Delivery, NatsTicketReader } from './nats-ticket-reader.ts'
-
-interface Ticket {
-  readonly name: string
-  readonly group: string
-  /** The revision that its record replaces. */
-  readonly base: number
-  readonly madeMs: number
-  readonly dueMs: number | undefined
-}
-
-export interface Drawn extends Ticket, Pick<Delivery, 'answer'> {
-  readonly subject: string
-}
+import type { Filed, NatsStreams, StreamInfo } from './nats-streams.ts'
+import {
+  type Drawn,
+  decodeTickets,
+  encodeTickets,
+  type Ticket,
+  timedSubject,
+  waitSubject,
+} from './nats-ticket-format.ts'
+import { NatsTicketReader } from './nats-ticket-reader.ts'
 
 /** A ticket that this agent has drawn for a record with this revision. With a fence, that attempt has begun. */
 interface Open {
@@ -47,6 +39,10 @@ export class NatsTickets {
   readonly #open = new Map<string, Open>()
   /** The subjects whose new tickets are announced at the end of this turn. */
   readonly #unannounced = new Set<string>()
+  readonly #expiries = new Map<
+    string,
+    { readonly tickets: Ticket[]; readonly stored: Promise<unknown> }
+  >()
   #endsMs = Number.NEGATIVE_INFINITY
 
   constructor(parts: TicketParts) {
@@ -54,14 +50,14 @@ export class NatsTickets {
     this.#parts = parts
   }
 
-  /** Resolves with its place in the stream, if the change needs one. */
+  /** Resolves with its place in the stream, if the change has a message of its own there. */
   async issue({ name, group, revision: base, filing }: Change): Promise<number | undefined> {
     if (filing.state === 'running') return undefined
     const { dueMs } = filing
     const ticket: Ticket = { name, group, base, dueMs, madeMs: this.#parts.nowMs() }
-    const kind = isEnd(filing.state) ? 'end' : 'delay'
+    if (isEnd(filing.state)) return void (await this.#putExpiry(ticket))
     return await this.#put(
-      dueMs === undefined ? waitSubject(filing) : dueSubject(kind, ticket),
+      dueMs === undefined ? waitSubject(filing) : timedSubject('due.delay', ticket),
       ticket,
     )
   }
@@ -124,7 +120,9 @@ export class NatsTickets {
   }
 
   async draw(subject: string, batch: number, way: 'consume' | 'scan'): Promise<readonly Drawn[]> {
-    return (await this.reader[way](subject, batch)).flatMap((delivery) => decode(subject, delivery))
+    return (await this.reader[way](subject, batch)).flatMap((delivery) =>
+      decodeTickets(subject, delivery),
+    )
   }
 
   /** Returns the jobs of these tickets that a worker has to look at. `deferred` is called for each that comes again. */
@@ -147,15 +145,16 @@ export class NatsTickets {
     const isEndsTurn = clock.monotonicMs() - this.#endsMs > limits.probeMs
     if (isEndsTurn) this.#tidy()
     const ripe: Drawn[] = []
-    let nextMs = Number.POSITIVE_INFINITY
-    const look = async (level: string) => {
-      const [kind, power] = level.split('.')
+    let nextMs = isEndsTurn ? Number.POSITIVE_INFINITY : nowMs() + limits.probeMs
+    const look = async (subject: string) => {
+      const [kind, power] = subject.split('.').slice(-2)
       const spanMs = 1000 * 2 ** Number(power)
       // The agent that has put off a ticket may have gone.
-      nextMs = Math.min(nextMs, nowMs() + (kind === 'end' ? spanMs : spanMs / 4))
-      if (kind === 'end' && !isEndsTurn) return
-      const drawn = await this.draw(`due.${level}`, limits.dueMax, 'consume')
-      if (drawn.length === limits.dueMax) [nextMs, this.#endsMs] = [0, Number.NEGATIVE_INFINITY]
+      nextMs = Math.min(nextMs, nowMs() + (kind === 'delay' ? spanMs / 4 : spanMs))
+      if (kind !== 'delay' && !isEndsTurn) return
+      const batch = kind === 'expiry' ? limits.dueMax / limits.expiriesMax : limits.dueMax
+      const drawn = await this.draw(subject, batch, 'consume')
+      if (drawn.length >= batch) [nextMs, this.#endsMs] = [0, Number.NEGATIVE_INFINITY]
       const advance = async (ticket: Drawn) => {
         const { dueMs = 0, madeMs } = ticket
         // A long delay moves on to a shorter level in time, since those before it hold it up.
@@ -165,12 +164,13 @@ export class NatsTickets {
         nextMs = Math.min(nextMs, ripeMs)
         if (ripeMs > nowMs()) return ticket.answer(ripeMs - nowMs())
         const next = { ...ticket, madeMs: nowMs() }
-        await this.#put(dueSubject('delay', next), next)
+        await this.#put(timedSubject('due.delay', next), next)
         ticket.answer()
       }
       await Promise.all(drawn.map(advance))
     }
-    await Promise.all((await this.counts('due')).keys().map(look))
+    for (const start of isEndsTurn ? ['due', 'expiry'] : ['due'])
+      await Promise.all((await this.counts(start)).keys().map((level) => look(`${start}.${level}`)))
     const jobs = await this.#redeem(ripe, ({ dueMs }, { filing }) => filing.dueMs === dueMs)
     return { jobs, nextMs }
   }
@@ -236,10 +236,25 @@ export class NatsTickets {
     return held === undefined || (held[name] !== fence && limits.tickMs / 2)
   }
 
-  #put(subject: string, ticket: Ticket): Promise<number | undefined> {
-    const { name, group, base, madeMs, dueMs = '' } = ticket
-    const body = utf8Encode([name, group, base, madeMs, dueMs].join(' '))
-    return this.#parts.streams.put({ subject: `ticket.${subject}`, body })
+  #put(subject: string, ...tickets: readonly Ticket[]): Promise<number | undefined> {
+    return this.#parts.streams.put({ subject: `ticket.${subject}`, body: encodeTickets(tickets) })
+  }
+
+  /** The jobs that end together share a message, which leaves before their records. */
+  #putExpiry(ticket: Ticket): Promise<unknown> {
+    const subject = timedSubject('expiry', ticket)
+    const open = this.#expiries.get(subject)
+    if (open !== undefined && open.tickets.length < limits.expiriesMax) {
+      open.tickets.push(ticket)
+      return open.stored
+    }
+    const tickets = [ticket]
+    const stored = Promise.resolve().then(() => {
+      this.#expiries.delete(subject)
+      return this.#put(subject, ...tickets)
+    })
+    this.#expiries.set(subject, { tickets, stored })
+    return stored
   }
 
   /** What is forgotten here comes again, or is made again. */
@@ -250,22 +265,4 @@ export class NatsTickets {
       if (nowMs - drawnMs > limits.silenceMs) this.#open.delete(name)
     this.reader.forget(limits.consumerMs)
   }
-}
-
-/** A ticket that cannot be read is deleted. */
-function decode(subject: string, { body, answer }: Delivery): Drawn[] {
-  const [, name = '', group = '', base, madeMs, dueMs] =
-    /^([0-9a-f]{32}) ([0-9a-f]{16}) (\d+) (\d+) (\d*)$/.exec(Buffer.from(body).toString()) ?? []
-  const times = { madeMs: Number(madeMs), dueMs: dueMs ? Number(dueMs) : undefined }
-  if (base !== undefined) return [{ name, group, base: Number(base), ...times, subject, answer }]
-  answer()
-  return []
-}
-
-function waitSubject({ queue, lane, priority }: Filing): string {
-  return `wait.${tokenOf(queue)}.${commonSource}.${lane}.${priority}`
-}
-
-function dueSubject(kind: 'delay' | 'end', { madeMs, dueMs = 0 }: Ticket): string {
-  return `due.${kind}.${Math.floor(Math.log2(Math.max(1, (dueMs - madeMs) / 1000)))}`
 }
