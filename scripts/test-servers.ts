@@ -26,7 +26,7 @@ const engines = [
   'packages/node/test/mail-engine.e2e.test.ts',
 ]
 const queuesIn = (broker: string) =>
-  [`${broker}-backend`, `${broker}-troubles`, 'broker-access'].map(
+  [`${broker}-backend`, `${broker}-troubles`, 'broker-access', 'broker-operation'].map(
     (file) => `packages/jobs/test/${file}.e2e.test.ts`,
   )
 const redisTests = [

@@ -33,6 +33,26 @@ export async function insidesOf(url: string): Promise<Insides> {
     : natsInsides(new NatsStreams(await NatsLink.load(address, parts), address.name))
 }
 
+export async function natsConsumers(url: string): Promise<number> {
+  const address = await readBrokerAddress(url)
+  await using link = await NatsLink.load(address, parts)
+  const streams = new NatsStreams(link, address.name)
+  return Number(
+    (await streams.api<{ total: number }>(`CONSUMER.NAMES.${streams.nameOf('TICKETS')}`, {}))
+      ?.total,
+  )
+}
+
+/** Adds so many empty records. */
+export async function padNatsRecords(url: string, count: number): Promise<void> {
+  const address = await readBrokerAddress(url)
+  await using link = await NatsLink.load(address, parts)
+  const streams = new NatsStreams(link, address.name)
+  for (let n = 0; n <= count; n += 1)
+    if (n % 1000 === 0 || n === count) await streams.put({ subject: `job.${n}`, body: {} })
+    else link.tell(`${streams.prefix}.job.${n}`)
+}
+
 function redisInsides(link: RedisLink, prefix: string): Insides {
   const words = async (...command: string[]) => (await link.send<Buffer[]>(command)).map(String)
   const names = async (kind: string) =>

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemClock as clock } from '@myelin/base/system'
 import { localControl } from '@myelin/node'
+import { eventually } from '@myelin/testkit'
 import { runnerOf } from '../../node/src/features/agent-features.ts'
 import { detailsOf } from '../src/handler-errors.ts'
 import { reaches, scene } from './job-scene.ts'
@@ -30,7 +31,9 @@ test('the dashboard and the metrics show queues, workers and dead jobs, also aft
   ])
   assert.match(await gauges(), /^myelin_jobs\{queue="q",state="dead"\} 1$/m)
   assert.match(await gauges(), /^myelin_job_workers\{queue="idle"\} 0$/m)
+  await eventually(async () => /oldest_seconds\{queue="idle"\} (?!0$)/m.test(await gauges()))
   await waiting.cancel()
+  assert.match(await gauges(), /^myelin_job_oldest_seconds\{queue="idle"\} 0$/m)
   await control.call('feature-end', { name: 'jobs' })
   assert.doesNotMatch(await gauges(), /^myelin_jobs\{/m)
   await agent.jobs.submit('anew')

@@ -24,8 +24,9 @@ import { type JobEntry, newEntry, statusOf } from '../keeper/job-entry.ts'
 import { conflict } from '../keeper/job-states.ts'
 import { checkResult, taskDigest } from '../result-proof.ts'
 import type { BrokerLink } from './broker-link.ts'
+import { BrokerOverview } from './broker-overview.ts'
 import { BrokerSource, type SourceParts } from './broker-source.ts'
-import { pausedQueues, pauseFlag } from './flags.ts'
+import { pauseFlag } from './flags.ts'
 import { keep } from './job-draft.ts'
 import { JobNews } from './job-news.ts'
 import { type JobRecord, orderLeaf } from './job-record.ts'
@@ -41,10 +42,9 @@ export interface BrokerBackendParts
   mayWork(worker: AgentId, queue: string): boolean
 }
 
-const noJobs = { waiting: 0, delayed: 0, running: 0, done: 0, dead: 0, cancelled: 0 }
-
 export class BrokerBackend implements QueueBackend {
   readonly link: BrokerLink
+  readonly overview: BrokerOverview
   readonly #parts: BrokerBackendParts
   readonly #records: RecordStore
   readonly #registry: WorkerRegistry
@@ -62,6 +62,7 @@ export class BrokerBackend implements QueueBackend {
       scheduled: (dueMs, state) => this.#maintenance.sweeper.scheduled(dueMs, state),
     })
     this.#registry = new WorkerRegistry(link)
+    this.overview = new BrokerOverview(link, this.#registry, (filter) => this.list(filter))
     this.#news = new JobNews(link)
     this.#maintenance = new Maintenance({
       records: this.#records,
@@ -141,24 +142,8 @@ export class BrokerBackend implements QueueBackend {
     return listed
   }
 
-  async queues(): Promise<readonly QueueStatus[]> {
-    const view = await this.#registry.view()
-    const paused = pausedQueues(view.flags)
-    const [counts, heartbeats] = await Promise.all([
-      this.link.use((broker) => broker.counts()),
-      this.#registry.present(view, undefined),
-    ])
-    const byQueue = Map.groupBy(heartbeats, ({ queue }) => queue)
-    return [...new Set([...counts.keys(), ...byQueue.keys(), ...paused])].sort().map((queue) => ({
-      queue,
-      ...(counts.get(queue) ?? noJobs),
-      isPaused: paused.includes(queue),
-      workers: (byQueue.get(queue) ?? []).map(
-        ({ agent, concurrency, running, standing, isDraining }) => {
-          return { agent, concurrency, running, isFailing: standing === 'failing', isDraining }
-        },
-      ),
-    }))
+  queues(): Promise<readonly QueueStatus[]> {
+    return this.overview.queues()
   }
 
   async delete(jobs: readonly JobInState[]): Promise<number> {

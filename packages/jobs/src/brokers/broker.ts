@@ -24,7 +24,7 @@ export interface Stored {
 export interface Filing {
   readonly queue: string
   readonly state: JobState
-  /** Orders jobs by age. */
+  /** Orders jobs by age: about the time of the submit, in microseconds. */
   readonly seq: number
   readonly priority: number
   readonly lane: number
@@ -102,7 +102,13 @@ export interface RegistrationState {
   drop(queue: string | undefined): Promise<void>
 }
 
-export type Counts = Readonly<Record<JobState, number>>
+export interface Backlog {
+  readonly waiting: number
+  /** When the oldest waiting job was submitted. */
+  readonly oldestMs: number | undefined
+}
+
+export type Counts = Readonly<Record<JobState, number>> & Backlog
 
 export interface Listening extends Disposable {
   /** From then on, nothing is missed without a call of `reset`. */
@@ -156,6 +162,8 @@ export interface Broker extends AsyncDisposable {
   /** The newest first. */
   list(filter: Omit<JobFilter, 'before'>, beforeSeq: number | undefined): Promise<readonly Stored[]>
   counts(): Promise<ReadonlyMap<string, Counts>>
+  /** Estimates only the waiting jobs, if `counts` is too costly to call regularly. Otherwise undefined. */
+  estimate?(): Promise<ReadonlyMap<string, Backlog> | undefined>
 
   /** A registration is one worker from its start to its close. `held` has the fences of its jobs by their names. */
   beat(registration: string, sealed: Uint8Array, held: ReadonlyMap<string, number>): Promise<void>

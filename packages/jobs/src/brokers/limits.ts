@@ -64,6 +64,8 @@ export const expiriesMax = 16
 export const scannedMax = 10_000
 /** Records that are read at once to list and count the jobs in NATS. */
 export const censusBatch = 1000
+/** With more jobs than this in NATS, monitors see only the waiting and running ones. */
+export const monitoredJobsMax = 100_000
 
 assert(chunkBytesMin * chunksMax > valueBytesMax + kib, 'the chunks hold a sealed value')
 assert(pickMs < settleMs, 'the jobs that a lost worker has picked are back by the second poll')

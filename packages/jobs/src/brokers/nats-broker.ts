@@ -7,6 +7,7 @@ import { isEnd, type JobFilter } from '../backend.ts'
 import { jobError } from '../errors.ts'
 import { valueBytesMax } from '../limits.ts'
 import type {
+  Backlog,
   Broker,
   Change,
   Counts,
@@ -168,6 +169,10 @@ export class NatsBroker implements Broker {
 
   counts(): Promise<ReadonlyMap<string, Counts>> {
     return this.#census.counts()
+  }
+
+  async estimate(): Promise<ReadonlyMap<string, Backlog> | undefined> {
+    return (await this.#census.isAffordable()) ? undefined : await this.#tickets.backlogs()
   }
 
   async beat(

@@ -2,11 +2,12 @@
 // and later ones read what has changed since. Agents that only submit and work never need it.
 
 import type { NatsMessage } from '@myelin/engines/brokers'
-import { isEnd, type JobFilter, type JobState, jobStates } from '../backend.ts'
-import { jobError } from '../errors.ts'
+import { isEnd, type JobFilter, jobStates } from '../backend.ts'
+import { hasCode, jobError } from '../errors.ts'
+import { type Tally, tallyOf } from '../keeper/job-rows.ts'
 import type { Counts, Filing } from './broker.ts'
 import { asJobError } from './engine-errors.ts'
-import { censusBatch, silenceMs } from './limits.ts'
+import { censusBatch, monitoredJobsMax, silenceMs } from './limits.ts'
 import {
   decodeFiling,
   filingHeader,
@@ -44,14 +45,27 @@ export class NatsCensus {
 
   async counts(): Promise<ReadonlyMap<string, Counts>> {
     await this.#update()
-    const all = new Map<string, Record<JobState, number>>()
-    const none = () => Object.fromEntries(jobStates.map((state) => [state, 0])) as Counts
-    for (const { queue, state } of this.#rows.values()) {
-      const counts = all.get(queue) ?? { ...none() }
+    const all = new Map<string, Tally & { oldestMs: number | undefined }>()
+    for (const { queue, state, seq } of this.#rows.values()) {
+      const counts = all.get(queue) ?? { ...tallyOf([]), oldestMs: undefined }
       counts[state] += 1
+      if (state === 'waiting') counts.oldestMs = Math.min(counts.oldestMs ?? Infinity, seq / 1000)
       all.set(queue, counts)
     }
     return all
+  }
+
+  /** False if the jobs are too many to hold in memory, or the server has no consumer for reading them. */
+  async isAffordable(): Promise<boolean> {
+    const info = await this.#streams.api<{ state: { messages: number } }>(
+      `STREAM.INFO.${this.#streams.nameOf('RECORDS')}`,
+      {},
+    )
+    if ((info?.state.messages ?? 0) > monitoredJobsMax) return false
+    return await this.#update().then(
+      () => true,
+      (error) => (hasCode(error, 'JOB_FULL') ? false : Promise.reject(error)),
+    )
   }
 
   #update(): Promise<void> {

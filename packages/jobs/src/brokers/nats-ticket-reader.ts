@@ -9,6 +9,7 @@ import { hasCode } from '../errors.ts'
 import { asJobError } from './engine-errors.ts'
 import { consumerMs, pickMs, scannedMax } from './limits.ts'
 import {
+  type Message,
   type MessageAnswer,
   messageOf,
   type NatsStreams,
@@ -78,19 +79,21 @@ export class NatsTicketReader {
     const found: Delivery[] = []
     for (const [seq, againMs] of scan.pending) {
       if (found.length >= batch || againMs > nowMs) continue
-      const delivery = await this.#get(scan, { seq })
+      const delivery = this.#deliver(scan, await this.#get({ seq }))
       if (delivery === undefined) scan.pending.delete(seq)
       else found.push(delivery)
     }
     while (found.length < batch && scan.pending.size < scannedMax) {
-      const delivery = await this.#get(scan, {
-        seq: scan.nextSeq,
-        next_by_subj: this.#filterOf(subject),
-      })
+      const delivery = this.#deliver(scan, await this.first(subject, scan.nextSeq))
       if (delivery === undefined) break
       found.push(delivery)
     }
     return found
+  }
+
+  /** The oldest ticket of the subject from this place in the stream on. */
+  first(subject: string, seq = 1): Promise<Message | undefined> {
+    return this.#get({ seq, next_by_subj: this.#filterOf(subject) })
   }
 
   /** Forgets what has not been used for so long. It is made again when it is needed. */
@@ -102,12 +105,15 @@ export class NatsTicketReader {
       if (usedMs <= oldestMs) this.#scans.delete(subject)
   }
 
-  async #get(scan: Scan, question: object): Promise<Delivery | undefined> {
-    const streams = this.#streams
-    const call = `STREAM.MSG.GET.${streams.nameOf('TICKETS')}`
-    const message = messageOf(
-      await streams.api<MessageAnswer>(call, question, natsCodes.messageMissing),
+  async #get(question: object): Promise<Message | undefined> {
+    const call = `STREAM.MSG.GET.${this.#streams.nameOf('TICKETS')}`
+    return messageOf(
+      await this.#streams.api<MessageAnswer>(call, question, natsCodes.messageMissing),
     )
+  }
+
+  #deliver(scan: Scan, message: Message | undefined): Delivery | undefined {
+    const streams = this.#streams
     if (message === undefined) return undefined
     const { revision: seq, body } = message
     const hide = (forMs: number) => void scan.pending.set(seq, this.#clock.monotonicMs() + forMs)

@@ -4,7 +4,7 @@
 
 import { type Clock, sleep } from '@myelin/base'
 import { isEnd } from '../backend.ts'
-import { type Broker, type Change, commonSource } from './broker.ts'
+import { type Backlog, type Broker, type Change, commonSource } from './broker.ts'
 import * as limits from './limits.ts'
 import type { Filed, NatsStreams, StreamInfo } from './nats-streams.ts'
 import {
@@ -117,6 +117,20 @@ export class NatsTickets {
         count,
       ]),
     )
+  }
+
+  /** It counts a job until a worker has looked at it, even if that was cancelled. */
+  async backlogs(): Promise<ReadonlyMap<string, Backlog>> {
+    const byQueue = Map.groupBy(await this.counts('wait'), ([rest]) =>
+      rest.slice(0, rest.indexOf('.')),
+    )
+    const backlogs = new Map<string, Backlog>()
+    for (const [token, lists] of byQueue)
+      backlogs.set(Buffer.from(token, 'base64url').toString(), {
+        waiting: lists.reduce((sum, [, count]) => sum + count, 0),
+        oldestMs: (await this.reader.first(`wait.${token}.>`))?.timeMs,
+      })
+    return backlogs
   }
 
   async draw(subject: string, batch: number, way: 'consume' | 'scan'): Promise<readonly Drawn[]> {

@@ -1,8 +1,9 @@
 // The records of jobs in Redis. Each change is one script, so an agent that is killed leaves nothing half done.
 
 import type { RedisLink } from '@myelin/engines/brokers'
-import { type JobFilter, jobStates } from '../backend.ts'
+import type { JobFilter } from '../backend.ts'
 import { hasCode } from '../errors.ts'
+import { tallyOf } from '../keeper/job-rows.ts'
 import {
   type Broker,
   type Change,
@@ -137,10 +138,13 @@ export class RedisBroker implements Broker {
   }
 
   async counts(): Promise<ReadonlyMap<string, Counts>> {
-    const rows = await this.#run<[Buffer, ...number[]][]>('counts')
-    const countsOf = (counts: readonly number[]) =>
-      Object.fromEntries(jobStates.map((state, i) => [state, counts[i]])) as Counts
-    return new Map(rows.map(([queue, ...counts]) => [String(queue), countsOf(counts)]))
+    const rows = await this.#run<[Buffer, Buffer, ...number[]][]>('counts')
+    return new Map(
+      rows.map(([queue, rank, ...counts]) => {
+        const oldestMs = Number.parseInt(String(rank).slice(0, seqDigits), 16) / 1000 || undefined
+        return [String(queue), { ...tallyOf(counts), oldestMs }]
+      }),
+    )
   }
 
   async beat(registration: string, sealed: Uint8Array): Promise<void> {

@@ -172,8 +172,8 @@ return stored(names)`,
   counts: `${common}
 local all = {}
 for i, queue in ipairs(call('SMEMBERS', p .. 'queues')) do
-  all[i] = { queue }
-  for j, state in ipairs(states) do all[i][j + 1] = call('ZCARD', p .. 'list:' .. state .. ':' .. queue) end
+  all[i] = { queue, call('ZRANGE', p .. 'list:waiting:' .. queue, 0, 0)[1] or '' }
+  for j, state in ipairs(states) do all[i][j + 2] = call('ZCARD', p .. 'list:' .. state .. ':' .. queue) end
 end
 return all`,
 

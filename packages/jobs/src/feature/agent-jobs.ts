@@ -31,6 +31,7 @@ import {
   type WaitOptions,
   type WorkOptions,
 } from '../options.ts'
+import type { Overview } from '../overview.ts'
 import { taskDigest } from '../result-proof.ts'
 import { Retrier } from '../retrier.ts'
 import type { ByteStream } from '../rpc/rpc-stream.ts'
@@ -98,7 +99,7 @@ export class Jobs {
     host.handle(callType, ({ from }) => this.workers.meet(from))
     // An agent that lives for one command leaves the file to others until it needs it.
     if (settings.jobs.servesPeers) this.own.openIfUsed()
-    measureQueues(host.metrics, this.own)
+    measureQueues(host.metrics, () => this.overviews())
   }
 
   /**
@@ -276,11 +277,28 @@ export class Jobs {
     return this.#server.accept(stream, from)
   }
 
-  health(): readonly HealthLine[] {
+  /** Those of brokers are as of the last call of `health`. */
+  overviews(): readonly Overview[] {
+    const { overviews } = this.#backends.brokers
+    try {
+      const own = this.own.keeper?.overview(this.#host.clock.wallMs())
+      return own === undefined ? overviews : [own, ...overviews]
+    } catch {
+      // The feature has ended, or its store has failed, which health shows.
+      return overviews
+    }
+  }
+
+  async health(): Promise<readonly HealthLine[]> {
+    const brokers = await this.#backends.brokers.health()
     const { bytesMax } = this.#host.settings.jobs
     const nameOf = (agent: AgentId) => this.#host.fabric.known(agent)?.name
-    const own = jobsHealth(this.own.openIfUsed(), this.workers, { bytesMax, nameOf })
-    return [...own, ...this.#backends.brokers.health()]
+    const own = jobsHealth(this.own.openIfUsed(), this.workers, {
+      bytesMax,
+      nameOf,
+      overviews: this.overviews(),
+    })
+    return [...own, ...brokers]
   }
 
   async forgetPeer(peer: AgentId): Promise<RemainingParts> {

@@ -6,8 +6,9 @@ import type { QueueBackend } from '../backend.ts'
 import { closed, jobError } from '../errors.ts'
 import type { LocalBackend } from '../keeper/local-backend.ts'
 import type { WaitOptions } from '../options.ts'
-import { BrokerBackends, isBrokerAddress } from './broker-backends.ts'
+import { BrokerBackends } from './broker-backends.ts'
 import type { JobsHost } from './host.ts'
+import { isBrokerAddress } from './names.ts'
 import { PeerBackend } from './peer-backend.ts'
 
 const backendsCachedMax = 1024

@@ -1,17 +1,23 @@
 // The brokers that an agent has opened. Their code is loaded with the first.
 
+import { describeError, withDeadline } from '@myelin/base'
 import type { HealthLine } from '@myelin/feature'
 import type { BrokerBackend } from '../brokers/broker-backend.ts'
+import type { Overview } from '../overview.ts'
 import { signingInTurns } from '../result-signing.ts'
 import type { JobsHost } from './host.ts'
-import { resourceOf, workType } from './names.ts'
+import { isBrokerAddress, resourceOf, workType } from './names.ts'
 
-export const isBrokerAddress = (at: string): boolean => /^[a-z]+:\/\//i.test(at)
+/** How long health waits for new figures, in ms. A whole report may take two seconds. */
+const refreshMs = 1200
 
 export class BrokerBackends {
   readonly #host: JobsHost
   readonly #opening = new Map<string, Promise<BrokerBackend>>()
   readonly #open = new Set<BrokerBackend>()
+  /** Why the broker of the settings cannot be opened. */
+  #refusal: string | undefined
+  #isClosed = false
 
   constructor(host: JobsHost) {
     this.#host = host
@@ -27,7 +33,29 @@ export class BrokerBackends {
     return opening
   }
 
-  health(): readonly HealthLine[] {
+  /** As of the last call of `health`. */
+  get overviews(): readonly Overview[] {
+    return [...this.#open].flatMap(({ overview }) => overview.last ?? [])
+  }
+
+  async health(): Promise<readonly HealthLine[]> {
+    const terms = { clock: this.#host.clock, timeoutMs: refreshMs, what: 'the broker' }
+    if (this.#opening.size > 0 || isBrokerAddress(this.#host.settings.jobs.at ?? ''))
+      await withDeadline(this.#refresh(), terms).catch(() => {})
+    if (this.#refusal === undefined) return this.#linkHealth()
+    const mend = 'correct the settings jobs.at and jobs.keyFile, or those of the broker'
+    return [{ check: 'broker', state: 'fault', says: this.#refusal, mend }, ...this.#linkHealth()]
+  }
+
+  /** It opens the broker of the settings, so that an agent without jobs of its own can watch that. */
+  async #refresh(): Promise<void> {
+    const { at = '' } = this.#host.settings.jobs
+    if (isBrokerAddress(at) && !this.#isClosed)
+      this.#refusal = await this.of(at).then(() => undefined, describeError)
+    await Promise.all(Array.from(this.#open, ({ overview }) => overview.refresh()))
+  }
+
+  #linkHealth(): readonly HealthLine[] {
     return [...this.#open].flatMap(({ link: { trouble, loss, broker } }): HealthLine[] => {
       const check = 'broker'
       const mend =
@@ -41,6 +69,7 @@ export class BrokerBackends {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true
     await Promise.allSettled(this.#opening.values())
     await Promise.all(Array.from(this.#open, (backend) => backend.close()))
   }

@@ -17,9 +17,9 @@ import {
   workRules,
 } from '../options.ts'
 import type { Jobs } from './agent-jobs.ts'
-import { isBrokerAddress } from './broker-backends.ts'
 import { changeAll } from './change-all.ts'
 import { lending } from './lending.ts'
+import { isBrokerAddress } from './names.ts'
 import type { ProgramRun } from './program-run.ts'
 import { fromProgram, toProgram } from './program-values.ts'
 import { type ProgramCall, ProgramWorker, programOf } from './program-worker.ts'

@@ -6,7 +6,15 @@ import type { WorkOptions } from '../options.ts'
 import type { Jobs } from './agent-jobs.ts'
 import type { JobsCore, WorkHost } from './host.ts'
 import { type JobWorker, startWorker } from './job-worker.ts'
-import { callType, jobsFile, jobVariables, manageType, submitType, workType } from './names.ts'
+import {
+  callType,
+  isBrokerAddress,
+  jobsFile,
+  jobVariables,
+  manageType,
+  submitType,
+  workType,
+} from './names.ts'
 import type { JobMethods } from './protocol.ts'
 import { settings } from './settings.ts'
 
@@ -67,7 +75,9 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
       )
     const work: AgentJobs['work'] = (queue, handler, options = {}) =>
       startWorker(() => slot.open(), { queue, handler: handler as JobHandler, options })
-    return { members: { jobs: { ...forwardTo(slot, methods), work } } }
+    const health = async () =>
+      isBrokerAddress(host.settings.jobs.at ?? '') ? await (await slot.open()).health() : []
+    return { members: { jobs: { ...forwardTo(slot, methods), work } }, health }
   },
   open: async (host) => (await import('./agent-jobs.ts')).openJobs(host),
   control: async () => (await import('./control.ts')).jobControl,
@@ -92,8 +102,10 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
   },
   dashboard: {
     title: 'Jobs',
-    tables: async ({ own }, nameOf) =>
-      (await import('./job-tables.ts')).jobTables(own.keeper, nameOf),
+    tables: async (running, nameOf) => {
+      await running.health()
+      return await (await import('./job-tables.ts')).jobTables(running.overviews(), nameOf)
+    },
   },
   commandGroups: { job: 'Durable jobs that stream, can be cancelled and survive restarts' },
   commands: {

@@ -4,7 +4,7 @@ import type { DashboardTable } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { isEnd, type JobStatus, jobStates, type QueueStatus } from '../backend.ts'
 import { describeWait } from '../job.ts'
-import type { Keeper } from '../keeper/keeper.ts'
+import type { Overview, QueueLoad } from '../overview.ts'
 
 const queuesMax = 50
 const jobsMax = 10
@@ -14,14 +14,31 @@ const reasonLengthMax = 200
 type NameOf = (agent: AgentId) => string
 type Row = DashboardTable['rows'][number]
 
-export function jobTables(keeper: Keeper | undefined, nameOf: NameOf): readonly DashboardTable[] {
-  const all = keeper?.queues() ?? []
-  if (keeper === undefined || all.length === 0) return []
-  const load = ({ waiting, running, dead }: QueueStatus) => waiting + running + dead
+export async function jobTables(
+  overviews: readonly Overview[],
+  nameOf: NameOf,
+): Promise<readonly DashboardTable[]> {
+  const all = overviews.map(async (one, at) =>
+    (await tablesOf(one, nameOf)).map(({ id, name, rows }) => ({
+      id: at === 0 ? id : `${id}-${at}`,
+      name: one.title === undefined ? name : `${name} in ${one.title}`,
+      rows,
+    })),
+  )
+  return (await Promise.all(all)).flat()
+}
+
+async function tablesOf(
+  { queues: all, latest }: Overview,
+  nameOf: NameOf,
+): Promise<readonly DashboardTable[]> {
+  const load = ({ waiting, running, dead = 0 }: QueueLoad) => waiting + running + dead
   const busiest = new Set(all.toSorted((a, b) => load(b) - load(a)).slice(0, queuesMax))
   const queues = all.filter((one) => busiest.has(one))
-  const dead = queues
-    .flatMap((one) => (one.dead > 0 ? keeper.latest(jobsMax, one.queue) : []))
+  const dead = (
+    await Promise.all(queues.map((one) => (one.dead ? latest(jobsMax, one.queue) : [])))
+  )
+    .flat()
     .sort((a, b) => (b.endedMs ?? 0) - (a.endedMs ?? 0))
     .slice(0, jobsMax)
   const rowsOf = (jobs: readonly JobStatus[]) => jobs.map((job) => jobRow(job, nameOf))
@@ -29,15 +46,15 @@ export function jobTables(keeper: Keeper | undefined, nameOf: NameOf): readonly 
     all.length > queuesMax ? `The busiest ${queuesMax} of ${all.length} queues` : 'Queues'
   return [
     { id: 'queues', name, rows: queues.map((queue) => queueRow(queue, nameOf)) },
-    { id: 'recent', name: 'Recent jobs', rows: rowsOf(keeper.latest(jobsMax)) },
+    { id: 'recent', name: 'Recent jobs', rows: rowsOf(await latest(jobsMax)) },
     { id: 'dead', name: 'Dead jobs', rows: rowsOf(dead) },
   ].filter(({ rows }) => rows.length > 0)
 }
 
-function queueRow(status: QueueStatus, nameOf: NameOf): Row {
-  const counts = jobStates.flatMap((state) =>
-    status[state] > 0 ? `${status[state]} ${state}` : [],
-  )
+function queueRow(status: QueueLoad, nameOf: NameOf): Row {
+  const counts = jobStates.flatMap((state) => (status[state] ? `${status[state]} ${state}` : []))
+  const minutes = Math.floor(status.oldestAgeMs / 60_000)
+  if (minutes > 0) counts.push(`the oldest waiting job is ${minutes} min old`)
   if (status.isPaused) counts.unshift('paused')
   const workers = status.workers
     .slice(0, workersMax)

@@ -3,9 +3,9 @@
 import { describeError } from '@myelin/base'
 import type { HealthLine } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
-import type { QueueStatus } from '../backend.ts'
 import type { Keeper } from '../keeper/keeper.ts'
 import { deletionAdvice } from '../keeper/reopening-store.ts'
+import type { Overview, QueueLoad } from '../overview.ts'
 import type { QueueWorker } from '../worker.ts'
 import type { Workers } from './workers.ts'
 
@@ -15,6 +15,7 @@ const namedMax = 5
 
 export interface HealthParts {
   readonly bytesMax: number
+  readonly overviews: readonly Overview[]
   nameOf(agent: AgentId): string | undefined
 }
 
@@ -24,25 +25,19 @@ export function jobsHealth(
   parts: HealthParts,
 ): readonly HealthLine[] {
   return [
+    ...parts.overviews.flatMap((one) => [totals(one), ...queueWarnings(one.queues, parts.nameOf)]),
     ...(keeper === undefined ? [] : keeperHealth(keeper, parts)),
     ...workers.all.map(workerHealth),
     ...deadlocks(workers),
   ]
 }
 
-function* keeperHealth(keeper: Keeper, { bytesMax, nameOf }: HealthParts): Generator<HealthLine> {
+function* keeperHealth(keeper: Keeper, { bytesMax }: HealthParts): Generator<HealthLine> {
   if (keeper.failure !== undefined) {
     const mend =
       'make room on the disk of the home, or repair it; the queues then go on by themselves'
     return yield { check: 'store', state: 'fault', says: describeError(keeper.failure), mend }
   }
-  const queues = keeper.queues()
-  const sum = (state: 'waiting' | 'running' | 'dead') =>
-    queues.reduce((all, one) => all + one[state], 0)
-  const figures = { waiting: sum('waiting'), running: sum('running'), dead: sum('dead') }
-  const says = `jobs: ${figures.waiting} waiting, ${figures.running} running, ${figures.dead} dead`
-  yield { check: 'queues', state: 'ok', says, figures }
-  yield* queueWarnings(queues, nameOf)
   if (keeper.usedBytes >= fullShare * bytesMax)
     yield warning(
       'store',
@@ -51,11 +46,29 @@ function* keeperHealth(keeper: Keeper, { bytesMax, nameOf }: HealthParts): Gener
     )
 }
 
+function totals({ title, queues }: Overview): HealthLine {
+  const counts = (['waiting', 'running', 'dead'] as const)
+    .filter((state) => queues.every((one) => one[state] !== undefined))
+    .map((state) => [state, queues.reduce((sum, one) => sum + (one[state] ?? 0), 0)] as const)
+  const oldestSeconds = Math.floor(
+    queues.reduce((most, one) => Math.max(most, one.oldestAgeMs), 0) / 1000,
+  )
+  const listed = counts.map(([state, count]) => `${count} ${state}`).join(', ')
+  const oldest = oldestSeconds === 0 ? '' : `; the oldest waiting one is ${oldestSeconds} s old`
+  const says = `jobs${title === undefined ? '' : ` in ${title}`}: ${listed}${oldest}`
+  return {
+    check: 'queues',
+    state: 'ok',
+    says,
+    figures: { ...Object.fromEntries(counts), oldestSeconds },
+  }
+}
+
 function* queueWarnings(
-  queues: readonly QueueStatus[],
+  queues: readonly QueueLoad[],
   nameOf: HealthParts['nameOf'],
 ): Generator<HealthLine> {
-  const waitingIn = (fits: (queue: QueueStatus) => boolean) =>
+  const waitingIn = (fits: (queue: QueueLoad) => boolean) =>
     queues
       .filter((one) => one.waiting > 0 && fits(one))
       .slice(0, namedMax)

@@ -22,3 +22,5 @@ export const jobVariables = [
   'MYELIN_JOB_FROM',
   'MYELIN_JOB_SUBMITTER',
 ] as const
+
+export const isBrokerAddress = (at: string): boolean => /^[a-z]+:\/\//i.test(at)

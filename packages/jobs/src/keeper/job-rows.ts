@@ -162,6 +162,13 @@ export class JobRows {
     return this.#entries(sql, [deadOf, limit])
   }
 
+  /** When the oldest waiting job of a queue was submitted. */
+  oldestMs(queue: string): number | undefined {
+    const sql =
+      'SELECT created FROM job INDEXED BY job_age WHERE state = 0 AND queue = ? ORDER BY seq LIMIT 1'
+    return this.#database.rows(sql, [queue])[0]?.[0] as number | undefined
+  }
+
   /** The lanes in which jobs wait. */
   lanes(queue: string): Set<number> {
     const sql = `SELECT min(waiting_lane) FROM job INDEXED BY job_turn

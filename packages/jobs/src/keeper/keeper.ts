@@ -17,6 +17,7 @@ import {
 import { jobError, lostLease, unknownJob } from '../errors.ts'
 import { isIdOfOrder } from '../job-rules.ts'
 import { queuesMax, sweptMax } from '../limits.ts'
+import type { Overview } from '../overview.ts'
 import type { Hold } from '../rpc/calls.ts'
 import type { WorkerLink } from './dispatcher.ts'
 import { type JobEntry, statusOf } from './job-entry.ts'
@@ -204,11 +205,17 @@ export class Keeper {
       }))
   }
 
-  /** For a glance: it does not wait for the disk. */
-  latest(limit: number, deadOf?: string): readonly JobStatus[] {
-    return this.#store
-      .use(({ rows }) => rows.latest(limit, deadOf))
-      .map((one) => this.#statusOf(one))
+  /** It does not wait for the disk. */
+  overview(nowMs: number): Overview {
+    const oldestMs = (queue: string) => this.#store.use(({ rows }) => rows.oldestMs(queue)) ?? nowMs
+    return {
+      queues: this.queues().map((one) => ({
+        ...one,
+        oldestAgeMs: Math.max(0, nowMs - oldestMs(one.queue)),
+      })),
+      latest: async (limit, deadOf) =>
+        this.#store.use(({ rows }) => rows.latest(limit, deadOf)).map((one) => this.#statusOf(one)),
+    }
   }
 
   serve(link: WorkerLink, holds: readonly Hold[]): Registration {

@@ -1,0 +1,101 @@
+// The queues of a broker with their workers, for `queues` and for monitors.
+
+import { withDeadline } from '@myelin/base'
+import type { JobState, QueueBackend, QueueStatus } from '../backend.ts'
+import { tallyOf } from '../keeper/job-rows.ts'
+import type { Overview, QueueLoad } from '../overview.ts'
+import type { BrokerLink } from './broker-link.ts'
+import { pausedQueues } from './flags.ts'
+import { courtesyMs, tickMs } from './limits.ts'
+import type { WorkerRegistry } from './worker-registry.ts'
+
+export class BrokerOverview {
+  readonly #link: BrokerLink
+  readonly #registry: WorkerRegistry
+  readonly #list: QueueBackend['list']
+  #last: Overview | undefined
+  #reading: Promise<void> | undefined
+  #readMs = Number.NEGATIVE_INFINITY
+
+  constructor(link: BrokerLink, registry: WorkerRegistry, list: QueueBackend['list']) {
+    this.#link = link
+    this.#registry = registry
+    this.#list = list
+  }
+
+  /** Undefined while the broker is away, so that no monitor acts on old figures. */
+  get last(): Overview | undefined {
+    return this.#link.trouble === undefined && !this.#link.isClosed ? this.#last : undefined
+  }
+
+  /** It never rejects. */
+  async refresh(): Promise<void> {
+    const { clock } = this.#link
+    if (clock.monotonicMs() - this.#readMs < tickMs) return
+    this.#reading ??= this.#read()
+      .catch(() => undefined)
+      .then((overview) => {
+        this.#last = overview
+        this.#readMs = clock.monotonicMs()
+        this.#reading = undefined
+      })
+    await this.#reading
+  }
+
+  async queues(): Promise<readonly QueueStatus[]> {
+    const all = await this.#link.use((broker) => broker.counts())
+    return (await this.#served(all.keys())).map(({ queue, ...served }) => {
+      const { oldestMs: _, ...counts } = all.get(queue) ?? { ...tallyOf([]), oldestMs: undefined }
+      return { queue, ...counts, ...served }
+    })
+  }
+
+  async #read(): Promise<Overview> {
+    const link = this.#link
+    const estimate = await link.use(async (broker) => await broker.estimate?.())
+    const all = estimate ?? (await link.use((broker) => broker.counts()))
+    const nowMs = link.clock.wallMs()
+    const queues = (await this.#served(all.keys())).map((served): QueueLoad => {
+      const { oldestMs = nowMs, ...counts } = all.get(served.queue) ?? {}
+      const running = served.workers.reduce((sum, one) => sum + one.running, 0)
+      const defaults = estimate === undefined ? tallyOf([]) : { waiting: 0, running }
+      return {
+        ...served,
+        ...defaults,
+        ...counts,
+        oldestAgeMs: Math.max(0, Math.floor(nowMs - oldestMs)),
+      }
+    })
+    const latest: Overview['latest'] = async (limit, queue) => {
+      if (estimate !== undefined) return []
+      const listing = this.#list({
+        limit,
+        queue,
+        state: queue === undefined ? undefined : 'dead',
+        before: undefined,
+      })
+      return await withDeadline(listing, {
+        clock: link.clock,
+        timeoutMs: courtesyMs,
+        what: 'the broker',
+      }).catch(() => [])
+    }
+    return { title: link.broker.title, queues, latest }
+  }
+
+  /** These queues, and those that have a worker or are paused. */
+  async #served(queues: Iterable<string>): Promise<readonly Omit<QueueStatus, JobState>[]> {
+    const view = await this.#registry.view()
+    const paused = pausedQueues(view.flags)
+    const byQueue = Map.groupBy(await this.#registry.present(view, undefined), ({ queue }) => queue)
+    return [...new Set([...queues, ...byQueue.keys(), ...paused])].sort().map((queue) => ({
+      queue,
+      isPaused: paused.includes(queue),
+      workers: (byQueue.get(queue) ?? []).map(
+        ({ agent, concurrency, running, standing, isDraining }) => {
+          return { agent, concurrency, running, isFailing: standing === 'failing', isDraining }
+        },
+      ),
+    }))
+  }
+}
