@@ -34,6 +34,19 @@ test('a worker keeps its job while input and result each travel for longer than 
   assert.deepEqual(attempts, [1])
 })
 
+test('health is well while a large input travels', { skip }, async (t) => {
+  await using server = await redisServer()
+  await using wire = await proxyTo(Number(portOf(server)), { bytesPerSecond: 200_000 })
+  const { submitter } = await brokerScene(t, `redis://127.0.0.1:${wire.port}`)
+  const submitting = submitter.jobs.submit('echo', randomBytes(1_200_000))
+  const complaints = new Set<string>()
+  await eventually(async () => {
+    complaints.add(await complaintsOf(submitter))
+    return await Promise.race([submitting, false])
+  })
+  assert.deepEqual([...complaints], [''])
+})
+
 test('jobs that a restart from a snapshot has lost are reported', { skip }, async (t) => {
   await using server = await redisServer([])
   const { submitter } = await brokerScene(t, `${server.url}?durability=relaxed`)

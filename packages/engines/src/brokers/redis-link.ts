@@ -78,6 +78,11 @@ export class RedisLink implements Disposable {
     return this.#current !== undefined
   }
 
+  /** Whether a large value is under way, so that a long call is no sign of a silent server. */
+  get isTransferring(): boolean {
+    return this.#current?.session.isTransferring ?? false
+  }
+
   /** What is unsafe about the server, although it can be used. */
   get warnings(): readonly Warning[] {
     return this.#current === undefined ? [] : [...warningsOf(this.#current.session, this.title)]

@@ -47,6 +47,8 @@ export class RedisSession {
   #checking: Promise<void> | undefined
   #searching: Promise<void> | undefined
   #timer: Timer
+  #transfers = 0
+  #isSilent = false
   #ticks = 0
   #ticksSinceLoss = 0
 
@@ -63,8 +65,18 @@ export class RedisSession {
     this.signal.addEventListener('abort', () => this.#timer.cancel())
   }
 
+  /** Whether a command is open beside the connection for commands, on which the server answers. */
+  get isTransferring(): boolean {
+    return this.#transfers > 0 && !this.#isSilent
+  }
+
   async sendFor<Answer>(purpose: Purpose, words: Words): Promise<Answer> {
-    return await (await this.connectionFor(purpose)).send<Answer>(words)
+    this.#transfers += 1
+    try {
+      return await (await this.connectionFor(purpose)).send<Answer>(words)
+    } finally {
+      this.#transfers -= 1
+    }
   }
 
   connectionFor(purpose: Purpose): Promise<RedisConnection> {
@@ -131,8 +143,9 @@ export class RedisSession {
     this.#timer = this.#parts.clock.setTimer(limits.tickMs, () => this.#tick())
     this.#ticks += 1
     const silentTicks = Math.max(this.commands.tick(), this.#subscriber?.tick() ?? 0)
+    this.#isSilent = silentTicks >= limits.doubtTicks
     if (silentTicks >= limits.silenceTicks) this.#end(noAnswer)
-    else if (silentTicks >= limits.doubtTicks || this.#isSearchDue()) this.search().catch(() => {})
+    else if (this.#isSilent || this.#isSearchDue()) this.search().catch(() => {})
     if (this.#ticks % limits.pingTicks === 0) this.#subscriber?.send(['PING']).catch(() => {})
     if (this.isWriting || this.#ticks % limits.infoTicks === 0) this.#poll().catch(() => {})
     this.isWriting = false

@@ -7,6 +7,13 @@ import type { Broker, Greeting } from './broker.ts'
 import * as limits from './limits.ts'
 import type { QueueKey } from './queue-key.ts'
 
+export interface BrokerLinkParts {
+  readonly clock: Clock
+  readonly logger: Logger
+  /** Whether a call is long because a large value is under way. */
+  isTransferring(): boolean
+}
+
 export class BrokerLink {
   readonly broker: Broker
   readonly key: QueueKey
@@ -15,6 +22,7 @@ export class BrokerLink {
   /** Called when news may have been missed. */
   readonly resets: Set<() => void> = new Set()
   readonly #logger: Logger
+  readonly #isTransferring: () => boolean
   #storeId: string | undefined
   #rollbacks = 0
   #loss: { readonly says: string; readonly atMs: number } | undefined
@@ -28,12 +36,13 @@ export class BrokerLink {
   #heardMs = 0
   #isClosed = false
 
-  constructor(broker: Broker, key: QueueKey, clock: Clock, logger: Logger) {
+  constructor(broker: Broker, key: QueueKey, { clock, logger, isTransferring }: BrokerLinkParts) {
     const nowMs = () => Math.floor(clock.monotonicMs() + this.#offsetMs)
     this.key = key
     this.clock = { ...clock, wallMs: nowMs }
     this.broker = broker
     this.#logger = logger
+    this.#isTransferring = isTransferring
   }
 
   get isClosed(): boolean {
@@ -41,7 +50,8 @@ export class BrokerLink {
   }
 
   get trouble(): string | undefined {
-    const isSilent = this.#calls > 0 && this.clock.monotonicMs() - this.#heardMs > limits.silenceMs
+    const isLate = this.#calls > 0 && this.clock.monotonicMs() - this.#heardMs > limits.silenceMs
+    const isSilent = isLate && !this.#isTransferring()
     return this.#failure ?? (isSilent ? `${this.broker.title} does not answer` : undefined)
   }
 

@@ -21,18 +21,23 @@ export interface OpenBrokerParts extends BrokerBackendParts {
 export async function openBroker(url: string, parts: OpenBrokerParts): Promise<BrokerBackend> {
   const { clock, logger } = parts
   const address = await readBrokerAddress(url).catch(asJobError)
-  const isRedis = address.scheme.startsWith('redis')
-  // For Redis, a number names a database.
-  const space = isRedis && /^\d+$/.test(address.name) ? 'myelin' : address.name
-  const key = await QueueKey.read(parts.keyFile, space)
-  const create = async ({ reset, nowMs }: BrokerParts): Promise<Broker> => {
-    const shared = { clock, logger, reset }
-    if (isRedis) return new RedisBroker(new RedisLink(address, shared), space)
-    const nats = await NatsLink.load(address, shared).catch(asJobError)
-    return new NatsBroker(nats, { space, clock, nowMs })
+  const { reset, nowMs }: BrokerParts = {
+    reset: () => link.reset(),
+    nowMs: () => link.clock.wallMs(),
   }
-  const broker = await create({ reset: () => link.reset(), nowMs: () => link.clock.wallMs() })
-  const link: BrokerLink = new BrokerLink(broker, key, clock, logger)
+  const shared = { clock, logger, reset }
+  const redis = address.scheme.startsWith('redis') ? new RedisLink(address, shared) : undefined
+  const space = redis?.name ?? address.name
+  const key = await QueueKey.read(parts.keyFile, space)
+  const broker: Broker = redis
+    ? new RedisBroker(redis, space)
+    : new NatsBroker(await NatsLink.load(address, shared).catch(asJobError), {
+        space,
+        clock,
+        nowMs,
+      })
+  const isTransferring = (): boolean => redis?.isTransferring ?? false
+  const link: BrokerLink = new BrokerLink(broker, key, { clock, logger, isTransferring })
   const greeting = link.use(async () => {})
   try {
     await withDeadline(greeting, { clock, timeoutMs: courtesyMs, what: 'the broker' })
