@@ -16,7 +16,9 @@ export interface NatsLogin {
 }
 
 /** Each call makes a new secret, and writes it over the last one in the folder. */
-export const natsLogins: Readonly<Record<string, (folder: string) => NatsLogin>> = {
+export const natsLogins: Readonly<
+  Record<'token' | 'NKey' | 'credentials file', (folder: string) => NatsLogin>
+> = {
   token: (folder) => {
     const token = crypto.randomUUID()
     return {
