@@ -50,7 +50,7 @@ class NatsBus implements Bus {
       client: this.#nats,
       address: { ...given, user, password },
       clock: systemClock,
-      pingMs: pingMs / 2,
+      pingMs: 0.4 * pingMs,
     })
     let last: NatsServerConnection | undefined
     await this.#link.open(async () => {

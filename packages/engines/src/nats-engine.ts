@@ -146,7 +146,7 @@ export class NatsEngine implements MailEngine {
       } catch (error) {
         if (!isOutage(error)) throw refusalOf(error, request.body.length)
         this.#check()
-        if (this.#clock.monotonicMs() >= endMs) throw unreachable(describeError(error), error)
+        if (this.#clock.monotonicMs() >= endMs) throw unreachable(withoutPlace(error), error)
         if (this.#isOpen) await sleep(this.#clock, retryMs)
       }
     throw unreachable('there is no connection to NATS')

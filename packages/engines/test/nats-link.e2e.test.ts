@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
-import { type AddressInfo, createServer } from 'node:net'
+import { type AddressInfo, connect, createServer } from 'node:net'
+import { pipeline } from 'node:stream'
 import { test } from 'node:test'
 import { silentLogger } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
@@ -104,6 +105,19 @@ test('no socket stays open to a server that never greets', { skip }, async () =>
   await eventually(() => isClosed).finally(() => mute.close())
 })
 
+test('a load balancer that first chooses a dead server is called again', { skip }, async (t) => {
+  await using server = await natsServer()
+  let count = 0
+  const balancer = createServer((near) => {
+    if (count++ === 0) near.end()
+    else pipeline(near, connect(Number(new URL(server.url).port), '127.0.0.1'), near, () => {})
+  })
+  await once(balancer.listen(0, '127.0.0.1'), 'listening')
+  t.after(() => balancer.close())
+  await using link = await linkTo(`nats://127.0.0.1:${(balancer.address() as AddressInfo).port}`)
+  assert.equal(await replicasOf(link, 'S'), 1)
+})
+
 test('in a cluster of two, each server gets a replica', { skip, tags: ['slow'] }, async () => {
   await using stack = new AsyncDisposableStack()
   await using link = await linkTo((await natsCluster(stack, 2))[0].url)
@@ -118,12 +132,13 @@ test('a server that is down when a stream is made gets its replica later', {
   await using stack = new AsyncDisposableStack()
   const [first, second] = await natsCluster(stack, 3)
   await second?.kill()
-  // After a restart, a server no longer takes the other one for alive.
+  // A server that restarts has to find out anew which of the others are alive.
   await first.kill()
   await first.start()
   await eventually(() => natsApi(first.url, 'STREAM.NAMES').catch(() => false))
   await using link = await linkTo(first.url)
-  await eventually(() => replicasOf(link, 'S'))
+  // NATS 2.9 puts the only replica on the server that is down, and answers when that is back.
+  await eventually(async () => (await replicasOf(link, 'S')) ?? !link.replicatesSafely)
   await second?.start()
   await eventually(async () => (await replicasOf(link, 'S')) === (link.replicatesSafely ? 3 : 1))
 })

@@ -17,8 +17,9 @@ export type NatsClient = typeof import('@nats-io/transport-node')
 
 /** How long a connection may take to open, in ms. */
 const connectMs = 5000
-/** How often a silent address is called, since a load balancer may choose another server. */
+/** How often an address that does not greet is called, since a load balancer may choose another server. */
 const roundsMax = 3
+const noGreeting = 'the connection was closed before a server greeted'
 /** A full server says so without TLS and closes at once, so the client reports one of these instead. */
 const hangUps = ['EPIPE', 'ECONNRESET', 'ERR_SSL_WRONG_VERSION_NUMBER']
 
@@ -66,7 +67,8 @@ export class NatsDialer {
       won.resolve()
     }
     for (const host of Array.from({ length: roundsMax }, () => hosts).flat()) {
-      if (winner !== undefined || failures.has(host)) continue
+      const failure = failures.get(host)
+      if (winner !== undefined || (failure && failure.message !== noGreeting)) continue
       const ended = attempt(host).catch((error) =>
         failures.set(host, errorOfClient(this.place, error)),
       )
@@ -156,7 +158,10 @@ async function connect(client: NatsClient, options: ConnectionOptions): Promise<
   } catch (error) {
     for (const socket of sockets) socket.destroy()
     const { code = '' } = (error ?? {}) as NodeJS.ErrnoException
-    if (!hangUps.includes(code) || !sockets.at(-1)?.bytesRead) throw error
+    // These are the client's words for a socket that ends without an error.
+    const isClosed = hangUps.includes(code) || /an undefined error/.test(String(error))
+    if (isClosed && !sockets.at(-1)?.bytesRead) throw new Trouble('down', noGreeting, error)
+    if (!hangUps.includes(code)) throw error
     const mend = 'if it is full, raise the limit max_connections, or else check cert= and its log'
     throw new Trouble('down', `the server hangs up after its greeting; ${mend}`, error)
   } finally {
