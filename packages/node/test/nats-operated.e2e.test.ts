@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { createAgent, type NodeAgent } from '@myelin/node'
-import { eventually, skipWithoutTool } from '@myelin/testkit'
+import { eventually, freePort, skipWithoutTool } from '@myelin/testkit'
 import {
   natsAccount,
   natsApi,
@@ -131,6 +131,38 @@ for (const [limit, owner, settings] of [
     await eventually(async () => (await said()).includes(`raise the limit ${limit}`))
   })
 
+test('a cluster needs no subscription for each call', { skip }, async () => {
+  await using server = await natsServer(
+    undefined,
+    natsAccount('jetstream: enabled, limits { max_subscriptions: 3 }'),
+  )
+  await using agent = await createAgent({ listen: [] })
+  await agent.cluster.start([], { at: server.url })
+  await Promise.all(
+    Array.from({ length: 50 }, (_, i) => agent.cluster.put(`${i}`, Uint8Array.of(i))),
+  )
+})
+
+test('health names the limit that keeps a cluster from watching', { skip }, async () => {
+  await using server = await natsServer(undefined, natsAccount('jetstream { max_consumers: 1 }'))
+  await using first = await createAgent({ listen: [] })
+  await using second = await createAgent({ listen: [] })
+  for (const { cluster } of [first, second]) {
+    await cluster.start([], { at: server.url })
+    cluster.watch(() => {})
+  }
+  await eventually(async () => (await complaintsOf(second)).includes('max_consumers'))
+})
+
+test('a leaf node that is alone is not taken for a cluster', { skip }, async () => {
+  const remotes = `[{ url: "nats://127.0.0.1:${await freePort()}" }]`
+  await using server = await natsServer(
+    undefined,
+    `server_name: leaf\nleafnodes { remotes: ${remotes} }`,
+  )
+  assert.equal(await useAll(server), '')
+})
+
 test('health warns of streams with one replica in a cluster', {
   skip,
   tags: ['slow'],
@@ -146,7 +178,14 @@ test('health warns of streams with one replica in a cluster', {
     subjects: ['$KV.myelin.>'],
     max_msgs_per_subject: 64,
   })
+  await natsApi(server.url, 'STREAM.CREATE.JOBS_myelin_VALUES', {
+    name: 'JOBS_myelin_VALUES',
+    subjects: ['myelin.jobs.myelin.value.>'],
+  })
   const said = await useAll(server)
-  for (const name of ['MYELIN_MAIL', 'KV_myelin'])
-    assert.match(said, new RegExp(`one replica of ${name}.*nats stream edit ${name} --replicas 3`))
+  for (const name of ['MYELIN_MAIL', 'KV_myelin', 'JOBS_myelin_VALUES'])
+    assert.match(
+      said,
+      new RegExp(`one replica of .*${name}.*nats stream edit ${name} --replicas 3`),
+    )
 })

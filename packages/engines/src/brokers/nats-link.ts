@@ -14,6 +14,7 @@ import {
   readAnswer,
 } from '../key-values/nats-faults.ts'
 import type { NatsSession, Outgoing } from '../key-values/nats-inbox.ts'
+import { LimitNotice } from '../key-values/nats-limit-notice.ts'
 import { NatsServer } from '../key-values/nats-server.ts'
 import {
   type NatsWarning,
@@ -50,8 +51,6 @@ interface Interest {
   subscription?: { unsubscribe(): void }
 }
 
-/** How long health names a limit after it has last refused something, in ms. */
-const limitShownMs = 2 * answerMs
 const defaultPayloadBytesMax = 1024 * 1024
 /** The statuses of a pull that has found no more messages. */
 const exhausted: readonly unknown[] = [404, 408]
@@ -61,10 +60,10 @@ export class NatsLink implements AsyncDisposable {
   readonly #parts: NatsLinkParts
   readonly #server: NatsServer
   readonly #setup: StreamSetup
+  readonly #limit: LimitNotice
   readonly #interests = new Set<Interest>()
   #line: Line | undefined
   #wasConnected = false
-  #limit: (NatsWarning & { readonly atMs: number }) | undefined
   #resubscribing: Timer | undefined
 
   constructor(client: NatsClient, address: StoreAddress, parts: NatsLinkParts) {
@@ -73,6 +72,7 @@ export class NatsLink implements AsyncDisposable {
     this.title = dialer.place
     this.#parts = parts
     this.#server = new NatsServer({ dialer, clock, changed: (session) => this.#changed(session) })
+    this.#limit = new LimitNotice(clock)
     this.#setup = new StreamSetup(address, clock)
   }
 
@@ -93,9 +93,7 @@ export class NatsLink implements AsyncDisposable {
 
   /** A limit that has lately refused something, and streams with too few replicas. */
   get warnings(): readonly NatsWarning[] {
-    const limit = this.#limit
-    const isRecent = limit && this.#parts.clock.monotonicMs() - limit.atMs < limitShownMs
-    return [...(isRecent ? [{ says: limit.says, mend: limit.mend }] : []), ...this.#setup.warnings]
+    return [...this.#limit.warnings, ...this.#setup.warnings]
   }
 
   /** Creates a stream if it is missing, with the replicas and the size that the servers allow. */
@@ -128,19 +126,6 @@ export class NatsLink implements AsyncDisposable {
     return this.#connected()
       .then(({ requests }) => requests.hasListeners(subjects))
       .catch(this.#rethrow)
-  }
-
-  /** `hasListeners` and `call` at once. */
-  async probe<Answer>(
-    subject: string,
-    request: Outgoing,
-    ...expected: readonly number[]
-  ): Promise<{ readonly isHeard: boolean; readonly answer: Answer | undefined }> {
-    const [[isHeard = false], answer] = await Promise.all([
-      this.hasListeners([subject]),
-      this.call<Answer>(request, ...expected),
-    ])
-    return { isHeard, answer }
   }
 
   /**
@@ -245,7 +230,7 @@ export class NatsLink implements AsyncDisposable {
 
   /** The server does not say which one it has refused, so all are made again. */
   #subscriptionRefused(reason: unknown): void {
-    this.#noteLimit(errorOfClient(this.title, reason).message)
+    this.#limit.note(errorOfClient(this.title, reason))
     this.#resubscribing ??= this.#parts.clock.setTimer(answerMs / 2, () => {
       this.#resubscribing = undefined
       for (const interest of this.#interests) this.#listen(interest)
@@ -253,17 +238,12 @@ export class NatsLink implements AsyncDisposable {
     })
   }
 
-  #noteLimit(message: string): void {
-    const [, says, mend] = /^(.*); (raise .*)$/.exec(message) ?? []
-    if (says && mend) this.#limit = { says, mend, atMs: this.#parts.clock.monotonicMs() }
-  }
-
   readonly #rethrow = (error: unknown): never => {
     const reason = redactUrls(
       error instanceof ConsensusError ? error.message : describeError(error),
     )
     if (error instanceof ConsensusError) {
-      this.#noteLimit(reason)
+      this.#limit.note(error)
       if (!/raise the limit/.test(reason))
         throw new EngineError('ENGINE_REFUSED', reason, { kind: 'usage' })
       // 2.9 replaces the last message of a subject before it checks the limit of the account.

@@ -12,6 +12,7 @@ import { barriersMax, busyPatienceMs } from './limits.ts'
 import { type NatsClient, NatsDialer } from './nats-dialer.ts'
 import { hasCode, natsCodes } from './nats-faults.ts'
 import { isDeletion, NatsKeys, operationHeader } from './nats-keys.ts'
+import { LimitNotice } from './nats-limit-notice.ts'
 import { NatsServer } from './nats-server.ts'
 import { type StreamInfo, StreamSetup } from './nats-stream-setup.ts'
 import type { StoreAddress } from './store-address.ts'
@@ -68,6 +69,7 @@ export class NatsBucket implements AsyncDisposable {
   known: BucketInfo | undefined
   /** The filters of the folders that have turned out to hold very many keys. */
   readonly largeFolders = new Set<string>()
+  readonly limit: LimitNotice
   readonly #address: StoreAddress
   readonly #setup: StreamSetup
   #barriers = randomInt(barriersMax)
@@ -82,6 +84,7 @@ export class NatsBucket implements AsyncDisposable {
     }
     const dialer = new NatsDialer({ client, address, clock, found })
     this.#address = address
+    this.limit = new LimitNotice(clock)
     this.#setup = new StreamSetup(address, clock)
     this.failover = new Failover(dialer.place, address.hosts.map(serverAt), clock)
     this.keys = new NatsKeys(address.name)
@@ -95,7 +98,7 @@ export class NatsBucket implements AsyncDisposable {
   get warning(): KeyValues['warning'] {
     const old = this.failover.servers.find((server) => server.info && !server.replicatesSafely)
     if (old === undefined || this.known === undefined || !this.isReplicated)
-      return this.#setup.warnings[0]
+      return this.limit.warnings[0] ?? this.#setup.warnings[0]
     const risk = 'the replicas of a bucket can come to differ, and two agents can get one lock'
     const mend = 'upgrade the servers to 2.10.29 or later, or give the bucket one replica'
     return { says: `with NATS ${old.info?.version}, ${risk}`, mend }
@@ -114,6 +117,7 @@ export class NatsBucket implements AsyncDisposable {
         return await attempt(server, signal, progress)
       } catch (error) {
         isInDoubt = true
+        this.limit.note(error)
         throw error
       }
     }, options)

@@ -1,10 +1,10 @@
-// Requests on one connection to NATS, with a subscription of their own for the answers.
+// Requests on one connection to NATS, whose answers are read in the order of their arrival.
 
 import { utf8Encode } from '@myelin/base'
 import type { Msg, NatsConnection } from '@nats-io/transport-node'
 import { answerMs } from './limits.ts'
 import type { NatsClient } from './nats-dialer.ts'
-import { errorOfClient } from './nats-faults.ts'
+import { errorOfClient, isSubscriptionLimit } from './nats-faults.ts'
 import { Trouble } from './trouble.ts'
 
 export interface Outgoing {
@@ -29,14 +29,30 @@ export interface NatsSession {
   readonly waiting: Set<(reason: unknown, subject?: string) => void>
 }
 
-export function openInbox(session: NatsSession, signal: AbortSignal): Inbox {
-  const { client, connection, place, waiting } = session
-  const name = client.createInbox()
+type Listener = (error: Error | null, message: Msg) => void
+
+interface Listening {
+  readonly name: string
+  stop(): void
+}
+
+interface SharedInbox {
+  readonly prefix: string
+  readonly listeners: Map<string, Listener>
+  count: number
+}
+
+const sharedInboxes = new WeakMap<NatsSession, SharedInbox>()
+
+/** Pulled messages keep their own subjects, so only an inbox for them needs its own subscription. */
+export function openInbox(session: NatsSession, signal: AbortSignal, isForPulls: boolean): Inbox {
+  const { connection, place, waiting } = session
   const subjects = new Set<string>()
   const arrived: Msg[] = []
   let failure: Error | undefined
   let wake = () => {}
   const fail = (reason: unknown, subject?: string) => {
+    if (!isForPulls && isSubscriptionLimit(reason)) return
     if (subject === undefined || subjects.has(subject)) failure ??= errorOfClient(place, reason)
     wake()
   }
@@ -47,7 +63,7 @@ export function openInbox(session: NatsSession, signal: AbortSignal): Inbox {
     wake()
   }
   if (connection.isClosed()) throw new Trouble('down', 'the connection was lost')
-  const subscription = connection.subscribe(`${name}.*`, { callback })
+  const { name, stop } = (isForPulls ? listenAlone : listenShared)(session, callback)
   waiting.add(fail)
   signal.addEventListener('abort', abort)
   return {
@@ -65,10 +81,45 @@ export function openInbox(session: NatsSession, signal: AbortSignal): Inbox {
     [Symbol.dispose]: () => {
       waiting.delete(fail)
       signal.removeEventListener('abort', abort)
-      if (!connection.isClosed()) subscription.unsubscribe()
+      stop()
       abort()
     },
   }
+}
+
+function listenAlone({ client, connection }: NatsSession, callback: Listener): Listening {
+  const name = client.createInbox()
+  const subscription = connection.subscribe(`${name}.*`, { callback })
+  return { name, stop: () => subscription.unsubscribe() }
+}
+
+function listenShared(session: NatsSession, listener: Listener): Listening {
+  const shared = sharedInboxes.get(session) ?? subscribeShared(session)
+  const name = `${shared.prefix}.${shared.count++}`
+  shared.listeners.set(name, listener)
+  return { name, stop: () => shared.listeners.delete(name) }
+}
+
+function subscribeShared(session: NatsSession): SharedInbox {
+  const shared: SharedInbox = {
+    prefix: session.client.createInbox(),
+    listeners: new Map(),
+    count: 0,
+  }
+  const callback: Listener = (error, message) => {
+    if (error === null) {
+      shared.listeners.get(message.subject.slice(0, message.subject.lastIndexOf('.')))?.(
+        null,
+        message,
+      )
+      return
+    }
+    sharedInboxes.delete(session)
+    for (const listener of shared.listeners.values()) listener(error, message)
+  }
+  session.connection.subscribe(`${shared.prefix}.*.*`, { callback })
+  sharedInboxes.set(session, shared)
+  return shared
 }
 
 export function sendRequest(

@@ -86,7 +86,7 @@ async function* pull(
   server: NatsServer,
   { consumer, body, signal }: { consumer: string; body: PullRequest; signal: AbortSignal },
 ): AsyncIterable<ReadMessage | undefined> {
-  using inbox = await server.inbox(signal)
+  using inbox = await server.inbox(signal, { isForPulls: true })
   let delivered = 0
   for (let number = 0; ; number += 1) {
     inbox.send({ subject: `$JS.API.CONSUMER.MSG.NEXT.${consumer}`, body }, String(number))

@@ -67,11 +67,11 @@ export class NatsServer implements AsyncDisposable {
     return await this.#opening
   }
 
-  async inbox(signal: AbortSignal): Promise<Inbox> {
+  async inbox(signal: AbortSignal, { isForPulls = false } = {}): Promise<Inbox> {
     const session = await this.session()
     // A write that was given up must not be sent later.
     signal.throwIfAborted()
-    return openInbox(session, signal)
+    return openInbox(session, signal, isForPulls)
   }
 
   /** Call it whenever a request is overdue, or finds no leader. */

@@ -46,7 +46,7 @@ interface StreamConfig extends StreamTerms {
 export interface StreamInfo {
   readonly created: string
   readonly config: StreamConfig
-  readonly cluster?: { readonly name?: string }
+  readonly cluster?: { readonly name?: string; readonly leader?: string }
 }
 
 interface Account {
@@ -108,7 +108,9 @@ export class StreamSetup {
     const count = info.config.num_replicas
     const enough = Math.min(this.#address.replicas ?? replicasWanted, replicasWanted)
     this.#replicatesSafely = jetStream.replicatesSafely
-    if (info.cluster?.name && count < enough) {
+    // A leaf node that is alone gives its own name as that of a cluster.
+    const isClustered = info.cluster?.name && info.cluster.name !== info.cluster.leader
+    if (isClustered && count < enough) {
       this.#lacking.set(name, count)
       this.#raise(jetStream, info.config).catch(() => {})
     } else this.#lacking.delete(name)

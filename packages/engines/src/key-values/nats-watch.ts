@@ -46,6 +46,7 @@ export async function* watchNats(
           if (signal.aborted) return
         }
       } catch (error) {
+        bucket.limit.note(error)
         if (!(error instanceof Trouble)) throw error
       }
       await sleep(failover.clock, pauseMs, signal)
