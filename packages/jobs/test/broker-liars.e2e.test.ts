@@ -197,6 +197,7 @@ test(
       clock,
       random: systemRandom,
       logger: silentLogger,
+      credentials: { documents: new Map() } as never,
       mayGive: () => true,
       mayWork: () => true,
       sign: signingInTurns(AgentKeys.generate(systemRandom), clock),

@@ -27,6 +27,7 @@ async function heldUp() {
     leaseMs,
     random: systemRandom,
     records: { link: { clock, broker, use, resets: new Set() } },
+    exchange: {},
     maintenance: { members: new Set() },
     registry: {
       newName: () => `worker-${++registrationsCount}`,

@@ -2,60 +2,22 @@
 // each other, and a revocation that reaches everybody by itself.
 
 import assert from 'node:assert/strict'
-import { after, before, test } from 'node:test'
-import { AuthorityServer, CertificateAuthority } from '@myelin/authority'
+import { after, test } from 'node:test'
 import { withDeadline } from '@myelin/base'
-import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
-import { fileKeys } from '@myelin/identity'
-import { certificateProfiles, encodePem, networkUri } from '@myelin/identity/x509'
+import { systemClock } from '@myelin/base/system'
+import { encodePem } from '@myelin/identity/x509'
 import { createAgent, type NodeAgent } from '@myelin/node'
-import { freePort, patientMs, verifies } from '@myelin/testkit'
-import { network, nextEnd } from './certified-swarm.ts'
+import { patientMs, verifies } from '@myelin/testkit'
+import { nextEnd } from './certified-swarm.ts'
+import { runningAuthority } from './running-authority.ts'
 
 verifies('R176', 'R180', 'R184')
 
 const host = '127.0.0.1'
 const hello = new TextEncoder().encode('hello')
-let authority: CertificateAuthority
-let server: AuthorityServer
-
-before(async () => {
-  // The address stands in every certificate, so it must be known before the first one.
-  const port = await freePort()
-  const keys = fileKeys({ store: memoryStore(), passphrase: undefined, random: systemRandom })
-  authority = await CertificateAuthority.open({
-    path: ':memory:',
-    keys,
-    network,
-    url: `http://${host}:${port}`,
-  })
-  const common = { algorithm: 'ecdsa-p256', capabilities: 0xff, policy: {} } as const
-  const { root, intermediate } = certificateProfiles
-  await authority.createIssuer('root', {
-    ...common,
-    profile: 'root',
-    subject: { commonName: 'Example Root' },
-    lifetimeMs: root.lifetimeMs,
-  })
-  await authority.createIssuer('europe', {
-    ...common,
-    profile: 'intermediate',
-    parent: 'root',
-    subject: { commonName: 'Example Europe' },
-    lifetimeMs: intermediate.lifetimeMs,
-  })
-  const names = [{ kind: 'ip', value: Uint8Array.of(127, 0, 0, 1) }] as const
-  server = await AuthorityServer.start({
-    authority,
-    http: { host, port },
-    https: { host, port: 0, names },
-  })
-})
-
-after(async () => {
-  await server[Symbol.asyncDispose]()
-  authority[Symbol.dispose]()
-})
+const running = await runningAuthority()
+const { authority } = running
+after(() => running[Symbol.asyncDispose]())
 
 async function enrolled(name: string, revocation: 'soft' | 'hard' = 'soft'): Promise<NodeAgent> {
   const agent = await createAgent({
@@ -63,17 +25,7 @@ async function enrolled(name: string, revocation: 'soft' | 'hard' = 'soft'): Pro
     listen: [`/ip4/${host}/tcp/0`],
     certificates: { admission: 'require', revocation },
   })
-  const token = await authority.tokens.create({
-    grant: {
-      profile: 'agent',
-      subject: { commonName: name },
-      altNames: [{ kind: 'uri', value: networkUri(network) }],
-      capabilities: 0xff,
-    },
-    url: `https://${host}:${server.ports[1]}`,
-  })
-  assert(token.ok)
-  await agent.certificates.enrol(token.value.text)
+  await agent.certificates.enrol(await running.token(name))
   return agent
 }
 

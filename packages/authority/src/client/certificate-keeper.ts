@@ -98,6 +98,7 @@ export class CertificateKeeper implements AsyncDisposable {
   readonly #log: Logger
   readonly #remote: EnrolmentRemote
   readonly #feed: ResourceFeed
+  readonly #fetched = new Map<string, Uint8Array>()
   readonly #closing = new AbortController()
   #state: HeldState | undefined
   #timer: Timer | undefined
@@ -113,7 +114,10 @@ export class CertificateKeeper implements AsyncDisposable {
     this.#remote = options.remote ?? { enrol, renew: renewEnrolled }
     this.#state = state
     const { clock, random } = options
-    const onChange = (url: string, content: Uint8Array) => this.#receive(url, content)
+    const onChange = (url: string, content: Uint8Array) => {
+      this.#fetched.set(url, content)
+      return this.#receive(url, content)
+    }
     this.#feed = new ResourceFeed({ clock, random, log: this.#log, onChange })
     if (state !== undefined) this.#begin(state)
   }
@@ -163,6 +167,16 @@ export class CertificateKeeper implements AsyncDisposable {
   /** Follows the revocation lists that these certificates name. */
   followListsOf(certificates: readonly Certificate[]): void {
     for (const url of certificates.flatMap(listUrlsOf)) this.followList(url)
+  }
+
+  /** The addresses of the lists and trust bundles that are followed, with what each has last answered. */
+  get documents(): ReadonlyMap<string, Uint8Array | undefined> {
+    return new Map(this.#feed.urls.map((url) => [url, this.#fetched.get(url)]))
+  }
+
+  /** Takes one of these documents from any source. It is checked like an answer of the authority. */
+  offer(url: string, content: Uint8Array): Promise<void> {
+    return this.#receive(url, content)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -306,13 +320,14 @@ export class CertificateKeeper implements AsyncDisposable {
     const { generation, roots, distrusted } = bundle.value
     const trust = { generation, roots, distrusted }
     const encoded = roots.map((root) => root.encoded)
-    const changed = await this.#change((latest = state) => ({
-      held: { ...latest.held, roots: encoded },
-      trust,
-    }))
+    const changed = await this.#change((latest = state) =>
+      latest.trust.generation > generation
+        ? latest
+        : { held: { ...latest.held, roots: encoded }, trust },
+    )
     // A renewal in progress checks the new trust when it is done.
     if (!this.#isRenewing) this.#schedule(this.#renewalMs(changed))
-    this.#tell(() => this.#options.events?.trustChanged?.(trust))
+    this.#tell(() => this.#options.events?.trustChanged?.(changed.trust))
   }
 
   #newKey(): MemoryKey {

@@ -26,6 +26,7 @@ import { checkResult, taskDigest } from '../result-proof.ts'
 import type { BrokerLink } from './broker-link.ts'
 import { BrokerOverview } from './broker-overview.ts'
 import { BrokerSource, type SourceParts } from './broker-source.ts'
+import { type AgentCredentials, CredentialExchange } from './credential-exchange.ts'
 import { pauseFlag } from './flags.ts'
 import { keep } from './job-draft.ts'
 import { JobNews } from './job-news.ts'
@@ -36,7 +37,8 @@ import { type Found, RecordStore } from './record-store.ts'
 import { WorkerRegistry } from './worker-registry.ts'
 
 export interface BrokerBackendParts
-  extends Omit<SourceParts, 'records' | 'registry' | 'maintenance'> {
+  extends Omit<SourceParts, 'records' | 'registry' | 'maintenance' | 'exchange'> {
+  readonly credentials: AgentCredentials
   sign(leaf: Uint8Array): Promise<Uint8Array>
   /** Whether the rules of this agent accept the results of that one. */
   mayWork(worker: AgentId, queue: string): boolean
@@ -49,6 +51,7 @@ export class BrokerBackend implements QueueBackend {
   readonly #records: RecordStore
   readonly #registry: WorkerRegistry
   readonly #maintenance: Maintenance
+  readonly #exchange: CredentialExchange
   readonly #news: JobNews
   readonly #sources = new Set<BrokerSource>()
   #seq = 0
@@ -64,7 +67,9 @@ export class BrokerBackend implements QueueBackend {
     this.#registry = new WorkerRegistry(link)
     this.overview = new BrokerOverview(link, this.#registry, (filter) => this.list(filter))
     this.#news = new JobNews(link)
+    this.#exchange = new CredentialExchange(link, parts.self, parts.credentials)
     this.#maintenance = new Maintenance({
+      exchange: this.#exchange,
       records: this.#records,
       registry: this.#registry,
       random: parts.random,
@@ -76,6 +81,7 @@ export class BrokerBackend implements QueueBackend {
     const records = this.#records
     const name = records.nameOf(order.id)
     const task = taskDigest(order.queue, order.input)
+    await this.#exchange.sync()
     const watched = this.#news.expect(name)
     const signed = await this.link.use(() => this.#parts.sign(orderLeaf(order, task)))
     for (;;) {
@@ -163,6 +169,7 @@ export class BrokerBackend implements QueueBackend {
     const shared = {
       records: this.#records,
       registry: this.#registry,
+      exchange: this.#exchange,
       maintenance: this.#maintenance,
     }
     const source = new BrokerSource(consumer, { ...this.#parts, ...shared })
@@ -255,8 +262,12 @@ export class BrokerBackend implements QueueBackend {
     if (!proven.ok || proven.value.fence === 0)
       throw jobError('JOB_PROTOCOL', `the result of the job ${id} is not what a worker has signed`)
     const { worker } = proven.value
-    if (this.#parts.mayWork(worker, queue)) return
-    const message = `the job ${id} was done by ${worker}, and no role of that agent here allows "myelin-job-work" about "job/${queue}"`
-    throw jobError('JOB_FORBIDDEN', message)
+    if (await this.#exchange.admits(worker, () => this.#parts.mayWork(worker, queue))) return
+    const refusal = this.#exchange.refusalOf(worker)
+    const why =
+      refusal === undefined
+        ? `and no role of that agent here allows "myelin-job-work" about "job/${queue}"`
+        : `which ${refusal}`
+    throw jobError('JOB_FORBIDDEN', `the job ${id} was done by ${worker}, ${why}`)
   }
 }

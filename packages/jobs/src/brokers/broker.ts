@@ -172,6 +172,10 @@ export interface Broker extends AsyncDisposable {
   areConnected(registrations: readonly string[]): Promise<readonly boolean[]>
   setFlag(flag: string, isSet: boolean): Promise<void>
 
+  /** Certificates and revocation lists (credential-exchange.ts). The broker may delete one after its time. */
+  document(name: string): Promise<Uint8Array | undefined>
+  putDocument(name: string, sealed: Uint8Array, untilMs: number): Promise<void>
+
   onChange(name: string, changed: (stored: Stored) => void): Listening
   /** Tells all agents that are connected, this one too. It may get lost. */
   announce(text: string): void

@@ -7,6 +7,7 @@ import { waitingLane } from '../attempt-rules.ts'
 import type { Consumer } from '../backend.ts'
 import { dealAgainMs, queuesMax, retryLane } from '../limits.ts'
 import type { Feed, Picked, PickRequest, Stored } from './broker.ts'
+import type { CredentialExchange } from './credential-exchange.ts'
 import { pauseFlag } from './flags.ts'
 import * as limits from './limits.ts'
 import type { Found, RecordStore } from './record-store.ts'
@@ -18,6 +19,7 @@ export interface PickerParts {
   readonly logger: Logger
   readonly records: RecordStore
   readonly registry: WorkerRegistry
+  readonly exchange: CredentialExchange
   /** Whether the rules of this agent let its workers run the jobs of that one. */
   mayGive(submitter: AgentId, queue: string): boolean
 }
@@ -48,10 +50,14 @@ export class JobPicker {
   }
 
   get refusal(): string | undefined {
+    const { ownFault } = this.#parts.exchange
+    if (ownFault !== undefined)
+      return `others would refuse its results (${ownFault}); enrol this agent again`
     const [excluded] = this.#excluded
-    return (
-      excluded && `no role of the submitter ${excluded} here allows it to receive "myelin-job-work"`
-    )
+    if (excluded === undefined) return undefined
+    const refusal = this.#parts.exchange.refusalOf(excluded)
+    if (refusal !== undefined) return `the submitter ${excluded} ${refusal}`
+    return `no role of the submitter ${excluded} here allows it to receive "myelin-job-work"`
   }
 
   /** Whether its queue is paused, or the worker cools down. */
@@ -65,10 +71,11 @@ export class JobPicker {
 
   /** Returns true if a source that was left out may be picked from again. */
   readmit(): boolean {
-    const { records, mayGive } = this.#parts
+    const { records, mayGive, exchange } = this.#parts
     const before = this.#excluded.size + this.#passedOver.size
     for (const agent of this.#excluded)
       if (mayGive(agent, this.#consumer.queue)) this.#excluded.delete(agent)
+      else exchange.admits(agent, () => false, limits.pollMs).catch(() => {})
     for (const [agent, untilMs] of this.#passedOver)
       if (untilMs <= records.link.clock.monotonicMs()) this.#passedOver.delete(agent)
     return this.#excluded.size + this.#passedOver.size < before
@@ -135,7 +142,7 @@ export class JobPicker {
   }
 
   async #consider(found: Found, lanes: string, declined: Found[]): Promise<unknown> {
-    const { records, mayGive, logger } = this.#parts
+    const { records, mayGive, logger, exchange } = this.#parts
     const { state, fence, queue, submitter } = found.record.entry
     if (state === 'running')
       return await records.change(found, ({ states, entry }) => {
@@ -148,7 +155,7 @@ export class JobPicker {
       })
     if (state !== 'waiting' || queue !== this.#consumer.queue)
       return await this.#putBack(found, limits.damagedMs)
-    if (!mayGive(submitter, queue)) {
+    if (!(await exchange.admits(submitter, () => mayGive(submitter, queue)))) {
       const isKnown = this.#excluded.has(submitter)
       if (!isKnown && this.#excluded.size >= queuesMax)
         return await this.#putBack(found, limits.tickMs)

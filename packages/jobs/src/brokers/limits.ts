@@ -40,6 +40,10 @@ export const courtesyMs = 1000
 export const silenceMs = 3000
 /** How long health and errors tell that the broker has lost its data, in ms. */
 export const lossMs = 86_400_000
+/** How often an agent compares its certificate and lists with the broker's, apart from notifications, in ms. */
+export const credentialsMs = 60_000
+/** How long a broker keeps a revocation list, and a certificate after its end, in ms. */
+export const documentKeptMs = 7 * 86_400_000
 /** A value up to this size is kept in the record of its job. */
 export const inlineBytesMax = kib
 /** Stored batches of parts that are fetched for one page. */

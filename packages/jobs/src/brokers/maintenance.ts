@@ -4,6 +4,7 @@
 import { backoffMs, type Random, type Timer } from '@myelin/base'
 import type { Listening } from './broker.ts'
 import type { BrokerLink } from './broker-link.ts'
+import type { CredentialExchange } from './credential-exchange.ts'
 import { DueJobSweeper } from './due-job-sweeper.ts'
 import { pollMs, probeMs, settleMs, tickMs } from './limits.ts'
 import type { RecordStore } from './record-store.ts'
@@ -22,6 +23,7 @@ export interface Member {
 export interface MaintenanceParts {
   readonly records: RecordStore
   readonly registry: WorkerRegistry
+  readonly exchange: CredentialExchange
   readonly random: Random
   /** Whether this agent waits for a job. */
   isWaiting(): boolean
@@ -47,9 +49,11 @@ export class Maintenance {
     this.checker = new StalledJobChecker(records, registry)
     this.sweeper = new DueJobSweeper(records, () => this.staggerMs(registry.last.names))
     this.#link.resets.add(() => registry.invalidate())
-    this.#announcements = this.#link.broker.onAnnounced((text) =>
-      text === registryChanged ? registry.invalidate() : this.sweeper.heard(text),
-    )
+    this.#announcements = this.#link.broker.onAnnounced((text) => {
+      if (text === registryChanged) registry.invalidate()
+      this.sweeper.heard(text)
+      parts.exchange.heard(text)
+    })
     this.#schedule()
   }
 
@@ -84,6 +88,8 @@ export class Maintenance {
     const isPoll =
       this.#link.trouble !== undefined ||
       times.some((atMs) => this.#polledMs <= atMs && atMs <= nowMs)
+    // Those who need it wait for it, and see its failure.
+    this.#parts.exchange.sync().catch(() => {})
     if (isPoll) return await this.#poll(nowMs)
     // This sends nothing, and fails when there is no connection.
     await this.#announcements.ready

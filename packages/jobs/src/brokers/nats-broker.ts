@@ -1,11 +1,10 @@
 // The records of jobs in NATS JetStream. A change stores its ticket and its values first, and counts
 // from the one conditional write of its record.
 
-import { type Clock, concatBytes, emptyBytes, utf8Encode } from '@myelin/base'
+import { type Clock, emptyBytes, utf8Encode } from '@myelin/base'
 import type { NatsLink, NatsMessage } from '@myelin/engines/brokers'
 import { isEnd, type JobFilter } from '../backend.ts'
 import { jobError } from '../errors.ts'
-import { valueBytesMax } from '../limits.ts'
 import type {
   Backlog,
   Broker,
@@ -20,11 +19,12 @@ import type {
   Stored,
 } from './broker.ts'
 import { asJobError, listeningTo } from './engine-errors.ts'
-import { chunkBytesMax, chunkBytesMin, chunksMax, ticketMs } from './limits.ts'
+import { ticketMs } from './limits.ts'
 import { NatsCensus } from './nats-census.ts'
 import { NatsFeed } from './nats-feed.ts'
 import { type Message, NatsStreams } from './nats-streams.ts'
 import { NatsTickets } from './nats-tickets.ts'
+import { NatsValues } from './nats-values.ts'
 
 export interface NatsBrokerParts {
   readonly space: string
@@ -32,14 +32,13 @@ export interface NatsBrokerParts {
   nowMs(): number
 }
 
-const chunksHeader = 'Myelin-Chunks'
-
 export class NatsBroker implements Broker {
   readonly title: string
   readonly #link: NatsLink
   readonly #clock: Clock
   readonly #streams: NatsStreams
   readonly #tickets: NatsTickets
+  readonly #values: NatsValues
   readonly #census: NatsCensus
 
   constructor(link: NatsLink, { space, clock, nowMs }: NatsBrokerParts) {
@@ -51,6 +50,7 @@ export class NatsBroker implements Broker {
     this.#clock = clock
     this.#streams = streams
     this.#tickets = new NatsTickets({ streams, clock, nowMs, heldBy })
+    this.#values = new NatsValues(streams, nowMs)
     this.#census = new NatsCensus(streams, nowMs)
   }
 
@@ -97,7 +97,7 @@ export class NatsBroker implements Broker {
     // The ticket of an end only frees room later, so the result need not wait for it.
     const before = isEnd(filing.state) ? void issuing.catch(() => {}) : issuing
     const values = Array.from(change.values, ([key, value]) =>
-      this.#putValue(`${name}.${group}.${key}`, value),
+      this.#values.put(`${name}.${group}.${key}`, value),
     )
     await Promise.all([before, ...values])
     if (this.#clock.monotonicMs() - startMs > ticketMs)
@@ -119,7 +119,7 @@ export class NatsBroker implements Broker {
     group: string,
     keys: readonly string[],
   ): Promise<(Uint8Array | undefined)[]> {
-    return Promise.all(keys.map((key) => this.#value(`${name}.${group}.${key}`)))
+    return Promise.all(keys.map((key) => this.#values.get(`${name}.${group}.${key}`)))
   }
 
   async remove({ name, revision }: Stored, group: string | undefined): Promise<boolean> {
@@ -221,6 +221,14 @@ export class NatsBroker implements Broker {
     if (message !== undefined) await this.#streams.delete('STATE', message.revision)
   }
 
+  document(name: string): Promise<Uint8Array | undefined> {
+    return this.#values.get(`document.${name}`)
+  }
+
+  putDocument(name: string, sealed: Uint8Array, untilMs: number): Promise<void> {
+    return this.#values.putDocument(name, sealed, untilMs)
+  }
+
   onChange(name: string, changed: (stored: Stored) => void): Listening {
     return this.#listen(`${this.#streams.prefix}.news.${name}`, ({ headers, data }) =>
       changed({ name, revision: Number(headers?.get('Nats-Sequence')), sealed: data }),
@@ -255,34 +263,6 @@ export class NatsBroker implements Broker {
     if (change.before === undefined && change.values.size > 0)
       await this.#streams.dropValues(change.name, change.group)
     if (ticket !== undefined) await this.#streams.delete('TICKETS', ticket)
-  }
-
-  async #putValue(place: string, value: Uint8Array): Promise<void> {
-    const chunkBytes = Math.min(
-      chunkBytesMax,
-      Math.max(chunkBytesMin, this.#link.payloadBytesMax >> 1),
-    )
-    const count = Math.ceil(value.length / chunkBytes)
-    const headers = { [chunksHeader]: `${count}` }
-    for (let at = 0; at < count; at += 1) {
-      const body = value.subarray(at * chunkBytes, (at + 1) * chunkBytes)
-      await this.#streams.put({ subject: `value.${place}.${at}`, body, headers })
-    }
-  }
-
-  async #value(place: string): Promise<Uint8Array | undefined> {
-    const chunks: Uint8Array[] = []
-    for (
-      let [count, bytes] = [1, 0];
-      chunks.length < Math.min(count, chunksMax) && bytes < 2 * valueBytesMax;
-    ) {
-      const message = await this.#streams.last('VALUES', `value.${place}.${chunks.length}`)
-      if (message === undefined) return undefined
-      count = Number(message.header(chunksHeader))
-      bytes += message.body.length
-      chunks.push(message.body)
-    }
-    return concatBytes(...chunks)
   }
 }
 

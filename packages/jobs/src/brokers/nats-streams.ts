@@ -2,6 +2,7 @@
 //
 //   RECORDS   job.NAME                      the last record of each job, which NATS repeats on news.NAME
 //   VALUES    value.NAME.GROUP.KEY.N        what is too large for it, in chunks
+//             value.document.NAME.N         certificates and revocation lists
 //   TICKETS   ticket.…                      the order in which jobs are looked at (nats-tickets.ts)
 //   STATE     state.key, .clock, .shift.S   the mark of the key, the time, and the heartbeats of workers
 //             state.flag.FLAG, .deletion    the flags of flags.ts, and the last deletion of jobs
@@ -21,7 +22,7 @@ export interface Message {
   header(name: string): string | undefined
 }
 
-export interface MessageAnswer {
+interface MessageAnswer {
   readonly message: { seq: number; time: string; data?: string; hdrs?: string }
 }
 
@@ -112,15 +113,19 @@ export class NatsStreams {
     return (await calling.catch(asJobError))?.seq
   }
 
-  questionFor(kind: StreamKind, subject: string): NatsRequest {
-    const body = { last_by_subj: `${this.prefix}.${subject}` }
-    return { subject: `$JS.API.STREAM.MSG.GET.${this.nameOf(kind)}`, body }
+  last(kind: StreamKind, subject: string): Promise<Message | undefined> {
+    return this.get(kind, { last_by_subj: `${this.prefix}.${subject}` })
   }
 
-  async last(kind: StreamKind, subject: string): Promise<Message | undefined> {
-    const question = this.questionFor(kind, subject)
-    const calling = this.link.call<MessageAnswer>(question, natsCodes.messageMissing)
-    return messageOf(await calling.catch(asJobError))
+  /** The first message of the subject from this place in the stream on. */
+  next(kind: StreamKind, subject: string, seq: number): Promise<Message | undefined> {
+    return this.get(kind, { seq, next_by_subj: `${this.prefix}.${subject}` })
+  }
+
+  async get(kind: StreamKind, question: object): Promise<Message | undefined> {
+    return messageOf(
+      await this.api(`STREAM.MSG.GET.${this.nameOf(kind)}`, question, natsCodes.messageMissing),
+    )
   }
 
   async record(name: string): Promise<Filed | undefined> {
@@ -149,10 +154,16 @@ export class NatsStreams {
 
   /** What follows the start in each subject below it that has messages. */
   async subjects(kind: StreamKind, start: string): Promise<readonly string[]> {
+    return [...(await this.counts(kind, start)).keys()]
+  }
+
+  /** The number of messages in each of these subjects. */
+  async counts(kind: StreamKind, start: string): Promise<ReadonlyMap<string, number>> {
     const common = `${this.prefix}.${start}.`
     const body = { subjects_filter: `${common}>` }
     const info = await this.api<StreamInfo>(`STREAM.INFO.${this.nameOf(kind)}`, body)
-    return Object.keys(info?.state.subjects ?? {}).map((subject) => subject.slice(common.length))
+    const counts = Object.entries(info?.state.subjects ?? {})
+    return new Map(counts.map(([subject, count]) => [subject.slice(common.length), count]))
   }
 
   /** False if the message has gone before. */
@@ -168,7 +179,7 @@ export class NatsStreams {
   }
 }
 
-export function messageOf(answer: MessageAnswer | undefined): Message | undefined {
+function messageOf(answer: MessageAnswer | undefined): Message | undefined {
   if (answer === undefined) return undefined
   const { seq, time, data = '', hdrs = '' } = answer.message
   const header = (name: string) =>

@@ -8,14 +8,7 @@ import { sha256 } from '@myelin/crypto'
 import { hasCode } from '../errors.ts'
 import { asJobError } from './engine-errors.ts'
 import { consumerMs, pickMs, scannedMax } from './limits.ts'
-import {
-  type Message,
-  type MessageAnswer,
-  messageOf,
-  type NatsStreams,
-  nanosPerMs,
-  natsCodes,
-} from './nats-streams.ts'
+import { type Message, type NatsStreams, nanosPerMs, natsCodes } from './nats-streams.ts'
 
 export interface Delivery {
   readonly body: Uint8Array
@@ -79,21 +72,19 @@ export class NatsTicketReader {
     const found: Delivery[] = []
     for (const [seq, againMs] of scan.pending) {
       if (found.length >= batch || againMs > nowMs) continue
-      const delivery = this.#deliver(scan, await this.#get({ seq }))
+      const delivery = this.#deliver(scan, await this.#streams.get('TICKETS', { seq }))
       if (delivery === undefined) scan.pending.delete(seq)
       else found.push(delivery)
     }
     while (found.length < batch && scan.pending.size < scannedMax) {
-      const delivery = this.#deliver(scan, await this.first(subject, scan.nextSeq))
+      const delivery = this.#deliver(
+        scan,
+        await this.#streams.next('TICKETS', `ticket.${subject}`, scan.nextSeq),
+      )
       if (delivery === undefined) break
       found.push(delivery)
     }
     return found
-  }
-
-  /** The oldest ticket of the subject from this place in the stream on. */
-  first(subject: string, seq = 1): Promise<Message | undefined> {
-    return this.#get({ seq, next_by_subj: this.#filterOf(subject) })
   }
 
   /** Forgets what has not been used for so long. It is made again when it is needed. */
@@ -103,13 +94,6 @@ export class NatsTicketReader {
       if (atMs <= oldestMs) this.#consumers.delete(subject)
     for (const [subject, { usedMs }] of this.#scans)
       if (usedMs <= oldestMs) this.#scans.delete(subject)
-  }
-
-  async #get(question: object): Promise<Message | undefined> {
-    const call = `STREAM.MSG.GET.${this.#streams.nameOf('TICKETS')}`
-    return messageOf(
-      await this.#streams.api<MessageAnswer>(call, question, natsCodes.messageMissing),
-    )
   }
 
   #deliver(scan: Scan, message: Message | undefined): Delivery | undefined {
@@ -135,7 +119,7 @@ export class NatsTicketReader {
     const [stream, name] = [this.#streams.nameOf('TICKETS'), consumerOf(subject)]
     const config = {
       durable_name: name,
-      filter_subject: this.#filterOf(subject),
+      filter_subject: `${this.#streams.prefix}.ticket.${subject}`,
       ack_policy: 'explicit',
       ack_wait: pickMs * nanosPerMs,
       max_waiting: 10_000,
@@ -151,10 +135,6 @@ export class NatsTicketReader {
       if (!hasCode(error, 'JOB_FULL', 'JOB_FORBIDDEN', 'JOB_STORE')) throw error
       this.#consumers.set(subject, { atMs: this.#clock.monotonicMs(), isRefused: true })
     }
-  }
-
-  #filterOf(subject: string): string {
-    return `${this.#streams.prefix}.ticket.${subject}`
   }
 }
 

@@ -6,7 +6,7 @@ import { type Clock, sleep } from '@myelin/base'
 import { isEnd } from '../backend.ts'
 import { type Backlog, type Broker, type Change, commonSource } from './broker.ts'
 import * as limits from './limits.ts'
-import type { Filed, NatsStreams, StreamInfo } from './nats-streams.ts'
+import type { Filed, NatsStreams } from './nats-streams.ts'
 import {
   type Drawn,
   decodeTickets,
@@ -105,18 +105,8 @@ export class NatsTickets {
   }
 
   /** The number of tickets in each subject below the start, by what follows that. */
-  async counts(start: string): Promise<ReadonlyMap<string, number>> {
-    const { streams } = this.#parts
-    const common = `${streams.prefix}.ticket.${start}.`
-    const info = await streams.api<StreamInfo>(`STREAM.INFO.${streams.nameOf('TICKETS')}`, {
-      subjects_filter: `${common}>`,
-    })
-    return new Map(
-      Object.entries(info?.state.subjects ?? {}).map(([subject, count]) => [
-        subject.slice(common.length),
-        count,
-      ]),
-    )
+  counts(start: string): Promise<ReadonlyMap<string, number>> {
+    return this.#parts.streams.counts('TICKETS', `ticket.${start}`)
   }
 
   /** It counts a job until a worker has looked at it, even if that was cancelled. */
@@ -128,7 +118,7 @@ export class NatsTickets {
     for (const [token, lists] of byQueue)
       backlogs.set(Buffer.from(token, 'base64url').toString(), {
         waiting: lists.reduce((sum, [, count]) => sum + count, 0),
-        oldestMs: (await this.reader.first(`wait.${token}.>`))?.timeMs,
+        oldestMs: (await this.#parts.streams.next('TICKETS', `ticket.wait.${token}.>`, 1))?.timeMs,
       })
     return backlogs
   }

@@ -186,6 +186,14 @@ export class RedisBroker implements Broker {
     await this.#confirmed(() => this.#run('setFlag', flag, Number(isSet)))
   }
 
+  async document(name: string): Promise<Uint8Array | undefined> {
+    return (await this.#send<Buffer | null>('GET', `${this.#prefix}document:${name}`)) ?? undefined
+  }
+
+  async putDocument(name: string, sealed: Uint8Array, untilMs: number): Promise<void> {
+    await this.#confirmed(() => this.#run('putDocument', name, sealed, untilMs))
+  }
+
   onChange(name: string, changed: (stored: Stored) => void): Listening {
     return this.#listen(`job:${name}`, (message) => {
       const at = message.indexOf(' ')

@@ -8,6 +8,7 @@
 //   due                      jobs by the time at which somebody must look at them
 //   shifts, held:WORKER      the heartbeats of workers, and their running jobs
 //   idle:QUEUE               the workers whose last pick has left them room
+//   document:NAME            a certificate or a revocation list; `documents` has their times
 //   flags                    the set of flags.ts
 //
 // Picking moves a job from `wait` to `due`, from where it comes back unless it begins. The channel
@@ -184,6 +185,16 @@ redis.call('HSET', ARGV[1] .. 'shifts', ARGV[2], ARGV[3])`,
   setFlag: `
 redis.call('SREM', ARGV[1] .. 'flags', ARGV[2])
 if ARGV[3] == '1' then redis.call('SADD', ARGV[1] .. 'flags', ARGV[2]) end`,
+
+  // Keys with a time to live could be evicted. The first write is a removal, so that a full Redis takes a revocation.
+  putDocument: `${common}
+call('UNLINK', p .. 'document:' .. ARGV[2])
+for _, name in ipairs(call('ZRANGEBYSCORE', p .. 'documents', '-inf', now(), 'LIMIT', 0, 16)) do
+  call('UNLINK', p .. 'document:' .. name)
+  call('ZREM', p .. 'documents', name)
+end
+call('SET', p .. 'document:' .. ARGV[2], ARGV[3])
+call('ZADD', p .. 'documents', ARGV[4], ARGV[2])`,
 
   drop: `
 redis.call('SREM', ARGV[1] .. 'idle:' .. ARGV[3], ARGV[2])

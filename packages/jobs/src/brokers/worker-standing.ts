@@ -22,6 +22,8 @@ export interface StandingParts {
   readonly key: string
   readonly clock: Clock
   readonly registry: WorkerRegistry
+  /** Whether others would refuse the results of this worker. */
+  isRefused(): boolean
 }
 
 export class WorkerStanding {
@@ -36,7 +38,7 @@ export class WorkerStanding {
   }
 
   get isCooling(): boolean {
-    return this.#streak.isCooling(this.#parts.clock.monotonicMs())
+    return this.#parts.isRefused() || this.#streak.isCooling(this.#parts.clock.monotonicMs())
   }
 
   /** Notes how the worker has done with a job. */
@@ -63,7 +65,7 @@ export class WorkerStanding {
       sound: standing === 'sound',
       failing: standing === 'failing',
       cooling: this.isCooling,
-      draining: this.isDraining,
+      draining: this.isDraining || this.#parts.isRefused(),
     }
     for (const name of workerFlags) {
       const flag = workerFlag(registration, name)

@@ -86,6 +86,7 @@ export class BrokerBackends {
       clock,
       random,
       logger,
+      credentials: this.#host.core.credentials,
       sign: signingInTurns(home.keys, clock),
       mayGive: (agent, queue) =>
         agent === self || judge.gateOf(agent)?.hears(workType, resourceOf(queue)) === 'allowed',

@@ -4,6 +4,7 @@ import type { Tracer } from '@myelin/base'
 import type { CommandHost, ServiceHost } from '@myelin/command'
 import type { FeatureHost, Group, ValueOf } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
+import type { AgentCredentials } from '../brokers/credential-exchange.ts'
 import type { settings } from './settings.ts'
 
 export interface JobsMesh {
@@ -13,6 +14,7 @@ export interface JobsMesh {
 
 export interface JobsCore {
   readonly mesh: JobsMesh | undefined
+  readonly credentials: AgentCredentials
   openTracer(): Promise<{ readonly tracer: Tracer } & AsyncDisposable>
 }
 

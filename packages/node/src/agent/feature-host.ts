@@ -8,6 +8,7 @@ import type { SecurityLog } from '@myelin/guard'
 import type { AgentId, MailKeys } from '@myelin/identity'
 import type { SessionEnvironment } from '@myelin/session'
 import type { AgentAccess } from '../admission/agent-access.ts'
+import { CarriedCredentials } from '../admission/carried-credentials.ts'
 import type { MeshTrust } from '../admission/mesh-trust.ts'
 import type { Auditing } from '../audit/late-audit.ts'
 import type { AgentCertificates } from '../certificates/agent-certificates.ts'
@@ -95,6 +96,7 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
       const choice = { settings: configuration.tls, hasIdentity: false, hasAuthorities: false }
       return (await import('../certificates/tls-files.ts')).openTlsFiles(state.certificates, choice)
     },
+    credentials: new CarriedCredentials(agent.fabric.id, state.certificates, access.judge),
     mailKeys: state.mailKeys,
     isolation: state.isolation,
     createAgent: state.create,

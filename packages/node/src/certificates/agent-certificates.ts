@@ -105,6 +105,11 @@ export class AgentCertificates implements AsyncDisposable {
     return certificates
   }
 
+  /** Static, because programs have no use for it. */
+  static keeperOf(certificates: AgentCertificates): CertificateKeeper | undefined {
+    return certificates.#keeper
+  }
+
   get settings(): CertificateParts['settings'] {
     return this.#parts.settings
   }

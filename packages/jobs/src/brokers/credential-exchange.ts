@@ -1,0 +1,190 @@
+// Lets the agents of one authority work together without having met. Each stores its certificate in the
+// broker, and the revocation lists and trust bundles that it has fetched. The reader checks them all.
+
+import { equalBytes } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import { hasCode } from '../errors.ts'
+import { queuesMax } from '../limits.ts'
+import type { BrokerLink } from './broker-link.ts'
+import { credentialsMs, documentKeptMs, pollMs } from './limits.ts'
+
+/** The certificates of this agent and of others. */
+export interface AgentCredentials {
+  /** Whether the agent looks at the certificates of others. */
+  readonly isVerifying: boolean
+  /** The agent's own certificate, which is the same object until it is renewed, and its end. */
+  readonly own: Uint8Array | undefined
+  readonly expiresMs: number
+  /** The addresses of the lists and trust bundles that the agent needs, with what it has fetched there. */
+  readonly documents: ReadonlyMap<string, Uint8Array | undefined>
+  /** Takes a stored document if it is genuine and newer. Resolves with whether the fetched one should replace it. */
+  merge(url: string, stored: Uint8Array, fetched: Uint8Array | undefined): Promise<boolean>
+  /** Returns why a certificate is refused. The lists of its issuers are among the documents from then on. */
+  check(agent: AgentId, certificate: Uint8Array): string | undefined
+  /** The agent's rules use the certificate from now on, if it is valid. */
+  learn(agent: AgentId, certificate: Uint8Array): void
+  /** Why the agent's rules do not admit that one. */
+  refusalOf(agent: AgentId): string | undefined
+}
+
+type Kind = 'certificate' | 'list'
+
+interface Lookup {
+  isRunning: boolean
+  readonly atMs: number
+  readonly done: Promise<void>
+}
+
+export class CredentialExchange {
+  readonly #link: BrokerLink
+  readonly #self: AgentId
+  readonly #credentials: AgentCredentials
+  /** The last search for the certificate of each agent, by the name of that, and why it was refused. */
+  readonly #lookups = new Map<string, Lookup>()
+  readonly #faults = new Map<AgentId, string>()
+  /** What was last compared with the broker. */
+  #own: Uint8Array | undefined
+  #documents: AgentCredentials['documents'] = new Map()
+  #ownFault: string | undefined
+  #syncedMs = Number.NEGATIVE_INFINITY
+  #syncing: Promise<void> = Promise.resolve()
+  /** When this agent has last stored a content, so that two with different ones do not keep replacing them. */
+  #storedMs = new WeakMap<Uint8Array, number>()
+
+  constructor(link: BrokerLink, self: AgentId, credentials: AgentCredentials) {
+    this.#link = link
+    this.#self = self
+    this.#credentials = credentials
+    link.resets.add(() => {
+      this.#storedMs = new WeakMap()
+      this.#syncedMs = Number.NEGATIVE_INFINITY
+    })
+  }
+
+  /** Says of an agent why it is not admitted, whatever its roles. */
+  refusalOf(agent: AgentId): string | undefined {
+    const reason = this.#credentials.refusalOf(agent)
+    if (reason === undefined) return undefined
+    const fault = this.#faults.get(agent) ?? reason
+    const advice =
+      fault === 'not_trusted'
+        ? '; invite it, or enrol both agents and set certificates.admission'
+        : ''
+    return `is not admitted here (${fault})${advice}`
+  }
+
+  /** Set if this agent's certificate is revoked or has expired, so that others would refuse its results. */
+  get ownFault(): string | undefined {
+    return this.#ownFault
+  }
+
+  heard(announcement: string): void {
+    const [kind, name = ''] = announcement.split(' ')
+    if (kind === 'list') this.#syncedMs = Number.NEGATIVE_INFINITY
+    if (kind === 'certificate') this.#lookups.delete(name)
+  }
+
+  /** Resolves when the broker has this agent's certificate, and the agent has the broker's lists. */
+  sync(): Promise<void> {
+    const { own, documents } = this.#credentials
+    const nowMs = this.#link.clock.monotonicMs()
+    const known = this.#documents
+    const isSame =
+      own === this.#own &&
+      documents.entries().every(([url, one]) => known.has(url) && known.get(url) === one)
+    if (isSame && nowMs - this.#syncedMs < credentialsMs) return this.#syncing
+    this.#own = own
+    this.#documents = documents
+    this.#syncedMs = nowMs
+    const sync = async () => {
+      await Promise.all([this.#syncOwn(), ...documents.keys().map((url) => this.#syncList(url))])
+      const fault = own && this.#credentials.check(this.#self, own)
+      this.#ownFault =
+        fault === 'certificate_revoked' || fault === 'certificate_expired' ? fault : undefined
+    }
+    this.#syncing = this.#syncing.then(sync, sync).catch((error) => {
+      this.#syncedMs = Number.NEGATIVE_INFINITY
+      throw error
+    })
+    return this.#syncing
+  }
+
+  /** Applies a rule to an agent. If that refuses, it reads the agent's certificate, unless it has done so within `ageMs`. */
+  async admits(agent: AgentId, isAllowed: () => boolean, ageMs: number = 0): Promise<boolean> {
+    await this.sync()
+    if (isAllowed()) return true
+    if (!this.#credentials.isVerifying) return false
+    const name = this.#nameOf('certificate', agent)
+    const atMs = this.#link.clock.monotonicMs()
+    const known = this.#lookups.get(name)
+    if (known !== undefined && (known.isRunning || atMs - known.atMs < ageMs)) await known.done
+    else {
+      if (this.#lookups.size >= 2 * queuesMax)
+        for (const cache of [this.#lookups, this.#faults]) cache.clear()
+      const done = this.#lookUp(agent, name).finally(() => {
+        lookup.isRunning = false
+      })
+      const lookup: Lookup = { atMs, done, isRunning: true }
+      this.#lookups.set(name, lookup)
+      await done
+    }
+    return isAllowed()
+  }
+
+  async #lookUp(agent: AgentId, name: string): Promise<void> {
+    const certificate = await this.#read(name)
+    if (certificate === undefined) return void this.#faults.delete(agent)
+    // It counts only after the lists of its issuers.
+    this.#credentials.check(agent, certificate)
+    await this.sync()
+    const fault = this.#credentials.check(agent, certificate)
+    if (fault !== undefined) return void this.#faults.set(agent, fault)
+    this.#faults.delete(agent)
+    this.#credentials.learn(agent, certificate)
+  }
+
+  async #syncOwn(): Promise<void> {
+    const { own, expiresMs } = this.#credentials
+    if (own === undefined) return
+    const stored = await this.#read(this.#nameOf('certificate', this.#self))
+    if (stored === undefined || !equalBytes(stored, own))
+      await this.#write('certificate', this.#self, own, expiresMs)
+  }
+
+  async #syncList(url: string): Promise<void> {
+    const stored = await this.#read(this.#nameOf('list', url))
+    const fetched = this.#credentials.documents.get(url)
+    if (stored !== undefined && fetched !== undefined && equalBytes(stored, fetched)) return
+    const replaces = stored === undefined || (await this.#credentials.merge(url, stored, fetched))
+    if (replaces && fetched !== undefined) await this.#write('list', url, fetched, 0)
+  }
+
+  async #read(name: string): Promise<Uint8Array | undefined> {
+    return this.#link.key.open(
+      `document ${name}`,
+      await this.#link.use((broker) => broker.document(name)),
+    )
+  }
+
+  async #write(kind: Kind, of: string, content: Uint8Array, expiresMs: number): Promise<void> {
+    const link = this.#link
+    const name = this.#nameOf(kind, of)
+    const nowMs = link.clock.monotonicMs()
+    if (nowMs - (this.#storedMs.get(content) ?? -Infinity) < pollMs) return
+    const sealed = link.key.seal(`document ${name}`, content)
+    const untilMs = Math.max(expiresMs, link.clock.wallMs()) + documentKeptMs
+    try {
+      await link.use((broker) => broker.putDocument(name, sealed, untilMs))
+    } catch (error) {
+      // The jobs in a full broker have to go on.
+      if (hasCode(error, 'JOB_FULL')) return
+      throw error
+    }
+    this.#storedMs.set(content, nowMs)
+    link.broker.announce(`${kind} ${name}`)
+  }
+
+  #nameOf(kind: Kind, of: string): string {
+    return this.#link.key.nameOf(`${kind} ${of}`)
+  }
+}

@@ -1,0 +1,77 @@
+// Certificates, revocation lists and trust bundles that travel through a store which nobody trusts. Each is
+// checked as if a peer or the authority had sent it.
+
+import type { AgentId } from '@myelin/identity'
+import { decodeCertificate } from '@myelin/identity/x509'
+import { decodeCredentials } from '@myelin/session'
+import { AgentCertificates } from '../certificates/agent-certificates.ts'
+import type { PeerJudge } from './peer-judge.ts'
+
+/** A revocation list begins with this tag of DER. A trust bundle is text. */
+const sequenceTag = 0x30
+
+export class CarriedCredentials {
+  readonly #self: AgentId
+  readonly #certificates: AgentCertificates
+  readonly #judge: PeerJudge
+  readonly #outdated = new WeakSet<Uint8Array>()
+
+  constructor(self: AgentId, certificates: AgentCertificates, judge: PeerJudge) {
+    this.#self = self
+    this.#certificates = certificates
+    this.#judge = judge
+  }
+
+  get isVerifying(): boolean {
+    return this.#certificates.peers !== undefined
+  }
+
+  get own(): Uint8Array | undefined {
+    return this.#certificates.credentials?.encoded
+  }
+
+  get expiresMs(): number {
+    const leaf = this.#certificates.credentials?.chain[0]
+    const decoded = leaf && decodeCertificate(leaf)
+    return decoded?.ok ? decoded.value.notAfterMs : 0
+  }
+
+  get documents(): ReadonlyMap<string, Uint8Array | undefined> {
+    const keeper = this.isVerifying ? AgentCertificates.keeperOf(this.#certificates) : undefined
+    return keeper?.documents ?? new Map()
+  }
+
+  async merge(url: string, stored: Uint8Array, fetched: Uint8Array | undefined): Promise<boolean> {
+    const { verifier, peers, credentials } = this.#certificates
+    if (stored[0] === sequenceTag) {
+      // The verifier can compare only the lists of issuers that it has met.
+      peers?.judge(this.#self, credentials)
+      verifier?.updateCrl(stored)
+    } else {
+      const keeper = AgentCertificates.keeperOf(this.#certificates)
+      const before = keeper?.trust?.generation
+      await keeper?.offer(url, stored)
+      if (fetched !== undefined && keeper?.trust?.generation !== before) this.#outdated.add(fetched)
+    }
+    if (fetched === undefined || this.#outdated.has(fetched)) return false
+    return fetched[0] !== sequenceTag || verifier?.updateCrl(fetched).ok === true
+  }
+
+  check(agent: AgentId, encoded: Uint8Array): string | undefined {
+    const decoded = decodeCredentials(encoded)
+    if (!decoded.ok) return decoded.fault
+    const judged = this.#certificates.peers?.judge(agent, decoded.value)
+    return judged?.isValid === false ? judged.refusal.reason : undefined
+  }
+
+  refusalOf(agent: AgentId): string | undefined {
+    const judgement = this.#judge.of(agent)
+    return judgement.isAdmitted ? undefined : judgement.reason
+  }
+
+  learn(agent: AgentId, encoded: Uint8Array): void {
+    const decoded = decodeCredentials(encoded)
+    if (decoded.ok && decoded.value !== undefined)
+      this.#judge.learnCredentials(agent, decoded.value)
+  }
+}
