@@ -7,6 +7,7 @@ import { after, test } from 'node:test'
 import { judgeDisk, loadConfiguration } from '@myelin/node'
 import { freePort } from '@myelin/testkit'
 import { runCli } from '../src/cli.ts'
+import { judgeMounts } from '../src/doctor/file-system.ts'
 import type { Finding } from '../src/doctor/finding.ts'
 import { judgeClock, judgeNode } from '../src/doctor/machine.ts'
 import { judgeMulticast } from '../src/doctor/multicast.ts'
@@ -166,4 +167,20 @@ test('a home is well when its keys are for this user alone', async () => {
   chmodSync(join(home, key), 0o644)
   assert.equal(await stateOf('home'), 'fault')
   assert.equal((await examine(join(folder, 'nobody'))).code, 1)
+})
+
+test('a home on a network file system is named, by the mount that holds it', () => {
+  const mounts = [
+    '/dev/sda1 / ext4 rw,relatime 0 0',
+    'auto.home /data autofs rw 0 0',
+    'files:/data /data nfs4 rw,vers=4.2 0 0',
+    '/dev/sdb1 /data/local xfs rw 0 0',
+    'user@host: /mnt/my\\040disk fuse.sshfs rw 0 0',
+    '//user@files/team on /Volumes/our team (smbfs, nodev, nosuid)',
+  ].join('\n')
+  const typeOf = (path: string) => /\((.*)\)/.exec(judgeMounts(mounts, path)[0]?.says ?? '')?.[1]
+  assert.deepEqual(
+    ['/data/a', '/data/local/a', '/datas/a', '/mnt/my disk', '/Volumes/our team/a'].map(typeOf),
+    ['nfs4', undefined, undefined, 'fuse.sshfs', 'smbfs'],
+  )
 })

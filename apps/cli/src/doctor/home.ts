@@ -7,6 +7,7 @@ import type { NatReport } from '@myelin/fabric'
 import type { ControlStatus } from '@myelin/node'
 import type { AgentSettings } from '../agent/agent-home.ts'
 import { askAgent } from './agent-report.ts'
+import { examineFileSystem } from './file-system.ts'
 import type { Finding } from './finding.ts'
 
 /** The agent has to wait for other agents to tell its NAT. */
@@ -32,7 +33,12 @@ export async function examineHome(settings: AgentSettings): Promise<HomeReport> 
   // A home that cannot be written is one fault, and the folder's advice is the better one.
   const isSaid = ({ check, figures }: Finding) =>
     folder.state === 'fault' && check === 'room' && figures === undefined
-  const findings = [folder, finding, ...lines.filter((line) => !isSaid(line))]
+  const findings = [
+    folder,
+    ...(await examineFileSystem(home)),
+    finding,
+    ...lines.filter((line) => !isSaid(line)),
+  ]
   return { findings, status, nat, newestFileMs }
 }
 
