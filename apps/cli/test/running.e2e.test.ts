@@ -119,3 +119,52 @@ test('a service is installed and removed, and its file holds no passphrase', asy
   const refused = await run('service', 'install', ...systemd)
   assert.deepEqual([refused.code, existsSync(file)], [1, false])
 })
+
+test('the service of a worker runs jobs, alone or after that of its agent', async (t) => {
+  const { cwd, environment, run } = desk(t)
+  mkdirSync(environment.PATH)
+  writeFileSync(join(environment.PATH, 'systemctl'), '#!/bin/sh\n', { mode: 0o755 })
+  writeFileSync(join(environment.PATH, 'answer'), '#!/bin/sh\necho "$1"\n', { mode: 0o755 })
+  await run('init', 'worker')
+  writeFileSync(join(cwd, 'myelin.toml'), `listen = ["${listen[1]}"]\n`)
+  const service = (verb: string, ...words: string[]) =>
+    run('service', verb, '--manager', 'systemd', '--json', ...words)
+  const install = async () => {
+    const { file } = JSON.parse(
+      (await service('install', '--work', 'q', '--', 'answer', 'a b')).stdout,
+    )
+    const verified = spawnSync('systemd-analyze', ['verify', file], { encoding: 'utf8' })
+    if (verified.error === undefined) assert.deepEqual([verified.status, verified.stderr], [0, ''])
+    const unit = readFileSync(file, 'utf8')
+    const words = /^ExecStart=.*?"(work".*)"$/m.exec(unit)?.[1]?.split('" "') ?? []
+    return { file, unit, start: () => startMyelin(words, { cwd, environment }) }
+  }
+  const answer = async () => (await run('job', 'submit', 'q', '--wait')).stdout.trim()
+  for (const wrong of [
+    ['--', 'missing'],
+    ['--concurrency', '0', 'answer'],
+    ['--at', 'redis://u:secret@127.0.0.1', 'answer'],
+  ]) {
+    const { code, stdout, stderr } = await service('install', '--work', 'q', ...wrong)
+    assert.deepEqual([code === 0, /secret/.test(stdout + stderr)], [false, false])
+  }
+
+  const alone = await install()
+  assert.match(alone.unit, /^KillMode=mixed$/m)
+  await using first = alone.start()
+  await first.line(/^address/)
+  assert.equal(await answer(), 'a b')
+  await run('down')
+  await first.exit
+
+  const agent = JSON.parse((await service('install')).stdout)
+  const after = await install()
+  assert.ok(after.unit.includes(`\nAfter=${agent.name}.service\n`))
+  await using _ = after.start()
+  assert.equal((await run('status')).code, 1)
+  await using daemon = startMyelin(['up'], { cwd, environment })
+  await daemon.line(/^address/)
+  assert.equal(await answer(), 'a b')
+  await service('uninstall', '--work', 'q')
+  assert.deepEqual([existsSync(agent.file), existsSync(after.file)], [true, false])
+})

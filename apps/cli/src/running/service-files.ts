@@ -15,6 +15,8 @@ export interface ServicePlan {
   /** A file that the operator may create for secrets. Only systemd has it. */
   readonly secretsFile: string
   readonly stopSeconds: number
+  /** Set for a worker, with the name of its agent's service if there is one. */
+  readonly worker?: { readonly after: string | undefined }
   /** The user of a system unit. */
   readonly uid?: number | undefined
 }
@@ -22,7 +24,7 @@ export interface ServicePlan {
 /** It is not restarted after exit code 0, so that `myelin down` stops it. Throws `CLI_USAGE` for a path that no unit can name. */
 export function systemdUnit(plan: ServicePlan): string {
   requireWritable(plan)
-  const { home, words, folder, environment, secretsFile, stopSeconds, uid } = plan
+  const { home, words, folder, environment, secretsFile, stopSeconds, uid, worker } = plan
   const isSystem = uid !== undefined
   // systemd.unit(5), "Specifiers", and systemd.service(5), "Command lines".
   const plain = (text: string) => text.replaceAll('%', '%%')
@@ -30,7 +32,8 @@ export function systemdUnit(plan: ServicePlan): string {
   const [program = '', ...rest] = startable(words).map(quoted)
   return [
     '[Unit]',
-    `Description=Myelin agent in ${plain(home)}`,
+    `Description=Myelin ${worker ? 'worker' : 'agent'} in ${plain(home)}`,
+    ...(worker?.after ? [`Wants=${worker.after}.service`, `After=${worker.after}.service`] : []),
     ...(isSystem ? ['Wants=network-online.target', 'After=network-online.target'] : []),
     '',
     '[Service]',
@@ -46,6 +49,8 @@ export function systemdUnit(plan: ServicePlan): string {
     'Restart=on-failure',
     'RestartSec=5',
     `TimeoutStopSec=${stopSeconds}`,
+    // Otherwise the commands of running jobs would get SIGTERM together with their worker.
+    ...(worker ? ['KillMode=mixed'] : []),
     'UMask=0077',
     'NoNewPrivileges=yes',
     '',

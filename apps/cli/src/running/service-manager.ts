@@ -15,6 +15,11 @@ type Words = readonly [program: string, ...rest: string[]]
 const commandMs = 120_000
 
 export const managerOptions = {
+  work: {
+    kind: 'text',
+    value: 'QUEUE',
+    describes: 'The service of a worker for this queue, instead of that of the agent.',
+  },
   system: {
     kind: 'flag',
     describes:
@@ -44,18 +49,24 @@ export interface Service {
   readonly isLoaded?: Words
 }
 
-/** The name follows from the home alone, so each agent has one service, which is found again. */
+/** The name follows from the home and the queue alone, so the service of each agent and worker is found again. */
 export function serviceOf(
   home: string,
-  options: { readonly system: boolean; readonly manager: string | undefined },
+  options: {
+    readonly system: boolean
+    readonly manager: string | undefined
+    readonly work?: string | undefined
+  },
   environment: Environment,
 ): Service {
   const usual: Partial<Record<NodeJS.Platform, string>> = { linux: 'systemd', darwin: 'launchd' }
   const { system: isSystem, manager = usual[process.platform] } = options
   const whole = existsSync(home) ? realpathSync(home) : resolve(home)
   const word = basename(basename(whole).startsWith('.') ? dirname(whole) : whole)
-  const mark = createHash('sha256').update(whole).digest('hex').slice(0, 8)
-  const name = `myelin-${word.replace(/[^A-Za-z0-9]+/g, '-').slice(0, 32)}-${mark}`
+  const labelOf = (shown: string, text: string) =>
+    `${shown.replace(/[^A-Za-z0-9]+/g, '-').slice(0, 32)}-${createHash('sha256').update(text).digest('hex').slice(0, 8)}`
+  const worker = options.work === undefined ? '' : `-work-${labelOf(options.work, options.work)}`
+  const name = `myelin-${labelOf(word, whole)}${worker}`
   const settings = isSystem ? '/etc' : environment.XDG_CONFIG_HOME || join(homedir(), '.config')
   const secretsFile = join(settings, 'myelin', `${name}.env`)
   if (manager === 'systemd') {
@@ -67,7 +78,7 @@ export function serviceOf(
       file: join(settings, 'systemd', isSystem ? 'system' : 'user', unit),
       reload: [systemctl('daemon-reload')],
       enable: [systemctl('enable', unit)],
-      start: systemctl('start', unit),
+      start: systemctl(options.work === undefined ? 'start' : 'restart', unit),
       disable: systemctl('disable', '--now', unit),
     }
   }
@@ -85,7 +96,12 @@ export function serviceOf(
 }
 
 /** Throws `CLI_SERVICE`, whose message ends with `mend`. */
-export async function tell(words: Words, environment: Environment, mend: string): Promise<void> {
+export async function tell(
+  words: Words,
+  environment: Environment,
+  mend: string,
+  what: string = `"${words.join(' ')}"`,
+): Promise<void> {
   const [program, ...rest] = words
   try {
     await promisify(execFile)(program, rest, { env: environment, timeout: commandMs })
@@ -93,7 +109,7 @@ export async function tell(words: Words, environment: Environment, mend: string)
     const { code, stderr = '' } = cause as { readonly code?: unknown; readonly stderr?: string }
     const why =
       code === 'ENOENT' ? `${program} is not installed` : stderr.trim() || `exit code ${code}`
-    const message = `"${words.join(' ')}" failed: ${printableReason(why)}; ${mend}`
+    const message = `${what} failed: ${printableReason(why)}; ${mend}`
     throw new CliError('CLI_SERVICE', message, { cause })
   }
 }

@@ -1,4 +1,4 @@
-// myelin service install: lets systemd or launchd run the agent.
+// myelin service install: lets systemd or launchd run the agent, or a worker.
 
 import { existsSync, realpathSync, statSync } from 'node:fs'
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
@@ -27,6 +27,7 @@ import {
   serviceOf,
   tell,
 } from '../../running/service-manager.ts'
+import { withWorker, workerOptions } from './worker-plan.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
 
@@ -35,9 +36,10 @@ const closingSeconds = 20
 
 export const serviceInstall = defineCommand({
   name: 'service install',
-  summary: 'Run the agent as a service of systemd or launchd.',
+  summary: 'Run the agent, or a worker, as a service of systemd or launchd.',
   details: [
     'The service runs "myelin up" in this folder, with this Node.js, this copy of Myelin and the configuration files of this call. It is restarted if it fails, and logs to log.file or to agent.log in the home. It names Node.js and Myelin by links that outlast an upgrade, as those of Homebrew and fnm do. Without such a link, install it again when either moves.',
+    'With --work, it runs "myelin work" with the PATH of this call. Each queue gets a service of its own. If the agent is to have a service too, install that first.',
     'No passphrase and no MYELIN_ variable is copied into it. With systemd, put those into the file that the unit names as EnvironmentFile.',
   ],
   options: {
@@ -47,27 +49,41 @@ export const serviceInstall = defineCommand({
       describes: 'Run it with --mesh, as the agents in your data folder always are.',
     },
     ...managerOptions,
+    ...workerOptions,
     home: agentOptions.home,
     config: agentOptions.config,
   },
-  examples: ['myelin service install', 'myelin service install --system --print'],
-  run: async ({ options, environment, output }) => {
+  operands: {
+    command: {
+      describes: 'With --work: the program and its arguments, after "--".',
+      optional: true,
+      repeats: true,
+    },
+  },
+  examples: [
+    'myelin service install',
+    'myelin service install --system --print',
+    'myelin service install --work shout -- tr a-z A-Z',
+  ],
+  run: async ({ operands: { command }, options, environment, output }) => {
     const request = { options: { ...options, set: [] }, environment }
     const settings = await loadAgentSettings({ ...request, mustBeSure: true })
     const service = serviceOf(settings.home, options, environment)
     const { presence, status } = await askAgent(settings)
-    const plan = await planOf(settings, service, {
+    const agent = await planOf(settings, service, {
       ...options,
       environment,
       runningName: status?.name,
     })
+    const agentService = serviceOf(settings.home, { ...options, work: undefined }, environment)
+    const plan = await withWorker(agent, { options, command, environment, agentService })
     const text = service.manager === 'systemd' ? systemdUnit(plan) : launchdAgent(plan)
     const { name, file, secretsFile } = service
     if (options.print) {
       output.result({ name, file, text }, () => [text.trimEnd()])
       return 0
     }
-    const hasPassphrase = settings.passphrase !== undefined
+    const hasPassphrase = settings.passphrase !== undefined && plan.worker?.after === undefined
     if (hasPassphrase && service.manager === 'launchd') {
       const problem =
         'launchd could get the passphrase only from its property list, which is no place for it'
@@ -78,7 +94,7 @@ export const serviceInstall = defineCommand({
       ...(hasPassphrase && !existsSync(secretsFile)
         ? [`write MYELIN_PASSPHRASE=… to ${secretsFile}, with mode 600`]
         : []),
-      ...(presence === 'stopped'
+      ...(presence === 'stopped' || plan.worker
         ? []
         : [`stop the running agent: myelin down${homeOption(settings)}`]),
     ]
@@ -94,7 +110,7 @@ export const serviceInstall = defineCommand({
     output.result({ name, file, isStarted: first.length === 0 }, function* () {
       yield `installed ${file}`
       if (first.length === 0)
-        yield `${service.manager} is starting the agent; check it with: myelin status${homeOption(settings)}`
+        yield `${service.manager} is starting the ${plan.worker ? 'worker' : 'agent'}; check it with: myelin status${homeOption(settings)}`
       else
         yield* [
           'To start it:',
@@ -104,6 +120,8 @@ export const serviceInstall = defineCommand({
         ]
       if (service.manager === 'systemd' && !options.system)
         yield 'To keep it running while you are logged out: loginctl enable-linger'
+      if (service.manager === 'launchd')
+        yield 'If it logs "No route to host", allow node in System Settings > Privacy & Security > Local Network.'
     })
     return 0
   },

@@ -23,7 +23,7 @@ export const serviceUninstall = defineCommand({
     if (!existsSync(file)) {
       const other =
         manager === 'systemd'
-          ? serviceOf(home, { manager, system: !options.system }, environment)
+          ? serviceOf(home, { ...options, manager, system: !options.system }, environment)
           : service
       const hint = existsSync(other.file)
         ? `, but ${other.file}; ${options.system ? 'leave out' : 'add'} --system`

@@ -10,6 +10,8 @@ export interface WorkContext extends CommandContext<WorkHost> {
   readonly options: AgentChoice & PlaceOptions
   /** Whether the command line has options for an agent that is about to start. */
   readonly needsOwn: boolean
+  /** Whether another program starts the agent. */
+  readonly waits: boolean
 }
 
 type Work = (calls: JobCalls) => Promise<void>
@@ -20,8 +22,8 @@ const startsMax = 5
 
 /** Repeats `work` when the agent has gone. Resolves when `work` does, or after `myelin down` of its own agent. */
 export async function withWorkAgent(context: WorkContext, work: Work): Promise<void> {
-  const { output, signal, needsOwn } = context
-  let mayStart = true
+  const { output, signal, needsOwn, waits } = context
+  let mayStart = !waits
   let [starts, looks] = [0, 0]
   for (; ; await nap(signal)) {
     await using calls = needsOwn ? undefined : await runningAgent(context)
@@ -29,7 +31,7 @@ export async function withWorkAgent(context: WorkContext, work: Work): Promise<v
       ;[starts, looks] = [0, 0]
       try {
         const { at } = context.options
-        mayStart = (await inTurn(signal, () => calls.call('job-place', { at }))).isLent
+        mayStart = (await inTurn(signal, () => calls.call('job-place', { at }))).isLent && !waits
         return await work(calls)
       } catch (error) {
         if (!isAgentGone(error)) throw error

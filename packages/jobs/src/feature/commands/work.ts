@@ -8,9 +8,10 @@ import {
   numberOption,
   type OptionSpecs,
   StopRequest,
+  usageError,
 } from '@myelin/command'
 import { concurrencyMax, graceMsDefault, spanMsMax } from '../../limits.ts'
-import { checkQueue } from '../../options.ts'
+import { callRules, checkOptions, checkQueue } from '../../options.ts'
 import type { WorkHost } from '../host.ts'
 import { jobVariables } from '../names.ts'
 import { CommandWorker } from './command-worker.ts'
@@ -39,6 +40,8 @@ const ownOptions = {
     value: 'MS',
     describes: 'After Ctrl-C, abort the jobs that run longer than this (default: never).',
   },
+  'wait-for-agent': { kind: 'flag', describes: 'Never start the agent, because a service does.' },
+  check: { kind: 'flag', describes: 'Only check the queue name, the options and the program.' },
 } as const satisfies OptionSpecs
 
 export const work = define({
@@ -81,6 +84,8 @@ export const work = define({
       numberOption('drain-ms', own['drain-ms'], { min: 0, max: spanMsMax }) ?? spanMsMax
     checkQueue(queue)
     requireProgram(command[0] ?? '', environment)
+    checkOptions('jobs', { at: own.at }, callRules)
+    if (own.check) return 0
     using groups = new ProcessGroups(graceMs)
     const asked = { queue, at: own.at, concurrency, graceMs: graceMs + killMs, leaseMs }
     const log = output.logStream
@@ -92,7 +97,10 @@ export const work = define({
       ([name, value]) =>
         !(name in known) && (Array.isArray(value) ? value.length > 0 : Boolean(value)),
     )
-    const context = { host, output, environment, signal, options, needsOwn }
+    const waits = own['wait-for-agent']
+    if (waits && needsOwn)
+      throw usageError('with --wait-for-agent, give the options of the agent to "myelin up"')
+    const context = { host, output, environment, signal, options, needsOwn, waits }
     await withWorkAgent(context, (calls) => new CommandWorker(calls, terms).run()).catch(
       (error: unknown) => {
         if (!(error instanceof StopRequest)) throw error
