@@ -33,6 +33,8 @@ interface Open {
   readonly subject: string
   /** It begins below zero if the answer cannot come at once. */
   silentMs: number
+  /** A question that is sent again while a cluster is silent, so that a new leader is noticed soon. */
+  readonly repeatable?: Outgoing | undefined
   /** Only a pull has it. */
   expire?(): void
   resolve(message: Msg): void
@@ -74,7 +76,8 @@ export class NatsRequests {
     return new Promise((resolve, reject) => {
       const { subject, body } = request
       const silentMs = body instanceof Uint8Array ? -uploadMsOf(body) : 0
-      this.#send(request, { subject, silentMs, resolve, reject })
+      const repeatable = subject.startsWith('$JS.API.STREAM.INFO.') ? request : undefined
+      this.#send(request, { subject, silentMs, repeatable, resolve, reject })
     })
   }
 
@@ -175,7 +178,8 @@ export class NatsRequests {
   }
 
   #tick(): void {
-    const limitMs = this.#session.connection.info?.cluster ? clusterAnswerMs : answerMs
+    const isClustered = Boolean(this.#session.connection.info?.cluster)
+    const limitMs = isClustered ? clusterAnswerMs : answerMs
     let isOverdue = false
     /** No answer can come while an earlier call is still being sent. */
     let isBehindUpload = false
@@ -184,6 +188,8 @@ export class NatsRequests {
       if (!isWaitingItsTurn || (open.expire && open.silentMs < 0)) open.silentMs += tickMs
       isBehindUpload ||= !open.expire && open.silentMs < 0
       isOverdue ||= open.silentMs > patienceMs
+      if (isClustered && open.repeatable && !isWaitingItsTurn && open.silentMs % patienceMs === 0)
+        sendRequest(this.#session, open.repeatable, `${this.#prefix}${id}`)
       if (open.silentMs <= (open.expire ? busyPatienceMs : limitMs)) continue
       this.#open.delete(id)
       if (open.expire) open.expire()
