@@ -8,9 +8,10 @@ import { pipeline } from 'node:stream'
 import { test } from 'node:test'
 import { silentLogger } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
+import { openKeyValues } from '@myelin/engines'
 import { NatsLink, readBrokerAddress } from '@myelin/engines/brokers'
 import { eventually, skipWithoutTool } from '@myelin/testkit'
-import { natsApi, natsCluster } from './nats-deployments.ts'
+import { natsAccount, natsApi, natsCluster } from './nats-deployments.ts'
 import { natsServer } from './servers.ts'
 
 const skip = skipWithoutTool('nats-server')
@@ -70,6 +71,15 @@ test('a refused subscription is named, and made when there is room', { skip }, a
   await eventually(() => link.warnings[0]?.mend.includes('max_subscriptions'))
   all[0]?.[Symbol.dispose]()
   await eventually(async () => (await link.hasListeners(['s99']))[0])
+})
+
+test('a bucket needs no subscription for each call', { skip }, async () => {
+  await using server = await natsServer(
+    undefined,
+    natsAccount('jetstream: enabled, limits { max_subscriptions: 2 }'),
+  )
+  await using values = await openKeyValues({ url: server.url, clock: systemClock })
+  await Promise.all(Array.from({ length: 200 }, (_, i) => values.put(`${i}`, Uint8Array.of(i))))
 })
 
 test('a token can stand in the address, and its file is read for each connection', {

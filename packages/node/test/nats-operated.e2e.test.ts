@@ -131,18 +131,6 @@ for (const [limit, owner, settings] of [
     await eventually(async () => (await said()).includes(`raise the limit ${limit}`))
   })
 
-test('a cluster needs no subscription for each call', { skip }, async () => {
-  await using server = await natsServer(
-    undefined,
-    natsAccount('jetstream: enabled, limits { max_subscriptions: 3 }'),
-  )
-  await using agent = await createAgent({ listen: [] })
-  await agent.cluster.start([], { at: server.url })
-  await Promise.all(
-    Array.from({ length: 50 }, (_, i) => agent.cluster.put(`${i}`, Uint8Array.of(i))),
-  )
-})
-
 test('health names the limit that keeps a cluster from watching', { skip }, async () => {
   await using server = await natsServer(undefined, natsAccount('jetstream { max_consumers: 1 }'))
   await using first = await createAgent({ listen: [] })
