@@ -79,7 +79,9 @@ test('a bucket needs no subscription for each call', { skip }, async () => {
     natsAccount('jetstream: enabled, limits { max_subscriptions: 2 }'),
   )
   await using values = await openKeyValues({ url: server.url, clock: systemClock })
-  await Promise.all(Array.from({ length: 200 }, (_, i) => values.put(`${i}`, Uint8Array.of(i))))
+  await Promise.all(
+    Array.from({ length: 200 }, (_, i) => values.put(`values/${i}`, Uint8Array.of(i))),
+  )
 })
 
 test('a token can stand in the address, and its file is read for each connection', {
