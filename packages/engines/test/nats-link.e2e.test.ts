@@ -11,7 +11,8 @@ import { systemClock } from '@myelin/base/system'
 import { openKeyValues } from '@myelin/engines'
 import { NatsLink, readBrokerAddress } from '@myelin/engines/brokers'
 import { eventually, skipWithoutTool } from '@myelin/testkit'
-import { natsAccount, natsApi, natsCluster } from './nats-deployments.ts'
+import { faultyLink } from './faulty-link.ts'
+import { natsApi, natsCluster } from './nats-deployments.ts'
 import { natsServer } from './servers.ts'
 
 const skip = skipWithoutTool('nats-server')
@@ -74,14 +75,13 @@ test('a refused subscription is named, and made when there is room', { skip }, a
 })
 
 test('a bucket needs no subscription for each call', { skip }, async () => {
-  await using server = await natsServer(
-    undefined,
-    natsAccount('jetstream: enabled, limits { max_subscriptions: 2 }'),
-  )
-  await using values = await openKeyValues({ url: server.url, clock: systemClock })
-  await Promise.all(
-    Array.from({ length: 200 }, (_, i) => values.put(`values/${i}`, Uint8Array.of(i))),
-  )
+  await using server = await natsServer()
+  using link = await faultyLink(server.url)
+  await using values = await openKeyValues({ url: `nats://${link.host}`, clock: systemClock })
+  await values.put('values/a', Uint8Array.of(1))
+  link.stall('requests', 'SUB ')
+  await values.put('values/a', Uint8Array.of(2))
+  assert.equal(link.isStalled(), false)
 })
 
 test('a token can stand in the address, and its file is read for each connection', {
