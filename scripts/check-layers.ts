@@ -78,6 +78,8 @@ function* checkReferences(): Generator<string> {
   for (const path of globSync('{packages,apps,lab}/*/package.json', { cwd: root })) {
     const manifest = readJson<Manifest>(path)
     const folder = path.slice(0, -'/package.json'.length)
+    // It is not built: tsconfig.tests.json checks it with the tests.
+    if (manifest.name === '@myelin/fixtures') continue
     const config = readJson<{ references?: { path: string }[] }>(`${folder}/tsconfig.json`)
     const referenced = (config.references ?? []).map((entry) => entry.path.split('/').at(-1)).sort()
     const expected = ownDependencies(manifest).sort()

@@ -6,16 +6,16 @@ import { syncBuiltinESMExports } from 'node:module'
 import os from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { systemRandom } from '@myelin/base/system'
+import type { Machine } from '@myelin/fixtures/assistants/dashboard-scene'
 import { MeshKey } from '@myelin/identity'
 import { eventually } from '@myelin/testkit'
-import type { Machine } from '../packages/dashboard/test/agents/dashboard-scene.ts'
 
 // The owner of a machine is called like the user of the process, who is not to be in the picture.
 const user = os.userInfo()
 os.userInfo = (() => ({ ...user, username: 'anna' })) as typeof os.userInfo
 syncBuiltinESMExports()
 const { openBrowser, openDashboard, openMachine } = await import(
-  '../packages/dashboard/test/agents/dashboard-scene.ts'
+  '@myelin/fixtures/assistants/dashboard-scene'
 )
 
 const path = process.argv[2] ?? 'docs/dashboard.png'

@@ -39,7 +39,10 @@ async function layPackage(): Promise<void> {
     shell: process.platform === 'win32',
   })
   const own = readManifest('.')
-  const folders = globSync('{packages,apps,lab}/*/package.json').map(dirname).sort()
+  const folders = globSync('{packages,apps,lab}/*/package.json')
+    .map(dirname)
+    .filter((folder) => basename(folder) !== 'fixtures')
+    .sort()
   const workspaces = folders.map(readManifest)
   checkDependencies(own, workspaces)
   const places = new Map(folders.flatMap((folder) => placesOf(folder)))

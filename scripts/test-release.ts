@@ -21,7 +21,7 @@ const folder = join(workFolder, target.name)
 makeExecutable(target, program, folder)
 const command = join(folder, process.platform === 'win32' ? 'myelin.exe' : 'myelin')
 
-const startsCommand = /from '[\w./]*\/(?:command-words|mcp-program|run-myelin)\.ts'/
+const startsCommand = /from '@myelin\/fixtures\/\w+\/(?:command-words|mcp-program|run-myelin)'/
 const files = globSync([
   'apps/cli/test/*.e2e.test.ts',
   'packages/*/test/commands/*.e2e.test.ts',

@@ -7,14 +7,14 @@ import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { runTool } from '@myelin/testkit'
 import {
   installBeside,
   installNode,
   installPackage,
   packageEnvironment,
-} from '../apps/cli/test/package-folder.ts'
-import { tryPackage } from '../apps/cli/test/package-trial.ts'
+} from '@myelin/fixtures/package/package-folder'
+import { tryPackage } from '@myelin/fixtures/package/package-trial'
+import { runTool } from '@myelin/testkit'
 
 const root = resolve(import.meta.dirname, '..')
 const older = await installNode(24)

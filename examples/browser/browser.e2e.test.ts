@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { inChromium, openBrowser } from '../../packages/browser/test/browser-scene.ts'
+import { inChromium, openBrowser } from '@myelin/fixtures/browser/chromium'
 import { trainWithTabs } from './swarm.ts'
 
 test('two tabs and a local agent train one network, each round together', {

@@ -7,9 +7,9 @@ import { cpSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { Installation, skipWithoutOwnNetwork } from '@myelin/fixtures/samples/installation'
+import { python } from '@myelin/fixtures/samples/python'
 import { eventually, patientMs } from '@myelin/testkit'
-import { Installation, skipWithoutOwnNetwork } from '../../apps/cli/test/samples/installation.ts'
-import { python } from '../../apps/cli/test/samples/python.ts'
 
 /** The story never ends, so only a cancellation that reaches the generator lets the worker say "stopped". */
 const standIn = `import itertools, time

@@ -4,10 +4,10 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { runHistories } from '../../packages/node/test/rights/histories.ts'
-import { runMatrix } from '../../packages/node/test/rights/matrix.ts'
-import { pageOf, pagePath } from '../../packages/node/test/rights/page.ts'
-import { measureChanges } from '../../packages/node/test/rights/promptness.ts'
+import { runHistories } from '@myelin/fixtures/rights/histories'
+import { runMatrix } from '@myelin/fixtures/rights/matrix'
+import { pageOf, pagePath } from '@myelin/fixtures/rights/page'
+import { measureChanges } from '@myelin/fixtures/rights/promptness'
 
 const usage = `usage: npm run -s lab -- rights matrix [--write] | histories [--count 1000] [--seed 1] | prompt [--peers 200]`
 

@@ -4,8 +4,8 @@
 //   npm run lab -- roaming-cost
 
 import { randomBytes } from 'node:crypto'
+import { arrive, server } from '@myelin/fixtures/networks/moving-machine'
 import { createAgent } from '@myelin/node'
-import { arrive, server } from '../../packages/transport/test/moving-machine.ts'
 import { median } from './harness.ts'
 
 const rounds = 7

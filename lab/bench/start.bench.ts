@@ -4,7 +4,7 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { resolve } from 'node:path'
-import { natsServer } from '../../packages/engines/test/servers.ts'
+import { natsServer } from '@myelin/fixtures/servers/servers'
 import { bundlePackage } from '../../scripts/bundle.ts'
 import { type Bench, type Contender, defineBench } from './harness.ts'
 import { idleCost } from './idle-cost.ts'

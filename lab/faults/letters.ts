@@ -14,9 +14,9 @@ import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
+import { McpProgram } from '@myelin/fixtures/assistants/mcp-program'
+import { commandWords } from '@myelin/fixtures/command/command-words'
 import { freePort } from '@myelin/testkit'
-import { commandWords } from '../../apps/cli/test/command-words.ts'
-import { McpProgram } from '../../packages/assistants/test/commands/mcp-program.ts'
 
 const { values } = parseArgs({
   options: {

@@ -12,11 +12,11 @@ import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
+import { commandProgram, commandWords } from '@myelin/fixtures/command/command-words'
+import { answers } from '@myelin/fixtures/servers/servers'
 import { createAgent } from '@myelin/node'
 import { eventually, freePort } from '@myelin/testkit'
 import { connectAsync } from 'mqtt'
-import { commandProgram, commandWords } from '../../apps/cli/test/command-words.ts'
-import { answers } from '../../packages/engines/test/servers.ts'
 import { proxyTo } from '../networks/wire.ts'
 
 const { values } = parseArgs({ options: { messages: { type: 'string', default: '100000' } } })

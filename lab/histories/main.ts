@@ -11,7 +11,7 @@
 
 import { existsSync } from 'node:fs'
 import { parseArgs } from 'node:util'
-import { etcdServer, natsServer } from '../../packages/engines/test/servers.ts'
+import { etcdServer, natsServer } from '@myelin/fixtures/servers/servers'
 import { countNames, noCounts } from './play.ts'
 import {
   describeFailure,

@@ -5,7 +5,7 @@
 //   npm run lab -- detectors --days 100   more of both
 
 import { parseArgs } from 'node:util'
-import { attacks, daySeconds, habits, replay } from '../../packages/guard/test/traces.ts'
+import { attacks, daySeconds, habits, replay } from '@myelin/fixtures/guard/traces'
 
 const { values } = parseArgs({ options: { days: { type: 'string', default: '14' } } })
 const days = Math.max(1, Number(values.days))

@@ -2,9 +2,9 @@
 // processes restart, and members are added, removed and restored without their keys. In the end each
 // member has read exactly once what was sent while it was a member, and no agent has read more.
 
+import { lineageOf } from '@myelin/fixtures/groups/liar'
+import { bytes, type Guest, groupOf, Room, read } from '@myelin/fixtures/groups/room'
 import { SeededRandom, Trace } from '@myelin/testkit'
-import { lineageOf } from '../../packages/groups/test/liar.ts'
-import { bytes, type Guest, groupOf, Room, read } from '../../packages/groups/test/room.ts'
 import { type Scenario, type ScenarioResult, Violation } from './scenario.ts'
 
 interface Sent {

@@ -3,7 +3,7 @@
 //
 //   npm run lab -- radio
 
-import { Air, type Station } from '../../packages/dtn/test/air.ts'
+import { Air, type Station } from '@myelin/fixtures/radios/air'
 import { median } from '../bench/harness.ts'
 
 const messages = 20

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { skipWithoutNamespaces } from '../../apps/cli/test/namespaces.ts'
+import { skipWithoutNamespaces } from '@myelin/fixtures/networks/namespaces'
 import { rows as declared } from '../bench/agents/rows.ts'
 import { bench as agents } from '../bench/agents.bench.ts'
 import { bench as twoHosts } from '../bench/two-hosts.bench.ts'

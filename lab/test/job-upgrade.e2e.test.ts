@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { insidesOf } from '@myelin/fixtures/jobs/broker-insides'
+import { type BrokerKind, nats, redis } from '@myelin/fixtures/jobs/broker-scene'
 import type { JobStatus } from '@myelin/node'
 import { patientMs } from '@myelin/testkit'
-import { insidesOf } from '../../packages/jobs/test/broker-insides.ts'
-import { type BrokerKind, nats, redis } from '../../packages/jobs/test/broker-scene.ts'
 import { bundlePrograms } from '../../scripts/bundle.ts'
 import {
   type Input,

@@ -1,6 +1,6 @@
 // The daily troubles of a queue in NATS, with workers as processes.
 
-import { nats } from '../../packages/jobs/test/broker-scene.ts'
+import { nats } from '@myelin/fixtures/jobs/broker-scene'
 import { workerSuite } from '../faults/job-workers/suite.ts'
 
 await workerSuite(nats)

@@ -1,6 +1,6 @@
 // The daily troubles of a queue in Redis, with workers as processes.
 
-import { redis } from '../../packages/jobs/test/broker-scene.ts'
+import { redis } from '@myelin/fixtures/jobs/broker-scene'
 import { workerSuite } from '../faults/job-workers/suite.ts'
 
 await workerSuite(redis)

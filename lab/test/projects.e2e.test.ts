@@ -8,8 +8,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join, resolve } from 'node:path'
 import { after, before, test } from 'node:test'
+import { packageEnvironment, packedPackage } from '@myelin/fixtures/package/package-folder'
 import { eventually, freePort, patientMs, runTool } from '@myelin/testkit'
-import { packageEnvironment, packedPackage } from '../../apps/cli/test/package-folder.ts'
 import { fromNpm } from '../../scripts/programs/versions.ts'
 import { projectFiles, workResult } from './project-files.ts'
 

@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
+import { brokerScene } from '@myelin/fixtures/jobs/broker-scene'
+import { portOf, redisCli } from '@myelin/fixtures/servers/redis-deployments'
+import { redisServer } from '@myelin/fixtures/servers/servers'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { eventually, skipWithoutTool } from '@myelin/testkit'
-import { portOf, redisCli } from '../../packages/engines/test/redis-deployments.ts'
-import { redisServer } from '../../packages/engines/test/servers.ts'
-import { brokerScene } from '../../packages/jobs/test/broker-scene.ts'
 import { proxyTo } from '../networks/wire.ts'
 
 const skip = skipWithoutTool('redis-server')

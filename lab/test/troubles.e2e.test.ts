@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { skipWithoutNamespaces } from '@myelin/fixtures/networks/namespaces'
 import { patientMs, runTool } from '@myelin/testkit'
-import { skipWithoutNamespaces } from '../../apps/cli/test/namespaces.ts'
 
 test('status, doctor, the metrics and the page show a trouble, and its advice mends it', {
   skip: skipWithoutNamespaces,

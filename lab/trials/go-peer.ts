@@ -5,7 +5,7 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { goPeerPath, goPeerSource } from '../../packages/libp2p/test/go-peer.ts'
+import { goPeerPath, goPeerSource } from '@myelin/fixtures/transports/go-peer'
 
 const path = goPeerPath()
 if (!existsSync(path)) {

@@ -1,9 +1,9 @@
 // The programs of others that tests use as judges and peers, by where they come from. versions.ts has their versions.
 
 import { join } from 'node:path'
+import { goPeerPath, goPeerSource } from '@myelin/fixtures/transports/go-peer'
 import { toolsFolder } from '@myelin/testkit'
 import { tlcArtifact, tlcPath } from '../../lab/specs/tla.ts'
-import { goPeerPath, goPeerSource } from '../../packages/libp2p/test/go-peer.ts'
 import { type CondaPackage, type PypiPackage, versions } from './versions.ts'
 
 const root = join(import.meta.dirname, '..', '..')

@@ -61,6 +61,7 @@ test('slow tests are tagged where the plan finds them', () => {
   const sources = globSync([
     '{packages,apps,lab,sdks}/*/test/**/*.ts',
     '{examples/*,lab/test}/*.ts',
+    'lab/fixtures/*/*.ts',
     'sdks/compliance/*.ts',
   ])
   for (const path of sources) {

@@ -14,14 +14,14 @@ import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { verifies } from '@myelin/testkit'
 import {
   type RunOptions,
   type RunResult,
   runMyelin,
   type StartOptions,
   startMyelin,
-} from './run-myelin.ts'
+} from '@myelin/fixtures/command/run-myelin'
+import { verifies } from '@myelin/testkit'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-agents-'))
 after(() => rmSync(root, { recursive: true }))

@@ -8,12 +8,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { test } from 'node:test'
+import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 import { createAgent } from '@myelin/node'
 import { agentLogKey, anchorCheckpoint, checkAnchors, openLog } from '@myelin/node/audit'
 import { eventually } from '@myelin/testkit'
 import { restingAnchors } from '../../../packages/node/src/health/anchor-lines.ts'
 import { serve } from './anchor-services.ts'
-import { runMyelin } from './run-myelin.ts'
 
 const hash = (...parts: Buffer[]) => createHash('sha256').update(Buffer.concat(parts)).digest()
 const splitOf = (count: number) => 2 ** (31 - Math.clz32(count - 1))

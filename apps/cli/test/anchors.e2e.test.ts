@@ -4,11 +4,11 @@ import assert from 'node:assert/strict'
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { createAgent } from '@myelin/node'
 import { anchorCheckpoint } from '@myelin/node/audit'
 import { eventually, toolsFolder, verifies } from '@myelin/testkit'
 import { serve, skipWithoutServices as skip, startServices } from './anchor-services.ts'
-import { runMyelin, startMyelin } from './run-myelin.ts'
 
 test('a rolled-back or rewritten log fails against Rekor', { skip, tags: ['slow'] }, async () => {
   verifies('R204')

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { testAuthority } from '@myelin/fixtures/certificates/test-authority'
+import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 import { sharedPath, skipWithout } from '@myelin/testkit'
-import { testAuthority } from '../../../packages/authority/test/test-authority.ts'
-import { runMyelin } from './run-myelin.ts'
 
 async function refuses(options: string, says: RegExp): Promise<void> {
   const { code, stderr } = await runMyelin(`attest verify absent ${options}`.split(' '))

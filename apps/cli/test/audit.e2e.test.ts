@@ -7,9 +7,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { after, before, test } from 'node:test'
+import { type RunningMyelin, runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { createAgent } from '@myelin/node'
 import { verifies } from '@myelin/testkit'
-import { type RunningMyelin, runMyelin, startMyelin } from './run-myelin.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-audit-cli-'))
 const home = join(folder, 'home')

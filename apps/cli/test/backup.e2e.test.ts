@@ -5,8 +5,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
+import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { createAgent } from '@myelin/node'
-import { runMyelin, startMyelin } from './run-myelin.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-backup-command-'))
 after(() => rmSync(root, { recursive: true, force: true }))

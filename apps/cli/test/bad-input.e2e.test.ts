@@ -8,10 +8,10 @@ import { mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import type { Command } from '@myelin/command'
+import { commandProgram, commandWords } from '@myelin/fixtures/command/command-words'
+import { Installation, skipWithoutOwnNetwork as skip } from '@myelin/fixtures/samples/installation'
 import { patientMs } from '@myelin/testkit'
 import { commands } from '../src/commands.ts'
-import { commandProgram, commandWords } from './command-words.ts'
-import { Installation, skipWithoutOwnNetwork as skip } from './samples/installation.ts'
 
 /** The parser takes it, and it is no name, number, address or path. */
 const bad = `/dev/null/\u0001 ${'x'.repeat(5000)}`

@@ -7,7 +7,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { type RunResult, runMyelin, startMyelin } from './run-myelin.ts'
+import { type RunResult, runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-at-once-'))
 after(() => rmSync(folder, { recursive: true }))

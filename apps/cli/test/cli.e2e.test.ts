@@ -3,9 +3,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { after, test } from 'node:test'
+import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 import { verifies } from '@myelin/testkit'
 import { commands } from '../src/commands.ts'
-import { runMyelin } from './run-myelin.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-cli-'))
 after(() => rmSync(folder, { recursive: true }))

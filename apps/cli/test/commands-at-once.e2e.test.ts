@@ -6,7 +6,12 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { type RunningMyelin, type RunResult, runMyelin, startMyelin } from './run-myelin.ts'
+import {
+  type RunningMyelin,
+  type RunResult,
+  runMyelin,
+  startMyelin,
+} from '@myelin/fixtures/command/run-myelin'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-commands-'))
 const homeOf = (name: string) => [

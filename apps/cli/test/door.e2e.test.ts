@@ -7,9 +7,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { DoorClient, dialDoor } from '../../../packages/node/test/door-client.ts'
-import { commandProgram, commandWords } from './command-words.ts'
-import { runMyelin, startMyelin } from './run-myelin.ts'
+import { DoorClient, dialDoor } from '@myelin/fixtures/agents/door-client'
+import { commandProgram, commandWords } from '@myelin/fixtures/command/command-words'
+import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-'))
 const here = { cwd: folder }

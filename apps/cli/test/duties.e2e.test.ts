@@ -1,11 +1,11 @@
 // Holds every feature to its duties, between real daemons (docs/reference/duties.md).
 
 import { suite, test } from 'node:test'
+import { openScene } from '@myelin/fixtures/duties/stage'
+import { scenes } from '@myelin/fixtures/duties/use'
 import { patientMs } from '@myelin/testkit'
 import { findUses } from './duties/find-uses.ts'
-import { openScene } from './duties/stage.ts'
 import { type PlayedUse, Story } from './duties/story.ts'
-import { scenes } from './duties/use.ts'
 
 const uses = await findUses()
 const played = uses.filter((use): use is PlayedUse => use.play !== undefined)

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { AnyFeature } from '@myelin/feature'
+import { type Use, withoutDuties } from '@myelin/fixtures/duties/use'
 import { builtInFeatures } from '@myelin/node/features'
 import { findUses } from './duties/find-uses.ts'
 import { gapsOf } from './duties/gaps.ts'
-import { type Use, withoutDuties } from './duties/use.ts'
 
 test('every feature has a use, and every duty is tried or has a reason', async () => {
   assert.deepEqual([...gapsOf(builtInFeatures, await findUses())], [])

@@ -6,14 +6,9 @@ import { copyFileSync, cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } f
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { before, test } from 'node:test'
+import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
+import { modulePath, pin, softHsm, softhsmMissing } from '@myelin/fixtures/keys/softhsm'
 import { patientMs, runTool } from '@myelin/testkit'
-import {
-  modulePath,
-  pin,
-  softHsm,
-  softhsmMissing,
-} from '../../../packages/keystore/test/softhsm.ts'
-import { runMyelin, startMyelin } from './run-myelin.ts'
 
 const command = process.env.MYELIN_COMMAND ?? ''
 const isExecutable = /(?:^|[\\/])myelin(?:\.exe)?$/.test(command)

@@ -16,10 +16,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { systemRandom as random } from '@myelin/base/system'
+import { DoorClient } from '@myelin/fixtures/agents/door-client'
+import { commandProgram, commandWords } from '@myelin/fixtures/command/command-words'
+import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 import { openHome } from '@myelin/node'
-import { DoorClient } from '../../../packages/node/test/door-client.ts'
-import { commandProgram, commandWords } from './command-words.ts'
-import { runMyelin } from './run-myelin.ts'
 
 const slow = { tags: ['slow'] }
 

@@ -5,8 +5,8 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
+import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { runTool, skipWithoutTool, toolsFolder, verifies } from '@myelin/testkit'
-import { runMyelin, startMyelin } from './run-myelin.ts'
 
 verifies('R105')
 

@@ -2,10 +2,16 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { runMyelin } from '@myelin/fixtures/command/run-myelin'
+import {
+  answering,
+  listenOn,
+  type Machine,
+  Networks,
+  skipWithoutNamespaces,
+} from '@myelin/fixtures/networks/namespaces'
 import { firewallRules, loadConfiguration } from '@myelin/node'
 import { verifies } from '@myelin/testkit'
-import { answering, listenOn, type Machine, Networks, skipWithoutNamespaces } from './namespaces.ts'
-import { runMyelin } from './run-myelin.ts'
 
 const skip = skipWithoutNamespaces
 const configuration = {

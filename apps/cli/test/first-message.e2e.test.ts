@@ -5,9 +5,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
+import { runMyelin, type StartOptions, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { eventually } from '@myelin/testkit'
 import { runCli } from '../src/cli.ts'
-import { runMyelin, type StartOptions, startMyelin } from './run-myelin.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-first-'))
 after(() => rmSync(root, { recursive: true }))

@@ -6,7 +6,7 @@ import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { runMyelin } from './run-myelin.ts'
+import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 
 const skip = process.platform === 'win32' && 'this system has no modes of that kind'
 const folder = mkdtempSync(join(tmpdir(), 'myelin-foreign-'))

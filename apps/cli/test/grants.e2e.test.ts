@@ -5,17 +5,17 @@ import { mkdtempDisposableSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { Member, startMembers } from '@myelin/fixtures/command/member'
+import { startMyelin } from '@myelin/fixtures/command/run-myelin'
+import { skipWithoutChain, testChain } from '@myelin/fixtures/servers/test-chain'
 import { capabilitiesOf, decodeCertificate, decodePemChain } from '@myelin/identity/x509'
 import { verifies } from '@myelin/testkit'
 import fc from 'fast-check'
-import { skipWithoutChain, testChain } from '../../../packages/authority/test/test-chain.ts'
 import {
   CoordinationStore,
   decodeResult,
   encodeCommand,
 } from '../../../packages/consensus/src/index.ts'
-import { Member, startMembers } from './member.ts'
-import { startMyelin } from './run-myelin.ts'
 
 const onChain = { skip: skipWithoutChain, tags: ['slow'] }
 

@@ -5,9 +5,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 import { createAgent } from '@myelin/node'
 import { judgeHiddenReach } from '../src/doctor/network.ts'
-import { runMyelin } from './run-myelin.ts'
 
 test('doctor advises no plain port to an agent that hides', () => {
   const judge = (address: string, siteName?: string, isDomain = false) =>

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CertifiedSwarm } from '../../../packages/node/test/certified-swarm.ts'
+import { CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
 import { revokeWithRenewals } from '../src/authority/holder-revocation.ts'
 
 test('a renewal after the listing is revoked as well', async () => {

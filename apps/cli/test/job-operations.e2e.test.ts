@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { folder, shell } from './job-folder.ts'
-import { runMyelin } from './run-myelin.ts'
+import { folder, shell } from '@myelin/fixtures/command/job-folder'
+import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 
 test('a pause outlasts the agent, and a failed job shows its stack line by line', async (t) => {
   const { run, start, submit, place } = await folder(t)

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ends, folder, shell } from './job-folder.ts'
+import { ends, folder, shell } from '@myelin/fixtures/command/job-folder'
 
 const skip = process.platform !== 'linux' && 'only Linux shows whose orphan a process is'
 

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { folder } from '@myelin/fixtures/command/job-folder'
+import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 import { createAgent } from '@myelin/node'
-import { folder } from './job-folder.ts'
-import { runMyelin } from './run-myelin.ts'
 
 /** A text has a head of five bytes, and JSON writes six for each of these characters. */
 const largest = '\u0001'.repeat(8 * 2 ** 20 - 5)

@@ -4,9 +4,9 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { ends, folder, shell } from '@myelin/fixtures/command/job-folder'
+import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 import { eventually, freePort } from '@myelin/testkit'
-import { ends, folder, shell } from './job-folder.ts'
-import { runMyelin } from './run-myelin.ts'
 
 /** It ignores TERM, as does the process that it starts. */
 const stubborn = (name: string) => `trap '' TERM; sleep 120 & echo $! > ${name}; wait`

@@ -6,15 +6,10 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
+import { openssl } from '@myelin/fixtures/certificates/certificates'
+import { modulePath, pin, softHsm, softhsmMissing } from '@myelin/fixtures/keys/softhsm'
+import { softwareTpm, tpmMissing } from '@myelin/fixtures/keys/software-tpm'
 import { skipWithoutTool, verifies } from '@myelin/testkit'
-import {
-  modulePath,
-  pin,
-  softHsm,
-  softhsmMissing,
-} from '../../../packages/keystore/test/softhsm.ts'
-import { softwareTpm, tpmMissing } from '../../../packages/keystore/test/software-tpm.ts'
-import { openssl } from '../../../packages/transport/test/certificates.ts'
 import { runCli } from '../src/cli.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-cli-keys-'))

@@ -8,8 +8,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { shellWord } from '@myelin/base'
+import { commandProgram, commandWords } from '@myelin/fixtures/command/command-words'
 import { parseYaml } from '@myelin/node'
-import { commandProgram, commandWords } from './command-words.ts'
 
 export interface Probe {
   readonly httpGet?: { readonly path: string; readonly port: number }

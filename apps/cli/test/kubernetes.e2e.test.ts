@@ -4,9 +4,9 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { skipWithoutNamespaces } from '@myelin/fixtures/networks/namespaces'
 import { eventually, skipWithoutTool, verifies } from '@myelin/testkit'
 import { Kubelet, type Pod, podOf, type Running } from './kubelet.ts'
-import { skipWithoutNamespaces } from './namespaces.ts'
 
 const skip = skipWithoutNamespaces || skipWithoutTool('softhsm2-util')
 

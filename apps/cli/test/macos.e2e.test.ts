@@ -8,10 +8,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { type TestContext, test } from 'node:test'
+import { commandProgram, commandWords } from '@myelin/fixtures/command/command-words'
+import { Machine, skipWithoutNamespaces as skip } from '@myelin/fixtures/networks/namespaces'
 import { eventually } from '@myelin/testkit'
 import type { Finding } from '../src/doctor/finding.ts'
-import { commandProgram, commandWords } from './command-words.ts'
-import { Machine, skipWithoutNamespaces as skip } from './namespaces.ts'
 
 const rules = `--import=${import.meta.resolve('./macos-rules.ts')}`
 

@@ -5,9 +5,9 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { tmpdir } from 'node:os'
 import { createInterface } from 'node:readline'
 import { test } from 'node:test'
+import { commandProgram, commandWords } from '@myelin/fixtures/command/command-words'
 import { type Body, type MaelstromMessage, readMessage } from '@myelin/maelstrom'
 import { eventually, patientMs, SeededRandom } from '@myelin/testkit'
-import { commandProgram, commandWords } from './command-words.ts'
 
 const names = ['n0', 'n1', 'n2']
 /** No process outlives a test that fails to end it. */

@@ -7,11 +7,11 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { type TestContext, test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
+import { commandProgram, commandWords } from '@myelin/fixtures/command/command-words'
+import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
+import { Networks, skipWithoutNamespaces } from '@myelin/fixtures/networks/namespaces'
 import { MeshKey } from '@myelin/identity'
 import { verifies } from '@myelin/testkit'
-import { commandProgram, commandWords } from './command-words.ts'
-import { Networks, skipWithoutNamespaces } from './namespaces.ts'
-import { runMyelin, startMyelin } from './run-myelin.ts'
 
 /** A user of a machine: a data folder, and an empty folder to stand in. */
 async function user(folder: string) {

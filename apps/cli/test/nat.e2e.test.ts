@@ -8,12 +8,12 @@ import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
+import { commandProgram, commandWords } from '@myelin/fixtures/command/command-words'
+import { runMyelin } from '@myelin/fixtures/command/run-myelin'
+import { type Machine, Networks, skipWithoutNamespaces } from '@myelin/fixtures/networks/namespaces'
+import { internet, publicMachine, site } from '@myelin/fixtures/networks/routers'
 import { MeshKey } from '@myelin/identity'
 import { verifies } from '@myelin/testkit'
-import { commandProgram, commandWords } from './command-words.ts'
-import { type Machine, Networks, skipWithoutNamespaces } from './namespaces.ts'
-import { internet, publicMachine, site } from './routers.ts'
-import { runMyelin } from './run-myelin.ts'
 
 test('two agents behind routers get a direct session, and explain and doctor say how', {
   skip: skipWithoutNamespaces,

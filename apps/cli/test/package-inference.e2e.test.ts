@@ -6,10 +6,10 @@ import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { type Machine, until } from '@myelin/fixtures/duties'
+import { openScene } from '@myelin/fixtures/duties/stage'
+import { installPackage, packageEnvironment } from '@myelin/fixtures/package/package-folder'
 import { freePort, patientMs, runTool, SeededRandom, verifies } from '@myelin/testkit'
-import { type Machine, until } from './duties/index.ts'
-import { openScene } from './duties/stage.ts'
-import { installPackage, packageEnvironment } from './package-folder.ts'
 
 const can = 'forward-propagation'
 const words = (line: string) => line.split(' ')

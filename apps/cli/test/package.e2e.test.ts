@@ -5,10 +5,15 @@ import { existsSync, globSync, mkdtempSync, readFileSync, rmSync, statSync } fro
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { test } from 'node:test'
+import {
+  installBeside,
+  installNode,
+  installPackage,
+  packageEnvironment,
+} from '@myelin/fixtures/package/package-folder'
+import { tryPackage } from '@myelin/fixtures/package/package-trial'
 import { patientMs, runTool } from '@myelin/testkit'
-import { installBeside, installNode, installPackage, packageEnvironment } from './package-folder.ts'
 import { checkHovers, checkInstalledLinks } from './package-texts.ts'
-import { tryPackage } from './package-trial.ts'
 
 const root = resolve(import.meta.dirname, '../../..')
 

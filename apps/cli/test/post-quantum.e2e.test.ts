@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { memoryStore, systemRandom as random } from '@myelin/base/system'
+import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { AgentKeys, saveAgentKeys } from '@myelin/identity'
 import { createAgent } from '@myelin/node'
 import { runTool, skipWithoutTool, verifies } from '@myelin/testkit'
-import { runMyelin, startMyelin } from './run-myelin.ts'
 
 const slow = { skip: skipWithoutTool('openssl-hybrid'), tags: ['slow'] }
 const root = mkdtempSync(join(tmpdir(), 'myelin-post-quantum-'))

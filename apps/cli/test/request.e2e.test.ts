@@ -6,9 +6,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { createAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { runMyelin, startMyelin } from './run-myelin.ts'
 
 const loopback = '/ip4/127.0.0.1/tcp/0'
 

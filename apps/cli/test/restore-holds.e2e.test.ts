@@ -7,11 +7,11 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileStore } from '@myelin/base/system'
+import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 import { createAgent, restoreFolder, saveFolder } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { loadUses } from '../../../packages/learning/src/privacy/worker-uses.ts'
 import { chargePredictions } from '../../../packages/learning/src/tables/use/prediction-account.ts'
-import { runMyelin } from './run-myelin.ts'
 
 const slow = { tags: ['slow'] }
 

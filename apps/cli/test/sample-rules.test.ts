@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { blocksOf, type Page, strayFences } from '@myelin/fixtures/samples/pages'
+import { isStatedOutput, samplesOf } from '@myelin/fixtures/samples/sample'
 import { callsOf, parseCall } from './samples/command-lines.ts'
-import { blocksOf, type Page, strayFences } from './samples/pages.ts'
 import { faultsOfBlock, faultsOfSample } from './samples/rules.ts'
-import { isStatedOutput, samplesOf } from './samples/sample.ts'
 
 const good = `import { createAgent } from 'myelin'\nconsole.log(1) // prints: 1\n`
 const python = 'import myelin\nprint(1)  # prints: 1\n'

@@ -1,8 +1,8 @@
 // Every line of the pages that calls `myelin` is one that the command accepts.
 
 import { test } from 'node:test'
+import { readPages } from '@myelin/fixtures/samples/pages'
 import { callsOf, parseCall } from './samples/command-lines.ts'
-import { readPages } from './samples/pages.ts'
 
 for (const page of readPages())
   for (const call of callsOf(page))

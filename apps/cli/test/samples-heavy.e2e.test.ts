@@ -1,12 +1,12 @@
 // The samples that need more than the package: optional packages, servers, PyTorch, a compiler, or a few seconds.
 
 import { after, test } from 'node:test'
+import { Installation } from '@myelin/fixtures/samples/installation'
+import { readPages } from '@myelin/fixtures/samples/pages'
+import { samplesOf } from '@myelin/fixtures/samples/sample'
 import { skipWithoutTool } from '@myelin/testkit'
 import { compile, compilers } from './samples/compilers.ts'
-import { Installation } from './samples/installation.ts'
-import { readPages } from './samples/pages.ts'
 import { isHeavy, isProgram, runSample, skipOf } from './samples/programs.ts'
-import { samplesOf } from './samples/sample.ts'
 
 const samples = readPages().flatMap(samplesOf)
 const installation = await Installation.open({ hasOptional: true })

@@ -3,11 +3,11 @@
 
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
-import { Installation } from './samples/installation.ts'
-import { blocksOf, readPages, strayFences } from './samples/pages.ts'
+import { Installation } from '@myelin/fixtures/samples/installation'
+import { blocksOf, readPages, strayFences } from '@myelin/fixtures/samples/pages'
+import { samplesOf } from '@myelin/fixtures/samples/sample'
 import { isHeavy, isProgram, runSample, skipOf } from './samples/programs.ts'
 import { faultsOfBlock, faultsOfSample } from './samples/rules.ts'
-import { samplesOf } from './samples/sample.ts'
 import { checkTypes } from './samples/type-check.ts'
 
 const pages = readPages()

@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
+import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 import { runTool, skipWithoutTool, verifies } from '@myelin/testkit'
-import { runMyelin } from './run-myelin.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-sbom-'))
 after(() => rmSync(folder, { recursive: true }))

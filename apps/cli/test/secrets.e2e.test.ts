@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { runMyelin } from './run-myelin.ts'
+import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-secrets-'))
 after(() => rmSync(folder, { recursive: true }))

@@ -5,8 +5,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { commands } from '../src/commands.ts'
-import { runMyelin, startMyelin } from './run-myelin.ts'
 
 const fault = "process.on('SIGUSR2', () => Promise.reject(new Error('on purpose')))"
 const environment = { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(fault)}` }

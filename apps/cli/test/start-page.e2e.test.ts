@@ -16,9 +16,9 @@ import {
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join, resolve } from 'node:path'
 import { after, test } from 'node:test'
+import { type Machine, Networks, skipWithoutNamespaces } from '@myelin/fixtures/networks/namespaces'
+import { installPackage } from '@myelin/fixtures/package/package-folder'
 import { runTool, skipWithoutTool } from '@myelin/testkit'
-import { type Machine, Networks, skipWithoutNamespaces } from './namespaces.ts'
-import { installPackage } from './package-folder.ts'
 
 const root = resolve(import.meta.dirname, '../../..')
 const page = readFileSync(join(root, 'docs/start/getting-started.md'), 'utf8')

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { runMyelin, startMyelin } from './run-myelin.ts'
+import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-topics-'))
 after(() => rmSync(root, { recursive: true }))

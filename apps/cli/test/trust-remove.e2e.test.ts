@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { type Member, startMembers } from './member.ts'
+import { type Member, startMembers } from '@myelin/fixtures/command/member'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-remove-'))
 after(() => rmSync(root, { recursive: true }))

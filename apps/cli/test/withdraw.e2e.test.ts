@@ -5,9 +5,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
+import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { createAgent } from '@myelin/node'
 import { freePort } from '@myelin/testkit'
-import { runMyelin, startMyelin } from './run-myelin.ts'
 
 const slow = { tags: ['slow'] }
 const cwd = mkdtempSync(join(tmpdir(), 'myelin-withdraw-'))

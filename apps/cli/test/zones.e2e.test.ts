@@ -8,10 +8,15 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { createInterface } from 'node:readline'
 import { after, test } from 'node:test'
+import { commandProgram, commandWords } from '@myelin/fixtures/command/command-words'
+import {
+  answering,
+  type Machine,
+  Networks,
+  skipWithoutNamespaces,
+} from '@myelin/fixtures/networks/namespaces'
 import { runTool, skipWithoutTool, verifies } from '@myelin/testkit'
 import { runCli } from '../src/cli.ts'
-import { commandProgram, commandWords } from './command-words.ts'
-import { answering, type Machine, Networks, skipWithoutNamespaces } from './namespaces.ts'
 
 const skip = skipWithoutNamespaces || skipWithoutTool('haproxy') || skipWithoutTool('softhsm2-util')
 const folder = mkdtempSync(join(tmpdir(), 'myelin-zones-'))

@@ -7,6 +7,7 @@ import { createServer as createHttpServer } from 'node:http'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { profileOf } from '@myelin/fixtures/htx/hello-profile'
 import {
   type ClientHello,
   decodeClientHello,
@@ -15,7 +16,6 @@ import {
   isGrease,
 } from '@myelin/htx/tls'
 import type { StreamTransport } from '@myelin/transport'
-import { profileOf } from '../../../packages/htx/test/hello-profile.ts'
 
 const timeMsMax = 120_000
 const types = ({ extensions }: ClientHello) => extensions.map(({ type }) => type)

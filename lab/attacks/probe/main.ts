@@ -9,16 +9,16 @@ import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { systemClock as clock, memoryStore, systemRandom as random } from '@myelin/base/system'
-import { HtxKeys } from '../../../packages/htx/src/feature/htx-keys.ts'
-import { HtxTransport } from '../../../packages/htx/src/feature/htx-transport.ts'
+import { Authority } from '@myelin/fixtures/certificates/certificates'
 import {
   guessedTicket,
   type Probe,
   probeClassic,
   probeModern,
   siteAlone,
-} from '../../../packages/htx/test/sites/site-probes.ts'
-import { Authority } from '../../../packages/transport/test/certificates.ts'
+} from '@myelin/fixtures/htx/site-probes'
+import { HtxKeys } from '../../../packages/htx/src/feature/htx-keys.ts'
+import { HtxTransport } from '../../../packages/htx/src/feature/htx-transport.ts'
 import { median } from '../../bench/harness.ts'
 import { hellosOfAgent, hellosOfChromium, traits } from './hellos.ts'
 import { sameKinds, sameMeasures } from './statistics.ts'

@@ -1,7 +1,7 @@
 // Two network namespaces that a veth pair joins. To the kernel these are two hosts, although they
 // share the processors.
 
-import { Machine } from '../../../apps/cli/test/namespaces.ts'
+import { Machine } from '@myelin/fixtures/networks/namespaces'
 import type { Host, Hosts } from '../peers/host.ts'
 
 export async function twoHosts(): Promise<Hosts & AsyncDisposable> {

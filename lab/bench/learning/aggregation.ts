@@ -1,13 +1,9 @@
 // One secure aggregation in a single process, with the time of its members and of its server kept apart.
 
+import { signerOf, termsOf, unwrap } from '@myelin/fixtures/learning/cohort'
 import { AgentKeys } from '@myelin/identity'
 import { Aggregation, AggregationMember } from '@myelin/learning'
 import { SeededRandom } from '@myelin/testkit'
-import {
-  signerOf,
-  termsOf,
-  unwrap,
-} from '../../../packages/learning/test/secure-aggregation/cohort.ts'
 import { median } from '../harness.ts'
 import { Stopwatch } from './stopwatch.ts'
 

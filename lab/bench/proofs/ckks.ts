@@ -1,6 +1,7 @@
 // Encrypted inference with its threads and checks, beside node-seal called directly for the same keys and products.
 
 import assert from 'node:assert/strict'
+import { modelOf } from '@myelin/fixtures/learning/inference-models'
 import initialize, { type Ciphertext, type GaloisKeys, type RelinKeys } from 'node-seal/allows'
 import { circuitOf } from '../../../packages/inference/src/ckks/circuit.ts'
 import {
@@ -19,7 +20,6 @@ import {
 import { type ClientRequest, encodeRequest } from '../../../packages/inference/src/protocol.ts'
 import { ModelServer } from '../../../packages/inference/src/server.ts'
 import { ckksThread } from '../../../packages/inference/src/thread.ts'
-import { modelOf } from '../../../packages/inference/test/models.ts'
 import type { BenchOptions, Contender, Contest } from '../harness.ts'
 
 const peer = 'node-seal'

@@ -3,8 +3,8 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
+import { synced } from '@myelin/fixtures/servers/servers'
 import { freePort } from '@myelin/testkit'
-import { synced } from '../../../packages/engines/test/servers.ts'
 import type { JetStreamServer } from './jetstream.ts'
 import { findProgram } from './rivals.ts'
 

@@ -5,7 +5,7 @@
 
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { Machine, skipWithoutNamespaces } from '../../../apps/cli/test/namespaces.ts'
+import { Machine, skipWithoutNamespaces } from '@myelin/fixtures/networks/namespaces'
 
 const near = { address: '10.0.0.1', port: 'near' }
 const far = { address: '10.0.0.2', port: 'far' }

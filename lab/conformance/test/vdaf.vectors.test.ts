@@ -5,11 +5,8 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { printedBy, skipWithoutSwiftShader } from '@myelin/fixtures/learning/swiftshader'
 import { toolsFolder, verifies } from '@myelin/testkit'
-import {
-  printedBy,
-  skipWithoutSwiftShader,
-} from '../../../packages/learning/test/prio3/swiftshader.ts'
 import type { CaseOutcome } from '../src/suite.ts'
 import { vdaf } from '../src/vdaf.ts'
 

@@ -10,7 +10,7 @@
 
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { skipWithoutNamespaces } from '../../../apps/cli/test/namespaces.ts'
+import { skipWithoutNamespaces } from '@myelin/fixtures/networks/namespaces'
 import { bundlePrograms } from '../../../scripts/bundle.ts'
 import { auditSubject } from './audit.ts'
 import { authoritySubject } from './authority.ts'

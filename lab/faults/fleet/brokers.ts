@@ -1,8 +1,8 @@
 // The brokers of the fleet, and what they count.
 
 import { execFileSync } from 'node:child_process'
+import { natsServer, redisServer, type Server } from '@myelin/fixtures/servers/servers'
 import { freePort } from '@myelin/testkit'
-import { natsServer, redisServer, type Server } from '../../../packages/engines/test/servers.ts'
 
 export interface CountingBroker extends Server {
   /** In Redis, these include the commands inside scripts. In NATS, they are the messages from clients. */

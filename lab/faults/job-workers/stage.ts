@@ -7,9 +7,9 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
+import type { Server } from '@myelin/fixtures/servers/servers'
 import { createAgent, type Job, type NodeAgent, type QueueStatus } from '@myelin/node'
 import { eventually, freePort, patientMs } from '@myelin/testkit'
-import type { Server } from '../../../packages/engines/test/servers.ts'
 import { type Place, WorkerProcess } from './worker-process.ts'
 
 export type Kind = 'TypeScript' | 'Python' | 'command'

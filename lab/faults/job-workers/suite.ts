@@ -1,8 +1,8 @@
 // Runs every trouble with every kind of worker against one store.
 
 import { after, test } from 'node:test'
+import { type BrokerKind, sharedServer } from '@myelin/fixtures/jobs/broker-scene'
 import { skipWithoutTool } from '@myelin/testkit'
-import { type BrokerKind, sharedServer } from '../../../packages/jobs/test/broker-scene.ts'
 import { bundlePrograms } from '../../../scripts/bundle.ts'
 import { type Kind, programs, Stage } from './stage.ts'
 import { troubles } from './troubles.ts'

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { ends } from '@myelin/fixtures/command/job-folder'
 import type { Job } from '@myelin/node'
 import { patientMs } from '@myelin/testkit'
-import { ends } from '../../../apps/cli/test/job-folder.ts'
 import { type Kind, resultOf, type Stage, until } from './stage.ts'
 
 export interface Trouble {

@@ -1,6 +1,6 @@
 // A broker in the place of the relay: a server that dies and comes back on the same files.
 
-import { natsServer, redisServer, type Server } from '../../../packages/engines/test/servers.ts'
+import { natsServer, redisServer, type Server } from '@myelin/fixtures/servers/servers'
 import type { Mortal, OutageOptions } from './outage.ts'
 
 export type EngineName = 'nats' | 'redis'

@@ -6,13 +6,13 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { systemClock as clock } from '@myelin/base/system'
 import { natsBus } from '@myelin/bridges'
 import { NatsDialer, readBrokerAddress } from '@myelin/engines/brokers'
-import { eventually } from '@myelin/testkit'
-import * as client from '@nats-io/transport-node'
 import {
   type NatsLogin,
   natsLogins,
   operatorLogin,
-} from '../../../packages/engines/test/nats-deployments.ts'
+} from '@myelin/fixtures/servers/nats-deployments'
+import { eventually } from '@myelin/testkit'
+import * as client from '@nats-io/transport-node'
 import { bridged } from './bridge-scene.ts'
 import type { Cell } from './cell.ts'
 import { certificateOf } from './certificates.ts'

@@ -6,7 +6,7 @@ import {
   type Deployment,
   redisCli,
   withSentinels,
-} from '../../../packages/engines/test/redis-deployments.ts'
+} from '@myelin/fixtures/servers/redis-deployments'
 import type { Cell } from './cell.ts'
 import { jobsScene } from './jobs-scene.ts'
 import { mailScene } from './mail-scene.ts'

@@ -1,7 +1,7 @@
 // Redis with TLS and a login, set up as the manual asks.
 
+import { synced } from '@myelin/fixtures/servers/servers'
 import { runTool } from '@myelin/testkit'
-import { synced } from '../../../packages/engines/test/servers.ts'
 import type { Cell } from './cell.ts'
 import { certificateOf } from './certificates.ts'
 import { empty, frozen, killed, renewed, slow } from './common-troubles.ts'

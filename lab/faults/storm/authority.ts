@@ -4,8 +4,8 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync } from 'node:fs'
 import { join } from 'node:path'
+import { answers } from '@myelin/fixtures/servers/servers'
 import { freePort, runTool } from '@myelin/testkit'
-import { answers } from '../../../packages/engines/test/servers.ts'
 
 /** So short that agents renew every minute or so: certificates begin five minutes before they are made. */
 const lifetime = '6m'

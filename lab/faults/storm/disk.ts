@@ -4,7 +4,7 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, rmSync, statfsSync } from 'node:fs'
 import { join } from 'node:path'
-import { writeUntilFull } from '../../../packages/node/test/small-disk.ts'
+import { writeUntilFull } from '@myelin/fixtures/agents/small-disk'
 
 const bytesMax = 96 * 2 ** 20
 const insideName = 'STORM_INSIDE'

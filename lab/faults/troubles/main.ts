@@ -11,11 +11,8 @@ import { execFileSync } from 'node:child_process'
 import { networkInterfaces } from 'node:os'
 import { parseArgs } from 'node:util'
 import { describeError } from '@myelin/base'
+import { chromiumPath, openBrowser } from '@myelin/fixtures/assistants/dashboard-scene'
 import { patientMs } from '@myelin/testkit'
-import {
-  chromiumPath,
-  openBrowser,
-} from '../../../packages/dashboard/test/agents/dashboard-scene.ts'
 import { Scene } from './scene.ts'
 import { type Trouble, troubles } from './troubles.ts'
 import { allShow, allWell, linkOf } from './views.ts'

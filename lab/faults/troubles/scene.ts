@@ -4,14 +4,14 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { connectControl, createAgent } from '@myelin/node'
-import { patientMs } from '@myelin/testkit'
 import {
   type RunningMyelin,
   type RunResult,
   runMyelin,
   startMyelin,
-} from '../../../apps/cli/test/run-myelin.ts'
+} from '@myelin/fixtures/command/run-myelin'
+import { connectControl, createAgent } from '@myelin/node'
+import { patientMs } from '@myelin/testkit'
 
 /** The tool has a network of its own, in which every port is free. */
 let lastPort = 20_000

@@ -1,8 +1,8 @@
 // The histories of a cluster, on a real etcd and a real NATS.
 
 import { test } from 'node:test'
+import { etcdServer, natsServer } from '@myelin/fixtures/servers/servers'
 import { skipWithoutTool } from '@myelin/testkit'
-import { etcdServer, natsServer } from '../../../packages/engines/test/servers.ts'
 import { assertAgreement } from './agreement.ts'
 
 const servers = [

@@ -7,14 +7,10 @@
 //   npm run lab -- lossy trips     round trips until an agent that dials over QUIC has an answer
 
 import assert from 'node:assert/strict'
+import { type MakeQuic, opensslQuic, packageQuic } from '@myelin/fixtures/transports/quic-engines'
+import * as foreign from '@myelin/fixtures/transports/quic-foreign'
 import { createAgent } from '@myelin/node'
 import { type ByteStream, quic, udpAddress } from '@myelin/transport'
-import {
-  type MakeQuic,
-  opensslQuic,
-  packageQuic,
-} from '../../../packages/transport/test/quic-engines.ts'
-import * as foreign from '../../../packages/transport/test/quic-foreign.ts'
 import { median } from '../../bench/harness.ts'
 import { datagramProxyTo } from '../wire.ts'
 import { holePair, rateThrough } from './streams.ts'

@@ -1,7 +1,7 @@
 // Agents behind routers that use libp2p instead of a mesh.
 
+import { internet } from '@myelin/fixtures/networks/routers'
 import type { CreateAgentOptions } from '@myelin/node'
-import { internet } from '../../../apps/cli/test/routers.ts'
 import { startMember } from './members.ts'
 import { exchange, type Meeting, memberOptions, type TwoHomes } from './pairings.ts'
 

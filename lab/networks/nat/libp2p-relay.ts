@@ -4,8 +4,8 @@
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { systemRandom } from '@myelin/base/system'
+import { type Machine, Networks } from '@myelin/fixtures/networks/namespaces'
 import { MeshKey } from '@myelin/identity'
-import { type Machine, Networks } from '../../../apps/cli/test/namespaces.ts'
 
 // libp2p tries no private addresses. These are for documentation (RFC 9637), and lead nowhere outside.
 const place = { relay: '3fff::9', east: '3fff::e', west: '3fff::f' }

@@ -5,10 +5,10 @@
 //   npm run lab -- nat pairs   only the parts that are named
 
 import assert from 'node:assert/strict'
+import { skipWithoutNamespaces } from '@myelin/fixtures/networks/namespaces'
+import { type RouterKind, routerKinds } from '@myelin/fixtures/networks/routers'
+import { serveMappings } from '@myelin/fixtures/networks/upnp-router'
 import { skipWithoutTool } from '@myelin/testkit'
-import { skipWithoutNamespaces } from '../../../apps/cli/test/namespaces.ts'
-import { type RouterKind, routerKinds } from '../../../apps/cli/test/routers.ts'
-import { serveMappings } from '../../../apps/cli/test/upnp-router.ts'
 import { callThroughUpnp, meetAtRelay } from './libp2p-homes.ts'
 import { leaveRelay } from './libp2p-relay.ts'
 import { type Meeting, meet, nameRouters, type TwoHomes, twoHomes } from './pairings.ts'

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { withDeadline } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
+import type { Machine } from '@myelin/fixtures/networks/namespaces'
 import type { CreateAgentOptions } from '@myelin/node'
-import type { Machine } from '../../../apps/cli/test/namespaces.ts'
 
 export interface Member {
   readonly id: string

@@ -4,15 +4,15 @@
 import assert from 'node:assert/strict'
 import { systemRandom } from '@myelin/base/system'
 import type { NatReport, PunchOutcome } from '@myelin/fabric'
-import { MeshKey } from '@myelin/identity'
-import type { CreateAgentOptions } from '@myelin/node'
-import { type Machine, Networks } from '../../../apps/cli/test/namespaces.ts'
+import { type Machine, Networks } from '@myelin/fixtures/networks/namespaces'
 import {
   publicMachine,
   type RouterKind,
   routerKinds,
   site,
-} from '../../../apps/cli/test/routers.ts'
+} from '@myelin/fixtures/networks/routers'
+import { MeshKey } from '@myelin/identity'
+import type { CreateAgentOptions } from '@myelin/node'
 import { type Member, startMember } from './members.ts'
 
 export const memberOptions = {

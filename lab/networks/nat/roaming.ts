@@ -1,8 +1,8 @@
 // A laptop leaves one network for another while it exchanges messages with a server over TCP: plain
 // ones in a session that moves, and acknowledged ones without `session.roaming`.
 
-import { Networks } from '../../../apps/cli/test/namespaces.ts'
-import { internet, publicMachine, site } from '../../../apps/cli/test/routers.ts'
+import { Networks } from '@myelin/fixtures/networks/namespaces'
+import { internet, publicMachine, site } from '@myelin/fixtures/networks/routers'
 import { startMember } from './members.ts'
 import { memberOptions } from './pairings.ts'
 

@@ -2,8 +2,8 @@
 // secrets, and so before they send their vectors.
 
 import { sha256 } from '@myelin/crypto'
+import { Cohort } from '@myelin/fixtures/learning/cohort'
 import { meanOfSum, quantise, type ValueScale, weightsToBytes } from '@myelin/learning'
-import { Cohort } from '../../../packages/learning/test/secure-aggregation/cohort.ts'
 import type { RoundUpdates } from './rounds.ts'
 
 /** What an update can change about one weight, as in private rounds. */

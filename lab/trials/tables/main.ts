@@ -9,9 +9,9 @@ import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { openTable } from '@myelin/learning/tables'
 import { eventually } from '@myelin/testkit'
-import { runMyelin, startMyelin } from '../../../apps/cli/test/run-myelin.ts'
 import { pythonWith } from '../science-python.ts'
 
 interface Case {

@@ -9,8 +9,8 @@ import { appendFileSync, mkdtempDisposableSync, readFileSync, writeFileSync } fr
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { commandProgram, commandWords } from '@myelin/fixtures/command/command-words'
 import { SeededRandom } from '@myelin/learning'
-import { commandProgram, commandWords } from '../../../apps/cli/test/command-words.ts'
 
 const rowsAtOnce = 10_000
 const { values } = parseArgs({ options: { rows: { type: 'string', default: '10000000' } } })

@@ -12,7 +12,7 @@
 import { cpSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { installPackage } from '../../../apps/cli/test/package-folder.ts'
+import { installPackage } from '@myelin/fixtures/package/package-folder'
 import { fetchPackage } from '../../../scripts/release/targets.ts'
 import { runUnderWine, wineFault, wineRoot } from './wine-root.ts'
 

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { advised, type Machine, type Scene, type Use } from '@myelin/fixtures/duties'
 import { patientMs } from '@myelin/testkit'
-import { advised, type Machine, type Scene, type Use } from '../../../apps/cli/test/duties/index.ts'
 
 const headers = { 'a2a-version': '1.0', 'content-type': 'application/json' }
 const inUse = /GATEWAY_TASKS.*another/

@@ -5,9 +5,9 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { folderOf } from '@myelin/fixtures/assistants/assistants-scene'
 import type { Assistant } from '../src/assistant.ts'
 import { assistantAbove, noteSession } from '../src/feature/control/assistant-sessions.ts'
-import { folderOf } from './agents/assistants-scene.ts'
 
 test('of the sessions of one client process, the one in the worktree commits', {
   tags: ['slow'],

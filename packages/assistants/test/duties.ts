@@ -3,17 +3,10 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { joinRemotely, remoteOwner } from '@myelin/assistants/client'
+import { advised, damage, type Machine, type Scene, type Use, until } from '@myelin/fixtures/duties'
 import { createAgent } from '@myelin/node'
 import { connectControl } from '@myelin/node/control'
 import { freePort } from '@myelin/testkit'
-import {
-  advised,
-  damage,
-  type Machine,
-  type Scene,
-  type Use,
-  until,
-} from '../../../apps/cli/test/duties/index.ts'
 
 async function seat(at: Machine, name: string) {
   await using undo = new AsyncDisposableStack()

@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { PassThrough } from 'node:stream'
 import { test } from 'node:test'
+import { folderOf } from '@myelin/fixtures/assistants/assistants-scene'
 import { eventually } from '@myelin/testkit'
 import { bridge } from '../src/feature/client/stdio-bridge.ts'
-import { folderOf } from './agents/assistants-scene.ts'
 
 test('a cancelled call is not repeated when the agent is back', async (t) => {
   const path = join(folderOf(t), 'agent.sock')

@@ -8,10 +8,10 @@ import { basename, join } from 'node:path'
 import { test } from 'node:test'
 import { challengeTpm, machineAttester, verifyEvidence } from '@myelin/attestation'
 import { systemRandom as random } from '@myelin/base/system'
+import { tpmMissing } from '@myelin/fixtures/keys/software-tpm'
+import { amdChip, certifiedTpm } from '@myelin/fixtures/keys/stand-ins'
 import { skipWithoutTool, verifies } from '@myelin/testkit'
-import { tpmMissing } from '../../keystore/test/software-tpm.ts'
 import { type TsmFiles, tsmReport } from '../src/tsm-report.ts'
-import { amdChip, certifiedTpm } from './stand-ins.ts'
 
 const skip = skipWithoutTool('openssl')
 const nonce = new Uint8Array(32).fill(0x5a)

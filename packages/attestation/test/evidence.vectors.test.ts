@@ -12,8 +12,8 @@ import {
   replayEventLog,
   verifyEvidence,
 } from '@myelin/attestation'
+import { tpmMissing } from '@myelin/fixtures/keys/software-tpm'
 import { sharedPath, skipWithout } from '@myelin/testkit'
-import { tpmMissing } from '../../keystore/test/software-tpm.ts'
 import { readIntel } from '../src/intel.ts'
 
 const folder = sharedPath('vectors/attestation') ?? ''

@@ -5,10 +5,10 @@ import { createPublicKey } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { type Evidence, type EvidencePolicy, verifyEvidence } from '@myelin/attestation'
+import { tpmMissing } from '@myelin/fixtures/keys/software-tpm'
+import { amdChip, certifiedTpm, freshTpm } from '@myelin/fixtures/keys/stand-ins'
 import { skipWithoutTool } from '@myelin/testkit'
 import { type CborValue, encodeCbor } from '@myelin/wire/cbor'
-import { tpmMissing } from '../../keystore/test/software-tpm.ts'
-import { amdChip, certifiedTpm, freshTpm } from './stand-ins.ts'
 
 const nonce = new Uint8Array(32).fill(7)
 const withOpenssl = { skip: skipWithoutTool('openssl') }

@@ -6,8 +6,8 @@ import { test } from 'node:test'
 import { verifyEvidence } from '@myelin/attestation'
 import { base64Encode, hexEncode, utf8Encode } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
+import { softwareTpm, tpmMissing } from '@myelin/fixtures/keys/software-tpm'
 import { tpmKeys } from '@myelin/keystore/tpm'
-import { softwareTpm, tpmMissing } from '../../keystore/test/software-tpm.ts'
 
 test('a quote is refused after a register has changed', { skip: tpmMissing }, async () => {
   const { tcti } = await softwareTpm()

@@ -5,11 +5,11 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { test } from 'node:test'
+import { batchOf, folderOf } from '@myelin/fixtures/guard/audit-scene'
 import { verifies } from '@myelin/testkit'
 import { auditSubject } from '../../../lab/faults/crash/audit.ts'
 import { cutIsImpossible } from '../../../lab/faults/crash/power-cut.ts'
 import { crashRounds } from '../../../lab/faults/crash/rounds.ts'
-import { batchOf, folderOf } from '../../node/test/audit-scene.ts'
 import { AuditDatabase } from '../src/audit-database.ts'
 
 test('three kills lose no entry that was answered', async () => {

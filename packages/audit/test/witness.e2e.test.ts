@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { silentLogger, utf8Encode } from '@myelin/base'
 import { fileStore, systemClock, systemRandom } from '@myelin/base/system'
+import { folderOf } from '@myelin/fixtures/guard/audit-scene'
 import {
   AuditLog,
   encodeAddCheckpoint,
@@ -19,7 +20,6 @@ import {
 } from '@myelin/guard/audit'
 import { MemoryKey } from '@myelin/identity'
 import { verifies } from '@myelin/testkit'
-import { folderOf } from '../../node/test/audit-scene.ts'
 import { httpWitness } from '../src/witness-client.ts'
 import { serveWitness } from '../src/witness-server.ts'
 

@@ -7,12 +7,12 @@ import { askCredential, decodeCredential, encodeCredential } from '@myelin/autho
 import { hexEncode } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { CredentialScheme, dayOf } from '@myelin/bbs'
+import { issuingAuthority, noonClock } from '@myelin/fixtures/certificates/issuing-authority'
+import { memoryKeys } from '@myelin/fixtures/certificates/test-authority'
 import { AgentKeys, type CapabilityName, MemoryKey } from '@myelin/identity'
 import { verifies } from '@myelin/testkit'
 import { postAsHolder } from '../src/client/enrol.ts'
 import { askHttp } from '../src/http-client.ts'
-import { issuingAuthority, noonClock } from './issuing-authority.ts'
-import { memoryKeys } from './test-authority.ts'
 
 verifies('R199')
 

@@ -21,14 +21,14 @@ import {
 } from '@myelin/authority'
 import { base64urlDecode, base64urlEncode } from '@myelin/base'
 import { systemClock as clock, systemRandom } from '@myelin/base/system'
+import { memoryKeys, testAuthority } from '@myelin/fixtures/certificates/test-authority'
+import { tpmMissing } from '@myelin/fixtures/keys/software-tpm'
+import { amdChip, certifiedTpm, freshTpm } from '@myelin/fixtures/keys/stand-ins'
 import { AgentKeys, MemoryKey } from '@myelin/identity'
 import { encodeCertificateRequest, encodeName } from '@myelin/identity/x509'
 import { skipWithoutTool, verifies } from '@myelin/testkit'
-import { amdChip, certifiedTpm, freshTpm } from '../../attestation/test/stand-ins.ts'
-import { tpmMissing } from '../../keystore/test/software-tpm.ts'
 import { reportDataOf } from '../src/attested/evidence-messages.ts'
 import { challengeMsMax } from '../src/limits.ts'
-import { memoryKeys, testAuthority } from './test-authority.ts'
 
 const withOpenssl = { skip: skipWithoutTool('openssl') }
 const withTpm = { skip: withOpenssl.skip || tpmMissing }

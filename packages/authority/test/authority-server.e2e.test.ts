@@ -18,10 +18,14 @@ import {
   renewEnrolled,
 } from '@myelin/authority'
 import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
+import {
+  agentRequest,
+  memoryKeys,
+  testAuthority,
+} from '@myelin/fixtures/certificates/test-authority'
 import { AgentKeys, type KeyAlgorithm, MemoryKey } from '@myelin/identity'
 import { agentOf, encodePem, type GeneralName } from '@myelin/identity/x509'
 import { freePort, patientMs, runTool, skipWithoutTool, verifies } from '@myelin/testkit'
-import { agentRequest, memoryKeys, testAuthority } from './test-authority.ts'
 
 const skip = skipWithoutTool('openssl')
 const host = '127.0.0.1'

@@ -5,6 +5,14 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { type AuthorityEvent, CertificateAuthority, type IssuanceFault } from '@myelin/authority'
 import { systemRandom } from '@myelin/base/system'
+import {
+  agentRequest,
+  europeSettings,
+  memoryKeys,
+  network,
+  rootSettings,
+  testAuthority,
+} from '@myelin/fixtures/certificates/test-authority'
 import { AgentKeys, MemoryKey } from '@myelin/identity'
 import {
   agentOf,
@@ -17,14 +25,6 @@ import {
   networkOf,
 } from '@myelin/identity/x509'
 import { runTool, skipWithoutTool, VirtualClock, verifies } from '@myelin/testkit'
-import {
-  agentRequest,
-  europeSettings,
-  memoryKeys,
-  network,
-  rootSettings,
-  testAuthority,
-} from './test-authority.ts'
 
 let folder = ''
 before(async () => {

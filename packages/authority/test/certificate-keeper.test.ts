@@ -9,9 +9,13 @@ import {
   type HeldCertificate,
 } from '@myelin/authority'
 import { memoryStore } from '@myelin/base/system'
+import {
+  agentRequest,
+  europeSettings,
+  testAuthority,
+} from '@myelin/fixtures/certificates/test-authority'
 import { certificateProfiles } from '@myelin/identity/x509'
 import { eventually, SeededRandom, VirtualClock, verifies } from '@myelin/testkit'
-import { agentRequest, europeSettings, testAuthority } from './test-authority.ts'
 
 const dayMs = 86_400_000
 const hourMs = 3_600_000

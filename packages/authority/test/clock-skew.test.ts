@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { agentRequest, testAuthority } from '@myelin/fixtures/certificates/test-authority'
 import {
   CertificateVerifier,
   decodeOcspResponse,
   decodeRevocationList,
 } from '@myelin/identity/x509'
 import { VirtualClock } from '@myelin/testkit'
-import { agentRequest, testAuthority } from './test-authority.ts'
 
 const lateMs = 3000
 

@@ -7,6 +7,7 @@ import {
   useGrants,
 } from '@myelin/authority'
 import { utf8Encode } from '@myelin/base'
+import { agentRequest, testAuthority } from '@myelin/fixtures/certificates/test-authority'
 import { type KeyAlgorithm, MemoryKey } from '@myelin/identity'
 import {
   capabilitiesOf,
@@ -19,7 +20,6 @@ import {
   myelinOids,
 } from '@myelin/identity/x509'
 import { VirtualClock, verifies } from '@myelin/testkit'
-import { agentRequest, testAuthority } from './test-authority.ts'
 
 const url = 'https://ca.example.org:8443'
 const { profile, subject, altNames, capabilities } = agentRequest()

@@ -10,11 +10,16 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { useGrants } from '@myelin/authority'
 import { systemClock } from '@myelin/base/system'
+import { agentRequest, testAuthority } from '@myelin/fixtures/certificates/test-authority'
+import {
+  bytecode,
+  contracts,
+  skipWithoutChain as skip,
+  testChain,
+} from '@myelin/fixtures/servers/test-chain'
 import { agentIdOf, MemoryKey } from '@myelin/identity'
 import { capabilitiesOf } from '@myelin/identity/x509'
 import { runTool, skipWithoutTool } from '@myelin/testkit'
-import { agentRequest, testAuthority } from './test-authority.ts'
-import { bytecode, contracts, skipWithoutChain as skip, testChain } from './test-chain.ts'
 
 test('solcjs gives the bytecode', { skip: skipWithoutTool('solcjs'), tags: ['slow'] }, async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-solc-'))

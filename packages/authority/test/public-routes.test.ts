@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { agentRequest, testAuthority } from '@myelin/fixtures/certificates/test-authority'
 import { VirtualClock } from '@myelin/testkit'
 import { ChangeWatch } from '../src/register/change-watch.ts'
 import { publicRoutes } from '../src/server/public-routes.ts'
 import type { RouteRequest } from '../src/server/routes.ts'
-import { agentRequest, testAuthority } from './test-authority.ts'
 
 test('who begins to wait just after a change of something else is told of a revocation at once', async () => {
   const clock = new VirtualClock()

@@ -7,8 +7,13 @@ import {
   keyFingerprint,
   type TrustBundle,
 } from '@myelin/authority'
+import {
+  agentRequest,
+  europeSettings,
+  rootSettings,
+  testAuthority,
+} from '@myelin/fixtures/certificates/test-authority'
 import { VirtualClock, verifies } from '@myelin/testkit'
-import { agentRequest, europeSettings, rootSettings, testAuthority } from './test-authority.ts'
 
 function newestBundle(
   authority: CertificateAuthority,

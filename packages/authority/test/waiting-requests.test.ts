@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { useGrants } from '@myelin/authority'
+import { agentRequest, testAuthority } from '@myelin/fixtures/certificates/test-authority'
 import { MemoryKey } from '@myelin/identity'
-import { agentRequest, testAuthority } from './test-authority.ts'
 
 /** An authority whose next read of the grants takes as long as the work given to `meanwhile`. */
 async function slowAuthority() {

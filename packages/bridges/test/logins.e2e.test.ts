@@ -7,9 +7,9 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { systemClock as clock } from '@myelin/base/system'
 import { mqttBus, natsBus } from '@myelin/bridges'
+import { natsLogins } from '@myelin/fixtures/servers/nats-deployments'
+import { natsServer } from '@myelin/fixtures/servers/servers'
 import { freePort, skipWithoutTool } from '@myelin/testkit'
-import { natsLogins } from '../../engines/test/nats-deployments.ts'
-import { natsServer } from '../../engines/test/servers.ts'
 import { startBroker } from './brokers.ts'
 
 const skip = skipWithoutTool('nats-server')

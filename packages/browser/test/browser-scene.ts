@@ -1,32 +1,16 @@
 // A page in Debian's Chromium, with an agent of this machine to talk to.
 
-import { accessSync, constants, mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
-import { delimiter, join } from 'node:path'
+import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
-import { type BrowserContext, chromium, type Page } from 'playwright-core'
+import type { BrowserContext, Page } from 'playwright-core'
 import { bundleBrowser } from '../../../scripts/bundle-browser.ts'
 
-/** The system's Chromium; undefined if there is none. */
-const chromiumPath = (process.env.PATH ?? '')
-  .split(delimiter)
-  .map((folder) => join(folder, 'chromium'))
-  .find((path) => {
-    try {
-      accessSync(path, constants.X_OK)
-      return true
-    } catch {
-      return false
-    }
-  })
-
-/** Says aloud why the tests in a browser do not run. */
-export const inChromium = {
-  skip: chromiumPath === undefined && 'there is no chromium; run: npm run install:servers',
-}
+export { inChromium, openBrowser } from '@myelin/fixtures/browser/chromium'
 
 export interface Site {
   /** The origin of its pages. */
@@ -71,21 +55,6 @@ export async function openAgent(
   })
   t.after(() => agent.close({ drainMs: 0 }))
   return agent
-}
-
-/** A browser with a profile of its own, which outlives its pages. */
-export async function openBrowser(t: Owner): Promise<BrowserContext> {
-  const profile = mkdtempSync(join(tmpdir(), 'myelin-profile-'))
-  const browser = await chromium.launchPersistentContext(profile, {
-    executablePath: chromiumPath as string,
-    // In containers and for root, Chromium's own sandbox does not start.
-    args: ['--no-sandbox', '--disable-dev-shm-usage'],
-  })
-  t.after(async () => {
-    await browser.close()
-    rmSync(profile, { recursive: true, force: true })
-  })
-  return browser
 }
 
 /** Opens a page of the site, with the exports of the module as `myelin`. */

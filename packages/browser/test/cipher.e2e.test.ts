@@ -7,8 +7,8 @@ import { resolve } from 'node:path'
 import { test } from 'node:test'
 import { hexDecode, hexEncode, utf8Encode } from '@myelin/base'
 import { chacha20Poly1305, hasWasmAead } from '@myelin/crypto'
+import { genuine, message, needsCofactor } from '@myelin/fixtures/keys/cofactor-signature'
 import { runTool, verifies } from '@myelin/testkit'
-import { genuine, message, needsCofactor } from '../../crypto/test/cofactor-signature.ts'
 import { inChromium, inPage, openBrowser, openPage, openSite } from './browser-scene.ts'
 
 const root = resolve(import.meta.dirname, '../../..')

@@ -4,11 +4,11 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
 import { Ed25519KeyPair } from '@myelin/crypto'
+import { MemoryFile, nodeHost } from '@myelin/fixtures/browser/node-host'
 import { agentIdOf } from '@myelin/identity'
 import { createAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { embed, type Host } from '../src/embedded/index.ts'
-import { MemoryFile, nodeHost } from './node-host.ts'
 
 async function openDesk(t: TestContext, listen = '/ip4/127.0.0.1/tcp/0') {
   const desk = await createAgent({ name: 'desk', listen: [listen] })

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { utf8Decode, utf8Encode } from '@myelin/base'
+import { MemoryFile, nodeHost } from '@myelin/fixtures/browser/node-host'
 import { createAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { allEntries } from '../../../scripts/bundle-browser.ts'
@@ -10,7 +11,6 @@ import { embed } from '../src/embedded/index.ts'
 import { groups } from '../src/features/groups.ts'
 import { vaults } from '../src/features/vaults.ts'
 import { inChromium, inPage, openAgent, openBrowser, openPage, openSite } from './browser-scene.ts'
-import { MemoryFile, nodeHost } from './node-host.ts'
 
 const openInPage = `const { createAgent } = await import('/browser.mjs')
   const { groups } = await import('/browser-groups.mjs')

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { mib, silentLogger, utf8Decode, utf8Encode } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
+import { MemoryFile, nodeHost } from '@myelin/fixtures/browser/node-host'
 import { createAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { assembleAgent } from '../src/create-agent.ts'
@@ -12,7 +13,6 @@ import { hostTransport } from '../src/embedded/host-transport.ts'
 import { embed } from '../src/embedded/index.ts'
 import { groups } from '../src/features/groups.ts'
 import { vaults } from '../src/features/vaults.ts'
-import { MemoryFile, nodeHost } from './node-host.ts'
 
 const features = [groups, vaults] as const
 const text = (bytes: number) => 'x'.repeat(bytes)

@@ -5,8 +5,8 @@ import { test } from 'node:test'
 import { crc32 } from 'node:zlib'
 import { type Clock, utf8Decode, utf8Encode } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
+import { MemoryFile } from '@myelin/fixtures/browser/node-host'
 import { RecordFile } from '../src/embedded/record-file.ts'
-import { MemoryFile } from './node-host.ts'
 
 /** A timer with a delay fires only when a test calls it. */
 const timers = new Set<() => void>()

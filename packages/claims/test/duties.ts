@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict'
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { type Machine, type Use, until } from '@myelin/fixtures/duties'
 import { createAgent } from '@myelin/node'
 import { patientMs } from '@myelin/testkit'
-import { type Machine, type Use, until } from '../../../apps/cli/test/duties/index.ts'
 
 const idsOf = (machines: readonly Machine[]) => machines.map(({ id }) => id)
 

@@ -1,8 +1,6 @@
 // Clusters in the suite of duties (docs/reference/duties.md).
 
 import assert from 'node:assert/strict'
-import { createAgent } from '@myelin/node'
-import { skipWithoutTool } from '@myelin/testkit'
 import {
   advised,
   encoded,
@@ -11,8 +9,10 @@ import {
   type Scene,
   type Use,
   until,
-} from '../../../apps/cli/test/duties/index.ts'
-import { etcdServer, natsServer, type Server } from '../../engines/test/servers.ts'
+} from '@myelin/fixtures/duties'
+import { etcdServer, natsServer, type Server } from '@myelin/fixtures/servers/servers'
+import { createAgent } from '@myelin/node'
+import { skipWithoutTool } from '@myelin/testkit'
 
 const values: Pick<Play, 'work' | 'read'> = {
   work: (at, key) => at.call('cluster-put', { key, value: encoded(key) }),

@@ -3,14 +3,8 @@
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import {
-  damage,
-  type Machine,
-  type Scene,
-  type Use,
-  until,
-} from '../../../apps/cli/test/duties/index.ts'
-import { issuingAuthority } from '../../authority/test/issuing-authority.ts'
+import { issuingAuthority } from '@myelin/fixtures/certificates/issuing-authority'
+import { damage, type Machine, type Scene, type Use, until } from '@myelin/fixtures/duties'
 
 const can = 'forward-propagation'
 const visits = 'packages/credentials/test/visits.e2e.test.ts'

@@ -4,13 +4,13 @@ import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { concatBytes, emptyBytes } from '@myelin/base'
 import type { Credential } from '@myelin/bbs'
+import { some, visitScene } from '@myelin/fixtures/certificates/credential-scene'
 import { AgentKeys } from '@myelin/identity'
 import type { Session, SessionStream } from '@myelin/session'
 import { eventually, SeededRandom, verifies } from '@myelin/testkit'
 import { dialVisit } from '../src/feature/visit.ts'
 import { unprovedBytesMax, unprovedOfCarrierMax } from '../src/limits.ts'
 import { bindingOf, decodeOffer, proofType, termsType } from '../src/visit-messages.ts'
-import { some, visitScene } from './scene.ts'
 
 verifies('R199')
 

@@ -6,14 +6,14 @@ import { encodeCredential } from '@myelin/authority/anonymous'
 import { utf8Decode, utf8Encode } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import { dayOf } from '@myelin/bbs'
+import { can, some, visitScene } from '@myelin/fixtures/certificates/credential-scene'
+import { issuingAuthority } from '@myelin/fixtures/certificates/issuing-authority'
 import type { AgentId } from '@myelin/identity'
 import { createAgent } from '@myelin/node'
 import { eventually, VirtualClock, verifies } from '@myelin/testkit'
-import { issuingAuthority } from '../../authority/test/issuing-authority.ts'
 import { localControl } from '../../node/src/control/control-server.ts'
 import { credentials } from '../src/feature/index.ts'
 import { Wallet } from '../src/feature/wallet.ts'
-import { can, some, visitScene } from './scene.ts'
 
 verifies('R199')
 

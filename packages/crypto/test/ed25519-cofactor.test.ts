@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { genuine, message, needsCofactor } from '@myelin/fixtures/keys/cofactor-signature'
 import { ed25519 } from '@noble/curves/ed25519.js'
 import { verifyEd25519, verifyEd25519Apart } from '../src/index.ts'
-import { genuine, message, needsCofactor } from './cofactor-signature.ts'
 
 test('a signature that needs the cofactor is refused, here and in another thread', async () => {
   assert.equal(verifyEd25519(genuine.publicKey, message, genuine.signature), true)

@@ -1,7 +1,6 @@
 // Dark domains in the suite of duties (docs/reference/duties.md).
 
 import assert from 'node:assert/strict'
-import { patientMs } from '@myelin/testkit'
 import {
   advised,
   encoded,
@@ -9,7 +8,8 @@ import {
   type Scene,
   type Use,
   until,
-} from '../../../apps/cli/test/duties/index.ts'
+} from '@myelin/fixtures/duties'
+import { patientMs } from '@myelin/testkit'
 
 const name = 'shop'
 const addresses = new Map<string, string>()

@@ -3,8 +3,8 @@ import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { freePort } from '@myelin/testkit'
-import { runMyelin, startMyelin } from '../../../apps/cli/test/run-myelin.ts'
 
 test('in a folder with an agent, the command opens its page and starts no other agent', async (t) => {
   const cwd = mkdtempSync(join(tmpdir(), 'myelin-dashboard-'))

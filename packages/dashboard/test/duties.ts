@@ -1,4 +1,4 @@
-import { type Use, withoutDuties } from '../../../apps/cli/test/duties/index.ts'
+import { type Use, withoutDuties } from '@myelin/fixtures/duties'
 
 export const uses: readonly Use[] = [
   {

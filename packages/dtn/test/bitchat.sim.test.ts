@@ -4,11 +4,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { concatBytes, equalBytes } from '@myelin/base'
 import { Ed25519KeyPair, sha256 } from '@myelin/crypto'
+import { Air, type Station } from '@myelin/fixtures/radios/air'
 import { verifies } from '@myelin/testkit'
 import { addressOf, decodeFrame, encodeFrame } from '../src/bitchat/frame.ts'
 import { type Message, signMessage } from '../src/bitchat/message.ts'
 import { Assemblies, framesOf } from '../src/bitchat/shards.ts'
-import { Air, type Station } from './air.ts'
 
 const numbered = (number: number) => Uint8Array.of(number)
 const meeting = (air: Air, a: Station, b: Station) =>

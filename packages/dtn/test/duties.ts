@@ -1,9 +1,9 @@
 // Bundles and BitChat in the suite of duties (docs/reference/duties.md).
 
 import assert from 'node:assert/strict'
+import { encoded, type Play, type Use } from '@myelin/fixtures/duties'
+import { freeArea, loopback } from '@myelin/fixtures/radios/radio-scene'
 import { createAgent } from '@myelin/node'
-import { encoded, type Play, type Use } from '../../../apps/cli/test/duties/index.ts'
-import { freeArea, loopback } from './agents/radio-scene.ts'
 
 const endpointOf = (word: string) => `dtn://far-away/${word}`
 

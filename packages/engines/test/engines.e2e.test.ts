@@ -8,9 +8,9 @@ import { test } from 'node:test'
 import { silentLogger, utf8Decode, utf8Encode } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { type MailEngine, openEngine } from '@myelin/engines'
+import { natsServer, redisServer, type Server } from '@myelin/fixtures/servers/servers'
 import { AgentKeys } from '@myelin/identity'
 import { eventually, patientMs, skipWithoutTool } from '@myelin/testkit'
-import { natsServer, redisServer, type Server } from './servers.ts'
 
 const subjects = [
   { name: 'NATS', program: 'nats-server', start: () => natsServer() },

@@ -9,10 +9,10 @@ import { inspect } from 'node:util'
 import { utf8Decode, utf8Encode } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import { openKeyValues } from '@myelin/engines'
+import { etcdctl, etcdServer, natsServer } from '@myelin/fixtures/servers/servers'
 import { eventually, freePort, skipWithoutTool, VirtualClock } from '@myelin/testkit'
 import { jetstreamManager } from '@nats-io/jetstream'
 import { connect } from '@nats-io/transport-node'
-import { etcdctl, etcdServer, natsServer } from './servers.ts'
 
 const clock = systemClock
 const secret = 'p@ss:w/rd%'

@@ -10,10 +10,10 @@ import { silentLogger } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import { openKeyValues } from '@myelin/engines'
 import { NatsLink, readBrokerAddress } from '@myelin/engines/brokers'
+import { faultyLink } from '@myelin/fixtures/networks/faulty-link'
+import { natsApi, natsCluster } from '@myelin/fixtures/servers/nats-deployments'
+import { natsServer } from '@myelin/fixtures/servers/servers'
 import { eventually, skipWithoutTool } from '@myelin/testkit'
-import { faultyLink } from './faulty-link.ts'
-import { natsApi, natsCluster } from './nats-deployments.ts'
-import { natsServer } from './servers.ts'
 
 const skip = skipWithoutTool('nats-server')
 

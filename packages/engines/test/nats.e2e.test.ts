@@ -7,12 +7,12 @@ import { test } from 'node:test'
 import { silentLogger, utf8Decode, utf8Encode } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { type MailEngine, openEngine } from '@myelin/engines'
+import { natsAccount } from '@myelin/fixtures/servers/nats-deployments'
+import { natsServer, type Server } from '@myelin/fixtures/servers/servers'
 import { type AgentId, AgentKeys } from '@myelin/identity'
 import { eventually, skipWithoutTool } from '@myelin/testkit'
 import { jetstreamManager } from '@nats-io/jetstream'
 import { connect } from '@nats-io/transport-node'
-import { natsAccount } from './nats-deployments.ts'
-import { natsServer, type Server } from './servers.ts'
 
 const skip = skipWithoutTool('nats-server')
 const engineAt = ({ url }: Server) => openEngine({ url, clock: systemClock, logger: silentLogger })

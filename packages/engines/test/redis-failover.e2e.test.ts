@@ -4,7 +4,6 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { eventually, freePort, skipWithoutTool } from '@myelin/testkit'
 import {
   asCluster,
   behindOneAddress,
@@ -12,9 +11,10 @@ import {
   redisCli,
   sentinelOf,
   withSentinels,
-} from './redis-deployments.ts'
+} from '@myelin/fixtures/servers/redis-deployments'
+import { certificate, redisServer, type Server, synced } from '@myelin/fixtures/servers/servers'
+import { eventually, freePort, skipWithoutTool } from '@myelin/testkit'
 import { increment, incrementSoon, keyOf, linkTo } from './redis-links.ts'
-import { certificate, redisServer, type Server, synced } from './servers.ts'
 
 const skip = skipWithoutTool('redis-server')
 const forms = { 'one address': behindOneAddress, Sentinel: withSentinels, Cluster: asCluster }

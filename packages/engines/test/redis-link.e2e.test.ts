@@ -6,10 +6,10 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { silentLogger } from '@myelin/base'
 import { RedisLink, readBrokerAddress } from '@myelin/engines/brokers'
+import { behindOneAddress, redisCli } from '@myelin/fixtures/servers/redis-deployments'
+import { redisServer, type Server, synced } from '@myelin/fixtures/servers/servers'
 import { eventually, skipWithoutTool, VirtualClock } from '@myelin/testkit'
-import { behindOneAddress, redisCli } from './redis-deployments.ts'
 import { increment, incrementSoon, linkTo, warningsOf } from './redis-links.ts'
-import { redisServer, type Server, synced } from './servers.ts'
 
 const skip = skipWithoutTool('redis-server')
 

@@ -8,9 +8,9 @@ import { test } from 'node:test'
 import { type Clock, silentLogger, utf8Encode } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { openEngine } from '@myelin/engines'
+import { redisServer, type Server, synced } from '@myelin/fixtures/servers/servers'
 import { AgentKeys } from '@myelin/identity'
 import { eventually, freePort, patientMs, skipWithoutTool } from '@myelin/testkit'
-import { redisServer, type Server, synced } from './servers.ts'
 
 const skip = skipWithoutTool('redis-server')
 const engineAt = ({ url }: Pick<Server, 'url'>, clock: Clock = systemClock) =>

@@ -5,9 +5,9 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { test } from 'node:test'
 import { systemClock as clock } from '@myelin/base/system'
+import { etcdServer } from '@myelin/fixtures/servers/servers'
 import { skipWithoutTool } from '@myelin/testkit'
 import { openKeyValues } from '../src/index.ts'
-import { etcdServer } from './servers.ts'
 
 /** The large request of each connection is held back for this long, in ms. */
 const uploadMs = 1600

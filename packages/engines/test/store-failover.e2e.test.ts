@@ -5,9 +5,9 @@ import { test } from 'node:test'
 import { utf8Encode } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
 import { openKeyValues } from '@myelin/engines'
+import { faultyLink } from '@myelin/fixtures/networks/faulty-link'
+import { etcdServer, natsServer, type Server } from '@myelin/fixtures/servers/servers'
 import { eventually, skipWithoutTool } from '@myelin/testkit'
-import { faultyLink } from './faulty-link.ts'
-import { etcdServer, natsServer, type Server } from './servers.ts'
 
 const one = utf8Encode('one')
 const stores = [

@@ -9,10 +9,10 @@ import { utf8Decode, utf8Encode } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
 import type { KeyValues } from '@myelin/consensus'
 import { openKeyValues } from '@myelin/engines'
+import { etcdctl, etcdServer, natsServer, type Server } from '@myelin/fixtures/servers/servers'
 import { eventually, freePort, skipWithoutTool } from '@myelin/testkit'
 import { jetstreamManager, type StreamConfig } from '@nats-io/jetstream'
 import { connect } from '@nats-io/transport-node'
-import { etcdctl, etcdServer, natsServer, type Server } from './servers.ts'
 
 const one = utf8Encode('one')
 const etcd = { skip: skipWithoutTool('etcd') || skipWithoutTool('etcdctl') }

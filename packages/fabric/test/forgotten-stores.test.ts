@@ -5,8 +5,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
 import { type Mail, openReceipts } from '@myelin/fabric'
+import { type MailHandler, MailWorld } from '@myelin/fixtures/mail/mail-world'
 import { mailEpochsMax, mailTtlMsMax } from '../src/mailbox/limits.ts'
-import { type MailHandler, MailWorld } from './mail-world.ts'
 
 const random = (bytes: number) => systemRandom.fill(new Uint8Array(bytes))
 

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { HolePorts } from '@myelin/fabric'
+import { noOpenssl, opensslQuic } from '@myelin/fixtures/transports/quic-engines'
 import { type DatagramSocket, udp, udpAddress } from '@myelin/transport'
-import { noOpenssl, opensslQuic } from '../../transport/test/quic-engines.ts'
 import { placeOf } from '../src/connections/places.ts'
 import { type HolePort, holeByte } from '../src/holes/hole-ports.ts'
 

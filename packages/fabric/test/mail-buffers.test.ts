@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { MailWorld } from './mail-world.ts'
+import { MailWorld } from '@myelin/fixtures/mail/mail-world'
 
 test('mail that waits for a path keeps its contents', async () => {
   const world = new MailWorld()

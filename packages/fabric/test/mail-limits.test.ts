@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { MailWorld } from '@myelin/fixtures/mail/mail-world'
 import { mailEpochsMax, mailHeldMax, mailRefusalsMax } from '../src/mailbox/limits.ts'
 import type { Mail } from '../src/mailbox/ports.ts'
 import { openReceipts } from '../src/mailbox/receipts.ts'
-import { MailWorld } from './mail-world.ts'
 
 const payload = Uint8Array.of(1)
 

@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
+import { MailWorld, type Resident } from '@myelin/fixtures/mail/mail-world'
 import type { AgentId } from '@myelin/identity'
 import { mailRecipientsIdle } from '../src/mailbox/limits.ts'
 import { MemoryMailStore } from '../src/mailbox/memory-store.ts'
 import { RecipientTable } from '../src/mailbox/recipient-table.ts'
-import { MailWorld, type Resident } from './mail-world.ts'
 
 const nameOf = (index: number) => `agent-${index}` as AgentId
 

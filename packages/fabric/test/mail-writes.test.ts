@@ -3,13 +3,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
+import { MailWorld, type Resident } from '@myelin/fixtures/mail/mail-world'
 import { mailReceiptsTypeName } from '@myelin/wire'
 import { mailRefusalsMax } from '../src/mailbox/limits.ts'
 import type { MailJournal } from '../src/mailbox/mail-journal.ts'
 import { MemoryMailStore } from '../src/mailbox/memory-store.ts'
 import type { Mail } from '../src/mailbox/ports.ts'
 import { openReceipts } from '../src/mailbox/receipts.ts'
-import { MailWorld, type Resident } from './mail-world.ts'
 
 const all = { messagesMax: 10_000, bytesMax: 2 ** 30 }
 const kilobyte = new Uint8Array(1000)

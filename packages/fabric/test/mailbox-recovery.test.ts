@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
+import { MailWorld } from '@myelin/fixtures/mail/mail-world'
 import { verifies } from '@myelin/testkit'
 import { MemoryMailStore } from '../src/mailbox/memory-store.ts'
-import { MailWorld } from './mail-world.ts'
 
 verifies('R090', 'R091')
 

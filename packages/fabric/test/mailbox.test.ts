@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { MailWorld } from '@myelin/fixtures/mail/mail-world'
 import { verifies } from '@myelin/testkit'
 import { encodeMailBatch } from '../src/mailbox/mail-codec.ts'
 import type { GivenMail } from '../src/mailbox/mail-dispatcher.ts'
 import { entryOf, signReceipts } from '../src/mailbox/receipts.ts'
-import { MailWorld } from './mail-world.ts'
 
 verifies('R090', 'R091', 'R230', 'R231', 'R232')
 

@@ -20,13 +20,13 @@ import {
   takeSealedMail,
   verifyReceipt,
 } from '@myelin/fabric'
+import { MailWorld, type Resident } from '@myelin/fixtures/mail/mail-world'
 import { verifyEvidence } from '@myelin/guard'
 import { AgentKeys, createPeerRecord, MailKeys, type PeerRecord, sealMail } from '@myelin/identity'
 import { patientMs, verifies } from '@myelin/testkit'
 import fc from 'fast-check'
 import { mailAgainMs } from '../src/mailbox/limits.ts'
 import { givenMs } from '../src/relay/limits.ts'
-import { MailWorld, type Resident } from './mail-world.ts'
 
 verifies('R232')
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { groupOf, Room } from '@myelin/fixtures/groups/room'
 import { eventually, verifies } from '@myelin/testkit'
 import { countVotes, decodeAlert, decodeTally, encodeBallot } from '../src/index.ts'
-import { groupOf, Room } from './room.ts'
 
 test('members vote, and all have the same result with the signature of each voter', async () => {
   verifies('R295')

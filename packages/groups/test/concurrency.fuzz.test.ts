@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { bytes, type Guest, groupOf, Room, read } from '@myelin/fixtures/groups/room'
 import fc from 'fast-check'
-import { bytes, type Guest, groupOf, Room, read } from './room.ts'
 
 const memberCount = 4
 

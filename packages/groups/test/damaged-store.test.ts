@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
+import { bytes, type Guest, groupOf, Room, read } from '@myelin/fixtures/groups/room'
 import { memoryGroupStore, sealedGroupStore } from '../src/index.ts'
-import { bytes, type Guest, groupOf, Room, read } from './room.ts'
 
 const junk = bytes('\u007f\u007f\u007f\u007f{')
 

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { bytes, groupOf, Room, read } from '@myelin/fixtures/groups/room'
 import fc from 'fast-check'
 import { decodeCharter } from '../src/epochs/charter.ts'
 import { decodeLineage } from '../src/epochs/lineage.ts'
@@ -10,7 +11,6 @@ import { decodeInvitation } from '../src/joining/invitation.ts'
 import { decodeFrame, encodeFrame, frameKinds } from '../src/messages/frame.ts'
 import { decodeLetter } from '../src/messages/letter.ts'
 import { decodeProposal, decodeTally, decodeVote } from '../src/votes/ballot.ts'
-import { bytes, groupOf, Room, read } from './room.ts'
 
 test('decoders answer any bytes with a value or a fault', () => {
   const charter = (extensionData: Uint8Array) =>

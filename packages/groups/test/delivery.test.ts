@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ByteWriter } from '@myelin/base'
+import { deliver } from '@myelin/fixtures/groups/liar'
+import { bytes, type Guest, groupOf, Room, read } from '@myelin/fixtures/groups/room'
 import { groupLines } from '../src/feature/group-health.ts'
 import { copiesMax, seenMessagesMax, unconfirmedMs } from '../src/limits.ts'
 import { frameKinds } from '../src/messages/frame.ts'
-import { deliver } from './liar.ts'
-import { bytes, type Guest, groupOf, Room, read } from './room.ts'
 
 const minuteMs = 60_000
 

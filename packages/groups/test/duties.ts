@@ -2,8 +2,6 @@
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import { createAgent } from '@myelin/node'
-import { patientMs } from '@myelin/testkit'
 import {
   advised,
   damage,
@@ -12,7 +10,9 @@ import {
   type Scene,
   type Use,
   until,
-} from '../../../apps/cli/test/duties/index.ts'
+} from '@myelin/fixtures/duties'
+import { createAgent } from '@myelin/node'
+import { patientMs } from '@myelin/testkit'
 
 const group = 'team'
 

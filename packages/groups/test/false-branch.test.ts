@@ -3,8 +3,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { emptyBytes } from '@myelin/base'
-import { deliver, keyPackageOf, lineageOf, offer, stateOf, team, viewOf } from './liar.ts'
-import { bytes, type Guest, groupOf, read } from './room.ts'
+import {
+  deliver,
+  keyPackageOf,
+  lineageOf,
+  offer,
+  stateOf,
+  team,
+  viewOf,
+} from '@myelin/fixtures/groups/liar'
+import { bytes, type Guest, groupOf, read } from '@myelin/fixtures/groups/room'
 
 const slow = { tags: ['slow'] }
 

@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { hexDecode } from '@myelin/base'
+import { deliver, frameOf, lineageOf, team } from '@myelin/fixtures/groups/liar'
+import { bytes, firstIdIs, groupOf, read } from '@myelin/fixtures/groups/room'
 import { encodeBallot, type Proposal } from '../src/index.ts'
 import { ballotsMax, waitingFramesMax } from '../src/limits.ts'
 import { encodeFrame } from '../src/messages/frame.ts'
 import { decodeLetter, encodeLetter } from '../src/messages/letter.ts'
-import { deliver, frameOf, lineageOf, team } from './liar.ts'
-import { bytes, firstIdIs, groupOf, read } from './room.ts'
 
 const slow = { tags: ['slow'] }
 

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { deliver, frameOf, team, viewOf } from '@myelin/fixtures/groups/liar'
+import { type Guest, groupOf, Room } from '@myelin/fixtures/groups/room'
 import { encodeInvitation } from '../src/joining/invitation.ts'
 import { invitationsMax, invitationsPerAgentMax } from '../src/limits.ts'
-import { deliver, frameOf, team, viewOf } from './liar.ts'
-import { type Guest, groupOf, Room } from './room.ts'
 
 const slow = { tags: ['slow'] }
 

@@ -3,6 +3,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { silentLogger } from '@myelin/base'
+import { keyPackageOf, offer, suiteOf, team, viewOf } from '@myelin/fixtures/groups/liar'
+import { type Guest, groupOf } from '@myelin/fixtures/groups/room'
 import type { ClientState } from 'ts-mls/clientState.js'
 import { createCommit, createGroupInfoWithExternalPubAndRatchetTree } from 'ts-mls/createCommit.js'
 import { encodeMlsMessage } from 'ts-mls/message.js'
@@ -14,8 +16,6 @@ import { judgeSigned, openCommit, type SignedCommit } from '../src/epochs/signed
 import { memoryGroupStore } from '../src/index.ts'
 import { encodeFrame } from '../src/messages/frame.ts'
 import { GroupRecords } from '../src/storage/group-records.ts'
-import { keyPackageOf, offer, suiteOf, team, viewOf } from './liar.ts'
-import { type Guest, groupOf } from './room.ts'
 
 /** Commits without asking the charter, and under another leaf if one is given. */
 async function forge(

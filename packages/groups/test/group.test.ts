@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { concatBytes } from '@myelin/base'
+import { bytes, type Guest, groupOf, Room, read } from '@myelin/fixtures/groups/room'
 import { deterministicOrder } from '../src/index.ts'
-import { bytes, type Guest, groupOf, Room, read } from './room.ts'
 
 test('who accepts an invitation is in, and all read what each says', async () => {
   const room = new Room()

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { groupOf, Room } from '@myelin/fixtures/groups/room'
 import { eventually } from '@myelin/testkit'
-import { groupOf, Room } from './room.ts'
 
 test('nobody is added without a yes', async () => {
   const room = new Room()

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { bytes, type Guest, groupOf, Room, read } from '@myelin/fixtures/groups/room'
 import { eventually, patientMs } from '@myelin/testkit'
 import { decodeCharter, encodeCharter } from '../src/epochs/charter.ts'
 import { removedMax } from '../src/limits.ts'
-import { bytes, type Guest, groupOf, Room, read } from './room.ts'
 
 async function openGroup(count: number) {
   const room = new Room()

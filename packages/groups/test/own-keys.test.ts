@@ -3,13 +3,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
+import { Room } from '@myelin/fixtures/groups/room'
 import { AgentKeys } from '@myelin/identity'
 import { eventually } from '@myelin/testkit'
 import { encodeKeyPackage, readMessage } from '../src/epochs/mls-message.ts'
 import { isCurrent, makeOwnKeys, ownKeysLifetimeMs } from '../src/joining/own-keys.ts'
 import { decodeFrame, encodeFrame, noEpoch } from '../src/messages/frame.ts'
 import { cipherSuite } from '../src/suite/cipher-suite.ts'
-import { Room } from './room.ts'
 
 const dayMs = 24 * 60 * 60_000
 

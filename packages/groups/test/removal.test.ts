@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { bytes, groupOf, Room, read } from '@myelin/fixtures/groups/room'
 import { verifies } from '@myelin/testkit'
 import { encodeFrame } from '../src/messages/frame.ts'
-import { bytes, groupOf, Room, read } from './room.ts'
 
 test('a removed member learns that it is out, and reads nothing that is said after', async () => {
   verifies('R229')

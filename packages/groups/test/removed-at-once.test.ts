@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { bytes, type Flight, type Guest, groupOf, Room, read } from '@myelin/fixtures/groups/room'
 import type { AgentId } from '@myelin/identity'
-import { bytes, type Flight, type Guest, groupOf, Room, read } from './room.ts'
 
 type Four = [Guest, Guest, Guest, Guest]
 

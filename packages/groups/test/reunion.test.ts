@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { deliver, keyPackageOf, team, viewOf } from '@myelin/fixtures/groups/liar'
+import { bytes, type Guest, groupOf, Room, read } from '@myelin/fixtures/groups/room'
 import { eventually } from '@myelin/testkit'
-import { deliver, keyPackageOf, team, viewOf } from './liar.ts'
-import { bytes, type Guest, groupOf, Room, read } from './room.ts'
 
 /** Two halves that hear nothing of each other; what is sent across is lost. */
 async function settleApart(room: Room, halves: readonly (readonly Guest[])[]) {

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { deliver } from '@myelin/fixtures/groups/liar'
+import { type Guest, groupOf, Room } from '@myelin/fixtures/groups/room'
 import { groupLines } from '../src/feature/group-health.ts'
-import { deliver } from './liar.ts'
-import { type Guest, groupOf, Room } from './room.ts'
 
 async function twoAdmins() {
   const room = new Room()

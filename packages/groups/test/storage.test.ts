@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MyelinError } from '@myelin/base'
+import { bytes, groupOf, Room, read } from '@myelin/fixtures/groups/room'
 import { eventually, patientMs } from '@myelin/testkit'
-import { bytes, groupOf, Room, read } from './room.ts'
 
 test('a restarted agent goes on where it was, with what it had not read', async () => {
   const room = new Room()

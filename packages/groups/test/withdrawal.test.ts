@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { emptyBytes } from '@myelin/base'
+import { deliver, frameOf } from '@myelin/fixtures/groups/liar'
+import { type Guest, groupOf, Room } from '@myelin/fixtures/groups/room'
 import { invitationLifetimeMs } from '../src/limits.ts'
-import { deliver, frameOf } from './liar.ts'
-import { type Guest, groupOf, Room } from './room.ts'
 
 async function invited() {
   const room = new Room()

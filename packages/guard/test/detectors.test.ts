@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { attacks, daySeconds, habits, replay } from '@myelin/fixtures/guard/traces'
 import { verifies } from '@myelin/testkit'
 import fc from 'fast-check'
 import { CumulativeSum } from '../src/detectors/cumulative-sum.ts'
 import { DistinctCount } from '../src/detectors/distinct-count.ts'
 import { LeakyBucket } from '../src/detectors/leaky-bucket.ts'
 import { MovingAverage } from '../src/detectors/moving-average.ts'
-import { attacks, daySeconds, habits, replay } from './traces.ts'
 
 for (const habit of Object.keys(habits)) {
   test(`a correct peer raises at most one alarm in two days, none that restrains it: ${habit}`, () => {

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { profileOf } from '@myelin/fixtures/htx/hello-profile'
 import {
   type ClientHello,
   chromiumTemplate,
@@ -23,7 +24,6 @@ import {
   templateOf,
 } from '@myelin/htx/tls'
 import { SeededRandom, sharedPath, skipWithout, verifies } from '@myelin/testkit'
-import { profileOf } from './hello-profile.ts'
 
 const captures = 'data/chromium156-clienthello'
 const skip = skipWithout(captures)

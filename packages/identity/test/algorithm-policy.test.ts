@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { createPrivateKey, generateKeyPairSync, type KeyObject, sign } from 'node:crypto'
 import { test } from 'node:test'
 import { hexDecode, hexEncode } from '@myelin/base'
+import { authority, type Holder, make, now } from '@myelin/fixtures/certificates/certificate-maker'
 import { verifies } from '@myelin/testkit'
 import { der } from '../src/der/der-writer.ts'
 import { MemoryKey } from '../src/keys/memory-key.ts'
@@ -13,7 +14,6 @@ import {
 } from '../src/x509/certificate/algorithm-policy.ts'
 import { checkPublicKey } from '../src/x509/certificate/signature-check.ts'
 import { CertificateVerifier } from '../src/x509/path/certificate-verifier.ts'
-import { authority, type Holder, make, now } from './certificate-maker.ts'
 
 /** Keys that no provider of ours makes. */
 function oddKey(

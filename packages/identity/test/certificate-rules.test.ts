@@ -3,10 +3,6 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { der } from '../src/der/der-writer.ts'
-import { extensionOids, keyPurposeOids } from '../src/der/oids.ts'
-import type { Rulebook } from '../src/x509/certificate/rulebook.ts'
-import { CertificateVerifier } from '../src/x509/path/certificate-verifier.ts'
 import {
   type AltName,
   altNames,
@@ -18,7 +14,11 @@ import {
   now,
   purposes,
   usage,
-} from './certificate-maker.ts'
+} from '@myelin/fixtures/certificates/certificate-maker'
+import { der } from '../src/der/der-writer.ts'
+import { extensionOids, keyPurposeOids } from '../src/der/oids.ts'
+import type { Rulebook } from '../src/x509/certificate/rulebook.ts'
+import { CertificateVerifier } from '../src/x509/path/certificate-verifier.ts'
 
 type Change = Partial<MakeOptions>
 

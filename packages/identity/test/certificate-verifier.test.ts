@@ -2,18 +2,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { hexDecode } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
-import { verifies } from '@myelin/testkit'
-import { AgentKeys } from '../src/agent-key.ts'
-import { keyPurposeOids, myelinOids } from '../src/der/oids.ts'
-import { MemoryKey } from '../src/keys/memory-key.ts'
-import type { KeyAlgorithm } from '../src/keys/signing-key.ts'
-import { encodeAgentBinding } from '../src/x509/certificate/agent-binding.ts'
-import { encodeCapabilities } from '../src/x509/certificate/capability-extension.ts'
-import {
-  CertificateVerifier,
-  type CertificateVerifierOptions,
-  type VerifyOptions,
-} from '../src/x509/path/certificate-verifier.ts'
 import {
   type AltName,
   altNames,
@@ -26,7 +14,19 @@ import {
   now,
   purposes,
   usage,
-} from './certificate-maker.ts'
+} from '@myelin/fixtures/certificates/certificate-maker'
+import { verifies } from '@myelin/testkit'
+import { AgentKeys } from '../src/agent-key.ts'
+import { keyPurposeOids, myelinOids } from '../src/der/oids.ts'
+import { MemoryKey } from '../src/keys/memory-key.ts'
+import type { KeyAlgorithm } from '../src/keys/signing-key.ts'
+import { encodeAgentBinding } from '../src/x509/certificate/agent-binding.ts'
+import { encodeCapabilities } from '../src/x509/certificate/capability-extension.ts'
+import {
+  CertificateVerifier,
+  type CertificateVerifierOptions,
+  type VerifyOptions,
+} from '../src/x509/path/certificate-verifier.ts'
 
 const clock = { wallMs: () => now }
 const oids = myelinOids()

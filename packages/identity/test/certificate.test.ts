@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { concatBytes, hexDecode, hexEncode } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
+import { extension, make, usage } from '@myelin/fixtures/certificates/certificate-maker'
 import { verifies } from '@myelin/testkit'
 import { AgentKeys } from '../src/agent-key.ts'
 import { der } from '../src/der/der-writer.ts'
@@ -11,7 +12,6 @@ import { agentOf, encodeAgentBinding } from '../src/x509/certificate/agent-bindi
 import { capabilitiesOf, encodeCapabilities } from '../src/x509/certificate/capability-extension.ts'
 import { type Certificate, decodeCertificate } from '../src/x509/certificate/certificate.ts'
 import { attributeOf, nameText } from '../src/x509/certificate/distinguished-name.ts'
-import { extension, make, usage } from './certificate-maker.ts'
 
 // openssl req -x509 of OpenSSL 3.0.19 with the extensions that the first test names.
 const pem = `-----BEGIN CERTIFICATE-----

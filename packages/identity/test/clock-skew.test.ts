@@ -1,10 +1,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import {
+  authority,
+  day,
+  type Holder,
+  make,
+  now,
+} from '@myelin/fixtures/certificates/certificate-maker'
 import { encodeOcspCertificateId, encodeRevocationList } from '../src/x509/index.ts'
 import { encodeOcspResponse, type OcspStatus } from '../src/x509/issuing/ocsp-response-encoder.ts'
 import { CertificateVerifier } from '../src/x509/path/certificate-verifier.ts'
 import type { RevocationMode } from '../src/x509/revocation/revocation-check.ts'
-import { authority, day, type Holder, make, now } from './certificate-maker.ts'
 
 interface Revoking {
   readonly number?: number

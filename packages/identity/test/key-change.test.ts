@@ -2,9 +2,15 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import {
+  authority,
+  day,
+  type Holder,
+  make,
+  now,
+} from '@myelin/fixtures/certificates/certificate-maker'
 import { encodeRevocationList } from '../src/x509/issuing/revocation-list-encoder.ts'
 import { CertificateVerifier } from '../src/x509/path/certificate-verifier.ts'
-import { authority, day, type Holder, make, now } from './certificate-maker.ts'
 
 const issuerBelow = (issuer: Holder | undefined, commonName = 'region') =>
   make({ commonName, issuer, extensions: authority() })

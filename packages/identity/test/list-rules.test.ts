@@ -3,13 +3,20 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { emptyBytes } from '@myelin/base'
+import {
+  authority,
+  day,
+  extension,
+  type Holder,
+  make,
+  now,
+} from '@myelin/fixtures/certificates/certificate-maker'
 import { der } from '../src/der/der-writer.ts'
 import { extensionOids } from '../src/der/oids.ts'
 import { keyIdOf } from '../src/x509/certificate/key-id.ts'
 import type { Rulebook } from '../src/x509/certificate/rulebook.ts'
 import { encodeSigned, signatureIdentifier } from '../src/x509/issuing/signature-encoder.ts'
 import { CertificateVerifier } from '../src/x509/path/certificate-verifier.ts'
-import { authority, day, extension, type Holder, make, now } from './certificate-maker.ts'
 
 const root = await make({ commonName: 'root', extensions: authority() })
 const place = (...names: Uint8Array[]) => der.explicit(0, der.explicit(0, ...names))

@@ -2,6 +2,13 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import {
+  authority,
+  extension,
+  type Holder,
+  make,
+  now,
+} from '@myelin/fixtures/certificates/certificate-maker'
 import { der } from '../src/der/der-writer.ts'
 import { extensionOids } from '../src/der/oids.ts'
 import {
@@ -11,7 +18,6 @@ import {
 } from '../src/x509/issuing/ocsp-response-encoder.ts'
 import { CertificateVerifier, type VerifyOptions } from '../src/x509/path/certificate-verifier.ts'
 import type { RevocationMode } from '../src/x509/revocation/revocation-check.ts'
-import { authority, extension, type Holder, make, now } from './certificate-maker.ts'
 
 /** As Python's cryptography writes TLSFeature([status_request]): 30 03 02 01 05. */
 const mustStaple = extension(extensionOids.tlsFeature, der.sequence(der.integer(5)))

@@ -6,16 +6,6 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { runTool, skipWithoutTool, verifies } from '@myelin/testkit'
-import { ml_dsa44, ml_dsa65, ml_dsa87 } from '@noble/post-quantum/ml-dsa.js'
-import { slh_dsa_sha2_128f } from '@noble/post-quantum/slh-dsa.js'
-import { der } from '../src/der/der-writer.ts'
-import { extensionOids } from '../src/der/oids.ts'
-import { encodePem } from '../src/der/pem.ts'
-import type { SigningKey } from '../src/keys/signing-key.ts'
-import { encodeRevocationList } from '../src/x509/issuing/revocation-list-encoder.ts'
-import { signatureIdentifier } from '../src/x509/issuing/signature-encoder.ts'
-import { CertificateVerifier } from '../src/x509/path/certificate-verifier.ts'
 import {
   type AltName,
   altNames,
@@ -27,7 +17,17 @@ import {
   make,
   now,
   usage,
-} from './certificate-maker.ts'
+} from '@myelin/fixtures/certificates/certificate-maker'
+import { runTool, skipWithoutTool, verifies } from '@myelin/testkit'
+import { ml_dsa44, ml_dsa65, ml_dsa87 } from '@noble/post-quantum/ml-dsa.js'
+import { slh_dsa_sha2_128f } from '@noble/post-quantum/slh-dsa.js'
+import { der } from '../src/der/der-writer.ts'
+import { extensionOids } from '../src/der/oids.ts'
+import { encodePem } from '../src/der/pem.ts'
+import type { SigningKey } from '../src/keys/signing-key.ts'
+import { encodeRevocationList } from '../src/x509/issuing/revocation-list-encoder.ts'
+import { signatureIdentifier } from '../src/x509/issuing/signature-encoder.ts'
+import { CertificateVerifier } from '../src/x509/path/certificate-verifier.ts'
 
 const skip = skipWithoutTool('openssl')
 let folder = ''

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { altNames, make } from '@myelin/fixtures/certificates/certificate-maker'
 import { isForServer, readPublicSuffixes } from '../src/x509/certificate/server-name.ts'
-import { altNames, make } from './certificate-maker.ts'
 
 const isPublicSuffix = readPublicSuffixes(
   '// a comment\r\nco.test and more\r\n\n*.all.test\n!own.all.test\nbücher.test\n',

@@ -2,6 +2,16 @@ import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
 import { test } from 'node:test'
 import { emptyBytes, hexDecode } from '@myelin/base'
+import {
+  authority,
+  day,
+  extension,
+  type Holder,
+  make,
+  now,
+  purposes,
+  usage,
+} from '@myelin/fixtures/certificates/certificate-maker'
 import { verifies } from '@myelin/testkit'
 import { der } from '../src/der/der-writer.ts'
 import { extensionOids, keyPurposeOids, ocspOids } from '../src/der/oids.ts'
@@ -19,16 +29,6 @@ import {
   type RevocationReason,
   revocationReasons,
 } from '../src/x509/revocation/revocation-reason.ts'
-import {
-  authority,
-  day,
-  extension,
-  type Holder,
-  make,
-  now,
-  purposes,
-  usage,
-} from './certificate-maker.ts'
 
 let nowMs = now
 const clock = { wallMs: () => nowMs }

@@ -5,14 +5,14 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { lineModel, modelOf, randomRows } from '@myelin/fixtures/learning/inference-models'
+import { ask, clientOf } from '@myelin/fixtures/learning/inference-pair'
 import { askEncrypted, serveEncrypted } from '@myelin/inference'
 import { inference } from '@myelin/inference/feature'
 import { predictRows, tableModelToFile } from '@myelin/learning/tables'
 import { createAgent } from '@myelin/node'
 import { decodeAnswer, decodeRequest } from '../src/protocol.ts'
 import { ModelServer } from '../src/server.ts'
-import { lineModel, modelOf, randomRows } from './models.ts'
-import { ask, clientOf } from './pair.ts'
 
 const listen = ['/ip4/127.0.0.1/tcp/0']
 const rows = [{ x0: 2, x1: 0.5 }]

@@ -2,6 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { visitScene } from '@myelin/fixtures/certificates/credential-scene'
+import { ask, clientOf } from '@myelin/fixtures/learning/inference-pair'
 import {
   anonymousCallerOf,
   askAnonymously,
@@ -13,9 +15,7 @@ import type { TableModel } from '@myelin/learning/tables'
 import { tableOfRows } from '@myelin/learning/tables'
 import { verifies } from '@myelin/testkit'
 import type { Visit } from '../../credentials/src/feature/index.ts'
-import { visitScene } from '../../credentials/test/scene.ts'
 import { decodeAnswer, decodeRequest } from '../src/protocol.ts'
-import { ask, clientOf } from './pair.ts'
 
 /** Each ten years above 50 add a day to eight. */
 const model: TableModel = {

@@ -5,9 +5,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { Machine, until } from '@myelin/fixtures/duties/machine'
 import { SeededRandom } from '@myelin/learning'
 import { verifies } from '@myelin/testkit'
-import { Machine, until } from '../../../apps/cli/test/duties/machine.ts'
 
 /** No straight line parts the classes. */
 function rings(count: number): string {

@@ -1,6 +1,6 @@
 // Encrypted inference in the suite of duties (docs/reference/duties.md).
 
-import { type Use, withoutDuties } from '../../../apps/cli/test/duties/index.ts'
+import { type Use, withoutDuties } from '@myelin/fixtures/duties'
 
 const inAgents = {
   path: 'packages/inference/test/agents.e2e.test.ts',

@@ -5,6 +5,8 @@ import { test } from 'node:test'
 import { type Clock, utf8Encode } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import { FabricError } from '@myelin/fabric'
+import { lineModel, modelOf } from '@myelin/fixtures/learning/inference-models'
+import { ask, clientOf, serverOf } from '@myelin/fixtures/learning/inference-pair'
 import { VirtualClock } from '@myelin/testkit'
 import { HeldClients } from '../src/held-clients.ts'
 import {
@@ -16,8 +18,6 @@ import {
 } from '../src/protocol.ts'
 import { ModelServer } from '../src/server.ts'
 import type { CkksThread } from '../src/thread.ts'
-import { lineModel, modelOf } from './models.ts'
-import { ask, clientOf, serverOf } from './pair.ts'
 
 const slow = { tags: ['slow'] }
 const row = { x0: 2, x1: 0.5 }

@@ -7,9 +7,9 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { optionalParts } from '@myelin/base/optional'
+import { lineModel } from '@myelin/fixtures/learning/inference-models'
 import { serveEncrypted } from '@myelin/inference'
 import { createAgent } from '@myelin/node'
-import { lineModel } from './models.ts'
 
 test('without node-seal, server and client name the command that installs it', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-no-seal-'))

@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { lineModel, modelOf, plainScores } from '@myelin/fixtures/learning/inference-models'
 import { createNetwork, SeededRandom } from '@myelin/learning'
 import type { TableModel } from '@myelin/learning/tables'
 import { circuitOf } from '../src/ckks/circuit.ts'
 import { keysOf, rowsOf } from '../src/ckks/layout.ts'
 import { frameAnswer, frameKey, frameQuery } from '../src/ckks/seal-form.ts'
 import { ckksTasks } from '../src/ckks/tasks.ts'
-import { lineModel, modelOf, plainScores } from './models.ts'
 
 const slow = { tags: ['slow'] }
 

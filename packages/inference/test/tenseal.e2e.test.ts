@@ -5,11 +5,11 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
 import { test } from 'node:test'
+import { commandProgram, commandWords } from '@myelin/fixtures/command/command-words'
+import { modelOf, plainScores, randomRows } from '@myelin/fixtures/learning/inference-models'
 import { serveEncrypted } from '@myelin/inference'
 import { createAgent } from '@myelin/node'
 import { patientMs, runTool, verifies } from '@myelin/testkit'
-import { commandProgram, commandWords } from '../../../apps/cli/test/command-words.ts'
-import { modelOf, plainScores, randomRows } from './models.ts'
 
 verifies('R200')
 

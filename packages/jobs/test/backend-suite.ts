@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { type TestContext, type TestOptions, test } from 'node:test'
+import { aborted, reaches, served } from '@myelin/fixtures/jobs/job-scene'
 import { type NodeAgent, Refusal } from '@myelin/node'
 import { verifyJobResult } from '@myelin/node/jobs'
 import { eventually, verifies } from '@myelin/testkit'
-import { aborted, reaches, served } from './job-scene.ts'
 
 /** Agents whose calls reach one new, empty backend without an option. */
 export interface Cast {

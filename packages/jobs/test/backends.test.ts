@@ -1,7 +1,7 @@
 // The suite of backends, for queues that an agent keeps.
 
+import { scene } from '@myelin/fixtures/jobs/job-scene'
 import { backendSuite } from './backend-suite.ts'
-import { scene } from './job-scene.ts'
 
 backendSuite('one agent', async (t) => {
   const submitter = await scene(t).boot('solo')

@@ -7,10 +7,10 @@ import { type TestContext, test } from 'node:test'
 import { silentLogger } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import { NatsLink, readBrokerAddress } from '@myelin/engines/brokers'
+import { brokerScene, nats, redis } from '@myelin/fixtures/jobs/broker-scene'
+import { natsServer, redisServer, synced } from '@myelin/fixtures/servers/servers'
 import { eventually, freePort } from '@myelin/testkit'
-import { natsServer, redisServer, synced } from '../../engines/test/servers.ts'
 import { NatsStreams, type StreamInfo } from '../src/brokers/nats-streams.ts'
-import { brokerScene, nats, redis } from './broker-scene.ts'
 
 const skip = redis.skip || nats.skip
 

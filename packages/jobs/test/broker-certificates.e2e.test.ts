@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
+import { runningAuthority } from '@myelin/fixtures/certificates/running-authority'
+import { brokerScene, nats, redis, sharedServer } from '@myelin/fixtures/jobs/broker-scene'
 import type { NodeAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { runningAuthority } from '../../node/test/running-authority.ts'
-import { brokerScene, nats, redis, sharedServer } from './broker-scene.ts'
 
 const servers = { Redis: await sharedServer(redis), NATS: await sharedServer(nats) }
 const skip = redis.skip || nats.skip

@@ -6,6 +6,8 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { emptyBytes, silentLogger } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
+import { insidesOf } from '@myelin/fixtures/jobs/broker-insides'
+import { brokerScene, nats, redis, sharedServer } from '@myelin/fixtures/jobs/broker-scene'
 import { AgentKeys } from '@myelin/identity'
 import { eventually } from '@myelin/testkit'
 import { type JobRecord, recordField } from '../src/brokers/job-record.ts'
@@ -16,8 +18,6 @@ import { resultLeaf, signResults } from '../src/result-proof.ts'
 import { signingInTurns } from '../src/result-signing.ts'
 import { decodeField, encodeField } from '../src/rpc/fields.ts'
 import { encodeValue } from '../src/values.ts'
-import { insidesOf } from './broker-insides.ts'
-import { brokerScene, nats, redis, sharedServer } from './broker-scene.ts'
 
 const servers = { Redis: await sharedServer(redis), NATS: await sharedServer(nats) }
 const skip = redis.skip || nats.skip

@@ -3,14 +3,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { natsConsumers, padNatsRecords } from '@myelin/fixtures/jobs/broker-insides'
+import { brokerScene, nats, redis, sharedServer } from '@myelin/fixtures/jobs/broker-scene'
+import { aborted, reaches, served } from '@myelin/fixtures/jobs/job-scene'
+import { faultyLink } from '@myelin/fixtures/networks/faulty-link'
+import { natsServer } from '@myelin/fixtures/servers/servers'
 import { eventually } from '@myelin/testkit'
-import { faultyLink } from '../../engines/test/faulty-link.ts'
-import { natsServer } from '../../engines/test/servers.ts'
 import { runnerOf } from '../../node/src/features/agent-features.ts'
 import { monitoredJobsMax } from '../src/brokers/limits.ts'
-import { natsConsumers, padNatsRecords } from './broker-insides.ts'
-import { brokerScene, nats, redis, sharedServer } from './broker-scene.ts'
-import { aborted, reaches, served } from './job-scene.ts'
 
 const servers = { Redis: await sharedServer(redis), NATS: await sharedServer(nats) }
 

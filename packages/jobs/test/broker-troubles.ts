@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
+import { storedKeys } from '@myelin/fixtures/jobs/broker-insides'
+import { type BrokerKind, brokerScene, sharedServer } from '@myelin/fixtures/jobs/broker-scene'
+import { aborted, reaches, served } from '@myelin/fixtures/jobs/job-scene'
+import { faultyLink } from '@myelin/fixtures/networks/faulty-link'
 import type { NodeAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { faultyLink } from '../../engines/test/faulty-link.ts'
-import { storedKeys } from './broker-insides.ts'
-import { type BrokerKind, brokerScene, sharedServer } from './broker-scene.ts'
-import { aborted, reaches, served } from './job-scene.ts'
 
 /** Only the request that begins an attempt, or renews one, has this text. */
 const beginning = { Redis: '$7\r\nrunning\r\n', NATS: ',running,' }

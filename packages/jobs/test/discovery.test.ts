@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { aborted, reaches, scene, served } from '@myelin/fixtures/jobs/job-scene'
 import { eventually, verifies } from '@myelin/testkit'
-import { aborted, reaches, scene, served } from './job-scene.ts'
 
 test('a worker serves several keepers in turns, and never runs more than it may', async (t) => {
   verifies('R080')

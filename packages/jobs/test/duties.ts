@@ -1,8 +1,8 @@
 // Jobs in the suite of duties (docs/reference/duties.md).
 
 import assert from 'node:assert/strict'
+import { type Machine, type Use, until } from '@myelin/fixtures/duties'
 import { createAgent } from '@myelin/node'
-import { type Machine, type Use, until } from '../../../apps/cli/test/duties/index.ts'
 
 const hour = 3_600_000
 /** Each word is a queue with one job. It is delayed, so that no health line asks for a worker. */

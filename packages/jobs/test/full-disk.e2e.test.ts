@@ -5,9 +5,9 @@ import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { noSmallDisk, smallDisk } from '@myelin/fixtures/agents/small-disk'
+import { scene } from '@myelin/fixtures/jobs/job-scene'
 import { eventually } from '@myelin/testkit'
-import { noSmallDisk, smallDisk } from '../../node/test/small-disk.ts'
-import { scene } from './job-scene.ts'
 
 const noise = (length: number) => new Uint8Array(randomBytes(length))
 

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { emptyBytes, silentLogger } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
+import { scene } from '@myelin/fixtures/jobs/job-scene'
 import { AgentKeys } from '@myelin/identity'
 import { eventually, SeededRandom, VirtualClock } from '@myelin/testkit'
 import type { Assignment, JobOrder, Report } from '../src/backend.ts'
@@ -13,7 +14,6 @@ import type { WorkerLink } from '../src/keeper/dispatcher.ts'
 import { type Caller, Keeper } from '../src/keeper/keeper.ts'
 import { workerLost } from '../src/keeper/leases.ts'
 import { batchPartsMax, lentMemoryBytesMax } from '../src/limits.ts'
-import { scene } from './job-scene.ts'
 
 const [self, worker] = [
   AgentKeys.generate(systemRandom).agent,

@@ -5,6 +5,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { systemClock, systemRandom } from '@myelin/base/system'
+import { reaches, scene } from '@myelin/fixtures/jobs/job-scene'
 import { AgentKeys } from '@myelin/identity'
 import type { NodeAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
@@ -14,7 +15,6 @@ import { resultLeaf, signResults, taskDigest } from '../src/result-proof.ts'
 import { beat, keeperNotices, submitterCalls, workerCalls } from '../src/rpc/calls.ts'
 import { RpcStream } from '../src/rpc/rpc-stream.ts'
 import { encodeValue } from '../src/values.ts'
-import { reaches, scene } from './job-scene.ts'
 
 const part = (value: unknown) => encodeValue('part', value)
 

@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemClock as clock } from '@myelin/base/system'
+import { reaches, scene } from '@myelin/fixtures/jobs/job-scene'
 import { localControl } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { runnerOf } from '../../node/src/features/agent-features.ts'
 import { detailsOf } from '../src/handler-errors.ts'
-import { reaches, scene } from './job-scene.ts'
 
 test('the dashboard and the metrics show queues, workers and dead jobs, also after an end', async (t) => {
   const agent = await scene(t).boot('ann')

@@ -1,7 +1,7 @@
 // The suite of backends, for queues in Redis.
 
+import { brokerScene, redis, sharedServer } from '@myelin/fixtures/jobs/broker-scene'
 import { backendSuite } from './backend-suite.ts'
-import { brokerScene, redis, sharedServer } from './broker-scene.ts'
 
 const server = await sharedServer(redis)
 backendSuite(redis.name, (t) => brokerScene(t, server.url), { skip: redis.skip })

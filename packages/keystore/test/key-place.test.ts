@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { inspect } from 'node:util'
 import { memoryStore, systemRandom } from '@myelin/base/system'
+import { transitServer } from '@myelin/fixtures/keys/transit-server'
 import { type KeyPlace, openKeyProvider } from '@myelin/keystore'
-import { transitServer } from './transit-server.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-place-'))
 after(() => rmSync(folder, { recursive: true }))

@@ -8,12 +8,18 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { inspect } from 'node:util'
 import { loadNodeFfi } from '@myelin/base/system'
+import {
+  modulePath,
+  pin,
+  type SoftHsm,
+  softHsm,
+  softhsmMissing,
+} from '@myelin/fixtures/keys/softhsm'
 import { pkcs11Keys } from '@myelin/keystore/pkcs11'
 import { keyProviderCompliance, verifies } from '@myelin/testkit'
 import { Cryptoki } from '../src/pkcs11/cryptoki.ts'
 import { listedFunctions } from '../src/pkcs11/function-list.ts'
 import { Token } from '../src/pkcs11/token.ts'
-import { modulePath, pin, type SoftHsm, softHsm, softhsmMissing } from './softhsm.ts'
 
 const skip = softhsmMissing
 const hsm = skip === false ? softHsm() : undefined

@@ -9,10 +9,10 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { utf8Decode, utf8Encode } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
+import { type SoftwareTpm, softwareTpm, tpmMissing } from '@myelin/fixtures/keys/software-tpm'
 import type { SigningKey } from '@myelin/identity'
 import { tpmKeys, verifyQuote } from '@myelin/keystore/tpm'
 import { keyProviderCompliance, verifies } from '@myelin/testkit'
-import { type SoftwareTpm, softwareTpm, tpmMissing } from './software-tpm.ts'
 
 const skip = tpmMissing
 const tpm = skip === false ? await softwareTpm() : undefined

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { inspect } from 'node:util'
+import { Authority, skipWithoutOpenssl } from '@myelin/fixtures/certificates/certificates'
+import { transitServer } from '@myelin/fixtures/keys/transit-server'
 import { vaultKeys } from '@myelin/keystore/vault'
 import { eventually, keyProviderCompliance, VirtualClock, verifies } from '@myelin/testkit'
-import { Authority, skipWithoutOpenssl } from '../../transport/test/certificates.ts'
-import { transitServer } from './transit-server.ts'
 
 const skip = skipWithoutOpenssl
 const server = await transitServer()

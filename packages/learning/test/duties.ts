@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Machine, Scene, Use } from '../../../apps/cli/test/duties/index.ts'
+import type { Machine, Scene, Use } from '@myelin/fixtures/duties'
 
 const plan = '--agents 1 --rounds 1 --epochs 1 --examples 100'.split(' ')
 const shownBy = {

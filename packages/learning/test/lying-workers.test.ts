@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { silentLogger, sleep } from '@myelin/base'
 import { memoryStore, systemClock } from '@myelin/base/system'
+import { signerOf } from '@myelin/fixtures/learning/cohort'
 import { AgentKeys } from '@myelin/identity'
 import {
   defaultPlan,
@@ -20,7 +21,6 @@ import { findSecondServer } from '../src/two-servers/halved-updates.ts'
 import { keyMessage } from '../src/two-servers/messages.ts'
 import { SecondServer } from '../src/two-servers/second-server.ts'
 import { ScriptedWorkers } from './scripted-workers.ts'
-import { signerOf } from './secure-aggregation/cohort.ts'
 
 const ports = { clock: systemClock, logger: silentLogger, signal: new AbortController().signal }
 const model = { shapes: new Map([['mean', [1]]]), weights: Float32Array.of(3e38) }

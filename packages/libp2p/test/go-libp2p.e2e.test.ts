@@ -4,10 +4,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { hexEncode, utf8Decode, utf8Encode } from '@myelin/base'
 import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
+import { GoPeer, skipWithoutGoPeer } from '@myelin/fixtures/transports/go-peer'
 import { AgentKeys, createPeerRecord } from '@myelin/identity'
 import { eventually, verifies } from '@myelin/testkit'
 import { agentRecordKey } from '../src/agent-records.ts'
-import { GoPeer, skipWithoutGoPeer } from './go-peer.ts'
 import { addressOf, openNode } from './nodes.ts'
 
 verifies('R261')

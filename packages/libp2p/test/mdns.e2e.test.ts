@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { Networks, skipWithoutNamespaces } from '@myelin/fixtures/networks/namespaces'
 import { verifies } from '@myelin/testkit'
-import { Networks, skipWithoutNamespaces } from '../../../apps/cli/test/namespaces.ts'
 
 test('nodes find each other in the local network by multicast', {
   skip: skipWithoutNamespaces,

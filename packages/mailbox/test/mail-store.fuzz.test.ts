@@ -8,8 +8,8 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
 import { MemoryMailStore } from '@myelin/fabric'
+import { all, newWorld, readKeptMax, step } from '@myelin/fixtures/mail/mail-steps'
 import fc from 'fast-check'
-import { all, newWorld, readKeptMax, step } from '../../node/test/mail-steps.ts'
 import { MailDatabase } from '../src/mail-database.ts'
 
 test('mail on disk is as mail in memory, through restarts', { tags: ['slow'] }, async () => {

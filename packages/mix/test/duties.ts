@@ -1,14 +1,8 @@
 // Mixes in the suite of duties (docs/reference/duties.md).
 
 import assert from 'node:assert/strict'
+import { encoded, type Machine, type Scene, type Use, until } from '@myelin/fixtures/duties'
 import { patientMs } from '@myelin/testkit'
-import {
-  encoded,
-  type Machine,
-  type Scene,
-  type Use,
-  until,
-} from '../../../apps/cli/test/duties/index.ts'
 
 async function work(at: Machine, word: string, { all }: Scene): Promise<void> {
   const request = { agent: all[3]?.id ?? '', service: 'echo', payload: encoded(word) }

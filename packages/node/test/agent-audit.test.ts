@@ -3,14 +3,14 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { emptyBytes, utf8Encode } from '@myelin/base'
+import { CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
+import { folderOf } from '@myelin/fixtures/guard/audit-scene'
 import { checkLog, decodeAuditRecord } from '@myelin/guard/audit'
 import { parseAgentId } from '@myelin/identity'
 import { createAgent } from '@myelin/node'
 import { verifies } from '@myelin/testkit'
 import { AuditDatabase } from '../../audit/src/audit-database.ts'
 import { agentLogKey } from '../../audit/src/log-origin.ts'
-import { folderOf } from './audit-scene.ts'
-import { CertifiedSwarm } from './certified-swarm.ts'
 
 function eventsOf(log: AuditDatabase): string[] {
   return log.entries(0, log.size).map((entry) => {

@@ -4,10 +4,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { sleep } from '@myelin/base'
 import { FabricError, Refusal } from '@myelin/fabric'
+import { meshOf, patienceMs } from '@myelin/fixtures/agents/mesh-scene'
 import { balances } from '@myelin/mesh'
 import { type AnycastOptions, jsonType, type NodeAgent } from '@myelin/node'
 import { Simulation, verifies } from '@myelin/testkit'
-import { meshOf, patienceMs } from './mesh-scene.ts'
 
 verifies('R080', 'R081')
 

@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
+import { names, patienceMs, privateSwarm } from '@myelin/fixtures/agents/private-swarm'
 import { defaultPolicy, type RoleRules } from '@myelin/guard'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
 import { eventually, Simulation } from '@myelin/testkit'
 import { udp } from '@myelin/transport'
-import { names, patienceMs, privateSwarm } from './private-swarm.ts'
 
 const slow = { tags: ['slow'] }
 const byte = Uint8Array.of(1)

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { CertificateAuthority } from '@myelin/authority'
 import { fileStore, systemRandom } from '@myelin/base/system'
+import { rootSettings } from '@myelin/fixtures/certificates/test-authority'
 import { checkLog } from '@myelin/guard/audit'
 import { fileKeys } from '@myelin/identity'
 import {
@@ -17,7 +18,6 @@ import {
   saveFolder,
 } from '@myelin/node'
 import { agentLogKey, openLog } from '@myelin/node/audit'
-import { rootSettings } from '../../authority/test/test-authority.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-backup-'))
 after(() => rmSync(root, { recursive: true, force: true }))

@@ -6,8 +6,8 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs
 import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
+import { noSmallDisk, smallDisk } from '@myelin/fixtures/agents/small-disk'
 import { createAgent, restoreFolder, saveFolder } from '@myelin/node'
-import { noSmallDisk, smallDisk } from './small-disk.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-backups-'))
 after(() => rmSync(root, { recursive: true }))

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { natsServer, redisServer } from '@myelin/fixtures/servers/servers'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { eventually, skipWithoutTool } from '@myelin/testkit'
-import { natsServer, redisServer } from '../../engines/test/servers.ts'
 
 const brokers = [
   { name: 'NATS', program: 'nats-server', start: () => natsServer() },

@@ -3,14 +3,14 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { publicKeyOf } from '@myelin/identity'
-import { verifies } from '@myelin/testkit'
 import {
   type AgentOptions,
   type CertifiedAgent,
   CertifiedSwarm,
   nextEnd,
-} from './certified-swarm.ts'
+} from '@myelin/fixtures/certificates/certified-swarm'
+import { publicKeyOf } from '@myelin/identity'
+import { verifies } from '@myelin/testkit'
 import { type Line, lineTo, portOf } from './line.ts'
 
 verifies('R182')

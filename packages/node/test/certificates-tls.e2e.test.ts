@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { connect, type PeerCertificate } from 'node:tls'
+import { CertifiedSwarm, nextEnd } from '@myelin/fixtures/certificates/certified-swarm'
 import { verifies } from '@myelin/testkit'
-import { CertifiedSwarm, nextEnd } from './certified-swarm.ts'
 import { portOf } from './line.ts'
 
 verifies('R175')

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { addressOf, CertifiedSwarm, nextEnd } from '@myelin/fixtures/certificates/certified-swarm'
 import type { NodeAgent } from '@myelin/node'
 import { VirtualClock, verifies } from '@myelin/testkit'
-import { addressOf, CertifiedSwarm, nextEnd } from './certified-swarm.ts'
 
 const hello = new TextEncoder().encode('hello')
 const forward = { layer: 0, values: Float32Array.of(1) }

@@ -10,10 +10,7 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { hexEncode, utf8Encode } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
-import { decodeClientHello, fingerprintOf } from '@myelin/htx/tls'
-import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
-import { eventually, verifies } from '@myelin/testkit'
-import { verifyProof } from '@myelin/vault'
+import { anyPort, identity, portOf, skip } from '@myelin/fixtures/htx/htx-scene'
 import {
   freeArea,
   heardOf,
@@ -21,8 +18,11 @@ import {
   onAir,
   radioAgent,
   trust,
-} from '../../dtn/test/agents/radio-scene.ts'
-import { anyPort, identity, portOf, skip } from '../../htx/test/sites/htx-scene.ts'
+} from '@myelin/fixtures/radios/radio-scene'
+import { decodeClientHello, fingerprintOf } from '@myelin/htx/tls'
+import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
+import { eventually, verifies } from '@myelin/testkit'
+import { verifyProof } from '@myelin/vault'
 
 const opened = new AsyncDisposableStack()
 const home = opened.use(mkdtempDisposableSync(join(tmpdir(), 'myelin-data-flow-'))).path

@@ -3,9 +3,9 @@ import { test } from 'node:test'
 import { mib } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
 import { MemoryMailStore } from '@myelin/fabric'
+import { MailWorld } from '@myelin/fixtures/mail/mail-world'
 import { AgentKeys } from '@myelin/identity'
 import { VirtualClock } from '@myelin/testkit'
-import { MailWorld } from '../../fabric/test/mail-world.ts'
 import { DeferredParcels } from '../src/relay/deferred-parcels.ts'
 
 test('parcels that wait for a certificate are limited, and outlast a restart', async () => {

@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
+import { dialDoor } from '@myelin/fixtures/agents/door-client'
 import { createAgent, openDoor } from '@myelin/node'
 import { encodeFrame, op } from '../src/door/door-frame.ts'
-import { dialDoor } from './door-client.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-'))
 const path = join(folder, 'door.sock')

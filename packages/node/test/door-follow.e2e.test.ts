@@ -4,12 +4,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemClock } from '@myelin/base/system'
 import { type AnyFeature, type CallBasics, parameterFault, perConnection } from '@myelin/feature'
+import type { DoorClient } from '@myelin/fixtures/agents/door-client'
+import { attempt, calling, openDoorWorld } from '@myelin/fixtures/agents/door-world'
 import { connectControl, localControl, serveControl } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
 import { op, packedFlag } from '../src/door/door-frame.ts'
-import type { DoorClient } from './door-client.ts'
-import { attempt, calling, openDoorWorld } from './door-world.ts'
 
 async function openWorld() {
   const seen = { made: 0, ended: 0, left: 0, waiting: 0 }

@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { utf8Decode, utf8Encode } from '@myelin/base'
+import type { DoorClient } from '@myelin/fixtures/agents/door-client'
+import { attempt, calling, openDoorWorld } from '@myelin/fixtures/agents/door-world'
 import { registerBytes, type Services } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { op, streamedFlag } from '../src/door/door-frame.ts'
-import type { DoorClient } from './door-client.ts'
-import { attempt, calling, openDoorWorld } from './door-world.ts'
 
 const world = await openDoorWorld({ hasMesh: true })
 after(() => world[Symbol.asyncDispose]())

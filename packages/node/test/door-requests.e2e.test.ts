@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { DoorClient } from '@myelin/fixtures/agents/door-client'
+import { attempt, calling, openDoorWorld } from '@myelin/fixtures/agents/door-world'
 import { eventually } from '@myelin/testkit'
 import { type DoorFrame, op, streamedFlag } from '../src/door/door-frame.ts'
-import type { DoorClient } from './door-client.ts'
-import { attempt, calling, openDoorWorld } from './door-world.ts'
 import { countWithoutEnd, waitForAbort } from './request-world.ts'
 
 const json = (value: unknown) => Buffer.from(JSON.stringify(value))

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { reply } from '@myelin/fabric'
+import { attempt, calling, listening, openDoorWorld } from '@myelin/fixtures/agents/door-world'
 import { registerBytes } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { encodeFrame, op } from '../src/door/door-frame.ts'
 import { doorLimitsMax } from '../src/door/limits.ts'
-import { attempt, calling, listening, openDoorWorld } from './door-world.ts'
 
 const forbidden = 'NODE_DOOR_FORBIDDEN'
 const bytes = (text: string) => Buffer.from(text)

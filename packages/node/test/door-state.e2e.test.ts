@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
+import type { DoorClient } from '@myelin/fixtures/agents/door-client'
+import { attempt, calling, openDoorWorld } from '@myelin/fixtures/agents/door-world'
 import { doorCalls } from '../src/door/door-calls.ts'
 import { op, packedFlag } from '../src/door/door-frame.ts'
-import type { DoorClient } from './door-client.ts'
-import { attempt, calling, openDoorWorld } from './door-world.ts'
 
 const methods = [...doorCalls()].filter(([name]) => /^(?:vault|cluster|claim)-/.test(name))
 

@@ -1,5 +1,5 @@
+import { type Use, withoutDuties } from '@myelin/fixtures/duties'
 import { freePort, patientMs } from '@myelin/testkit'
-import { type Use, withoutDuties } from '../../../apps/cli/test/duties/index.ts'
 
 const noState = withoutDuties('It is a way to connect, and stores nothing.')
 

@@ -5,11 +5,11 @@ import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { withDeadline } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
+import { nextEnd } from '@myelin/fixtures/certificates/certified-swarm'
+import { runningAuthority } from '@myelin/fixtures/certificates/running-authority'
 import { encodePem } from '@myelin/identity/x509'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { patientMs, verifies } from '@myelin/testkit'
-import { nextEnd } from './certified-swarm.ts'
-import { runningAuthority } from './running-authority.ts'
 
 verifies('R176', 'R180', 'R184')
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { createHash, createPublicKey, verify } from 'node:crypto'
 import { test } from 'node:test'
+import { CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
 import { publicKeyOf } from '@myelin/identity'
 import { createAgent, frameworks, mechanisms, verifyEvidence } from '@myelin/node'
 import { verifies } from '@myelin/testkit'
-import { CertifiedSwarm } from './certified-swarm.ts'
 
 test('the evidence of an agent is signed, and a changed word shows', async () => {
   verifies('R194')

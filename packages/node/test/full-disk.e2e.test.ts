@@ -6,13 +6,13 @@ import { renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { utf8Decode, utf8Encode } from '@myelin/base'
+import { noSmallDisk, smallDisk } from '@myelin/fixtures/agents/small-disk'
 import type { Group } from '@myelin/groups'
 import { checkLog } from '@myelin/guard/audit'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { eventually, VirtualClock, verifies } from '@myelin/testkit'
 import { AuditDatabase } from '../../audit/src/audit-database.ts'
 import { agentLogKey } from '../../audit/src/log-origin.ts'
-import { noSmallDisk, smallDisk } from './small-disk.ts'
 
 /** What an agent says while it runs. */
 function notebook() {
@@ -76,7 +76,7 @@ test('an audit log by best effort begins when its disk has room, and the agent b
 })
 
 test('an audit log that is taken away is written anew, whole', async (t) => {
-  const { folderOf } = await import('./audit-scene.ts')
+  const { folderOf } = await import('@myelin/fixtures/guard/audit-scene')
   const folder = folderOf(t)
   const file = join(folder, 'log.db')
   const notes = notebook()

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { runHistories } from './rights/histories.ts'
+import { runHistories } from '@myelin/fixtures/rights/histories'
 
 test('whatever happens to the rights of a peer, it is heard as a small model says', {
   tags: ['slow'],

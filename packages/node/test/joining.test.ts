@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { listening } from './door-world.ts'
+import { listening } from '@myelin/fixtures/agents/door-world'
 
 function temporaryHome() {
   const path = mkdtempSync(join(tmpdir(), 'myelin-'))

@@ -12,7 +12,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { createLogger, rotatingFile } from '@myelin/node'
+import { createLogger, rotatingFile } from '@myelin/logs'
 import { verifies } from '@myelin/testkit'
 
 verifies('R149')

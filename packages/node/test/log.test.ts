@@ -7,7 +7,7 @@ import {
   type LogSink,
   streamSink,
   wantsColour,
-} from '@myelin/node'
+} from '@myelin/logs'
 import { verifies } from '@myelin/testkit'
 import fc from 'fast-check'
 import { anyCharacter } from '../../../lab/fuzz/any-character.ts'

@@ -5,11 +5,11 @@ import { test } from 'node:test'
 import { utf8Decode, utf8Encode } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { type MailKeepers, mailTtlMsMax, sealedPath } from '@myelin/fabric'
+import { addressOf, CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
 import type { AgentId } from '@myelin/identity'
 import type { NodeAgent } from '@myelin/node'
 import type { Credentials } from '@myelin/session'
 import { eventually } from '@myelin/testkit'
-import { addressOf, CertifiedSwarm } from './certified-swarm.ts'
 
 const hourMs = 3_600_000
 

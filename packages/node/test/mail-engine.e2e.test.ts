@@ -7,9 +7,9 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Logger, utf8Decode, utf8Encode } from '@myelin/base'
+import { natsServer, redisServer } from '@myelin/fixtures/servers/servers'
 import { confirmRestore, createAgent } from '@myelin/node'
 import { skipWithoutTool } from '@myelin/testkit'
-import { natsServer, redisServer } from '../../engines/test/servers.ts'
 import { keepHolds } from '../src/backup/restore-todo.ts'
 
 const subjects = [

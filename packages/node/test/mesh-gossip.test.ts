@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { meshOf, patienceMs } from '@myelin/fixtures/agents/mesh-scene'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { Simulation, verifies } from '@myelin/testkit'
-import { meshOf, patienceMs } from './mesh-scene.ts'
 
 verifies('R047', 'R275', 'R276', 'R277')
 

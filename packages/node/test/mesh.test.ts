@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { bootMember, knows, meshOf, patienceMs } from '@myelin/fixtures/agents/mesh-scene'
 import { openView } from '@myelin/mesh'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { Simulation, verifies } from '@myelin/testkit'
-import { bootMember, knows, meshOf, patienceMs } from './mesh-scene.ts'
 
 verifies('R046', 'R083', 'R130')
 

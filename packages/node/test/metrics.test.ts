@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import type { Logger } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
+import { addressOf, CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { eventually, VirtualClock, verifies } from '@myelin/testkit'
-import { addressOf, CertifiedSwarm } from './certified-swarm.ts'
 
 /** The values of a metric under their labels. */
 function valuesOf({ metrics }: NodeAgent, name: string): Record<string, number> {

@@ -3,10 +3,10 @@
 
 import type { Clock } from '@myelin/base'
 import { systemRandom as random, systemClock } from '@myelin/base/system'
+import { arrive, move, server } from '@myelin/fixtures/networks/moving-machine'
 import { selfSigned } from '@myelin/identity/x509'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { tls } from '@myelin/transport'
-import { arrive, move, server } from '../../transport/test/moving-machine.ts'
 
 const numbers = [1, 2, 3]
 /** No limit in seconds may run out because the machine is busy. */

@@ -5,16 +5,16 @@ import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { createAgent, type NodeAgent } from '@myelin/node'
-import { eventually, freePort, skipWithoutTool } from '@myelin/testkit'
 import {
   natsAccount,
   natsApi,
   natsCluster,
   natsLogins,
   operatorLogin,
-} from '../../engines/test/nats-deployments.ts'
-import { natsServer, type Server } from '../../engines/test/servers.ts'
+} from '@myelin/fixtures/servers/nats-deployments'
+import { natsServer, type Server } from '@myelin/fixtures/servers/servers'
+import { createAgent, type NodeAgent } from '@myelin/node'
+import { eventually, freePort, skipWithoutTool } from '@myelin/testkit'
 
 const skip = skipWithoutTool('nats-server') || skipWithoutTool('openssl')
 const newFolder = () => mkdtempDisposableSync(join(tmpdir(), 'myelin-'))

@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { after, before, test } from 'node:test'
 import { promisify } from 'node:util'
+import { CertifiedSwarm, network } from '@myelin/fixtures/certificates/certified-swarm'
 import { MemoryKey } from '@myelin/identity'
 import { encodePem, networkUri } from '@myelin/identity/x509'
 import { createAgent } from '@myelin/node'
 import { verifies } from '@myelin/testkit'
-import { CertifiedSwarm, network } from './certified-swarm.ts'
 
 const peer = resolve(import.meta.dirname, 'interop/nnp_peer.py')
 const skip = spawnSync('python3', ['--version']).status === 0 ? false : 'no python3 here'

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { type Name, patienceMs, privateSwarm } from '@myelin/fixtures/agents/private-swarm'
 import { defaultPolicy } from '@myelin/guard'
 import type { NodeAgent } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
-import { type Name, patienceMs, privateSwarm } from './private-swarm.ts'
 
 const slow = { tags: ['slow'] }
 const byte = Uint8Array.of(1)

@@ -6,12 +6,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { memoryStore, systemRandom as random } from '@myelin/base/system'
+import { addressOf, CertifiedSwarm, network } from '@myelin/fixtures/certificates/certified-swarm'
 import { AgentKeys, MemoryKey, saveAgentKeys } from '@myelin/identity'
 import { encodeAgentBinding, encodePem, networkUri, postQuantumName } from '@myelin/identity/x509'
 import { createAgent, startAgentWorkers } from '@myelin/node'
 import { credentialsOf } from '@myelin/session'
 import { eventually } from '@myelin/testkit'
-import { addressOf, CertifiedSwarm, network } from './certified-swarm.ts'
 
 const keys = AgentKeys.generate(random)
 const postQuantumKey = 'ab'.repeat(32)

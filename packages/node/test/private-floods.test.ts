@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { patienceMs, privateSwarm } from '@myelin/fixtures/agents/private-swarm'
 import type { NodeAgent } from '@myelin/node'
 import { mixPacketBytes } from '@myelin/privacy'
 import { Simulation, verifies } from '@myelin/testkit'
 import { PeerAllowance } from '../../onion/src/feature/peer-allowance.ts'
-import { patienceMs, privateSwarm } from './private-swarm.ts'
 
 test('one peer cannot take the routes of others, and routes that lead nowhere end', {
   tags: ['slow'],

@@ -7,6 +7,9 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { fileStore, systemRandom } from '@myelin/base/system'
 import { X25519KeyPair } from '@myelin/crypto'
+import { modulePath, pin, softHsm, softhsmMissing } from '@myelin/fixtures/keys/softhsm'
+import { softwareTpm, tpmMissing } from '@myelin/fixtures/keys/software-tpm'
+import { transitServer } from '@myelin/fixtures/keys/transit-server'
 import {
   AgentKeys,
   loadStaticKey,
@@ -18,9 +21,6 @@ import {
 } from '@myelin/identity'
 import { createAgent } from '@myelin/node'
 import { verifies } from '@myelin/testkit'
-import { modulePath, pin, softHsm, softhsmMissing } from '../../keystore/test/softhsm.ts'
-import { softwareTpm, tpmMissing } from '../../keystore/test/software-tpm.ts'
-import { transitServer } from '../../keystore/test/transit-server.ts'
 
 const random = systemRandom
 const skip = softhsmMissing

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { hiddenSwarm } from './hidden-swarm.ts'
+import { hiddenSwarm } from '@myelin/fixtures/agents/hidden-swarm'
 
 test('a member with an unusable key is on no path, and cover traffic goes on', {
   tags: ['slow'],

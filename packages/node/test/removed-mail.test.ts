@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemClock } from '@myelin/base/system'
+import { homesOf } from '@myelin/fixtures/agents/home-scene'
 import { localControl } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { homesOf } from '../../cluster/test/agents/home-scene.ts'
 
 const slow = { tags: ['slow'] }
 

@@ -10,10 +10,10 @@ import { after, test } from 'node:test'
 import { connect } from 'node:tls'
 import type { Logger } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
+import { addressOf, CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
 import { selfSigned } from '@myelin/identity/x509'
 import { createAgent, loadConfiguration, type NodeAgent, startDaemon } from '@myelin/node'
 import { VirtualClock, verifies } from '@myelin/testkit'
-import { addressOf, CertifiedSwarm } from './certified-swarm.ts'
 import { portOf } from './line.ts'
 
 const folder = await mkdtemp(join(tmpdir(), 'myelin-renewed-'))

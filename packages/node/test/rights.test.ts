@@ -4,11 +4,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { base64urlEncode, utf8Decode, utf8Encode } from '@myelin/base'
 import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
+import { addressOf, CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
 import { issueAccessToken, lendAccessToken, type Policy } from '@myelin/guard'
 import { AgentKeys, type CapabilityName, capabilityBits, saveAgentKeys } from '@myelin/identity'
 import { createAgent, localControl } from '@myelin/node'
 import { eventually, verifies } from '@myelin/testkit'
-import { addressOf, CertifiedSwarm } from './certified-swarm.ts'
 
 const forward = { layer: 0, values: Float32Array.of(1) }
 const hourMs = 3_600_000

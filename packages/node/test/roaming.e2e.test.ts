@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { noNamespaces, outputOf } from '../../transport/test/moving-machine.ts'
+import { noNamespaces, outputOf } from '@myelin/fixtures/networks/moving-machine'
 
 test('plain messages and open requests survive when the system takes away the address', {
   skip: noNamespaces(),

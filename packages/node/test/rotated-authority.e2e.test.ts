@@ -4,8 +4,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { AuthorityServer } from '@myelin/authority'
 import { systemClock } from '@myelin/base/system'
+import {
+  type AgentOptions,
+  addressOf,
+  CertifiedSwarm,
+} from '@myelin/fixtures/certificates/certified-swarm'
 import { eventually, freePort } from '@myelin/testkit'
-import { type AgentOptions, addressOf, CertifiedSwarm } from './certified-swarm.ts'
 
 const host = '127.0.0.1'
 

@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { systemClock } from '@myelin/base/system'
+import { dialDoor } from '@myelin/fixtures/agents/door-client'
+import { calling } from '@myelin/fixtures/agents/door-world'
 import { createAgent, localControl, openDoor } from '@myelin/node'
 import { AgentHealth } from '../src/agent/agent-health.ts'
-import { dialDoor } from './door-client.ts'
-import { calling } from './door-world.ts'
 
 test('a ticket key reaches no limited program, no list of machines and no health line', {
   tags: ['slow'],

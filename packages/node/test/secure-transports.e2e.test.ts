@@ -7,10 +7,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { promisify } from 'node:util'
+import { Authority, skipWithoutOpenssl } from '@myelin/fixtures/certificates/certificates'
 import { createAgent } from '@myelin/node'
 import { verifies } from '@myelin/testkit'
 import { type ByteStream, type StreamTransport, tcp, tls } from '@myelin/transport'
-import { Authority, skipWithoutOpenssl } from '../../transport/test/certificates.ts'
 
 const skip = skipWithoutOpenssl
 const folder = mkdtempSync(join(tmpdir(), 'myelin-node-tls-'))

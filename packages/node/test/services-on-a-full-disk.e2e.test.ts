@@ -8,12 +8,12 @@ import { CertificateAuthority } from '@myelin/authority'
 import { type Logger, silentLogger } from '@myelin/base'
 import { fileStore, memoryStore, systemRandom } from '@myelin/base/system'
 import { MemoryMailStore } from '@myelin/fabric'
+import { noSmallDisk, smallDisk } from '@myelin/fixtures/agents/small-disk'
+import { rootSettings } from '@myelin/fixtures/certificates/test-authority'
 import { fileKeys } from '@myelin/identity'
 import { createAgent } from '@myelin/node'
 import { callAgent } from '@myelin/node/control/call'
-import { rootSettings } from '../../authority/test/test-authority.ts'
 import { rotatingFile } from '../../logs/src/log-file.ts'
-import { noSmallDisk, smallDisk } from './small-disk.ts'
 
 const skip = noSmallDisk
 

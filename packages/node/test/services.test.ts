@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { reply } from '@myelin/fabric'
+import { hiddenSwarm } from '@myelin/fixtures/agents/hidden-swarm'
 import { defaultPolicy, type RoleRules } from '@myelin/guard'
 import { createAgent, jsonType, type NodeAgent, type Services } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { encodeMsgpack } from '@myelin/wire'
-import { hiddenSwarm } from './hidden-swarm.ts'
 
 const slow = { tags: ['slow'] }
 const everything = { sends: ['*'], receives: ['*'] }

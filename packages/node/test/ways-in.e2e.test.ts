@@ -4,11 +4,11 @@ import assert from 'node:assert/strict'
 import { globSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { test } from 'node:test'
+import { runMatrix } from '@myelin/fixtures/rights/matrix'
+import { pageOf, pagePath } from '@myelin/fixtures/rights/page'
+import { states } from '@myelin/fixtures/rights/states'
+import { ways } from '@myelin/fixtures/rights/ways'
 import { verifies } from '@myelin/testkit'
-import { runMatrix } from './rights/matrix.ts'
-import { pageOf, pagePath } from './rights/page.ts'
-import { states } from './rights/states.ts'
-import { ways } from './rights/ways.ts'
 
 const root = resolve(import.meta.dirname, '../../..')
 

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { silentLogger, utf8Encode } from '@myelin/base'
 import { fileStore, systemRandom } from '@myelin/base/system'
+import { folderOf } from '@myelin/fixtures/guard/audit-scene'
 import {
   AuditLog,
   encodeNoteKey,
@@ -16,7 +17,6 @@ import {
 import { MemoryKey } from '@myelin/identity'
 import { httpWitness, serveWitness } from '@myelin/node/audit'
 import { eventually, VirtualClock } from '@myelin/testkit'
-import { folderOf } from './audit-scene.ts'
 
 test('a witness that was away cosigns a log that has not grown since', async (t) => {
   const clock = new VirtualClock()

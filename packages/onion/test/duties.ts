@@ -1,14 +1,8 @@
 // Onion routes in the suite of duties (docs/reference/duties.md).
 
 import assert from 'node:assert/strict'
+import { encoded, type Machine, type Scene, type Use, until } from '@myelin/fixtures/duties'
 import { patientMs } from '@myelin/testkit'
-import {
-  encoded,
-  type Machine,
-  type Scene,
-  type Use,
-  until,
-} from '../../../apps/cli/test/duties/index.ts'
 
 async function hidden(at: Machine): Promise<readonly string[]> {
   return (await at.call('onion-status', {})).peers.map(({ agent }) => agent)

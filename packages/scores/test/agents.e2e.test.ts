@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
+import { levelModel, levelTable, otherProof } from '@myelin/fixtures/learning/score-samples'
 import { createAgent } from '@myelin/node'
 import { encodeJson } from '../src/calls.ts'
 import { challenge } from '../src/challenge.ts'
 import { scoreWorker } from '../src/proving/worker.ts'
-import { levelModel, levelTable, otherProof } from './samples.ts'
 
 test('a peer that the owner has not allowed gets no proof', async () => {
   await using ann = await createAgent({ listen: ['/ip4/127.0.0.1/tcp/0'] })

@@ -7,6 +7,12 @@ import type { Worker } from 'node:worker_threads'
 import { silentLogger, utf8Decode, utf8Encode } from '@myelin/base'
 import { memoryStore, systemRandom as random } from '@myelin/base/system'
 import { WorkThread } from '@myelin/base/work'
+import {
+  levelModel,
+  levelTable,
+  otherProof,
+  standIn,
+} from '@myelin/fixtures/learning/score-samples'
 import { eventually } from '@myelin/testkit'
 import { encodeJson } from '../src/calls.ts'
 import { type ChallengeOptions, challenge } from '../src/challenge.ts'
@@ -14,7 +20,6 @@ import { healthOf } from '../src/feature/open.ts'
 import { Owner } from '../src/owner.ts'
 import type { ScoreWorker } from '../src/proving/worker.ts'
 import { wordsOf } from '../src/statement.ts'
-import { levelModel, levelTable, otherProof, standIn } from './samples.ts'
 
 type Json = Record<string, unknown>
 

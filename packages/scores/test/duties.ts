@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Machine, Scene, Use } from '@myelin/fixtures/duties'
+import { levelModel } from '@myelin/fixtures/learning/score-samples'
 import { tableModelToFile } from '@myelin/learning/tables'
-import type { Machine, Scene, Use } from '../../../apps/cli/test/duties/index.ts'
-import { levelModel } from './samples.ts'
 
 const commitments = new Map<string, string>()
 

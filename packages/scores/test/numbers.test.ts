@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { levelModel } from '@myelin/fixtures/learning/score-samples'
 import { type TableModel, tableOfRows } from '@myelin/learning/tables'
 import { SeededRandom } from '@myelin/testkit'
 import { drawSamples } from '../src/draw.ts'
 import { confidenceInterval } from '../src/interval.ts'
 import { quantiseModel } from '../src/quantise.ts'
 import { noClass, rightOf, witnessOf, wordsOf } from '../src/statement.ts'
-import { levelModel } from './samples.ts'
 
 const { schema, network } = levelModel()
 const names = (length: number) => Array.from({ length }, (_, at) => `name ${at}`)

@@ -5,10 +5,10 @@ import assert from 'node:assert/strict'
 import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
+import { type RunResult, startMyelin } from '@myelin/fixtures/command/run-myelin'
+import type { Scene } from '@myelin/fixtures/duties'
+import { openScene } from '@myelin/fixtures/duties/stage'
 import { eventually, patientMs, runTool, SeededRandom, verifies } from '@myelin/testkit'
-import type { Scene } from '../../../apps/cli/test/duties/index.ts'
-import { openScene } from '../../../apps/cli/test/duties/stage.ts'
-import { type RunResult, startMyelin } from '../../../apps/cli/test/run-myelin.ts'
 import type { ProvedScore } from '../src/challenge.ts'
 
 verifies('R199')

@@ -6,13 +6,13 @@ import type { MemberLink } from '@myelin/authority/members'
 import { silentLogger, utf8Decode } from '@myelin/base'
 import { memoryStore, systemRandom as random, systemClock } from '@myelin/base/system'
 import { Ed25519KeyPair } from '@myelin/crypto'
+import { charterOf, rootSettings } from '@myelin/fixtures/certificates/threshold-samples'
 import { agentIdOf, fileKeys } from '@myelin/identity'
 import { encodeJson } from '../src/calls.ts'
 import { thresholdControl } from '../src/feature/control.ts'
 import { Founder } from '../src/founder.ts'
 import { Ledger } from '../src/ledger.ts'
 import { Member } from '../src/member.ts'
-import { charterOf, rootSettings } from './samples.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: a liar changes any field.
 type Json = Record<string, any>

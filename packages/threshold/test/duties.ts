@@ -1,8 +1,13 @@
 // Members of an authority in the suite of duties (docs/reference/duties.md). A word is a revocation.
 
 import assert from 'node:assert/strict'
-import { type Machine, type Scene, type Use, until } from '../../../apps/cli/test/duties/index.ts'
-import { charterOf, entryFor, rootList, wordOf } from './samples.ts'
+import {
+  charterOf,
+  entryFor,
+  rootList,
+  wordOf,
+} from '@myelin/fixtures/certificates/threshold-samples'
+import { type Machine, type Scene, type Use, until } from '@myelin/fixtures/duties'
 
 let founded = { authority: '', publicKey: '' }
 

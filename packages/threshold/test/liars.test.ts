@@ -11,6 +11,13 @@ import { type Grounds, keyFingerprint, renewalStatement } from '@myelin/authorit
 import { base64urlEncode, utf8Decode } from '@myelin/base'
 import { systemRandom as random } from '@myelin/base/system'
 import { Ed25519KeyPair } from '@myelin/crypto'
+import {
+  charterOf,
+  entryFor,
+  rootList,
+  rootSettings,
+  unsigned,
+} from '@myelin/fixtures/certificates/threshold-samples'
 import { agentIdOf, MemoryKey, type SigningKey } from '@myelin/identity'
 import {
   type Certificate,
@@ -30,7 +37,6 @@ import { bytesOf } from '../src/forms.ts'
 import { markRestored } from '../src/ledger.ts'
 import { callBytesMax } from '../src/limits.ts'
 import { Council, europe } from './council.ts'
-import { charterOf, entryFor, rootList, rootSettings, unsigned } from './samples.ts'
 
 const hourMs = 3_600_000
 const newId = () => randomBytes(16).toString('hex')

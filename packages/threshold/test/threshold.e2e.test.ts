@@ -7,11 +7,11 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { enrol, renewEnrolled } from '@myelin/authority'
 import { systemClock as clock } from '@myelin/base/system'
+import { type Machine, until } from '@myelin/fixtures/duties'
+import { openScene } from '@myelin/fixtures/duties/stage'
 import { MemoryKey } from '@myelin/identity'
 import { encodePem } from '@myelin/identity/x509'
 import { freePort, skipWithoutTool, verifies } from '@myelin/testkit'
-import { type Machine, until } from '../../../apps/cli/test/duties/index.ts'
-import { openScene } from '../../../apps/cli/test/duties/stage.ts'
 
 verifies('R204')
 

@@ -9,9 +9,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { connect as connectTls } from 'node:tls'
+import { Authority, skipWithoutOpenssl } from '@myelin/fixtures/certificates/certificates'
 import { freePort, skipWithoutTool } from '@myelin/testkit'
 import { type ByteStream, type StreamTransport, tcp, tls, websocket } from '@myelin/transport'
-import { Authority, skipWithoutOpenssl } from './certificates.ts'
 
 const balancers = ['127.0.0.0/8']
 /** For 192.0.2.1 port 54321, to 198.51.100.7 port 443. */

@@ -3,6 +3,12 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { test } from 'node:test'
 import {
+  mixedQuic,
+  noOpenssl,
+  opensslQuic,
+  packageQuic,
+} from '@myelin/fixtures/transports/quic-engines'
+import {
   eventually,
   runTool,
   skipWithoutTool,
@@ -11,7 +17,6 @@ import {
 } from '@myelin/testkit'
 import type { ByteStream } from '@myelin/transport'
 import type { ConnectionFacts } from '../src/quic/openssl/connection-facts.ts'
-import { mixedQuic, noOpenssl, opensslQuic, packageQuic } from './quic-engines.ts'
 import { host, ports } from './quic-ports.ts'
 
 const subjects = {

@@ -1,7 +1,7 @@
 // The other process of quic.e2e.test.ts.
 
+import { opensslQuic, packageQuic } from '@myelin/fixtures/transports/quic-engines'
 import type { ByteStream } from '@myelin/transport'
-import { opensslQuic, packageQuic } from './quic-engines.ts'
 
 const nothing = { data: () => {}, drain: () => {}, end: () => {}, closed: () => {} }
 const transport = process.argv[3] === 'openssl' ? opensslQuic() : packageQuic()

@@ -2,9 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { verifies } from '@myelin/testkit'
-import type { TransportError } from '@myelin/transport'
-import { noOpenssl, opensslQuic } from './quic-engines.ts'
+import { noOpenssl, opensslQuic } from '@myelin/fixtures/transports/quic-engines'
 import {
   callFrom,
   echo,
@@ -13,7 +11,9 @@ import {
   foreignStacks,
   isEchoed,
   serveBy,
-} from './quic-foreign.ts'
+} from '@myelin/fixtures/transports/quic-foreign'
+import { verifies } from '@myelin/testkit'
+import type { TransportError } from '@myelin/transport'
 
 for (const stack of foreignStacks) {
   const skip = noOpenssl || stack.skip

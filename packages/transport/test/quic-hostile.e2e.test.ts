@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { createSocket, type Socket } from 'node:dgram'
 import { once } from 'node:events'
 import { test } from 'node:test'
+import { noOpenssl, packageQuic } from '@myelin/fixtures/transports/quic-engines'
 import { eventually } from '@myelin/testkit'
 import fc from 'fast-check'
 import { quicUnprovenMax } from '../src/limits.ts'
@@ -15,7 +16,6 @@ import {
   portMessageByte,
 } from '../src/quic/openssl/port-messages.ts'
 import type { QuicPort } from '../src/quic/openssl/quic-port.ts'
-import { noOpenssl, packageQuic } from './quic-engines.ts'
 import { host, ports } from './quic-ports.ts'
 
 async function bound(): Promise<Socket> {

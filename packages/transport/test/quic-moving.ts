@@ -1,9 +1,9 @@
 // Runs in a network of its own, for roaming.e2e.test.ts: a client loses its address and gets
 // another one while it talks to a server.
 
+import { arrive, move, server } from '@myelin/fixtures/networks/moving-machine'
+import { opensslQuic } from '@myelin/fixtures/transports/quic-engines'
 import type { ByteStream } from '@myelin/transport'
-import { arrive, move, server } from './moving-machine.ts'
-import { opensslQuic } from './quic-engines.ts'
 
 arrive()
 

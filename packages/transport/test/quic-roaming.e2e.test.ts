@@ -5,9 +5,9 @@ import assert from 'node:assert/strict'
 import { createSocket, type Socket } from 'node:dgram'
 import { once } from 'node:events'
 import { test } from 'node:test'
+import { noOpenssl, opensslQuic } from '@myelin/fixtures/transports/quic-engines'
 import { verifies } from '@myelin/testkit'
 import type { ByteStream } from '@myelin/transport'
-import { noOpenssl, opensslQuic } from './quic-engines.ts'
 
 verifies('R268')
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { noOpenssl, opensslQuic } from '@myelin/fixtures/transports/quic-engines'
 import { eventually } from '@myelin/testkit'
 import { type ByteStream, udp } from '@myelin/transport'
-import { noOpenssl, opensslQuic } from './quic-engines.ts'
 
 const host = '/ip4/127.0.0.1/udp'
 const nothing = { data: () => {}, drain: () => {}, end: () => {}, closed: () => {} }

@@ -3,10 +3,15 @@ import { type ChildProcess, fork } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { test as register } from 'node:test'
+import {
+  type MakeQuic,
+  noOpenssl,
+  opensslQuic,
+  packageQuic,
+} from '@myelin/fixtures/transports/quic-engines'
 import { eventually, streamTransportCompliance, verifies } from '@myelin/testkit'
 import { type ByteStream, type Listener, type QuicOptions, TransportError } from '@myelin/transport'
 import { loadQuic, quicIdentity } from '../src/quic/quic-native.ts'
-import { type MakeQuic, noOpenssl, opensslQuic, packageQuic } from './quic-engines.ts'
 
 verifies('R017', 'R208', 'R264', 'R268', 'R011', 'R051', 'R163')
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { noNamespaces, outputOf } from '@myelin/fixtures/networks/moving-machine'
+import { noOpenssl } from '@myelin/fixtures/transports/quic-engines'
 import { verifies } from '@myelin/testkit'
-import { noNamespaces, outputOf } from './moving-machine.ts'
-import { noOpenssl } from './quic-engines.ts'
 
 const skip = noNamespaces()
 const run = (name: string) => outputOf(join(import.meta.dirname, name))

@@ -1,8 +1,8 @@
 // Runs in a network of its own, for roaming.e2e.test.ts: prints why the connection of a client ends
 // that has lost its address.
 
+import { arrive, move, server } from '@myelin/fixtures/networks/moving-machine'
 import { tcp } from '@myelin/transport'
-import { arrive, move, server } from './moving-machine.ts'
 
 arrive()
 const nothing = { data: () => {}, drain: () => {}, end: () => {}, closed: () => {} }

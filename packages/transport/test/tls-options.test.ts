@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { generateKeyPairSync } from 'node:crypto'
 import { after, test } from 'node:test'
+import { Authority, skipWithoutOpenssl } from '@myelin/fixtures/certificates/certificates'
 import { tls } from '@myelin/transport'
-import { Authority, skipWithoutOpenssl } from './certificates.ts'
 
 test('an option of TLS that cannot be read is named', {
   tags: ['slow'],

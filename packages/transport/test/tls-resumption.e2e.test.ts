@@ -4,12 +4,12 @@ import assert from 'node:assert/strict'
 import { connect } from 'node:net'
 import { after, test } from 'node:test'
 import { silentLogger } from '@myelin/base'
+import { Authority, skipWithoutOpenssl } from '@myelin/fixtures/certificates/certificates'
 import { verifies } from '@myelin/testkit'
 import { tls } from '@myelin/transport'
 import { secure } from '../src/tls/tls-dial.ts'
 import { tlsSettings } from '../src/tls/tls-options.ts'
 import { TicketCache } from '../src/tls/tls-tickets.ts'
-import { Authority, skipWithoutOpenssl } from './certificates.ts'
 
 verifies('R174')
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
 import { after, test } from 'node:test'
+import { Authority, skipWithoutOpenssl } from '@myelin/fixtures/certificates/certificates'
 import { verifies } from '@myelin/testkit'
 import { type ByteStream, type TlsPeer, type TlsTransportOptions, tls } from '@myelin/transport'
-import { Authority, skipWithoutOpenssl } from './certificates.ts'
 
 const skip = skipWithoutOpenssl
 const authority = skip ? undefined : new Authority()

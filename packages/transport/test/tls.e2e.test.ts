@@ -4,6 +4,12 @@ import { connect as connectTcp, createServer as createTcpServer, type Socket } f
 import { after, test } from 'node:test'
 import { type ConnectionOptions, connect, createServer } from 'node:tls'
 import { type LogFields, silentLogger } from '@myelin/base'
+import {
+  Authority,
+  openssl,
+  opensslOutput,
+  skipWithoutOpenssl,
+} from '@myelin/fixtures/certificates/certificates'
 import { skipWithoutTool, streamTransportCompliance, verifies } from '@myelin/testkit'
 import {
   type ByteStream,
@@ -13,7 +19,6 @@ import {
   tls,
   tlsSuites,
 } from '@myelin/transport'
-import { Authority, openssl, opensslOutput, skipWithoutOpenssl } from './certificates.ts'
 
 verifies('R174', 'R011', 'R051')
 

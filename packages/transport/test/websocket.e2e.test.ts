@@ -3,6 +3,7 @@ import { createServer } from 'node:http'
 import { type AddressInfo, connect as connectTcp, type Socket } from 'node:net'
 import { after, afterEach, test } from 'node:test'
 import { type LogFields, silentLogger } from '@myelin/base'
+import { Authority, skipWithoutOpenssl } from '@myelin/fixtures/certificates/certificates'
 import { streamTransportCompliance, verifies } from '@myelin/testkit'
 import {
   type ByteStream,
@@ -13,7 +14,6 @@ import {
 } from '@myelin/transport'
 import { websocketClient } from '@myelin/transport/browser'
 import { WebSocket } from 'ws'
-import { Authority, skipWithoutOpenssl } from './certificates.ts'
 
 verifies('R011', 'R051', 'R208')
 

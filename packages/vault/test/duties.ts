@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import { createAgent } from '@myelin/node'
 import {
   advised,
   damage,
@@ -11,7 +10,8 @@ import {
   type Scene,
   type Use,
   until,
-} from '../../../apps/cli/test/duties/index.ts'
+} from '@myelin/fixtures/duties'
+import { createAgent } from '@myelin/node'
 
 const vault = 'notes'
 const rights = ['read', 'write']

@@ -3,7 +3,7 @@
 import { globSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import type { Use } from './use.ts'
+import type { Use } from '@myelin/fixtures/duties/use'
 
 export const repository: string = resolve(import.meta.dirname, '../../../..')
 

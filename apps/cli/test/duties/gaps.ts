@@ -1,7 +1,7 @@
 // What the uses leave out of the features' duties. Pure.
 
 import type { AnyFeature } from '@myelin/feature'
-import { type DutyName, dutyTitles, isTried, type Use } from './use.ts'
+import { type DutyName, dutyTitles, isTried, type Use } from '@myelin/fixtures/duties/use'
 
 export function* gapsOf(features: readonly AnyFeature[], uses: readonly Use[]): Generator<string> {
   for (const { name } of features)

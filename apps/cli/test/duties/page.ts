@@ -2,7 +2,7 @@
 // their uses. Pure.
 
 import type { AnyFeature, FeatureStore } from '@myelin/feature'
-import { type DutyName, dutyTitles, type Use } from './use.ts'
+import { type DutyName, dutyTitles, type Use } from '@myelin/fixtures/duties/use'
 
 type Cell = Use['duties'][DutyName]
 

@@ -5,9 +5,8 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import type { RemainingParts } from '@myelin/feature'
-import type { HealthReport } from '@myelin/node'
-import { filesIn, filesOf, isSaved, storesOf, strayFiles } from './home-files.ts'
-import { type Machine, until } from './machine.ts'
+import { filesIn, filesOf, isSaved, storesOf, strayFiles } from '@myelin/fixtures/duties/home-files'
+import { type Machine, until } from '@myelin/fixtures/duties/machine'
 import {
   advised,
   type DutyName,
@@ -16,7 +15,8 @@ import {
   type Scene,
   type Trials,
   type Use,
-} from './use.ts'
+} from '@myelin/fixtures/duties/use'
+import type { HealthReport } from '@myelin/node'
 
 export type PlayedUse = Use & { readonly play: Play }
 

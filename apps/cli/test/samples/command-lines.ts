@@ -2,11 +2,11 @@
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { blocksOf, lineAt, type Page, proseOf, root } from '@myelin/fixtures/samples/pages'
 import type { Command, CommandLine } from '../../../../packages/command/src/command.ts'
 import { parseCommandLine } from '../../../../packages/command/src/command-line.ts'
 import { normalise } from '../../src/cli.ts'
 import { findCommand, subcommandsOf } from '../../src/commands.ts'
-import { blocksOf, lineAt, type Page, proseOf, root } from './pages.ts'
 
 export interface Call {
   readonly line: number

@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { root } from '@myelin/fixtures/samples/pages'
+import type { Language, Sample } from '@myelin/fixtures/samples/sample'
 import { runTool } from '@myelin/testkit'
-import { root } from './pages.ts'
-import type { Language, Sample } from './sample.ts'
 
 export interface Compiler {
   readonly program: string

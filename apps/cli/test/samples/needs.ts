@@ -9,9 +9,9 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { skipWithoutOwnNetwork } from '@myelin/fixtures/samples/installation'
+import { root } from '@myelin/fixtures/samples/pages'
 import { skipWithoutTool } from '@myelin/testkit'
-import { skipWithoutOwnNetwork } from './installation.ts'
-import { root } from './pages.ts'
 import type { Terminal } from './terminal.ts'
 
 export interface Need {

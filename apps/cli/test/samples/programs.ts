@@ -4,10 +4,19 @@ import assert from 'node:assert/strict'
 import { readdirSync, writeFileSync } from 'node:fs'
 import { stripTypeScriptTypes } from 'node:module'
 import { join } from 'node:path'
-import { type Installation, nodeWords, skipWithoutOwnNetwork } from './installation.ts'
+import {
+  type Installation,
+  nodeWords,
+  skipWithoutOwnNetwork,
+} from '@myelin/fixtures/samples/installation'
+import {
+  hasSlowModules,
+  importsScript,
+  python,
+  skipWithoutPython,
+} from '@myelin/fixtures/samples/python'
+import { isRun, isStatedOutput, type Sample } from '@myelin/fixtures/samples/sample'
 import { isProgramName, needOf } from './needs.ts'
-import { hasSlowModules, importsScript, python, skipWithoutPython } from './python.ts'
-import { isRun, isStatedOutput, type Sample } from './sample.ts'
 import { type Printed, Terminal } from './terminal.ts'
 
 /** What announces itself in the local network, or listens on all interfaces. */

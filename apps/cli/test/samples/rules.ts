@@ -2,9 +2,9 @@
 
 import { globSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, posix } from 'node:path'
+import { type Block, root } from '@myelin/fixtures/samples/pages'
+import { isRun, type Sample, scriptOf } from '@myelin/fixtures/samples/sample'
 import { isKnownNeed } from './needs.ts'
-import { type Block, root } from './pages.ts'
-import { isRun, type Sample, scriptOf } from './sample.ts'
 
 interface Manifest {
   readonly name: string

@@ -5,8 +5,8 @@ import { spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
 import { getTestContext, type TestContext } from 'node:test'
+import type { Installation } from '@myelin/fixtures/samples/installation'
 import { patientMs } from '@myelin/testkit'
-import type { Installation } from './installation.ts'
 
 /** Shorter than the runner's limits for a test and a slow one, so that the failure shows what the program has printed. */
 const programMsMax = { quick: 30_000, slow: 150_000 } as const

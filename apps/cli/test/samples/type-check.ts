@@ -4,11 +4,11 @@
 import assert from 'node:assert/strict'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Installation } from '@myelin/fixtures/samples/installation'
+import { root } from '@myelin/fixtures/samples/pages'
+import { type Sample, scriptOf } from '@myelin/fixtures/samples/sample'
 import { runTool } from '@myelin/testkit'
-import type { Installation } from './installation.ts'
-import { root } from './pages.ts'
 import { entries } from './rules.ts'
-import { type Sample, scriptOf } from './sample.ts'
 
 const compilerOptions = {
   target: 'esnext',

@@ -1,6 +1,8 @@
 // The agent serves a model encrypted. Liars repeat the keys and queries of a friend with changes.
 
 import assert from 'node:assert/strict'
+import { lineModel } from '@myelin/fixtures/learning/inference-models'
+import { ask } from '@myelin/fixtures/learning/inference-pair'
 import {
   callerOf,
   type EncryptedModel,
@@ -8,8 +10,6 @@ import {
   openEncrypted,
   serveEncrypted,
 } from '@myelin/inference'
-import { lineModel } from '../../../../packages/inference/test/models.ts'
-import { ask } from '../../../../packages/inference/test/pair.ts'
 import { inTheEnd, type OpenSubject } from '../subject.ts'
 
 export const openInference: OpenSubject = async (scene) => {

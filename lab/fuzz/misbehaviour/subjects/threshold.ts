@@ -3,14 +3,14 @@
 
 import assert from 'node:assert/strict'
 import { base64urlEncode } from '@myelin/base'
-import { threshold } from '@myelin/threshold/feature'
-import { bytesOf } from '../../../../packages/threshold/src/forms.ts'
 import {
   charterOf,
   entryFor,
   rootList,
   wordOf,
-} from '../../../../packages/threshold/test/samples.ts'
+} from '@myelin/fixtures/certificates/threshold-samples'
+import { threshold } from '@myelin/threshold/feature'
+import { bytesOf } from '../../../../packages/threshold/src/forms.ts'
 import { inTheEnd, type OpenSubject } from '../subject.ts'
 
 export const openThreshold: OpenSubject = async (scene) => {

@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { joinRemotely } from '@myelin/assistants/client'
+import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { connectControl } from '@myelin/node/control'
 import { eventually } from '@myelin/testkit'
-import { runMyelin, startMyelin } from '../../../../apps/cli/test/run-myelin.ts'
 import { clientsOf, type Json, message, type TestClient } from '../a2a-world.ts'
 
 const numbers = Array.from({ length: 40 }, (_none, at) => `${at}`)

@@ -8,8 +8,8 @@ import { test } from 'node:test'
 import { type A2aWorker, serveA2a, textPart } from '@myelin/a2a'
 import { silentLogger } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
+import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { verifies } from '@myelin/testkit'
-import { runMyelin, startMyelin } from '../../../../apps/cli/test/run-myelin.ts'
 
 test('an A2A agent elsewhere is a peer that answers requests', { tags: ['slow'] }, async () => {
   verifies('R117')

@@ -5,9 +5,9 @@ import { type TestContext, test } from 'node:test'
 import type { LeaseWish } from '@myelin/assistants'
 import { systemRandom as random } from '@myelin/base/system'
 import { Refusal } from '@myelin/fabric'
+import { callTool, openLaptop, openLiar } from '@myelin/fixtures/assistants/assistants-scene'
 import { AgentKeys } from '@myelin/identity'
 import { jsonType } from '@myelin/wire'
-import { callTool, openLaptop, openLiar } from './assistants-scene.ts'
 
 const minute = { forMs: 60_000 }
 const hourMs = 3_600_000

@@ -11,8 +11,13 @@ import {
   readRoster,
   rosterEntriesMax,
 } from '@myelin/assistants'
+import {
+  callTool,
+  folderOf,
+  openLaptop,
+  openLiar,
+} from '@myelin/fixtures/assistants/assistants-scene'
 import { eventually } from '@myelin/testkit'
-import { callTool, folderOf, openLaptop, openLiar } from './assistants-scene.ts'
 
 const slow = { tags: ['slow'] }
 const minute = { forMs: 60_000 }

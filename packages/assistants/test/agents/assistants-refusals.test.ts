@@ -4,9 +4,9 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { systemClock as clock } from '@myelin/base/system'
+import { folderOf, type Laptop, openLaptop } from '@myelin/fixtures/assistants/assistants-scene'
 import { localControl, restoreFolder, saveFolder } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { folderOf, type Laptop, openLaptop } from './assistants-scene.ts'
 
 const slow = { tags: ['slow'] }
 const draft = { to: 'coder@server', text: 'Hello.' }

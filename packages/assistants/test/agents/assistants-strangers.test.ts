@@ -3,10 +3,6 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { heldMax, type Roster, readRoster, strangerEntriesMax } from '@myelin/assistants'
 import { systemRandom as random } from '@myelin/base/system'
-import { AgentKeys } from '@myelin/identity'
-import { openHome } from '@myelin/node'
-import { eventually } from '@myelin/testkit'
-import { admissionOf } from '../../src/feature/directory/machine-admission.ts'
 import {
   callTool,
   folderOf,
@@ -14,7 +10,11 @@ import {
   openAgent,
   openLaptop,
   openLiar,
-} from './assistants-scene.ts'
+} from '@myelin/fixtures/assistants/assistants-scene'
+import { AgentKeys } from '@myelin/identity'
+import { openHome } from '@myelin/node'
+import { eventually } from '@myelin/testkit'
+import { admissionOf } from '../../src/feature/directory/machine-admission.ts'
 
 const slow = { tags: ['slow'] }
 const minute = { forMs: 60_000 }

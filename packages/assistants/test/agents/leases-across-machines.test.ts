@@ -4,10 +4,10 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import type { Assistant } from '@myelin/assistants'
 import { utf8Encode } from '@myelin/base'
+import { callTool, openAgent, openLaptop } from '@myelin/fixtures/assistants/assistants-scene'
 import type { CreateAgentOptions } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { leaseRecordKey } from '../../src/feature/leases/cluster-leases.ts'
-import { callTool, openAgent, openLaptop } from './assistants-scene.ts'
 
 const slow = { tags: ['slow'] }
 const forMs = 60_000

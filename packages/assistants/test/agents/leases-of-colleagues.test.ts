@@ -6,11 +6,11 @@ import { type TestContext, test } from 'node:test'
 import type { Assistant, Lease, LeaseWish } from '@myelin/assistants'
 import { utf8Encode } from '@myelin/base'
 import { systemRandom as random } from '@myelin/base/system'
+import { folderOf, openLaptop, openLiar } from '@myelin/fixtures/assistants/assistants-scene'
 import { AgentKeys } from '@myelin/identity'
 import { eventually } from '@myelin/testkit'
 import { jsonType } from '@myelin/wire'
 import { leaseRecordKey } from '../../src/feature/leases/cluster-leases.ts'
-import { folderOf, openLaptop, openLiar } from './assistants-scene.ts'
 import { addMachine, newOwner, openMachine, reopen, sees, type TeamMachine } from './team-scene.ts'
 
 const slow = { tags: ['slow'] }

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { folderOf } from '@myelin/fixtures/assistants/assistants-scene'
 import { eventually } from '@myelin/testkit'
 import { restoreTeam } from '../../src/feature/team/restored-team.ts'
-import { folderOf } from './assistants-scene.ts'
 import { invite, newOwner, openMachine, reopen, sees, shutsOut } from './team-scene.ts'
 
 const slow = { tags: ['slow'] }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { openMachine } from '@myelin/fixtures/assistants/served-machine'
 import { eventually } from '@myelin/testkit'
-import { openMachine } from './served-machine.ts'
 
 interface Answer {
   readonly status: number

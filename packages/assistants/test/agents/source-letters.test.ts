@@ -7,7 +7,7 @@ import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { letterTextBytesMax } from '@myelin/assistants'
-import { openLaptop } from './assistants-scene.ts'
+import { openLaptop } from '@myelin/fixtures/assistants/assistants-scene'
 import { joinParts, letterIdOf, openClient } from './tool-client.ts'
 
 const root = join(import.meta.dirname, '../../../..')

@@ -4,10 +4,10 @@ import type { TestContext } from 'node:test'
 import type { Assistant, MachineOwner, MachineTeam } from '@myelin/assistants'
 import type { Store } from '@myelin/base'
 import { memoryStore, systemRandom } from '@myelin/base/system'
+import { openAgent } from '@myelin/fixtures/assistants/assistants-scene'
 import { MeshKey } from '@myelin/identity'
 import type { CreateAgentOptions, NodeAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { openAgent } from './assistants-scene.ts'
 
 export interface TeamMachine {
   readonly agent: NodeAgent

@@ -4,9 +4,9 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { utf8Encode } from '@myelin/base'
+import { folderOf } from '@myelin/fixtures/assistants/assistants-scene'
 import { eventually } from '@myelin/testkit'
 import { restoreTeam } from '../../src/feature/team/restored-team.ts'
-import { folderOf } from './assistants-scene.ts'
 import {
   addMachine,
   invite,

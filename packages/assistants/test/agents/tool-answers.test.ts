@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { utf8Length } from '@myelin/base'
-import { openLaptop, openLiar } from './assistants-scene.ts'
+import { openLaptop, openLiar } from '@myelin/fixtures/assistants/assistants-scene'
 import { joinParts, letterIdOf, openClient } from './tool-client.ts'
 
 const slow = { tags: ['slow'] }

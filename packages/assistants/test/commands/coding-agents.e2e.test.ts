@@ -6,11 +6,11 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { McpProgram } from '@myelin/fixtures/assistants/mcp-program'
+import { runMyelin } from '@myelin/fixtures/command/run-myelin'
+import { Machine, skipWithoutNamespaces } from '@myelin/fixtures/networks/namespaces'
 import { callAgent } from '@myelin/node/control/call'
 import { eventually } from '@myelin/testkit'
-import { Machine, skipWithoutNamespaces } from '../../../../apps/cli/test/namespaces.ts'
-import { runMyelin } from '../../../../apps/cli/test/run-myelin.ts'
-import { McpProgram } from './mcp-program.ts'
 
 /** A user with an empty home. The agent in the background ends with the test. */
 async function user(t: TestContext) {
@@ -124,7 +124,7 @@ for (const client of ['claude', 'claude -p', 'codex', 'copilot', 'gemini', 'open
     const { home } = await user(t)
     const machine = new Machine(`myelin-${process.pid}-${client.replace(' ', '')}`)
     t.after(() => machine.close())
-    const trial = join(import.meta.dirname, '../../../../apps/cli/test/client-trial.ts')
+    const trial = join(import.meta.dirname, './client-trial.ts')
     const words = ['--conditions=@myelin/source', trial, client]
     await rm(join(home, 'shop'), { recursive: true })
     const { PATH, JOINED_COMMAND, MYELIN_COMMAND } = process.env

@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { McpProgram } from '@myelin/fixtures/assistants/mcp-program'
+import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { verifies } from '@myelin/testkit'
-import { runMyelin, startMyelin } from '../../../../apps/cli/test/run-myelin.ts'
-import { McpProgram } from './mcp-program.ts'
 
 /** An agent in a home of its own, which listens nowhere. */
 async function machine(t: TestContext) {

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { folderOf } from '@myelin/fixtures/assistants/assistants-scene'
 import { loadConfiguration } from '@myelin/node'
 import { hostHome } from '../../src/feature/client/host-home.ts'
 import {
@@ -11,7 +12,6 @@ import {
   hostSettings,
   setHostReach,
 } from '../../src/feature/client/host-network.ts'
-import { folderOf } from '../agents/assistants-scene.ts'
 
 const peer = '/ip4/192.0.2.1/tcp/4001/p2p/12D3KooWGRUvTeTRWUsuzBYDuqzcPBBPzwR8e4vKqgGDv4Yyvazs'
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { folderOf } from '@myelin/fixtures/assistants/assistants-scene'
 import fc from 'fast-check'
 import { hasGuard, withGuard, withoutGuard } from '../../src/feature/guard/hook-text.ts'
 import {
@@ -10,7 +11,6 @@ import {
   removeGuard,
   removeInstalledGuards,
 } from '../../src/feature/guard/installed-guards.ts'
-import { folderOf } from '../agents/assistants-scene.ts'
 
 function placeIn(root: string, name: string, hooksFolder = join(root, name, '.git/hooks')) {
   const place = { repository: join(root, name), gitFolder: join(root, name, '.git'), hooksFolder }

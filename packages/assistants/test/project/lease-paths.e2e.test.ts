@@ -3,8 +3,8 @@ import { symlinkSync } from 'node:fs'
 import { posix } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { pathToFileURL } from 'node:url'
+import { openAgent } from '@myelin/fixtures/assistants/assistants-scene'
 import fc from 'fast-check'
-import { openAgent } from '../agents/assistants-scene.ts'
 import { openRepositories, takes } from './repositories.ts'
 
 const files = [

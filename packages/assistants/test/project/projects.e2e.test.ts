@@ -3,11 +3,11 @@ import { mkdirSync, renameSync } from 'node:fs'
 import { type TestContext, test } from 'node:test'
 import { type Assistant, isSameProject } from '@myelin/assistants'
 import { systemClock } from '@myelin/base/system'
+import { openAgent, openLaptop, openLiar } from '@myelin/fixtures/assistants/assistants-scene'
 import { eventually } from '@myelin/testkit'
 import { decodeMsgpack } from '@myelin/wire'
 import { checkoutAround } from '../../src/feature/project/checkout.ts'
 import { ProjectReader } from '../../src/feature/project/project-reader.ts'
-import { openAgent, openLaptop, openLiar } from '../agents/assistants-scene.ts'
 import { openRepositories, takes } from './repositories.ts'
 
 async function openMachine(t: TestContext) {

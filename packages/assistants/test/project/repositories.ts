@@ -5,7 +5,7 @@ import { mkdirSync, realpathSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { TestContext } from 'node:test'
 import type { Assistant } from '@myelin/assistants'
-import { folderOf } from '../agents/assistants-scene.ts'
+import { folderOf } from '@myelin/fixtures/assistants/assistants-scene'
 
 export function openRepositories(t: TestContext, variables: Record<string, string> = {}) {
   const root = realpathSync(folderOf(t))

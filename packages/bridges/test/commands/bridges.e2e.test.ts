@@ -6,8 +6,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
+import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { freePort, skipWithoutTool, verifies } from '@myelin/testkit'
-import { runMyelin, startMyelin } from '../../../../apps/cli/test/run-myelin.ts'
 import { startBroker } from '../brokers.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-bridges-'))

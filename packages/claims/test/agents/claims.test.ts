@@ -4,10 +4,10 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { test } from 'node:test'
 import { encodeDagMessage } from '@myelin/consensus'
+import { meshOf, patienceMs } from '@myelin/fixtures/agents/mesh-scene'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { type ClaimProof, verifyClaim } from '@myelin/node/claims'
 import { Simulation, verifies } from '@myelin/testkit'
-import { meshOf, patienceMs } from '../../../node/test/mesh-scene.ts'
 
 const bytes = (value: string) => new TextEncoder().encode(value)
 

@@ -5,8 +5,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
+import { type Member, startMembers } from '@myelin/fixtures/command/member'
 import { verifies } from '@myelin/testkit'
-import { type Member, startMembers } from '../../../../apps/cli/test/member.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-claims-'))
 after(() => rmSync(root, { recursive: true }))

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { homesOf } from './home-scene.ts'
+import { homesOf } from '@myelin/fixtures/agents/home-scene'
 import { bytes, clusterIn, stores, take, text, told } from './store-scene.ts'
 
 const slow = { tags: ['slow'] }

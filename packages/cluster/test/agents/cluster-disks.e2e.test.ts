@@ -4,8 +4,8 @@ import assert from 'node:assert/strict'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { homesOf } from '@myelin/fixtures/agents/home-scene'
 import { eventually } from '@myelin/testkit'
-import { homesOf } from './home-scene.ts'
 
 const value = Uint8Array.of(1)
 const pair = ['ann', 'ben']

@@ -6,11 +6,11 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { silentLogger } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
+import { homesOf } from '@myelin/fixtures/agents/home-scene'
+import { CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
 import { createAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { CertifiedSwarm } from '../../../node/test/certified-swarm.ts'
 import { clusters } from '../../src/feature/index.ts'
-import { homesOf } from './home-scene.ts'
 
 const slow = { tags: ['slow'] }
 const value = Uint8Array.of(1)

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { meshOf } from '@myelin/fixtures/agents/mesh-scene'
 import type { AgentId } from '@myelin/identity'
 import type { NodeAgent } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
-import { meshOf } from '../../../node/test/mesh-scene.ts'
 
 async function alone() {
   const simulation = new Simulation({ seed: 1 })

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { meshOf } from '@myelin/fixtures/agents/mesh-scene'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { Simulation, verifies } from '@myelin/testkit'
-import { meshOf } from '../../../node/test/mesh-scene.ts'
 
 const bytes = (value: string) => new TextEncoder().encode(value)
 

@@ -14,9 +14,9 @@ import {
   Replica,
   type StoreCommand,
 } from '@myelin/consensus'
+import { meshOf } from '@myelin/fixtures/agents/mesh-scene'
 import type { NodeAgent } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
-import { meshOf } from '../../../node/test/mesh-scene.ts'
 import { ClusterFrames } from '../../src/cluster-frames.ts'
 import { bareAnswer, encodeRoll } from '../../src/roll-frames.ts'
 

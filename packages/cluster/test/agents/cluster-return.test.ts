@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { meshOf, patienceMs } from '@myelin/fixtures/agents/mesh-scene'
 import type { NodeAgent } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
-import { meshOf, patienceMs } from '../../../node/test/mesh-scene.ts'
 
 test('a member that returns does not get the results of its earlier requests', {
   tags: ['slow'],

@@ -1,8 +1,8 @@
 // A cluster in simulated time, with agents to spare.
 
+import { meshOf } from '@myelin/fixtures/agents/mesh-scene'
 import type { NodeAgent } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
-import { meshOf } from '../../../node/test/mesh-scene.ts'
 
 export const value = Uint8Array.of(1)
 const names = ['ann', 'ben', 'cem', 'dan', 'eve', 'fay']

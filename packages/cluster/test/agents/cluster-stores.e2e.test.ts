@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { etcdServer, natsServer, type Server } from '@myelin/fixtures/servers/servers'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { eventually, freePort, skipWithoutTool } from '@myelin/testkit'
-import { etcdServer, natsServer, type Server } from '../../../engines/test/servers.ts'
 import { take, told } from './store-scene.ts'
 
 const bytes = (value: string) => new TextEncoder().encode(value)

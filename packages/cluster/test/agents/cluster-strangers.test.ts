@@ -4,9 +4,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { silentLogger, utf8Encode } from '@myelin/base'
 import { CoordinationStore, encodeMessage, type Message, membershipOf } from '@myelin/consensus'
+import { meshOf } from '@myelin/fixtures/agents/mesh-scene'
 import type { NodeAgent } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
-import { meshOf } from '../../../node/test/mesh-scene.ts'
 import { ClusterFrames } from '../../src/cluster-frames.ts'
 
 const slow = { tags: ['slow'] }

@@ -1,9 +1,9 @@
 // A cluster in simulated time, with each of the stores that need no server.
 
 import type { ClusterChange } from '@myelin/cluster'
+import { meshOf } from '@myelin/fixtures/agents/mesh-scene'
 import type { NodeAgent } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
-import { meshOf } from '../../../node/test/mesh-scene.ts'
 
 export const stores = ['Raft', 'PBFT', 'an outside store'] as const
 export type Cluster = NodeAgent['cluster']

@@ -5,9 +5,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
+import { Member, startMembers } from '@myelin/fixtures/command/member'
+import { etcdServer } from '@myelin/fixtures/servers/servers'
 import { skipWithoutTool, verifies } from '@myelin/testkit'
-import { Member, startMembers } from '../../../../apps/cli/test/member.ts'
-import { etcdServer } from '../../../engines/test/servers.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-clusters-'))
 after(() => rmSync(root, { recursive: true }))

@@ -4,11 +4,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { memoryStore } from '@myelin/base/system'
 import type { Fabric } from '@myelin/fabric'
+import { hiddenSwarm } from '@myelin/fixtures/agents/hidden-swarm'
 import { publicKeyOf } from '@myelin/identity'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
 import { targetOf } from '../../../node/src/control/control-targets.ts'
 import type { AgentCore } from '../../../node/src/core.ts'
-import { hiddenSwarm } from '../../../node/test/hidden-swarm.ts'
 
 const slow = { tags: ['slow'] }
 const anyway = { type: 'json', ifUnheard: 'ignore' } as const

@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { systemClock } from '@myelin/base/system'
 import { darkDomains } from '@myelin/dark/feature'
+import { hiddenSwarm } from '@myelin/fixtures/agents/hidden-swarm'
 import { confirmRestore, createAgent, localControl, restoreFolder, saveFolder } from '@myelin/node'
-import { hiddenSwarm } from '../../../node/test/hidden-swarm.ts'
 
 const slow = { tags: ['slow'] }
 const office = { name: 'office', isPrivate: true }

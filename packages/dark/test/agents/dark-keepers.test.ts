@@ -1,7 +1,7 @@
 // A member of the mesh misses the latest descriptor of a domain. In simulated time.
 
 import { test } from 'node:test'
-import { hiddenSwarm, type Name, names } from '../../../node/test/hidden-swarm.ts'
+import { hiddenSwarm, type Name, names } from '@myelin/fixtures/agents/hidden-swarm'
 import { periodOverlapMs } from '../../src/limits.ts'
 
 const slow = { tags: ['slow'] }

@@ -5,9 +5,9 @@ import { mkdtemp, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { hiddenSwarm, type Name } from '@myelin/fixtures/agents/hidden-swarm'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
 import { verifies } from '@myelin/testkit'
-import { hiddenSwarm, type Name } from '../../../node/test/hidden-swarm.ts'
 
 async function withShop(seed: number, settings?: CreateAgentOptions) {
   const swarm = await hiddenSwarm(seed, settings)

@@ -7,10 +7,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
+import { hasInMemory, skipWithoutMemory } from '@myelin/fixtures/command/process-memory'
+import { type RunningMyelin, runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { type AgentId, MeshKey, publicKeyOf } from '@myelin/identity'
 import { patientMs, verifies } from '@myelin/testkit'
-import { hasInMemory, skipWithoutMemory } from '../../../../apps/cli/test/process-memory.ts'
-import { type RunningMyelin, runMyelin, startMyelin } from '../../../../apps/cli/test/run-myelin.ts'
 
 const names = ['ann', 'ben', 'cem', 'dia', 'fay'] as const
 type Name = (typeof names)[number]

@@ -5,10 +5,15 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
 import { defineFeature, type HealthLine } from '@myelin/feature'
+import {
+  openBrowser,
+  openDashboard,
+  openMachine,
+  withoutChromium,
+} from '@myelin/fixtures/assistants/dashboard-scene'
 import { MeshKey } from '@myelin/identity'
 import { createAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { openBrowser, openDashboard, openMachine, withoutChromium } from './dashboard-scene.ts'
 
 const inChromium = { skip: withoutChromium }
 

@@ -3,8 +3,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { type TestContext, test } from 'node:test'
 import { fingerprintOf } from '@myelin/assistants'
-import { verifies } from '@myelin/testkit'
-import { openLiar } from '../../../assistants/test/agents/assistants-scene.ts'
+import { openLiar } from '@myelin/fixtures/assistants/assistants-scene'
 import {
   dashboardLink,
   type Machine,
@@ -12,7 +11,8 @@ import {
   openDashboard,
   openMachine,
   withoutChromium,
-} from './dashboard-scene.ts'
+} from '@myelin/fixtures/assistants/dashboard-scene'
+import { verifies } from '@myelin/testkit'
 
 const inChromium = { skip: withoutChromium }
 

@@ -5,8 +5,15 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { describe, test } from 'node:test'
 import { utf8Decode, utf8Encode } from '@myelin/base'
+import {
+  freeArea,
+  heardOf,
+  loopback,
+  onAir,
+  radioAgent,
+  trust,
+} from '@myelin/fixtures/radios/radio-scene'
 import { eventually, freePort, verifies } from '@myelin/testkit'
-import { freeArea, heardOf, loopback, onAir, radioAgent, trust } from './radio-scene.ts'
 
 describe('BitChat', { concurrency: true }, () => {
   test('agents that come to trust each other exchange mail, and the air shows neither it nor their records', async () => {

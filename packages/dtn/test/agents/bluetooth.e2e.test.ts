@@ -10,10 +10,10 @@ import { createInterface } from 'node:readline'
 import { type Duplex, duplexPair } from 'node:stream'
 import { test } from 'node:test'
 import { silentLogger } from '@myelin/base'
+import { onAir, radioAgent, trust } from '@myelin/fixtures/radios/radio-scene'
 import { eventually, patientMs, SeededRandom, VirtualClock, verifies } from '@myelin/testkit'
 import { encodeAdvertisement } from '../../src/feature/radios/advertisements.ts'
 import { BluetoothRadio } from '../../src/feature/radios/bluetooth-radio.ts'
-import { onAir, radioAgent, trust } from './radio-scene.ts'
 
 const hasBumble = spawnSync('python3', ['-c', 'import bumble']).status === 0
 const skip = !hasBumble && 'the Python package bumble is not installed'

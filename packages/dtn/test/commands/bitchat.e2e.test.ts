@@ -5,9 +5,9 @@ import { mkdirSync, mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
+import { freeArea, loopback } from '@myelin/fixtures/radios/radio-scene'
 import { verifies } from '@myelin/testkit'
-import { runMyelin, startMyelin } from '../../../../apps/cli/test/run-myelin.ts'
-import { freeArea, loopback } from '../agents/radio-scene.ts'
 
 const environment = { MYELIN_BITCHAT__INTERFACE: loopback, MYELIN_DISCOVERY__USE: 'static' }
 

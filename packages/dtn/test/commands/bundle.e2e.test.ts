@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { runMyelin } from '../../../../apps/cli/test/run-myelin.ts'
+import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 
 test('a bundle is sent, listed and received, each by a command of its own', async (t) => {
   const cwd = mkdtempSync(join(tmpdir(), 'myelin-bundle-'))

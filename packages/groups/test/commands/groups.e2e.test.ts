@@ -5,9 +5,9 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
+import { type RunningMyelin, runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { type Control, connectControl } from '@myelin/node'
 import { eventually, patientMs, verifies } from '@myelin/testkit'
-import { type RunningMyelin, runMyelin, startMyelin } from '../../../../apps/cli/test/run-myelin.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-groups-'))
 after(() => rmSync(root, { recursive: true }))

@@ -11,10 +11,10 @@ import { test } from 'node:test'
 import { connect } from 'node:tls'
 import { silentLogger } from '@myelin/base'
 import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
+import { portOf, skip as withoutOpenssl } from '@myelin/fixtures/htx/htx-scene'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { eventually, skipWithoutTool } from '@myelin/testkit'
 import { SiteCertificate } from '../../src/feature/acme/site-certificate.ts'
-import { portOf, skip as withoutOpenssl } from '../sites/htx-scene.ts'
 import { ca, type Pebble, startPebble } from './pebble.ts'
 
 const skip = withoutOpenssl || skipWithoutTool('pebble')

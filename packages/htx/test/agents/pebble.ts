@@ -2,10 +2,10 @@
 
 import { once } from 'node:events'
 import { get } from 'node:https'
+import { authority, identity } from '@myelin/fixtures/htx/htx-scene'
+import { pebbleSetup, startNameServer } from '@myelin/fixtures/servers/pebble-setup'
+import { startServer } from '@myelin/fixtures/servers/server-program'
 import { freePort } from '@myelin/testkit'
-import { startServer } from '../../../node/test/server-program.ts'
-import { authority, identity } from '../sites/htx-scene.ts'
-import { pebbleSetup, startNameServer } from './pebble-setup.ts'
 
 /** Signs the certificate of Pebble's own server. */
 export const ca: string = authority?.cert ?? ''

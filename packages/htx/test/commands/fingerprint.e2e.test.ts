@@ -7,10 +7,10 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { connect } from 'node:tls'
+import { commandProgram, commandWords } from '@myelin/fixtures/command/command-words'
+import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 import { decodeTemplate } from '@myelin/htx/tls'
 import { patientMs, sharedPath, skipWithout, verifies } from '@myelin/testkit'
-import { commandProgram, commandWords } from '../../../../apps/cli/test/command-words.ts'
-import { runMyelin } from '../../../../apps/cli/test/run-myelin.ts'
 
 const captures = 'data/chromium156-clienthello'
 const skip = skipWithout(captures)

@@ -5,10 +5,10 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
+import { openHtx, skip } from '@myelin/fixtures/htx/htx-scene'
 import type { HtxKey } from '@myelin/node'
 import { verifies } from '@myelin/testkit'
-import { runMyelin, startMyelin } from '../../../../apps/cli/test/run-myelin.ts'
-import { openHtx, skip } from '../sites/htx-scene.ts'
 
 test('keys are issued, rotated and revoked, and stay so after the agent has stopped', {
   skip,

@@ -10,6 +10,12 @@ import { networkInterfaces, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { systemClock, systemRandom } from '@myelin/base/system'
+import { authority, identity, skip } from '@myelin/fixtures/htx/htx-scene'
+import {
+  type ServerProgram,
+  startNginx,
+  startServer,
+} from '@myelin/fixtures/servers/server-program'
 import {
   chromiumPageRequest,
   chromiumTemplates,
@@ -17,11 +23,9 @@ import {
   type SessionTicket,
 } from '@myelin/htx/tls'
 import { patientMs, runTool, skipWithoutTool, verifies } from '@myelin/testkit'
-import { type ServerProgram, startNginx, startServer } from '../../../node/test/server-program.ts'
 import { BrowserSocket } from '../../src/feature/client/browser-socket.ts'
 import { Http2Request } from '../../src/feature/client/http2-request.ts'
 import { siteJudge } from '../../src/feature/client/site-judge.ts'
-import { authority, identity, skip } from './htx-scene.ts'
 
 interface Server {
   readonly name: string

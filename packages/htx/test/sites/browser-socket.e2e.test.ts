@@ -6,11 +6,11 @@ import { type AddressInfo, connect, createServer as createTcpServer } from 'node
 import { after, test } from 'node:test'
 import { createServer, type TLSSocket, type TlsOptions } from 'node:tls'
 import { systemClock, systemRandom } from '@myelin/base/system'
+import { Authority, skipWithoutOpenssl } from '@myelin/fixtures/certificates/certificates'
+import { startServer } from '@myelin/fixtures/servers/server-program'
 import { chromiumTemplates, type SessionTicket, siteVerifier } from '@myelin/htx/tls'
 import { decodePemChain } from '@myelin/identity/x509'
 import { skipWithoutTool } from '@myelin/testkit'
-import { startServer } from '../../../node/test/server-program.ts'
-import { Authority, skipWithoutOpenssl } from '../../../transport/test/certificates.ts'
 import {
   BrowserSocket,
   type BrowserSocketOptions,

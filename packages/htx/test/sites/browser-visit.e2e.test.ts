@@ -11,6 +11,9 @@ import { join } from 'node:path'
 import { type Duplex, duplexPair } from 'node:stream'
 import { test } from 'node:test'
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls'
+import { chromiumPath, withoutChromium } from '@myelin/fixtures/assistants/dashboard-scene'
+import { profileOf } from '@myelin/fixtures/htx/hello-profile'
+import { code, identity, openHtx, skip } from '@myelin/fixtures/htx/htx-scene'
 import {
   type ClientHello,
   chromiumHeaderBlock,
@@ -19,10 +22,7 @@ import {
   fingerprintOf,
 } from '@myelin/htx/tls'
 import { eventually, patientMs, verifies } from '@myelin/testkit'
-import { chromiumPath, withoutChromium } from '../../../dashboard/test/agents/dashboard-scene.ts'
 import { Http2Reader, http2Types } from '../../src/feature/client/http2-frames.ts'
-import { profileOf } from '../hello-profile.ts'
-import { code, identity, openHtx, skip } from './htx-scene.ts'
 
 interface Site extends AsyncDisposable {
   readonly port: number

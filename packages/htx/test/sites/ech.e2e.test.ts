@@ -11,11 +11,11 @@ import { after, before, test } from 'node:test'
 import { ByteWriter, utf8Encode } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
 import { X25519KeyPair } from '@myelin/crypto'
+import { Authority, skipWithoutOpenssl } from '@myelin/fixtures/certificates/certificates'
+import { code, openHtx } from '@myelin/fixtures/htx/htx-scene'
 import { chromiumTemplates } from '@myelin/htx/tls'
 import { patientMs, runTool, skipWithoutTool, verifies } from '@myelin/testkit'
-import { Authority, skipWithoutOpenssl } from '../../../transport/test/certificates.ts'
 import { BrowserSocket } from '../../src/feature/client/browser-socket.ts'
-import { code, openHtx } from './htx-scene.ts'
 
 const skip = skipWithoutOpenssl || skipWithoutTool('go')
 const [publicName, host] = ['front.example', 'hidden.example']

@@ -8,6 +8,15 @@ import { duplexPair } from 'node:stream'
 import { test } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
 import { concatBytes, latin1Encode } from '@myelin/base'
+import {
+  anyPort,
+  authority,
+  echo,
+  echoed,
+  identity,
+  openHtx,
+  skip,
+} from '@myelin/fixtures/htx/htx-scene'
 import { eventually } from '@myelin/testkit'
 import { httpsExchange } from '../../src/feature/acme/acme-exchange.ts'
 import { readPauseMs, readResource } from '../../src/feature/acme/acme-resource.ts'
@@ -15,7 +24,6 @@ import { http2Frame } from '../../src/feature/client/http2-frames.ts'
 import { IncomingBytes } from '../../src/feature/incoming-bytes.ts'
 import { Visitors } from '../../src/feature/server/visitors.ts'
 import { webSite } from '../../src/feature/server/web-site.ts'
-import { anyPort, authority, echo, echoed, identity, openHtx, skip } from './htx-scene.ts'
 
 /** Sends the bytes on a connection in memory, which is gone in the same turn. Resolves to what the site has thrown. */
 async function thrownByShortVisit(alpnProtocol: string, bytes: Uint8Array): Promise<unknown[]> {

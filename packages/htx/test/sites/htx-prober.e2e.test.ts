@@ -8,17 +8,17 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
-import { createTicket, type GateKey } from '@myelin/htx'
-import { skipWithoutTool, verifies } from '@myelin/testkit'
-import { startNginx } from '../../../node/test/server-program.ts'
-import { anyPort, identity, newKeys, openHtx, portOf, skip } from './htx-scene.ts'
+import { anyPort, identity, newKeys, openHtx, portOf, skip } from '@myelin/fixtures/htx/htx-scene'
 import {
   guessedTicket,
   type ModernRequest,
   probeClassic,
   probeModern,
   siteAlone,
-} from './site-probes.ts'
+} from '@myelin/fixtures/htx/site-probes'
+import { startNginx } from '@myelin/fixtures/servers/server-program'
+import { createTicket, type GateKey } from '@myelin/htx'
+import { skipWithoutTool, verifies } from '@myelin/testkit'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-site-'))
 writeFileSync(join(folder, 'index.html'), '<h1>Recipes</h1>')

@@ -5,12 +5,19 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer as createTcpServer } from 'node:net'
 import { test } from 'node:test'
 import { createServer, rootCertificates } from 'node:tls'
+import {
+  anyPort,
+  authority,
+  code,
+  identity,
+  openHtx as open,
+  skip,
+} from '@myelin/fixtures/htx/htx-scene'
+import { noOpenssl } from '@myelin/fixtures/transports/quic-engines'
 import { decodeClientHello, fingerprintOf } from '@myelin/htx/tls'
 import { streamTransportCompliance, verifies } from '@myelin/testkit'
 import { quic } from '@myelin/transport'
-import { noOpenssl } from '../../../transport/test/quic-engines.ts'
 import type { BrowserName } from '../../src/feature/settings.ts'
-import { anyPort, authority, code, identity, openHtx as open, skip } from './htx-scene.ts'
 
 verifies('R208', 'R209', 'R214')
 

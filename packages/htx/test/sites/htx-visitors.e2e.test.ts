@@ -18,12 +18,21 @@ import { test } from 'node:test'
 import { connect } from 'node:tls'
 import { base64urlEncode } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
+import {
+  anyPort,
+  echo,
+  echoed,
+  identity,
+  newKeys,
+  openHtx,
+  portOf,
+  skip,
+} from '@myelin/fixtures/htx/htx-scene'
 import { createTicket, type GateKey } from '@myelin/htx'
 import { freePort, patientMs } from '@myelin/testkit'
 import { type ByteStream, tlsListener } from '@myelin/transport'
 import { siteProtocols, Visitors } from '../../src/feature/server/visitors.ts'
 import { webSite } from '../../src/feature/server/web-site.ts'
-import { anyPort, echo, echoed, identity, newKeys, openHtx, portOf, skip } from './htx-scene.ts'
 
 const anyCertificate = { rejectUnauthorized: false }
 

@@ -9,10 +9,6 @@ import { test } from 'node:test'
 import type { TLSSocket } from 'node:tls'
 import type { Clock } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
-import { eventually, runTool, skipWithoutTool, verifies } from '@myelin/testkit'
-import { quic, type StreamTransport } from '@myelin/transport'
-import { startNginx } from '../../../node/test/server-program.ts'
-import { noOpenssl } from '../../../transport/test/quic-engines.ts'
 import {
   anyPort,
   code,
@@ -23,7 +19,11 @@ import {
   openHtx,
   portOf,
   skip,
-} from './htx-scene.ts'
+} from '@myelin/fixtures/htx/htx-scene'
+import { startNginx } from '@myelin/fixtures/servers/server-program'
+import { noOpenssl } from '@myelin/fixtures/transports/quic-engines'
+import { eventually, runTool, skipWithoutTool, verifies } from '@myelin/testkit'
+import { quic, type StreamTransport } from '@myelin/transport'
 
 const bytes = Buffer.from(systemRandom.fill(new Uint8Array(300_000)))
 const refused = { code: 'TRANSPORT_REFUSED' }

@@ -9,7 +9,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { anyPort, openHtx, portOf, skip } from './htx-scene.ts'
+import { anyPort, openHtx, portOf, skip } from '@myelin/fixtures/htx/htx-scene'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-site-'))
 writeFileSync(join(folder, 'index.html'), '<h1>Recipes</h1>')

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { fileStore } from '@myelin/base/system'
+import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import {
   defaultPlan,
   evaluate,
@@ -16,7 +17,6 @@ import {
   testDigits,
 } from '@myelin/learning'
 import { verifies } from '@myelin/testkit'
-import { runMyelin, startMyelin } from '../../../../apps/cli/test/run-myelin.ts'
 import {
   recoverResults,
   type TrainingRecord,

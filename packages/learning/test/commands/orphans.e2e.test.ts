@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { test } from 'node:test'
+import { startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { eventually } from '@myelin/testkit'
-import { startMyelin } from '../../../../apps/cli/test/run-myelin.ts'
 
 /** One that has ended stays in the list until it is reaped. */
 function isAtWork(pid: string): boolean {

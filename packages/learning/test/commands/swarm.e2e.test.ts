@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { after, test } from 'node:test'
 import { connectCoordinator } from '@myelin/fabric'
+import { commandProgram, commandWords } from '@myelin/fixtures/command/command-words'
 import {
   defaultPlan,
   evaluate,
@@ -19,7 +20,6 @@ import {
 import { createAgent } from '@myelin/node'
 import { sharedPath, skipWithout, verifies } from '@myelin/testkit'
 import { shm } from '@myelin/transport'
-import { commandProgram, commandWords } from '../../../../apps/cli/test/command-words.ts'
 
 const small = ['--rounds', '3', '--examples', '1200', '--epochs', '1']
 const children: ChildProcess[] = []

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { freeArea, radioAgent, trust } from '@myelin/fixtures/radios/radio-scene'
 import { joinSession, runBeacon, runSession } from '@myelin/learning/devices'
 import { createAgent } from '@myelin/node'
 import { verifies } from '@myelin/testkit'
-import { freeArea, radioAgent, trust } from '../../../dtn/test/agents/radio-scene.ts'
 import { adding, terms } from './scene.ts'
 
 const slow = { tags: ['slow'] }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import { test } from 'node:test'
+import { unwrap } from '@myelin/fixtures/learning/cohort'
 import {
   createNetwork,
   generateDigits,
@@ -19,7 +20,6 @@ import {
 } from '@myelin/learning'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { verifies } from '@myelin/testkit'
-import { unwrap } from '../secure-aggregation/cohort.ts'
 
 const shape = [784, 8, 10]
 const first = createNetwork(shape, new SeededRandom(1))

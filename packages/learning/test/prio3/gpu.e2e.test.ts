@@ -3,10 +3,14 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import {
+  printedBy,
+  skipWithoutSwiftShader as skip,
+  withSwiftShader,
+} from '@myelin/fixtures/learning/swiftshader'
 import type { Prio3Choice } from '@myelin/learning'
 import { verifies } from '@myelin/testkit'
 import { uploadDigest } from './samples.ts'
-import { printedBy, skipWithoutSwiftShader as skip, withSwiftShader } from './swiftshader.ts'
 
 const program = join(import.meta.dirname, 'engine-program.ts')
 /** What the BigInt code of release 0.1.0 computes for 10,000 values, in the short and the regular field. */

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { sha256 } from '@myelin/crypto'
+import { faultOf, signerOf, unwrap } from '@myelin/fixtures/learning/cohort'
 import { AgentKeys } from '@myelin/identity'
 import { checkReceipt, issueReceipts, type OwnPart, type ProvenReceipt } from '@myelin/learning'
 import { SeededRandom, verifies } from '@myelin/testkit'
-import { faultOf, signerOf, unwrap } from '../secure-aggregation/cohort.ts'
 
 const random = new SeededRandom('receipts')
 const coordinator = AgentKeys.generate(random)

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { Cohort, faultOf, randomVectors, termsOf, unwrap } from '@myelin/fixtures/learning/cohort'
 import type { Attendance } from '@myelin/learning'
 import { verifies } from '@myelin/testkit'
-import { Cohort, faultOf, randomVectors, termsOf, unwrap } from './cohort.ts'
 
 const count = 7
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { Cohort, randomVectors, sumOf, termsOf } from '@myelin/fixtures/learning/cohort'
 import { verifies } from '@myelin/testkit'
 import fc from 'fast-check'
-import { Cohort, randomVectors, sumOf, termsOf } from './cohort.ts'
 
 test('the server gets exactly the sum of the members that are present, whoever drops out', {
   tags: ['slow'],

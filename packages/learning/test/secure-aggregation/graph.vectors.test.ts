@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { Cohort, randomVectors, sumOf, termsOf } from '@myelin/fixtures/learning/cohort'
 import { findGraphDegree } from '../../src/secure-aggregation/graph-degree.ts'
 import { formNeighbourhoods } from '../../src/secure-aggregation/neighbourhood.ts'
-import { Cohort, randomVectors, sumOf, termsOf } from './cohort.ts'
 
 type Row = readonly [members: number, degree: number, threshold: number]
 const honestButCurious: readonly (readonly [corrupted: number, dropped: number, Row[]])[] = [

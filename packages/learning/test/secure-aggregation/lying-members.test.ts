@@ -1,8 +1,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import {
+  Cohort,
+  faultOf,
+  randomVectors,
+  signerOf,
+  sumOf,
+  termsOf,
+  unwrap,
+} from '@myelin/fixtures/learning/cohort'
 import { AgentKeys } from '@myelin/identity'
 import { Aggregation, AggregationMember } from '@myelin/learning'
-import { Cohort, faultOf, randomVectors, signerOf, sumOf, termsOf, unwrap } from './cohort.ts'
 
 test('a wrong share of one member is noticed, and the others restore the sum without it', async () => {
   const cohort = await Cohort.gather(7, termsOf(3))

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Clock } from '@myelin/base'
+import { signerOf, termsOf, unwrap } from '@myelin/fixtures/learning/cohort'
 import { type AgentId, AgentKeys } from '@myelin/identity'
 import { Aggregation, AggregationMember, weightsToBytes } from '@myelin/learning'
 import { SeededRandom, VirtualClock, verifies } from '@myelin/testkit'
@@ -16,7 +17,6 @@ import {
 } from '../../src/secure-aggregation/messages.ts'
 import { PrivateWorker } from '../../src/secure-aggregation/private-worker.ts'
 import type { ReceivedTask, ShardTrainer } from '../../src/shard-trainer.ts'
-import { signerOf, termsOf, unwrap } from './cohort.ts'
 
 const random = new SeededRandom('private worker')
 const clock: Clock = new VirtualClock()

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { faultOf, sumOf, unwrap } from '@myelin/fixtures/learning/cohort'
 import { meanOfSum, quantise } from '@myelin/learning'
 import { SeededRandom } from '@myelin/testkit'
-import { faultOf, sumOf, unwrap } from './cohort.ts'
 
 const scale = { range: 1, examplesMax: 100, members: 3 }
 const random = new SeededRandom('quantise')

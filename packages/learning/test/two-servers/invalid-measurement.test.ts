@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FabricError } from '@myelin/fabric'
+import { signerOf, unwrap } from '@myelin/fixtures/learning/cohort'
 import { AgentKeys } from '@myelin/identity'
 import { SeededRandom } from '@myelin/testkit'
 import type { Coordination, NeuralUpdate } from '@myelin/wire'
@@ -13,7 +14,6 @@ import { halvedEncoding, keyMessage } from '../../src/two-servers/messages.ts'
 import { SecondServer } from '../../src/two-servers/second-server.ts'
 import { answer } from '../../src/two-servers/second-server-loop.ts'
 import { protectChange } from '../../src/two-servers/upload.ts'
-import { signerOf, unwrap } from '../secure-aggregation/cohort.ts'
 
 test('an update out of range fails its proof, and the round has only the others', async (t) => {
   const random = new SeededRandom('invalid measurement')

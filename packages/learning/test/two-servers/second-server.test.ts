@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { base64Encode, type Result } from '@myelin/base'
+import { signerOf, unwrap } from '@myelin/fixtures/learning/cohort'
 import { AgentKeys } from '@myelin/identity'
 import { SeededRandom } from '@myelin/testkit'
 import {
@@ -11,7 +12,6 @@ import {
 } from '../../src/two-servers/messages.ts'
 import { SecondServer } from '../../src/two-servers/second-server.ts'
 import { protectChange } from '../../src/two-servers/upload.ts'
-import { signerOf, unwrap } from '../secure-aggregation/cohort.ts'
 
 const random = new SeededRandom('second server')
 const change = Float32Array.of(0.15, -0.15, 0.05)

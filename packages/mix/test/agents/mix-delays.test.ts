@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Clock } from '@myelin/base'
+import { type Name, patienceMs, privateSwarm } from '@myelin/fixtures/agents/private-swarm'
 import type { NodeAgent } from '@myelin/node'
 import { Simulation, verifies } from '@myelin/testkit'
-import { type Name, patienceMs, privateSwarm } from '../../../node/test/private-swarm.ts'
 
 const meanMs = 400
 

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { type Name, names, patienceMs, privateSwarm } from '@myelin/fixtures/agents/private-swarm'
 import type { NodeAgent } from '@myelin/node'
 import { Simulation, verifies } from '@myelin/testkit'
-import { type Name, names, patienceMs, privateSwarm } from '../../../node/test/private-swarm.ts'
 
 type Ids = Readonly<Record<Name, string>>
 

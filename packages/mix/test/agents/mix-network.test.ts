@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { type Name, patienceMs, privateSwarm } from '@myelin/fixtures/agents/private-swarm'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
 import { Simulation, verifies } from '@myelin/testkit'
-import { type Name, patienceMs, privateSwarm } from '../../../node/test/private-swarm.ts'
 import type { RelayHost } from '../../../onion/src/feature/relay-agents.ts'
 
 const one = Uint8Array.of(1)

@@ -4,11 +4,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Ed25519KeyPair } from '@myelin/crypto'
 import type { MailRelay, Parcel } from '@myelin/fabric'
+import { type Name, names, patienceMs, privateSwarm } from '@myelin/fixtures/agents/private-swarm'
 import { agentIdOf, publicKeyOf, sealMail } from '@myelin/identity'
 import type { NodeAgent } from '@myelin/node'
 import { Simulation, verifies } from '@myelin/testkit'
 import type { AgentRelay } from '../../../node/src/relay/agent-relay.ts'
-import { type Name, names, patienceMs, privateSwarm } from '../../../node/test/private-swarm.ts'
 
 const relayOf = (agent: NodeAgent) => (agent as unknown as { relay: AgentRelay }).relay
 

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { patienceMs, privateSwarm } from '@myelin/fixtures/agents/private-swarm'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
-import { patienceMs, privateSwarm } from '../../../node/test/private-swarm.ts'
 
 test('strict mail that is sent before the mixes have opened waits for them', async () => {
   const simulation = new Simulation({ seed: 21 })

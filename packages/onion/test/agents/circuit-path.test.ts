@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { hiddenSwarm, names } from '@myelin/fixtures/agents/hidden-swarm'
+import { patienceMs, privateSwarm } from '@myelin/fixtures/agents/private-swarm'
 import type { NodeAgent } from '@myelin/node'
 import { Simulation, verifies } from '@myelin/testkit'
-import { hiddenSwarm, names } from '../../../node/test/hidden-swarm.ts'
-import { patienceMs, privateSwarm } from '../../../node/test/private-swarm.ts'
 
 const path = 'circuit'
 const transportOf = (from: NodeAgent, to: NodeAgent) =>

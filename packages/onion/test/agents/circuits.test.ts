@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { hiddenSwarm, type Name, names } from '@myelin/fixtures/agents/hidden-swarm'
 import { type CreateAgentOptions, createAgent } from '@myelin/node'
 import { verifies } from '@myelin/testkit'
-import { hiddenSwarm, type Name, names } from '../../../node/test/hidden-swarm.ts'
 import { Circuits } from '../../src/feature/circuits.ts'
 import { type RelayAgent, type RelayHost, relayOf } from '../../src/feature/relay-agents.ts'
 

@@ -7,9 +7,9 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { systemClock } from '@myelin/base/system'
 import { defineFeature } from '@myelin/feature'
+import { type HiddenSwarm, hiddenSwarm, type Name } from '@myelin/fixtures/agents/hidden-swarm'
 import { type CreateAgentOptions, createAgent, localControl, type NodeAgent } from '@myelin/node'
 import { onionRoutes } from '@myelin/onion/feature'
-import { type HiddenSwarm, hiddenSwarm, type Name } from '../../../node/test/hidden-swarm.ts'
 
 const slow = { tags: ['slow'] }
 const probe = defineFeature({ name: 'probe', open: ({ fabric }) => ({ fabric }) })

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { hiddenSwarm, type Name } from '@myelin/fixtures/agents/hidden-swarm'
+import { patienceMs } from '@myelin/fixtures/agents/private-swarm'
 import type { NodeAgent } from '@myelin/node'
 import { type Simulation, verifies } from '@myelin/testkit'
-import { hiddenSwarm, type Name } from '../../../node/test/hidden-swarm.ts'
-import { patienceMs } from '../../../node/test/private-swarm.ts'
 
 async function echoing(seed: number) {
   const swarm = await hiddenSwarm(seed)

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Agent, TunnelBase } from '@myelin/fabric'
+import { hiddenSwarm } from '@myelin/fixtures/agents/hidden-swarm'
 import { cellBytes } from '@myelin/privacy'
 import { Simulation, verifies } from '@myelin/testkit'
-import { hiddenSwarm } from '../../../node/test/hidden-swarm.ts'
 import { CellWriter } from '../../src/feature/onion-cells.ts'
 
 function writerTo(stream: Pick<TunnelBase, 'write' | 'drained' | 'finish'>) {

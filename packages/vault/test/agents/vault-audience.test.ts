@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Fabric } from '@myelin/fabric'
+import { hiddenSwarm } from '@myelin/fixtures/agents/hidden-swarm'
 import type { NodeAgent } from '@myelin/node'
-import { hiddenSwarm } from '../../../node/test/hidden-swarm.ts'
 import { AgentNetwork } from '../../src/feature/vault-network.ts'
 
 test('a domain that was called is not asked to repair a vault', { tags: ['slow'] }, async () => {

@@ -6,9 +6,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
+import { freeArea, onAir, radioAgent, trust } from '@myelin/fixtures/radios/radio-scene'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { freeArea, onAir, radioAgent, trust } from '../../../dtn/test/agents/radio-scene.ts'
 
 const log = { level: 'error' } as const
 const rules = [{ may: ['read', 'write'] }] as const

@@ -7,10 +7,10 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { base64urlEncode } from '@myelin/base'
+import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { connectControl } from '@myelin/node/control'
 import { verifies } from '@myelin/testkit'
 import { encodeMsgpack } from '@myelin/wire'
-import { runMyelin, startMyelin } from '../../../../apps/cli/test/run-myelin.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-footprint-'))
 after(() => rmSync(folder, { recursive: true }))

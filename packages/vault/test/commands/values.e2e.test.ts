@@ -6,8 +6,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { startMembers } from '../../../../apps/cli/test/member.ts'
-import { runMyelin } from '../../../../apps/cli/test/run-myelin.ts'
+import { startMembers } from '@myelin/fixtures/command/member'
+import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-values-'))
 after(() => rmSync(root, { recursive: true }))

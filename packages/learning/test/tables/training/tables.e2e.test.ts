@@ -5,12 +5,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { type RunningMyelin, runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { eventually } from '@myelin/testkit'
-import {
-  type RunningMyelin,
-  runMyelin,
-  startMyelin,
-} from '../../../../../apps/cli/test/run-myelin.ts'
 import { SeededRandom } from '../../../src/seeded-random.ts'
 
 const towns = ['Köln', 'Lyon', 'Graz']
