@@ -27,7 +27,10 @@ interface FileCoverage {
 /** Tests of other packages that drive these with real input: suites of others, agents over sessions. */
 const drivers: Readonly<Record<string, readonly string[]>> = {
   crypto: ['lab/conformance/test/crypto.vectors.test.ts'],
-  session: ['packages/node/test/agent.test.ts', 'packages/node/test/create-agent.test.ts'],
+  session: [
+    'packages/node/test/agent/agent.test.ts',
+    'packages/node/test/agent/create-agent.test.ts',
+  ],
 }
 
 const [first] = packages

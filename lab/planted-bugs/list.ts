@@ -68,7 +68,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     what: 'messages through relays and the mesh are judged by the rights that their author had at first',
     edits: edit(`${access}/peer-judge.ts`, 'before?.revision === guard.revision', 'true'),
     by: {
-      test: 'packages/node/test/histories.e2e.test.ts',
+      test: 'packages/node/test/admission/histories.e2e.test.ts',
       title: 'whatever happens to the rights of a peer, it is heard as a small model says',
     },
   },
@@ -532,7 +532,7 @@ export const plantedBugs: readonly PlantedBug[] = [
       'this.#dialling < Number.POSITIVE_INFINITY\n',
     ),
     by: {
-      test: 'packages/node/test/connections.sim.test.ts',
+      test: 'packages/node/test/connections/connections.sim.test.ts',
       title:
         'a session is used again and again; beyond the most that may be open the one idle longest makes room',
     },
