@@ -1,10 +1,12 @@
 // Fails when a package depends on one that does not stand above it in layers.json, when its tsconfig
 // references differ from its dependencies, when a pure package's source imports what only shells may, or
-// when something reaches into a feature (layers/features.ts).
+// when something reaches into a feature (layers/features.ts) or into the tests of another package
+// (layers/test-folders.ts).
 
 import { existsSync, globSync, readFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import { featureFaults } from './layers/features.ts'
+import { testFolderFaults } from './layers/test-folders.ts'
 
 interface Manifest {
   readonly name: string
@@ -54,7 +56,13 @@ const shellFiles = [
   'packages/learning/src/tables/training/row-store.ts',
 ]
 
-const faults = [...checkOrder(), ...checkReferences(), ...checkPurity(), ...checkFeatures()]
+const faults = [
+  ...checkOrder(),
+  ...checkReferences(),
+  ...checkPurity(),
+  ...checkFeatures(),
+  ...checkTestFolders(),
+]
 for (const fault of faults) console.error(`layers: ${fault}`)
 if (faults.length > 0) process.exit(1)
 console.log('layers: every arrow points up')
@@ -109,15 +117,26 @@ function* checkPurity(): Generator<string> {
 }
 
 function checkFeatures(): Iterable<string> {
-  const paths = globSync('{packages,apps,lab}/*/src/**/*.ts', { cwd: root })
-  const sources = paths.map(
-    (path) => [path.replaceAll('\\', '/'), readFileSync(join(root, path), 'utf8')] as const,
-  )
+  const sources = readSources(globSync('{packages,apps,lab}/*/src/**/*.ts', { cwd: root }))
   const manifests = globSync('{packages,lab}/*/package.json', { cwd: root }).map(readJson<Manifest>)
   const entries = manifests.map(
     ({ name, exports = {} }) => [name.slice(scope.length), Object.keys(exports)] as const,
   )
-  return featureFaults(new Map(sources), new Map(entries))
+  return featureFaults(sources, new Map(entries))
+}
+
+function checkTestFolders(): Iterable<string> {
+  const paths = globSync('{apps,examples,lab,packages,scripts,sdks}/**/*.{ts,mjs}', {
+    cwd: root,
+    exclude: (path) => ['dist', 'node_modules'].includes(basename(path)),
+  })
+  return testFolderFaults(readSources(paths))
+}
+
+function readSources(paths: readonly string[]): ReadonlyMap<string, string> {
+  return new Map(
+    paths.map((path) => [path.replaceAll('\\', '/'), readFileSync(join(root, path), 'utf8')]),
+  )
 }
 
 function ownDependencies(manifest: Manifest): string[] {
