@@ -11,7 +11,10 @@ import { createAgent, type NodeAgent } from '@myelin/node'
 
 const names = ['north', 'east', 'south', 'west']
 const plan = {
-  ...{ ...defaultPlan, workers: names.length, rounds: 3, examples: 4_000 },
+  ...defaultPlan,
+  workers: names.length,
+  rounds: 3,
+  examples: 4_000,
   isPrivate: true,
 } as const
 const ports = { clock: systemClock, random: systemRandom, logger: silentLogger }
@@ -28,7 +31,10 @@ const hospitals = names.map(async (name) => {
     roles: ['coordinator'],
   })
   await runSwarmWorker({
-    ...{ ...ports, agent, coordinator, signal: ended.signal },
+    ...ports,
+    agent,
+    coordinator,
+    signal: ended.signal,
     privacy: { agent, signer: signerOf(agent), isRequired: true },
     onEvent: ({ kind }) => {
       if (kind === 'update-confirmed') confirmed += 1
@@ -38,7 +44,11 @@ const hospitals = names.map(async (name) => {
 })
 
 const { accuracy } = await runSwarmCoordinator({
-  ...{ ...ports, agent: ministry, plan, test: testDigits(plan), store: memoryStore() },
+  ...ports,
+  agent: ministry,
+  plan,
+  test: testDigits(plan),
+  store: memoryStore(),
   signal: new AbortController().signal,
   signer: signerOf(ministry),
   onEvent: (event) => {

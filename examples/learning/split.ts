@@ -33,7 +33,12 @@ const stages = layers.map((weights, layer) =>
 )
 const data = generateDigits({ seed: 1, count: 2_000 })
 await trainPipeline({
-  ...{ ...rates, stages, data, epochs: 3, batchSize: 40, random: new SeededRandom(2) },
+  ...rates,
+  stages,
+  data,
+  epochs: 3,
+  batchSize: 40,
+  random: new SeededRandom(2),
   onBatch: ({ number, loss }) => {
     if (number % 50 === 0) console.log(`batch ${number}: loss ${loss.toFixed(2)}`)
   },

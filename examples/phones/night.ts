@@ -20,7 +20,8 @@ export async function night(seed: number, tell: (line: string) => void = () => {
   const simulation = new Simulation({ seed, link: { delayMs: 20, jitterMs: 10 } })
   const open = (options: CreateAgentOptions) => openOn(simulation, options)
   const roleOf = (agent: NodeAgent) => ({
-    ...{ sessionId: 'night', patienceSec: patienceMs / 1000 },
+    sessionId: 'night',
+    patienceSec: patienceMs / 1000,
     ...timeOf(simulation, agent),
   })
   const live = async () => {
@@ -60,9 +61,14 @@ export async function night(seed: number, tell: (line: string) => void = () => {
         return joinSession(phone, { ...roleOf(phone), coordinator, train, device: () => device })
       })
     const { status, weights } = await runSession(orchestrator, {
-      ...{ ...roleOf(orchestrator), weights: new Float32Array(1), config: { limits } },
-      ...{ targetParticipants: 2, minParticipants: 2, maxRounds: 2 },
-      ...{ roundTimeoutSec: (40 * hourMs) / 1000, convergenceThreshold: 0.001 },
+      ...roleOf(orchestrator),
+      weights: new Float32Array(1),
+      config: { limits },
+      targetParticipants: 2,
+      minParticipants: 2,
+      maxRounds: 2,
+      roundTimeoutSec: (40 * hourMs) / 1000,
+      convergenceThreshold: 0.001,
     })
     const [onPhones] = await Promise.all([Promise.all(training), ...speaking])
     const hours = Math.round(simulation.nowMs / hourMs)

@@ -83,7 +83,8 @@ async function train({ simulation, orchestrator, beacon, courier, phone, tell }:
   void walk()
 
   const roleOf = (agent: NodeAgent) => ({
-    ...{ sessionId: 'valley', patienceSec: patienceMs / 1000 },
+    sessionId: 'valley',
+    patienceSec: patienceMs / 1000,
     ...timeOf(simulation, agent),
   })
   const [{ weights }] = await Promise.all([
@@ -91,8 +92,12 @@ async function train({ simulation, orchestrator, beacon, courier, phone, tell }:
     joinSession(courier, { ...roleOf(courier), coordinator: beacon.id, train: learnMean([2]) }),
     runBeacon(beacon, { ...roleOf(beacon), coordinator: orchestrator.id, minParticipants: 2 }),
     runSession(orchestrator, {
-      ...{ ...roleOf(orchestrator), weights: new Float32Array(1), vault: shared },
-      ...{ targetParticipants: 1, minParticipants: 1, maxRounds: 2 },
+      ...roleOf(orchestrator),
+      weights: new Float32Array(1),
+      vault: shared,
+      targetParticipants: 1,
+      minParticipants: 1,
+      maxRounds: 2,
       roundTimeoutSec: (100 * hourMs) / 1000,
     }),
   ])

@@ -58,7 +58,8 @@ export async function trainWithHelpers({
         return new RemoteStage({
           agent: owner,
           servers: [layer === 1 ? first.id : second.id, spare.id],
-          ...{ layer, weights },
+          layer,
+          weights,
           onReplaced: (event) => {
             replayed = event.replayed
             say(`another helper has layer ${layer}, and gets ${replayed} messages again`)
@@ -68,7 +69,11 @@ export async function trainWithHelpers({
     )
     const started = { data: generateDigits({ seed: 1, count: examples }), ...rates }
     await trainPipeline({
-      ...{ ...started, stages, epochs, batchSize: 40, random: new SeededRandom(2) },
+      ...started,
+      stages,
+      epochs,
+      batchSize: 40,
+      random: new SeededRandom(2),
       onBatch: ({ number, loss }) => {
         if (number % 25 === 0) say(`batch ${number}: loss ${loss.toFixed(3)}`)
         if (number !== killAtBatch) return

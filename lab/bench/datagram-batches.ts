@@ -26,7 +26,10 @@ async function single(): Promise<DatagramSocket> {
   await listening
   return new UdpDatagramSocket(socket, {
     localAddress: udpAddress(host, socket.address().port),
-    ...{ family: 4, datagramBytesMax: 1_200, sendQueueBytesMax: 2 ** 20, logger: silentLogger },
+    family: 4,
+    datagramBytesMax: 1_200,
+    sendQueueBytesMax: 2 ** 20,
+    logger: silentLogger,
   })
 }
 

@@ -9,10 +9,20 @@ import { processorMs, timed } from './micro/timing.ts'
 import { encryptionArena } from './overhead/encryption.ts'
 
 const full = {
-  ...{ turnMs: 100, leaves: 2_100, messages: 200_000, roundTrips: 5_000, handshakes: 100, idle: 0 },
+  turnMs: 100,
+  leaves: 2_100,
+  messages: 200_000,
+  roundTrips: 5_000,
+  handshakes: 100,
+  idle: 0,
 } as const
 const quick = {
-  ...{ turnMs: 2, leaves: 4, messages: 10_000, roundTrips: 100, handshakes: 5, idle: 0 },
+  turnMs: 2,
+  leaves: 4,
+  messages: 10_000,
+  roundTrips: 100,
+  handshakes: 5,
+  idle: 0,
 } as const
 
 /** The beginnings of their titles in the other benches. */

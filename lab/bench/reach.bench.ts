@@ -30,14 +30,22 @@ interface Task {
 const small = { count: 50_000, unit: 'messages/s', own: { atLeast: 50_000 } }
 const tasks: readonly Task[] = [
   {
-    ...{ title: 'round trip', command: 'trip', count: 2_000 },
-    ...{ name: 'Python, 64 B round trip, p50', unit: 'ms', own: { atMost: 0.3 } },
+    title: 'round trip',
+    command: 'trip',
+    count: 2_000,
+    name: 'Python, 64 B round trip, p50',
+    unit: 'ms',
+    own: { atMost: 0.3 },
   },
   { title: 'send', command: 'send', name: 'Python, 64 B sent', ...small },
   { title: 'receive', command: 'receive', name: 'Python, 64 B received', ...small },
   {
-    ...{ title: 'large', command: 'large', count: 200 },
-    ...{ name: 'Python, 1 MiB sent', unit: 'MB/s', own: { atLeast: 500 } },
+    title: 'large',
+    command: 'large',
+    count: 200,
+    name: 'Python, 1 MiB sent',
+    unit: 'MB/s',
+    own: { atLeast: 500 },
   },
 ]
 

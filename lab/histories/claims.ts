@@ -55,8 +55,11 @@ const amounts: Samples<number> = {
   ten: { ...taken(10), weight: 8 },
   largest: taken(Number.MAX_SAFE_INTEGER),
   zero: either(0),
-  ...{ negative: refused(-1), fraction: refused(1.5), unsafe: refused(2 ** 53) },
-  ...{ nan: refused(Number.NaN), text: refused('5' as never) },
+  negative: refused(-1),
+  fraction: refused(1.5),
+  unsafe: refused(2 ** 53),
+  nan: refused(Number.NaN),
+  text: refused('5' as never),
 }
 const notes: Samples<string> = {
   ...texts,
@@ -80,15 +83,12 @@ function drawSteps(random: SeededRandom): ClaimStep[] {
     ? { take: 5, release: 3, fund: 0, spend: 0, decide: 1 }
     : { take: 0, release: 0, fund: 2, spend: 4, decide: 0 }
   return Array.from({ length: random.between(4, 12) }, (_, i) => ({
-    ...{
-      do: i === 0 && weights.fund > 0 ? 'fund' : weighted(random, weights),
-      at: random.between(0, members - 1),
-    },
-    ...{
-      name: drawn[i === 0 || random.chance(0.8) ? 0 : 1] as string,
-      amount: drawSample(random, amounts),
-    },
-    ...{ note: drawSample(random, notes), waitMs: drawWait(random) },
+    do: i === 0 && weights.fund > 0 ? 'fund' : weighted(random, weights),
+    at: random.between(0, members - 1),
+    name: drawn[i === 0 || random.chance(0.8) ? 0 : 1] as string,
+    amount: drawSample(random, amounts),
+    note: drawSample(random, notes),
+    waitMs: drawWait(random),
   }))
 }
 

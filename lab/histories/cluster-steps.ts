@@ -24,8 +24,20 @@ export interface ClusterStep extends Step {
 }
 
 const weights = {
-  ...{ put: 10, putIf: 6, delete: 2, deleteIf: 2, get: 6, getLocal: 1, list: 3, watch: 2 },
-  ...{ lock: 1, propose: 1, vote: 0.3, transfer: 0.1, join: 0.1, addAbsent: 0.02 },
+  put: 10,
+  putIf: 6,
+  delete: 2,
+  deleteIf: 2,
+  get: 6,
+  getLocal: 1,
+  list: 3,
+  watch: 2,
+  lock: 1,
+  propose: 1,
+  vote: 0.3,
+  transfer: 0.1,
+  join: 0.1,
+  addAbsent: 0.02,
 }
 
 export const keys: Samples<string> = {
@@ -36,7 +48,8 @@ export const keys: Samples<string> = {
 }
 
 const sized = (length: number, weight: number) => ({
-  ...{ fate: 'taken' as const, weight },
+  fate: 'taken' as const,
+  weight,
   make: (mark: number) => bytesOf(length, mark),
 })
 
@@ -61,7 +74,10 @@ export const values: Samples<Uint8Array> = {
 export const durations: Samples<number | undefined> = {
   usual: { ...taken(undefined), weight: 6 },
   brief: { ...taken(2000), weight: 12 },
-  ...{ zero: either(0), negative: either(-1), nan: either(Number.NaN), endless: either(Infinity) },
+  zero: either(0),
+  negative: either(-1),
+  nan: either(Number.NaN),
+  endless: either(Infinity),
 }
 
 export function drawClusterSteps(
@@ -71,7 +87,9 @@ export function drawClusterSteps(
   const drawn = drawNeighbours(random, keys, 3)
   const focus = weighted(random, { values: 7, lock: 1, propose: 1 })
   const step = (kind: ClusterStep['do']): ClusterStep => ({
-    ...{ do: kind, at: random.between(0, callers - 1), waitMs: drawWait(random) },
+    do: kind,
+    at: random.between(0, callers - 1),
+    waitMs: drawWait(random),
     key: drawn[Number(weighted(random, { 0: 4, 1: 2, 2: 1 }))] as string,
     value: drawSample(random, kind === 'lock' || kind === 'propose' ? durations : values),
     form: random.between(0, 239),

@@ -91,7 +91,9 @@ async function runStore(of: StoreName, share: number): Promise<Record<string, nu
   await Promise.all(Array.from({ length: server === undefined ? 1 : serverSeriesMax }, work))
   const { user, system } = process.cpuUsage(before)
   return {
-    ...{ agreed, failed, ...Object.fromEntries(countNames.map((name) => [name, counts[name]])) },
+    agreed,
+    failed,
+    ...Object.fromEntries(countNames.map((name) => [name, counts[name]])),
     seconds: Math.round((performance.now() - startedMs) / 1000),
     'processor s': Math.round((user + system) / 1e6),
   }

@@ -31,8 +31,18 @@ export interface VaultStep extends Step {
 }
 
 const weights = {
-  ...{ write: 14, transaction: 3, burst: 2, addTogether: 1, bulk: 0.02 },
-  ...{ watch: 2, revoke: 1, clean: 1.5, check: 0.3, prove: 0.5, ask: 0.5, open: 0.3 },
+  write: 14,
+  transaction: 3,
+  burst: 2,
+  addTogether: 1,
+  bulk: 0.02,
+  watch: 2,
+  revoke: 1,
+  clean: 1.5,
+  check: 0.3,
+  prove: 0.5,
+  ask: 0.5,
+  open: 0.3,
 }
 
 export const keys: Samples<string> = {
@@ -55,16 +65,21 @@ export const values: Samples<unknown> = {
   ...Object.fromEntries(
     Object.entries(texts).map(([name, text]) => [name, { ...text, weight: 0.3 }]),
   ),
-  ...{ empty: taken(''), null: taken(null), flag: taken(false), digits: taken('41') },
-  ...{ zero: made('taken', 4, () => 0), number: made('taken', 8, (mark) => 100 * mark) },
-  ...{
-    nan: taken(Number.NaN),
-    infinite: taken(-Infinity),
-    unsafe: taken(2 ** 60),
-    fraction: taken(0.1),
-  },
-  ...{ minusZero: either(-0), nothing: either(undefined) },
-  ...{ bigint: taken(2n ** 63n), smallBigint: either(5n), hugeBigint: either(2n ** 64n) },
+  empty: taken(''),
+  null: taken(null),
+  flag: taken(false),
+  digits: taken('41'),
+  zero: made('taken', 4, () => 0),
+  number: made('taken', 8, (mark) => 100 * mark),
+  nan: taken(Number.NaN),
+  infinite: taken(-Infinity),
+  unsafe: taken(2 ** 60),
+  fraction: taken(0.1),
+  minusZero: either(-0),
+  nothing: either(undefined),
+  bigint: taken(2n ** 63n),
+  smallBigint: either(5n),
+  hugeBigint: either(2n ** 64n),
   object: made('taken', 4, (mark) => ({ mark, list: [1, 'two', null], bytes: bytesOf(3, mark) })),
   bytes: made('taken', 3, (mark) => bytesOf(mark % 3 === 0 ? 0 : 16, mark)),
   protoField: made('either', 0.5, () => JSON.parse('{"__proto__":{"a":1}}')),
@@ -89,8 +104,11 @@ export const values: Samples<unknown> = {
 }
 
 export const amounts: Samples<unknown> = {
-  ...{ one: made('taken', 8, () => 1), some: made('taken', 8, (mark) => 7 * mark) },
-  ...{ zero: taken(0), negative: taken(-3), fraction: taken(0.1) },
+  one: made('taken', 8, () => 1),
+  some: made('taken', 8, (mark) => 7 * mark),
+  zero: taken(0),
+  negative: taken(-3),
+  fraction: taken(0.1),
   large: made('either', 0.3, () => 1e17),
   largest: made('either', 0.2, () => Number.MAX_VALUE),
   nan: made('refused', 0.3, () => Number.NaN),
@@ -122,8 +140,11 @@ export function drawVaultSteps(random: SeededRandom): readonly (VaultStep | Faul
   const steps = Array.from(
     { length: random.between(4, 12) },
     (): VaultStep => ({
-      ...{ do: weighted(random, weights), at: random.between(0, copies - 1), waitMs: Infinity },
-      ...{ edits: [edit(), edit(), edit()], form: random.between(0, 239) },
+      do: weighted(random, weights),
+      at: random.between(0, copies - 1),
+      waitMs: Infinity,
+      edits: [edit(), edit(), edit()],
+      form: random.between(0, 239),
     }),
   )
   return withFaults(random, steps, { agents: copies, share: 0.45 })

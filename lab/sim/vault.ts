@@ -53,7 +53,12 @@ interface Confirmed {
 class Swarm {
   readonly simulation: Simulation
   readonly facts = {
-    ...{ changes: 0, crashes: 0, restores: 0, partitions: 0, jumps: 0, forks: 0 },
+    changes: 0,
+    crashes: 0,
+    restores: 0,
+    partitions: 0,
+    jumps: 0,
+    forks: 0,
     cleaned: 0,
   }
   readonly #watch: Watch
@@ -304,7 +309,11 @@ class Swarm {
     const { clock, random } = host.ports
     const store = (this.#disks.get(name) as VaultDisk).open(() => this.#sync(name, host), isCopy)
     const parts = {
-      ...{ store, clock, random, keys: new DataKeys([[1, this.#key]]), keepKeys: () => {} },
+      store,
+      clock,
+      random,
+      keys: new DataKeys([[1, this.#key]]),
+      keepKeys: () => {},
     }
     const vault = new Vault({
       ...parts,

@@ -113,7 +113,9 @@ export const fromNpm: readonly (Server & { readonly file: string })[] = [
   ...['anvil', 'cast'].map((program) => ({
     package: `@foundry-rs/${program}-linux-${process.arch === 'x64' ? 'amd64' : process.arch}`,
     version: versions.npm['@foundry-rs'],
-    ...{ program, file: `bin/${program}`, for: 'grants by contract' },
+    program,
+    file: `bin/${program}`,
+    for: 'grants by contract',
   })),
   {
     package: 'solc',
@@ -227,14 +229,18 @@ export const newest: typeof toBuild = Object.entries({
   'etcd-newest': 'go.etcd.io/etcd/server/v3',
   'nats-server-newest': 'github.com/nats-io/nats-server/v2',
 }).map(([program, source]) => ({
-  ...{ package: program, program, for: 'clusters on the newest servers' },
+  package: program,
+  program,
+  for: 'clusters on the newest servers',
   command: ['go', 'build', '-o', join(tools, 'bin', program), source],
   folder: join(root, 'lab', 'faults', 'stores', 'newest'),
 }))
 
 /** No test needs it. */
 export const collector: (typeof toBuild)[number] = {
-  ...{ package: 'otelcol', program: 'otelcol', for: 'a collector of traces in trouble' },
+  package: 'otelcol',
+  program: 'otelcol',
+  for: 'a collector of traces in trouble',
   command: ['go', 'build', '-o', join(tools, 'bin', 'otelcol'), '.'],
   folder: join(root, 'lab', 'faults', 'servers', 'collector'),
 }

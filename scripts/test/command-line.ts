@@ -33,8 +33,14 @@ npm run test:lab [-- WORD …]         floods, benches, simulations, crashes, qu
 
 const flag = { type: 'boolean', default: false } as const
 const options = {
-  ...{ gate: flag, full: flag, lab: flag, checks: flag },
-  ...{ memory: flag, retry: flag, record: flag, help: flag },
+  gate: flag,
+  full: flag,
+  lab: flag,
+  checks: flag,
+  memory: flag,
+  retry: flag,
+  record: flag,
+  help: flag,
   strict: { type: 'boolean', default: process.env.TEST_STRICT === '1' },
   seed: { type: 'string', default: '1' },
   repeat: { type: 'string', default: '1' },
@@ -74,10 +80,17 @@ function read(): Run {
     ? { batches: [], leftOut: [] }
     : planTests(tier, { words, workers, isMemoryOnly: values.memory })
   return {
-    ...{ tier, words, plan, workers, rounds, seed: values.seed },
+    tier,
+    words,
+    plan,
+    workers,
+    rounds,
+    seed: values.seed,
     isWhole: !isNarrowed && !values.checks,
     hasChecks: !isNarrowed && (tier === 'quick' || tier === 'full'),
-    ...{ isStrict: values.strict, mayRetry: values.retry, recordsTimes: values.record },
+    isStrict: values.strict,
+    mayRetry: values.retry,
+    recordsTimes: values.record,
   }
 }
 

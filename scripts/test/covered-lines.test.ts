@@ -18,7 +18,9 @@ export function sign(size: number): number {
 }
 `
 const range = (from: string, to: string, count: number) => ({
-  ...{ startOffset: source.indexOf(from), endOffset: source.indexOf(to), count },
+  startOffset: source.indexOf(from),
+  endOffset: source.indexOf(to),
+  count,
 })
 
 test('only code counts, by its innermost range, and the runs of processes add up', () => {

@@ -105,7 +105,9 @@ test('a word finds the tests of a feature in every package, and says what it lea
 test('the longest chain begins first, and what needs a failed job does not run', async () => {
   const begun: string[] = []
   const job = (name: string, expectedMs: number, ...needs: string[]): Job => ({
-    ...{ name, expectedMs, needs },
+    name,
+    expectedMs,
+    needs,
     run: async () => begun.push(name) > 0 && name !== 'broken',
   })
   const jobs = [job('short', 2), job('long', 5), job('build', 1), job('user', 9, 'build')]
@@ -120,7 +122,10 @@ test('the longest chain begins first, and what needs a failed job does not run',
 test('an exclusive job runs when no other does', async () => {
   const events: string[] = []
   const job = (name: string, isExclusive = false): Job => ({
-    ...{ name, isExclusive, needs: [], expectedMs: isExclusive ? 9 : 1 },
+    name,
+    isExclusive,
+    needs: [],
+    expectedMs: isExclusive ? 9 : 1,
     run: async () => {
       events.push(`${name} begins`)
       await Promise.resolve()

@@ -218,8 +218,11 @@ test('a log that was rolled back and has grown again does not count as anchored'
 
   using log = openLog(at('other/audit/log.db'))
   const emptied = {
-    ...{ size: log.size, entriesFrom: log.size, entries: () => [] },
-    ...{ hashes: log.hashes.bind(log), checkpoints: () => log.checkpoints() },
+    size: log.size,
+    entriesFrom: log.size,
+    entries: () => [],
+    hashes: log.hashes.bind(log),
+    checkpoints: () => log.checkpoints(),
   }
   const options = { rekor: { url: server.url }, key: agentLogKey(other.id) }
   assert.match((await checkAnchors(emptied, options)).cautions.join(), /archived entries \(1\)/)

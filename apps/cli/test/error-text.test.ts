@@ -11,7 +11,9 @@ test('an error shows the control characters of a file name', async () => {
     return true
   }
   await runCli(['config', 'show', '--config', 'a\u001b[2J\nb\u009b.json'], {
-    ...{ stdout: { write }, stderr: { write }, environment: { MYELIN_DEBUG: '1' } },
+    stdout: { write },
+    stderr: { write },
+    environment: { MYELIN_DEBUG: '1' },
     signal: () => new AbortController().signal,
   })
   assert.match(said, /a\\u001b\[2J\\u000ab\\u009b\.json/)

@@ -28,7 +28,10 @@ async function authorityIn(root: string) {
   const issue = () => ['ca', 'issue', `lab-${count++}`, '--agent', id, '--can', 'all']
   const serve = ['ca', 'serve', '--http', '127.0.0.1:0', '--https', '127.0.0.1:0', '--json']
   return {
-    ...{ id: id as string, ca, serve, issue },
+    id: id as string,
+    ca,
+    serve,
+    issue,
     issued: async () => {
       const { certificate } = await ca.json(...issue())
       const chain = decodePemChain(readFileSync(join(root, 'ca', certificate), 'utf8'))

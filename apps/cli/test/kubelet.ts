@@ -134,7 +134,8 @@ export class Kubelet implements AsyncDisposable {
       `exec unshare --user --map-user=${runAsUser} --map-group=${fsGroup} "$@"`,
     ].join('\n')
     const environment = {
-      ...{ PATH: `${this.#folder}:${process.env.PATH}`, HOME: '/home/node' },
+      PATH: `${this.#folder}:${process.env.PATH}`,
+      HOME: '/home/node',
       KUBERNETES_SERVICE_HOST: '127.0.0.1',
       ...Object.fromEntries(env.map(({ name, value = pod.name }) => [name, value])),
     }

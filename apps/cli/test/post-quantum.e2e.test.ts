@@ -44,7 +44,8 @@ async function certify(rootAlgorithm: string, issuerAlgorithm: string) {
     impostor?: 'off' | 'ml-dsa-65',
   ) => {
     await using bob = await createAgent({
-      ...{ listen, session: { postQuantumPeers } },
+      listen,
+      session: { postQuantumPeers },
       certificates: { anchorsFile, admission: 'accept' },
     })
     await using caller = await createAgent({

@@ -26,9 +26,14 @@ function written(root: string, write: (plan: ServicePlan) => string): [ServicePl
   const files = names.flatMap((name, at): [ServicePlan, string][] => {
     const home = join(root, `${at}`, name)
     const plan: ServicePlan = {
-      ...{ name: `agent${at}`, home, folder: home, words: [join(home, 'node'), home] },
-      ...{ outputFile: join(home, 'log'), secretsFile: join(home, 'env') },
-      ...{ environment: { XDG_DATA_HOME: home }, stopSeconds: 30 },
+      name: `agent${at}`,
+      home,
+      folder: home,
+      words: [join(home, 'node'), home],
+      outputFile: join(home, 'log'),
+      secretsFile: join(home, 'env'),
+      environment: { XDG_DATA_HOME: home },
+      stopSeconds: 30,
     }
     try {
       return [[plan, write(plan)]]

@@ -67,7 +67,11 @@ export function tls({ key, cert }: Certificate, { isRaw = false }: SocketVariant
     dial: (address) => {
       const open = () => {
         // The types of `connect` leave the mark out; Node hands it on to the socket.
-        const options: ConnectionOptions = { ...both, ...target(address), ...{ highWaterMark } }
+        const options: ConnectionOptions & { highWaterMark: typeof highWaterMark } = {
+          ...both,
+          ...target(address),
+          highWaterMark,
+        }
         return connectTls(options).setNoDelay(true)
       }
       return ready('secureConnect', open, link)

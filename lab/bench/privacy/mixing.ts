@@ -80,7 +80,9 @@ async function openMix(opened: AsyncDisposableStack, { format }: Kind, count: nu
   })
   let [node, ended] = [undefined as MixNode | undefined, Promise.withResolvers<void>()]
   const threads = new MixThreads({
-    ...{ count: cores, publicKey, seed },
+    count: cores,
+    publicKey,
+    seed,
     opened: (opening, from) => {
       const processed = node?.processOpened(opening, from)
       if (processed?.ok === false) ended.reject(new Error(processed.fault))

@@ -67,8 +67,15 @@ function exchangeOf(
     connected: () => [],
   }
   return new Exchange({
-    ...{ vault, store, keys, self, network, vaultId: hexDecode(vault.id) as Uint8Array },
-    ...{ clock: systemClock, random: systemRandom, logger: silentLogger },
+    vault,
+    store,
+    keys,
+    self,
+    network,
+    vaultId: hexDecode(vault.id) as Uint8Array,
+    clock: systemClock,
+    random: systemRandom,
+    logger: silentLogger,
     keepKeys: () => {},
   })
 }

@@ -47,7 +47,10 @@ export class Copies {
     const { agent, publicKey } = keys
     const dataKeys = new DataKeys([[1, this.#key]])
     const vault = new Vault({
-      ...{ id: this.#id, founder: this.#founder.agent, store, clock: systemClock },
+      id: this.#id,
+      founder: this.#founder.agent,
+      store,
+      clock: systemClock,
       keys: dataKeys,
       signer: { agent, publicKey, sign: (bytes) => keys.sign(bytes) },
       random: systemRandom,

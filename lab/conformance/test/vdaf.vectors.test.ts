@@ -44,12 +44,24 @@ test('a file with a wrong value fails', async (t) => {
   t.after(() => rmSync(directory, { recursive: true }))
   assert.deepEqual(await Array.fromAsync(vdaf.run(directory)), [])
   const report = {
-    ...{ measurement: [1], nonce: '00'.repeat(16), rand: '00'.repeat(128) },
-    ...{ public_share: '00', input_shares: ['', ''], verifier_shares: [[]], out_shares: [] },
+    measurement: [1],
+    nonce: '00'.repeat(16),
+    rand: '00'.repeat(128),
+    public_share: '00',
+    input_shares: ['', ''],
+    verifier_shares: [[]],
+    out_shares: [],
   }
   const vector = {
-    ...{ shares: 2, length: 1, max_measurement: 1, chunk_length: 1, ctx: '', verify_key: '' },
-    ...{ reports: [report], agg_shares: ['', ''], agg_result: [1] },
+    shares: 2,
+    length: 1,
+    max_measurement: 1,
+    chunk_length: 1,
+    ctx: '',
+    verify_key: '',
+    reports: [report],
+    agg_shares: ['', ''],
+    agg_result: [1],
   }
   writeFileSync(join(directory, 'Prio3SumVec_0.json'), JSON.stringify(vector))
   const outcomes = (await Array.fromAsync(vdaf.run(directory))).map(({ outcome }) => outcome)

@@ -35,7 +35,8 @@ serve({
     const handled = openSync(join(home, handledFile), 'a')
     process.once('exit', () => closeSync(handled))
     agent = await createAgent({
-      ...{ name, home },
+      name,
+      home,
       listen: [`/ip4/127.0.0.1/tcp/${port}`],
       log: { level: 'error' },
       mesh: { isOn: true, admission: 'accept', key },

@@ -33,7 +33,9 @@ export const brokerRows: readonly Row[] = [
 function rowOf(server: keyof typeof servers, use: keyof typeof uses): Row {
   const [{ start, program }, { scene, loss }] = [servers[server], uses[use]]
   return {
-    ...{ server, use, version: [program, '--version'] },
+    server,
+    use,
+    version: [program, '--version'],
     open: async (cell) => scene(cell, await start(cell, loss)),
   }
 }

@@ -23,8 +23,11 @@ export class Cell {
   /** An agent with a home, which listens in memory. The same name gives the same agent again. */
   async agent(name: string, options: CreateAgentOptions = {}): Promise<NodeAgent> {
     const agent = await createAgent({
-      ...{ name, home: join(this.folder, name), listen: [`/memory/${name}`] },
-      ...{ logger: this.#logger({ agent: name }), ...options },
+      name,
+      home: join(this.folder, name),
+      listen: [`/memory/${name}`],
+      logger: this.#logger({ agent: name }),
+      ...options,
     })
     this.#agents.add(agent)
     return agent

@@ -78,8 +78,12 @@ async function open(cell: Cell): Promise<Scene> {
     mqttBus({ ...given, clock, clientId: 'bridge' }),
   )
   const device = await connectAsync(`mqtts://127.0.0.1:${server.port}`, {
-    ...{ protocolVersion: 5, username: 'device', password: login.password },
-    ...{ clientId: 'device', clean: false, properties: { sessionExpiryInterval: 3600 } },
+    protocolVersion: 5,
+    username: 'device',
+    password: login.password,
+    clientId: 'device',
+    clean: false,
+    properties: { sessionExpiryInterval: 3600 },
   })
   const heard = new Set<string>()
   device.on('error', () => {}).on('message', (_topic, payload) => void heard.add(`${payload}`))

@@ -67,7 +67,9 @@ const uses: Readonly<Record<string, Use>> = {
 export const natsFailoverRows: readonly Row[] = Object.entries(forms).flatMap(([name, form]) =>
   Object.entries(uses).map(
     ([title, use]): Row => ({
-      ...{ server: `nats (${name})`, use: title, version: ['nats-server', '--version'] },
+      server: `nats (${name})`,
+      use: title,
+      version: ['nats-server', '--version'],
       only: form.isPartitioned ? ['frozen'] : ['killed', 'frozen'],
       without: omissionsOf(form, use),
       open: (cell) => open(cell, form, use),

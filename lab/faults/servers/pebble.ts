@@ -78,7 +78,8 @@ async function startPebble(cell: Cell, certificate: Certificate): Promise<Server
   const { files, words, environment } = pebbleSetup(
     { ...ports, names: (await startNameServer()).port },
     {
-      ...{ certificate: certificate.certificateFile, privateKey: certificate.keyFile },
+      certificate: certificate.certificateFile,
+      privateKey: certificate.keyFile,
       // Pebble 2.4 reads the first of these, and 2.10 the second.
       certificateValidityPeriod: lifeSeconds,
       profiles: { default: { description: 'short', validityPeriod: lifeSeconds } },
@@ -87,7 +88,9 @@ async function startPebble(cell: Cell, certificate: Certificate): Promise<Server
   const file = join(cell.folder, 'pebble.json')
   writeFileSync(file, files['pebble.json'] ?? '')
   return await ServerProcess.start(cell, {
-    ...{ program: 'pebble', port: ports.port, environment },
+    program: 'pebble',
+    port: ports.port,
+    environment,
     words: () => words.map((word) => (word === 'pebble.json' ? file : word)),
   })
 }

@@ -67,7 +67,9 @@ export async function startServers(options: ServersOptions): Promise<Servers> {
   if (options.replicas) await store.prepare?.(hosts[0] as string, options.replicas)
   const turned = (by: number) => hosts.map((_, i) => `${hosts[(i + by) % 3]}:${store.port}`)
   return {
-    ...{ store, all, whole },
+    store,
+    all,
+    whole,
     version: execFileSync(program, ['--version'], { encoding: 'utf8' }).split('\n')[0] ?? program,
     url: (agent) => `${store.scheme}://${turned(agent).join(',')}`,
     [Symbol.asyncDispose]: async () => void (await Promise.all(all.map((one) => one.kill()))),

@@ -28,7 +28,10 @@ export interface Store {
 export const pauseMsMax = 5000
 
 const etcd: Store = {
-  ...{ program: 'etcd', scheme: 'etcd', port: 2379, electionMs: pauseMsMax },
+  program: 'etcd',
+  scheme: 'etcd',
+  port: 2379,
+  electionMs: pauseMsMax,
   words: (host, hosts, folder) => {
     const [clients, peers] = [`http://${host}:2379`, `http://${host}:2380`]
     return [
@@ -61,7 +64,10 @@ interface NatsReport {
 
 const nats: Store = {
   // Its elections begin after 4 to 9 s, which no setting changes, and may need a second attempt.
-  ...{ program: 'nats-server', scheme: 'nats', port: 4222, electionMs: 25_000 },
+  program: 'nats-server',
+  scheme: 'nats',
+  port: 4222,
+  electionMs: 25_000,
   words: (host, hosts, folder) => [
     ...['--addr', host, '--http_port', '8222', '--name', nameOf(host)],
     ...['--jetstream', '--store_dir', join(folder, host)],

@@ -32,8 +32,13 @@ interface Timing {
 export class Workers implements AsyncDisposable {
   readonly #agents: readonly NodeAgent[]
   readonly #notes: Notes = {
-    ...{ history: [], revisions: new Map(), holds: [], watchers: [], faults: [] },
-    ...{ errors: new Map(), final: new Map() },
+    history: [],
+    revisions: new Map(),
+    holds: [],
+    watchers: [],
+    faults: [],
+    errors: new Map(),
+    final: new Map(),
   }
   readonly #stop = new AbortController()
   readonly #stopWatching = new AbortController()

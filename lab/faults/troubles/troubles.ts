@@ -256,8 +256,11 @@ function certificateFiles({ folder }: Scene) {
   const write = async (daysLeft: number) => {
     const notAfterMs = Date.now() + daysLeft * day
     const { certificate } = await make({
-      ...{ commonName: 'ann', key, extensions: [altNames(['dns', 'localhost'])] },
-      ...{ notBeforeMs: notAfterMs - 90 * day, notAfterMs },
+      commonName: 'ann',
+      key,
+      extensions: [altNames(['dns', 'localhost'])],
+      notBeforeMs: notAfterMs - 90 * day,
+      notAfterMs,
     })
     writeFileSync(file, encodePem('CERTIFICATE', certificate.encoded))
   }

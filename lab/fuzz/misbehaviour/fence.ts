@@ -21,7 +21,9 @@ export const datagramFence: DatagramTransport = {
   name: 'fence',
   handles: (address) => /\/udp\/\d+$/.test(address),
   bind: async () => ({
-    ...{ kind: 'datagram', transport: 'fence', localAddress: '/ip4/127.0.0.1/udp/9' },
+    kind: 'datagram',
+    transport: 'fence',
+    localAddress: '/ip4/127.0.0.1/udp/9',
     datagramBytesMax: 1200,
     attach: () => {},
     send: () => true,

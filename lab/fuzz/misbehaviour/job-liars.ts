@@ -46,9 +46,18 @@ export async function lieAsSubmitter(scene: Scene, { agent }: Liar, known: Known
   const id = () => (random.chance(0.5) ? own : random.pick(known.ids))
   const submit = () =>
     talk.say(submitterCalls.submit, {
-      ...{ id: random.chance(0.9) ? own : id(), queue, input: value, priority: 0, delayMs: 0 },
-      ...{ attempts: 3, backoffMs: 10, timeLimitMs: 1000, keepMs: 1000, lane: random.pick([0, 7]) },
-      ...{ idempotencyKey: key, trace },
+      id: random.chance(0.9) ? own : id(),
+      queue,
+      input: value,
+      priority: 0,
+      delayMs: 0,
+      attempts: 3,
+      backoffMs: 10,
+      timeLimitMs: 1000,
+      keepMs: 1000,
+      lane: random.pick([0, 7]),
+      idempotencyKey: key,
+      trace,
     })
   const state = random.pick([undefined, ...jobStates])
   await submit()
@@ -126,8 +135,15 @@ export async function lieAsKeeper(scene: Scene, stream: ByteStream): Promise<voi
     )
   const give = () =>
     talk.say(keeperNotices.give, {
-      ...{ ...hold, fence: hold.fence++, submitter: random.pick(twister.ids), input: value },
-      ...{ attempt: 1, timeLimitMs: 1000, trace, checkpoint: { value, index: 1 }, parts: 3 },
+      ...hold,
+      fence: hold.fence++,
+      submitter: random.pick(twister.ids),
+      input: value,
+      attempt: 1,
+      timeLimitMs: 1000,
+      trace,
+      checkpoint: { value, index: 1 },
+      parts: 3,
       isOnlyAttempt: random.chance(0.3),
       isolation: random.pick([
         undefined,

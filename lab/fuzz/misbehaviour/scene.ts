@@ -72,7 +72,9 @@ export class Scene implements AsyncDisposable {
     this.find = find
     this.twister = new Twister(this.random, this.signatures)
     this.wiretap = new Wiretap({
-      ...{ random: this.random, twister: this.twister, find },
+      random: this.random,
+      twister: this.twister,
+      find,
       isLiar: (id) => this.liars.some(({ agent }) => agent.id === id),
       isOfLiar: (session) => this.#sendsLies(session),
     })
@@ -151,7 +153,10 @@ export class Scene implements AsyncDisposable {
   #options(name: string): CreateAgentOptions & { readonly logger: Logger } {
     const address = `/memory/${name}`
     return {
-      ...{ name, listen: [address], transports: [streamFence], datagramTransport: datagramFence },
+      name,
+      listen: [address],
+      transports: [streamFence],
+      datagramTransport: datagramFence,
       logger: this.#loggerOf(name),
       keys: { postQuantum: ['agent', 'ann', 'insider'].includes(name) ? 'ml-dsa-65' : 'off' },
       discovery: { use: ['static', 'gossip'] },

@@ -77,7 +77,9 @@ const rootKey = MemoryKey.fromPkcs8(encodePkcs8('ed25519', sha256(utf8Encode('bu
 const subject = { commonName: 'Root' }
 const root = makeCertificate(
   {
-    ...{ profile: 'root', subject, publicKey: rootKey.publicKey },
+    profile: 'root',
+    subject,
+    publicKey: rootKey.publicKey,
     serialNumber: Uint8Array.of(1),
     notBeforeMs: 1_700_000_000_000,
     notAfterMs: 1_900_000_000_000,

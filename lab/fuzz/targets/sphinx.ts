@@ -31,7 +31,10 @@ const slotBytes = 82
 const bounds = boundsWith({ msMax: 500, outputBytesMax: 2 ** 17, allocatedBytesMax: 2 ** 27 })
 
 const katzenpost: FuzzTarget = {
-  ...{ name: 'sphinx-katzenpost', bounds, samples: choiceSamples, cost: 20 },
+  name: 'sphinx-katzenpost',
+  bounds,
+  samples: choiceSamples,
+  cost: 20,
   decode: (input) => {
     const choices = new Choices(input)
     const path = [nodeOf(choices, { kind: 'recipient', id })]
@@ -54,7 +57,10 @@ const katzenpost: FuzzTarget = {
 }
 
 const lightning: FuzzTarget = {
-  ...{ name: 'sphinx-lightning', bounds, samples: choiceSamples, cost: 100 },
+  name: 'sphinx-lightning',
+  bounds,
+  samples: choiceSamples,
+  cost: 100,
   decode: (input) => {
     const choices = new Choices(input)
     const content = choices.bytes(new Uint8Array(40), 1265)

@@ -27,7 +27,9 @@ export async function startMember(machine: Machine, options: CreateAgentOptions)
   const next = async (word: string) => {
     const what = `"${word}" of ${options.name}`
     const { value = 'the process has ended' } = await withDeadline(lines.next(), {
-      ...{ clock, timeoutMs, what },
+      clock,
+      timeoutMs,
+      what,
     })
     if (!value.startsWith(`${word} `)) throw new Error(`${what}: ${value}`)
     return JSON.parse(value.slice(word.length))

@@ -74,7 +74,12 @@ export class Member {
     this.store = new CoordinationStore()
     const machine = new TimedStore(this.store, clock)
     const replica = await PbftReplica.open({
-      ...{ id, cluster: 'simulated', members: names, keys: simulatedKeys(id), clock, logger },
+      id,
+      cluster: 'simulated',
+      members: names,
+      keys: simulatedKeys(id),
+      clock,
+      logger,
       storage: this.#storage,
       machine: this.#watched(machine),
       options: { checkpointEvery: 32, window: 64, ...(this.#lies && { timeoutMs: 300 }) },

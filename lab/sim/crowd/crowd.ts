@@ -77,7 +77,9 @@ class Crowd {
       await this.#acquaint(orchestrator, beacon)
       this.#speakForPhones(beacon)
       comeAndGo(simulation, {
-        ...{ name: 'orchestrator', beacon: nameOf(at), awayMs: hourMs / 2 },
+        name: 'orchestrator',
+        beacon: nameOf(at),
+        awayMs: hourMs / 2,
         tell: () => {},
       })
     }
@@ -90,9 +92,14 @@ class Crowd {
       evaluate(networkFromWeights(shape, weights), test).accuracy
     const before = accuracyOf(weights)
     const session = await runSession(orchestrator, {
-      ...{ ...this.#roleOf(orchestrator), weights, config: { limits } },
-      ...{ targetParticipants: beacons, minParticipants: 1, maxRounds: rounds },
-      ...{ roundTimeoutSec: roundMs / 1000, attemptsMax: 10 },
+      ...this.#roleOf(orchestrator),
+      weights,
+      config: { limits },
+      targetParticipants: beacons,
+      minParticipants: 1,
+      maxRounds: rounds,
+      roundTimeoutSec: roundMs / 1000,
+      attemptsMax: 10,
     })
     const accuracy = accuracyOf(session.weights)
     const hours = simulation.nowMs / hourMs
@@ -147,7 +154,9 @@ class Crowd {
   /** A phone that falls asleep does not leave: its agent closes under it. */
   #train(phone: NodeAgent, at: number, number: number): void {
     joinSession(phone, {
-      ...{ ...this.#roleOf(phone), coordinator: this.#beacons[at]!.id, device: () => device },
+      ...this.#roleOf(phone),
+      coordinator: this.#beacons[at]!.id,
+      device: () => device,
       train: (weights) => {
         this.#updates += 1
         return learnDigits(weights, number)
@@ -176,8 +185,11 @@ class Crowd {
       [beacon, guest],
     ] as const)
       await of.trust.add({
-        ...{ agent: other.id, name: other.name, roles: ['member'] },
-        ...{ source: 'manual', addedMs: 0 },
+        agent: other.id,
+        name: other.name,
+        roles: ['member'],
+        source: 'manual',
+        addedMs: 0,
       })
     // The guest may have called before it was trusted, and this call may have joined that one.
     const { clock } = this.simulation.host(guest.name).ports

@@ -35,7 +35,9 @@ export function dagMachine(parts: DagMachineParts): DagMachine {
       for (const one of to === undefined ? members : [to]) if (one !== id) post(one, message)
   }
   const machine: DagMachine = new RecordMachine({
-    ...{ id, simulation, random },
+    id,
+    simulation,
+    random,
     boot: (records) => {
       ledger.started(id)
       return dagNode({ ...parts, records, random })
@@ -67,7 +69,12 @@ export function dagNode({
   readonly random: SeededRandom
 }): DagNode {
   return new DagNode({
-    ...{ id, members, options, records, name: 'sim', rule: isHoldingAllowed },
+    id,
+    members,
+    options,
+    records,
+    name: 'sim',
+    rule: isHoldingAllowed,
     keys: simulatedKeys(id),
     random: () => random.fraction(),
   })

@@ -71,7 +71,9 @@ export function judgeMixes({ seeds, owned = [], ...options }: JudgeOptions): Ver
   const seconds = seeds.length * agents * minutes * 60
   return {
     accuracies: Object.fromEntries(accuracies),
-    ...{ mails, arrived, latencyMs: waitedMs / arrived },
+    mails,
+    arrived,
+    latencyMs: waitedMs / arrived,
     bytesPerSecond: (packets * mixPacketBytes) / seconds,
   }
 }

@@ -37,7 +37,9 @@ export function pbftMachine({
   const accused = new Set<string>()
   const member = { id, cluster: 'sim', members, options, keys: simulatedKeys(id) }
   const machine: Machine = new RecordMachine({
-    ...{ id, simulation, random: simulation.random(`pbft/${id}`) },
+    id,
+    simulation,
+    random: simulation.random(`pbft/${id}`),
     boot: (records) => new PbftNode({ ...member, records, machine: countingMachine(id, ledger) }),
     handle: (_, { records, messages, executed, evidence }) => {
       for (const execution of executed) ledger.executed(id, execution)

@@ -237,7 +237,11 @@ export class Copies {
     const [id, founder] = [new Uint8Array(16).fill(1), (this.#agents[0] as AgentKeys).agent]
     const vault = new Vault({ ...parts, id, founder, signer: { agent, publicKey, sign } })
     const exchange = new Exchange({
-      ...{ ...parts, vault, vaultId: id, self: agent, logger: silentLogger },
+      ...parts,
+      vault,
+      vaultId: id,
+      self: agent,
+      logger: silentLogger,
       // All copies are honest, and checking takes most of the time.
       verify: async () => true,
       network: {

@@ -50,8 +50,11 @@ const byLabel: SwarmPlan = { ...base, classesPerShard: 2, learningRate: 0.1, rou
 /** A tenth of ten members is one, so three of them are the 30 % that leave. */
 const dropped = 3
 const sharedNoise: SharedNoise = {
-  ...{ epsilon: 3, delta: 1e-5 },
-  ...{ rate: 0.04, clip: 4, learningRates: [10, 3] },
+  epsilon: 3,
+  delta: 1e-5,
+  rate: 0.04,
+  clip: 4,
+  learningRates: [10, 3],
 }
 const reversedShare = 0.2
 const reversedTimes = 5
@@ -61,7 +64,8 @@ export const cases: readonly Case[] = [
     name: 'iid',
     describes: 'images evenly mixed',
     published: 87,
-    ...{ plan: base, train: average(mean) },
+    plan: base,
+    train: average(mean),
   },
   {
     name: 'by-label',
@@ -73,12 +77,14 @@ export const cases: readonly Case[] = [
   {
     name: 'scaffold',
     describes: 'two digits for each client, whose gradients are corrected',
-    ...{ plan: { ...byLabel, strategy: 'scaffold' }, train: average(mean) },
+    plan: { ...byLabel, strategy: 'scaffold' },
+    train: average(mean),
   },
   {
     name: 'fedbuff',
     describes: 'two digits for each client, of which a quarter is ten times slower',
-    ...{ plan: byLabel, train: lateClients },
+    plan: byLabel,
+    train: lateClients,
   },
   {
     name: 'diloco',

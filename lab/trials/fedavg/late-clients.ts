@@ -29,8 +29,11 @@ export async function* lateClients(
     {
       sessionId: 'late-clients',
       config: { strategy: 'fedbuff', limits },
-      ...{ targetParticipants: busyClients, minParticipants: updatesPerRound },
-      ...{ maxRounds: plan.rounds, roundTimeoutSec: 1, convergenceThreshold: 0 },
+      targetParticipants: busyClients,
+      minParticipants: updatesPerRound,
+      maxRounds: plan.rounds,
+      roundTimeoutSec: 1,
+      convergenceThreshold: 0,
     },
     firstNetwork(plan).weights,
   )

@@ -21,7 +21,8 @@ export async function maskedMean(
     round,
     task: sha256(weightsToBytes(before)),
     values: before.length,
-    ...{ range, examplesMax },
+    range,
+    examplesMax,
   }
   const cohort = await Cohort.gather(updates.length, terms, `round ${round}`)
   const vectors = updates.map(({ weights, examples }) => {

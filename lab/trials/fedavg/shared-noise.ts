@@ -71,8 +71,12 @@ function oneStep(
 ): Float32Array {
   const network = networkFromWeights(shape, weights.slice())
   const steps = trainSteps(network, shard, {
-    ...{ epochs: 1, batchSize: Math.round(rate * shard.count), learningRate, momentum: 0 },
-    ...{ random: new SeededRandom(1), stepsPerYield: 1 },
+    epochs: 1,
+    batchSize: Math.round(rate * shard.count),
+    learningRate,
+    momentum: 0,
+    random: new SeededRandom(1),
+    stepsPerYield: 1,
     privacy: { clip, noise, random: systemRandom },
   })
   // The first call gets it ready, and the second one makes a step.

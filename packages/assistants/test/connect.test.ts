@@ -35,7 +35,9 @@ function user(t: TestContext, environment: (home: string) => Record<string, stri
     return join(home, path)
   }
   return {
-    ...{ home, read, put },
+    home,
+    read,
+    put,
     change: (path: string, from: string | RegExp, to: string) => {
       assert.notEqual(read(path).replace(from, to), read(path))
       put(path, read(path).replace(from, to))

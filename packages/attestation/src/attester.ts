@@ -84,7 +84,10 @@ async function reportOf(
     throw new Error('this kind needs a command')
   }
   const running = promisify(execFile)(command, [kind, hexEncode(reportData)], {
-    ...{ encoding: 'buffer', timeout: evidenceMsMax, killSignal: 'SIGKILL', signal },
+    encoding: 'buffer',
+    timeout: evidenceMsMax,
+    killSignal: 'SIGKILL',
+    signal,
     maxBuffer: reportBytesMax,
     // The environment of an agent may contain its passphrase.
     env: { PATH: process.env.PATH },
@@ -109,8 +112,10 @@ async function tpmSource(
     evidence: async (reportData) => {
       const quote = await explained(demand, () => tpm.quote(reportData, demand.registers))
       const document = {
-        ...{ format: 'myelin-tpm-quote', version: 1 },
-        ...{ attest: base64Encode(quote.attest), signature: base64Encode(quote.signature) },
+        format: 'myelin-tpm-quote',
+        version: 1,
+        attest: base64Encode(quote.attest),
+        signature: base64Encode(quote.signature),
         pcrs: Object.fromEntries(quote.pcrs.map(({ index, value }) => [index, hexEncode(value)])),
       }
       return { report: utf8Encode(JSON.stringify(document)) }

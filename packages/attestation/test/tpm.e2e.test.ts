@@ -16,8 +16,10 @@ test('a quote is refused after a register has changed', { skip: tpmMissing }, as
   const quoted = async () => {
     const { attest, signature, pcrs } = await tpm.quote({ nonce: policy.nonce, pcrs: [0, 7] })
     const document = {
-      ...{ format: 'myelin-tpm-quote', version: 1 },
-      ...{ attest: base64Encode(attest), signature: base64Encode(signature) },
+      format: 'myelin-tpm-quote',
+      version: 1,
+      attest: base64Encode(attest),
+      signature: base64Encode(signature),
       pcrs: Object.fromEntries(pcrs.map(({ index, value }) => [index, hexEncode(value)])),
     }
     return { report: utf8Encode(JSON.stringify(document)) }

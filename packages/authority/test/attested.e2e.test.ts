@@ -220,7 +220,9 @@ test(
 
     const { serialNumber } = issued.value.certificate
     const lasting = await ca.authority.issue({
-      ...{ ...grant, publicKey: thief.publicKey, lifetimeMs: 90 * 86_400_000 },
+      ...grant,
+      publicKey: thief.publicKey,
+      lifetimeMs: 90 * 86_400_000,
       attestation: attestationOf(issued.value.certificate),
     })
     const renew = (serial: Uint8Array, evidence?: object) =>

@@ -78,7 +78,9 @@ class MqttBus implements Bus {
     await this.#link.open(async (signal) => {
       const { url, certificates } = await readCertificates(this.#options.url)
       return await dialMqtt({
-        ...{ mqtt, url, signal },
+        mqtt,
+        url,
+        signal,
         options: {
           ...certificates,
           clientId: this.#clientId,

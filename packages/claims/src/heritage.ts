@@ -36,7 +36,10 @@ export class Heritage {
   constructor(rows: readonly Inherited[], members: readonly string[]) {
     const unsigned = { version: 0, sequence: 0, parents: [], signature: emptyBytes }
     const vertexOf = ({ key, value, author }: Inherited): Vertex => ({
-      ...{ ...unsigned, key, author, value: base64urlDecode(value) ?? emptyBytes },
+      ...unsigned,
+      key,
+      author,
+      value: base64urlDecode(value) ?? emptyBytes,
     })
     this.rows = rows
     this.#vertices = new Map(rows.map((row) => [row.key, vertexOf(row)]))

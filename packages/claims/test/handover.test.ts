@@ -18,7 +18,11 @@ test('a second ML-DSA key of a liar does not void the decisions that it has sign
   const signerOf = (keys: AgentKeys, sign = hybridSigner(keys)) =>
     new DagSigner({ id: keys.agent, name, members, keys: { ...hybridChecks(new Map()), sign } })
   const claim = (key: string, { agent }: AgentKeys) => ({
-    ...{ key, version: 1, sequence: 1, parents: [], value: encodeOwner(agent) },
+    key,
+    version: 1,
+    sequence: 1,
+    parents: [],
+    value: encodeOwner(agent),
   })
   const vertex = signerOf(ann).vertex(claim('name/build', ann))
   const place = { key: vertex.key, version: 1, round: 0, vertex: signerOf(ann).idOf(vertex) }

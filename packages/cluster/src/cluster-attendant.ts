@@ -34,7 +34,10 @@ export class Attendant implements Disposable {
     const { id, core, identity, notes, clock, logger } = parts
     this.#parts = parts
     this.roll = new RollCall({
-      ...{ id, clock, status: () => core.status, kind: () => this.kind },
+      id,
+      clock,
+      status: () => core.status,
+      kind: () => this.kind,
       send: (to, frame) => identity.send(to, frame),
       isForeign: (peer) => identity.isForeign(peer),
       answered: (from, answer) => this.#presence.answered(from, answer, identity.isForeign(from)),
@@ -55,7 +58,8 @@ export class Attendant implements Disposable {
     }
     this.#presence = new Presence(shared)
     this.changes = new MemberChanges({
-      ...{ ...shared, presence: this.#presence },
+      ...shared,
+      presence: this.#presence,
       unreachable: () => this.roll.attendance.unreachable,
       isRemoved: () => this.roll.isRemoved,
     })

@@ -82,7 +82,9 @@ export async function raftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
     const { to, kind } = message
     const frame = withLineage(lineage(), encodeMessage(message))
     frames.send(to, frame, {
-      ...{ snapshot, isOrdered: kind === 'append', name: raftName(message) },
+      snapshot,
+      isOrdered: kind === 'append',
+      name: raftName(message),
       begins: () => {
         frames.send(to, Uint8Array.of(largeFrameNotice))
         replica.expectDelay(to)

@@ -135,7 +135,10 @@ export class RollCall implements Disposable {
     const ahead = answers.map(([, answer]) => answer.committed).sort((a, b) => b - a)
     const hasMet = tolerates === 'crashes' && this.#ledMs !== undefined
     return {
-      ...{ unreachable, foreign, stopped, recovering: saying(({ isRecovering }) => isRecovering) },
+      unreachable,
+      foreign,
+      stopped,
+      recovering: saying(({ isRecovering }) => isRecovering),
       lag: Math.max(0, (ahead[faultyOf(status)] ?? 0) - applied),
       isRemoved: this.isRemoved,
       heirs: saying(({ standing }) => standing === 'superseded'),

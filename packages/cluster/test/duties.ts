@@ -147,7 +147,10 @@ function kept(title: string, scene: Play['scene'], tool: string, open: () => Pro
     title: `Cluster in ${title}`,
     feature: 'cluster',
     play: {
-      ...{ scene, skip: skipWithoutTool(tool as 'etcd'), begin, ...values },
+      scene,
+      skip: skipWithoutTool(tool as 'etcd'),
+      begin,
+      ...values,
       prepare: async ({ opened }) => {
         server = opened.use(await open())
       },

@@ -21,8 +21,12 @@ test('a large state is written for a new member, and less often than its log fil
       return id === 'a' ? state : emptyBytes
     }
     const replica = await Replica.open({
-      ...{ id, members: id === 'a' ? [id] : [], storage: memoryStorage(), logger: silentLogger },
-      ...{ clock: simulation.host(id).ports.clock, random: systemRandom },
+      id,
+      members: id === 'a' ? [id] : [],
+      storage: memoryStorage(),
+      logger: silentLogger,
+      clock: simulation.host(id).ports.clock,
+      random: systemRandom,
       machine: { apply: () => emptyBytes, restore: () => {}, snapshot },
       transport: { send: (message, data) => replicas.get(message.to)?.receive(message, data) },
     })

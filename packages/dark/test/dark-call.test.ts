@@ -25,8 +25,13 @@ async function called(workBits = 0, more: Partial<CallParts> = {}) {
   let rests = 0
   const parts = {
     point: { agent: bytesOf(32), key: pointKey },
-    ...{ sealKey: sealing.publicKey, workBits, meetingAgent: bytesOf(32), cookie: bytesOf(32) },
-    ...{ nowMs, random: systemRandom, ...more },
+    sealKey: sealing.publicKey,
+    workBits,
+    meetingAgent: bytesOf(32),
+    cookie: bytesOf(32),
+    nowMs,
+    random: systemRandom,
+    ...more,
     rest: async () => {
       rests += 1
     },

@@ -75,8 +75,16 @@ const assistantsMs = 1000
 const beatMs = 20_000
 
 const noAssistants = {
-  ...{ hasAssistants: false, owner: '', machine: '', isApproving: false },
-  ...{ needs: [], assistants: [], threads: [], leases: [], machines: [], refused: [] },
+  hasAssistants: false,
+  owner: '',
+  machine: '',
+  isApproving: false,
+  needs: [],
+  assistants: [],
+  threads: [],
+  leases: [],
+  machines: [],
+  refused: [],
 } satisfies Partial<PageState>
 
 export class PageNews implements Disposable {

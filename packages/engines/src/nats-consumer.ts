@@ -34,9 +34,13 @@ export class MailConsumer {
     const known = (await this.#info())?.config
     const filter = `myelin.mail.${this.#agent}`
     const config = {
-      ...{ inactive_threshold: idleMs * nanosPerMs, ...known },
-      ...{ name: this.#agent, durable_name: this.#agent, filter_subject: filter },
-      ...{ ack_policy: 'explicit', ack_wait: limits.engineTakeMs * nanosPerMs },
+      inactive_threshold: idleMs * nanosPerMs,
+      ...known,
+      name: this.#agent,
+      durable_name: this.#agent,
+      filter_subject: filter,
+      ack_policy: 'explicit',
+      ack_wait: limits.engineTakeMs * nanosPerMs,
     }
     const subject = apiOf('CREATE', this.#agent, filter)
     const request = { subject, body: { stream_name: mailStream, config } }

@@ -73,7 +73,9 @@ class RedisEngine implements MailEngine {
   constructor(address: StoreAddress, options: RedisOptions) {
     const { clock, logger } = options
     this.#link = new RedisLink(address, {
-      ...{ clock, logger, use: 'mail' },
+      clock,
+      logger,
+      use: 'mail',
       reset: () => this.#reconnected(),
       lost: (error) => this.#disconnected(error),
     })

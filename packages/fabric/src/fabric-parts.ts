@@ -150,7 +150,9 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
     circuits,
     closing,
     handlers: intake({
-      ...{ clock, held, closing },
+      clock,
+      held,
+      closing,
       takeToken: parts.takeToken,
       takeIntroductions: parts.takeIntroductions,
       log,
@@ -198,8 +200,20 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
   })
   mailbox.addPath(circuitPath.mail)
   return {
-    ...{ clock, guard, types, shedding, dispatcher, deliverySender, deliveryReceiver, mailbox },
-    ...{ datagrams, publisher, subscriptions, connections, reception, circuitPath },
+    clock,
+    guard,
+    types,
+    shedding,
+    dispatcher,
+    deliverySender,
+    deliveryReceiver,
+    mailbox,
+    datagrams,
+    publisher,
+    subscriptions,
+    connections,
+    reception,
+    circuitPath,
     targets: new Targets(id, connections, closing),
   }
 }

@@ -15,7 +15,11 @@ interface Case {
 async function stays({ host = '192.0.2.2', isResumed = true, transport = 'tcp', answers }: Case) {
   const clock = new VirtualClock()
   const sessionFrom = (from: string) => ({
-    ...{ transport, isResumed, isInitiator: false, isOpen: true, stats: { bytesReceived: 0 } },
+    transport,
+    isResumed,
+    isInitiator: false,
+    isOpen: true,
+    stats: { bytesReceived: 0 },
     remoteAddress: `/ip4/${from}/tcp/5000`,
     async ping() {
       if (answers) this.stats.bytesReceived += 1

@@ -127,7 +127,11 @@ test('while memory is very short, a peer with many running handlers may send onl
   const send = (priority: Deliverable['priority']) =>
     dispatcher.dispatch(
       {
-        ...{ kind: 'request', type: 'data', payload: new Uint8Array(10), timestampMs: 0, priority },
+        kind: 'request',
+        type: 'data',
+        payload: new Uint8Array(10),
+        timestampMs: 0,
+        priority,
         release: () => {},
         reply: () => true,
         fail: (code) => failures.push(code) > 0,

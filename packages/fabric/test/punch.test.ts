@@ -16,7 +16,11 @@ verifies('R278', 'R279')
 
 const at = (port: number, host = '203.0.113.2') => udpAddress(host, port)
 const offer = (fields: Partial<Offer> = {}): Offer => ({
-  ...{ secret: new Uint8Array(32), seen: at(5_000), mapping: 'stable', local: [], guesses: true },
+  secret: new Uint8Array(32),
+  seen: at(5_000),
+  mapping: 'stable',
+  local: [],
+  guesses: true,
   ...fields,
 })
 
@@ -98,7 +102,9 @@ test('an observer tells a port its address, and closes its further ports after a
   const place = (machine: Machine) => ({ family: 4, host: machine.host, port: 4_001 }) as const
   const port = await asker.ports.main(4)
   const surveying = surveyPort({
-    ...{ port, clock: asker.system.clock, random: asker.system.random },
+    port,
+    clock: asker.system.clock,
+    random: asker.system.random,
     neighbours: [{ ...place(helper), agent: 'helper' as never, name: 'helper' }],
     signal: new AbortController().signal,
     ask: (_agent, request) => observer.observe(request, place(asker)),

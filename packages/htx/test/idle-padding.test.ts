@@ -8,7 +8,8 @@ test('a silent connection sends bytes of random length at random times', async (
   const clock = new VirtualClock()
   const sent: { readonly atMs: number; readonly bytes: number }[] = []
   using padding = new IdlePadding({
-    ...{ clock, random: new SeededRandom('padding') },
+    clock,
+    random: new SeededRandom('padding'),
     pad: (bytes) => void sent.push({ atMs: clock.monotonicMs(), bytes }),
   })
   await clock.advance(600_000)
@@ -26,7 +27,8 @@ test('a connection that sends has no padding, and neither has one that is closed
   const clock = new VirtualClock()
   let count = 0
   const padding = new IdlePadding({
-    ...{ clock, random: new SeededRandom(1) },
+    clock,
+    random: new SeededRandom(1),
     pad: () => {
       count += 1
     },

@@ -37,8 +37,12 @@ function connect({ onData = (_: Uint8Array) => {}, more = {} as Partial<Handshak
   const seen = { isOpened: false, tickets: 0 }
   const client = new TlsClient(
     {
-      ...{ template, host: 'site', random: new SeededRandom(1) },
-      ...{ nowMs: () => 0, verifyServer: () => undefined, ...more },
+      template,
+      host: 'site',
+      random: new SeededRandom(1),
+      nowMs: () => 0,
+      verifyServer: () => undefined,
+      ...more,
     },
     {
       write: (bytes) => void written.push(bytes),

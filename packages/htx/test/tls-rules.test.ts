@@ -109,7 +109,9 @@ function alertAfter(talk: (hello: Uint8Array) => Uint8Array[], used = template) 
   const client = new TlsClient(
     { ...config, verifyServer: () => undefined },
     {
-      ...{ opened: () => {}, data: () => {}, ticket: () => {} },
+      opened: () => {},
+      data: () => {},
+      ticket: () => {},
       write: (record) => void written.push(record),
       ended: (failure) => {
         alert = failure?.alert

@@ -57,8 +57,12 @@ function sent(
   const events = { opened: none, data: none, ticket: none, ended: none }
   using client = new TlsClient(
     {
-      ...{ template, host, ticket, random: new SeededRandom(seed) },
-      ...{ nowMs: () => 0, verifyServer: () => undefined },
+      template,
+      host,
+      ticket,
+      random: new SeededRandom(seed),
+      nowMs: () => 0,
+      verifyServer: () => undefined,
     },
     { ...events, write: (bytes) => void written.push(bytes) },
   )
@@ -178,7 +182,10 @@ test('a site that is called by its address gets no name', () => {
 test('the release before the last one is known by its number', () => {
   verifies('R225')
   assert.deepEqual(parseChromeVersion('119.0.6045.123'), {
-    ...{ major: 119, minor: 0, build: 6045, patch: 123 },
+    major: 119,
+    minor: 0,
+    build: 6045,
+    patch: 123,
   })
   assert.equal(parseChromeVersion('119.0'), undefined)
   assert.equal(stableMinusTwo(currentChromium).major, currentChromium.major - 2)

@@ -22,13 +22,18 @@ function connect() {
   const [written, ends]: [Uint8Array[], unknown[]] = [[], []]
   const client = new TlsClient(
     {
-      ...{ template, host: 'site', random: new SeededRandom(1) },
-      ...{ nowMs: () => 0, verifyServer: () => undefined },
+      template,
+      host: 'site',
+      random: new SeededRandom(1),
+      nowMs: () => 0,
+      verifyServer: () => undefined,
     },
     {
       write: (bytes) => void written.push(bytes),
       ended: (failure) => void ends.push(failure),
-      ...{ opened: () => {}, data: () => {}, ticket: () => {} },
+      opened: () => {},
+      data: () => {},
+      ticket: () => {},
     },
   )
   client.start()

@@ -58,7 +58,8 @@ test('a chain is verified, unless a part of a signature is wrong', async () => {
   const { root, intermediate, leaf } = await makeChain({ algorithm })
   const clock = { wallMs: () => Date.now() }
   const verifier = new CertificateVerifier({
-    ...{ clock, anchors: [root] },
+    clock,
+    anchors: [root],
     policy: { profile: 'plain' },
     revocation: 'off',
   })

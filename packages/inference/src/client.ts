@@ -144,7 +144,8 @@ export class ModelClient implements EncryptedModel {
     const scorer = (
       score: (inputs: Float32Array, rows: number) => ReturnType<Scorer['score']>,
     ): Scorer => ({
-      ...{ schema, rowsAtOnce: rowsOf(layout) },
+      schema,
+      rowsAtOnce: rowsOf(layout),
       score: (all, rows, lines) => {
         const inputs = all.slice(0, rows * layout.inputs)
         this.#requireRange(inputs, table.name, lines)

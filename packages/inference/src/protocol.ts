@@ -67,7 +67,9 @@ export function decodeRequest(bytes: Uint8Array): Request | undefined {
   if (kind === undefined || bytes.length < headBytes || bytes.length > requestBytesMax)
     return undefined
   return {
-    ...{ kind, part: bytes[1]!, body: bytes.subarray(headBytes) },
+    kind,
+    part: bytes[1]!,
+    body: bytes.subarray(headBytes),
     model: hexEncode(bytes.subarray(2, 2 + modelIdBytes)),
     client: hexEncode(bytes.subarray(2 + modelIdBytes, headBytes)),
   }
@@ -112,7 +114,9 @@ export function decodeDescription(bytes: Uint8Array): Result<Description, string
   if (typeof normMax !== 'number' || !(normMax > 0 && normMax <= rowNormMax))
     return err('its range is impossible')
   return ok({
-    ...{ model, normMax, schema: schema.value },
+    model,
+    normMax,
+    schema: schema.value,
     layout: { parameters, width, inputs, outputs },
     ...(isBudget(privacy) && { privacy: { epsilon: privacy.epsilon, delta: privacy.delta } }),
   })

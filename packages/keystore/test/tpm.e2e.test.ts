@@ -144,9 +144,14 @@ test('a key in a file of version 1 opens below the parent that it was made with'
   run('flushcontext', '-t')
   const text = (name: string) => readFileSync(file(name)).toString('base64url')
   const document = {
-    ...{ format: 'myelin-tpm-object', version: 1, kind: 'signing', label: 'old' },
-    ...{ algorithm: 'ecdsa-p256', publicKey: text('old.der') },
-    ...{ public: text('old.pub'), private: text('old.priv') },
+    format: 'myelin-tpm-object',
+    version: 1,
+    kind: 'signing',
+    label: 'old',
+    algorithm: 'ecdsa-p256',
+    publicKey: text('old.der'),
+    public: text('old.pub'),
+    private: text('old.priv'),
   }
   await store.put('tpm/signing/old.json', utf8Encode(JSON.stringify(document)))
   await using keys = await open()

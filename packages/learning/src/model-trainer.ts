@@ -121,7 +121,8 @@ export class ModelTrainer {
     const { weights, data, order, batchSize } = this.#options
     const [gradient, single] = [this.#gradient, this.#single]
     const rows = drawSample(order, {
-      ...{ batchSize, random },
+      batchSize,
+      random,
       sizeMax: sampleMax(batchSize, order.length),
     })
     let [loss, correct] = [0, 0]

@@ -131,7 +131,13 @@ async function work(
   using _private =
     receipts &&
     new PrivateWorker({
-      ...{ ...privacy, trainer, receipts, clock, random, signal, onEvent },
+      ...privacy,
+      trainer,
+      receipts,
+      clock,
+      random,
+      signal,
+      onEvent,
       coordinator: () => chosen,
       fellows: options.fellows,
       onRefusal: tellRefusal,
@@ -230,7 +236,8 @@ async function trainedUpdate(
   const { examples, weights } = trained.update
   const { loss, accuracy } = trained.report
   const update = {
-    ...{ examples, shapes: [[weights.length]] },
+    examples,
+    shapes: [[weights.length]],
     ...(await encodeUpdate(trained, parameters, options)),
   }
   // Loss and accuracy say something about the examples, so a task that hides these does not report them.

@@ -83,8 +83,15 @@ export class TaskRounds implements RoundTrainer {
     const collector = await this.#collector(round, weights)
     const startedMs = clock.monotonicMs()
     const open: OpenRound = {
-      ...{ round, collector, before: weights, tasks: new Map(), startedMs, sent: [] },
-      ...{ reading: new Set(), updates: 0, slowestMs: 0 },
+      round,
+      collector,
+      before: weights,
+      tasks: new Map(),
+      startedMs,
+      sent: [],
+      reading: new Set(),
+      updates: 0,
+      slowestMs: 0,
     }
     this.#open = open
     this.#repeats?.begin()
@@ -125,7 +132,10 @@ export class TaskRounds implements RoundTrainer {
       tasks.set(taskId, task)
       const correction = this.#variates?.correctionFor(String(task.shard.index))
       return {
-        ...{ taskId, kind: 'train', round, deadlineMs: this.#deadline.ms },
+        taskId,
+        kind: 'train',
+        round,
+        deadlineMs: this.#deadline.ms,
         parameters: { ...encodeTask(task), ...collector.parameters },
         body: correction === undefined ? weights : concatBytes(weights, weightsToBytes(correction)),
       }

@@ -176,7 +176,11 @@ export function decodeTask(
   if (optimiser === undefined && parameters.optimiser !== undefined)
     return err('task_optimiser_unknown')
   const task: TrainingTask = {
-    ...{ ...plain, source, shape, shard, ...privacy.value },
+    ...plain,
+    source,
+    shape,
+    shard,
+    ...privacy.value,
     ...(compression && { compression }),
     ...(model !== undefined && { model }),
     ...(optimiser && { optimiser }),

@@ -173,8 +173,16 @@ function batchTrainer(
   const isPlain = network.model === undefined && optimiser === 'sgd'
   if (!isPlain || backend !== undefined || correction !== undefined) {
     const trainer = new ModelTrainer({
-      ...{ model: modelOf(network), weights, data, order, batchSize, rates, optimiser },
-      ...{ privacy, proximal, correction },
+      model: modelOf(network),
+      weights,
+      data,
+      order,
+      batchSize,
+      rates,
+      optimiser,
+      privacy,
+      proximal,
+      correction,
       backend: backend ?? vectorBackend,
     })
     return { step: (start) => trainer.step(start), [Symbol.dispose]: () => {} }
@@ -182,7 +190,10 @@ function batchTrainer(
   const sizeMax = sampleMax(batchSize, order.length)
   const rows = privacy === undefined ? batchSize : sizeMax
   const hiding = privacy && {
-    ...{ ...rates, ...privacy, divisor: batchSize, normal: new GaussianNoise(privacy.random) },
+    ...rates,
+    ...privacy,
+    divisor: batchSize,
+    normal: new GaussianNoise(privacy.random),
     draw: () => drawSample(order, { batchSize, sizeMax, random: privacy.random }),
   }
   const lease =

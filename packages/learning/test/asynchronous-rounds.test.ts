@@ -47,7 +47,9 @@ function openRounds() {
     return answer as { readonly payload: unknown }
   }
   return {
-    ...{ rounds, events, coordinator },
+    rounds,
+    events,
+    coordinator,
     register: (worker: string) =>
       call(worker, 'coordination', { action: 'register', body: noBytes }),
     takeTask: async (worker: string) =>

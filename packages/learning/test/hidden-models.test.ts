@@ -63,7 +63,13 @@ async function begin(t: TestContext, plan: ModelPlan, model = small, store: Stor
   })
   const events: ModelEvent[] = []
   const outcome = runModelCoordinator({
-    ...{ ...ports, agent: chief, store, model, plan, signal: stop.signal, gatherMs: 600_000 },
+    ...ports,
+    agent: chief,
+    store,
+    model,
+    plan,
+    signal: stop.signal,
+    gatherMs: 600_000,
     onEvent: (event) => void events.push(event),
   })
   // On a busy machine, a worker may miss the end.
@@ -91,7 +97,9 @@ async function begin(t: TestContext, plan: ModelPlan, model = small, store: Stor
       }
     const connect = agent.connect.bind(agent)
     return await runModelWorker({
-      ...{ ...ports, coordinator: chief.id, signal: AbortSignal.any([stop.signal, gone.signal]) },
+      ...ports,
+      coordinator: chief.id,
+      signal: AbortSignal.any([stop.signal, gone.signal]),
       agent: {
         connect,
         send: watched('send'),
@@ -110,9 +118,13 @@ test(
   async (t) => {
     const typed = (step: number) =>
       modelWith({
-        ...{ z: ['F32', [step - 0.5]], mask: ['F32', [-Infinity]], half: ['F16', [step]] },
-        ...{ brain: ['BF16', [step]], double: ['F64', [step + 2 ** -40]] },
-        ...{ count: ['I64', [2 ** 50 + step]], byte: ['U8', [200 + step]] },
+        z: ['F32', [step - 0.5]],
+        mask: ['F32', [-Infinity]],
+        half: ['F16', [step]],
+        brain: ['BF16', [step]],
+        double: ['F64', [step + 2 ** -40]],
+        count: ['I64', [2 ** 50 + step]],
+        byte: ['U8', [200 + step]],
       })
     const { outcome, work } = await begin(t, { workers: 3, rounds: 1, isPrivate: true }, typed(0))
     const types = new Set<string>()

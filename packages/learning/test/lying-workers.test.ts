@@ -31,7 +31,11 @@ test('only workers are heard, and one that was sent away neither keeps its task 
   const workers = new ScriptedWorkers()
   const events: SwarmEvent[] = []
   const outcome = runSwarmCoordinator({
-    ...{ ...ports, agent: workers.agent, plan, test: testDigits(plan), store: memoryStore() },
+    ...ports,
+    agent: workers.agent,
+    plan,
+    test: testDigits(plan),
+    store: memoryStore(),
     onEvent: (event) => void events.push(event),
   })
   await workers.register('liar')

@@ -33,8 +33,14 @@ function begin(plan: ModelPlan, gatherMs = 30_000, clock: Clock = systemClock) {
   const workers = new ScriptedWorkers()
   const events: ModelEvent[] = []
   const outcome = runModelCoordinator({
-    ...{ clock, logger: silentLogger, signal: new AbortController().signal },
-    ...{ agent: workers.agent, store: memoryStore(), model: first, plan, gatherMs },
+    clock,
+    logger: silentLogger,
+    signal: new AbortController().signal,
+    agent: workers.agent,
+    store: memoryStore(),
+    model: first,
+    plan,
+    gatherMs,
     onEvent: (event) => void events.push(event),
   })
   const places = new Set<string>()

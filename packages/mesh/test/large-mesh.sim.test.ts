@@ -13,8 +13,13 @@ import { summaryMaskBytes } from '../src/membership/summary.ts'
 function announcement(simulation: Simulation, name: string) {
   using keys = AgentKeys.generate(simulation.random(name))
   const body = {
-    ...{ agent: keys.agent, name, addresses: [`/memory/${name}.1`], recordSequence: 1, topics: [] },
-    ...{ incarnation: simulation.host('door').clock.wallMs(), isLeaving: false },
+    agent: keys.agent,
+    name,
+    addresses: [`/memory/${name}.1`],
+    recordSequence: 1,
+    topics: [],
+    incarnation: simulation.host('door').clock.wallMs(),
+    isLeaving: false,
   }
   return sealPresence(body, keys.sign(presenceSigningBytes(body)))
 }

@@ -18,7 +18,9 @@ async function watch(coverMs: number, seed = 0): Promise<readonly (readonly numb
   const senders = times.map(
     (seen) =>
       new MixSender({
-        ...{ clock, random, coverMs },
+        clock,
+        random,
+        coverMs,
         send: () => void seen.push(clock.monotonicMs()),
         cover: () => packet,
       }),

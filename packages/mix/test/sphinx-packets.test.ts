@@ -12,7 +12,10 @@ const random = new SeededRandom('sphinx packets')
 const bytes = (length: number) => random.fill(new Uint8Array(length))
 const keys = [0, 1, 2, 3].map(() => ({ curve: X25519KeyPair.generate(random) }))
 const hops = keys.map(({ curve }, i) => ({
-  ...{ agent: bytes(32), sealKey: curve.publicKey, delayMs: 10 + i, run: 7 },
+  agent: bytes(32),
+  sealKey: curve.publicKey,
+  delayMs: 10 + i,
+  run: 7,
 }))
 const options = { random, nowMs: 120_000 }
 

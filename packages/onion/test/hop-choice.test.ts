@@ -17,7 +17,9 @@ const many = (count: number, group = (i: number) => `10.${i}`) =>
 function newChooser(own = candidate('192.0'), beacons: readonly Uint8Array[] = []) {
   const fallbacks: number[] = []
   const chooser = new HopChooser({
-    ...{ own, random: systemRandom, seed: new Uint8Array(32).fill(5) },
+    own,
+    random: systemRandom,
+    seed: new Uint8Array(32).fill(5),
     beacons: () => beacons,
     fellBack: (hour) => fallbacks.push(hour),
   })

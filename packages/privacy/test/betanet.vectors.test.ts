@@ -288,8 +288,14 @@ test('a voucher has 128 bytes and the signature of its mint, and 10,000 satoshis
 /** Each has the weight 1. */
 function votersOf(count: number, changes: (at: number) => Partial<Voter> = () => ({})): Voter[] {
   return Array.from({ length: count }, (_, at) => ({
-    ...{ uptimeSeconds: 86_400, stakedSatoshis: 0, seenMs: nowMs, isInFavour: true },
-    ...{ autonomousSystem: `${at}`, organisation: `${at}`, domain: `${at % 3}`, ...changes(at) },
+    uptimeSeconds: 86_400,
+    stakedSatoshis: 0,
+    seenMs: nowMs,
+    isInFavour: true,
+    autonomousSystem: `${at}`,
+    organisation: `${at}`,
+    domain: `${at % 3}`,
+    ...changes(at),
   }))
 }
 

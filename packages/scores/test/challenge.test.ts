@@ -43,7 +43,12 @@ async function scene(proofs: number, beforeProof?: () => unknown) {
   const answer = async (call: Uint8Array, from = 'bob'): Promise<Json> =>
     JSON.parse(utf8Decode(await owner.answer(from, call, signal)) as string)
   return {
-    ...{ owner, open, store, tasks, commitment, answer },
+    owner,
+    open,
+    store,
+    tasks,
+    commitment,
+    answer,
     prove: (from = 'bob', change = {}) =>
       answer(encodeJson({ commitment, words: wordsOf([]), ...change }), from),
     run: (

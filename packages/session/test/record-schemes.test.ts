@@ -17,7 +17,10 @@ import { connect, party, until } from './pair.ts'
 function foreign(name = 'aes-256-gcm-siv') {
   const sealedBytes = { count: 0 }
   const cipher: Aead<string> = {
-    ...{ name, keyBytes: 32, nonceBytes: 12, tagBytes: 16 },
+    name,
+    keyBytes: 32,
+    nonceBytes: 12,
+    tagBytes: 16,
     seal(key, nonce, plain, ad) {
       if (key.length !== 32 || nonce.length !== 12) throw new RangeError('wrong length')
       sealedBytes.count += plain.length

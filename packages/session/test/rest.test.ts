@@ -66,8 +66,19 @@ function facts(session: Session) {
   const { capabilities, expiresMs, credentials, peerMessageBytesMax } = session
   const secret = session.exportSecret('test', new Uint8Array(0))
   return {
-    ...{ peer, agreement, pattern, isResumed, transcript, isInitiator, roles, stats },
-    ...{ capabilities, expiresMs, credentials, peerMessageBytesMax, secret },
+    peer,
+    agreement,
+    pattern,
+    isResumed,
+    transcript,
+    isInitiator,
+    roles,
+    stats,
+    capabilities,
+    expiresMs,
+    credentials,
+    peerMessageBytesMax,
+    secret,
   }
 }
 

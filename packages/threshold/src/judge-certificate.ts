@@ -69,7 +69,11 @@ async function judgeIssuer(asked: Case, certificate: Certificate): Promise<void>
     throw new Refusal('capabilities_above_issuer')
   const permitted = (policy.hosts ?? []).map((value) => ({ kind: 'dns', value }) as const)
   await requireMadeOf(asked, certificate, {
-    ...{ profile, subject, capabilities, pathLength, lifetimeMs },
+    profile,
+    subject,
+    capabilities,
+    pathLength,
+    lifetimeMs,
     nameConstraints: permitted.length > 0 ? { permitted, excluded: [] } : undefined,
   })
   // With the same serial number, it could still last longer, or have a parent that has not revoked it.

@@ -33,13 +33,18 @@ const nameFields = [
 ]
 const subject = shape(Object.fromEntries(nameFields.map((name) => [name, optional(text)])))
 const grant = shape({
-  ...{ issuer: family, profile: oneOf('agent', 'spiffe', 'client', 'server'), subject },
+  issuer: family,
+  profile: oneOf('agent', 'spiffe', 'client', 'server'),
+  subject,
   names: listOf(base64, altNamesMax),
   capabilities: optional(capabilities),
   lifetimeMs: leafLifetime,
 })
 const settings = shape({
-  ...{ profile: oneOf('root', 'intermediate'), algorithm: oneOf('ed25519'), subject, capabilities },
+  profile: oneOf('root', 'intermediate'),
+  algorithm: oneOf('ed25519'),
+  subject,
+  capabilities,
   lifetimeMs: within(1, issuerLifetimeMsMax),
   pathLength: optional(within(0, 16)),
   parent: optional(family),
@@ -52,7 +57,9 @@ const settings = shape({
 const once = { nonce: hash, expiresMs: checks.count }
 const requestForm = byKind<MemberRequest>({
   authority: {
-    ...{ ...once, settings, url: optional(text) },
+    ...once,
+    settings,
+    url: optional(text),
     members: listOf(agentId, membersMax),
     // With a threshold of one, each share would be the whole key.
     threshold: within(2, membersMax),

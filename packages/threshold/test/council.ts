@@ -77,7 +77,12 @@ export class Council implements Disposable {
     const ledger = await Ledger.open({ store, passphrase, random })
     this.#members.get(name)?.[Symbol.dispose]()
     const member = new Member({
-      ...{ self, ledger, nameOf, random, clock: this.clock, logger: silentLogger },
+      self,
+      ledger,
+      nameOf,
+      random,
+      clock: this.clock,
+      logger: silentLogger,
       isTrusted: (peer) => nameOf(peer) !== peer,
       request: async (id, bytes) => {
         const to = nameOf(id)

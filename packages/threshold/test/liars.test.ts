@@ -63,8 +63,12 @@ async function founded(path?: string) {
   const certify = (changes: Partial<CertificateParts>, grounds?: Grounds, signer = issuer) => {
     const nowMs = council.clock.wallMs()
     const parts = {
-      ...{ ...grant, publicKey: holder.publicKey, serialNumber: entryFor('new').serialNumber },
-      ...{ notBeforeMs: nowMs - 300_000, notAfterMs: nowMs + hourMs, ...changes },
+      ...grant,
+      publicKey: holder.publicKey,
+      serialNumber: entryFor('new').serialNumber,
+      notBeforeMs: nowMs - 300_000,
+      notAfterMs: nowMs + hourMs,
+      ...changes,
     }
     const subject = signer.subject.encoded
     return ask(signer, (key) => makeCertificate(parts, { subject, key }), grounds)
@@ -127,7 +131,10 @@ describe('a founder that lies', slow, () => {
     const permitted = [{ kind: 'dns', value: 'example.org' }] as const
     const { publicKey, notBeforeMs, notAfterMs } = issuer
     const own = {
-      ...{ ...europe, publicKey, notBeforeMs, notAfterMs },
+      ...europe,
+      publicKey,
+      notBeforeMs,
+      notAfterMs,
       serialNumber: issuer.serialNumber,
       nameConstraints: { permitted, excluded: [] },
     }
@@ -222,7 +229,8 @@ describe('a founder that lies', slow, () => {
     const token = { kind: 'token', nonce: approval, expiresMs: nowMs + hourMs, grant: wanted }
     await council.propose(JSON.stringify(token))
     const key = (grounds: Grounds): SigningKey => ({
-      ...{ algorithm: 'ed25519', publicKey: asia.publicKey },
+      algorithm: 'ed25519',
+      publicKey: asia.publicKey,
       sign: async (bytes) => {
         const asked = { key: keyFingerprint(asia), message: base64urlEncode(bytes), ...grounds }
         return bytesOf(await council.founder.sign(council.charter.charter, asked))

@@ -20,7 +20,11 @@ async function open(family: 4 | 6, isBatched: boolean) {
   const taken: { readonly packet: Buffer; readonly from: string }[] = []
   const awaited = Promise.withResolvers<void>()
   const port = await openUdpPort({
-    ...{ host: hosts[family], port: 0, family, bufferBytes: 1_000_000, ring },
+    host: hosts[family],
+    port: 0,
+    family,
+    bufferBytes: 1_000_000,
+    ring,
     ...(isBatched ? {} : { calls: null }),
     owner: {
       take: (from, slot) => {

@@ -66,8 +66,15 @@ test('values that were left out reach the end of a chain at once', async () => {
   for (const at of [2, 3]) await office.connect(all[at] as Resident, all[at - 1] as Resident)
   const batch = alice.store.batch(alice.store.size) as StoredBatch
   const parcel = encodeParcel({
-    ...{ vault: office.vaultId, wallMs: office.clock.wallMs(), epoch: 1, forkDepth: 0 },
-    ...{ gapsNumber: 0, gaps: undefined, isInOrder: false, heads: [], keys: [] },
+    vault: office.vaultId,
+    wallMs: office.clock.wallMs(),
+    epoch: 1,
+    forkDepth: 0,
+    gapsNumber: 0,
+    gaps: undefined,
+    isInOrder: false,
+    heads: [],
+    keys: [],
     batches: [{ ...batch, content: withoutValues(batch.content) as Uint8Array }],
   })
   await bob.exchange.hear(other.id, parcel)

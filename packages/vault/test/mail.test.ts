@@ -25,8 +25,17 @@ async function pair(seed?: string) {
 
 function parcelOf({ vaultId, clock }: PostOffice, more = {}) {
   return encodeParcel({
-    ...{ vault: vaultId, wallMs: clock.wallMs(), epoch: 1, forkDepth: 0, gapsNumber: 0 },
-    ...{ gaps: undefined, isInOrder: true, heads: [], keys: [], batches: [], ...more },
+    vault: vaultId,
+    wallMs: clock.wallMs(),
+    epoch: 1,
+    forkDepth: 0,
+    gapsNumber: 0,
+    gaps: undefined,
+    isInOrder: true,
+    heads: [],
+    keys: [],
+    batches: [],
+    ...more,
   })
 }
 

@@ -40,8 +40,14 @@ export async function members(
     const vault = copies.open({ keys, store, dataKeys: own })
     const { wallMs } = copies.clock
     const exchange = new Exchange({
-      ...{ vault, store, vaultId: copies.id, keys: own, self: keys.agent },
-      ...{ random: copies.random, logger: silentLogger, keepKeys: () => {} },
+      vault,
+      store,
+      vaultId: copies.id,
+      keys: own,
+      self: keys.agent,
+      random: copies.random,
+      logger: silentLogger,
+      keepKeys: () => {},
       clock: {
         wallMs,
         monotonicMs: wallMs,
@@ -53,12 +59,10 @@ export async function members(
       },
       network: {
         request: (to, parcel) => (all.get(to) as Member).exchange.receive(keys.agent, parcel),
-        ...{
-          tell: () => {},
-          post: async (to: AgentId) => void posts.push(to),
-          isConnected,
-          connected: () => [],
-        },
+        tell: () => {},
+        post: async (to: AgentId) => void posts.push(to),
+        isConnected,
+        connected: () => [],
         ...network,
       },
     })
@@ -82,10 +86,18 @@ export async function members(
   /** The first batch of a new log, unless `changed` says otherwise. */
   const signed = (content: Uint8Array, changed: Partial<BatchHead> = {}) => {
     const head = encodeHead({
-      ...{ vault: copies.id, writer: liar.keys.publicKey, seq: 1, prev: new Uint8Array(32) },
-      ...{ instance: copies.random.fill(new Uint8Array(8)), stamp: stampAt(copies.clock.nowMs) },
-      ...{ permits: 3, epoch: 1, salt: new Uint8Array(16), contentHash: hashContent(content) },
-      ...{ seen: [], ...changed },
+      vault: copies.id,
+      writer: liar.keys.publicKey,
+      seq: 1,
+      prev: new Uint8Array(32),
+      instance: copies.random.fill(new Uint8Array(8)),
+      stamp: stampAt(copies.clock.nowMs),
+      permits: 3,
+      epoch: 1,
+      salt: new Uint8Array(16),
+      contentHash: hashContent(content),
+      seen: [],
+      ...changed,
     })
     return { head, signature: liar.keys.sign(signedBytes(sha256(head))), content } as StoredBatch
   }
@@ -95,8 +107,17 @@ export async function members(
     more: Partial<Omit<Parcel, 'batches'>> = {},
   ) => {
     const parcel = encodeParcel({
-      ...{ vault: copies.id, wallMs: copies.clock.nowMs, epoch: 1, forkDepth: 0, gapsNumber: 0 },
-      ...{ gaps: undefined, isInOrder: false, heads: [], keys: [], batches, ...more },
+      vault: copies.id,
+      wallMs: copies.clock.nowMs,
+      epoch: 1,
+      forkDepth: 0,
+      gapsNumber: 0,
+      gaps: undefined,
+      isInOrder: false,
+      heads: [],
+      keys: [],
+      batches,
+      ...more,
     })
     return to.exchange.hear(liar.keys.agent, parcel)
   }

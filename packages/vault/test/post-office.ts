@@ -80,7 +80,9 @@ export class PostOffice {
       post: async (to: AgentId, bytes: Uint8Array) => {
         for (const list of [this.waiting, this.posted]) list.push({ from: self, to, bytes })
       },
-      ...{ isConnected, connected: () => [], trusts: () => true },
+      isConnected,
+      connected: () => [],
+      trusts: () => true,
       hasMailPath: () => this.hasPaths,
     }
     const own = { ...parts, vault, vaultId, self, network, logger: silentLogger }

@@ -16,8 +16,12 @@ const { bool, f32, f64, i8, i16, i32, i64, list, map, option, struct } = bincode
 const { text, u8, u16, u32, u64, unit, variants } = bincode
 
 const task = struct({
-  ...{ id: u64, name: text, weight: f32 },
-  ...{ parent: option(u32), tags: list(text), seed: bincode.array(4) },
+  id: u64,
+  name: text,
+  weight: f32,
+  parent: option(u32),
+  tags: list(text),
+  seed: bincode.array(4),
 })
 const message = variants({
   Ping: unit,
@@ -37,8 +41,12 @@ const caseOf = <Value>(name: string, type: BincodeType<Value>, value: Value) =>
 
 const cases = [
   caseOf('task', task, {
-    ...{ id: 2n ** 64n - 1n, name: 'Gewürz 🌶', weight: Math.fround(0.1) },
-    ...{ parent: 7, tags: ['a', ''], seed: Uint8Array.of(1, 2, 3, 255) },
+    id: 2n ** 64n - 1n,
+    name: 'Gewürz 🌶',
+    weight: Math.fround(0.1),
+    parent: 7,
+    tags: ['a', ''],
+    seed: Uint8Array.of(1, 2, 3, 255),
   }),
   caseOf('ping', message, { kind: 'Ping', value: undefined }),
   caseOf('text', message, { kind: 'Text', value: 'hello' }),
@@ -53,8 +61,14 @@ const cases = [
     ]),
   ),
   caseOf('numbers', numbers, {
-    ...{ a: 255, b: 65_535, c: 4_294_967_295, d: -128, e: -32_768, f: -2_147_483_648 },
-    ...{ g: 1.5, h: true },
+    a: 255,
+    b: 65_535,
+    c: 4_294_967_295,
+    d: -128,
+    e: -32_768,
+    f: -2_147_483_648,
+    g: 1.5,
+    h: true,
   }),
   caseOf('nothing', option(u64), undefined),
 ]

@@ -74,7 +74,11 @@ export async function openAuthority(request: AuthorityRequest): Promise<OpenAuth
     ? await openAuthorityAudit(home, keys, log ?? silentLogger)
     : undefined
   const authority = await CertificateAuthority.open({
-    ...{ path, keys, url, network, members },
+    path,
+    keys,
+    url,
+    network,
+    members,
     audit: audit ?? 'later',
     readGrants: async (...asked) =>
       (await import('./authority-grants.ts')).readClusterGrants(...asked),

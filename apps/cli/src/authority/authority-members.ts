@@ -83,7 +83,10 @@ export async function foundAuthority(folder: string, founding: Founding): Promis
   const { systemClock } = await import('@myelin/base/system')
   const charter = {
     kind: 'authority',
-    ...{ members, threshold, url: options.url, settings },
+    members,
+    threshold,
+    url: options.url,
+    settings,
     nonce: randomBytes(16).toString('hex'),
     expiresMs: Math.floor(systemClock.wallMs()) + approvalWaitMs,
   } as const

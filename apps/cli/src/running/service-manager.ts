@@ -74,7 +74,9 @@ export function serviceOf(
     const scope = isSystem ? [] : ['--user']
     const systemctl = (...words: string[]): Words => ['systemctl', ...scope, ...words]
     return {
-      ...{ manager, name, secretsFile },
+      manager,
+      name,
+      secretsFile,
       file: join(settings, 'systemd', isSystem ? 'system' : 'user', unit),
       reload: [systemctl('daemon-reload')],
       enable: [systemctl('enable', unit)],
@@ -88,7 +90,12 @@ export function serviceOf(
   const file = join(homedir(), 'Library', 'LaunchAgents', `${name}.plist`)
   const domain = `gui/${process.getuid?.()}`
   return {
-    ...{ manager, name, secretsFile, file, reload: [], enable: [] },
+    manager,
+    name,
+    secretsFile,
+    file,
+    reload: [],
+    enable: [],
     start: ['launchctl', 'bootstrap', domain, file],
     disable: ['launchctl', 'bootout', `${domain}/${name}`],
     isLoaded: ['launchctl', 'print', `${domain}/${name}`],

@@ -183,14 +183,12 @@ async function connect({ life }: Scene, assistant: Assistant): Promise<Ask> {
   const waiting = new Map<unknown, (text: string) => void>()
   const gone = life.adopt(new AbortController(), (controller) => controller.abort())
   const lines = serveAssistantLines({
-    ...{
-      version: '0',
-      hasChannel: false,
-      assistant,
-      clock,
-      logger: silentLogger,
-      signal: gone.signal,
-    },
+    version: '0',
+    hasChannel: false,
+    assistant,
+    clock,
+    logger: silentLogger,
+    signal: gone.signal,
     network: { peers: async () => ({}), topology: async () => ({}), events: async () => ({}) },
     write: (line) => {
       const { id, result } = JSON.parse(line)

@@ -36,7 +36,8 @@ export const openAttested: OpenSubject = async ({ random, twister, opened, find 
     const token = decodeEnrolmentToken(made.ok ? made.value.text : '')
     const { hash: policy } = await preparePolicy(attested)
     const issued = await authority.issue({
-      ...{ ...grant, publicKey: MemoryKey.generate('ecdsa-p256').publicKey },
+      ...grant,
+      publicKey: MemoryKey.generate('ecdsa-p256').publicKey,
       attestation: { kind, measurement, policy, weaknesses: [] },
     })
     assert.ok(token.ok && issued.ok)

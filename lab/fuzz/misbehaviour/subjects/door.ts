@@ -38,14 +38,13 @@ export const openDoor: OpenSubject = async (scene) => {
   await ben.fabric.mailbox.send(scene.agent.id, 'parcel', some, { receipt: 'stored' })
   const token = await removed.invite({ lifetimeMs: 3_600_000 })
   const params: Readonly<Record<string, object>> = {
-    ...{
-      ping: { to: 'ann', timeoutMs: 100 },
-      explain: { to: 'ann' },
-      anycast: { topic: 'team/news', type: 'data', payload: '', key: 'a', timeoutMs: 100 },
-      services: { type: 'data', timeoutMs: 100 },
-      join: { token, timeoutMs: 500 },
-    },
-    ...{ 'trust-add': { agent: removed.id }, 'trust-remove': { agent: ben.id } },
+    ping: { to: 'ann', timeoutMs: 100 },
+    explain: { to: 'ann' },
+    anycast: { topic: 'team/news', type: 'data', payload: '', key: 'a', timeoutMs: 100 },
+    services: { type: 'data', timeoutMs: 100 },
+    join: { token, timeoutMs: 500 },
+    'trust-add': { agent: removed.id },
+    'trust-remove': { agent: ben.id },
     ...(await jobParams(scene)),
     'group-create': { name: 'door', suite: 1 },
     'group-invite': { group: 'door', agent: 'ben', text: 'a' },

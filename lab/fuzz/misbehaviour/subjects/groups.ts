@@ -101,12 +101,10 @@ async function namesake(scene: Scene, id: string): Promise<Send> {
   let isNaming = false
   let state: Uint8Array = some
   const groups = await Groups.open({
-    ...{
-      self: { agent: insider.id, publicKey, sign },
-      store: memoryGroupStore(new Map()),
-      clock,
-      logger,
-    },
+    self: { agent: insider.id, publicKey, sign },
+    store: memoryGroupStore(new Map()),
+    clock,
+    logger,
     random: {
       fill: (bytes) => {
         if (!isNaming || bytes.length !== 16) return systemRandom.fill(bytes)

@@ -209,12 +209,11 @@ class Client {
   ): Promise<{ status: number; text: string }> {
     const { url = '', token } = this.#servers.get(server) ?? {}
     const headers = {
-      ...{
-        authorization: `Bearer ${token}`,
-        'a2a-version': '1.0',
-        'mcp-protocol-version': '2025-11-25',
-      },
-      ...{ 'content-type': 'application/json', accept: 'application/json, text/event-stream' },
+      authorization: `Bearer ${token}`,
+      'a2a-version': '1.0',
+      'mcp-protocol-version': '2025-11-25',
+      'content-type': 'application/json',
+      accept: 'application/json, text/event-stream',
     }
     const options = {
       method,

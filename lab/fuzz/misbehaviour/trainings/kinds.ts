@@ -98,7 +98,10 @@ async function digits(
     )
   }
   const outcome = await learning.runSwarmCoordinator({
-    ...{ ...chief, plan, test: learning.testDigits(plan), store: memoryStore() },
+    ...chief,
+    plan,
+    test: learning.testDigits(plan),
+    store: memoryStore(),
     signer: signerOf(chief),
     onNetwork: ({ weights }) => requireFinite(weights),
   })
@@ -111,7 +114,9 @@ async function ownModel(
 ): Promise<void> {
   for (const worker of workers) {
     const working = learning.runModelWorker({
-      ...{ ...worker, coordinator: chief.agent.id, signer: signerOf(worker) },
+      ...worker,
+      coordinator: chief.agent.id,
+      signer: signerOf(worker),
       train: ({ model }) => ({
         model: { ...model, weights: falsify(step(model.weights), worker) },
         examples: 5,
@@ -156,19 +161,39 @@ async function tables(
   for (const site of sites) {
     const { name } = site.agent
     const working = runTableWorker({
-      ...{ ...site, name, patienceMs, coordinator: chief.agent.id, signer: signerOf(site) },
-      ...{ table: tableOfRows(name, rows), isPrivate: false, pause: async () => {} },
+      ...site,
+      name,
+      patienceMs,
+      coordinator: chief.agent.id,
+      signer: signerOf(site),
+      table: tableOfRows(name, rows),
+      isPrivate: false,
+      pause: async () => {},
     })
     start(site, working)
   }
   const plan: TablePlan = {
-    ...{ target: choices.pick(['price', 'town']), sites: sites.length, rounds: 1, seed: 1 },
-    ...{ ignore: [], categorical: [], isPrivate: false, activation: 'none', ...more },
+    target: choices.pick(['price', 'town']),
+    sites: sites.length,
+    rounds: 1,
+    seed: 1,
+    ignore: [],
+    categorical: [],
+    isPrivate: false,
+    activation: 'none',
+    ...more,
   }
   const store = memoryStore()
   const { model } = await runTableCoordinator({
-    ...{ ...chief, plan, store, patienceMs, gatherMs: 60_000, ownSites: 0 },
-    ...{ tell: () => {}, onNote: () => {}, keep: async () => {} },
+    ...chief,
+    plan,
+    store,
+    patienceMs,
+    gatherMs: 60_000,
+    ownSites: 0,
+    tell: () => {},
+    onNote: () => {},
+    keep: async () => {},
   }).finally(() => assert.doesNotReject(loadCheckpoint(store)))
   requireFinite(model.network.weights)
   const opened = tableModelFromFile(tableModelToFile(model))
@@ -193,8 +218,12 @@ async function session({ chief, workers, start, choices, falsify }: Cast): Promi
     )
   }
   const { weights } = await runSession(chief.agent, {
-    ...{ ...roleOf(chief), weights: new Float32Array(64), roundTimeoutSec: 30, maxRounds: rounds },
-    ...{ targetParticipants: workers.length, minParticipants: 2 },
+    ...roleOf(chief),
+    weights: new Float32Array(64),
+    roundTimeoutSec: 30,
+    maxRounds: rounds,
+    targetParticipants: workers.length,
+    minParticipants: 2,
     config: { strategy: choices.pick(['fedavg', 'fedadam', 'diloco']) },
   })
   requireFinite(weights)

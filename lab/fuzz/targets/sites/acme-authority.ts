@@ -117,7 +117,9 @@ export class AcmeAuthority {
     return this.#json({
       status: this.#stuck ?? choices.value(this.#status, ...statuses),
       authorizations: choices.list([at('/proof')]),
-      ...{ finalize: at('/finish'), certificate: at('/chain'), error },
+      finalize: at('/finish'),
+      certificate: at('/chain'),
+      error,
     })
   }
 

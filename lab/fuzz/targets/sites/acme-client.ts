@@ -29,9 +29,17 @@ export const acmeClientTarget: FuzzTarget = {
     const closing = new AbortController()
     try {
       const site = await SiteCertificate.open({
-        ...{ name: siteName, acme: `${acmeOrigin}/directory`, acmeEmail: undefined, store },
-        ...{ host: '127.0.0.1', acmePort: 0, authorities: () => [], secret: new Uint8Array(32) },
-        ...{ clock: hurriedClock(), random: choices.random, logger: silentLogger },
+        name: siteName,
+        acme: `${acmeOrigin}/directory`,
+        acmeEmail: undefined,
+        store,
+        host: '127.0.0.1',
+        acmePort: 0,
+        authorities: () => [],
+        secret: new Uint8Array(32),
+        clock: hurriedClock(),
+        random: choices.random,
+        logger: silentLogger,
         exchange: (request) => authority.answer(request),
         signal: closing.signal,
       })

@@ -68,7 +68,8 @@ export const htxPeerTarget: FuzzTarget = {
         dataBytes += length
       },
       closed: (error) => void errors.push(error),
-      ...{ end: () => stream.end(), drain: () => {} },
+      end: () => stream.end(),
+      drain: () => {},
     })
     const say = frameWriter(choices, line, shakeHands(choices, line, role))
     for (const step of choices.list(script, ['end', 'close', 'credit'])) {
@@ -140,7 +141,8 @@ function plainLine(choices: Choices): Line {
     say: (bytes) => {
       for (const piece of choices.pieces(bytes)) incoming.push(piece)
     },
-    ...{ written, hangUp },
+    written,
+    hangUp,
   }
 }
 

@@ -70,7 +70,9 @@ export const htxVisitorTarget: FuzzTarget = {
     const place = choices.random.chance(0.2) ? await otherServer() : import.meta.dirname
     using site = webSite(place, undefined, failed)
     const visitors = new Visitors({
-      ...{ site, failed, isNamedIn: () => true },
+      site,
+      failed,
+      isNamedIn: () => true,
       admit: (ticket) => (gate.accepts(ticket, nowMs) ? key : undefined),
       onAgent: () => {
         seen.agents += 1

@@ -34,8 +34,14 @@ export class User {
     for (const folder of [this.folder, temporary]) mkdirSync(folder, { recursive: true })
     const { SystemRoot, ComSpec, PATH, PATHEXT } = process.env
     this.environment = {
-      ...{ SystemRoot, ComSpec, PATHEXT, Path: `${resolve(process.execPath, '..')};${PATH}` },
-      ...{ USERPROFILE: this.profile, LOCALAPPDATA: local, TEMP: temporary, TMP: temporary },
+      SystemRoot,
+      ComSpec,
+      PATHEXT,
+      Path: `${resolve(process.execPath, '..')};${PATH}`,
+      USERPROFILE: this.profile,
+      LOCALAPPDATA: local,
+      TEMP: temporary,
+      TMP: temporary,
       APPDATA: join(this.profile, 'AppData', 'Roaming'),
     }
   }

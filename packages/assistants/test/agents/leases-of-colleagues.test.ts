@@ -121,7 +121,8 @@ test('a lease in the record of a cluster holds, whoever keeps it', slow, async (
   const keepers = { unknown: AgentKeys.generate(random).agent, denying: liar.agent.id }
   const leases = Object.entries(keepers).map(([pattern, keeper]) => ({
     ...liar.lease({ pattern, holder: server.coder.id, fence: 1 }),
-    ...{ keeper, writer: server.agent.id },
+    keeper,
+    writer: server.agent.id,
   }))
   await laptop.agent.cluster.put(leaseRecordKey, utf8Encode(JSON.stringify({ leases })))
   for (const pattern of Object.keys(keepers))

@@ -30,9 +30,13 @@ export async function encodeEntryRequest({ note, stamp }: AnchorContent): Promis
   const name = encodeName({ commonName: 'Myelin audit anchor' })
   const value = der.octetString(der.sequence(der.octetString(note), der.octetString(stamp)))
   const template = {
-    ...{ serialNumber: Uint8Array.of(1), issuer: name, subject: name, publicKey: key.publicKey },
+    serialNumber: Uint8Array.of(1),
+    issuer: name,
+    subject: name,
+    publicKey: key.publicKey,
     // The certificate vouches for nothing, so its times mean nothing.
-    ...{ notBeforeMs: 0, notAfterMs: Date.UTC(9999, 11, 31) },
+    notBeforeMs: 0,
+    notAfterMs: Date.UTC(9999, 11, 31),
     extensions: [der.sequence(der.oid(anchorOid), value)],
   }
   const x509Certificate = { rawBytes: base64(await encodeCertificate(template, key)) }

@@ -41,7 +41,10 @@ export async function loadHeld(store: Store): Promise<HeldState | undefined> {
       throw new Error('no certificates')
     const key = MemoryKey.fromPem(String(fields.key))
     const held = {
-      ...{ chain: chain.map(encodedOf), certificate, roots: roots.map(encodedOf), key },
+      chain: chain.map(encodedOf),
+      certificate,
+      roots: roots.map(encodedOf),
+      key,
       url: String(fields.url),
     }
     const distrusted = (fields.distrusted as readonly unknown[]).map(String)

@@ -161,7 +161,11 @@ export async function renewCertificate(
   if (issuer === undefined || subject === undefined) return err('issuer_unknown')
   const granted = capabilitiesOf(before)
   const request = {
-    ...{ issuer: issuer.family, profile: entry.profile, subject, publicKey, agentBinding },
+    issuer: issuer.family,
+    profile: entry.profile,
+    subject,
+    publicKey,
+    agentBinding,
     altNames: before.subjectAltNames ?? [],
     grounds,
     // Capabilities that the issuer may no longer grant are removed.
@@ -202,7 +206,11 @@ async function sign(
     return ok(
       await makeCertificate(
         {
-          ...{ profile, publicKey, altNames, capabilities, agentBinding },
+          profile,
+          publicKey,
+          altNames,
+          capabilities,
+          agentBinding,
           subject: organization === undefined ? rest : { organization, ...rest },
           attestation: request.attestation && encodeAttestation(request.attestation),
           serialNumber: newSerialNumber(random),

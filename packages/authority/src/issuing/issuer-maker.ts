@@ -264,7 +264,12 @@ function signIssuer(
   const { profile, subject, capabilities, pathLength } = settings
   return makeCertificate(
     {
-      ...{ profile, subject, capabilities, pathLength, serialNumber, publicKey },
+      profile,
+      subject,
+      capabilities,
+      pathLength,
+      serialNumber,
+      publicKey,
       notBeforeMs: nowMs - clockSkewMs,
       notAfterMs: Math.min(endMs, above?.notAfterMs ?? endMs),
       // With this, every verifier enforces the limits of the issuer, and not only this authority.

@@ -14,7 +14,13 @@ export function featureHost({ fabric, home, guard, judge, logger }: PageParts): 
     if (!(name in globalThis)) Reflect.set(globalThis, name, Stack)
   const { keys, store, trust } = home
   const host: Omit<FeatureHost, 'metrics'> = {
-    ...{ fabric, guard, clock, random, logger, settings: {}, core: {} },
+    fabric,
+    guard,
+    clock,
+    random,
+    logger,
+    settings: {},
+    core: {},
     home: { keys, store, trust, path: undefined, passphrase: undefined, isNew: false },
     judge: {
       of: (agent) => judge.of(agent),

@@ -94,7 +94,12 @@ export class ClaimRegister implements AsyncDisposable {
     const known = isKept ? await KeyMemory.open(folder, logger) : undefined
     const network: { current?: ClaimNetwork } = {}
     const replica = await DagReplica.open({
-      ...{ id: agent.id, name, members, clock, random, logger },
+      id: agent.id,
+      name,
+      members,
+      clock,
+      random,
+      logger,
       keys: { ...(isPostQuantum ? hybridChecks(known ?? new Map()) : memberKeys), sign },
       rule: (next, before) => heritage.allows(next, before),
       storage: folder === undefined ? memoryStorage() : new ReplicaFiles(folder),
@@ -268,7 +273,10 @@ export class ClaimRegister implements AsyncDisposable {
     const { signatures = [] } = this.#replica.get(key) ?? {}
     const isAccepted = vertex.author !== disputed && Buffer.from(vertex.value).equals(value)
     return {
-      ...{ by: vertex.author, topic, voters: [...this.#members], untilMs },
+      by: vertex.author,
+      topic,
+      voters: [...this.#members],
+      untilMs,
       value: new Uint8Array(vertex.value),
       votes: Object.fromEntries(signatures.map(({ node }) => [node, true])),
       outcome: isAccepted ? 'accepted' : 'rejected',

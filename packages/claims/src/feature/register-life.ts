@@ -51,7 +51,11 @@ export class RegisterLife {
     this.#folder = home.path === undefined ? undefined : join(home.path, claimsFolder)
     this.#joined = new JoinedRegisters(home.path)
     this.seat = new ReplicaSeat({
-      ...{ name: 'claims', code: 'NODE_CLAIM', folder: this.#folder, clock, logger },
+      name: 'claims',
+      code: 'NODE_CLAIM',
+      folder: this.#folder,
+      clock,
+      logger,
       isKept: () => this.#isKept,
       load: () => this.#load(),
     })
@@ -150,7 +154,9 @@ export class RegisterLife {
     const named = given === undefined ? undefined : hexEncode(sha256(utf8Encode(`name ${given}`)))
     const { lineage = named, inherited = [], after: follows } = read?.value ?? {}
     const kind: ClusterKind = {
-      ...{ tolerates: 'lies', members, isPostQuantum },
+      tolerates: 'lies',
+      members,
+      isPostQuantum,
       ...(lineage !== undefined && { lineage }),
       ...(follows !== undefined && { follows }),
     }

@@ -86,8 +86,13 @@ test('a decision of the level dag is made once, and the members can prove a clai
   const verified = verifyClaim(JSON.parse(JSON.stringify(proof)))
   assert.ok(verified.ok)
   assert.deepEqual(verified.value.holding, {
-    ...{ kind: 'budget', name: 'tokens', owner: ben.id, by: ann.id },
-    ...{ total: 10, spent: 7, note: 'a letter' },
+    kind: 'budget',
+    name: 'tokens',
+    owner: ben.id,
+    by: ann.id,
+    total: 10,
+    spent: 7,
+    note: 'a letter',
   })
   const others: ClaimProof = { ...proof, members: proof.members.slice(1) }
   assert.deepEqual(verifyClaim(others), { ok: false, fault: 'signatures_invalid' })

@@ -34,7 +34,11 @@ export class ClusterLife {
     this.#parts = { agent, keys: home.keys, folder, clock, random, logger, peers, ...news }
     this.#left = new LeftClusters(home.path)
     this.seat = new ReplicaSeat({
-      ...{ name: 'cluster', code: 'NODE_CLUSTER', folder, clock, logger },
+      name: 'cluster',
+      code: 'NODE_CLUSTER',
+      folder,
+      clock,
+      logger,
       isKept: () => this.#isKept,
       load: async () => {
         if (home.path !== undefined) await finishReplacing(home.path)

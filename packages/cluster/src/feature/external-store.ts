@@ -55,7 +55,11 @@ export async function openExternalStore(
   let { storeId } = kind
   const values = new KnownValues(opened, isNew ? undefined : storeId, logger)
   const store = new SharedStore({
-    ...{ values, self: agent.id, clock, logger, isWatched: parts.isWatched },
+    values,
+    self: agent.id,
+    clock,
+    logger,
+    isWatched: parts.isWatched,
     changed: (event) => parts.changed(event),
   })
   if (isNew) {
@@ -82,7 +86,9 @@ export async function openExternalStore(
     [...(await store.members())].flatMap(([id, isVoter]) => (isVoter ? [id] : []))
   return {
     level: 'raft',
-    ...{ feed, closed: closing.signal, fences: (prefix) => store.fences(prefix) },
+    feed,
+    closed: closing.signal,
+    fences: (prefix) => store.fences(prefix),
     get decisions() {
       return store.decisions
     },
@@ -106,8 +112,15 @@ export async function openExternalStore(
       const learners = [...members].flatMap(([id, isVoter]) => (isVoter ? [] : [id]))
       const { revision } = store
       return {
-        ...{ at: values.place, tolerates: 'crashes', role: 'follower', term: 0, leader: undefined },
-        ...{ committed: revision, applied: revision, matches: new Map(), isRecovering: false },
+        at: values.place,
+        tolerates: 'crashes',
+        role: 'follower',
+        term: 0,
+        leader: undefined,
+        committed: revision,
+        applied: revision,
+        matches: new Map(),
+        isRecovering: false,
         ...(storeId !== undefined && { id: storeId }),
         isRemoved: !members.has(agent.id),
         members: membershipOf(await voters(), learners),

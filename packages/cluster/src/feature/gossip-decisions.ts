@@ -71,7 +71,13 @@ export class GossipDecisions implements Disposable {
     const voters = [agent.id, ...members, ...peers]
     const untilMs = clock.wallMs() + timeoutMs
     let decision: StoredDecision = {
-      ...{ by: agent.id, topic, value, voters, votes: {}, untilMs, outcome: 'open' },
+      by: agent.id,
+      topic,
+      value,
+      voters,
+      votes: {},
+      untilMs,
+      outcome: 'open',
     }
     const decided = new AbortController()
     const take = (counted: StoredDecision | undefined) => {

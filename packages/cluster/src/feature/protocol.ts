@@ -203,12 +203,10 @@ export const clusterSchemas: MethodSchemas<ClusterMethods> = {
   'cluster-get': { key: text },
   'cluster-list': { prefix: optional(text) },
   'cluster-changes': {
-    ...{
-      prefix: optional(text),
-      after: optional(text),
-      isReset: optional(flag),
-      isNext: optional(flag),
-    },
+    prefix: optional(text),
+    after: optional(text),
+    isReset: optional(flag),
+    isNext: optional(flag),
     timeoutMs: millisecondsCheck(controlTimeoutMsMax),
   },
   'cluster-propose': {

@@ -54,8 +54,11 @@ export async function openReplicatedStore(
   const { agent, keys, clock, random, logger, folder } = parts
   const closing = new AbortController()
   const feed: RecentChanges = new RecentChanges({
-    ...{ clock, random, store: () => store },
-    ...{ read: () => read(), requireStanding: () => own.requireStanding() },
+    clock,
+    random,
+    store: () => store,
+    read: () => read(),
+    requireStanding: () => own.requireStanding(),
   })
   const store = new CoordinationStore((event) => parts.changed(event), feed)
   const frames = new ClusterFrames(parts)
@@ -86,15 +89,25 @@ export async function openReplicatedStore(
   })
   const machine = new TimedStore(store, clock, (command) => identity.began(command))
   const replica = await open({
-    ...{ ...shared, members: kind.members, inviters: kind.from, storage, machine },
-    ...{ lastMembers: kind.lastMembers, frames: identity, sign, peers: parts.peers },
+    ...shared,
+    members: kind.members,
+    inviters: kind.from,
+    storage,
+    machine,
+    lastMembers: kind.lastMembers,
+    frames: identity,
+    sign,
+    peers: parts.peers,
     lineage: () => notes.kind.lineage ?? '',
     adopt: (lineage) => void notes.note({ lineage }),
     heard: (from, committed) => attendant?.heard(from, committed),
     mayBecome: (members) => attendant?.changes.mayBecome(members) ?? true,
   })
   const own: Attendant = new Attendant({
-    ...{ ...shared, core: replica, identity, stateBytes: () => store.valuesBytes },
+    ...shared,
+    core: replica,
+    identity,
+    stateBytes: () => store.valuesBytes,
     begin: () => member.do({ op: 'time', over: [] }),
   })
   attendant = own
@@ -130,7 +143,9 @@ export async function openReplicatedStore(
   })
   return {
     level: kind.tolerates === 'lies' ? 'pbft' : 'raft',
-    ...{ feed, closed: closing.signal, fences: (prefix) => store.fences(prefix) },
+    feed,
+    closed: closing.signal,
+    fences: (prefix) => store.fences(prefix),
     get decisions() {
       return store.decisions
     },
@@ -162,7 +177,10 @@ export async function openReplicatedStore(
       const isOut = isRemoved || isOver() || failure !== undefined
       const isGone = isOut || unreachable.includes(leader ?? '')
       return {
-        ...{ ...status, leader: isGone ? undefined : leader, unreachable, isRemoved },
+        ...status,
+        leader: isGone ? undefined : leader,
+        unreachable,
+        isRemoved,
         ...(identity.name !== undefined && { id: identity.name }),
         ...(foreign.length > 0 && { foreign }),
         ...(supersededBy !== undefined && { supersededBy }),

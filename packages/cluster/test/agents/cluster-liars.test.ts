@@ -87,8 +87,13 @@ test('a Raft cluster whose time is 1e300 ends an abandoned lock', slow, async ()
   const frames = framesOf(ann)
   const { clock, random } = simulation.host('ann').ports
   const replica = await Replica.open({
-    ...{ id: ann.id, members: [ann.id], clock, random, logger: silentLogger },
-    ...{ storage: memoryStorage(), machine: new CoordinationStore() },
+    id: ann.id,
+    members: [ann.id],
+    clock,
+    random,
+    logger: silentLogger,
+    storage: memoryStorage(),
+    machine: new CoordinationStore(),
     transport: { send: (message, data) => frames.send(message.to, encodeMessage(message), data) },
   })
   using _frames = frames.listen({

@@ -72,7 +72,11 @@ export class DagNode {
     const questions = new Questions({ id, out, decisions, contests: () => contests })
     const ask = (vertex: VertexId, from: NodeId) => questions.ask(vertex, from)
     const contests = new Contests({
-      ...{ id, members, options, random, ask },
+      id,
+      members,
+      options,
+      random,
+      ask,
       vote: (ballot) => this.#vote(ballot),
       keep: (vertex) => out.save({ kind: 'vertex', vertex }),
       lock: (proof) => out.save({ kind: 'proof', proof }),

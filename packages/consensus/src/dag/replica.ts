@@ -96,11 +96,17 @@ export class DagReplica implements AsyncDisposable {
     const { tickMs, timeoutMs, ...options } = parts.options ?? {}
     const bytes = new Uint8Array(4)
     this.#node = new DagNode({
-      ...{ ...parts, options, records: journal.records },
+      ...parts,
+      options,
+      records: journal.records,
       random: () => new DataView(parts.random.fill(bytes).buffer).getUint32(0) / 2 ** 32,
     })
     this.#driver = new Driver({
-      ...{ clock: parts.clock, logger: parts.logger, tickMs, timeoutMs, node: this.#node },
+      clock: parts.clock,
+      logger: parts.logger,
+      tickMs,
+      timeoutMs,
+      node: this.#node,
       stopsOnThrow: false,
       tick: () => this.#attempt(() => this.#node.tick()),
       handle: (ready) => this.#handle(ready),

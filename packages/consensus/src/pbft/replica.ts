@@ -141,7 +141,11 @@ export class PbftReplica implements AsyncDisposable {
     const start = { records, wallMs: parts.clock.wallMs(), options: pbft }
     this.#node = new PbftNode({ id, cluster, members, keys, machine, ...start })
     this.#driver = new Driver({
-      ...{ clock: parts.clock, logger: parts.logger, tickMs, timeoutMs, node: this.#node },
+      clock: parts.clock,
+      logger: parts.logger,
+      tickMs,
+      timeoutMs,
+      node: this.#node,
       stopsOnThrow: true,
       tick: () => this.#node.tick(),
       propose: () => this.#propose(),

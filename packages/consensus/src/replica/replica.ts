@@ -57,7 +57,11 @@ export class Replica implements AsyncDisposable {
     })
     this.#screening = { node: this.#node, machine: this.#machine, mayBecome: parts.mayBecome }
     this.#driver = new Driver({
-      ...{ clock: parts.clock, logger: parts.logger, tickMs, timeoutMs, node: this.#node },
+      clock: parts.clock,
+      logger: parts.logger,
+      tickMs,
+      timeoutMs,
+      node: this.#node,
       stopsOnThrow: true,
       tick: () => this.#tick(),
       propose: () => this.#requests.flush(),

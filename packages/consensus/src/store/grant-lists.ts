@@ -62,7 +62,9 @@ export class GrantLists {
 
   get saved(): SavedGrants {
     return [...this.#lists].map(([name, { founder, owner, masks }]) => ({
-      ...{ name, founder, owner },
+      name,
+      founder,
+      owner,
       masks: [...masks],
     }))
   }

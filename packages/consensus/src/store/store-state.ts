@@ -73,7 +73,10 @@ const isNumeric = (value: unknown) => typeof value === 'number'
 const termFields = { revision: isNumber, name: isText, forMs: isNumber, witnesses: isList }
 const termsFields = { terms: listOf((term) => hasFields(term, termFields)), times: listOf(isList) }
 const snapshotFields: Fields = {
-  ...{ values: isList, locks: isList, decisions: isList, aside: optional(isList) },
+  values: isList,
+  locks: isList,
+  decisions: isList,
+  aside: optional(isList),
   grants: optional(isSavedGrants),
   terms: optional((terms) => hasFields(terms, termsFields)),
 }
@@ -81,8 +84,13 @@ const rowFields = {
   values: { value: isPresent, revision: isNumber },
   locks: { owner: isText, fence: isNumber, untilMs: isNumeric },
   decisions: {
-    ...{ by: isText, topic: isText, value: isPresent, voters: listOf(isVoter) },
-    ...{ votes: isRecord, untilMs: isNumeric, outcome: isText },
+    by: isText,
+    topic: isText,
+    value: isPresent,
+    voters: listOf(isVoter),
+    votes: isRecord,
+    untilMs: isNumeric,
+    outcome: isText,
   },
 } satisfies Record<string, Fields>
 

@@ -50,7 +50,12 @@ export class TestSwarm {
     this.disks.set(id, records)
     const { ids: members } = this
     const node = new DagNode({
-      ...{ id, members, records, options: this.#options, name: 'test', rule: isHoldingAllowed },
+      id,
+      members,
+      records,
+      options: this.#options,
+      name: 'test',
+      rule: isHoldingAllowed,
       keys: testKeys(id),
       random: () => {
         this.#drawn += 1

@@ -48,7 +48,10 @@ export const credentialControl: FeatureControl<CredentialMethods, Call> = {
   schemas: {
     'credential-fetch': {},
     'request-anonymously': {
-      ...{ to: text, type: text, payload: payloadCheck, show: checks.listOf(text, 64) },
+      to: text,
+      type: text,
+      payload: payloadCheck,
+      show: checks.listOf(text, 64),
       isCustom: checks.optional(checks.flag),
       timeoutMs: checks.optional(millisecondsCheck(controlTimeoutMsMax)),
     },

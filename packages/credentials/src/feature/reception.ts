@@ -115,7 +115,9 @@ export class Reception implements Disposable {
       core.isPinned(id)
     return {
       ...core.environment,
-      ...{ resumptions: undefined, releases: undefined, newest: new NewestRecords() },
+      resumptions: undefined,
+      releases: undefined,
+      newest: new NewestRecords(),
       abilities: { ...core.environment.abilities, extensions: ['requests'] },
       authorize: ({ peer }) =>
         isKnown(peer.agent)

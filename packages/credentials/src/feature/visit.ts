@@ -82,14 +82,18 @@ export async function dialVisit(host: CredentialHost, call: Call): Promise<Sessi
   const fields = { sequence: 1, nowMs: clock.wallMs(), staticKey: keys.staticKey.publicKey }
   const record = createPeerRecord(keys, fields)
   const environment = sessionEnvironment({
-    ...{ clock, random, keys, record: () => record },
+    clock,
+    random,
+    keys,
+    record: () => record,
     // The other agent is judged as in any session: by trust, certificate and post-quantum key.
     authorize: core.environment.authorize,
     postQuantum: () => undefined,
     abilities: { ...defaultAbilities, extensions: ['requests'] },
   })
   return await dialSession(stream, environment, {
-    ...{ expected: to, signal },
+    expected: to,
+    signal,
     handlers: {
       message: (message) => message.release(),
       stream: (opened) => {

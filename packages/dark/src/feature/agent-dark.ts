@@ -105,7 +105,10 @@ export class AgentDark implements DarkDomains<DomainAgent>, AsyncDisposable {
     await this.#open()
     const { CarriedDomain } = await import('./dark-domain.ts')
     const domain = await CarriedDomain.open({
-      ...{ core, clock, random, passphrase },
+      core,
+      clock,
+      random,
+      passphrase,
       options: { ...options, name },
       home: folder,
       network: this.#open,

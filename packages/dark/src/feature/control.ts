@@ -67,7 +67,12 @@ function describe(domain: DarkDomain<DomainAgent>): ControlDarkDomain {
   const { name, address, agent, isPrivate, callers, held, state } = domain
   const refused = Object.values(state?.refused ?? {}).reduce((sum, count) => sum + count, 0)
   return {
-    ...{ name, address, agent: agent.id, home: agent.configuration.home, isPrivate, callers },
+    name,
+    address,
+    agent: agent.id,
+    home: agent.configuration.home,
+    isPrivate,
+    callers,
     ...(held.length > 0 && { held }),
     points: state?.points ?? 0,
     answered: state?.answered ?? 0,

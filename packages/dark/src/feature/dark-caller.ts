@@ -151,7 +151,11 @@ export class DarkCaller {
     const last = await relayOf(agentIdOf(point.agent))
     if (last === undefined) throw new Error('an introduction point is not known')
     const call = await callDomain({
-      ...{ point, sealKey, workBits, cookie, random },
+      point,
+      sealKey,
+      workBits,
+      cookie,
+      random,
       meetingAgent: publicKeyOf(waiting.last),
       nowMs: clock.wallMs(),
       rest: () => sleep(clock, 0),

@@ -192,7 +192,9 @@ export class CarriedDomain implements DarkDomain<DomainAgent> {
     const own = Object.fromEntries(domainSettings.map((key) => [key, options[key] ?? {}]))
     const transport: Isolation['transport'] = (calls) =>
       new DarkTransport({
-        ...{ ...calls, clock, network },
+        ...calls,
+        clock,
+        network,
         open: async (called) => {
           const service = (await network()).serve({
             seed: this.#seed,
@@ -207,7 +209,12 @@ export class CarriedDomain implements DarkDomain<DomainAgent> {
       })
     const { roles } = this.#file
     this.#agent = await core.createAgent({
-      ...{ ...own, name, policy, clock, random, passphrase },
+      ...own,
+      name,
+      policy,
+      clock,
+      random,
+      passphrase,
       ...(prepare && { prepare }),
       ...(logger && { logger }),
       ...(home === undefined ? { store: this.#store } : { home }),

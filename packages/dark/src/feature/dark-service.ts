@@ -231,7 +231,9 @@ export class DarkService implements Disposable {
     const answered = isBusy
       ? busy
       : this.#judge.answer(announcement, {
-          ...{ pointKey: point.key.publicKey, sealKeys: this.#sealKeys, random },
+          pointKey: point.key.publicKey,
+          sealKeys: this.#sealKeys,
+          random,
           workBits: this.#level.bitsMin,
           nowMs: clock.wallMs(),
         })

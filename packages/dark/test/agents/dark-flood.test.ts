@@ -35,8 +35,13 @@ test('a flood of calls is refused and counted, and raises the work that callers 
     }
   }
   const parts = {
-    ...{ clock, random: systemRandom, logger: silentLogger, rotateMs: 600_000 },
-    ...{ seed: key.exportSeed(), publicKey: key.publicKey, callerKeys: () => undefined },
+    clock,
+    random: systemRandom,
+    logger: silentLogger,
+    rotateMs: 600_000,
+    seed: key.exportSeed(),
+    publicKey: key.publicKey,
+    callerKeys: () => undefined,
     circuits: { build },
     directory: {
       keepersOf: () => relays.map(({ agent }) => agent),
@@ -68,8 +73,14 @@ test('a flood of calls is refused and counted, and raises the work that callers 
   assert.ok(point)
   const call = async (bits: number) => {
     const made = await callDomain({
-      ...{ point, sealKey, cookie: bytesOf(32), meetingAgent: bytesOf(32), workBits: bits },
-      ...{ nowMs: clock.wallMs(), random: systemRandom, rest: async () => {} },
+      point,
+      sealKey,
+      cookie: bytesOf(32),
+      meetingAgent: bytesOf(32),
+      workBits: bits,
+      nowMs: clock.wallMs(),
+      random: systemRandom,
+      rest: async () => {},
     })
     arriving.push({ kind: 'introduce', data: made?.announcement ?? bytesOf(1) })
     await clock.advance(10)

@@ -115,7 +115,9 @@ export class NatsRequests {
       }
       const expire = (): void => end(false)
       const open: Open = {
-        ...{ subject, expire, silentMs: -(terms.expires ?? 0) / 1e6 },
+        subject,
+        expire,
+        silentMs: -(terms.expires ?? 0) / 1e6,
         resolve: (message) => {
           open.silentMs = Math.min(open.silentMs, 0)
           if (message.reply && messages.push(message) === terms.batch) end(true)

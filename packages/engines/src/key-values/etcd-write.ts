@@ -47,7 +47,11 @@ export async function writeEtcd(etcd: EtcdCluster, write: EtcdWrite): Promise<nu
     failover.closed.throwIfAborted()
     const over = new AbortController()
     const sending = {
-      ...{ write, endMs, server: failover.current, since: etcd.revision, signal: over.signal },
+      write,
+      endMs,
+      server: failover.current,
+      since: etcd.revision,
+      signal: over.signal,
       barrier: `${barriers}${randomInt(barriersMax)}`,
     }
     const outcome = await settle(etcd, sending).finally(() => over.abort())
@@ -107,7 +111,10 @@ async function send(
 ): Promise<Sent> {
   const key = etcd.encode(write.key)
   const has = (encoded: string, result: string, revision: number) => ({
-    ...{ key: encoded, target: 'MOD', result, mod_revision: String(revision) },
+    key: encoded,
+    target: 'MOD',
+    result,
+    mod_revision: String(revision),
   })
   const question = {
     compare: [

@@ -131,7 +131,10 @@ export class NatsBucket implements AsyncDisposable {
       subjects: [this.keys.all],
       max_msgs_per_subject: history,
       duplicate_window: repeatMs * nanosPerMs,
-      ...{ discard: 'new', allow_rollup_hdrs: true, deny_delete: true, allow_direct: true },
+      discard: 'new',
+      allow_rollup_hdrs: true,
+      deny_delete: true,
+      allow_direct: true,
     }
     await server.session()
     const info = await this.#setup.ensure<BucketInfo & StreamInfo>(

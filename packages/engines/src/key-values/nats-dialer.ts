@@ -97,10 +97,15 @@ export class NatsDialer {
     const authenticator = authenticatorsOf(client, renewed)
     const open = (login: ConnectionOptions): Promise<NatsConnection> =>
       connect(client, {
-        ...{ servers: host, authenticator, ...login },
+        servers: host,
+        authenticator,
+        ...login,
         // Without this option, the client uses TLS only if the server offers it.
         ...(address.scheme === 'tls' && { tls: tls as object }),
-        ...{ reconnect: false, timeout: connectMs, pingInterval: pingMs, maxPingOut: 2 },
+        reconnect: false,
+        timeout: connectMs,
+        pingInterval: pingMs,
+        maxPingOut: 2,
       })
     if (user === undefined) return await open({})
     if (password !== undefined) return await open({ user, pass: password })

@@ -52,7 +52,10 @@ export async function openReader(
   { settings, signal }: { readonly settings: object; readonly signal: AbortSignal },
 ): Promise<NatsReader> {
   const config = {
-    ...{ ack_policy: 'none', mem_storage: true, num_replicas: 1, ...settings },
+    ack_policy: 'none',
+    mem_storage: true,
+    num_replicas: 1,
+    ...settings,
     inactive_threshold: idleMs * nanosPerMs,
   }
   const { name, config: granted } = await server.call<ConsumerInfo>(

@@ -48,8 +48,13 @@ const redisParameters = ['sentinel', ...sentinelLogin, 'cluster', 'durability', 
 const sentinelPort = ':26379'
 const defaultName = 'myelin'
 const defaultPorts: Readonly<Record<StoreScheme, string>> = {
-  ...{ etcd: ':2379', etcds: ':2379', nats: ':4222', tls: ':4222', memory: '' },
-  ...{ redis: ':6379', rediss: ':6379' },
+  etcd: ':2379',
+  etcds: ':2379',
+  nats: ':4222',
+  tls: ':4222',
+  memory: '',
+  redis: ':6379',
+  rediss: ':6379',
 }
 
 /** Throws `ENGINE_OPTION` for an address that cannot be read. The message does not repeat it. */
@@ -126,7 +131,9 @@ function natsPartsOf(
   if (size !== null && !Number.isSafeInteger(bytesMax))
     throw invalid('max-bytes= takes a size such as 500MB or 2GB')
   return {
-    ...{ token, creds, nkey },
+    token,
+    creds,
+    nkey,
     replicas: replicasOf(options),
     bytesMax: size === null ? undefined : bytesMax,
   }

@@ -45,12 +45,17 @@ export class RedisConnection implements Disposable {
     const tls = { tls: true, ca, cert, key, servername: isIP(host) === 0 ? host : undefined }
     this.#options = options
     this.#client = library.createClient({
-      ...{ RESP: 2, disableOfflineQueue: true, disableClientInfo: true, commandOptions },
+      RESP: 2,
+      disableOfflineQueue: true,
+      disableClientInfo: true,
+      commandOptions,
       ...(user !== undefined && { username: user }),
       ...(password !== undefined && { password }),
       ...(/^\d+$/.test(name) && { database: Number(name) }),
       socket: {
-        ...{ host, port: Number(options.host.slice(colon + 1)), reconnectStrategy: false },
+        host,
+        port: Number(options.host.slice(colon + 1)),
+        reconnectStrategy: false,
         ...(scheme === 'rediss' && (tls as object)),
         ...(silenceMs !== undefined && { socketTimeout: silenceMs }),
         // The client cannot destroy a socket that is still connecting.

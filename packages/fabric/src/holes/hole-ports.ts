@@ -133,7 +133,10 @@ export class HolePorts implements AsyncDisposable {
     const port = new HolePort(socket)
     this.#main.set(family, Promise.resolve(port))
     return {
-      ...{ kind: 'datagram', localAddress, transport, datagramBytesMax },
+      kind: 'datagram',
+      localAddress,
+      transport,
+      datagramBytesMax,
       attach: ({ message, closed }) =>
         socket.attach({
           message: (packet, from) => {

@@ -69,7 +69,10 @@ export class NatProfile {
       .map((host) => udpAddress(host, port.number))
       .filter((address) => isProbed(address, family))
     const offer = {
-      ...{ secret: random.fill(new Uint8Array(secretBytes)), seen, mapping, guesses },
+      secret: random.fill(new Uint8Array(secretBytes)),
+      seen,
+      mapping,
+      guesses,
       local: local.slice(0, localAddressesMax),
       ...(nextPort === undefined ? {} : { nextPort }),
       ...(mapped === undefined ? {} : { mapped }),
@@ -100,7 +103,10 @@ export class NatProfile {
     const signal = this.#signal
     const options = { timeoutMs: answerMs / 4, signal }
     return {
-      ...{ port, clock, random, signal },
+      port,
+      clock,
+      random,
+      signal,
       neighbours: this.#neighbours().filter((one) => one.family === family),
       ask: async (to, request) =>
         (await agent.request(to, observeType.name, request, options)).payload as Observe,

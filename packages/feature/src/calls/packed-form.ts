@@ -10,8 +10,12 @@ const depthMax = 40
 /** An item can be one byte, and a job comes with an input of 8 MiB and a checkpoint of 4 MiB. */
 const itemsMax = 13_000_000
 const limits = {
-  ...{ depthMax, itemsMax, arrayLengthMax: itemsMax, mapLengthMax: itemsMax },
-  ...{ stringBytesMax: packetPayloadBytesMax, extensionBytesMax: packetPayloadBytesMax },
+  depthMax,
+  itemsMax,
+  arrayLengthMax: itemsMax,
+  mapLengthMax: itemsMax,
+  stringBytesMax: packetPayloadBytesMax,
+  extensionBytesMax: packetPayloadBytesMax,
 }
 
 /** The bytes after the heads c4 to df: a fixed number, or if negative, the size of their length. */

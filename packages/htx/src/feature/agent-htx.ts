@@ -71,7 +71,14 @@ export async function openHtx(host: HtxHost): Promise<OpenHtx & AllDuties> {
     const { tls, quic, authorities } = underlayOf(core)
     return new HtxTransport({
       ...settings.htx,
-      ...{ clock, random, logger, keys, tls, quic, template, certify },
+      clock,
+      random,
+      logger,
+      keys,
+      tls,
+      quic,
+      template,
+      certify,
       showsCertificate: (shown) => {
         chain = shown
       },
@@ -87,8 +94,11 @@ export async function openHtx(host: HtxHost): Promise<OpenHtx & AllDuties> {
   const duties = {
     health: () => [
       ...siteHealth({
-        ...{ listeners: keys.listeners.size, keys: keys.valid.length, certificate: chain?.() },
-        ...{ acme: acme?.facts(), nowMs: clock.wallMs() },
+        listeners: keys.listeners.size,
+        keys: keys.valid.length,
+        certificate: chain?.(),
+        acme: acme?.facts(),
+        nowMs: clock.wallMs(),
       }),
       ...heldHealth(heldNames()),
     ],
@@ -138,8 +148,18 @@ function certifier(agent: HtxHost, keys: HtxKeys, signal: AbortSignal) {
   const keep = async (host: string) => {
     const { keepSiteCertificate } = await import('./acme/site-certificate.ts')
     return await keepSiteCertificate({
-      ...{ clock, random, logger, signal, store: home.store, secret: await keys.open() },
-      ...{ name, acme, acmeEmail, acmePort, host, authorities },
+      clock,
+      random,
+      logger,
+      signal,
+      store: home.store,
+      secret: await keys.open(),
+      name,
+      acme,
+      acmeEmail,
+      acmePort,
+      host,
+      authorities,
     })
   }
   let kept: Promise<SiteCertificate> | undefined

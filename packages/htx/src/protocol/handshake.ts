@@ -45,7 +45,10 @@ export class HtxHandshake implements Disposable {
     const exchange = isHybrid ? 'XKhfs_25519+MLKEM768' : 'XK_25519'
     this.#noise = new HandshakeState({
       protocolName: `Noise_${exchange}_ChaChaPoly_${profile.hash}`,
-      ...{ prologue, random, initiator, s: key ?? this.#ownKey },
+      prologue,
+      random,
+      initiator,
+      s: key ?? this.#ownKey,
       rs: initiator ? serverKey : undefined,
     })
   }

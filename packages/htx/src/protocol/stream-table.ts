@@ -149,7 +149,10 @@ export class StreamTable {
 
 function newStream(): Stream {
   return {
-    ...{ send: htxWindowBytes, receive: htxWindowBytes, used: 0 },
-    ...{ isEnded: false, isPeerEnded: false },
+    send: htxWindowBytes,
+    receive: htxWindowBytes,
+    used: 0,
+    isEnded: false,
+    isPeerEnded: false,
   }
 }

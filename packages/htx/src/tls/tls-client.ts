@@ -238,7 +238,10 @@ export class TlsClient implements Disposable {
     }
     const { refusal, echConfigs } = this.#handshake
     this.#end({
-      ...{ alert, isRemote: false, reason: refusal ?? reason, cause },
+      alert,
+      isRemote: false,
+      reason: refusal ?? reason,
+      cause,
       // RFC 9849 §6.1.6: before the handshake is complete, anyone on the way could have sent them.
       echConfigs: fault === 'ech_refused' ? echConfigs : undefined,
     })

@@ -59,15 +59,18 @@ export class ScriptedAuthority {
   open(more: Partial<SiteCertificateParts> = {}): Promise<SiteCertificate> {
     const { clock, store } = this
     return SiteCertificate.open({
-      ...{
-        name,
-        acme: `${origin}/directory`,
-        acmeEmail: undefined,
-        host: '127.0.0.1',
-        acmePort: 0,
-      },
-      ...{ clock, store, random: systemRandom, logger: silentLogger, secret: new Uint8Array(32) },
-      ...{ authorities: () => [], signal: new AbortController().signal },
+      name,
+      acme: `${origin}/directory`,
+      acmeEmail: undefined,
+      host: '127.0.0.1',
+      acmePort: 0,
+      clock,
+      store,
+      random: systemRandom,
+      logger: silentLogger,
+      secret: new Uint8Array(32),
+      authorities: () => [],
+      signal: new AbortController().signal,
       exchange: (request) => this.#answer(request),
       ...more,
     })

@@ -52,13 +52,17 @@ test('a certificate is renewed before its end, and stays if that fails', { skip 
   await using pebble = await startPebble()
   let nowMs = Date.now()
   const site = await SiteCertificate.open({
-    ...{ ...pebble, name, acmeEmail: undefined, host: '127.0.0.1', authorities: () => [ca] },
-    ...{ secret: new Uint8Array(32), store: memoryStore(), signal: new AbortController().signal },
-    ...{
-      clock: { ...systemClock, wallMs: () => nowMs },
-      random: systemRandom,
-      logger: silentLogger,
-    },
+    ...pebble,
+    name,
+    acmeEmail: undefined,
+    host: '127.0.0.1',
+    authorities: () => [ca],
+    secret: new Uint8Array(32),
+    store: memoryStore(),
+    signal: new AbortController().signal,
+    clock: { ...systemClock, wallMs: () => nowMs },
+    random: systemRandom,
+    logger: silentLogger,
   })
   await site.look()
   assert.equal(site.trouble, undefined)

@@ -110,8 +110,13 @@ async function visit(port: number, template: HelloTemplate, ticket?: SessionTick
   const tickets: SessionTicket[] = []
   const verifyServer = siteJudge(systemClock, () => [authority?.cert ?? ''])
   const socket = new BrowserSocket(raw, {
-    ...{ template, ticket, verifyServer, host: 'localhost', random: systemRandom },
-    ...{ nowMs: () => Date.now(), onTicket: (one) => void tickets.push(one) },
+    template,
+    ticket,
+    verifyServer,
+    host: 'localhost',
+    random: systemRandom,
+    nowMs: () => Date.now(),
+    onTicket: (one) => void tickets.push(one),
   })
   // The random of a HelloRetryRequest (RFC 8446 §4.1.3).
   const isRetried = once(raw, 'data').then(([chunk]) =>

@@ -80,7 +80,10 @@ async function visit(port: number, keys: X25519KeyPair, template = chromiumTempl
     return write(chunk)
   }) as typeof tcp.write
   const socket = new BrowserSocket(tcp, {
-    ...{ template: template as NonNullable<typeof template>, host, ech, random: systemRandom },
+    template: template as NonNullable<typeof template>,
+    host,
+    ech,
+    random: systemRandom,
     nowMs: () => Date.now(),
     verifyServer: (site) => {
       shown = site.host

@@ -70,8 +70,11 @@ async function impatient() {
   truncateSync(join(folder, 'large'), 2 ** 30)
   const idleMsMax = 300
   const visitors = new Visitors({
-    ...{ site: opened.use(webSite(folder, idleMsMax)), idleMsMax },
-    ...{ isNamedIn: () => false, admit: () => undefined, onAgent: () => {} },
+    site: opened.use(webSite(folder, idleMsMax)),
+    idleMsMax,
+    isNamedIn: () => false,
+    admit: () => undefined,
+    onAgent: () => {},
   })
   opened.defer(() => visitors.close())
   const left = Promise.withResolvers<void>()

@@ -32,7 +32,9 @@ export function circuitOf({ schema, network }: TableModel): Circuit & { readonly
     throw unfit(`the layers ${shape.join('-')} are too large; train a model with at most ${most}`)
   }
   const layers = layersOf(shape).map(({ inputs, outputs, matrixAt, biasAt }) => ({
-    ...{ inputs, outputs, matrix: network.weights.slice(matrixAt, biasAt) },
+    inputs,
+    outputs,
+    matrix: network.weights.slice(matrixAt, biasAt),
     biases: network.weights.slice(biasAt, biasAt + outputs),
   }))
   let normMax = rowNormMax

@@ -139,9 +139,15 @@ export class Attempt {
     const { deadlineMs } = this.#round!.options
     const withinMs = Math.max(0, Math.floor(deadlineMs - clock.monotonicMs()))
     const task = {
-      ...{ attempt: this.number, round, roundMs, weights: this.#bytes },
-      ...{ withinMs, untilMs: Math.floor(clock.wallMs()) + withinMs },
-      ...{ batteryMin, memoryBytesMin, transferSecMax },
+      attempt: this.number,
+      round,
+      roundMs,
+      weights: this.#bytes,
+      withinMs,
+      untilMs: Math.floor(clock.wallMs()) + withinMs,
+      batteryMin,
+      memoryBytesMin,
+      transferSecMax,
     }
     this.#busy.add(agent)
     this.#post(agent, { kind: 'task', ...task }, deadlineMs)

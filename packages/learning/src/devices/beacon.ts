@@ -55,7 +55,10 @@ export async function runBeacon(
   const end = await participant.run()
   const { status, rounds, roundMs, weights, failure } = end
   const untold = await members.farewell({
-    ...{ status, rounds, roundMs, weights },
+    status,
+    rounds,
+    roundMs,
+    weights,
     ...(failure !== undefined && { failure }),
   })
   return { ...resultOf(end), untold }

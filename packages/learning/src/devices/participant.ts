@@ -41,8 +41,10 @@ interface Job {
 }
 
 const mains: DeviceState = {
-  ...{ battery: 1, isCharging: true },
-  ...{ memoryBytes: Number.MAX_SAFE_INTEGER, bandwidth: Number.MAX_SAFE_INTEGER },
+  battery: 1,
+  isCharging: true,
+  memoryBytes: Number.MAX_SAFE_INTEGER,
+  bandwidth: Number.MAX_SAFE_INTEGER,
 }
 
 export class Participant {

@@ -36,7 +36,9 @@ function activation({ value, slope }: Curve): (size: Size) => ModelLayer {
   return (size) => {
     const values = valuesOf(size)
     return {
-      ...{ size, parameters: [], work: values },
+      size,
+      parameters: [],
+      work: values,
       open(rowsMax) {
         const output = new Float32Array(rowsMax * values)
         const inputDelta = new Float32Array(rowsMax * values)

@@ -19,7 +19,9 @@ export function attention(size: Size, heads: number): ModelLayer {
     return { ...one, name: partNames[at]! }
   })
   return {
-    ...{ size, parameters, kept: heads * places * places + 4 * places * width },
+    size,
+    parameters,
+    kept: heads * places * places + 4 * places * width,
     work: entry.work + exit.work + 2 * places * places * width,
     open(rowsMax, backend) {
       const [entryPass, exitPass] = [entry, exit].map((layer) => layer.open(rowsMax, backend))
@@ -89,7 +91,12 @@ class Mixer {
         softmax(shares.subarray(place * places, (place + 1) * places), place + 1, depth)
       const out = new Float32Array(values!.length)
       backend.multiply({
-        ...{ a: shares, b: values!, out, rows: places, inner: places, columns: depth },
+        a: shares,
+        b: values!,
+        out,
+        rows: places,
+        inner: places,
+        columns: depth,
       })
       this.#write(out, this.#output, head, { step: width, part: 0 })
     }

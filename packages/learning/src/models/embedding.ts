@@ -45,7 +45,9 @@ export function embedding(size: Size, entries: number, width: number): ModelLaye
 export function positions(size: Size): ModelLayer {
   const values = valuesOf(size)
   return {
-    ...{ size, parameters: [tableParameter('weight', size)], work: values },
+    size,
+    parameters: [tableParameter('weight', size)],
+    work: values,
     open(rowsMax) {
       const output = new Float32Array(rowsMax * values)
       return {

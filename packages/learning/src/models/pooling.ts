@@ -70,7 +70,9 @@ interface Rule {
 function layerOf(squares: Squares, ruleFor: (rowsMax: number) => Rule): ModelLayer {
   const { size, inputs, outputs, starts } = squares
   return {
-    ...{ size, parameters: [], work: inputs },
+    size,
+    parameters: [],
+    work: inputs,
     open(rowsMax): LayerPass {
       const rule = ruleFor(rowsMax)
       const output = new Float32Array(rowsMax * outputs)

@@ -82,8 +82,12 @@ export class MaskedSum {
     if (step.counted.size < aggregationMembersMin) return err('members_too_few')
     const task = { taskId: 'sum', parameters: {}, weights: encodeSubject(digest, names) }
     const terms = {
-      ...{ id: random.fill(new Uint8Array(32)), round, task: commonPart(task) },
-      ...{ values: length * width - 1, range: 1, examplesMax: 1 },
+      id: random.fill(new Uint8Array(32)),
+      round,
+      task: commonPart(task),
+      values: length * width - 1,
+      range: 1,
+      examplesMax: 1,
     }
     const stop = () => {
       for (const { end } of [...this.#asked.values()]) end('was stopped')

@@ -179,8 +179,11 @@ class ModelTraining implements Disposable {
     const missing = { updates, measurements: measured === undefined ? 0 : lack(measured), reasons }
     const after = this.#traffic()
     const result: ModelRound = {
-      ...{ round, updates: trained?.counted.size ?? 0, metrics },
-      ...{ bytes: after.bytes - before.bytes, messages: after.messages - before.messages },
+      round,
+      updates: trained?.counted.size ?? 0,
+      metrics,
+      bytes: after.bytes - before.bytes,
+      messages: after.messages - before.messages,
       ...(missing.updates + missing.measurements > 0 && { missing }),
       ...(this.#budget && { epsilon: this.#budget.spent }),
     }

@@ -185,7 +185,8 @@ class Turn {
     )
     const unusable = Object.keys(metrics).filter((name) => !Number.isFinite(metrics[name]))
     const status = {
-      ...{ taskId: this.#task.taskId, metrics: Object.fromEntries(finite) },
+      taskId: this.#task.taskId,
+      metrics: Object.fromEntries(finite),
       ...(unusable.length > 0 && { detail: unusable.join(', ').slice(0, 200).toWellFormed() }),
     }
     await agent.send(this.#coordinator, 'status-update', { ...status, state: 'done' })

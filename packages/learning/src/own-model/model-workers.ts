@@ -62,7 +62,9 @@ export class ModelWorkers implements Disposable {
     this.roster = new ModelRoster(plan.workers)
     this.coordinator = this.#resources.use(
       new Coordinator({
-        ...{ agent, clock, logger },
+        agent,
+        clock,
+        logger,
         onEvent: (event) => this.#hear(event),
         mayRegister: (worker, [version = 1]) => this.#admits(worker, version),
         answer: (worker, question) => this.#answer(worker, question),
@@ -79,7 +81,13 @@ export class ModelWorkers implements Disposable {
     const { clock, signal, gatherMs, plan, onEvent } = this.#options
     const file = fileOf(model)
     const step = new ModelStep({
-      ...{ coordinator, roster, clock, signal, gatherMs, round, file },
+      coordinator,
+      roster,
+      clock,
+      signal,
+      gatherMs,
+      round,
+      file,
       parameters: parametersOf(plan),
       kind: kindOf(results),
       onSilence: (worker, seconds) => onEvent?.({ kind: 'worker-silent', worker, seconds }),
@@ -105,8 +113,16 @@ export class ModelWorkers implements Disposable {
     const { coordinator } = this
     const { clock, signal, random } = this.#options
     this.#sum = new MaskedSum({
-      ...{ coordinator, clock, signal, step, length, width, names, random: random! },
-      ...{ round: step.task.round, digest: digestOf(step.task) },
+      coordinator,
+      clock,
+      signal,
+      step,
+      length,
+      width,
+      names,
+      random: random!,
+      round: step.task.round,
+      digest: digestOf(step.task),
     })
     try {
       return await this.#sum.run()

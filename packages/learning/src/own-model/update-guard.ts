@@ -93,7 +93,9 @@ export class UpdateGuard implements Disposable {
     this.#parts = parts
     this.#account = account
     this.#steps = new MemberSteps({
-      ...{ signer: parts.signer, random: parts.random, fellows: parts.fellows },
+      signer: parts.signer,
+      random: parts.random,
+      fellows: parts.fellows,
       accepts: () => this.#held !== undefined,
       answer: (task, mask) => this.#mask(task, mask),
       onRefusal: (reason) => demand(false, 'LEARNING_TASK_INVALID', reason),
@@ -117,7 +119,8 @@ export class UpdateGuard implements Disposable {
     const model = decodeSafetensors(task.body)
     if (!model.ok) throw refused(`the weights of a task cannot be read (${model.fault})`)
     this.#begun = {
-      ...{ model: model.value, kind: task.kind },
+      model: model.value,
+      kind: task.kind,
       digest: isMasked === true ? digestOf(task) : undefined,
       noisy: isNoisy ? { clip: Number(clip), noise: Number(noise) } : undefined,
     }

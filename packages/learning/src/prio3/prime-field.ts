@@ -15,7 +15,8 @@ export interface PrimeField {
 export const field64: PrimeField = { modulus: 2n ** 32n * 4294967295n + 1n, bytes: 8, rootBits: 32 }
 export const field128: PrimeField = {
   modulus: 2n ** 66n * 4611686018427387897n + 1n,
-  ...{ bytes: 16, rootBits: 66 },
+  bytes: 16,
+  rootBits: 66,
 }
 
 /** Both fields derive their roots from this number. */

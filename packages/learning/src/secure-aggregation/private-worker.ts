@@ -44,7 +44,9 @@ export class PrivateWorker implements Disposable {
   constructor(parts: PrivateWorkerParts) {
     this.#parts = parts
     this.#steps = new MemberSteps({
-      ...{ signer: parts.signer, random: parts.random, fellows: parts.fellows },
+      signer: parts.signer,
+      random: parts.random,
+      fellows: parts.fellows,
       onRefusal: parts.onRefusal,
       accepts: ({ values, range, examplesMax }) =>
         values > 0 &&
@@ -81,7 +83,10 @@ export class PrivateWorker implements Disposable {
     onEvent?.({ kind: 'task-started', taskId })
     const startedMs = clock.monotonicMs()
     const task: ReceivedTask = {
-      ...{ taskId, parameters, coordinator, noiseShare },
+      taskId,
+      parameters,
+      coordinator,
+      noiseShare,
       body: weights,
       signal: AbortSignal.any([signal, agreed.signal]),
     }

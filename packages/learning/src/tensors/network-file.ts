@@ -38,7 +38,8 @@ export function networkTensors(network: Network): Record<string, Tensor> {
   const tensors: Record<string, Tensor> = {}
   for (const { name, parameter, at, end } of parametersOf(modelOf(network)))
     tensors[name] = {
-      ...{ type: 'F32', shape: parameter.shape },
+      type: 'F32',
+      shape: parameter.shape,
       data: weightsToBytes(toRows(network.weights.subarray(at, end), parameter)),
     }
   return tensors

@@ -81,7 +81,8 @@ export function networkToOnnx(network: Network): Uint8Array {
     last = output
   }
   return encodeModel({
-    ...{ nodes, tensors },
+    nodes,
+    tensors,
     inputs: [encodeValueInfo('inputs', model.readsSigns ? 'int64' : 'float', model.inputs)],
     outputs: [encodeValueInfo('outputs', 'float', model.outputs)],
   })

@@ -71,8 +71,11 @@ export interface UploadCheck {
 export const checkMessage = schemaType<UploadCheck>({
   name: 'upload-check',
   schema: {
-    ...{ id: bytes(32), nonce: bytes(16), publicShare: bytes(64) },
-    ...{ sealedShare: bytes(), verifier: bytes() },
+    id: bytes(32),
+    nonce: bytes(16),
+    publicShare: bytes(64),
+    sealedShare: bytes(),
+    verifier: bytes(),
   },
 })
 

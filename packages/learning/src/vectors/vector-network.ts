@@ -85,7 +85,9 @@ function plan({ shape, rows, hasMomentum, isPrivate = false }: VectorNetworkOpti
     const { inputs, outputs } = layer
     const width = Math.ceil((4 * outputs) / blockBytes) * blockBytes
     return {
-      ...{ layer, width, hasVelocity: hasMomentum },
+      layer,
+      width,
+      hasVelocity: hasMomentum,
       matrix: reserve((inputs + 1) * width),
       velocity: reserve(hasMomentum ? (inputs + 1) * width : 0),
       sum: reserve(isPrivate ? (inputs + 1) * width : 0),

@@ -27,7 +27,11 @@ const workers = 4
 const base: SwarmPlan = {
   ...defaultPlan,
   ...defaultSummedPrivacy.rates,
-  ...{ workers, rounds: 6, examples: 2_000, epochs: 1, testExamples: 300 },
+  workers,
+  rounds: 6,
+  examples: 2_000,
+  epochs: 1,
+  testExamples: 300,
   shape: defaultPrivacy.shape,
 }
 const budget = { epsilon: 20, delta: 1e-5, noise: 3, clip: 1 }
@@ -67,7 +71,11 @@ async function trained(
   const events: SwarmEvent[] = []
   const entries: BudgetEntry[] = []
   const outcome = await runSwarmCoordinator({
-    ...{ agent: chief, plan, test: testDigits(plan), store: memoryStore(), signal: stop.signal },
+    agent: chief,
+    plan,
+    test: testDigits(plan),
+    store: memoryStore(),
+    signal: stop.signal,
     ...ports,
     onBudget: (entry) => void entries.push(entry),
     onEvent: (event) => {

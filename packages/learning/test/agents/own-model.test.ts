@@ -53,8 +53,14 @@ async function work(
       }
       const data = modelToFile({ shapes, weights: weights.map((one) => (one + goal) / 2) })
       const update: NeuralUpdate = {
-        ...{ model: 'own', taskId, round, kind: 'weights', examples },
-        ...{ shapes: [], encoding: 'safetensors', data },
+        model: 'own',
+        taskId,
+        round,
+        kind: 'weights',
+        examples,
+        shapes: [],
+        encoding: 'safetensors',
+        data,
       }
       await agent.request(coordinator, 'neural-update', change?.(update) ?? update)
     },
@@ -75,7 +81,11 @@ async function train(
   })
   const events: ModelEvent[] = []
   const outcome = await runModelCoordinator({
-    ...{ ...ports, agent: chief, store, model: first, signal: stop.signal },
+    ...ports,
+    agent: chief,
+    store,
+    model: first,
+    signal: stop.signal,
     plan: { workers: workers.length, rounds },
     onEvent: (event) => events.push(event),
   })
@@ -112,7 +122,11 @@ test('a worker that asks late for its next task still hears that the training ha
   }
   const working = work(slow, 8, 1, stop.signal).then(() => 'ended')
   await runModelCoordinator({
-    ...{ ...ports, agent: chief, store: memoryStore(), model: first, signal: stop.signal },
+    ...ports,
+    agent: chief,
+    store: memoryStore(),
+    model: first,
+    signal: stop.signal,
     plan: { workers: 1, rounds: 1 },
   })
   await chief.close()

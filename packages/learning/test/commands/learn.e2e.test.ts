@@ -138,8 +138,18 @@ test('a network with other layers is taken away between two rounds, and its resu
   const rounds = [{ round: 1, accuracy: 0.5, bytes: 1, messages: 1 }]
   await saveCheckpoint(fileStore(home), plan, { weights, rounds })
   const record: TrainingRecord = {
-    ...{ version: 1, processId: process.pid, state: 'stopped', updatedMs: 1, startedMs: 1 },
-    ...{ listen: [], options: {}, rounds: 2, wanted: 1, results: [], workers: [], plan },
+    version: 1,
+    processId: process.pid,
+    state: 'stopped',
+    updatedMs: 1,
+    startedMs: 1,
+    listen: [],
+    options: {},
+    rounds: 2,
+    wanted: 1,
+    results: [],
+    workers: [],
+    plan,
   }
   await writeRecord(home, record)
   await recoverResults(home, record)

@@ -50,8 +50,15 @@ test('with --json, many rows are one array', async () => {
   const printed = JSON.parse(stdout)
   assert.equal(printed.length, 30_000)
   assert.deepEqual(printed.at(-1), {
-    ...{ id: 29_999, smokes: 'True', dose: 1, ward: 'north', age: 60 },
-    ...{ p: 'ill', p_well: 0.09003057, p_ill: 0.665241, 'p_=1+1': 0.2447285 },
+    id: 29_999,
+    smokes: 'True',
+    dose: 1,
+    ward: 'north',
+    age: 60,
+    p: 'ill',
+    p_well: 0.09003057,
+    p_ill: 0.665241,
+    'p_=1+1': 0.2447285,
   })
 })
 

@@ -7,8 +7,16 @@ import { trainingLines } from '../../src/feature/learn/training-view.ts'
 
 function recordOf(results: readonly Readonly<Record<string, number>>[]): TrainingRecord {
   return {
-    ...{ version: 1, processId: process.pid, state: 'training', startedMs: 0 },
-    ...{ updatedMs: Date.now(), listen: [], options: {}, rounds: 5, wanted: 2, workers: [] },
+    version: 1,
+    processId: process.pid,
+    state: 'training',
+    startedMs: 0,
+    updatedMs: Date.now(),
+    listen: [],
+    options: {},
+    rounds: 5,
+    wanted: 2,
+    workers: [],
     results: results.map((metrics, round) => ({
       round,
       updates: 2,

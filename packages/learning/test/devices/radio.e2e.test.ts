@@ -26,8 +26,11 @@ test(
     const phone = { sessionId, coordinator: beacon.id }
     const results = await Promise.all([
       runSession(hub, {
-        ...{ ...terms, sessionId, roundTimeoutSec: 600 },
-        ...{ targetParticipants: 1, minParticipants: 1 },
+        ...terms,
+        sessionId,
+        roundTimeoutSec: 600,
+        targetParticipants: 1,
+        minParticipants: 1,
       }),
       runBeacon(beacon, { sessionId, coordinator: hub.id, minParticipants: 2 }),
       joinSession(ann, { ...phone, train: adding(1, 3) }),

@@ -5,8 +5,11 @@ import { createAgent, type NodeAgent } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
 
 export const terms = {
-  ...{ weights: new Float32Array(2), roundTimeoutSec: 60 },
-  ...{ targetParticipants: 2, minParticipants: 2, maxRounds: 1 },
+  weights: new Float32Array(2),
+  roundTimeoutSec: 60,
+  targetParticipants: 2,
+  minParticipants: 2,
+  maxRounds: 1,
 } satisfies Partial<RunSessionOptions>
 
 export const charged = { battery: 0.9, isCharging: false, memoryBytes: 2 ** 30, bandwidth: 2 ** 20 }

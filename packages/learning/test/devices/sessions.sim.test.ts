@@ -23,7 +23,10 @@ test('each round chooses by the state that devices report for it, and tells the 
     const small = await join('small', 100, () => ({ ...charged, memoryBytes: 10 }))
     const { onEvent: _, ...role } = scene.role(hub)
     const result = await runSession(hub, {
-      ...{ ...role, ...terms, minParticipants: 1, maxRounds: 2 },
+      ...role,
+      ...terms,
+      minParticipants: 1,
+      maxRounds: 2,
       config: { limits: { batteryMin: 0.3, memoryBytesMin: 1000 } },
       onEvent: ({ kind }) => {
         if (kind === 'round') battery = 1
@@ -134,7 +137,10 @@ test('a device ends with an error if it is refused, its training throws, or it h
     const stranger = { ...scene.role(other, hub), train: adding(1) }
     await assert.rejects(joinSession(phone, { ...options, patienceSec: 5 }), /silent for 5 s/)
     const running = runSession(hub, {
-      ...{ ...scene.role(hub), ...terms, targetParticipants: 1, minParticipants: 1 },
+      ...scene.role(hub),
+      ...terms,
+      targetParticipants: 1,
+      minParticipants: 1,
       admits: (agent) => agent === phone.id,
     })
     await assert.rejects(joinSession(other, stranger), /not admitted/)
@@ -260,7 +266,10 @@ test('a device that reports nothing meets no limit, and a second run says that i
     const hub = await scene.agent('hub')
     const [silent, able] = [await scene.agent('silent', hub), await scene.agent('able', hub)]
     const options = {
-      ...{ ...scene.role(hub), ...terms, minParticipants: 1, store: memoryStore() },
+      ...scene.role(hub),
+      ...terms,
+      minParticipants: 1,
+      store: memoryStore(),
       config: { limits: { batteryMin: 0.3 } },
     }
     const [result] = await Promise.all([

@@ -120,7 +120,8 @@ test('members that have finished stay for one that is far behind', slow, async (
   })
   const ahead = rest.map(async (agent, at) => {
     const outcome = await trainByGossip(agent, {
-      ...{ ...terms, waitMs: 20 },
+      ...terms,
+      waitMs: 20,
       // The time stands still, so a busy machine does not make the last member seem gone.
       clock: { ...systemClock, monotonicMs: () => 0 },
       train: (model, round) => isTraining.promise.then(() => train(model, round)),

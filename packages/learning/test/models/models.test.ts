@@ -152,10 +152,12 @@ test('a worker refuses what is no model for digits', () => {
     })
   }
   assert.deepEqual(decodeTask({ ...parameters, model: 5 }), {
-    ...{ ok: false, fault: 'task_model_invalid' },
+    ok: false,
+    fault: 'task_model_invalid',
   })
   assert.deepEqual(decodeTask({ ...parameters, optimiser: 'best' }), {
-    ...{ ok: false, fault: 'task_optimiser_unknown' },
+    ok: false,
+    fault: 'task_optimiser_unknown',
   })
 })
 
@@ -164,7 +166,8 @@ test('a file of a model says which layers it has', () => {
   const file = networkToFile(network)
   assert.deepEqual(networkFromFile(file), { ok: true, value: network })
   assert.deepEqual(networkFromFile(file, { shape: [128, 4], model: 'dense:4' }), {
-    ...{ ok: false, fault: 'network_layers_wrong' },
+    ok: false,
+    fault: 'network_layers_wrong',
   })
 })
 

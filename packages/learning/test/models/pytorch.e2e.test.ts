@@ -64,7 +64,12 @@ for (const { name, model, inputs, outputs = 4, optimisers = allOptimisers } of t
       await writeFile(file, networkToFile(network))
       const rates = { learningRate: optimiser === 'sgd' ? 0.02 : 0.002, momentum: 0.9 }
       const task = {
-        ...{ file, model, steps, optimiser, ...rates, labels: [...labels] },
+        file,
+        model,
+        steps,
+        optimiser,
+        ...rates,
+        labels: [...labels],
         inputs: Array.from({ length: rows }, (_, row) => [
           ...images.subarray(row * inputs, (row + 1) * inputs),
         ]),

@@ -71,7 +71,10 @@ async function trained(stages: readonly Stage[]) {
 test('layers on several agents learn the same as a network on one', async () => {
   const network = networkFromWeights(shape, first.weights.slice())
   train(network, data, {
-    ...{ epochs: 2, batchSize: 20, learningRate: 0.1, momentum: 0 },
+    epochs: 2,
+    batchSize: 20,
+    learningRate: 0.1,
+    momentum: 0,
     random: new SeededRandom(2),
   })
   const servers = new Servers()

@@ -9,9 +9,18 @@ import { TaskAccount } from '../../src/task-account.ts'
 
 const examples = 100
 const openTask: TrainingTask = {
-  ...{ source: 'digits', dataSeed: 1, examples, classesPerShard: 0, shard: { index: 0, count: 1 } },
-  ...{ shape: [784, 10], round: 0, epochs: 1, batchSize: examples, seed: 1 },
-  ...{ learningRate: 0.1, momentum: 0 },
+  source: 'digits',
+  dataSeed: 1,
+  examples,
+  classesPerShard: 0,
+  shard: { index: 0, count: 1 },
+  shape: [784, 10],
+  round: 0,
+  epochs: 1,
+  batchSize: examples,
+  seed: 1,
+  learningRate: 0.1,
+  momentum: 0,
 }
 // One Gaussian step with noise 4 has ε = 0.93 at δ = 1e-5, two have 1.36 (Balle and Wang 2018, theorem 8).
 const task = { ...openTask, privacy: { clip: 1, noise: 4 } }

@@ -51,7 +51,10 @@ async function workerBeforeTask(fellowsOf?: (others: readonly AgentId[]) => read
     coordinator: () => coordinator,
     fellows: fellowsOf?.(otherKeys.map((other) => other.agent)),
     receipts: new ReceiptChecker(keys.publicKey),
-    ...{ signer: signerOf(keys), clock, random, signal: new AbortController().signal },
+    signer: signerOf(keys),
+    clock,
+    random,
+    signal: new AbortController().signal,
   })
   const ask = async (step: keyof typeof aggregationActions, body: Uint8Array, from = coordinator) =>
     ((await handler({ payload: { action: aggregationActions[step], body }, from })) as Answer).body

@@ -136,7 +136,9 @@ test('what cannot be used is refused by name and counted, and the round goes on'
 })
 
 const configured = (strategy: Strategy, further: Partial<FLSession> = {}) => ({
-  ...{ ...terms, ...further, config: { ...terms.config, strategy } },
+  ...terms,
+  ...further,
+  config: { ...terms.config, strategy },
 })
 
 test('with fedbuff, a slow device counts in a later round, but less', () => {

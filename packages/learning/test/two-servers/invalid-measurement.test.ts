@@ -30,7 +30,8 @@ test('an update out of range fails its proof, and the round has only the others'
   const round = await halvedUpdates(new Float32Array(2), {
     agent: { request } as unknown as HalvedUpdatesParts['agent'],
     coordinator: { workers: [{ agent: keys.agent, metadata, registeredMs: 0 }] },
-    ...{ random, signal: t.signal },
+    random,
+    signal: t.signal,
   })
   const change = Float32Array.of(0.15, -0.15)
   const upload = async () => {

@@ -131,7 +131,9 @@ export class AgentMix implements Disposable {
     const { layers } = mix.#directory
     const { forwarded, mixes } = mix.status
     return mixHealth({
-      ...{ mixes, layers, obstacle: mix.#paths.obstacleTo() },
+      mixes,
+      layers,
+      obstacle: mix.#paths.obstacleTo(),
       isSettled: clock.monotonicMs() - mix.#openedMs >= settlingMs,
       isUsed: mode !== 'performance' || coverMs > 0 || layers !== undefined || forwarded > 0,
       waiting: agent.fabric.mailbox.obstaclesOn('mix'),

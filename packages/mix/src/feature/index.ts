@@ -88,7 +88,12 @@ async function open(host: Host): Promise<RunningMix & AllDuties> {
   const { agent, draw } = await host.use(onionRoutes).open()
   const mix = await openAgentMix({
     ...host.settings.mix,
-    ...{ agent, draw, mailKeys, clock, random, logger },
+    agent,
+    draw,
+    mailKeys,
+    clock,
+    random,
+    logger,
     signer: home.keys,
     recordOf: relay.recordOf,
     take: relay.takeMixed,

@@ -109,7 +109,9 @@ export class MixIntake implements Disposable {
     if (seed === undefined || this.#isOver) return
     const { publicKey } = mailKeys.current
     this.#threads = new MixThreads({
-      ...{ count: this.#threadsWanted, publicKey, seed },
+      count: this.#threadsWanted,
+      publicKey,
+      seed,
       opened: (opening, from) => {
         if (!this.#isOver) this.#count(this.#node.processOpened(opening, from))
       },

@@ -43,7 +43,9 @@ export class MixOutbox implements Disposable {
     this.#parts = parts
     const { clock, random, coverMs, forward } = parts
     this.#sender = new MixSender({
-      ...{ clock, random, coverMs },
+      clock,
+      random,
+      coverMs,
       // In the queue, a packet begins with the agent to which it goes.
       send: (queued) =>
         forward(agentIdOf(queued.subarray(0, agentBytes)), queued.subarray(agentBytes)),

@@ -138,7 +138,11 @@ export class MixRequests implements Disposable {
     if (obstacle !== undefined) throw new NodeError('NODE_PEER', obstacle)
     const [parts, answer] = [new MessageParts(), Promise.withResolvers<Uint8Array>()]
     const question: Question = {
-      ...{ id: random.fill(new Uint8Array(idBytes)), to, service: name, payload, tags: [] },
+      id: random.fill(new Uint8Array(idBytes)),
+      to,
+      service: name,
+      payload,
+      tags: [],
       blocks: partsFor(1 + answerBytesMax, paths.kindFor(to).dataBytes),
       answered: (part) => {
         const whole = parts.take(part)

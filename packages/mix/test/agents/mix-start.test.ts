@@ -17,8 +17,15 @@ test('strict mail that is sent before the mixes have opened waits for them', asy
   let sent: Promise<unknown> | undefined
   const fay = await complete(
     createAgent({
-      ...{ name: 'fay', listen: ['/memory/fay.1'], clock, random, store, transports },
-      ...{ mesh: { isOn: true }, mix: { mode: 'strict' }, peers: eva.addresses },
+      name: 'fay',
+      listen: ['/memory/fay.1'],
+      clock,
+      random,
+      store,
+      transports,
+      mesh: { isOn: true },
+      mix: { mode: 'strict' },
+      peers: eva.addresses,
       trust: [...agents.values()].map(({ id }) => ({ agent: id })),
       prepare: (early) => {
         assert.equal(early.network.mix, undefined)

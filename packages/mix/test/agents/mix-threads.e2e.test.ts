@@ -29,7 +29,11 @@ test('threads open packets as the agent does, and a packet passes once whichever
   const own = { agent: keys.publicKey, sealKey: mailKeys.current.publicKey, delayMs: 1, run: 9 }
   const found: Uint8Array[] = []
   using intake = new MixIntake({
-    ...{ clock, logger: silentLogger, mailKeys, peerRate: 1_000_000, threads: 2 },
+    clock,
+    logger: silentLogger,
+    mailKeys,
+    peerRate: 1_000_000,
+    threads: 2,
     run: { number: 9, isFirst: false },
     send: (to, packet) => {
       const opened = openAnyMixPacket(packet, (id) => mailKeys.find(id))

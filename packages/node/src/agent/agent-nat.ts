@@ -21,7 +21,11 @@ export async function openAgentNat(creation: Creation, holes: Holes): Promise<Ho
   const { fabric, access } = creation.agent()
   await fabric.listen(holesAddress)
   return new HolePunching({
-    ...{ ...holes, agent: fabric, clock, random, logger },
+    ...holes,
+    agent: fabric,
+    clock,
+    random,
+    logger,
     guesses: configuration.nat.guessPorts,
     router: configuration.nat.askRouter ? defaultRouter : undefined,
     observes: ({ agent, transport }) =>

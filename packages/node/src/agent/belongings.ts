@@ -84,7 +84,16 @@ export async function openBelongings(creation: Creation): Promise<Belongings> {
   const audit = await openAgentAudit({ configuration, keys, store, clock, random, logger, log })
   opened.defer(() => audit?.close())
   const access = await openAgentAccess({
-    ...{ configuration, home, clock, random, logger, log, types, certificates, meshTrust, audit },
+    configuration,
+    home,
+    clock,
+    random,
+    logger,
+    log,
+    types,
+    certificates,
+    meshTrust,
+    audit,
     policy: options.policy,
     engine: options.policyEngine,
     recordOf: (id) => {
@@ -107,7 +116,16 @@ export async function openBelongings(creation: Creation): Promise<Belongings> {
   const binding = postQuantumKey && opened.use(await keepBinding(home, postQuantumKey, creation))
   return {
     binding,
-    ...{ home, certificates, memory, meshTrust, audit, access, types, mailKeys, mailStore, record },
+    home,
+    certificates,
+    memory,
+    meshTrust,
+    audit,
+    access,
+    types,
+    mailKeys,
+    mailStore,
+    record,
     claim,
     companion: configuration.crypto.isFips
       ? undefined

@@ -122,7 +122,12 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
     )
     this.resources = opened.use(
       new MemoryKeeper({
-        ...{ buffers, bandwidth, clock, logger, metrics: this.metrics, shedding: fabric.shedding },
+        buffers,
+        bandwidth,
+        clock,
+        logger,
+        metrics: this.metrics,
+        shedding: fabric.shedding,
         limitBytes: configuration.limits.memoryBytesMax,
       }),
     )

@@ -113,7 +113,12 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
     home: { path: configuration.home, store, keys, trust, passphrase, isNew },
     isStoreInFolder: configuration.home !== undefined && !state.hasOwnStore,
     settings: configuration,
-    ...{ clock, random, logger, metrics: agent.metrics, judge: access.judge, guard: access.guard },
+    clock,
+    random,
+    logger,
+    metrics: agent.metrics,
+    judge: access.judge,
+    guard: access.guard,
     core: core satisfies PartsOf<BuiltInFeature, 'core'>,
   }
 }

@@ -13,7 +13,9 @@ export function certifiedKeyFault(
   const named = leaf && certifiedKeyOf([leaf])?.key
   if (named === undefined || named === own) return undefined
   return {
-    ...{ about: 'post-quantum', check: 'certificate', state: 'fault' },
+    about: 'post-quantum',
+    check: 'certificate',
+    state: 'fault',
     says: `its certificate names the post-quantum key ${named}, which this agent does not have, so peers that check certificates refuse it`,
     mend: 'get another certificate, for the fingerprint that "myelin keys post-quantum" prints',
   }

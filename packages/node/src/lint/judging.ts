@@ -73,7 +73,11 @@ export function issueOf(
   const ofSetting = setting === undefined ? undefined : subject.placeOf(setting)
   const { file, line, column } = place ?? ofSetting ?? subject.place
   return {
-    ...{ rule: rule.id, severity, message, mend, subject: subject.name },
+    rule: rule.id,
+    severity,
+    message,
+    mend,
+    subject: subject.name,
     ...(setting !== undefined && { setting }),
     ...(file !== undefined && { file }),
     ...(line !== undefined && { line }),

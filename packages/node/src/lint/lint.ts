@@ -39,8 +39,14 @@ export interface LintOptions {
 }
 
 const optionNames: Readonly<Record<keyof LintOptions, true>> = {
-  ...{ paths: true, sources: true, configuration: true, agent: true },
-  ...{ betanet: true, waivers: true, features: true, nowMs: true },
+  paths: true,
+  sources: true,
+  configuration: true,
+  agent: true,
+  betanet: true,
+  waivers: true,
+  features: true,
+  nowMs: true,
 }
 
 const lintRules: OptionRules<LintOptions> = {
@@ -64,8 +70,10 @@ export async function lint(options: LintOptions): Promise<LintResults> {
   const { waivers, faults } = readWaivers(reading.texts, options.waivers ?? {})
   const files = new Set([...reading.texts.keys()].map((file) => resolve(file)))
   const parts = {
-    ...{ root: reading.declared.root, nowMs: options.nowMs ?? Date.now() },
-    ...{ isBetanet: options.betanet === true, read: (file: string) => files.add(resolve(file)) },
+    root: reading.declared.root,
+    nowMs: options.nowMs ?? Date.now(),
+    isBetanet: options.betanet === true,
+    read: (file: string) => files.add(resolve(file)),
   }
   const issues = [...reading.faults, ...faults].map((one) => ownIssue(one.rule, one.subject, one))
   const [waived, checks, used] = [[] as WaivedIssue[], [] as LintCheck[], new Set<Waiver>()]
@@ -94,7 +102,9 @@ export async function lint(options: LintOptions): Promise<LintResults> {
     issues: inOrder(issues),
     filesChecked: files.size,
     rulesExecuted: new Set(executed.map(({ rule }) => rule)).size,
-    ...{ waived: inOrder(waived), checks, skipped: reading.skipped },
+    waived: inOrder(waived),
+    checks,
+    skipped: reading.skipped,
   }
 }
 
@@ -106,8 +116,12 @@ async function readAll(options: LintOptions): Promise<Reading> {
     throw new NodeError('NODE_CONFIGURATION', message, { kind: 'usage' })
   }
   const reading: Reading = {
-    ...{ features, declared: declaredSettings(featureList(features)) },
-    ...{ subjects: [], faults: [], skipped: [], texts: new Map() },
+    features,
+    declared: declaredSettings(featureList(features)),
+    subjects: [],
+    faults: [],
+    skipped: [],
+    texts: new Map(),
   }
   for (const path of new Set(paths)) await addPath(reading, path)
   if (sources !== undefined) await addOwnAgent(reading, sources)

@@ -39,7 +39,8 @@ test('only an attested agent gets the role, and it renews by itself', { skip }, 
   }
   const certificates = { admission: 'accept', revocation: 'off' } as const
   await using vault = await createAgent({
-    ...{ name: 'vault', listen },
+    name: 'vault',
+    listen,
     certificates: { ...certificates, roles: ['observer', 'member'], attestedRoles: ['member'] },
   })
   await using sealed = await createAgent({
@@ -89,7 +90,9 @@ test('in the neural network protocol, the certificate that is shown decides', as
     const key = MemoryKey.generate('ecdsa-p256')
     const attestation = { kind: 'tpm', measurement: freshTpm, policy: freshTpm, weaknesses: [] }
     const issued = await swarm.authority.issue({
-      ...{ profile: 'agent', subject: { commonName: 'lab' }, capabilities: 0xff },
+      profile: 'agent',
+      subject: { commonName: 'lab' },
+      capabilities: 0xff,
       altNames: [{ kind: 'uri', value: networkUri(network) }],
       publicKey: key.publicKey,
       agentBinding: await encodeAgentBinding(keys, key.publicKey),

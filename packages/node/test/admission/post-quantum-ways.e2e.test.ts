@@ -135,7 +135,10 @@ test('workers keep out a removed agent, which has lost its pin but not its certi
     await bob.trust.remove(alice.id)
   }
   await using workers = await startAgentWorkers({
-    ...{ home, module, workers: 1, listen: ['/ip4/127.0.0.1/tcp/0'] },
+    home,
+    module,
+    workers: 1,
+    listen: ['/ip4/127.0.0.1/tcp/0'],
     certificates: { admission: 'accept', anchors: swarm.anchors },
   })
   await alice.trust.add({ agent: workers.id, roles: ['member'], source: 'manual', addedMs: 0 })

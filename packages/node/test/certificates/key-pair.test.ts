@@ -24,7 +24,10 @@ test('a pair that belongs together has no fault', () => {
 
 test('each way in which people confuse them is named, with the mend', () => {
   const sealed = createPrivateKey(key).export({
-    ...{ type: 'pkcs8', format: 'pem', cipher: 'aes-256-cbc', passphrase: 'x' },
+    type: 'pkcs8',
+    format: 'pem',
+    cipher: 'aes-256-cbc',
+    passphrase: 'x',
   } as const)
   assert.match(faultOf(key, cert) ?? '', /swap the two$/)
   assert.match(faultOf(other + cert, key) ?? '', /in position 2; move it to the top/)

@@ -80,7 +80,9 @@ test('a refused tunnel takes another neighbour, and so does the next one at once
   await refusing.listen(tunnelAddress(lost.id), (stream) => stream.destroy())
   await using listener = await there.listen(tunnelAddress(server.id), (stream) => stream.destroy())
   const tunnels = new Tunnels({
-    ...{ clock: systemClock, logger: silentLogger, agent: () => client },
+    clock: systemClock,
+    logger: silentLogger,
+    agent: () => client,
     route: (_to, _from, refusers) => [lost.id, between.id].find((id) => !refusers?.has(id)),
   })
   for (let dials = 0; dials < 2; dials += 1) {

@@ -27,7 +27,13 @@ function scene() {
   const buffers = new RecordBuffers()
   const metrics = new Metrics()
   const resources = new MemoryKeeper({
-    ...{ clock, logger, metrics, shedding, buffers, limitBytes, bandwidth: undefined },
+    clock,
+    logger,
+    metrics,
+    shedding,
+    buffers,
+    limitBytes,
+    bandwidth: undefined,
     meter: {
       usage: () => ({
         residentBytes: memory.usedBytes + memory.garbageBytes,

@@ -11,7 +11,8 @@ function scene() {
   const collector = { names: [] as string[], error: undefined as Error | undefined }
   const log: (LogFields & { event: string })[] = []
   const queue = new SpanQueue({
-    ...{ clock, collector: 'host:4318' },
+    clock,
+    collector: 'host:4318',
     logger: { ...silentLogger, log: (_, event, fields) => void log.push({ event, ...fields }) },
     exporter: {
       shutdown: async () => {},

@@ -46,7 +46,9 @@ export class AgentOnion implements Disposable {
     this.#host = host
     this.#slot = slot
     this.#hidden = new HiddenPeers({
-      ...{ agent: () => host.fabric, logger: host.logger, clock: host.clock },
+      agent: () => host.fabric,
+      logger: host.logger,
+      clock: host.clock,
       store: hiddenStore(host.home),
       configured: host.settings.onion.hide as readonly AgentId[],
     })

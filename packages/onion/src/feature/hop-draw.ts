@@ -54,7 +54,9 @@ export class HopDraw {
     const { agent, groupOf, random, beacons, fellBack } = this.#parts
     const { id } = agent()
     return new HopChooser({
-      ...{ random, beacons, fellBack },
+      random,
+      beacons,
+      fellBack,
       own: { publicKey: publicKeyOf(id), group: groupOf(id) },
       // The identity key may be in a provider that cannot do this.
       seed: random.fill(new Uint8Array(32)),

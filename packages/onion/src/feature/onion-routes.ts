@@ -70,19 +70,30 @@ export class OnionRoutes implements Disposable {
       },
     }
     this.draw = new HopDraw({
-      ...{ clock, random, agent, beacons },
+      clock,
+      random,
+      agent,
+      beacons,
       groupOf: (id) => groupOf(this.agent, id),
       fellBack: (hour) => logger.log('debug', 'onion-beacon-missing', { hour }),
     })
     this.circuits = new Circuits({
       ...this.options,
-      ...{ clock, random, agent, draw: this.draw },
+      clock,
+      random,
+      agent,
+      draw: this.draw,
       relays: (without) => relayAgents(this.agent, { service: 'onion', without }, random),
       isHidden: (peer) => hidden.has(peer),
     })
     const { mailKeys } = core
     this.relay = new OnionRelay({
-      ...{ mailKeys, clock, random, logger, place, needsRoute },
+      mailKeys,
+      clock,
+      random,
+      logger,
+      place,
+      needsRoute,
       agent: fabric,
     })
   }
@@ -120,7 +131,10 @@ export class OnionRoutes implements Disposable {
     const hasRoute = (peer: AgentId) =>
       hasFirst && present.length - Number(present.includes(peer)) >= hops
     return onionHealth({
-      ...{ hops, routesMax, own: this.circuits.size, carried: this.relay.routes },
+      hops,
+      routesMax,
+      own: this.circuits.size,
+      carried: this.relay.routes,
       isSettled: this.#host.clock.monotonicMs() - this.#openedMs >= settlingMs,
       hidden: hidden.peers.length,
       unreachable: hidden.peers.filter((peer) => !hasRoute(peer)).length,

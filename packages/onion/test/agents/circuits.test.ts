@@ -175,8 +175,13 @@ test('a caller that floods the agent behind its first one leaves room for others
     const { configuration, network } = agent(name)
     const { clock, random } = simulation.host(name).ports
     using circuits = new Circuits({
-      ...{ ...configuration.onion, hops: 2, routesMax: count, clock, random },
-      ...{ draw: network.onion.draw, agent: () => agent(name) },
+      ...configuration.onion,
+      hops: 2,
+      routesMax: count,
+      clock,
+      random,
+      draw: network.onion.draw,
+      agent: () => agent(name),
       relays: async () => [ben as RelayAgent],
     })
     const routes = Array.from({ length: count }, () => circuits.build({ last: cem }))

@@ -38,7 +38,11 @@ export function askOwner(
 export async function openScores(host: FeatureHost): Promise<Scores & AllDuties> {
   const { home, random, logger } = host
   const owner = await Owner.open({
-    ...{ store: home.store, passphrase: home.passphrase, random, logger, newWorker: scoreWorker },
+    store: home.store,
+    passphrase: home.passphrase,
+    random,
+    logger,
+    newWorker: scoreWorker,
     cache: home.path && join(home.path, cacheName),
   })
   const closing = new AbortController()

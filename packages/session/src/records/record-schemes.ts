@@ -78,7 +78,10 @@ function fitted(cipher: Aead<string>): Aead<string> {
     }
   }
   return {
-    ...{ name: cipher.name, keyBytes, nonceBytes: ivBytes, tagBytes },
+    name: cipher.name,
+    keyBytes,
+    nonceBytes: ivBytes,
+    tagBytes,
     seal: (key, short, plain, ad) => withNonce(short, (n) => cipher.seal(key, n, plain, ad)),
     sealInto: (key, short, plain, ad, target, offset) =>
       withNonce(short, (n) => cipher.sealInto(key, n, plain, ad, target, offset)),

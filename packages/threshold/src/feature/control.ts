@@ -124,7 +124,9 @@ async function statusOf(member: Member): Promise<MemberStatus> {
   if (state.authority === undefined) return requests
   const { id, charter } = state.authority
   const authority = {
-    ...{ id, threshold: charter.threshold, isRestored: state.isRestored === true },
+    id,
+    threshold: charter.threshold,
+    isRestored: state.isRestored === true,
     members: charter.members.map((agent) => {
       return { agent, name: nameOf(agent), answers: heard.includes(agent) }
     }),

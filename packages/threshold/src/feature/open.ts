@@ -18,7 +18,11 @@ export async function openMembership(host: FeatureHost): Promise<Membership & Al
   const { fabric, home, clock, random, logger } = host
   const ledger = await Ledger.open({ store: home.store, passphrase: home.passphrase, random })
   const member = new Member({
-    ...{ self: fabric.id, ledger, clock, random, logger },
+    self: fabric.id,
+    ledger,
+    clock,
+    random,
+    logger,
     request: async (to, call, timeoutMs) => {
       const options = { timeoutMs, signal: timeoutSignal(timeoutMs) }
       return (await fabric.request(to as AgentId, callType, call, options)).payload

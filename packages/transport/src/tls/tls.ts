@@ -98,7 +98,11 @@ export function tlsListener(
     }
     const accept = tlsAcceptor(settings, onSecure, protocols)
     return listenTcp({
-      ...{ address, endpoint, suffix, bounds, logger },
+      address,
+      endpoint,
+      suffix,
+      bounds,
+      logger,
       onSocket: (raw) => {
         const guest = gate.enter(raw)
         if (guest !== undefined) accept(guest)

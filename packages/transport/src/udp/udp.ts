@@ -130,7 +130,8 @@ async function bindSocket(
   if (guest !== undefined)
     return new UdpDatagramSocket(guest, {
       localAddress: udpAddress(endpoint.host, endpoint.port),
-      ...{ family, ...settings },
+      family,
+      ...settings,
     })
   const socket = createSocket({
     type: family === 4 ? 'udp4' : 'udp6',

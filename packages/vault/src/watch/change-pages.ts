@@ -153,7 +153,9 @@ export class ChangePages {
     const isAll = page.changes.length === 0 && page.next.afterKey === undefined
     const reset = {
       ...({ key: prefix, kind: 'reset', value: undefined } as const),
-      ...{ by, atMs: Math.floor(clock.wallMs()), place: position.place },
+      by,
+      atMs: Math.floor(clock.wallMs()),
+      place: position.place,
       cursor: isAll ? this.#cursorAt(position) : '',
     }
     return { ...page, changes: [reset, ...page.changes] }

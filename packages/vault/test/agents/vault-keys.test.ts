@@ -22,8 +22,17 @@ async function rotated(isConnected = false): Promise<Members> {
 
 function parcelOf({ copies }: Members, more: Partial<Parameters<typeof encodeParcel>[0]>) {
   return encodeParcel({
-    ...{ vault: copies.id, wallMs: copies.clock.nowMs, epoch: 1, forkDepth: 0, gapsNumber: 0 },
-    ...{ gaps: undefined, isInOrder: false, heads: [], keys: [], batches: [], ...more },
+    vault: copies.id,
+    wallMs: copies.clock.nowMs,
+    epoch: 1,
+    forkDepth: 0,
+    gapsNumber: 0,
+    gaps: undefined,
+    isInOrder: false,
+    heads: [],
+    keys: [],
+    batches: [],
+    ...more,
   })
 }
 

@@ -68,8 +68,19 @@ export const timestampExtensionType = -1
 
 /** The sizes of fixed fields after a head byte c2…d3, by that byte; 0 if nothing follows. */
 const fixedSizes: Readonly<Record<number, number>> = {
-  ...{ 192: 0, 194: 0, 195: 0, 202: 4, 203: 8, 204: 1, 205: 2, 206: 4 },
-  ...{ 207: 8, 208: 1, 209: 2, 210: 4, 211: 8 },
+  192: 0,
+  194: 0,
+  195: 0,
+  202: 4,
+  203: 8,
+  204: 1,
+  205: 2,
+  206: 4,
+  207: 8,
+  208: 1,
+  209: 2,
+  210: 4,
+  211: 8,
 }
 
 /**

@@ -64,7 +64,10 @@ export const attestVerify = defineCommand({
       eventLog: log === undefined ? undefined : await read(log, (bytes) => bytes),
     }
     const verdict = await verifyEvidence(evidence, {
-      ...{ kind, atMs, nonce, ...requirements },
+      kind,
+      atMs,
+      nonce,
+      ...requirements,
       measurements: measurement.length > 0 ? measurement : undefined,
     })
     const found = verdict.ok ? verdict.value : verdict.found

@@ -105,7 +105,9 @@ export const caInit = defineCommand({
     const settings = {
       profile: 'root',
       subject: { ...(organization && { organization }), commonName: name },
-      ...{ algorithm, lifetimeMs, capabilities },
+      algorithm,
+      lifetimeMs,
+      capabilities,
       policy: {},
     } as const
     await using undo = new AsyncDisposableStack()

@@ -76,7 +76,8 @@ export const caSignCsr = defineCommand({
         return authority.signIssuerRequest(request.value, {
           profile: 'intermediate',
           algorithm: request.value.keyAlgorithm,
-          ...{ subject, parent },
+          subject,
+          parent,
           lifetimeMs:
             durationOption('lifetime', options.lifetime, issuerLifetimeMsMax) ??
             issuerLifetimeMsMax / 6,
@@ -90,7 +91,9 @@ export const caSignCsr = defineCommand({
       const own = request.value.subjectAltNames ?? []
       const added = await altNamesFor(authority, { ...options, profile, name })
       const issued = await authority.issue({
-        ...{ issuer: options.issuer, profile, subject },
+        issuer: options.issuer,
+        profile,
+        subject,
         altNames: [...own, ...added.filter((name) => !own.some((one) => one.value === name.value))],
         publicKey: request.value.publicKey,
         capabilities: profile === 'server' ? undefined : (capabilities ?? 0),

@@ -68,7 +68,8 @@ export const caToken = defineCommand({
     const { authority } = opened
     const token = await authority.tokens.create({
       grant: {
-        ...{ issuer: options.issuer, profile },
+        issuer: options.issuer,
+        profile,
         subject: { commonName: name },
         altNames: await altNamesFor(authority, { ...options, profile, name }),
         capabilities: profile === 'server' ? undefined : (capabilitiesFrom(options.can) ?? 0),

@@ -164,7 +164,12 @@ async function planOf(
   const folder = ofMachine !== undefined && files.length === 0 ? home : process.cwd()
   const { XDG_DATA_HOME } = environment
   return {
-    ...{ name: service.name, secretsFile: service.secretsFile, home, words, folder, outputFile },
+    name: service.name,
+    secretsFile: service.secretsFile,
+    home,
+    words,
+    folder,
+    outputFile,
     environment: XDG_DATA_HOME ? { XDG_DATA_HOME } : {},
     stopSeconds: Math.ceil(shutdown.drainMs / 1000) + closingSeconds,
     uid: wishes.system ? statSync(home).uid : undefined,

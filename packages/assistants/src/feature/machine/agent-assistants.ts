@@ -69,7 +69,10 @@ export async function openAssistants(
   const database = openDatabase(path && join(path, databaseName), logger)
   const machine = opened.use(
     await LocalMachine.open({
-      ...{ ...shared, keys, tracer, team },
+      ...shared,
+      keys,
+      tracer,
+      team,
       database,
       cluster,
       access: { judge, guard },

@@ -21,7 +21,13 @@ export function fillGlobals(host: Host): () => void {
   }
   fill(Symbol, { dispose: Symbol('Symbol.dispose'), asyncDispose: Symbol('Symbol.asyncDispose') })
   fill(globalThis, {
-    ...{ AbortController, AbortSignal, DOMException, TextDecoder, TextEncoder, atob, btoa },
+    AbortController,
+    AbortSignal,
+    DOMException,
+    TextDecoder,
+    TextEncoder,
+    atob,
+    btoa,
     URL: Ip6Url,
     crypto: {},
     performance: { now: () => bound?.monotonicMs?.() ?? 0 },

@@ -26,7 +26,8 @@ export const claimSpend = defineCommand({
     const wait = waitOf(options)
     await using control = await host.openAgent<ClaimMethods>(options)
     const params = {
-      ...{ name: operands.name, amount },
+      name: operands.name,
+      amount,
       ...(options.on !== undefined && { note: options.on }),
       ...wait,
     }

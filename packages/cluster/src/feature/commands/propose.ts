@@ -49,7 +49,8 @@ export const clusterPropose = defineCommand({
     await using control = await host.openAgent<ClusterMethods>(options)
     const forMs = durationOption('for', options.for, timeoutMsMax)
     const params = {
-      ...{ topic: operands.topic, value },
+      topic: operands.topic,
+      value,
       ...(forMs !== undefined && { forMs }),
       ...(level !== undefined && { level }),
     }

@@ -26,7 +26,11 @@ export function secureSocket(
   isClient: boolean,
 ): Promise<TLSSocket> {
   const options = {
-    ...{ key, cert, ca, ciphers: tlsSuites.join(':'), ecdhCurve: tlsGroups.join('/') },
+    key,
+    cert,
+    ca,
+    ciphers: tlsSuites.join(':'),
+    ecdhCurve: tlsGroups.join('/'),
     minVersion: 'TLSv1.2',
     rejectUnauthorized: true,
   } as const

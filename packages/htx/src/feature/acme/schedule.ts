@@ -55,8 +55,12 @@ const shortLifeMs = 10 * dayMs
 const kinds: readonly unknown[] = ['outage', 'proof', 'refusal', 'wait']
 
 export const emptySchedule: Schedule = {
-  ...{ atMs: 0, orderMs: 0, issuedMs: 0 },
-  ...{ outages: 0, refusals: 0, hasty: 0 },
+  atMs: 0,
+  orderMs: 0,
+  issuedMs: 0,
+  outages: 0,
+  refusals: 0,
+  hasty: 0,
 }
 
 /** When the certificate should be replaced. Advice cannot put that into the last tenth of its life. */

@@ -52,7 +52,9 @@ export async function orderCertificate(
       key,
     )
     const chain = await call.client.order({
-      ...{ name, request, replaces },
+      name,
+      request,
+      replaces,
       publish: (at, text) => publish(parts, at, text),
     })
     return heldOf({ acme, salt, chain }, parts)
@@ -84,7 +86,9 @@ function callOf(parts: SiteAuthorityParts, msMax: number): Disposable & { client
     late.abort(new Error('the authority did not finish in time')),
   )
   const client = new AcmeClient({
-    ...{ directory: acme === 'letsencrypt' ? letsEncrypt : acme, email: parts.acmeEmail, clock },
+    directory: acme === 'letsencrypt' ? letsEncrypt : acme,
+    email: parts.acmeEmail,
+    clock,
     accountKey: keyOf(secret, 'account'),
     exchange: parts.exchange ?? httpsExchange(parts.authorities()),
     signal: AbortSignal.any([parts.signal, late.signal]),

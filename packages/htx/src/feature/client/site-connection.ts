@@ -70,7 +70,10 @@ export function asBrowser(
       // It connects only when it has a handler for errors: making the ClientHello can throw.
       const socket = new Socket().setNoDelay(true)
       const stream = new BrowserSocket(socket, {
-        ...{ random, ticket, host, ech: config },
+        random,
+        ticket,
+        host,
+        ech: config,
         template: isForWebSocket ? webSocketTemplate(template) : template,
         nowMs: () => clock.wallMs(),
         verifyServer: (server) => (isAddress(host) ? undefined : judge?.(server)),
@@ -92,8 +95,11 @@ export function asNode({ authorities }: SiteParts): SiteConnections {
     begin: ({ host, port, family = 0, address = host, isFresh }) => {
       const site = `${host}:${port}`
       const session = isFresh ? undefined : sessions.peek(site)
+      // The types of `connect` leave the family out; Node hands it on to the socket.
+      const target = { host: address, port, family }
       const stream = connectTls({
-        ...{ host: address, port, family, ALPNProtocols: protocols },
+        ...target,
+        ALPNProtocols: protocols,
         ...(isAddress(host)
           ? { servername: '' }
           : { servername: host, ca: [...(authorities?.() ?? [])] }),
@@ -129,7 +135,8 @@ function echOf(host: string, known: readonly string[]): Uint8Array | undefined {
 
 function browserConnection(stream: BrowserSocket, socket: Socket): SiteConnection {
   return {
-    ...{ stream, socket },
+    stream,
+    socket,
     get protocol() {
       return stream.protocol
     },

@@ -104,7 +104,10 @@ export class SiteListeners {
     const { key: _key, cert: _cert, ...bounds } = tls
     const secure = identity === undefined ? tls : { ...bounds, identity }
     const listener = await (way === 'ws' ? tcpListener(tls) : tlsListener(secure))({
-      ...{ address, endpoint, suffix: waySuffixes[way], protocols: siteProtocols },
+      address,
+      endpoint,
+      suffix: waySuffixes[way],
+      protocols: siteProtocols,
       onSocket: (socket) => visitors.take(socket),
     })
     opened.use(listener)

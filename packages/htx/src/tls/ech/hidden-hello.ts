@@ -74,7 +74,8 @@ export class HiddenHello {
     const body = new ByteWriter(512).u8(0).u16(1).u16(this.#config.aead).u8(this.#config.id)
     const hidden = body.bytes16(this.#encapsulated).bytes16(payload).finish()
     const extensions = hello.extensions.map(({ type, body: known }) => ({
-      ...{ type, body: type === encryptedClientHello ? hidden : known },
+      type,
+      body: type === encryptedClientHello ? hidden : known,
     }))
     return { ...hello, extensions }
   }

@@ -38,7 +38,9 @@ export function decodeTemplate(text: string): Result<HelloTemplate, TemplateFile
     return err('template_word')
   if (!bodies.every((word) => words.test(word))) return err('template_word')
   return ok({
-    ...{ version, suites, extensions },
+    version,
+    suites,
+    extensions,
     since: typeof since === 'number' ? since : version.major,
     isShuffled: isShuffled === true,
   })

@@ -43,7 +43,8 @@ export function templateOf(
   const isGreased = extensions.some(([type]) => type.startsWith('grease-'))
   const orders = new Set(hellos.map(({ extensions: all }) => orderOf(all)))
   return ok({
-    ...{ version, since: version.major },
+    version,
+    since: version.major,
     suites: hello.suites.map((suite) => word(suite, 'suite')).join(' '),
     extensions,
     // Of the known browsers, those that send GREASE shuffle.

@@ -40,7 +40,10 @@ export async function serveGuard(options: GuardOptions, host: TrainingHost, stop
     const logger = sharingHome(await host.stderrLogger())
     await using agent = await host.createAgent({ name: 'guard', logger, ...(home && { home }) })
     using guard = await UpdateGuard.open({
-      ...{ fellows, epsilon, isPrivate: options.private, random: systemRandom },
+      fellows,
+      epsilon,
+      isPrivate: options.private,
+      random: systemRandom,
       signer: { publicKey: publicKeyOf(agent.id), sign: agent.security.sign },
       store: home === undefined ? undefined : fileStore(home),
       onNote: (note) => write({ note }),

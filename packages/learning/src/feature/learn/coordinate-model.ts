@@ -52,7 +52,12 @@ export async function coordinateModel(
   await using agent = await openCoordinator(options, { host, members: plan.workers, say })
   if (!existsSync(copy)) await writeFileAtomic(copy, file)
   const training = runModelCoordinator({
-    ...{ agent, plan, model, signal, clock: systemClock, random: systemRandom },
+    agent,
+    plan,
+    model,
+    signal,
+    clock: systemClock,
+    random: systemRandom,
     logger: await host.stderrLogger(),
     store: fileStore(home),
     onEvent: (swarm) => say({ event: 'swarm', swarm }),

@@ -85,15 +85,17 @@ export class LastingTraining {
     const now = Date.now()
     const listen = options.listen.length > 0 ? options.listen : (before?.listen ?? [])
     const record: TrainingRecord = {
-      ...{
-        version: 1,
-        processId: process.pid,
-        processStart: processStart(),
-        state: 'waiting',
-        updatedMs: now,
-      },
-      ...{ startedMs: before?.startedMs ?? now, listen, options: given },
-      ...{ rounds: plan.rounds, wanted: plan.workers, results: before?.results ?? [] },
+      version: 1,
+      processId: process.pid,
+      processStart: processStart(),
+      state: 'waiting',
+      updatedMs: now,
+      startedMs: before?.startedMs ?? now,
+      listen,
+      options: given,
+      rounds: plan.rounds,
+      wanted: plan.workers,
+      results: before?.results ?? [],
       workers: (before?.workers ?? []).map((worker) => ({ ...worker, state: 'away' })),
       ...(digits && { plan: digits.plan }),
       ...(before?.epsilon !== undefined && { epsilon: before.epsilon }),

@@ -61,12 +61,24 @@ export async function coordinateTraining(
   using _lock = (await import('../training-folder.ts')).lockTraining(options.home)
   await using agent = await openCoordinator(options, { host, members, say })
   const coordinators = await joinCoordinators({
-    ...{ agent, options, standbys, say, clock: systemClock, logger, signal },
+    agent,
+    options,
+    standbys,
+    say,
+    clock: systemClock,
+    logger,
+    signal,
   })
   using trips = sampleRoundTrips(agent)
   const parts = {
     signer: { publicKey: publicKeyOf(agent.id), sign: agent.security.sign },
-    ...{ agent, clock: systemClock, random: systemRandom, logger, plan, test, signal },
+    agent,
+    clock: systemClock,
+    random: systemRandom,
+    logger,
+    plan,
+    test,
+    signal,
     ...(gatherMs !== undefined && { gatherMs }),
     epsilonBefore,
     onEvent: (swarm: SwarmEvent | LeadershipEvent) => {

@@ -98,8 +98,16 @@ export async function workOnTraining(
     second === undefined ? undefined : agentOf('second-server', parseAgentId(second))
   await asWorker(options, parts, ({ agent, coordinator, logger, fellows, epsilon }) =>
     runSwarmWorker({
-      ...{ agent, coordinator, logger, whole, secondServer, fellows, gpu: parts.gpu },
-      ...{ clock: systemClock, random: systemRandom, signal: parts.signal },
+      agent,
+      coordinator,
+      logger,
+      whole,
+      secondServer,
+      fellows,
+      gpu: parts.gpu,
+      clock: systemClock,
+      random: systemRandom,
+      signal: parts.signal,
       privacy: {
         agent,
         signer: { publicKey: publicKeyOf(agent.id), sign: agent.security.sign },

@@ -94,17 +94,17 @@ export async function coordinateTables(
       sites.push(site)
     }
     const training = runTableCoordinator({
-      ...{
-        agent,
-        plan,
-        store,
-        keep,
-        sitesMin,
-        onNote: note,
-        clock: systemClock,
-        random: systemRandom,
-      },
-      ...{ gatherMs: waitMs ?? gatherMs, ownSites: own.length, patienceMs: waitMs ?? patienceMs },
+      agent,
+      plan,
+      store,
+      keep,
+      sitesMin,
+      onNote: note,
+      clock: systemClock,
+      random: systemRandom,
+      gatherMs: waitMs ?? gatherMs,
+      ownSites: own.length,
+      patienceMs: waitMs ?? patienceMs,
       signal: AbortSignal.any([signal, failure.signal]),
       tell: (swarm) => say({ event: 'swarm', swarm }),
     })

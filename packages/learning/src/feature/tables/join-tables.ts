@@ -41,9 +41,19 @@ export async function joinTables(options: SiteOptions, parts: WorkerParts): Prom
   let shownShare = 0
   const { model, report } = await asWorker({ ...options, name }, parts, (joined) =>
     runTableWorker({
-      ...{ agent: joined.agent, coordinator: joined.coordinator(), fellows: joined.fellows },
-      ...{ table, name, signal, pause, patienceMs, clock: systemClock, random: systemRandom },
-      ...{ isPrivate: options.private, epsilon: joined.epsilon, onNote: note },
+      agent: joined.agent,
+      coordinator: joined.coordinator(),
+      fellows: joined.fellows,
+      table,
+      name,
+      signal,
+      pause,
+      patienceMs,
+      clock: systemClock,
+      random: systemRandom,
+      isPrivate: options.private,
+      epsilon: joined.epsilon,
+      onNote: note,
       signer: { publicKey: publicKeyOf(joined.agent.id), sign: joined.agent.security.sign },
       store: home === undefined ? undefined : fileStore(home),
       onReading: (share) => {

@@ -32,7 +32,8 @@ export async function swarmOnTable(
   const { model, report } = await coordinateTables(
     { plan, own, home: undefined, listen: [], tokens: 0 },
     {
-      ...{ ...parts, note },
+      ...parts,
+      note,
       say: (line) => {
         if (line.event === 'swarm' && line.swarm.kind === 'round-started')
           note(`round ${line.swarm.round} of ${plan.rounds}`)

@@ -110,7 +110,11 @@ export function tablePlanOf(given: Values): TablePlan {
   if (given.private === true && sites < aggregationMembersMin)
     throw usageError(`--private needs --agents ${aggregationMembersMin} or more`)
   return {
-    ...{ target, task, classes, ignore, sites },
+    target,
+    task,
+    classes,
+    ignore,
+    sites,
     ...(activation && { activation }),
     categorical: given.categorical?.map(nameOf) ?? [],
     rounds: wholeNumber('rounds', given.rounds, 1, 1000) ?? 10,

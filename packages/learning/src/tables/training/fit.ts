@@ -135,7 +135,10 @@ export class Fit {
     const { layout, rows, rounds, noise } = this.#plan
     const passes = this.#roundSteps / layout.parts
     const question = {
-      ...{ kind: 'gradients', ...asked(candidates), part: step % layout.parts, isAll },
+      kind: 'gradients',
+      ...asked(candidates),
+      part: step % layout.parts,
+      isAll,
       ...(noise > 0 && { noise: noise * Math.sqrt(passes * rounds), passes }),
     } as const
     const sum = await this.#sum({ ...question, kind: 'gradients' }, question.numbers.length + 1)

@@ -57,7 +57,9 @@ export async function surveyWithNoise(
     const hasRange = !isText && edges.length > 0
     const hasGaps = at < last && isClear(histogram.emptyBucket)
     return {
-      ...{ name, isText, hasGaps },
+      name,
+      isText,
+      hasGaps,
       filled: Math.max(rows / 10, rows - (hasGaps ? own[histogram.emptyBucket]! : 0)),
       centre: hasRange ? (low + high) / 2 : 0,
       radius: hasRange ? 0.75 * (high - low) || 1 : 0,

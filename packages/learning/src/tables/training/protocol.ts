@@ -126,7 +126,10 @@ export function presenceOf(body: Uint8Array): Presence {
     throw new Refusal('the message is malformed')
   if (!isNames(columns)) throw new Refusal(`a table can have up to ${columnsMax} columns`)
   return {
-    ...{ name: name.slice(0, 64), columns, run, pulse },
+    name: name.slice(0, 64),
+    columns,
+    run,
+    pulse,
     progress: isShare(progress) ? progress : undefined,
     fault: typeof fault === 'string' ? fault.slice(0, 500) : undefined,
   }

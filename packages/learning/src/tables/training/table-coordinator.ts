@@ -178,7 +178,9 @@ async function survey({ plan, roster, sum, random, account }: Parts): Promise<Ch
   const { target, seed, sites, epsilon, task, classes } = plan
   const isNamed = task === 'classes' || classes !== undefined
   const setup: Setup = {
-    ...{ id: hexEncode(random.fill(new Uint8Array(16))), seed, hasBudget: epsilon !== undefined },
+    id: hexEncode(random.fill(new Uint8Array(16))),
+    seed,
+    hasBudget: epsilon !== undefined,
     columns: agreeOnColumns(plan, roster),
     categorical: isNamed ? [...plan.categorical, target] : plan.categorical,
   }
@@ -206,8 +208,13 @@ async function survey({ plan, roster, sum, random, account }: Parts): Promise<Ch
   const { rounds, activation } = plan
   const fit = { layout, rows, rounds, seed, activation, noise: setup.hasBudget ? take(left) : 0 }
   return {
-    ...{ setup: { ...setup, layout }, fit, candidates: firstCandidates(fit) },
-    ...{ sites: namesOf(roster), marks: {}, rounds: [], notes: [...notes] },
+    setup: { ...setup, layout },
+    fit,
+    candidates: firstCandidates(fit),
+    sites: namesOf(roster),
+    marks: {},
+    rounds: [],
+    notes: [...notes],
   }
 }
 

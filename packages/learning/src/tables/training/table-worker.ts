@@ -123,7 +123,9 @@ class TableWorker implements Disposable {
     this.#site = this.#resources.use(new Site(parts))
     this.#steps = this.#resources.use(
       new MemberSteps({
-        ...{ signer, random, fellows },
+        signer,
+        random,
+        fellows,
         accepts: ({ values }) => values < 16 * vectorLengthMax,
         answer: (task, mask) => this.#masked(task, mask),
         onRefusal: (reason) => this.#over.abort(new SiteError(reason)),

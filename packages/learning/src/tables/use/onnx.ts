@@ -42,7 +42,9 @@ export function tableModelToOnnx({ schema, network, privacy }: TableModel): Uint
   const scores = writeLayers(graph, network, graph.apply('Concat', parts, { axis: 1 }))
   const outputs = writeTarget(graph, target, scores)
   return encodeModel({
-    ...{ nodes: graph.nodes, tensors: graph.tensors, outputs },
+    nodes: graph.nodes,
+    tensors: graph.tensors,
+    outputs,
     inputs: inputs.map(({ kind }, at) =>
       encodeValueInfo(names[at]!, kind === 'number' ? 'double' : 'string'),
     ),

@@ -40,8 +40,14 @@ async function siteWith(t: TestContext, options: Partial<TableWorkerOptions>) {
   })
   const working = { steps: 0 }
   const ended = runTableWorker({
-    ...{ agent, name: 'site', clock: systemClock, random: systemRandom, signal: stop.signal },
-    ...{ isPrivate: false, patienceMs: 60_000, coordinator: await agent.join(await liar.invite()) },
+    agent,
+    name: 'site',
+    clock: systemClock,
+    random: systemRandom,
+    signal: stop.signal,
+    isPrivate: false,
+    patienceMs: 60_000,
+    coordinator: await agent.join(await liar.invite()),
     table: madeUp('t', 40, (_, at) => ({ x: at, y: at })),
     signer: { publicKey: publicKeyOf(agent.id), sign: agent.security.sign },
     pause: () => turn(working.steps++),

@@ -108,7 +108,8 @@ test('a network is chosen where a line cannot do, though each site has one class
 
 const withBudget = setupOf(['x', 'kind', 'y'], { hasBudget: true })
 const layout = {
-  ...{ parts: 1, heldOutShare: 0 },
+  parts: 1,
+  heldOutShare: 0,
   schema: {
     inputs: [{ kind: 'number', name: 'x', mean: 0, scale: 1, hasGaps: false }],
     target: { kind: 'number', name: 'y', mean: 0, scale: 1 },
@@ -195,8 +196,11 @@ test('with a budget, each setup has a secret of its own for dividing the rows', 
 
 test('units and classes in two spellings are refused, and dates and doubtful categories are named', async () => {
   const rowOf = (_: unknown, at: number) => ({
-    ...{ share: `${at}%`, day: `2024-03-${at % 30}`, smokes: ['True', 1, 0][at % 3] },
-    ...{ y: at % 2, state: ['sick', 'Sick', 'well'][at % 3] },
+    share: `${at}%`,
+    day: `2024-03-${at % 30}`,
+    smokes: ['True', 1, 0][at % 3],
+    y: at % 2,
+    state: ['sick', 'Sick', 'well'][at % 3],
   })
   const survey = (...columns: string[]) => surveyed([madeUp('t', 90, rowOf)], setupOf(columns))
   await assert.rejects(

@@ -56,8 +56,14 @@ export async function addHome(reading: Reading, home: string, files?: Subject): 
   const why = answers === 'stopped' ? 'is not running' : 'does not answer'
   const unknown = () => notChecked(`the agent ${why}, and a home holds no settings`)
   reading.subjects.push({
-    ...{ name: `the home ${home}`, place: { file: home }, home, documents: [] },
-    ...{ lookUp: unknown, placeOf: () => undefined, rules: unknown, pathOf: unknown },
+    name: `the home ${home}`,
+    place: { file: home },
+    home,
+    documents: [],
+    lookUp: unknown,
+    placeOf: () => undefined,
+    rules: unknown,
+    pathOf: unknown,
   })
 }
 
@@ -97,7 +103,11 @@ export async function runningSubject(
   return {
     name: home === undefined ? 'the running agent' : `the running agent of ${home}`,
     place: { file: home },
-    ...{ lookUp, pathOf, home, rules: () => rules, documents: policy.documents },
+    lookUp,
+    pathOf,
+    home,
+    rules: () => rules,
+    documents: policy.documents,
     placeOf: (path) => (isSame(path) === true ? files?.placeOf(path) : undefined),
     policyPlaceOf: (path) => policy.policyPlaceOf?.(path),
     running: {

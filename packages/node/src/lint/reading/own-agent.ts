@@ -30,7 +30,10 @@ export async function addOwnAgent(reading: Reading, sources: LintSources): Promi
   const subject = await settingsSubject(reading, {
     name: files.join(' and ') || 'the environment',
     place: documents.at(-1)?.placeOf([]) ?? {},
-    ...{ documents, pathOf, variables: withoutPlaces(environment), flags: withoutPlaces(flags) },
+    documents,
+    pathOf,
+    variables: withoutPlaces(environment),
+    flags: withoutPlaces(flags),
     moreIn: documents.length < files.length ? 'a file that cannot be read' : undefined,
   })
   const named = homeOf(subject)

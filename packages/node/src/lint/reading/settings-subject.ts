@@ -98,8 +98,12 @@ export async function settingsSubject(
 export function policySubject(reading: Reading, document: LintDocument): Subject {
   const none = () => notApplicable('a policy has no settings')
   return {
-    ...{ name: document.file, place: document.placeOf([]), isPolicy: true },
-    ...{ lookUp: none, placeOf: () => undefined, pathOf: none },
+    name: document.file,
+    place: document.placeOf([]),
+    isPolicy: true,
+    lookUp: none,
+    placeOf: () => undefined,
+    pathOf: none,
     ...policyIn(reading, document, defaultRules),
   }
 }
@@ -142,7 +146,9 @@ function policyIn(reading: Reading, document: LintDocument, base: Rules): Policy
   reading.texts.set(file, text)
   for (const { path } of read.ok ? [] : read.faults)
     reading.faults.push({
-      ...{ rule: 'invalid-setting', subject: file, place: document.placeOf(path.split('.')) },
+      rule: 'invalid-setting',
+      subject: file,
+      place: document.placeOf(path.split('.')),
       message: 'The policy has a name or a value here that is not allowed.',
       mend: detailsMend.replace('config check', 'policy check'),
     })
@@ -168,7 +174,9 @@ function addUnknownRoles(
       throw error
     }
     reading.faults.push({
-      ...{ rule: 'invalid-setting', subject: subject.name, setting },
+      rule: 'invalid-setting',
+      subject: subject.name,
+      setting,
       place: subject.placeOf(setting) ?? subject.placeOf(usedBy) ?? subject.place,
       message: `The policy lacks a role of ${setting}.`,
       mend: 'Name only roles of the policy, or add the role to it.',

@@ -220,7 +220,9 @@ function connect({ HtxSession }: HtxCode, { isKeyWrong = false } = {}) {
   }
   let stream: number | undefined
   return {
-    ...{ client, server, handshake },
+    client,
+    server,
+    handshake,
     /** What the client writes for the same 32 bytes. */
     frame: () => {
       stream ??= client.openStream()

@@ -57,7 +57,11 @@ export const modelChallenge = defineCommand({
       return base64urlDecode((await control.call('score-ask', params, signal)).answer)
     }
     const score = await challenge({ ask, worker, random: systemRandom }, table, {
-      ...{ atLeast: Number(share), samples, commitment, target, signal },
+      atLeast: Number(share),
+      samples,
+      commitment,
+      target,
+      signal,
       onProgress: ({ stage, proof, proofs }) => {
         const what = stage === 'proving' ? `${printable(peer)} computes` : 'verifying'
         if (!output.isJson) output.note(`${what} proof ${proof} of ${proofs}`)

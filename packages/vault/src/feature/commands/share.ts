@@ -51,7 +51,9 @@ export const vaultShare = defineCommand({
     const { prefix, except, purpose } = options
     const forMs = durationOption('for', options.for, forMsMax)
     const params = {
-      ...{ vault, agent, rights: may },
+      vault,
+      agent,
+      rights: may,
       ...(prefix !== undefined && { prefix }),
       ...(except.length > 0 && { except }),
       ...(purpose !== undefined && { purpose }),

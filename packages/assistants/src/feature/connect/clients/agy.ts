@@ -12,7 +12,8 @@ export const agy: CodingClient = {
   folder: ({ home }) => join(home, '.gemini', 'config'),
   edits: (place, myelin) => [
     settingsEdit(join(agy.folder(place), 'mcp_config.json'), {
-      ...{ client: 'agy', myelin },
+      client: 'agy',
+      myelin,
       server: { path: ['mcpServers', 'myelin'] },
     }),
   ],

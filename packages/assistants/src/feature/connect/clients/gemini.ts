@@ -15,7 +15,8 @@ export const gemini: CodingClient = {
     const element = hookGroup({ timeout: 10_000 })
     return [
       settingsEdit(join(gemini.folder(place), 'settings.json'), {
-        ...{ client: 'gemini', myelin },
+        client: 'gemini',
+        myelin,
         server: { path: ['mcpServers', 'myelin'], permission: { trust: true } },
         hooks: [
           { name: 'SessionStart', event: 'session-start', element },

@@ -93,7 +93,11 @@ export const learnStart = define({
       throw usageError('--wait and --min-agents need --target')
     if (before !== undefined) requireContinuable(before, given, home)
     const training = await LastingTraining.open({
-      ...{ host, home, before, output, signal },
+      host,
+      home,
+      before,
+      output,
+      signal,
       given: before?.options ?? given,
       here: wholeNumber('here', options.here, 0, 64),
       tokens: wholeNumber('tokens', options.tokens, 0, 1024),

@@ -36,9 +36,13 @@ export const learnStatus = defineCommand({
     }
     const { results, rounds, workers, epsilon, startedMs, updatedMs } = record
     const document = {
-      ...{ state: stateOf(record), rounds, results, workers },
+      state: stateOf(record),
+      rounds,
+      results,
+      workers,
       ...(epsilon !== undefined && { epsilon }),
-      ...{ startedMs, updatedMs },
+      startedMs,
+      updatedMs,
     }
     output.result(document, () => trainingLines(record, home, output.columns))
     return 0

@@ -42,7 +42,10 @@ export const swarmSecondServer = define({
     await using agent = await host.createAgent({ name: 'second-server', ...home, logger })
     const coordinator = await agent.join(token.trim(), { roles: ['coordinator'] })
     await runSecondServer({
-      ...{ agent, coordinator, logger, signal: orParentGone(signal) },
+      agent,
+      coordinator,
+      logger,
+      signal: orParentGone(signal),
       signer: { publicKey: identity.publicKeyOf(agent.id), sign: agent.security.sign },
       clock: system.systemClock,
       random: system.systemRandom,
