@@ -112,17 +112,7 @@ export async function raftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
     get stopped() {
       return replica.stopped
     },
-    // Every version answers a pre-vote, and one that is refused changes nothing.
-    probe: (to) => {
-      const question = {
-        from: parts.id,
-        to,
-        term: 1,
-        last: { term: 0, index: 0 },
-        isTransfer: false,
-      }
-      frames.send(to, withLineage(lineage(), encodeMessage({ kind: 'pre-vote', ...question })))
-    },
+    probe: (to) => frames.send(to, withLineage(lineage(), encodeMessage(probeOf(parts.id, to)))),
     disconnected: (node) => replica.expectNothing(node),
     transfer: (to) => replica.transfer(to),
     take: (from, bytes, snapshot) => {
@@ -146,6 +136,11 @@ export async function raftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
     },
     [Symbol.asyncDispose]: () => replica[Symbol.asyncDispose](),
   }
+}
+
+/** Every version answers a pre-vote, and one that is refused changes nothing. */
+function probeOf(from: Message['from'], to: Message['to']): Message {
+  return { kind: 'pre-vote', from, to, term: 1, last: { term: 0, index: 0 }, isTransfer: false }
 }
 
 export async function pbftCore(parts: ClusterCoreParts): Promise<ClusterCore> {

@@ -57,14 +57,9 @@ export async function openHtx(host: HtxHost): Promise<OpenHtx & AllDuties> {
     if (keys.listeners.size > 0) await news.spread(isOldValid)
   }
   const keys: HtxKeys = new HtxKeys({ store, clock, random, secret, ownChanged })
-  const { templateFile } = settings.htx
-  const template =
-    templateFile === undefined
-      ? undefined
-      : await (await import('./client/browser-template.ts')).readTemplate(templateFile)
+  const template = await templateIn(settings.htx.templateFile)
   const closing = new AbortController()
   const acme = certifier(host, keys, closing.signal)
-  const certify = acme?.certify
   let chain: (() => TlsIdentity['cert'] | undefined) | undefined
   const load = async () => {
     const { HtxTransport } = await import('./htx-transport.ts')
@@ -78,7 +73,7 @@ export async function openHtx(host: HtxHost): Promise<OpenHtx & AllDuties> {
       tls,
       quic,
       template,
-      certify,
+      certify: acme?.certify,
       showsCertificate: (shown) => {
         chain = shown
       },
@@ -108,10 +103,7 @@ export async function openHtx(host: HtxHost): Promise<OpenHtx & AllDuties> {
         : await forgetCaller(keys, peer, forgetting),
     end: () => {
       lock ??= lockKeys(host.home.path)
-      if (keys.listeners.size === 0) return
-      const message =
-        'the agent listens behind a web site; remove the addresses with /htx from the setting listen, and restart it first'
-      throw new NodeError('NODE_HTX_KEY', message, { kind: 'usage' })
+      requireNoListeners(keys)
     },
     close: () => {
       closing.abort()
@@ -120,6 +112,18 @@ export async function openHtx(host: HtxHost): Promise<OpenHtx & AllDuties> {
     },
   } satisfies AllDuties
   return Object.assign(keys, { transport, heldNames }, duties)
+}
+
+async function templateIn(file: string | undefined) {
+  if (file === undefined) return undefined
+  return await (await import('./client/browser-template.ts')).readTemplate(file)
+}
+
+function requireNoListeners(keys: HtxKeys): void {
+  if (keys.listeners.size === 0) return
+  const message =
+    'the agent listens behind a web site; remove the addresses with /htx from the setting listen, and restart it first'
+  throw new NodeError('NODE_HTX_KEY', message, { kind: 'usage' })
 }
 
 /** A second process would not see a revocation, and would undo it with its next change. */

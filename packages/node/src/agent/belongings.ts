@@ -63,10 +63,7 @@ export interface Belongings {
 export async function openBelongings(creation: Creation): Promise<Belongings> {
   const { configuration, options, clock, random, logger, log, opened, meshKey } = creation
   const home = await openAgentHome(creation)
-  const isOwnFolder = configuration.home !== undefined && options.store === undefined
-  const claim = isOwnFolder
-    ? opened.use(new HomeClaim(configuration.home, options.logger))
-    : undefined
+  const claim = claimHome(creation)
   const certificates = opened.use(
     await AgentCertificates.open({
       ...creation,
@@ -131,6 +128,11 @@ export async function openBelongings(creation: Creation): Promise<Belongings> {
       ? undefined
       : await prepareP256Companion(keys, random, hybridKey),
   }
+}
+
+function claimHome({ configuration, options, opened }: Creation): HomeClaim | undefined {
+  if (configuration.home === undefined || options.store !== undefined) return undefined
+  return opened.use(new HomeClaim(configuration.home, options.logger))
 }
 
 async function openAgentHome({ configuration, options, random, opened }: Creation): Promise<Home> {

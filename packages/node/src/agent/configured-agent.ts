@@ -110,16 +110,7 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
     this.metrics = agentMetrics(fabric, state.log, buffers)
     this.contacts = new Contacts(fabric, clock, parts.environment.releases)
     this.features = new FeatureRunner(state.features, featureHost(this, state))
-    this.#health = new AgentHealth(
-      [
-        () => ownHealth(this, state),
-        async () => this.portHealth.map((line) => ({ ...line, about: 'listen' })),
-        async () => (this.relay?.health() ?? []).map((line) => ({ ...line, about: 'relay' })),
-        () => restoreHealth(configuration.home),
-        () => this.features.health(),
-      ],
-      this.metrics,
-    )
+    this.#health = this.#healthOfParts()
     this.resources = opened.use(
       new MemoryKeeper({
         buffers,
@@ -301,6 +292,20 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
         !access.isRemoved(id),
       isDiscovering: () => searches || trust.list().some(({ swarm }) => swarm === 'host'),
     })
+  }
+
+  #healthOfParts(): AgentHealth {
+    const state = this.#state
+    return new AgentHealth(
+      [
+        () => ownHealth(this, state),
+        async () => this.portHealth.map((line) => ({ ...line, about: 'listen' })),
+        async () => (this.relay?.health() ?? []).map((line) => ({ ...line, about: 'relay' })),
+        () => restoreHealth(state.configuration.home),
+        () => this.features.health(),
+      ],
+      this.metrics,
+    )
   }
 
   #networkMembers(): OwnNetwork {

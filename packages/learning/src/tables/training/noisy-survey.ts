@@ -97,7 +97,10 @@ export async function surveyWithNoise(
       ? { kind: 'number', name, ...scaling[last]! }
       : classesColumn(name, classes)
   const survey = surveyOf(columns, inputs, target, rows)
-  if (classes === undefined) return survey
+  return classes === undefined ? survey : withClassesNote(survey, classes)
+}
+
+function withClassesNote(survey: Survey, classes: readonly string[]): Survey {
   const listed = classes.slice(0, numberedClassesMax).map(shown).join(', ')
   const note = `rows of other classes than ${listed} are left out, if there are any; --classes names rare ones`
   return { ...survey, notes: [...survey.notes, note] }
