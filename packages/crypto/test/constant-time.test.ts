@@ -107,6 +107,8 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'packages/identity/src/trust/token-text.ts':
     'a checksum against typing errors, which its reader can compute',
   'packages/jobs/src/attempt-reports.ts': 'parts that the worker has read and made',
+  'packages/jobs/src/brokers/credential-exchange.ts':
+    'certificates, revocation lists and trust bundles, which are public',
   'packages/jobs/src/keeper/job-states.ts': 'the submitter’s own inputs',
   'packages/jobs/src/result-proof.ts': 'digests in a signed proof',
   'packages/keystore/src/tpm/quote.ts':
