@@ -15,7 +15,7 @@ export async function jobsScene(cell: Cell, server: Troubled): Promise<Scene> {
   await worker.join(await submitter.invite({ roles: ['worker'] }))
   const { promise: over, resolve: release } = Promise.withResolvers<void>()
   await worker.jobs.work<string>('held', ({ input }) => over.then(() => input)).ready
-  await worker.jobs.work<string>('quick', ({ input }) => input).ready
+  await worker.jobs.work<string>('quick', ({ input }) => input, { concurrency: 16 }).ready
   const done = new Set<string>()
   let count = 0
   const follow = async (id: string, job: Job) => {
