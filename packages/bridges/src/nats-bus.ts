@@ -45,10 +45,10 @@ class NatsBus implements Bus {
     const given = await readBrokerAddress(options.url).catch((cause: Error) => {
       throw bridgeError(cause.message, cause)
     })
-    const { user = given.user, password = given.password } = options
+    const { user, password } = options
     const dialer = new NatsDialer({
       client: this.#nats,
-      address: { ...given, user, password },
+      address: { ...given, login: { user, password } },
       clock: systemClock,
       pingMs: 0.4 * pingMs,
     })

@@ -83,7 +83,7 @@ export class MailConsumer {
     return this.#link.call({ subject: apiOf(verb, name), body: new Uint8Array() }, consumerMissing)
   }
 
-  /** Those of Myelin 0.2 never expire. An agent that still runs creates its consumer again. */
+  /** Those of earlier versions never expire. An agent that still runs creates its consumer again. */
   async #deleteUnused(): Promise<void> {
     for (let offset = 0; ; ) {
       const page = await this.#link.call<{ readonly consumers: readonly ConsumerInfo[] | null }>({

@@ -37,10 +37,10 @@ export async function nats(options: NatsOptions): Promise<MailEngine> {
   const client = await loadClient(() => import('@nats-io/transport-node'), 'nats')
   const url = options.url.includes('://') ? options.url : `nats://${options.url}`
   const address = await readBrokerAddress(url)
-  const { user = address.user, password = address.password, replicas = address.replicas } = options
+  const { user, password, replicas = address.replicas } = options
   const engine = new NatsEngine(
     client,
-    { ...address, user, password, replicas },
+    { ...address, login: { user, password }, replicas },
     { ...options, url },
   )
   try {

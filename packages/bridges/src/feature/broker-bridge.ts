@@ -48,7 +48,7 @@ export async function runBrokerBridge(context: Context, { url, schemes, connect 
   const parsed = placeOf(url)
   if (parsed === undefined || !schemes.includes(parsed.scheme))
     throw usageError(
-      `${JSON.stringify(url.slice(0, 80))} is not the address of a broker; write ${schemes[0]}://HOST:PORT`,
+      `${JSON.stringify(url.replace(/(^|\/\/)(?![a-z]+:\/\/).*@/s, '$1').slice(0, 80))} is not the address of a broker; write ${schemes[0]}://HOST:PORT`,
     )
   await context.host.runService(context, async (agent) => {
     const { bridgeBus } = await import('../bus-bridge.ts')

@@ -87,10 +87,11 @@ export class NatsDialer {
     const { client, address, pingMs = 10_000 } = this.#parts
     // A file may be missing for a moment while it is replaced.
     const renewed = (await address.readAgain?.().catch(() => undefined)) ?? address
-    const { user = address.user, password = address.password, ca, cert, key } = renewed
+    const { user = renewed.user, password = renewed.password } = address.login ?? {}
+    const { ca, cert, key } = renewed
     // The client gives TLS no name for an IP address, so a certificate for "localhost" would pass.
     const tls = {
-      host: certifiedNameOf(host, address.hosts),
+      host: certifiedNameOf(host, address),
       ...(ca && { ca }),
       ...(cert && { cert, key }),
     }
@@ -132,9 +133,15 @@ export class NatsDialer {
   }
 }
 
-/** Servers advertise each other by IP address. Those behind one name have a certificate for it. */
-export function certifiedNameOf(host: string, given: readonly string[]): string {
-  const candidates = given.length === 1 ? [host, ...given] : [host]
+/**
+ * Servers advertise each other before TLS begins, mostly by IP address. Anybody can have a public
+ * certificate for a host of their own, so an advertised host counts as the name only with `ca`.
+ */
+export function certifiedNameOf(
+  host: string,
+  { hosts: given, ca }: Pick<StoreAddress, 'hosts' | 'ca'>,
+): string {
+  const candidates = given.length > 1 ? [host] : ca ? [host, ...given] : given
   const names = candidates.map((one) => one.replace(/:\d+$/, '').replace(/^\[|\]$/g, ''))
   return names.find((name) => isIP(name) === 0) ?? (names[0] as string)
 }

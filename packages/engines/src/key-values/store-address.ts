@@ -32,6 +32,8 @@ export interface StoreAddress {
   readonly isCluster?: boolean
   /** The user accepts a Redis that may confirm a write before it is on the disk. */
   readonly isRelaxed?: boolean
+  /** For NATS: what a program has given beside the address. It comes before `user` and `password`. */
+  readonly login?: Partial<Pick<StoreAddress, 'user' | 'password'>>
   /** Reads the files again, since credentials and certificates are renewed. */
   readAgain?(): Promise<StoreAddress>
 }

@@ -89,7 +89,8 @@ export class RedisConnection implements Disposable {
     try {
       return await this.send<Answer>(words)
     } catch (error) {
-      if (/^(?:NOPERM|ERR (?!max number))/.test((error as Error).message)) return undefined
+      if (/^(?:NOPERM|ERR (?!max number|WAIT cannot be used))/.test((error as Error).message))
+        return undefined
       throw error
     }
   }
