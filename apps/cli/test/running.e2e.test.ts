@@ -143,6 +143,7 @@ test('the service of a worker runs jobs, alone or after that of its agent', asyn
   for (const wrong of [
     ['--', 'missing'],
     ['--concurrency', '0', 'answer'],
+    ['--at', 'nats://secret@127.0.0.1', 'answer'],
     ['--at', 'redis://u:secret@127.0.0.1', 'answer'],
   ]) {
     const { code, stdout, stderr } = await service('install', '--work', 'q', ...wrong)

@@ -45,8 +45,10 @@ export async function withWorker(
     throw usageError('a command and the options of a worker need --work QUEUE')
   }
   if (command.length === 0) throw usageError('--work needs the command of the worker, after "--"')
-  if (/:\/\/[^@]*:.*@/.test(at ?? ''))
-    throw usageError('a password must not stand in a service file; use ?password-file=FILE in --at')
+  if (/:\/\/[^@]*:.*@/.test(at ?? '') || /^(?:nats|tls):[^@]*@(?!.*-file=)/.test(at ?? ''))
+    throw usageError(
+      'a secret must not stand in a service file; use ?password-file= or ?token-file= in --at',
+    )
   const drainMs =
     numberOption('drain-ms', options['drain-ms'], { min: 0, max: timeoutMsMax }) ?? drainMsDefault
   const after = existsSync(agentService.file) ? agentService.name : undefined
