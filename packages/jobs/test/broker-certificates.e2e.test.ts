@@ -116,3 +116,20 @@ test(
     }
   }),
 )
+
+test(
+  'a revoked submitter is refused by a worker that trusts it, and that finds an old list in the broker',
+  { skip },
+  inBoth(async ({ enrolled, start, revoke }) => {
+    await (await enrolled('bob')).close()
+    const eve = await enrolled('eve')
+    const { id } = await eve.jobs.submit('q')
+    await eve.close()
+    await revoke('eve')
+    const bob = await start('bob')
+    await bob.trust.add({ agent: eve.id, roles: ['member'], source: 'manual', addedMs: 0 })
+    bob.jobs.work('q', () => 'ran')
+    await says(bob, /is not admitted here \(certificate_revoked\)/)
+    assert.equal((await (await bob.jobs.get(id)).status()).state, 'waiting')
+  }),
+)

@@ -27,7 +27,7 @@ async function heldUp() {
     leaseMs,
     random: systemRandom,
     records: { link: { clock, broker, use, resets: new Set() } },
-    exchange: {},
+    exchange: { isRevoked: () => false },
     maintenance: { members: new Set() },
     registry: {
       newName: () => `worker-${++registrationsCount}`,

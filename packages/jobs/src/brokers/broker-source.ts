@@ -62,7 +62,7 @@ export class BrokerSource implements JobSource, Member {
       key: workerKey({ agent, number }),
       clock: records.link.clock,
       registry,
-      isRefused: () => parts.exchange.ownFault !== undefined,
+      isRefused: () => parts.exchange.isRevoked(agent),
     })
     this.#picker = new JobPicker(consumer, parts, {
       registration,

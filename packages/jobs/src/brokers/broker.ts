@@ -115,13 +115,6 @@ export interface Listening extends Disposable {
   readonly ready: Promise<void>
 }
 
-export interface BrokerParts {
-  /** Called when a connection is new, so that news may have been missed. */
-  reset(): void
-  /** By the clock of the broker. */
-  nowMs(): number
-}
-
 export interface Greeting {
   /** The stored mark of the key. */
   readonly mark: string

@@ -1,12 +1,12 @@
 // Lets the agents of one authority work together without having met. Each stores its certificate in the
 // broker, and the revocation lists and trust bundles that it has fetched. The reader checks them all.
 
-import { equalBytes } from '@myelin/base'
+import { equalBytes, sleep } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { hasCode } from '../errors.ts'
 import { queuesMax } from '../limits.ts'
 import type { BrokerLink } from './broker-link.ts'
-import { credentialsMs, documentKeptMs, pollMs } from './limits.ts'
+import { authorityMs, credentialsMs, documentKeptMs, pollMs } from './limits.ts'
 
 /** The certificates of this agent and of others. */
 export interface AgentCredentials {
@@ -23,9 +23,13 @@ export interface AgentCredentials {
   check(agent: AgentId, certificate: Uint8Array): string | undefined
   /** The agent's rules use the certificate from now on, if it is valid. */
   learn(agent: AgentId, certificate: Uint8Array): void
+  /** Whether the agent has a certificate of that one. */
+  knows(agent: AgentId): boolean
   /** Why the agent's rules do not admit that one. */
   refusalOf(agent: AgentId): string | undefined
 }
+
+const revoked = 'certificate_revoked'
 
 type Kind = 'certificate' | 'list'
 
@@ -42,6 +46,7 @@ export class CredentialExchange {
   /** The last search for the certificate of each agent, by the name of that, and why it was refused. */
   readonly #lookups = new Map<string, Lookup>()
   readonly #faults = new Map<AgentId, string>()
+  readonly #followedMs = new Map<string, number>()
   /** What was last compared with the broker. */
   #own: Uint8Array | undefined
   #documents: AgentCredentials['documents'] = new Map()
@@ -63,7 +68,7 @@ export class CredentialExchange {
 
   /** Says of an agent why it is not admitted, whatever its roles. */
   refusalOf(agent: AgentId): string | undefined {
-    const reason = this.#credentials.refusalOf(agent)
+    const reason = this.isRevoked(agent) ? revoked : this.#credentials.refusalOf(agent)
     if (reason === undefined) return undefined
     const fault = this.#faults.get(agent) ?? reason
     const advice =
@@ -73,9 +78,9 @@ export class CredentialExchange {
     return `is not admitted here (${fault})${advice}`
   }
 
-  /** Set if this agent's certificate is revoked or has expired, so that others would refuse its results. */
-  get ownFault(): string | undefined {
-    return this.#ownFault
+  /** Whether the certificate that an agent has in the broker was revoked when it was last checked. */
+  isRevoked(agent: AgentId): boolean {
+    return (agent === this.#self ? this.#ownFault : this.#faults.get(agent)) === revoked
   }
 
   heard(announcement: string): void {
@@ -93,14 +98,14 @@ export class CredentialExchange {
       own === this.#own &&
       documents.entries().every(([url, one]) => known.has(url) && known.get(url) === one)
     if (isSame && nowMs - this.#syncedMs < credentialsMs) return this.#syncing
+    for (const url of documents.keys())
+      if (!this.#followedMs.has(url)) this.#followedMs.set(url, nowMs)
     this.#own = own
     this.#documents = documents
     this.#syncedMs = nowMs
     const sync = async () => {
       await Promise.all([this.#syncOwn(), ...documents.keys().map((url) => this.#syncList(url))])
-      const fault = own && this.#credentials.check(this.#self, own)
-      this.#ownFault =
-        fault === 'certificate_revoked' || fault === 'certificate_expired' ? fault : undefined
+      this.#ownFault = own && this.#credentials.check(this.#self, own)
     }
     this.#syncing = this.#syncing.then(sync, sync).catch((error) => {
       this.#syncedMs = Number.NEGATIVE_INFINITY
@@ -109,11 +114,22 @@ export class CredentialExchange {
     return this.#syncing
   }
 
-  /** Applies a rule to an agent. If that refuses, it reads the agent's certificate, unless it has done so within `ageMs`. */
-  async admits(agent: AgentId, isAllowed: () => boolean, ageMs: number = 0): Promise<boolean> {
+  /** Applies a rule to an agent, after reading its certificate and the lists for that if they are needed. */
+  async admits(agent: AgentId, isAllowed: () => boolean): Promise<boolean> {
+    // This adds the lists for a certificate that the home has kept.
+    const wasAllowed = isAllowed()
     await this.sync()
-    if (isAllowed()) return true
-    if (!this.#credentials.isVerifying) return false
+    if (!this.#credentials.isVerifying || agent === this.#self) return isAllowed()
+    await this.#authorityHeard()
+    if (!wasAllowed) await this.lookUp(agent, 0)
+    else if (!this.#credentials.knows(agent) || this.isRevoked(agent))
+      await this.lookUp(agent, credentialsMs)
+    return isAllowed() && !this.isRevoked(agent)
+  }
+
+  /** Reads the certificate of an agent, unless that was done within `ageMs` and none was announced since. */
+  async lookUp(agent: AgentId, ageMs: number): Promise<void> {
+    if (!this.#credentials.isVerifying) return
     const name = this.#nameOf('certificate', agent)
     const atMs = this.#link.clock.monotonicMs()
     const known = this.#lookups.get(name)
@@ -121,22 +137,37 @@ export class CredentialExchange {
     else {
       if (this.#lookups.size >= 2 * queuesMax)
         for (const cache of [this.#lookups, this.#faults]) cache.clear()
-      const done = this.#lookUp(agent, name).finally(() => {
-        lookup.isRunning = false
-      })
+      const done = this.#learn(agent, name)
+        .catch((error) => {
+          this.#lookups.delete(name)
+          throw error
+        })
+        .finally(() => {
+          lookup.isRunning = false
+        })
       const lookup: Lookup = { atMs, done, isRunning: true }
       this.#lookups.set(name, lookup)
       await done
     }
-    return isAllowed()
   }
 
-  async #lookUp(agent: AgentId, name: string): Promise<void> {
+  /** A stored list may be an old one, so the first answer of the authority is worth a short wait. */
+  async #authorityHeard(): Promise<void> {
+    const { clock } = this.#link
+    for (const url of this.#credentials.documents.keys()) {
+      const endMs = (this.#followedMs.get(url) ?? clock.monotonicMs()) + authorityMs
+      while (this.#credentials.documents.get(url) === undefined && clock.monotonicMs() < endMs)
+        await sleep(clock, 10)
+    }
+  }
+
+  async #learn(agent: AgentId, name: string): Promise<void> {
     const certificate = await this.#read(name)
     if (certificate === undefined) return void this.#faults.delete(agent)
     // It counts only after the lists of its issuers.
     this.#credentials.check(agent, certificate)
     await this.sync()
+    await this.#authorityHeard()
     const fault = this.#credentials.check(agent, certificate)
     if (fault !== undefined) return void this.#faults.set(agent, fault)
     this.#faults.delete(agent)

@@ -37,7 +37,8 @@ export class JobPicker {
   readonly #consumer: Consumer
   readonly #parts: PickerParts
   readonly #work: Work
-  readonly #excluded = new Set<AgentId>()
+  /** Submitters that the rules refuse, and when this worker looks again. */
+  readonly #excluded = new Map<AgentId, number>()
   /** Submitters whose next retry this worker has left to a better one, and when it looks again. */
   readonly #passedOver = new Map<AgentId, number>()
   #isPaused = false
@@ -50,10 +51,9 @@ export class JobPicker {
   }
 
   get refusal(): string | undefined {
-    const { ownFault } = this.#parts.exchange
-    if (ownFault !== undefined)
-      return `others would refuse its results (${ownFault}); enrol this agent again`
-    const [excluded] = this.#excluded
+    if (this.#parts.exchange.isRevoked(this.#parts.self))
+      return 'others would refuse its results (certificate_revoked); enrol this agent again'
+    const [excluded] = this.#excluded.keys()
     if (excluded === undefined) return undefined
     const refusal = this.#parts.exchange.refusalOf(excluded)
     if (refusal !== undefined) return `the submitter ${excluded} ${refusal}`
@@ -73,11 +73,13 @@ export class JobPicker {
   readmit(): boolean {
     const { records, mayGive, exchange } = this.#parts
     const before = this.#excluded.size + this.#passedOver.size
-    for (const agent of this.#excluded)
-      if (mayGive(agent, this.#consumer.queue)) this.#excluded.delete(agent)
-      else exchange.admits(agent, () => false, limits.pollMs).catch(() => {})
-    for (const [agent, untilMs] of this.#passedOver)
-      if (untilMs <= records.link.clock.monotonicMs()) this.#passedOver.delete(agent)
+    for (const sources of [this.#excluded, this.#passedOver])
+      for (const [agent, untilMs] of sources)
+        if (untilMs <= records.link.clock.monotonicMs()) sources.delete(agent)
+    for (const agent of this.#excluded.keys())
+      if (mayGive(agent, this.#consumer.queue) && !exchange.isRevoked(agent))
+        this.#excluded.delete(agent)
+      else exchange.lookUp(agent, limits.pollMs).catch(() => {})
     return this.#excluded.size + this.#passedOver.size < before
   }
 
@@ -134,8 +136,8 @@ export class JobPicker {
   #excludedSources(): readonly string[] {
     const { records } = this.#parts
     return [
-      ...Array.from(this.#excluded, (agent) => records.sourceOf(agent, 'submitter')),
-      ...[...this.#excluded, ...this.#passedOver.keys()].map((agent) =>
+      ...Array.from(this.#excluded.keys(), (agent) => records.sourceOf(agent, 'submitter')),
+      ...[...this.#excluded.keys(), ...this.#passedOver.keys()].map((agent) =>
         records.sourceOf(agent, 'retries'),
       ),
     ]
@@ -160,7 +162,7 @@ export class JobPicker {
       if (!isKnown && this.#excluded.size >= queuesMax)
         return await this.#putBack(found, limits.tickMs)
       if (!isKnown) logger.log('warn', 'job-submitter-refused', { queue, submitter })
-      this.#excluded.add(submitter)
+      this.#excluded.set(submitter, records.link.clock.monotonicMs() + limits.excludedMs)
       return await this.#move(found, 'submitter')
     }
     const lane = waitingLane(found.record.entry)

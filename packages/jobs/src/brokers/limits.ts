@@ -42,6 +42,10 @@ export const silenceMs = 3000
 export const lossMs = 86_400_000
 /** How often an agent compares its certificate and lists with the broker's, apart from notifications, in ms. */
 export const credentialsMs = 60_000
+/** How long the first admission waits for a revocation list from the authority, in ms. */
+export const authorityMs = 2000
+/** How long a worker leaves out a refused submitter before it looks whether that still has jobs, in ms. */
+export const excludedMs = 120_000
 /** How long a broker keeps a revocation list, and a certificate after its end, in ms. */
 export const documentKeptMs = 7 * 86_400_000
 /** A value up to this size is kept in the record of its job. */

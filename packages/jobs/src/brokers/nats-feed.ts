@@ -40,11 +40,12 @@ export class NatsFeed implements Feed {
   readonly #waiting: Listening
   /** Those that may have tickets, in the order of their turns. */
   readonly #lists = new Map<string, WaitList>()
+  /** Until when lists have a ticket that this worker has put off. */
+  readonly #deferred = new Map<string, number>()
   #idle: Disposable | undefined
   /** Changes of that subscription which the server may not have yet. A job that comes meanwhile may wake nobody. */
   #changes = 0
   #isComplete = false
-  #deferredMs = Number.NEGATIVE_INFINITY
   #isClosed = false
 
   constructor(parts: NatsFeedParts) {
@@ -69,14 +70,15 @@ export class NatsFeed implements Feed {
   async pick(request: PickRequest): Promise<Picked> {
     const { streams, tickets, clock } = this.#parts
     if (request.isThorough || !this.#isComplete) await this.#readLists()
+    for (const [key, untilMs] of this.#deferred) {
+      this.#note(key)
+      if (untilMs < clock.monotonicMs()) this.#deferred.delete(key)
+    }
     const drawn = await this.#draw(request)
     const isFull = drawn.length >= request.count
     if (isFull) await this.passOn()
     const [jobs, pause] = await Promise.all([
-      tickets.redeemWaiting(drawn, (delayMs) => {
-        if (delayMs < pollMs)
-          this.#deferredMs = Math.max(this.#deferredMs, clock.monotonicMs() + delayMs + tickMs)
-      }),
+      tickets.redeemWaiting(drawn, (subject, delayMs) => this.#defer(subject, delayMs)),
       drawn.length > 0 && streams.last('STATE', `state.flag.${request.pauseFlag}`),
     ])
     if (pause) {
@@ -85,7 +87,7 @@ export class NatsFeed implements Feed {
     }
     if (!isFull) this.#becomeIdle()
     const hasMore = isFull || this.#next(request).length > 0
-    return { jobs, hasMore, hasDeferred: this.#deferredMs > clock.monotonicMs() }
+    return { jobs, hasMore, hasDeferred: this.#deferred.size > 0 }
   }
 
   async passOn(): Promise<void> {
@@ -101,6 +103,12 @@ export class NatsFeed implements Feed {
     this.#isClosed = true
     this.#waiting[Symbol.dispose]()
     this.#idle?.[Symbol.dispose]()
+  }
+
+  #defer(subject: string, delayMs: number): void {
+    const key = subject.slice(`wait.${this.#token}.`.length)
+    const untilMs = this.#parts.clock.monotonicMs() + delayMs + tickMs
+    if (delayMs < pollMs) this.#deferred.set(key, Math.max(untilMs, this.#deferred.get(key) ?? 0))
   }
 
   #becomeIdle(): void {

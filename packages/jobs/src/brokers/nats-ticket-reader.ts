@@ -76,7 +76,9 @@ export class NatsTicketReader {
       if (delivery === undefined) scan.pending.delete(seq)
       else found.push(delivery)
     }
-    while (found.length < batch && scan.pending.size < scannedMax) {
+    // Jobs expire in about the order of their tickets, so reading far ahead gains nothing.
+    const pendingMax = /^(?:expiry|due[.]end)/.test(subject) ? 2 * batch : scannedMax
+    while (found.length < batch && scan.pending.size < pendingMax) {
       const delivery = this.#deliver(
         scan,
         await this.#streams.next('TICKETS', `ticket.${subject}`, scan.nextSeq),

@@ -132,12 +132,12 @@ export class NatsTickets {
   /** Returns the jobs of these tickets that a worker has to look at. `deferred` is called for each that comes again. */
   redeemWaiting(
     drawn: readonly Drawn[],
-    deferred: (delayMs: number) => void,
+    deferred: (subject: string, delayMs: number) => void,
   ): Promise<readonly Filed[]> {
     const watched = drawn.map((ticket) => ({
       ...ticket,
       answer: (delayMs?: number) => {
-        if (delayMs) deferred(delayMs)
+        if (delayMs) deferred(ticket.subject, delayMs)
         ticket.answer(delayMs)
       },
     }))

@@ -3,7 +3,7 @@
 import { type Clock, withDeadline } from '@myelin/base'
 import { NatsLink, RedisLink, readBrokerAddress } from '@myelin/engines/brokers'
 import { hasCode } from '../errors.ts'
-import type { Broker, BrokerParts } from './broker.ts'
+import type { Broker } from './broker.ts'
 import { BrokerBackend, type BrokerBackendParts } from './broker-backend.ts'
 import { BrokerLink } from './broker-link.ts'
 import { asJobError } from './engine-errors.ts'
@@ -21,11 +21,8 @@ export interface OpenBrokerParts extends BrokerBackendParts {
 export async function openBroker(url: string, parts: OpenBrokerParts): Promise<BrokerBackend> {
   const { clock, logger } = parts
   const address = await readBrokerAddress(url).catch(asJobError)
-  const { reset, nowMs }: BrokerParts = {
-    reset: () => link.reset(),
-    nowMs: () => link.clock.wallMs(),
-  }
-  const shared = { clock, logger, reset }
+  const nowMs = (): number => link.clock.wallMs()
+  const shared = { clock, logger, reset: (): void => link.reset() }
   const redis = address.scheme.startsWith('redis') ? new RedisLink(address, shared) : undefined
   const space = redis?.name ?? address.name
   const key = await QueueKey.read(parts.keyFile, space)

@@ -25,6 +25,7 @@ export class PickLoop {
   #isThorough = true
   /** Whether the broker may choose this worker for a job, or has done so. */
   #isOffered = false
+  #hasDeferred = false
   #lookMs: number | undefined
   #failedMs = Number.NEGATIVE_INFINITY
 
@@ -38,6 +39,7 @@ export class PickLoop {
     const nowMs = link.clock.monotonicMs()
     // What a failed pick has taken stays hidden for a while.
     const isDue = (this.#lookMs ?? Infinity) <= nowMs || nowMs - this.#failedMs < settleMs
+    this.#mayHave ||= this.#hasDeferred
     if (!(picker.readmit() || isPoll || isDue)) return void this.run()
     this.#lookMs = undefined
     picker.learn(view).then(
@@ -59,7 +61,7 @@ export class PickLoop {
         const { hasMore, hasDeferred } = await picker.pick(this.feed, room(), isThorough)
         if (hasMore) this.#mayHave = true
         else this.#isOffered = true
-        if (hasDeferred) this.#lookMs = 0
+        this.#hasDeferred = hasDeferred === true
       }
     } catch {
       this.#failed()

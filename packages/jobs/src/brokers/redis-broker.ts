@@ -187,7 +187,8 @@ export class RedisBroker implements Broker {
   }
 
   async document(name: string): Promise<Uint8Array | undefined> {
-    return (await this.#send<Buffer | null>('GET', `${this.#prefix}document:${name}`)) ?? undefined
+    const reading = this.#link.download<Buffer | null>(['GET', `${this.#prefix}document:${name}`])
+    return (await reading.catch(asJobError)) ?? undefined
   }
 
   async putDocument(name: string, sealed: Uint8Array, untilMs: number): Promise<void> {

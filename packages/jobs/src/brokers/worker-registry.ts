@@ -68,6 +68,7 @@ export class WorkerRegistry {
   readonly #link: BrokerLink
   readonly #heartbeats = new Map<string, Heartbeat>()
   readonly #weights = new Map<string, Uint32Array>()
+  #isUnconfirmed = false
   #readMs = Number.NEGATIVE_INFINITY
 
   constructor(link: BrokerLink) {
@@ -179,8 +180,11 @@ export class WorkerRegistry {
   /** It is also announced beforehand, so that nobody can see the change and keep an older view. */
   async #change(change: (broker: Broker) => Promise<void>): Promise<void> {
     await this.#link.use(async (broker) => {
-      broker.announce(registryChanged)
+      // A full broker refuses it again and again, and all agents would poll each time.
+      if (!this.#isUnconfirmed) broker.announce(registryChanged)
+      this.#isUnconfirmed = true
       await change(broker)
+      this.#isUnconfirmed = false
       broker.announce(registryChanged)
     })
     this.invalidate()

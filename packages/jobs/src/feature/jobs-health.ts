@@ -60,7 +60,7 @@ function totals({ title, queues }: Overview): HealthLine {
     check: 'queues',
     state: 'ok',
     says,
-    figures: { ...Object.fromEntries(counts), oldestSeconds },
+    figures: { ...Object.fromEntries(counts), oldest_seconds: oldestSeconds },
   }
 }
 

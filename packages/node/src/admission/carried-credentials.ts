@@ -64,6 +64,10 @@ export class CarriedCredentials {
     return judged?.isValid === false ? judged.refusal.reason : undefined
   }
 
+  knows(agent: AgentId): boolean {
+    return this.#judge.credentialsOf(agent) !== undefined
+  }
+
   refusalOf(agent: AgentId): string | undefined {
     const judgement = this.#judge.of(agent)
     return judgement.isAdmitted ? undefined : judgement.reason
