@@ -15,6 +15,11 @@ import { Crew, type Place, type Turn } from './jobs/crew.ts'
 
 const rivals = { bullmq: 'BullMQ', jetStream: 'JetStream' } as const
 const peers = Object.values(rivals)
+/** A queue in a broker competes with the rival on the same server. */
+const brokerGoals: Partial<Record<Place, { readonly peer: string; readonly atLeast: number }>> = {
+  Redis: { peer: rivals.bullmq, atLeast: 1 },
+  NATS: { peer: rivals.jetStream, atLeast: 0.7 },
+}
 
 export const bench: Bench = defineBench({
   name: 'jobs',
@@ -31,12 +36,12 @@ async function* contestsOf(options: BenchOptions): AsyncGenerator<Contest> {
   const keyedCount = options.isQuick ? 1000 : 20_000
   const keyed = `${keyedCount.toLocaleString('en-US')} jobs with keys`
   if (only === '' || ![backlog, keyed].some((title) => title.includes(only)))
-    yield* running(options, ['submitter', 'third'])
+    yield* running(options, ['submitter', 'third', 'Redis', 'NATS'])
   if (keyed.includes(only)) yield* growing(keyed, keyedCount)
   if (backlog.includes(only)) yield* waiting(backlog, size)
 }
 
-export async function* running(
+async function* running(
   { isQuick = false, note }: BenchOptions,
   places: readonly Place[],
 ): AsyncGenerator<Contest> {
@@ -49,16 +54,23 @@ export async function* running(
       note?.(`${name} is left out: ${describeError(error)}`)
     }
   for (const queue of places) {
+    const goal = brokerGoals[queue]
+    const beside = others.filter(([name]) => name === (goal?.peer ?? name))
+    if (goal !== undefined && beside.length === 0) continue
     await using crew = await Crew.myelin(queue)
     const where =
       queue === 'submitter' ? '' : `, queue in ${queue === 'third' ? 'a third agent' : queue}`
-    const crews = [['myelin', crew] as const, ...others]
+    const crews = [['myelin', crew] as const, ...beside]
     const turnMs = isQuick ? 50 : 3000
     const many = `100 under way${where}`
     yield {
       title: many,
       metrics: [
-        { metric: many, unit: 'jobs/s', goals: peers.map((peer) => ({ peer, atLeast: 2 })) },
+        {
+          metric: many,
+          unit: 'jobs/s',
+          goals: goal ? [goal] : peers.map((peer) => ({ peer, atLeast: 2 })),
+        },
         costOf(many),
       ],
       contenders: crews.map(([name, one]) => ({
@@ -69,7 +81,13 @@ export async function* running(
     const lone = `submit to result, 1 under way${where}`
     yield {
       title: lone,
-      metrics: [{ metric: lone, unit: 'ms', goals: peers.map((peer) => ({ peer, atMost: 1 })) }],
+      metrics: [
+        {
+          metric: lone,
+          unit: 'ms',
+          goals: (goal ? [goal.peer] : peers).map((peer) => ({ peer, atMost: 1 })),
+        },
+      ],
       contenders: crews.map(([name, one]) => ({
         name,
         sample: async () => [(await one.jobs(1, turnMs)).medianMs],

@@ -50,6 +50,10 @@ export const stages: Readonly<Record<string, Stage>> = {
     summary: '1,000 simulated queues with broken workers, crashes, deploys and an absent keeper',
     command: lab('sim', '--scenario', 'jobs', '--seeds', '1000'),
   },
+  fleet: {
+    summary: '50 workers and 20 submitters at Redis and at NATS, and their commands',
+    command: lab('fleet', '--jobs', '10000'),
+  },
   'mail-storm': {
     summary: 'mail and certificates under kills, full disks and wrong clocks',
     command: lab('storm', '--minutes', '2', '--mail-only'),

@@ -217,7 +217,6 @@ test('the repository has its benches, and a part of micro runs', async () => {
     'gpu',
     'htx',
     'identity',
-    'job-brokers',
     'jobs',
     'learning',
     'local',

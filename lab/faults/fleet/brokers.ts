@@ -7,15 +7,21 @@ import { freePort } from '@myelin/testkit'
 export interface CountingBroker extends Server {
   /** In Redis, these include the commands inside scripts. In NATS, they are the messages from clients. */
   commands(): Promise<number>
+  /** The memory of Redis, and the files of NATS. */
+  bytes(): Promise<number>
   consumers?(): Promise<number>
 }
 
 export const brokers: Readonly<Record<string, () => Promise<CountingBroker>>> = {
   async redis() {
     const server = await redisServer()
-    const stats = () => String(execFileSync('redis-cli', ['-u', server.url, 'info', 'stats']))
-    const commands = async () => Number(/total_commands_processed:(\d+)/.exec(stats())?.[1])
-    return { ...server, commands }
+    const figure = (name: string) => async () =>
+      Number(
+        new RegExp(`^${name}:([0-9]+)`, 'm').exec(
+          String(execFileSync('redis-cli', ['-u', server.url, 'info'])),
+        )?.[1],
+      )
+    return { ...server, commands: figure('total_commands_processed'), bytes: figure('used_memory') }
   },
   async nats() {
     const host = `127.0.0.1:${await freePort()}`
@@ -30,6 +36,7 @@ export const brokers: Readonly<Record<string, () => Promise<CountingBroker>>> = 
         )
         return connections.reduce((sum, one) => sum + one.in_msgs, 0)
       },
+      bytes: async () => (await read<{ bytes: number }>('jsz')).bytes,
       consumers: async () => (await read<{ consumers: number }>('jsz')).consumers,
     }
   },

@@ -87,6 +87,9 @@ async function size(start: () => Promise<CountingBroker>): Promise<void> {
     runs === 20 * count,
     `${20 * count} jobs with ${2 * count} keys: ${runs} runs in ${seconds} s`,
   )
+  console.log(
+    `        ${Math.round((await fleet.broker.bytes()) / runs)} bytes for each finished job`,
+  )
   const consumers = await fleet.broker.consumers?.()
   if (consumers !== undefined) report(consumers <= consumersMax, `consumers: ${consumers}`)
 }
