@@ -126,3 +126,23 @@ test('an idle link sends at most one command in four seconds', { skip }, async (
   const calls = (await callsOf(server, '(?!echo).*')) - before
   assert.ok(calls > 2 && calls <= 30, `${calls}`)
 })
+
+test('a subscription outlasts an earlier one to its channel that ends meanwhile', {
+  skip,
+}, async () => {
+  await using redis = await redisServer()
+  using link = await linkTo(redis.url)
+  for (let turns = 0; turns < 20; turns++) {
+    const first = link.subscribe(`news${turns}`, () => {})
+    void first.ready()
+    first[Symbol.dispose]()
+    for (let n = 0; n < turns % 4; n++) await new Promise(setImmediate)
+    let isHeard = false
+    using second = link.subscribe(`news${turns}`, () => {
+      isHeard = true
+    })
+    await second.ready()
+    assert.match(await redisCli(redis, 'PUBLISH', `news${turns}`, ''), /^1/)
+    await eventually(() => isHeard)
+  }
+})

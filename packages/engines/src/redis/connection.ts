@@ -28,8 +28,16 @@ export const noAnswer = 'there was no answer in time'
 /** Bulk strings (`$` in RESP) stay bytes. The client's default timeout costs a timer for each command. */
 const commandOptions = { typeMapping: { 36: Buffer }, timeout: 0 }
 
+interface Channel {
+  readonly listeners: Set<Listener>
+  readonly forward: Listener
+  readonly ready: Promise<void>
+}
+
 export class RedisConnection implements Disposable {
   readonly #client: RedisClientType
+  /** The client does not count a listener whose subscription is under way, and would unsubscribe its channel. */
+  readonly #channels = new Map<string, Channel>()
   readonly #options: ConnectionOptions
   readonly #socket = new AbortController()
   readonly #abort = (): void => this.#end(this.#options.signal.reason)
@@ -98,11 +106,24 @@ export class RedisConnection implements Disposable {
   /** A connection with subscriptions takes no command but `PING`. */
   subscribe(channel: string, heard: Listener): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure)
-    return this.#awaited(this.#client.subscribe(channel, heard, true))
+    const known = this.#channels.get(channel)
+    known?.listeners.add(heard)
+    if (known !== undefined) return known.ready
+    const listeners = new Set([heard])
+    const forward: Listener = (message) => {
+      for (const listener of listeners) listener(message)
+    }
+    const ready = this.#awaited(this.#client.subscribe(channel, forward, true))
+    this.#channels.set(channel, { listeners, forward, ready })
+    ready.catch(() => this.#channels.delete(channel))
+    return ready
   }
 
   async unsubscribe(channel: string, heard: Listener): Promise<void> {
-    if (this.#failure === undefined) await this.#client.unsubscribe(channel, heard, true)
+    const known = this.#channels.get(channel)
+    if (!known?.listeners.delete(heard) || known.listeners.size > 0) return
+    this.#channels.delete(channel)
+    if (this.#failure === undefined) await this.#client.unsubscribe(channel, known.forward, true)
   }
 
   /** Puts a deadline on work with a connection whose ticks are not counted. */
