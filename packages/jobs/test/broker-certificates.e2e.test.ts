@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { runningAuthority } from '@myelin/fixtures/certificates/running-authority'
 import { brokerScene, nats, redis, sharedServer } from '@myelin/fixtures/jobs/broker-scene'
+import { aborted, served } from '@myelin/fixtures/jobs/job-scene'
 import type { NodeAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 
@@ -131,5 +132,22 @@ test(
     bob.jobs.work('q', () => 'ran')
     await says(bob, /is not admitted here \(certificate_revoked\)/)
     assert.equal((await (await bob.jobs.get(id)).status()).state, 'waiting')
+  }),
+)
+
+test(
+  'a revoked worker hands over its running job, and comes back with a new certificate',
+  { skip },
+  inBoth(async ({ enrolled, revoke, token }) => {
+    const [ann, bob] = [await enrolled('ann'), await enrolled('bob')]
+    bob.jobs.work('q', ({ attempt, signal }) => (attempt === 1 ? aborted(signal) : 'again'))
+    const job = await ann.jobs.submit('q')
+    await eventually(async () => (await ann.jobs.queues())[0]?.workers[0]?.running === 1)
+    assert.doesNotMatch(bob.metrics.text(), /author-refused/)
+    await revoke('bob')
+    await served(ann, 0)
+    assert.partialDeepStrictEqual(await job.status(), { state: 'waiting', handovers: 1 })
+    await bob.certificates.enrol(await token('bob'))
+    assert.equal(await job.result(), 'again')
   }),
 )

@@ -27,7 +27,9 @@ export function explained(cause: unknown, title: string, hasWorked: boolean): En
   const isForbidden = /NOPERM|ACL failure|can't (?:run|access|publish)/.test(reason)
   const isLogin = isForbidden || /NOAUTH|WRONGPASS|ERR AUTH/.test(reason)
   if (!isLogin && trouble.kind !== 'refused') return away(`does not answer: ${reason}`)
-  const why = isLogin ? `${reason}; check user, password and permissions` : trouble.message
+  const why = isLogin
+    ? `${reason}; check user, password and permissions, and add ?sentinel=NAME if it is a sentinel`
+    : trouble.message
   if (hasWorked && !isForbidden) return away(`cannot be used: ${why}`)
   return new EngineError('ENGINE_REFUSED', `${title} cannot be used: ${why}`, { kind: 'usage' })
 }

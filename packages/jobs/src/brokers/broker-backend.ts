@@ -267,7 +267,7 @@ export class BrokerBackend implements QueueBackend {
     const why =
       refusal === undefined
         ? `and no role of that agent here allows "myelin-job-work" about "job/${queue}"`
-        : `which ${refusal}`
+        : `which ${refusal}; to run the job again, delete it and submit it anew`
     throw jobError('JOB_FORBIDDEN', `the job ${id} was done by ${worker}, ${why}`)
   }
 }

@@ -62,13 +62,16 @@ export class BrokerSource implements JobSource, Member {
       key: workerKey({ agent, number }),
       clock: records.link.clock,
       registry,
-      isRefused: () => parts.exchange.isRevoked(agent),
     })
     this.#picker = new JobPicker(consumer, parts, {
       registration,
       standing: this.#standing,
       begin: (found) => {
-        const isReady = !this.#isClosed && this.#lease !== undefined && !this.#standing.isCooling
+        const isReady =
+          !this.#isClosed &&
+          this.#lease !== undefined &&
+          !this.#standing.isCooling &&
+          !this.#isRevoked
         if (isReady) void this.#begin(found)
         return isReady
       },
@@ -79,7 +82,9 @@ export class BrokerSource implements JobSource, Member {
       link: records.link,
       picker: this.#picker,
       room: () =>
-        this.#isClosed || this.#lease === undefined ? 0 : this.#wanted - this.#beginning.size,
+        this.#isClosed || this.#lease === undefined || this.#isRevoked
+          ? 0
+          : this.#wanted - this.#beginning.size,
       staggerMs: () => parts.maintenance.staggerMs(registry.inQueueOf(registration)),
     })
     parts.maintenance.members.add(this)
@@ -107,6 +112,7 @@ export class BrokerSource implements JobSource, Member {
 
   tick(view: RegistryView, isPoll: boolean): void {
     const isListed = view.names.includes(this.registration)
+    if (this.#isRevoked) return void (isListed && this.#withdraw())
     if (isListed) this.#standing.publish(view).catch(() => {})
     if (this.#stored !== this.#summary() || !isListed) void this.#beat()
     this.#loop.tick(view, isPoll)
@@ -122,6 +128,19 @@ export class BrokerSource implements JobSource, Member {
     void this.#leave().then(this.#leaving.resolve, () => this.#leaving.resolve())
   }
 
+  get #isRevoked(): boolean {
+    return this.#parts.exchange.isRevoked(this.#parts.self)
+  }
+
+  /** Others would refuse its results, so it leaves until its agent has a new certificate. */
+  #withdraw(): void {
+    if (this.#lease !== undefined)
+      this.#parts.logger.log('warn', 'job-worker-revoked', { queue: this.#consumer.queue })
+    this.#dropAttempts()
+    void this.#loop.run()
+    this.#handOver('the certificate of its worker was revoked').catch(() => {})
+  }
+
   readonly #reset = (): void => void this.#beat({ checks: true })
 
   #register(): void {
@@ -135,11 +154,11 @@ export class BrokerSource implements JobSource, Member {
     void this.#beat()
   }
 
-  /** Others see that the registration is not connected, and take back its jobs. */
-  #unregister(): void {
-    for (const listening of this.#listening) listening[Symbol.dispose]()
+  #dropAttempts(): void {
     this.#lease?.cancel()
     this.#next?.cancel()
+    this.#next = undefined
+    this.#stored = undefined
     this.#lease = undefined
     this.#runs.clear()
     this.#lost.clear()
@@ -148,22 +167,25 @@ export class BrokerSource implements JobSource, Member {
   }
 
   async #leave(): Promise<void> {
-    const { records, registry, maintenance } = this.#parts
-    const { clock } = records.link
+    const { clock } = this.#parts.records.link
     const endMs = clock.monotonicMs() + limits.courtesyMs
     const isBusy = () => this.#loop.isPicking || this.#isBeating || this.#runs.size > 0
     while (isBusy() && clock.monotonicMs() < endMs) await sleep(clock, 5)
-    this.#unregister()
+    // If the handover fails, others see that the registration is not connected, and take back its jobs.
+    for (const listening of this.#listening) listening[Symbol.dispose]()
+    this.#dropAttempts()
+    await this.#handOver('its worker has stopped')
+  }
+
+  async #handOver(reason: string): Promise<void> {
+    const { registry, maintenance } = this.#parts
     for (const registration of await registry.get([this.registration]))
-      await maintenance.checker.reclaim(registration, {
-        outcome: 'handover',
-        reason: 'its worker has stopped',
-      })
+      await maintenance.checker.reclaim(registration, { outcome: 'handover', reason })
   }
 
   async #beat({ checks = false }: { readonly checks?: boolean } = {}): Promise<void> {
     if (checks) this.#checkAll()
-    if (this.#isBeating || this.#isClosed) return
+    if (this.#isBeating || this.#isClosed || this.#isRevoked) return
     const { self: agent, leaseMs, records, registry } = this.#parts
     const { queue, number, concurrency } = this.#consumer
     const { clock } = records.link

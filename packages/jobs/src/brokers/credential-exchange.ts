@@ -116,14 +116,14 @@ export class CredentialExchange {
 
   /** Applies a rule to an agent, after reading its certificate and the lists for that if they are needed. */
   async admits(agent: AgentId, isAllowed: () => boolean): Promise<boolean> {
-    // This adds the lists for a certificate that the home has kept.
-    const wasAllowed = isAllowed()
+    const isKnown = this.#credentials.knows(agent)
+    // This adds the lists for a certificate that the home has kept. For a stranger, it would log a refusal.
+    if (isKnown) isAllowed()
     await this.sync()
     if (!this.#credentials.isVerifying || agent === this.#self) return isAllowed()
     await this.#authorityHeard()
-    if (!wasAllowed) await this.lookUp(agent, 0)
-    else if (!this.#credentials.knows(agent) || this.isRevoked(agent))
-      await this.lookUp(agent, credentialsMs)
+    if (!isKnown) await this.lookUp(agent, credentialsMs)
+    if (this.isRevoked(agent) || !isAllowed()) await this.lookUp(agent, 0)
     return isAllowed() && !this.isRevoked(agent)
   }
 

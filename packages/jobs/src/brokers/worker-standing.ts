@@ -22,8 +22,6 @@ export interface StandingParts {
   readonly key: string
   readonly clock: Clock
   readonly registry: WorkerRegistry
-  /** Whether others would refuse the results of this worker. */
-  isRefused(): boolean
 }
 
 export class WorkerStanding {
@@ -38,7 +36,7 @@ export class WorkerStanding {
   }
 
   get isCooling(): boolean {
-    return this.#parts.isRefused() || this.#streak.isCooling(this.#parts.clock.monotonicMs())
+    return this.#streak.isCooling(this.#parts.clock.monotonicMs())
   }
 
   /** Notes how the worker has done with a job. */
@@ -65,7 +63,7 @@ export class WorkerStanding {
       sound: standing === 'sound',
       failing: standing === 'failing',
       cooling: this.isCooling,
-      draining: this.isDraining || this.#parts.isRefused(),
+      draining: this.isDraining,
     }
     for (const name of workerFlags) {
       const flag = workerFlag(registration, name)

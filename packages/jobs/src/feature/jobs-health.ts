@@ -68,12 +68,16 @@ function* queueWarnings(
   queues: readonly QueueLoad[],
   nameOf: HealthParts['nameOf'],
 ): Generator<HealthLine> {
-  const waitingIn = (fits: (queue: QueueLoad) => boolean) =>
-    queues
-      .filter((one) => one.waiting > 0 && fits(one))
+  const waitingIn = (fits: (queue: QueueLoad) => boolean) => {
+    const all = queues.filter((one) => one.waiting > 0 && fits(one))
+    const named = all
       .slice(0, namedMax)
-      .map(({ queue }) => `"${queue}"`)
-      .join(', ')
+      .map(
+        ({ queue, waiting, oldestAgeMs }) =>
+          `"${queue}" (${waiting}, for up to ${Math.floor(oldestAgeMs / 1000)} s)`,
+      )
+    return named.join(', ') + (all.length > namedMax ? ` and ${all.length - namedMax} more` : '')
+  }
   const unserved = waitingIn(({ workers }) => workers.every(({ isDraining }) => isDraining))
   if (unserved !== '')
     yield warning(
@@ -109,7 +113,7 @@ function workerHealth(worker: QueueWorker): HealthLine {
     return warning(
       'worker',
       `a worker of "${queue}" gets no jobs from a keeper: ${trouble}${kept}`,
-      'check that the keeper of the queue runs, and which roles it gives this agent',
+      'check that the keeper or broker of the queue runs, and that the agents admit each other with the right roles',
     )
   }
   if (worker.isFailing)

@@ -92,7 +92,7 @@ export async function nap(signal: AbortSignal): Promise<void> {
 }
 
 /** The message of such an error may be the words of a keeper or a worker. */
-function harmless(error: unknown): unknown {
+export function harmless(error: unknown): unknown {
   if (codeOf(error)?.startsWith('JOB_'))
     (error as Error).message = printableReason((error as Error).message)
   return error

@@ -12,7 +12,7 @@ import {
 import { isEnd } from '../../backend.ts'
 import { describeWait } from '../../job.ts'
 import { withoutAgent } from './following.ts'
-import { jobOperand, placeOptions, withJobs } from './job-agent.ts'
+import { codeOf, harmless, jobOperand, placeOptions, withJobs } from './job-agent.ts'
 import { attemptText, bytesOf, shown } from './job-output.ts'
 
 /** Characters of a reason or a result that a terminal gets. */
@@ -27,13 +27,21 @@ export const jobShow = defineCommand({
   examples: ['myelin job show 019b5e3c8f00a1b2c3d4e5f60718293a --json'],
   run: async ({ operands, options, host, output, signal }) => {
     const asked = { id: operands.job, at: options.at }
+    let refusal: unknown
+    const refused = (error: unknown): undefined => {
+      if (output.isJson || codeOf(error) !== 'JOB_FORBIDDEN') throw error
+      refusal = error
+    }
     const { job, signed, isAsleep, nameOf } = await withJobs(
       { host, options, signal },
       async (calls) => {
         const job = await calls.call('job-status', asked, signal)
         return {
           job,
-          signed: job.state === 'done' ? await calls.call('job-result', asked, signal) : undefined,
+          signed:
+            job.state === 'done'
+              ? await calls.call('job-result', asked, signal).catch(refused)
+              : undefined,
           isAsleep: !calls.isDaemon && (await calls.call('job-place', { at: asked.at })).isOwn,
           nameOf: await agentNaming(calls, output),
         }
@@ -77,6 +85,7 @@ export const jobShow = defineCommand({
       const stack = job.stack === undefined ? [] : ['', ...job.stack.split('\n')]
       return [...rows, ...stack.map((line) => storedLine(output, line, lengthMax))]
     })
+    if (refusal !== undefined) throw harmless(refusal)
     return 0
   },
 })

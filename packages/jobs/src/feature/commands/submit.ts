@@ -34,7 +34,7 @@ export const jobSubmit = defineCommand({
     watch: { kind: 'flag', describes: 'The same, with the parts as they come.' },
     as: { ...text('FORM', 'Pass the input as text, json or bytes.'), values: valueForms },
     priority: text('N', 'Higher ones run first (default: 0).'),
-    attempts: text('N', 'How often the job may begin (default: 5).'),
+    attempts: text('N', 'How often its handler may fail (default: 5).'),
     'delay-ms': text('MS', 'Begin after this time, such as 10m.'),
     'backoff-ms': text('MS', 'Delay after the first failure, which then doubles (default: 1s).'),
     'time-limit-ms': text('MS', 'End an attempt after this time (default: never).'),
