@@ -143,11 +143,11 @@ test('the service of a worker runs jobs, alone or after that of its agent', asyn
   for (const wrong of [
     ['--', 'missing'],
     ['--concurrency', '0', 'answer'],
-    ['--at', 'nats://secret@127.0.0.1', 'answer'],
-    ['--at', 'redis://u:secret@127.0.0.1', 'answer'],
+    ['--at', 'nats://w7Kq2xVb@127.0.0.1', 'answer'],
+    ['--at', 'redis://u:w7Kq2xVb@127.0.0.1', 'answer'],
   ]) {
     const { code, stdout, stderr } = await service('install', '--work', 'q', ...wrong)
-    assert.deepEqual([code === 0, /secret/.test(stdout + stderr)], [false, false])
+    assert.deepEqual([code === 0, /w7Kq2xVb/.test(stdout + stderr)], [false, false])
   }
 
   const alone = await install()
