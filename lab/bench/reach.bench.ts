@@ -6,6 +6,7 @@ import { resolve } from 'node:path'
 import { createAgent, registerBytes } from '../../packages/node/src/index.ts'
 import { bundlePackage } from '../../scripts/bundle.ts'
 import { type Bench, type Contest, defineBench, type Goal } from './harness.ts'
+import { floorCommand, openFloorPeer } from './reach/floor.ts'
 import { withProcessorTime } from './reach/processor-time.ts'
 import { Program, versionOf } from './reach/programs.ts'
 import { startServer } from './rivals/nats.ts'
@@ -65,17 +66,19 @@ export const bench: Bench = defineBench({
       products.push({ name: `${name}, asyncio`, program: await withZeromq(open, 'zeromq') })
       products.push({ name: `${name}, blocking`, program: await withZeromq(open, 'blocking') })
     } else note?.('pyzmq is not installed')
+    const floor = { name: 'bare programs', program: await withFloor(open) }
     const contestOf = ({ title, command, count: full, name, unit, own }: Task): Contest => {
       const count = isQuick ? Math.ceil(full / 50) : full
       const level = 'atMost' in own ? { atMost: 1 } : { atLeast: 1 }
       const goals = [own, ...products.slice(1).map((rival) => ({ peer: rival.name, ...level }))]
+      const entrants = command === 'large' ? [...products, floor] : products
       return {
         title,
         metrics: [
           { metric: name, unit, goals },
           { metric: `${name.replace(', p50', '')}, processor time`, unit: 'µs' },
         ],
-        contenders: products.map(({ name, program }) => ({
+        contenders: entrants.map(({ name, program }) => ({
           name,
           sample: async () => {
             const { value, usedUs } = await withProcessorTime(() => program.measure(command, count))
@@ -112,6 +115,13 @@ async function withMyelin(open: AsyncDisposableStack): Promise<Program> {
   })
   const program = open.use(new Program(['myelin', await agent.issueJoinToken()]))
   await program.greeting
+  return program
+}
+
+async function withFloor(open: AsyncDisposableStack): Promise<Program> {
+  const program = open.use(new Program(['floor', JSON.stringify(floorCommand)]))
+  open.adopt(openFloorPeer(Number(await program.greeting)), (peer) => void peer.destroy())
+  await program.next()
   return program
 }
 

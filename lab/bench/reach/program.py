@@ -4,12 +4,15 @@ program.py myelin TOKEN        with an agent of its own, towards one in TypeScri
 program.py nats URL            through a NATS server, towards a second process like this one
 program.py zeromq              with CURVE, towards a second process like this one
 program.py blocking            is the same without asyncio
+program.py floor COMMAND       writes large messages to the bare program of floor.ts
 program.py PRODUCT peer WHERE  is that second process
 """
 
 import asyncio
 import json
 import os
+import socket
+import subprocess
 import sys
 import time
 
@@ -203,6 +206,24 @@ class BlockingZeromq(Zeromq):
             self.link.recv()
 
 
+class Floor:
+    """Blocks in one system call for each message."""
+
+    async def open(self, command: str) -> None:
+        self.link, theirs = socket.socketpair()
+        self.link.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 1 << 20)
+        self.child = subprocess.Popen(json.loads(command), stdin=theirs, stdout=subprocess.PIPE)
+        theirs.close()
+        print(int(self.child.stdout.readline()), flush=True)
+
+    async def send(self, count: int, payload: bytes) -> None:
+        self.link.sendall(count.to_bytes(4, "big"))
+        for _ in range(count):
+            self.link.sendall(payload)
+        if not self.child.stdout.readline():
+            raise RuntimeError("the bare program has ended")
+
+
 async def measure(product, what, count):
     if what == "trip":
         times = []
@@ -222,7 +243,8 @@ async def measure(product, what, count):
 
 
 async def main(name, *words):
-    product = {"myelin": Myelin, "nats": Nats, "zeromq": Zeromq, "blocking": BlockingZeromq}[name]()
+    products = {"myelin": Myelin, "nats": Nats, "zeromq": Zeromq, "blocking": BlockingZeromq, "floor": Floor}
+    product = products[name]()
     if words and words[0] == "peer":
         return await product.peer(" ".join(words[1:]))
     await product.open(" ".join(words))
