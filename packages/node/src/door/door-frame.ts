@@ -6,7 +6,7 @@
 // Pure.
 
 import { err, ok, type Result } from '@myelin/base'
-import { doorFrameBytesMax } from './limits.ts'
+import { doorChunkBytes, doorFrameBytesMax } from './limits.ts'
 
 /** All numbers of the protocol, also those of operations that features declare. */
 export const op = {
@@ -126,16 +126,33 @@ export function decodeFrame(bytes: Buffer): Result<DoorFrame, FrameFault> {
 
 export type FrameFault = 'frame_truncated' | 'frame_too_long'
 
-/** Finds frames in chunks. A frame that lies in one chunk is not copied, and any other once. */
+/** Puts the bytes that follow the last chunk at `offset`, without waiting, and returns their number. */
+export type ReadWaiting = (target: Buffer, offset: number) => number
+
+/** Finds frames in chunks. A frame that lies in one chunk is not copied, and any other at most once. */
 export class FrameReader {
+  readonly #readWaiting: ReadWaiting | undefined
   /** The beginning of a frame whose length is not known yet. */
   #rest: Buffer = Buffer.alloc(0)
   /** A frame of known length, as far as it has arrived. */
   #partial: Buffer | undefined
   #filled = 0
 
+  constructor(readWaiting?: ReadWaiting) {
+    this.#readWaiting = readWaiting
+  }
+
   /** Returns the fault that ends the connection, or undefined. */
   push(chunk: Buffer, onFrame: (frame: DoorFrame) => void): FrameFault | undefined {
+    const fault = this.#split(chunk, onFrame)
+    const partial = this.#partial
+    if (partial === undefined || this.#readWaiting === undefined) return fault
+    if (Math.min(chunk.length, partial.length - this.#filled) < doorChunkBytes) return fault
+    this.#filled += this.#readWaiting(partial, this.#filled)
+    return this.#split(emptyBuffer, onFrame)
+  }
+
+  #split(chunk: Buffer, onFrame: (frame: DoorFrame) => void): FrameFault | undefined {
     let bytes = chunk
     if (this.#partial !== undefined) {
       const taken = bytes.copy(this.#partial, this.#filled)

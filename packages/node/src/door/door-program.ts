@@ -26,6 +26,7 @@ import { type Answer, json, publish, send } from './outgoing.ts'
 import { Posts } from './posts.ts'
 import type { Entry, ProgramParts } from './program-parts.ts'
 import { Questions } from './questions.ts'
+import { directReadOf } from './standard-input.ts'
 
 export interface DoorProgramParts {
   readonly agent: NarrowedAgent
@@ -84,7 +85,7 @@ export class DoorProgram {
   readonly #stream: ByteStream
   readonly #output: DoorOutput
   readonly #given: DoorProgramParts
-  readonly #frames = new FrameReader()
+  readonly #frames: FrameReader
   readonly #entries = new Map<number, Entry>()
   readonly #gone = new AbortController()
   readonly #questions = new Questions()
@@ -96,6 +97,7 @@ export class DoorProgram {
   constructor(stream: ByteStream, given: DoorProgramParts) {
     this.#stream = stream
     this.#given = given
+    this.#frames = new FrameReader(directReadOf(stream))
     this.#output = new DoorOutput(stream)
     stream.attach({
       data: (chunk) => this.#data(chunk),

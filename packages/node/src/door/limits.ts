@@ -38,6 +38,9 @@ export const doorProgramsMax = 256
 /** Frames that are written in one turn are gathered in blocks of this size. */
 export const doorBlockBytes = 64 * kib
 
+/** Node.js reads this many bytes at most. After a shorter chunk, nothing more was waiting. */
+export const doorChunkBytes = 64 * kib
+
 /**
  * Bytes of frames whose messages are sent together; a longer frame is sent alone. `sendMany` waits
  * for room after 1 MiB or 16,384 messages, and the next batch would overtake the rest. This many

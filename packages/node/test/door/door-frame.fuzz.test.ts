@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
+import { hash, randomBytes } from 'node:crypto'
 import { test } from 'node:test'
+import { mib } from '@myelin/base'
 import fc from 'fast-check'
 import {
   type DoorFrame,
@@ -8,7 +10,7 @@ import {
   FrameReader,
   headBytes,
 } from '../../src/door/door-frame.ts'
-import { doorFrameBytesMax } from '../../src/door/limits.ts'
+import { doorChunkBytes, doorFrameBytesMax } from '../../src/door/limits.ts'
 
 const u32 = fc.integer({ min: 0, max: 2 ** 32 - 1 })
 const text = fc.string({ unit: 'grapheme', maxLength: 40 })
@@ -77,4 +79,40 @@ test('an announced length above the limit is refused before any memory is taken'
     new FrameReader().push(head, () => assert.fail()),
     'frame_too_long',
   )
+})
+
+/** Reads as from a socket at which `waitingBytes` wait behind each chunk, and counts the reads. */
+function readsFor(payloadLengths: readonly number[], waitingBytes: number) {
+  const payloads = payloadLengths.map((length) => randomBytes(length))
+  const wire = Buffer.concat(payloads.map((payload) => encodeFrame({ op: 6, payload })))
+  const reads = { chunks: 0, direct: 0 }
+  let at = 0
+  const read = (target: Buffer, offset: number, bytesMax: number) => {
+    const count = wire.copy(target, offset, at, at + bytesMax)
+    at += count
+    return count
+  }
+  const reader = new FrameReader((target, offset) => {
+    reads.direct += 1
+    return read(target, offset, waitingBytes)
+  })
+  const found: Buffer[] = []
+  for (; at < wire.length; reads.chunks += 1) {
+    const chunk = Buffer.alloc(doorChunkBytes)
+    reader.push(chunk.subarray(0, read(chunk, 0, chunk.length)), (one) => found.push(one.payload))
+  }
+  // A difference between the bytes themselves would take minutes to print.
+  const digest = (bytes: Buffer) => hash('sha256', bytes)
+  assert.deepEqual(found.map(digest), payloads.map(digest))
+  return reads
+}
+
+test('a large frame takes one chunk and one direct read, and small frames only chunks', () => {
+  assert.deepEqual(readsFor([mib, mib, mib], 2 * mib), { chunks: 3, direct: 3 })
+  assert.deepEqual(readsFor(Array(100).fill(2_000), 2 * mib), { chunks: 4, direct: 0 })
+})
+
+test('frames survive direct reads, however much they find', () => {
+  const lengths = fc.array(fc.nat(300_000), { maxLength: 5 })
+  fc.assert(fc.property(lengths, fc.nat(300_000), (sent, waiting) => void readsFor(sent, waiting)))
 })
