@@ -3,6 +3,7 @@
 import json
 import random
 import struct
+import tracemalloc
 import unittest
 
 from myelin import _frames as f
@@ -107,6 +108,14 @@ class Arrays(unittest.TestCase):
         self.assertTrue(numpy.shares_memory(found["w"], numpy.frombuffer(packed, numpy.uint8)))
         self.assertTrue(found["w"].flags.aligned)
         self.assertEqual(tensors.metadata(packed), {"round": "3"})
+
+    def test_an_array_is_copied_once_into_a_payload_that_cannot_change(self) -> None:
+        array = numpy.ones(1 << 20, numpy.float32)
+        tracemalloc.start()
+        self.addCleanup(tracemalloc.stop)
+        for value in (array, {"w": array}):
+            self.assertIs(type(payloads.encode("weights", value)), bytes)
+        self.assertLess(tracemalloc.get_traced_memory()[1], 1.1 * array.nbytes)
 
     def test_the_format_is_that_of_safetensors(self):
         from myelin import tensors

@@ -61,9 +61,9 @@ def encode(type: str, value: Any, *, marks_text: bool = True) -> Buffer:
         is_marked = marks_text and type not in _OF_BYTES and _needs_mark(value)
         return (value + _TEXT_MARK if is_marked else value).encode()
     if hasattr(value, "__array__"):
-        return tensors.pack({"": value})
+        return _to_safetensors({"": value})
     if isinstance(value, dict) and value and all(hasattr(item, "__array__") for item in value.values()):
-        return tensors.pack(value)
+        return _to_safetensors(value)
     return _naming_field(_to_json, value).encode()
 
 
@@ -91,6 +91,11 @@ def text_of(type: str, payload: bytes) -> str:
 
 def _needs_mark(text: str) -> bool:
     return bool(_JSON_START.match(text) or _JSON_WORD.fullmatch(text)) or text.endswith(_TEXT_MARK)
+
+
+def _to_safetensors(arrays: dict[str, Any]) -> bytes:
+    # Unlike the result of ``tensors.pack``, bytes can wait for the agent without another copy.
+    return b"".join(tensors._pieces(arrays))
 
 
 def _to_msgpack(value: Any) -> bytes:

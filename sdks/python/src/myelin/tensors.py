@@ -23,6 +23,11 @@ _HEADER_BYTES_MAX = 100_000_000
 
 def pack(arrays: Mapping[str, Any], metadata: Mapping[str, str] | None = None) -> bytearray:
     """Encodes NumPy arrays, or PyTorch tensors."""
+    return bytearray().join(_pieces(arrays, metadata))
+
+
+def _pieces(arrays: Mapping[str, Any], metadata: Mapping[str, str] | None = None) -> list[bytes | memoryview]:
+    """The pieces of a payload. They share the memory of the arrays, so joining them is the only copy."""
     import numpy as np
 
     names = {np.dtype(form): name for name, form in _NAMES.items() if name != "BF16"}
@@ -48,18 +53,11 @@ def pack(arrays: Mapping[str, Any], metadata: Mapping[str, str] | None = None) -
             "data_offsets": [end, end + array.nbytes],
         }
         end += array.nbytes
-        parts.append(array)
+        parts.append(array.reshape(-1).view("u1").data)
     text = json.dumps(header, separators=(",", ":")).encode()
     # Data begins at a multiple of 8, so that readers get aligned arrays.
     text += b" " * (-len(text) % 8)
-    out = bytearray(8 + len(text) + end)
-    struct.pack_into("<Q", out, 0, len(text))
-    out[8 : 8 + len(text)] = text
-    at = 8 + len(text)
-    for array in parts:
-        out[at : at + array.nbytes] = array.tobytes()
-        at += array.nbytes
-    return out
+    return [struct.pack("<Q", len(text)), text, *parts]
 
 
 def unpack(payload: bytes | bytearray | memoryview) -> dict[str, np.ndarray]:
