@@ -1,18 +1,17 @@
 // The link between the two agents: a TUN device in the namespace of each, and a queue for each direction.
 
 import { execFileSync } from 'node:child_process'
-import { writeSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { nextPacket, openTun } from '../../networks/lossy/bottleneck.ts'
+import { openTun } from '../../networks/lossy/bottleneck.ts'
+import { carry } from './carry.ts'
 import { ask, serve, startIsolated } from './processes.ts'
 import type { Count, Invitation, Order, Turn } from './turn.ts'
 
-/** The delay is for one way. Packets that would wait longer than `queueMs` are dropped. */
 const link = { bytesPerMs: 12_500, delayMs: 10, queueMs: 20, loss: 0.01 } as const
 
 const [sender, receiver] = await Promise.all([startEnd(1), startEnd(2)])
-carry(sender.fd, receiver.fd)
-carry(receiver.fd, sender.fd)
+carry(sender.fd, receiver.fd, link)
+carry(receiver.fd, sender.fd, link)
 
 serve(async ({ offered, warmUpMs, measuredMs }: Turn) => {
   const count = () =>
@@ -37,18 +36,4 @@ async function startEnd(number: number) {
   const input = `link set lo up\naddress add ${host}/24 dev ${device}\nlink set ${device} up\n`
   execFileSync('nsenter', [`--net=/proc/${child.pid}/ns/net`, 'ip', '-batch', '-'], { input })
   return { fd, order: <Answer>(order: Order) => ask<Answer>(child, order) }
-}
-
-function carry(from: number, to: number): void {
-  const way: { readonly dueMs: number; readonly packet: Buffer }[] = []
-  let freeMs = 0
-  setInterval(() => {
-    const nowMs = performance.now()
-    for (let packet = nextPacket(from); packet !== undefined; packet = nextPacket(from)) {
-      if (Math.random() < link.loss || freeMs - nowMs >= link.queueMs) continue
-      freeMs = Math.max(freeMs, nowMs) + packet.length / link.bytesPerMs
-      way.push({ dueMs: freeMs + link.delayMs, packet })
-    }
-    for (; way[0] !== undefined && way[0].dueMs <= nowMs; way.shift()) writeSync(to, way[0].packet)
-  }, 1)
 }
