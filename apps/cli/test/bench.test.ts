@@ -219,6 +219,7 @@ test('the repository has its benches, and a part of micro runs', async () => {
     'identity',
     'jobs',
     'learning',
+    'links',
     'local',
     'lossy',
     'mail',
