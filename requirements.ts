@@ -468,8 +468,8 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     feature: 'WAN 1 KB',
     criterion: '< 10 ms [added by stack over RTT]',
     status: 'measured',
-    bench: 'speed',
-    lacks: 'The figure is that of a bare session, not of an agent.',
+    bench: 'links',
+    lacks: 'The link is emulated on one machine, and loses no packets.',
   },
   R059: {
     document: '000',
@@ -477,8 +477,8 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     feature: 'Edge 1 KB',
     criterion: '< 50 ms',
     status: 'measured',
-    bench: 'speed',
-    lacks: 'The figure is that of a bare session, not of an agent.',
+    bench: 'links',
+    lacks: 'The link is emulated, and the agents run on a server, not on an edge device.',
   },
   R060: {
     document: '000',
@@ -486,8 +486,8 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     feature: 'Single TCP',
     criterion: '1M msg/s, 1 connection (HW; batching)',
     status: 'measured',
-    bench: 'speed',
-    lacks: 'The figure is that of a bare session, not of an agent.',
+    bench: 'links',
+    lacks: 'Agents miss it on two cores, where the receiver is the limit. A bare session meets it.',
   },
   R061: {
     document: '000',

@@ -40,6 +40,11 @@ test('one connection over TCP carries more than a million messages a second', ()
   assert.ok(figureOf('speed', '1 KiB messages, one way') > 100_000)
 })
 
+test('agents add less than 10 ms to a wide-area link, and answer within 50 ms at the edge', () => {
+  assert.ok(figureOf('links', 'wide-area link, request of 1 KiB, p50 above the delay') < 10)
+  assert.ok(figureOf('links', 'edge link, request of 1 KiB, p50') < 50)
+})
+
 test('a Unix socket answers sooner than TCP', () => {
   const overIpc = figureOf('speed', '1 KiB round trip over IPC, p50')
   assert.ok(overIpc < figureOf('speed', '1 KiB round trip over TCP, p50'))
