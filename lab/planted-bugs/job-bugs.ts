@@ -37,8 +37,8 @@ export const plantedJobBugs = [
       },
       {
         file: commits,
-        find: 'await new Promise<void>((resolve) => setImmediate(resolve))',
-        replace: 'await new Promise<void>((resolve) => setTimeout(resolve, 200))',
+        find: 'return new Promise((resolve) => setImmediate(resolve))',
+        replace: 'return new Promise((resolve) => setTimeout(resolve, 200))',
       },
     ],
     by: { trial: 'JOB_UNKNOWN' },

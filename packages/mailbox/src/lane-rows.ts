@@ -1,5 +1,10 @@
 // The next number of each lane of the outbox. It stays on the disk for good, because a recipient
 // takes a number only once. Only lanes that were used lately are in memory.
+//
+// A lane whose mails go one at a time reserves a number: its row counts the next one as used, and a
+// note says so. The mail that gets this number may leave while it is being synced, because no other
+// mail gets the number after a power failure. Only one is reserved, so a mail never arrives after
+// the loss of an earlier one.
 
 import type { Mail } from '@myelin/fabric'
 import type { Database } from '@myelin/storage'
@@ -8,18 +13,31 @@ import { RecentMails } from './recent-mails.ts'
 export interface Lane {
   readonly number: number
   next: number
-  /** Everything up to this number survives a crash. */
+  /** Mail below this number survives a crash. */
   durable: number
+  /** No crash gives a number below this one to another mail. */
+  spent: number
+  /** Mail below this number may leave. */
+  sendable: number
+  /** The number that was confirmed last. */
+  confirmed: number | undefined
   readonly recent: RecentMails<Mail>
 }
 
 /** How many more lanes are held in memory before those are forgotten that the disk has. */
 export const lanesCached = 2048
+/** Lanes that have reserved a number stay in memory. */
+const lanesReservingMax = 256
+/** The key of the note of such a lane, before its number. */
+export const reservedPrefix = 'reserved/'
 
 export class LaneRows {
   readonly #database: Database
   readonly #lanes = new Map<number, Lane>()
   readonly #changed = new Set<Lane>()
+  readonly #reserving = new Set<Lane>()
+  /** The lanes whose mail got a reserved number in the last commit. */
+  #early: readonly Lane[] = []
   #sweepSize = lanesCached
 
   constructor(database: Database) {
@@ -32,7 +50,15 @@ export class LaneRows {
     if (this.#lanes.size >= this.#sweepSize) this.#sweep()
     const [row] = this.#database.rows('SELECT next FROM lane WHERE lane = ?', [number])
     const next = Number(row?.[0] ?? 1)
-    const lane = { number, next, durable: next, recent: new RecentMails<Mail>(next - 1) }
+    const lane: Lane = {
+      number,
+      next,
+      durable: next,
+      spent: next,
+      sendable: next,
+      confirmed: undefined,
+      recent: new RecentMails<Mail>(next - 1),
+    }
     this.#lanes.set(number, lane)
     return lane
   }
@@ -44,27 +70,71 @@ export class LaneRows {
 
   /** Returns the number of each written lane, and its next number. */
   all(): (readonly [number, number])[] {
-    const rows = this.#database.rows('SELECT lane, next FROM lane')
-    return rows.map(([number, next]) => [Number(number), Number(next)])
+    return this.#database.rows('SELECT lane, next FROM lane').map((row) => {
+      const [number, next] = row.map(Number) as [number, number]
+      return [number, this.#lanes.get(number)?.next ?? next]
+    })
   }
 
   write(): void {
-    for (const { number, next } of this.#changed)
-      this.#database.run('INSERT OR REPLACE INTO lane VALUES (?, ?)', [number, next])
+    for (const lane of this.#changed) {
+      this.#reserve(lane, lane.confirmed === lane.next - 2)
+      const values = [lane.number, this.#writtenNext(lane)]
+      this.#database.run('INSERT OR REPLACE INTO lane VALUES (?, ?)', values)
+    }
+  }
+
+  /**
+   * Lets the next `write` give all reserved numbers back, and returns whether there are any. No mail
+   * may leave early after this.
+   */
+  release(): boolean {
+    for (const lane of this.#lanes.values()) lane.confirmed = undefined
+    for (const lane of this.#reserving) this.#changed.add(lane)
+    return this.#reserving.size > 0
+  }
+
+  /** Call this before a sync. Returns the lanes whose new mail may leave now. */
+  sendEarly(): readonly Lane[] {
+    for (const lane of this.#early) lane.sendable = lane.spent
+    return this.#early
   }
 
   /** Call this at a commit, and the result when that is durable. */
   committed(): () => void {
-    const lanes = [...this.#changed].map((lane) => [lane, lane.next] as const)
+    const lanes = [...this.#changed].map((lane) => {
+      return { lane, next: lane.next, spent: this.#writtenNext(lane) }
+    })
+    this.#early = [...this.#changed].filter(({ next, spent }) => next === spent)
     this.#changed.clear()
     return () => {
-      for (const [lane, next] of lanes) lane.durable = next
+      for (const { lane, next, spent } of lanes) {
+        lane.durable = next
+        lane.sendable = next
+        lane.spent = spent
+      }
+    }
+  }
+
+  #writtenNext(lane: Lane): number {
+    return this.#reserving.has(lane) ? lane.next + 1 : lane.next
+  }
+
+  #reserve(lane: Lane, isWanted: boolean): void {
+    if (isWanted === this.#reserving.has(lane)) return
+    const key = [`${reservedPrefix}${lane.number}`]
+    if (!isWanted) {
+      this.#database.run('DELETE FROM note WHERE key = ?', key)
+      this.#reserving.delete(lane)
+    } else if (this.#reserving.size < lanesReservingMax) {
+      this.#database.run("INSERT OR REPLACE INTO note VALUES (?, '')", key)
+      this.#reserving.add(lane)
     }
   }
 
   #sweep(): void {
-    for (const { number, next, durable } of this.#lanes.values())
-      if (durable === next) this.#lanes.delete(number)
+    for (const { number, next, durable, spent } of this.#lanes.values())
+      if (durable === next && spent === next) this.#lanes.delete(number)
     this.#sweepSize = 2 * this.#lanes.size + lanesCached
   }
 }

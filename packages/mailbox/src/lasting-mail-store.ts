@@ -41,6 +41,7 @@ export class LastingMailStore implements MailStore {
   readonly #options: LastingMailOptions
   readonly #failed: ((error: Error) => void)[] = []
   readonly #recovered: (() => void)[] = []
+  #sendable: ((to: AgentId) => void) | undefined
   #store: MailStore = closedStore(new Error('not open yet'))
   #epoch: Uint8Array = new Uint8Array(mailEpochBytes)
   /** The time at which it was opened. */
@@ -75,6 +76,11 @@ export class LastingMailStore implements MailStore {
     this.#recovered.push(recovered)
   }
 
+  watchSendable(sendable: (to: AgentId) => void): void {
+    this.#sendable = sendable
+    this.#store.watchSendable?.(sendable)
+  }
+
   async close(): Promise<void> {
     this.#isClosed = true
     this.#again?.cancel()
@@ -95,6 +101,7 @@ export class LastingMailStore implements MailStore {
 
   #use(store: MailDatabase): void {
     this.#store = store
+    if (this.#sendable !== undefined) store.watchSendable(this.#sendable)
     this.#failure = undefined
     this.#epoch = store.epoch
     this.#sinceMs = this.#options.clock.monotonicMs()

@@ -31,7 +31,7 @@ import { MailTables, mailboxError } from './mail-tables.ts'
 import { Names } from './names.ts'
 import { OutboxRows, priorityOf } from './outbox-rows.ts'
 import { RecentMails } from './recent-mails.ts'
-import { mailsOfRow, setBadRowsAside } from './row-check.ts'
+import { fillReservedNumbers, mailsOfRow, setBadRowsAside } from './row-check.ts'
 
 export interface MailDatabaseOptions {
   readonly random: Random
@@ -64,6 +64,12 @@ export class MailDatabase implements MailStore {
   /** Written at the end of the transaction, because most keys change more than once in it. */
   readonly #notes = new Map<string, string | undefined>()
   readonly #watchers: ((error: Error) => void)[] = []
+  #sendable: ((to: AgentId) => void) | undefined
+  /**
+   * Changes since the last sync began that only add new mail to the outbox or remove mail from it.
+   * A mail may depend on any other change, such as the note of its key, and waits for the disk then.
+   */
+  #outboxChanges = 0
   #closing: Promise<void> | undefined
   #cursor: number
   #cursorDurable: number
@@ -93,6 +99,7 @@ export class MailDatabase implements MailStore {
       path,
       flush: () => this.#flush(),
       committed: () => this.#committed(),
+      syncing: (changes) => this.#sendEarly(changes),
       failed: (cause) => this.#failed(cause),
     })
   }
@@ -102,6 +109,7 @@ export class MailDatabase implements MailStore {
     const tables = MailTables.open(path, options.random)
     try {
       for (const row of setBadRowsAside(tables.database, options.random)) options.setAside?.(row)
+      fillReservedNumbers(tables.database, options.random)
       return new MailDatabase(tables, options)
     } catch (cause) {
       tables[Symbol.dispose]()
@@ -125,8 +133,13 @@ export class MailDatabase implements MailStore {
     this.#watchers.push(failed)
   }
 
+  watchSendable(sendable: (to: AgentId) => void): void {
+    this.#sendable = sendable
+  }
+
   /** May be called more than once. */
   close(): Promise<void> {
+    if (this.#closing === undefined) this.#releaseNumbers()
     this.#closing ??= this.#commits.close().finally(() => this.#tables[Symbol.dispose]())
     return this.#closing
   }
@@ -172,13 +185,14 @@ export class MailDatabase implements MailStore {
       }
       this.#outbox.add(lane.number, mail)
       this.#lanes.advance(lane, sequence + 1)
+      this.#outboxChanges += 1
     })
   }
 
   outgoing(name: LaneName, from: number, limits: ReadLimits): readonly Mail[] {
     const lane = this.#find(name)
     if (lane === undefined) return []
-    const last = lane.durable - 1
+    const last = lane.sendable - 1
     return (
       lane.recent.take(from - 1, last, limits) ??
       takeWithin(this.#outbox.mails(lane.number, from, last), limits)
@@ -193,11 +207,14 @@ export class MailDatabase implements MailStore {
   confirm(name: LaneName, sequences: readonly number[]): void {
     if (sequences.length === 0) return
     this.#commits.write(() => {
-      const { number, recent } = this.#lane(name)
+      const lane = this.#lane(name)
+      const { number, recent } = lane
       for (const sequence of sequences) recent.removed(sequence)
       const sorted = [...sequences].sort((a, b) => a - b)
       for (const run of runsOf(sorted, (sequence) => sequence))
         this.#outbox.remove(number, run[0] as number, run.at(-1) as number)
+      if (this.#sendable !== undefined) lane.confirmed = sorted.at(-1)
+      this.#outboxChanges += 1
     })
   }
 
@@ -347,6 +364,26 @@ export class MailDatabase implements MailStore {
     return () => {
       this.#cursorDurable = cursor
       markDurable()
+    }
+  }
+
+  /** Returns whether mail is leaving. */
+  #sendEarly(changes: number): boolean {
+    const isIndependent = changes === this.#outboxChanges
+    this.#outboxChanges = 0
+    const sendable = this.#sendable
+    if (!isIndependent || sendable === undefined) return false
+    const lanes = this.#lanes.sendEarly()
+    for (const { number } of lanes) sendable(this.#peers.name(Math.floor(number / 4)) as AgentId)
+    return lanes.length > 0
+  }
+
+  #releaseNumbers(): void {
+    this.#sendable = undefined
+    try {
+      if (this.#lanes.release()) this.#commits.write(() => {})
+    } catch {
+      // The store has failed and has reported it. The next start skips the numbers.
     }
   }
 

@@ -12,6 +12,7 @@ import {
   standInMail,
 } from '@myelin/fabric'
 import type { Database, Row } from '@myelin/storage'
+import { reservedPrefix } from './lane-rows.ts'
 
 interface BadRow {
   readonly table: keyof typeof keys
@@ -50,6 +51,26 @@ export function setBadRowsAside(database: Database, random: Random): readonly st
     )`)
   })
   return bad.map(nameOf)
+}
+
+/**
+ * After a crash, a reserved number (lane-rows.ts) has no mail. If earlier mail waits, it gets a
+ * stand-in, or the recipient would hold back the mail after it.
+ */
+export function fillReservedNumbers(database: Database, random: Random): void {
+  const lanes = database.rows(
+    'SELECT lane + 0.0, next - 1.0 FROM lane WHERE EXISTS (SELECT 1 FROM note WHERE key = ? || lane)',
+    [reservedPrefix],
+  ) as readonly (readonly [lane: number, sequence: number])[]
+  if (lanes.length === 0) return
+  database.transaction(() => {
+    for (const [lane, sequence] of lanes) {
+      const [row] = database.rows('SELECT max(sequence) + 0.0 FROM outbox WHERE lane = ?', [lane])
+      if (typeof row?.[0] === 'number' && row[0] < sequence)
+        addStandIn(database, [lane, sequence], random)
+      database.run('DELETE FROM note WHERE key = ?', [`${reservedPrefix}${lane}`])
+    }
+  })
 }
 
 function* badRows(database: Database): Generator<BadRow> {
@@ -96,20 +117,22 @@ function fillGap(
   )
   // Without an earlier mail, the next batch tells the recipient not to wait for these numbers.
   if (typeof known?.[0] !== 'number') return
-  const priority = mailPriorities[lane % 4] as Mail['priority']
   for (
     let sequence = Math.max(known[0], last - mailPackMessagesMax) + 1;
     sequence <= last;
     sequence += 1
-  ) {
-    const body = encodeMail(standInMail({ priority, sequence }, random))
-    database.run('INSERT INTO outbox VALUES (?, ?, ?, ?, 0, 1)', [
-      lane,
-      sequence,
-      body,
-      crc32(body),
-    ])
-  }
+  )
+    addStandIn(database, [lane, sequence], random)
+}
+
+function addStandIn(
+  database: Database,
+  [lane, sequence]: readonly [number, number],
+  random: Random,
+): void {
+  const priority = mailPriorities[lane % 4] as Mail['priority']
+  const body = encodeMail(standInMail({ priority, sequence }, random))
+  database.run('INSERT INTO outbox VALUES (?, ?, ?, ?, 0, 1)', [lane, sequence, body, crc32(body)])
 }
 
 function nameOf({ table, key }: BadRow): string {

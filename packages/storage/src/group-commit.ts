@@ -19,6 +19,11 @@ export interface GroupCommitParts {
   flush(): void
   /** Called at COMMIT. The function that it returns is called when the transaction is durable. */
   committed(): () => void
+  /**
+   * Called before the sync of so many committed changes. If it returns true, the sync waits for one
+   * turn of the event loop, so that what the call has sent is on its way.
+   */
+  syncing?(changes: number): boolean
   /** Called after a failure. Nothing is written after this. */
   failed(cause: unknown): Error
 }
@@ -112,7 +117,7 @@ export class GroupCommit {
   async #run(): Promise<void> {
     try {
       do {
-        await new Promise<void>((resolve) => setImmediate(resolve))
+        await nextTurn()
         await this.#commit(this.#group as Group)
       } while ((this.#isOpen || this.#group?.isDue === true) && this.#failure === undefined)
     } finally {
@@ -136,6 +141,7 @@ export class GroupCommit {
       clearTimeout(group.patience)
       this.#group = undefined
       this.#syncing = group
+      if (this.#parts.syncing?.(group.changes) === true) await nextTurn()
       await this.#log.sync(group.changes, group.isAwaited)
       for (const durable of group.durables) durable()
       this.#syncing = undefined
@@ -144,6 +150,10 @@ export class GroupCommit {
       group.reject(this.fail(cause))
     }
   }
+}
+
+function nextTurn(): Promise<void> {
+  return new Promise((resolve) => setImmediate(resolve))
 }
 
 function newGroup(): Group {

@@ -70,6 +70,13 @@ export class MailCarrier {
     this.attempt(() => this.#pump(recipient))
   }
 
+  /** Sends a mail that the store is still syncing, so that both ends sync at the same time. */
+  pumpEarly(recipient: Recipient | undefined): void {
+    if (recipient === undefined) return
+    recipient.syncing = recipient.durable
+    this.pump(recipient)
+  }
+
   #pump(recipient: Recipient): void {
     const { logger } = this.#parts
     const { agent } = recipient
@@ -254,6 +261,7 @@ export class MailCarrier {
     const batch = { from: signer.agent, to, epoch: store.epoch, floors, mails }
     try {
       const receipts = await path.carry(batch, this.#parts.closing)
+      if (recipient.syncing !== undefined) await recipient.syncing
       await this.#left(lane, batch)
       if (receipts === undefined || this.#takeAnswer(receipts)) recipient.failures = 0
       else this.#pause(recipient, 'the recipient has no room')

@@ -88,6 +88,7 @@ export class OutgoingMail {
       giveUp: (lane, sequence, error) => this.#giveUp(lane, sequence, error),
     })
     this.#recipients = new RecipientTable(store)
+    store.watchSendable?.((to) => this.#carrier.pumpEarly(this.#recipients.get(to)))
   }
 
   /** The oldest unconfirmed mail for an agent, and the path that it has to take. */
@@ -158,6 +159,7 @@ export class OutgoingMail {
     durable.then(
       () => {
         if (recipient.durable === durable) recipient.durable = undefined
+        if (recipient.syncing === durable) recipient.syncing = undefined
         this.#carrier.pump(recipient)
       },
       // If the store fails, no more receipts arrive for the mail that it had.

@@ -221,6 +221,11 @@ export interface MailStore {
    * durable, or nothing and another epoch. A store without this method does not recover.
    */
   watchRecovery?(recovered: () => void): void
+  /**
+   * Lets `outgoing` return a mail while it is being synced, if no crash can give its number to
+   * another mail. The store calls `sendable` then. A later function replaces an earlier one.
+   */
+  watchSendable?(sendable: (to: AgentId) => void): void
   /** Why a further mail of this size does not fit at present. A store without this method has no limit of its own. */
   shortageOf?(bytes: number): Error | undefined
   close(): Promise<void>
@@ -236,7 +241,8 @@ export interface MailStore {
   post(to: AgentId, mail: Mail): void
   /**
    * Returns mails in order, starting at a number, and at least one if there is any. Only durable
-   * mails are returned: a number must not be sent if a crash could give it to another mail.
+   * mails are returned, and those of `watchSendable`: a number must not be sent if a crash could give
+   * it to another mail.
    */
   outgoing(lane: LaneName, from: number, limits: ReadLimits): readonly Mail[]
   /** The lowest unconfirmed number; the next number if all mails are confirmed. */

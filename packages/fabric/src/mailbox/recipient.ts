@@ -73,6 +73,8 @@ export interface Recipient {
   again: Timer | undefined
   /** Mail is sent when this resolves. */
   durable: Promise<void> | undefined
+  /** Set while a mail may have left that is not durable yet. Answers wait until this resolves. */
+  syncing: Promise<void> | undefined
   needs: Disposable | undefined
   /** When this timer ends, `needs` is given up unless there is mail again. */
   rest?: Timer | undefined
@@ -107,6 +109,7 @@ export function recipientOf(agent: AgentId, store: MailStore): Recipient {
     pause: undefined,
     again: undefined,
     durable: undefined,
+    syncing: undefined,
     needs: undefined,
   }
 }
