@@ -97,6 +97,7 @@ export class MailDatabase implements MailStore {
     this.#commits = new GroupCommit({
       database: database.sqlite,
       path,
+      isLogReused: true,
       flush: () => this.#flush(),
       committed: () => this.#committed(),
       syncing: (changes) => this.#sendEarly(changes),

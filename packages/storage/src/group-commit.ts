@@ -15,6 +15,8 @@ import { LogFile } from './log-file.ts'
 export interface GroupCommitParts {
   readonly database: DatabaseSync
   readonly path: string
+  /** Whether a log of small transactions on a fast disk gets early checkpoints instead of growing. */
+  readonly isLogReused?: boolean
   /** Called within the transaction, before it ends. */
   flush(): void
   /** Called at COMMIT. The function that it returns is called when the transaction is durable. */
@@ -56,7 +58,8 @@ export class GroupCommit {
     this.#parts = parts
     this.#begin = parts.database.prepare('BEGIN IMMEDIATE')
     this.#end = parts.database.prepare('COMMIT')
-    this.#log = log ?? new LogFile(parts.path)
+    const reuse = parts.isLogReused === true ? () => checkpoint(parts.database) : undefined
+    this.#log = log ?? new LogFile(parts.path, reuse)
   }
 
   /** Runs a change in the open transaction. After a failure, it throws that failure. */
@@ -149,6 +152,18 @@ export class GroupCommit {
     } catch (cause) {
       group.reject(this.fail(cause))
     }
+  }
+}
+
+/** Returns whether the whole log is in the database now. It does not wait for readers. */
+function checkpoint(database: DatabaseSync): boolean {
+  if (database.isTransaction) return false
+  try {
+    const row = database.prepare('PRAGMA wal_checkpoint(PASSIVE)').get()
+    return row?.busy === 0 && row.log === row.checkpointed
+  } catch {
+    // The log keeps everything, as it does when an automatic checkpoint fails.
+    return false
   }
 }
 

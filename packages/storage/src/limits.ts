@@ -28,6 +28,8 @@ export const loneEventsMax = 3
 export const logAheadBytesMax = 512 * kib
 /** A transaction that is larger gains nothing from that. */
 export const logSmallBytesMax = 96 * kib
+/** From this size on, a log on a fast disk may begin again instead of growing. */
+export const logReusedBytesMin = 2048 * kib
 
 assert(syncFastMs < syncStallMs, 'a stall is not fast')
 assert(syncPointsMin + syncPointsSlow <= syncPointsMax, 'a fast disk may be slow once')

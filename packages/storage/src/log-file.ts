@@ -3,7 +3,7 @@
 import { closeSync, fdatasync, fdatasyncSync, fstatSync, openSync, writeSync } from 'node:fs'
 import { performance } from 'node:perf_hooks'
 import { requireInPlace } from './database-place.ts'
-import { logAheadBytesMax, logSmallBytesMax } from './limits.ts'
+import { logAheadBytesMax, logReusedBytesMin, logSmallBytesMax } from './limits.ts'
 import { SyncChoice } from './sync-choice.ts'
 
 export class LogFile {
@@ -11,11 +11,15 @@ export class LogFile {
   /** SQLite holds no locks on its log, so a file descriptor of our own does no harm. */
   readonly #descriptor: number
   readonly #choice = new SyncChoice()
+  readonly #checkpoint: (() => boolean) | undefined
+  #isReusable = true
   #bytes: number
   /** The count of I/O events at the end of the last sync. */
   #events = 0
 
-  constructor(databasePath: string) {
+  /** `checkpoint` returns whether the next transaction will be written to the start of the log. */
+  constructor(databasePath: string, checkpoint?: () => boolean) {
+    this.#checkpoint = checkpoint
     this.#databasePath = databasePath
     this.#descriptor = openSync(`${databasePath}-wal`, 'r+')
     this.#bytes = fstatSync(this.#descriptor).size
@@ -28,17 +32,42 @@ export class LogFile {
   async sync(changes: number, isAwaited: boolean): Promise<void> {
     const events = eventCount() - this.#events
     const isInLine = isAwaited && this.#choice.isInLine({ changes, events })
-    const isExtended = this.#extend()
+    const isAtEnd = this.#hasGrownALittle()
+    const isReused = isAtEnd && isInLine && this.#mayReuse()
+    const isExtended = isAtEnd && !isReused && this.#extend()
     const startMs = performance.now()
     if (isInLine && !isExtended) fdatasyncSync(this.#descriptor)
     else await syncInThread(this.#descriptor)
     if (!isExtended) this.#choice.took(performance.now() - startMs, isInLine)
+    if (isReused && this.#choice.isInLine({ changes, events })) this.#reuse()
     this.#events = eventCount()
     requireInPlace(this.#databasePath, this.#descriptor)
   }
 
   close(): void {
     closeSync(this.#descriptor)
+  }
+
+  #hasGrownALittle(): boolean {
+    const { size } = fstatSync(this.#descriptor)
+    const grownBytes = size - this.#bytes
+    this.#bytes = size
+    return grownBytes > 0 && grownBytes <= logSmallBytesMax
+  }
+
+  #mayReuse(): boolean {
+    return this.#checkpoint !== undefined && this.#isReusable && this.#bytes >= logReusedBytesMin
+  }
+
+  /**
+   * Small transactions write the same few pages again and again, so a checkpoint costs less than
+   * more zeros. It syncs in the event loop, and its time counts like that of any such sync. If a
+   * reader prevents it, the log is extended before the next attempt.
+   */
+  #reuse(): void {
+    const startMs = performance.now()
+    this.#isReusable = this.#checkpoint?.() === true
+    this.#choice.took(performance.now() - startMs, true)
   }
 
   /**
@@ -48,10 +77,8 @@ export class LogFile {
    * (https://www.sqlite.org/fileformat2.html §4.1). Only this thread writes the log.
    */
   #extend(): boolean {
-    const { size } = fstatSync(this.#descriptor)
-    const grownBytes = size - this.#bytes
-    this.#bytes = size
-    if (grownBytes <= 0 || grownBytes > logSmallBytesMax) return false
+    const size = this.#bytes
+    this.#isReusable = true
     try {
       const zeros = new Uint8Array(Math.min(size, logAheadBytesMax))
       this.#bytes += writeSync(this.#descriptor, zeros, 0, zeros.length, size)
