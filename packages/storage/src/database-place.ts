@@ -3,6 +3,7 @@
 // original path again.
 
 import {
+  type BigIntStats,
   closeSync,
   existsSync,
   fstatSync,
@@ -10,14 +11,18 @@ import {
   openSync,
   renameSync,
   rmSync,
+  statfsSync,
   statSync,
 } from 'node:fs'
 import { dirname } from 'node:path'
 import type { DatabaseSync } from 'node:sqlite'
 import { makeDatabaseFile } from '@myelin/base/system'
+import { folderQuietMs } from './limits.ts'
 
 /** Free space that is needed before a database is used again after a failed write. */
 const roomBytes = 65_536
+/** statfs(2): ext4, XFS and Btrfs, which give a folder a new time whenever a name in it changes. */
+const exactFileSystems: readonly number[] = [0xef53, 0x58465342, 0x9123683e]
 
 export class DatabasePlace {
   readonly #path: string
@@ -67,6 +72,57 @@ export function requireInPlace(path: string, log: number): void {
   const there = statSync(`${path}-wal`, { bigint: true, throwIfNoEntry: false })
   const isThere = there?.ino === fstatSync(log, { bigint: true }).ino && existsSync(path)
   if (!isThere) throw new Error('the database file was deleted, moved or replaced')
+}
+
+/**
+ * Does what `requireInPlace` does, for a log that is synced often. Once the times of a file have been
+ * read, Linux gives the next write a new time, and the sync may have to write that too. So as long
+ * as the folder is unchanged, which shows that its files are in place, the log is not looked at.
+ */
+export class LogPlace {
+  readonly #path: string
+  readonly #log: number
+  /** Undefined if its times cannot be relied on. */
+  readonly #folder: string | undefined
+  #seen: BigIntStats | undefined
+  #seenMs = 0
+  /** The files were in place at a time after which any change shows in the folder. */
+  #isProved = false
+
+  constructor(path: string, log: number) {
+    this.#path = path
+    this.#log = log
+    this.#folder = hasExactTimes(dirname(path)) ? dirname(path) : undefined
+  }
+
+  require(): void {
+    const folder =
+      this.#folder === undefined
+        ? undefined
+        : statSync(this.#folder, { bigint: true, throwIfNoEntry: false })
+    const isSame = isUnchanged(folder, this.#seen)
+    if (isSame && this.#isProved) return
+    if (!isSame) this.#seenMs = performance.now()
+    this.#seen = folder
+    this.#isProved = false
+    const isQuiet = isSame && performance.now() - this.#seenMs >= folderQuietMs
+    requireInPlace(this.#path, this.#log)
+    this.#isProved = isQuiet
+  }
+}
+
+function hasExactTimes(folder: string): boolean {
+  try {
+    return process.platform === 'linux' && exactFileSystems.includes(statfsSync(folder).type)
+  } catch {
+    return false
+  }
+}
+
+function isUnchanged(now: BigIntStats | undefined, before: BigIntStats | undefined): boolean {
+  // With small inodes, ext4 keeps whole seconds only.
+  if (now === undefined || now.ctimeNs % 1_000_000_000n === 0n) return false
+  return now.ctimeNs === before?.ctimeNs && now.ino === before.ino && now.dev === before.dev
 }
 
 /** Throws if the disk is still full. */

@@ -31,5 +31,8 @@ export const logSmallBytesMax = 96 * kib
 /** From this size on, a log on a fast disk may begin again instead of growing. */
 export const logReusedBytesMin = 2048 * kib
 
+/** After this time, in ms, the clock of a file system has moved on, so a change gets another time. */
+export const folderQuietMs = 100
+
 assert(syncFastMs < syncStallMs, 'a stall is not fast')
 assert(syncPointsMin + syncPointsSlow <= syncPointsMax, 'a fast disk may be slow once')

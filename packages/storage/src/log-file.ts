@@ -1,17 +1,26 @@
 // The write-ahead log of a database, which SQLite writes and this file syncs.
 
-import { closeSync, fdatasync, fdatasyncSync, fstatSync, openSync, writeSync } from 'node:fs'
+import {
+  closeSync,
+  fdatasync,
+  fdatasyncSync,
+  fstatSync,
+  openSync,
+  readSync,
+  writeSync,
+} from 'node:fs'
 import { performance } from 'node:perf_hooks'
-import { requireInPlace } from './database-place.ts'
+import { LogPlace } from './database-place.ts'
 import { logAheadBytesMax, logReusedBytesMin, logSmallBytesMax } from './limits.ts'
 import { SyncChoice } from './sync-choice.ts'
 
 export class LogFile {
-  readonly #databasePath: string
+  readonly #place: LogPlace
   /** SQLite holds no locks on its log, so a file descriptor of our own does no harm. */
   readonly #descriptor: number
   readonly #choice = new SyncChoice()
   readonly #checkpoint: (() => boolean) | undefined
+  readonly #probe = new Uint8Array(2)
   #isReusable = true
   #bytes: number
   /** The count of I/O events at the end of the last sync. */
@@ -20,8 +29,8 @@ export class LogFile {
   /** `checkpoint` returns whether the next transaction will be written to the start of the log. */
   constructor(databasePath: string, checkpoint?: () => boolean) {
     this.#checkpoint = checkpoint
-    this.#databasePath = databasePath
     this.#descriptor = openSync(`${databasePath}-wal`, 'r+')
+    this.#place = new LogPlace(databasePath, this.#descriptor)
     this.#bytes = fstatSync(this.#descriptor).size
   }
 
@@ -41,7 +50,7 @@ export class LogFile {
     if (!isExtended) this.#choice.took(performance.now() - startMs, isInLine)
     if (isReused && this.#choice.isInLine({ changes, events })) this.#reuse()
     this.#events = eventCount()
-    requireInPlace(this.#databasePath, this.#descriptor)
+    this.#place.require()
   }
 
   close(): void {
@@ -49,6 +58,9 @@ export class LogFile {
   }
 
   #hasGrownALittle(): boolean {
+    // `fstat` would make the next sync slower (see `LogPlace`), so a read shows where the file ends.
+    const last = this.#bytes - 1
+    if (last >= 0 && readSync(this.#descriptor, this.#probe, 0, 2, last) === 1) return false
     const { size } = fstatSync(this.#descriptor)
     const grownBytes = size - this.#bytes
     this.#bytes = size
