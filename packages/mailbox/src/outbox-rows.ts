@@ -8,13 +8,19 @@ import type { Database } from '@myelin/storage'
 import { lanesCached } from './lane-rows.ts'
 import type { Unpack } from './mail-tables.ts'
 
+/** No mail has this number. */
+const none = 0
+
 export class OutboxRows {
   readonly #database: Database
   readonly #unpack: Unpack
   /** The last mails of one lane, which have not been written yet. */
   readonly #pack = new MailPack()
-  /** Lanes that are known to be empty. Each batch asks for the floors of all priorities. */
-  readonly #empty = new Set<number>()
+  /**
+   * For lanes that are known to have at most one mail: its number, or `none`. Each batch asks for
+   * the floors of all priorities.
+   */
+  readonly #sole = new Map<number, number>()
   #lane = 0
   #first = 0
   #bytes = 0
@@ -26,7 +32,8 @@ export class OutboxRows {
 
   /** Adds a mail after all others of its lane. */
   add(lane: number, mail: Mail): void {
-    this.#empty.delete(lane)
+    if (this.#sole.get(lane) === none) this.#sole.set(lane, mail.sequence)
+    else this.#sole.delete(lane)
     const isNext = lane === this.#lane && mail.sequence === this.#first + this.#pack.messages
     if (!isNext || !this.#pack.add(mail)) {
       this.write()
@@ -57,23 +64,29 @@ export class OutboxRows {
 
   remove(lane: number, from: number, to: number): void {
     if (lane === this.#lane && to >= this.#first) this.write()
-    this.#split(lane, from, { from, to })
-    if (to > from) this.#split(lane, to, { from, to })
+    const sole = this.#sole.get(lane)
+    if (sole === undefined) {
+      this.#split(lane, from, { from, to })
+      if (to > from) this.#split(lane, to, { from, to })
+    } else if (from <= sole && sole <= to) this.#sole.set(lane, none)
     const range = [lane, from, to]
     this.#database.run('DELETE FROM outbox WHERE lane = ? AND sequence BETWEEN ? AND ?', range)
+    // This notes a lane that has become empty.
+    this.floor(lane)
   }
 
   /** Returns the lowest number, or undefined if no mail is waiting. */
   floor(lane: number): number | undefined {
-    if (this.#empty.has(lane)) return undefined
+    const sole = this.#sole.get(lane)
+    if (sole !== undefined) return sole === none ? undefined : sole
     const [row] = this.#database.rows(
       'SELECT sequence - messages + 1 FROM outbox WHERE lane = ? ORDER BY sequence LIMIT 1',
       [lane],
     )
     if (row !== undefined) return Number(row[0])
     if (lane === this.#lane && this.#pack.messages > 0) return this.#first
-    if (this.#empty.size >= lanesCached) this.#empty.clear()
-    this.#empty.add(lane)
+    if (this.#sole.size >= lanesCached) this.#sole.clear()
+    this.#sole.set(lane, none)
     return undefined
   }
 
