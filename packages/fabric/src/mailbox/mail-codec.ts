@@ -7,7 +7,7 @@
 // The same bytes travel in sessions and, encrypted, through other agents.
 
 import { ByteReader, equalBytes, err, ok, type Result, utf8Decode, utf8Encode } from '@myelin/base'
-import { agentIdOf, publicKeyOf } from '@myelin/identity'
+import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
 import { isMessageTypeName } from '@myelin/wire'
 import { mailBatchMessagesMax, mailPayloadBytesMax } from './limits.ts'
 import {
@@ -55,8 +55,8 @@ export function encodeMailBatch({ from, to, epoch, floors, mails }: MailBatch): 
   const bytes = new Uint8Array(length)
   const view = new DataView(bytes.buffer)
   bytes[0] = version
-  bytes.set(publicKeyOf(from), 1)
-  bytes.set(publicKeyOf(to), 1 + agentBytes)
+  bytes.set(keyOfParty(from), 1)
+  bytes.set(keyOfParty(to), 1 + agentBytes)
   bytes.set(epoch, 1 + 2 * agentBytes)
   let at = 1 + 2 * agentBytes + mailEpochBytes
   for (const floor of floors) at = putNumber(view, at, floor)
@@ -138,7 +138,7 @@ export function decodeMailBatch(bytes: Uint8Array): Result<MailBatch, MailFault>
     mails.push(mail.value)
   }
   if (reader.remaining > 0) return err('mail_trailing_bytes')
-  return ok({ from: agentIdOf(from), to: agentIdOf(to), epoch, floors, mails })
+  return ok({ from: partyOfKey(from), to: partyOfKey(to), epoch, floors, mails })
 }
 
 export function readMail(reader: ByteReader): Result<Mail, MailFault> {
@@ -186,6 +186,32 @@ function typeOf(bytes: Uint8Array): string | undefined {
   if (name === undefined || !isMessageTypeName(name)) return undefined
   lastType = { name, bytes: bytes.slice() }
   return name
+}
+
+interface Party {
+  readonly agent: AgentId
+  readonly key: Uint8Array
+}
+
+/** A batch and its receipts name the same two agents ten times, so the last few are remembered. */
+const parties: Party[] = []
+const partiesMax = 8
+
+/** Does what `publicKeyOf` does. Do not write to the result. */
+export function keyOfParty(agent: AgentId): Uint8Array {
+  for (const party of parties) if (party.agent === agent) return party.key
+  return remember({ agent, key: publicKeyOf(agent) }).key
+}
+
+/** Does what `agentIdOf` does. */
+export function partyOfKey(key: Uint8Array): AgentId {
+  for (const party of parties) if (equalBytes(party.key, key)) return party.agent
+  return remember({ agent: agentIdOf(key), key: new Uint8Array(key) }).agent
+}
+
+function remember(party: Party): Party {
+  if (parties.unshift(party) > partiesMax) parties.pop()
+  return party
 }
 
 /** Writes a safe integer as u64 without a BigInt. */

@@ -18,9 +18,9 @@ import {
   sha256,
   verifyEd25519,
 } from '@myelin/crypto'
-import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
+import type { AgentId } from '@myelin/identity'
 import { receiptsSignedMax } from './limits.ts'
-import { mailIdBytes, putNumber } from './mail-codec.ts'
+import { keyOfParty, mailIdBytes, partyOfKey, putNumber } from './mail-codec.ts'
 import { type Mail, mailPriorities, type ReceiptLevel, receiptLevels } from './ports.ts'
 
 const version = 1
@@ -131,9 +131,9 @@ export async function signReceipts(
   const bytes = new Uint8Array(length)
   const view = new DataView(bytes.buffer)
   bytes[0] = version
-  bytes.set(publicKeyOf(signer.agent), 1)
-  bytes.set(publicKeyOf(from), 1 + agentBytes)
-  bytes.set(publicKeyOf(to), 1 + 2 * agentBytes)
+  bytes.set(keyOfParty(signer.agent), 1)
+  bytes.set(keyOfParty(from), 1 + agentBytes)
+  bytes.set(keyOfParty(to), 1 + 2 * agentBytes)
   putNumber(view, 1 + 3 * agentBytes, atMs)
   view.setUint16(headBytes - 2, entries.length)
   for (const [i, entry] of entries.entries())
@@ -158,8 +158,8 @@ export function encodeLeaf(entry: ReceiptEntry, { from, to, atMs }: ReceiptConte
   const leaf = new Uint8Array(entryBytes + contextBytes)
   const view = new DataView(leaf.buffer)
   putEntry(leaf, view, 0, entry)
-  leaf.set(publicKeyOf(from), entryBytes)
-  leaf.set(publicKeyOf(to), entryBytes + agentBytes)
+  leaf.set(keyOfParty(from), entryBytes)
+  leaf.set(keyOfParty(to), entryBytes + agentBytes)
   putNumber(view, entryBytes + 2 * agentBytes, atMs)
   return leaf
 }
@@ -196,8 +196,8 @@ export function openReceipts(bytes: Uint8Array): Result<ReceiptBatch, ReceiptFau
   if (reader.remaining > 0) return err('receipt_trailing_bytes')
   const leaves = leavesOf(bytes, count)
   if (!verifyEd25519(signerKey, signedBytes(leaves), signature)) return err('receipt_signature')
-  const context = { from: agentIdOf(from), to: agentIdOf(to), atMs }
-  return ok({ signer: agentIdOf(signerKey), ...context, entries, leaves, signature })
+  const context = { from: partyOfKey(from), to: partyOfKey(to), atMs }
+  return ok({ signer: partyOfKey(signerKey), ...context, entries, leaves, signature })
 }
 
 export function readEntry(reader: ByteReader): ReceiptEntry | undefined {
