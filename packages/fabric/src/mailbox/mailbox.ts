@@ -276,8 +276,11 @@ export class Mailbox {
     repeated?: (bytes: number) => boolean,
   ): Promise<Uint8Array> {
     const receipts = await this.#contents.incoming.take(batch, judge, repeated)
-    // What was taken is durable, so its handlers may start while the sender gets its receipts.
-    this.#parts.clock.defer(() => this.#contents.mailDispatcher.pump())
+    // What was taken is durable, so its handlers may start as soon as the receipts have left.
+    const { clock } = this.#parts
+    const pump = (): void => this.#contents.mailDispatcher.pump()
+    if (clock.deferLast === undefined) clock.defer(pump)
+    else clock.deferLast(pump)
     return receipts
   }
 
