@@ -76,9 +76,9 @@ export class LaneRows {
     })
   }
 
-  write(): void {
+  write(mayReserve: boolean): void {
     for (const lane of this.#changed) {
-      this.#reserve(lane, lane.confirmed === lane.next - 2)
+      this.#reserve(lane, mayReserve && lane.confirmed === lane.next - 2)
       const values = [lane.number, this.#writtenNext(lane)]
       this.#database.run('INSERT OR REPLACE INTO lane VALUES (?, ?)', values)
     }

@@ -70,6 +70,11 @@ export class MailDatabase implements MailStore {
    * A mail may depend on any other change, such as the note of its key, and waits for the disk then.
    */
   #outboxChanges = 0
+  /**
+   * Whether the open transaction has a note. Its mail reserves no number then: the note may ask for
+   * a path that hides the sender, and a stand-in for the number would not take that path.
+   */
+  #hasNotes = false
   #closing: Promise<void> | undefined
   #cursor: number
   #cursorDurable: number
@@ -149,6 +154,7 @@ export class MailDatabase implements MailStore {
 
   note(key: string, value: string | undefined): void {
     this.#commits.write(() => this.#notes.set(key, value))
+    this.#hasNotes = true
   }
 
   notes(prefix: string): ReadonlyMap<string, string> {
@@ -165,7 +171,7 @@ export class MailDatabase implements MailStore {
   outboxLanes(): readonly OutboxLane[] {
     this.#commits.flush(() => {
       this.#outbox.write()
-      this.#lanes.write()
+      this.#lanes.write(!this.#hasNotes)
     })
     const uses = this.#outbox.uses()
     return this.#lanes.all().map(([number, next]) => {
@@ -325,7 +331,7 @@ export class MailDatabase implements MailStore {
     this.#writeNotes()
     this.#outbox.write()
     this.#writeInbox()
-    this.#lanes.write()
+    this.#lanes.write(!this.#hasNotes)
     const kept = this.#cursor - this.#readKeptMax
     if (kept <= this.#cursorKept) return
     this.#inbox.forget(this.#cursorKept + 1, kept, kept)
@@ -361,6 +367,7 @@ export class MailDatabase implements MailStore {
 
   #committed(): () => void {
     const cursor = this.#cursor
+    this.#hasNotes = false
     const markDurable = this.#lanes.committed()
     return () => {
       this.#cursorDurable = cursor
