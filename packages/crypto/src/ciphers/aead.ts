@@ -37,12 +37,16 @@ export interface Aead<Name extends string = AeadName> {
   readonly tagBytes: 16
   /** Returns ciphertext ‖ tag in new memory. */
   seal(key: Uint8Array, nonce: Uint8Array, plaintext: Uint8Array, ad: Uint8Array): Uint8Array
-  /** Returns the plaintext in new memory, or undefined if the input was changed or forged. */
+  /**
+   * Returns the plaintext in new memory, or undefined if the input was changed or forged. It may use
+   * `spare` instead of new memory, if that has exactly the length of the plaintext.
+   */
   open(
     key: Uint8Array,
     nonce: Uint8Array,
     sealed: Uint8Array,
     ad: Uint8Array,
+    spare?: Uint8Array,
   ): Uint8Array | undefined
   /**
    * Writes ciphertext ‖ tag to `target` at `offset` and returns their length. `plaintext` may be a
@@ -120,10 +124,10 @@ function aeadOf<Name extends string>(name: Name, nonceBytes: number): Aead<Name>
       this.sealInto(key, nonce, plaintext, ad, sealed, 0)
       return sealed
     },
-    open(key, nonce, sealed, ad) {
+    open(key, nonce, sealed, ad, spare) {
       checkUse(name, nonceBytes, key, nonce)
       if (sealed.length < aeadTagBytes) return undefined
-      return (engineFor(name, sealed, ad) ?? slow).open(key, nonce, sealed, ad)
+      return (engineFor(name, sealed, ad) ?? slow).open(key, nonce, sealed, ad, spare)
     },
     sealInto(key, nonce, plaintext, ad, target, offset) {
       checkUse(name, nonceBytes, key, nonce)

@@ -31,6 +31,7 @@ export interface AeadEngine {
     nonce: Uint8Array,
     sealed: Uint8Array,
     ad: Uint8Array,
+    spare?: Uint8Array,
   ): Uint8Array | undefined
   /** Overwrites what is still known of the last key. */
   forget(): void
@@ -174,9 +175,11 @@ class OpensslAead implements AeadEngine {
     nonce: Uint8Array,
     sealed: Uint8Array,
     ad: Uint8Array,
+    spare?: Uint8Array,
   ): Uint8Array | undefined {
     const length = sealed.length - aeadTagBytes
-    const plaintext = this.#room(length)
+    const isSpareFit = spare?.length === length && spare.buffer !== sealed.buffer
+    const plaintext = isSpareFit ? spare : this.#room(length)
     const { EVP_CIPHER_CTX_ctrl, EVP_CipherFinal_ex, updateView } = this.#evp
     const context = this.#context
     const at = this.#at
