@@ -47,7 +47,7 @@ export const bench: Bench = defineBench({
     const folder = temporaryFolder()
     for (const [way, name] of Object.entries(ways))
       await pair(name, process.execPath, [...agent, way], folder)
-    // A connection moves after so many small messages. One that carries only large ones stays on TCP.
+    // A connection moves after so many bytes.
     if (!isQuick) await senders.get(ways.default)?.ask('request', 15_000, 2_000)
     const zenoh = versionOf('eclipse-zenoh')
     const script = resolve(import.meta.dirname, 'local/zenoh_program.py')

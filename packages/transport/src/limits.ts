@@ -22,6 +22,9 @@ export const pipePathCharsMax = 256
 /** Unsent bytes at which the `write` of a socket returns false. */
 export const socketHighWaterBytes = 256 * kib
 
+/** The largest chunk for a receiver that borrows it. It has to fit into the processor's cache. */
+export const readBytesMax = 256 * kib
+
 /**
  * How long the receiver of one stream may run before all others get their turn, in ms. Node.js
  * reads up to 2 MiB from one socket in a row, which takes long if each byte causes work.
@@ -135,7 +138,7 @@ export const shmConnectionsDefault = 256
 /** The largest chunk that a shared-memory stream passes to its receiver. */
 export const shmChunkBytesMax = 64 * kib
 
-/** More bytes at once are a transfer, which does not move to shared memory and is not polled for. */
+/** More bytes at once are a transfer, which is not polled for. */
 export const shmTransferBytes = 16 * kib
 
 /** Bytes in both directions after which a connection over the loopback moves to shared memory. */

@@ -6,9 +6,14 @@
 export interface ByteStreamHandlers {
   /**
    * Bytes from the peer. The memory belongs to the receiver, and the transport does not use it
-   * again.
+   * again, unless the receiver `borrowsChunks`.
    */
   data(chunk: Uint8Array): void
+  /**
+   * While this is true, `data` keeps no view of its chunk. The transport may then pass a part of a
+   * buffer that it uses again.
+   */
+  readonly borrowsChunks?: boolean | undefined
   /** The write buffer has room again, after a `write` that returned false. */
   drain(): void
   /** The peer will send nothing more. You may still be able to write. */

@@ -45,7 +45,7 @@ test('a busy connection moves to shared memory and loses nothing', { skip }, asy
   await echo.exchange()
   assert.equal(counted.bytes(), before, 'nothing more goes over TCP')
   const large = await echo.exchange(2 ** 21)
-  assert.equal(large.length, 0, 'a chunk that had to wait for room is freed')
+  assert.equal(large.length, 2 ** 21, 'the writer can use the memory again')
   assert.equal(echo.stream.transport, 'tcp')
   assert.deepEqual(await readdir(folder.path), [])
 })
@@ -77,13 +77,13 @@ test('a folder that other users can open is not used', { skip }, async () => {
   assert.deepEqual(events, ['shared-memory-not-taken', 'shared-memory-not-taken'])
 })
 
-test('a connection that carries large chunks stays on TCP', { skip }, async () => {
+test('a connection that carries large chunks moves too', { skip }, async () => {
   await using folder = await temporaryFolder()
   const { events, wrap } = moving(folder.path)
   await using echo = await echoOver(wrap(tcp()), wrap(tcp()))
   await echo.exchange(2 ** 20)
   await eventually(() => events.length > 0)
-  assert.equal(events[0], 'shared-memory-not-taken')
+  assert.equal(events[0], 'shared-memory-taken')
 })
 
 function moving(folder: string) {

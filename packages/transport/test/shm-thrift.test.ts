@@ -18,9 +18,3 @@ test('a transfer lasts until small messages go back and forth again', () => {
   ]
   assert.deepEqual(states, [false, true, true, false, true])
 })
-
-test('a chunk that shares its memory is not freed', () => {
-  const memory = new Uint8Array(65_536)
-  new Thrift().copied(memory.subarray(1))
-  assert.equal(memory.length, 65_536)
-})

@@ -8,7 +8,6 @@
 // move, the second stream carries the end. The first stays open until then, and carries nothing.
 
 import { attachedTwiceError, resetError } from '../errors.ts'
-import { shmTransferBytes } from '../limits.ts'
 import type { ByteStream, ByteStreamHandlers } from '../ports.ts'
 
 const countBytes = 8
@@ -39,8 +38,6 @@ export class MovingStream implements ByteStream {
   #move: Move | undefined
   #writtenBytes = 0
   #readBytes = 0
-  /** The part of both that came in large chunks. */
-  #transferBytes = 0
   #corks = 0
   #closing: AbortController | undefined
   #error: Error | undefined
@@ -73,17 +70,12 @@ export class MovingStream implements ByteStream {
   }
 
   get bufferedBytes(): number {
-    return this.#first.bufferedBytes + (this.#hasMoved ? this.#output.bufferedBytes : 0)
+    return this.#first.bufferedBytes + (this.#hasMoved() ? this.#output.bufferedBytes : 0)
   }
 
   get isHandedOver(): boolean {
     const isFirstDone = this.#first.isHandedOver === true
-    return isFirstDone && (!this.#hasMoved || this.#output.isHandedOver === true)
-  }
-
-  /** Whether most of its bytes have come in large chunks. */
-  get isTransfer(): boolean {
-    return 2 * this.#transferBytes > this.#writtenBytes + this.#readBytes
+    return isFirstDone && (!this.#hasMoved() || this.#output.isHandedOver === true)
   }
 
   /** Returns a signal that aborts when the stream has closed. */
@@ -101,9 +93,9 @@ export class MovingStream implements ByteStream {
 
   write(bytes: Uint8Array): boolean {
     if (this.#isEnding) return false
-    if (!this.#hasMoved) {
+    if (!this.#hasMoved()) {
       this.#writtenBytes += bytes.length
-      this.#count(bytes.length)
+      this.#tellIfBusy()
     }
     return this.#output.write(bytes)
   }
@@ -156,7 +148,11 @@ export class MovingStream implements ByteStream {
     // A peer that has seen the end of the first stream would not follow.
     const isTaken = this.#move === undefined && !isOver && !(isLeading && this.#isEnding)
     if (isTaken) this.#move = move
+    const borrows = () => this.#handlers?.borrowsChunks
     second.attach({
+      get borrowsChunks() {
+        return borrows()
+      },
       data: (chunk) => {
         if (move.isReading) this.#handlers?.data(chunk)
         else this.#hold(move, chunk)
@@ -182,10 +178,14 @@ export class MovingStream implements ByteStream {
       this.#stream = stream
     }
 
+    get borrowsChunks(): boolean | undefined {
+      return this.#stream.#handlers?.borrowsChunks
+    }
+
     data(chunk: Uint8Array): void {
       const stream = this.#stream
       stream.#readBytes += chunk.length
-      stream.#count(chunk.length)
+      stream.#tellIfBusy()
       stream.#handlers?.data(chunk)
       if (stream.#move !== undefined) stream.#advance()
     }
@@ -207,12 +207,11 @@ export class MovingStream implements ByteStream {
     }
   }
 
-  get #hasMoved(): boolean {
+  #hasMoved(): boolean {
     return this.#output !== this.#first
   }
 
-  #count(bytes: number): void {
-    if (bytes > shmTransferBytes) this.#transferBytes += bytes
+  #tellIfBusy(): void {
     if (this.#isBusyTold || this.#writtenBytes + this.#readBytes < this.#parts.afterBytes) return
     this.#isBusyTold = true
     this.#parts.busy(this)
@@ -240,13 +239,13 @@ export class MovingStream implements ByteStream {
     move.peerBytes = Number(bytes.readBigUInt64BE(0))
     if (bytes.length > countBytes) move.early.push(bytes.subarray(countBytes))
     move.second.pause()
-    if (!this.#hasMoved) this.#writeTo(move.second)
+    if (!this.#hasMoved()) this.#writeTo(move.second)
     this.#advance()
   }
 
   #secondClosed(move: Move, error: Error | undefined): void {
     move.isClosed = true
-    if (!this.#hasMoved) this.#move = undefined
+    if (!this.#hasMoved()) this.#move = undefined
     else if (error === undefined && move.isReading) this.#first.end()
     else this.destroy(error ?? (this.#isDestroyed ? undefined : this.#brokenError()))
     this.#advance()

@@ -32,9 +32,8 @@ const memory = () => shmTransport({}, { isThrifty: true })
 
 /**
  * Wraps the transport `tcp`. A connection between two processes of one user continues in shared
- * memory when it has carried 32 MiB, mostly in small chunks. It keeps its name and addresses, and
+ * memory when it has carried 32 MiB. It keeps its name and addresses, and
  * stays where it is if anything is in the way.
- * Large buffers that you write to it may be detached afterwards.
  */
 export function withSharedMemory(
   transport: StreamTransport,
@@ -81,8 +80,6 @@ class Meetings {
   }
 
   async #meet(stream: MovingStream, isLeading: boolean): Promise<void> {
-    // Large messages cost the same allocations either way, and have measured slower in shared memory.
-    if (stream.isTransfer) throw new Error('the connection carries mostly large chunks')
     if (!shm.isAvailable()) throw new Error('this process cannot share memory')
     if (this.#streams.size >= movesMax)
       throw new Error(`${movesMax} connections have moved already`)

@@ -82,8 +82,8 @@ export class RingWriter {
   push(bytes: Uint8Array, offset = 0): number {
     const wanted = bytes.length - offset
     // The reader's cache line is only read if the known free space is not sufficient.
-    if (this.#free < wanted) this.#look()
-    const count = this.#isBroken ? 0 : Math.min(wanted, this.#free)
+    if (this.#free() < wanted) this.#look()
+    const count = this.#isBroken ? 0 : Math.min(wanted, this.#free())
     if (count === 0) return 0
     const from = this.#head & (this.capacity - 1)
     const first = Math.min(count, this.capacity - from)
@@ -109,7 +109,7 @@ export class RingWriter {
 
   get hasRoom(): boolean {
     this.#look()
-    return !this.#isBroken && this.#free > 0
+    return !this.#isBroken && this.#free() > 0
   }
 
   /**
@@ -121,7 +121,7 @@ export class RingWriter {
     return Atomics.load(this.#control, word) !== 0 && Atomics.exchange(this.#control, word, 0) !== 0
   }
 
-  get #free(): number {
+  #free(): number {
     return this.capacity - ((this.#head - this.#tail) >>> 0)
   }
 
@@ -177,13 +177,14 @@ export class RingReader {
     return this.#isBroken ? 0 : (this.#head - this.#tail) >>> 0
   }
 
-  /** Reads at most `bytesMax` bytes into new memory; returns undefined if there are none. */
-  pull(bytesMax: number): Uint8Array | undefined {
+  /** Reads at most `bytesMax` bytes into `target` or new memory; returns undefined if there are none. */
+  pull(bytesMax: number, target?: Uint8Array): Uint8Array | undefined {
     const count = Math.min(this.waiting, bytesMax)
     if (count === 0) return undefined
     const from = this.#tail & (this.capacity - 1)
     const first = Math.min(count, this.capacity - from)
-    const chunk = count <= pooledBytesMax ? pooledBytes(count) : ownBytes(count)
+    const chunk =
+      target?.subarray(0, count) ?? (count <= pooledBytesMax ? pooledBytes(count) : ownBytes(count))
     chunk.set(this.#data.subarray(from, from + first))
     if (count > first) chunk.set(this.#data.subarray(0, count - first), first)
     this.#tail = (this.#tail + count) | 0

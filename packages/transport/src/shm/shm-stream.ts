@@ -19,6 +19,7 @@ import {
   streamTurnMsMax,
 } from '../limits.ts'
 import type { ByteStream, ByteStreamHandlers } from '../ports.ts'
+import { readBuffer } from '../read-buffer.ts'
 import type { Segment } from '../shm-native.ts'
 import { type Pollable, poller } from '../shm-poller.ts'
 import { PollingWindow } from './polling-window.ts'
@@ -184,7 +185,7 @@ export class ShmStream implements ByteStream, Pollable {
     if (this.#handlers === undefined) return false
     if (this.#wantsDrain && this.#queuedBytes === 0) return true
     if (this.#isPaused) return false
-    return this.#inbound.waiting > 0 || this.#isPeerGone || this.#hasNewEnd
+    return this.#inbound.waiting > 0 || this.#isPeerGone || this.#hasNewEnd()
   }
 
   turn(nowMs: number): boolean {
@@ -198,7 +199,7 @@ export class ShmStream implements ByteStream, Pollable {
     return !(this.#polling.isOver(nowMs) || this.#thrift?.isInTransfer) || !this.#sleep()
   }
 
-  get #hasNewEnd(): boolean {
+  #hasNewEnd(): boolean {
     return !this.#isEndTold && this.#inbound.isFinished
   }
 
@@ -223,7 +224,8 @@ export class ShmStream implements ByteStream, Pollable {
     if (left > 0) this.#polling.heard()
     this.#thrift?.heard(left)
     while (left > 0 && !this.#isPaused && !this.#isOver) {
-      const chunk = this.#inbound.pull(Math.min(left, shmChunkBytesMax))
+      const target = handlers.borrowsChunks === true ? readBuffer() : undefined
+      const chunk = this.#inbound.pull(Math.min(left, target?.length ?? shmChunkBytesMax), target)
       if (chunk === undefined) break
       left -= chunk.length
       if (this.#inbound.isAwaited) this.#wake()
@@ -231,7 +233,7 @@ export class ShmStream implements ByteStream, Pollable {
       if (systemClock.monotonicMs() - beganMs >= streamTurnMsMax) break
     }
     this.#checkRings()
-    if (!this.#isPaused && !this.#isOver && this.#hasNewEnd) {
+    if (!this.#isPaused && !this.#isOver && this.#hasNewEnd()) {
       this.#isEndTold = true
       handlers.end()
     }
@@ -282,7 +284,6 @@ export class ShmStream implements ByteStream, Pollable {
       this.#offset += count
       if (this.#offset < bytes.length) break
       this.#queue.shift()
-      this.#thrift?.copied(bytes)
       this.#offset = 0
     }
     this.#queuedBytes -= moved

@@ -1,6 +1,5 @@
-// Spares the garbage collector while a shared-memory stream carries a transfer. Chunks that had to
-// wait for room are freed once they are in the ring, because their writer can free only those that
-// leave at once. And the stream does not poll, because the collector's threads need the processor.
+// Tells whether a shared-memory stream carries a transfer. It does not poll then, because the peer
+// and the threads of the garbage collector need the processor.
 
 import { shmTransferBytes } from '../limits.ts'
 
@@ -21,11 +20,5 @@ export class Thrift {
 
   said(bytes: number): void {
     this.#saidBytes += bytes
-  }
-
-  /** Detaches a large chunk that has memory of its own. */
-  copied({ buffer, length }: Uint8Array): void {
-    const isOwn = buffer instanceof ArrayBuffer && buffer.byteLength === length
-    if (isOwn && length > shmTransferBytes) buffer.transfer(0)
   }
 }

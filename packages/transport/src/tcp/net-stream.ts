@@ -1,5 +1,5 @@
 // A socket of node:net (TCP, Unix socket, named pipe) or node:tls as a ByteStream. Chunks are
-// passed on as Node.js has read them. Each has its own memory, so the receiver may keep it.
+// passed on as Node.js has read them. Each has its own memory, unless the receiver borrows them.
 // Closures are created once for each stream.
 //
 // The streams are half-open on purpose. So Node.js reports a peer that has disconnected in the same
@@ -10,8 +10,10 @@
 import type { Socket } from 'node:net'
 import { emptyBytes } from '@myelin/base'
 import { attachedTwiceError, transportErrorOf } from '../errors.ts'
-import { streamTurnMsMax } from '../limits.ts'
+import { readBytesMax, streamTurnMsMax } from '../limits.ts'
 import type { ByteStream, ByteStreamHandlers } from '../ports.ts'
+import { readBuffer } from '../read-buffer.ts'
+import { setOnRead } from './socket-onread.ts'
 import { socketPolling } from './socket-polling.ts'
 
 /** This is looked up once, because it is called twice for each chunk. */
@@ -51,6 +53,8 @@ export class NetStream implements ByteStream {
    */
   #turnMs = 0
   #isTurnOver = false
+  /** Bytes that a borrowing receiver has got in new memory. Quiet streams are not switched. */
+  #borrowedBytes = 0
 
   /** Takes ownership of the socket, and handles all its errors from then on. */
   constructor(socket: Socket, names: NetStreamNames) {
@@ -69,12 +73,12 @@ export class NetStream implements ByteStream {
   }
 
   get bufferedBytes(): number {
-    return this.#isGone ? 0 : this.#socket.writableLength
+    return this.#isGone() ? 0 : this.#socket.writableLength
   }
 
   /** Node.js counts a write until it has finished. A destroyed socket may have dropped one. */
   get isHandedOver(): boolean {
-    return !this.#isGone && this.#socket.writableLength === 0
+    return !this.#isGone() && this.#socket.writableLength === 0
   }
 
   attach(handlers: ByteStreamHandlers): void {
@@ -115,7 +119,7 @@ export class NetStream implements ByteStream {
   }
 
   destroy(error?: Error): void {
-    if (this.#isGone) return
+    if (this.#isGone()) return
     this.#isDestroyed = true
     this.#error = error
     if (this.#canReset) this.#beneath.resetAndDestroy()
@@ -123,7 +127,7 @@ export class NetStream implements ByteStream {
   }
 
   /** A reset of the socket below a TLS one is noticed there one turn later. */
-  get #isGone(): boolean {
+  #isGone(): boolean {
     return this.#isDestroyed || this.#socket.destroyed
   }
 
@@ -137,10 +141,29 @@ export class NetStream implements ByteStream {
     const doneMs = nowMs()
     this.#turnMs += doneMs - beganMs
     socketPolling.heard(bytes, beganMs, doneMs)
+    if (this.#borrowedBytes < readBytesMax) this.#countBorrowed(bytes)
     if (this.#turnMs < streamTurnMsMax || this.#isTurnOver) return
     this.#isTurnOver = true
     this.#socket.pause()
     setImmediate(this.#takeTurn)
+  }
+
+  #countBorrowed(bytes: number): void {
+    // TLS can deliver from within a write, while another stream uses the buffer.
+    if (this.#handlers?.borrowsChunks !== true || 'encrypted' in this.#socket) return
+    this.#borrowedBytes += bytes
+    if (this.#borrowedBytes >= readBytesMax)
+      setOnRead(this.#socket, readBuffer(), (read) => this.#onRead(read))
+  }
+
+  #onRead(bytes: number): boolean {
+    const socket = this.#socket
+    const chunk = readBuffer().subarray(0, bytes)
+    // Node.js may read once more after a pause, and earlier chunks may still wait.
+    if (socket.isPaused() || socket.readableLength > 0 || this.#handlers?.borrowsChunks !== true)
+      return socket.push(chunk.slice())
+    this.#onData(chunk)
+    return true
   }
 
   readonly #takeTurn = (): void => {

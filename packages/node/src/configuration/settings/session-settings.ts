@@ -99,7 +99,7 @@ export const sessionSettings = group('The encrypted session between two agents.'
     },
   ),
   sharedMemory: flag(
-    'Continue a TCP connection with an agent of the same user on this machine in shared memory, once it has carried 32 MiB, mostly in small writes.',
+    'Continue a TCP connection with an agent of the same user on this machine in shared memory, once it has carried 32 MiB.',
     { default: true },
   ),
   encryptMemory: flag(
