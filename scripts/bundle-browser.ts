@@ -158,6 +158,48 @@ const stubs: readonly Stub[] = [
     part: /^ {2}async move\([\s\S]*?^ {2}\}$/m,
     code: '',
   },
+  // A WebSocket copies what it gets and makes its own system calls, so a page writes records one by one.
+  {
+    path: /packages.session.*record-output\.ts$/,
+    code: `export class RecordOutput {
+      #stream; #sealer; #record
+      constructor(stream, sealer) { this.#stream = stream; this.#sealer = sealer }
+      get isEmpty() { return !this.#record }
+      add(plaintext, isCompressed) { this.#record = this.#sealer.seal(plaintext, isCompressed) }
+      write() { const record = this.#record; this.#record = undefined; return this.#stream.write(record) }
+    }`,
+  },
+  {
+    path: /packages.session.*record-cipher\.ts$/,
+    part: /^ {2}sealParts\([\s\S]*?^ {2}\}$/m,
+    code: '',
+  },
+  // Nor does it send so fast that its queue needs batches, and it has no limit for its bandwidth.
+  {
+    path: /packages.session.*(?:sender|outbox)\.ts$/,
+    part: /^ {2}(#batch|#pumpWithin|#sendWithin|pushFrame|advanceBatch)\([\s\S]*?^ {2}\}$/gm,
+    code: '$1() {}',
+  },
+  {
+    path: /packages.session.*sender\.ts$/,
+    part: /^ {2}#sendNext\([\s\S]*?^ {2}\}$/m,
+    code: '#sendNext(next) { return this.#sendPart(next) }',
+  },
+  {
+    path: /packages.session.*spare-buffers\.ts$/,
+    code: 'export const takeSpare = (bytes) => new Uint8Array(bytes), keepSpare = () => {}',
+  },
+  {
+    path: /packages.session.*sender\.ts$/,
+    part: /this\.#bandwidth\b(?! = )/g,
+    code: 'undefined',
+  },
+  // Its cipher always decrypts into new memory.
+  {
+    path: /packages.session.*record-reader\.ts$/,
+    part: /recycle\(record\)/,
+    code: 'release(record)',
+  },
   // The size of the module leaves no room for this warning.
   { path: /packages.wire.*emptied-value\.ts$/, code: 'export function warnOfEmptied() {}' },
   // A page has no discovery, so no name is ever pending.

@@ -75,6 +75,10 @@ export class Connection implements ByteStreamHandlers, PacketSink {
     this.payloadBytesMax = recordBytesMax + tagBytes
   }
 
+  get borrowsChunks(): boolean {
+    return this.#buffers !== undefined
+  }
+
   data(chunk: Uint8Array): void {
     if (this.#isOver) {
       this.#drop(chunk)
@@ -90,7 +94,7 @@ export class Connection implements ByteStreamHandlers, PacketSink {
 
   #read(chunk: Uint8Array): void {
     this.receivedBytes += chunk.length
-    const holdsOnlyRecords = this.#buffers !== undefined
+    const holdsOnlyRecords = this.borrowsChunks
     const packets = this.#packets
     this.#decoder ??= this.#newDecoder(recordBytesMax + tagBytes)
     const fault = this.#decoder.push(chunk, this)

@@ -188,22 +188,22 @@ export class LastingSession implements SessionOwner, Phase, Beating {
   /** This does not wake the session, because an agent looks at all its sessions regularly. */
   get stats(): SessionStats {
     return this.#numbers === undefined
-      ? this.#awake.stats
+      ? this.#awake().stats
       : restingStats(this.#numbers, this.#connection.receivedBytes)
   }
 
   get peerMessageBytesMax(): number {
     return this.#numbers === undefined
-      ? this.#awake.outgoing.peerMessageBytesMax
+      ? this.#awake().outgoing.peerMessageBytesMax
       : unpackNumbers(this.#numbers).peerMessageBytesMax
   }
 
   post(type: string, payload: Uint8Array, options?: SendOptions): boolean {
-    return this.#awake.outgoing.post(type, payload, options)
+    return this.#awake().outgoing.post(type, payload, options)
   }
 
   postMany(type: string, payloads: readonly Uint8Array[], options?: SendOptions): boolean {
-    return this.#awake.outgoing.postMany(type, payloads, options)
+    return this.#awake().outgoing.postMany(type, payloads, options)
   }
 
   request(
@@ -212,15 +212,15 @@ export class LastingSession implements SessionOwner, Phase, Beating {
     options?: RequestOptions & SendOptions,
     parts?: PartSink,
   ): Promise<IncomingMessage> {
-    return this.#awake.outgoing.request(type, payload, options, parts)
+    return this.#awake().outgoing.request(type, payload, options, parts)
   }
 
   openStream(type: string): SessionStream {
-    return this.#awake.openStream(type)
+    return this.#awake().openStream(type)
   }
 
   ping(): Promise<number> {
-    return this.#awake.liveness.pingNow()
+    return this.#awake().liveness.pingNow()
   }
 
   exportSecret(label: string, context: Uint8Array, bytes?: number): Uint8Array {
@@ -230,11 +230,11 @@ export class LastingSession implements SessionOwner, Phase, Beating {
   }
 
   close(code?: 'SESSION_CLOSED' | 'SESSION_GOING_AWAY', reason?: string): Promise<void> {
-    return this.#awake.lifecycle.close(code, reason)
+    return this.#awake().lifecycle.close(code, reason)
   }
 
   expel(code: SessionErrorCode, reason?: string): void {
-    this.#awake.lifecycle.fail(code, reason)
+    this.#awake().lifecycle.fail(code, reason)
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -245,24 +245,24 @@ export class LastingSession implements SessionOwner, Phase, Beating {
 
   /** Resolves when the peer has accepted the session, and rejects when it has refused. */
   get confirmed(): Promise<void> {
-    return this.#awake.lifecycle.confirmed
+    return this.#awake().lifecycle.confirmed
   }
 
   /** Sends the responder's first record. */
   accept(): void {
-    this.#awake.accept()
+    this.#awake().accept()
   }
 
   acknowledge(bytes: number): void {
-    this.#awake.acknowledge(bytes)
+    this.#awake().acknowledge(bytes)
   }
 
   takeEarly(early: EarlyData): void {
-    this.#awake.takeEarly(early)
+    this.#awake().takeEarly(early)
   }
 
   sentEarly(message: EarlyMessage, options: RequestOptions): Promise<IncomingMessage> | undefined {
-    return this.#awake.outgoing.sentEarly(message.isRequest, options)
+    return this.#awake().outgoing.sentEarly(message.isRequest, options)
   }
 
   /** Ends a session that was never accepted, and tells the peer the reason. */
@@ -271,7 +271,7 @@ export class LastingSession implements SessionOwner, Phase, Beating {
   }
 
   releaseMessage(costBytes: number, lease: Lease | undefined): void {
-    this.#awake.releaseMessage(costBytes, lease)
+    this.#awake().releaseMessage(costBytes, lease)
   }
 
   reply(
@@ -281,21 +281,21 @@ export class LastingSession implements SessionOwner, Phase, Beating {
     priority: Priority,
     isPart?: boolean,
   ): boolean {
-    return this.#awake.outgoing.reply(id, type, payload, priority, isPart)
+    return this.#awake().outgoing.reply(id, type, payload, priority, isPart)
   }
 
   canReply(bytes: number): boolean {
-    return this.#awake.outgoing.canReply(bytes)
+    return this.#awake().outgoing.canReply(bytes)
   }
 
   replyFailure(id: number, code: number, message: string, priority: Priority): boolean {
-    return this.#awake.outgoing.replyFailure(id, code, message, priority)
+    return this.#awake().outgoing.replyFailure(id, code, message, priority)
   }
 
   // ── Rest ───────────────────────────────────────────────────────────────────────────────────────────────
 
   beat(): boolean {
-    this.#awake.liveness.beat()
+    this.#awake().liveness.beat()
     if (this.isOpen) this.#environment.heartbeat.woke(this)
     return this.isOpen
   }
@@ -326,7 +326,8 @@ export class LastingSession implements SessionOwner, Phase, Beating {
     secretSlots.give(this.#secretSlot)
   }
 
-  get #awake(): SessionCore {
+  /** A private getter would cost a call into V8's runtime for each message. */
+  #awake(): SessionCore {
     return this.#core ?? this.#wake()
   }
 
@@ -365,15 +366,15 @@ export class LastingSession implements SessionOwner, Phase, Beating {
   // ── The connection, while the session rests ────────────────────────────────────────────────────────────
 
   packet(flags: number, header: Uint8Array, payload: Uint8Array): void {
-    this.#awake.packet(flags, header, payload)
+    this.#awake().packet(flags, header, payload)
   }
 
   packetFault(fault: PacketFault): void {
-    this.#awake.packetFault(fault)
+    this.#awake().packetFault(fault)
   }
 
   threw(error: unknown): void {
-    this.#awake.threw(error)
+    this.#awake().threw(error)
   }
 
   drained(): void {
@@ -381,11 +382,11 @@ export class LastingSession implements SessionOwner, Phase, Beating {
   }
 
   ended(): void {
-    this.#awake.ended()
+    this.#awake().ended()
   }
 
   closed(error?: Error): void {
-    this.#awake.closed(error)
+    this.#awake().closed(error)
   }
 }
 

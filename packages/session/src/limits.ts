@@ -21,7 +21,7 @@ export const earlyBytesMax = 1536
  */
 export const unacknowledgedBytesMax = 16 * mib
 /** Such a session acknowledges this many bytes at once, and fewer after that time in ms. */
-export const acknowledgeBytes = 256 * kib
+export const acknowledgeBytes = mib
 export const acknowledgeMs = 1_000
 /** Fewer bytes than this are not worth an acknowledgement, which takes 35 itself. */
 export const acknowledgeBytesMin = 256

@@ -111,6 +111,7 @@ test('the outbox gives out by priority, and in order within one', () => {
   for (const message of messages) assert.ok(outbox.push(message, (message.flags >> 4) & 3))
   const left: number[] = []
   for (let next = outbox.peek(false); next !== undefined; next = outbox.peek(false)) {
+    assert.ok('id' in next)
     left.push(next.id)
     outbox.advance(next, 1)
   }

@@ -100,6 +100,7 @@ export class FrameRouter implements FrameSink {
       lifecycle.fail(whole)
     } else if (whole !== undefined) {
       const { typeId, timestamp, costBytes } = whole
+      this.#reader.noteCopy(whole.payload.length)
       this.#deliver(whole.flags, typeId, id, timestamp, whole.payload, costBytes, false)
     }
   }
@@ -120,7 +121,8 @@ export class FrameRouter implements FrameSink {
     if (payload.length === 0) receiver.release(streamCreditBytes)
     // A short chunk may wait for long, and must not keep its whole record in memory.
     const isCopied = payload.length < partCopiedBytesMax
-    if (!isCopied) this.#reader.keepRecord()
+    if (isCopied) this.#reader.noteCopy(payload.length)
+    else this.#reader.keepRecord()
     const chunk = isCopied ? payload.slice() : payload
     lifecycle.check(streams.data(flags, typeId, streamId, chunk))
   }

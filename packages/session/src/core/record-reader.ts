@@ -27,10 +27,14 @@ export interface RecordReaderParts {
   readonly retention: { begin(recordBytes: number): void }
 }
 
+/** The memory of a full record of which nothing was kept. The next one of any session overwrites all of it. */
+let spare: Uint8Array | undefined
+
 export class RecordReader {
   rekeysReceived = 0
   readonly #parts: RecordReaderParts
   #pingsInRecord = 0
+  #copiedBytes = 0
   /** Whether something that was read from the current record keeps a view of it. */
   #isRecordKept = false
   /** Whether the current record ends the peer's key. */
@@ -41,7 +45,8 @@ export class RecordReader {
   }
 
   read(flags: number, header: Uint8Array, payload: Uint8Array, sink: FrameSink): void {
-    const opened = this.#parts.opener.open(header, payload)
+    const opened = this.#parts.opener.open(header, payload, spare)
+    if (opened === spare) spare = undefined
     if (opened === undefined) {
       this.#parts.lifecycle.fail('SESSION_RECORD_OPEN')
       return
@@ -63,6 +68,14 @@ export class RecordReader {
   /** Called if something that was read from the current record keeps a view of it. */
   keepRecord(): void {
     this.#isRecordKept = true
+  }
+
+  /**
+   * Called for a payload that has got memory of its own, once it is complete. Collections during its
+   * arrival would move it to the old generation.
+   */
+  noteCopy(bytes: number): void {
+    this.#copiedBytes += bytes
   }
 
   /** Returns false if the current record has more pings than a correct peer has in flight. */
@@ -89,11 +102,12 @@ export class RecordReader {
   #readFrames(record: Uint8Array, sink: FrameSink): FrameFault | undefined {
     // A handler may cause the next record to be read before it returns.
     const wasKept = this.#isRecordKept
-    const recordBytes = record.length
     this.#isRecordKept = false
     const fault = readFrames(record, sink)
-    if (!this.#isRecordKept) release(record)
-    noteReceived(recordBytes)
+    const madeBytes = this.#copiedBytes + (this.#isRecordKept ? record.length : 0)
+    this.#copiedBytes = 0
+    if (!this.#isRecordKept) recycle(record)
+    if (madeBytes > 0) noteReceived(madeBytes)
     this.#isRecordKept = wasKept
     return fault
   }
@@ -117,6 +131,12 @@ export class RecordReader {
       )
     return undefined
   }
+}
+
+function recycle(record: Uint8Array): void {
+  const isFull = record.length === recordBytesMax - 1 && record.length === record.buffer.byteLength
+  if (isFull && spare === undefined) spare = record
+  else release(record)
 }
 
 /**

@@ -33,6 +33,10 @@ export class SendCredit {
     return this.#limit - this.#used - this.#reserveBytes
   }
 
+  get reserveBytes(): number {
+    return this.#reserveBytes
+  }
+
   get availableToUrgent(): number {
     return this.#limit - this.#used
   }
@@ -116,7 +120,8 @@ export class ReceiveCredit {
       window.taken(progress - this.#progressThen)
       this.#progressThen = progress
     }
-    this.#granted = this.#limit()
+    // The window may have shrunk, but what was granted stays.
+    this.#granted = Math.max(this.#granted, this.#limit())
     return this.#granted
   }
 

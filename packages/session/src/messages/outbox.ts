@@ -4,6 +4,7 @@
 import { BoundedQueue, pooledBytes } from '@myelin/base'
 import { messageFlags } from '@myelin/wire'
 import { sendQueueBytesMax } from '../limits.ts'
+import { FrameBatch } from './frame-batch.ts'
 import { keepSpare, takeSpare } from './spare-buffers.ts'
 
 /** The priorities of messages. The index is the number on the wire, so do not change the order. */
@@ -45,6 +46,8 @@ export interface QueuedMessage {
   spare?: Uint8Array
 }
 
+export type Queued = QueuedMessage | FrameBatch
+
 const messagesQueuedMax = 1_000_000
 /**
  * Added to the payload bytes of each queued message, so that a flood of empty ones fills the queue
@@ -53,15 +56,20 @@ const messagesQueuedMax = 1_000_000
 const messageCostBytes = 256
 /** Copying so few bytes costs less than remembering that they are borrowed. */
 const copiedAtOnceBytesMax = 4096
+/** A shorter queue is not worth the memory of a batch. */
+const batchedFromBytes = 16 * 1024
 
 export class Outbox {
-  readonly #queues = priorities.map(() => new BoundedQueue<QueuedMessage>(messagesQueuedMax))
+  readonly #queues = priorities.map(() => new BoundedQueue<Queued>(messagesQueuedMax))
   #bytes = 0
   #count = 0
   /** Messages with a priority above normal. */
   #urgentCount = 0
   /** Messages that still use the memory of their callers. */
   #borrowed: Set<QueuedMessage> | undefined
+  /** The newest batch that waits, and whether no message was queued after it. */
+  #batch: FrameBatch | undefined
+  #isBatchLast = false
 
   /** The payload bytes that are waiting, plus a fixed cost for each message. */
   get bytes(): number {
@@ -88,6 +96,7 @@ export class Outbox {
     if (!this.#queues[priority]?.push(message)) return false
     this.#bytes += message.payload.length + messageCostBytes
     this.#count += 1
+    this.#isBatchLast = false
     if (priority >= priorityNumbers.high) this.#urgentCount += 1
     // A generator may use its memory again for the next value.
     if ((message.flags & messageFlags.streamed) !== 0) copyRest(message)
@@ -101,6 +110,33 @@ export class Outbox {
     return true
   }
 
+  /** Adds a plain message of normal priority to a batch. Returns false if it needs `push` instead. */
+  pushFrame(typeId: number, id: number, timestamp: number, payload: Uint8Array): boolean {
+    const { length } = payload
+    if (length > copiedAtOnceBytesMax || this.#bytes < batchedFromBytes || !this.hasRoom(length))
+      return false
+    let batch = this.#batch?.hasRoom(length) ? this.#batch : undefined
+    if (batch === undefined || !this.#isBatchLast) {
+      batch = new FrameBatch(batch)
+      this.#queues[priorityNumbers.normal]?.push(batch)
+      this.#batch = batch
+      this.#isBatchLast = true
+    }
+    batch.add(typeId, id, timestamp, payload)
+    this.#bytes += length + messageCostBytes
+    this.#count += 1
+    return true
+  }
+
+  /** Called when messages of the first batch have left. */
+  advanceBatch(batch: FrameBatch, messages: number, payloadBytes: number): void {
+    this.#bytes -= payloadBytes + messages * messageCostBytes
+    this.#count -= messages
+    if (batch.count > 0) return
+    this.#queues[priorityNumbers.normal]?.shift()
+    if (this.#batch === batch) this.#batch = undefined
+  }
+
   /** Copies what has not left yet, so that callers can use their memory again. */
   copyBorrowed(): void {
     if (this.#borrowed === undefined) return
@@ -112,7 +148,7 @@ export class Outbox {
    * Returns the next message to send, without removing it. With `onlyUrgent`, only messages of a
    * priority above normal are considered.
    */
-  peek(onlyUrgent: boolean): QueuedMessage | undefined {
+  peek(onlyUrgent: boolean): Queued | undefined {
     if (onlyUrgent && this.#urgentCount === 0) return undefined
     for (let i = 0; i < (onlyUrgent ? 2 : order.length); i += 1) {
       const message = this.#queues[order[i] as number]?.peek()
@@ -122,7 +158,7 @@ export class Outbox {
   }
 
   /** Returns the next message of one priority, given as its number. */
-  first(priority: number): QueuedMessage | undefined {
+  first(priority: number): Queued | undefined {
     return this.#queues[priority]?.peek()
   }
 
@@ -145,6 +181,7 @@ export class Outbox {
     this.#bytes = 0
     this.#count = 0
     this.#urgentCount = 0
+    this.#batch = undefined
     this.#borrowed = undefined
   }
 }

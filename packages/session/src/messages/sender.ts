@@ -17,7 +17,15 @@ import { sendHighWaterBytes, urgentReserveBytes } from '../limits.ts'
 import type { RecordWriter } from '../records/record-writer.ts'
 import { type Bandwidth, sendingOrder, type Waiter } from './bandwidth.ts'
 import { SendCredit } from './credit.ts'
-import { isUrgent, Outbox, priorityNumbers, priorityOf, type QueuedMessage } from './outbox.ts'
+import { FrameBatch } from './frame-batch.ts'
+import {
+  isUrgent,
+  Outbox,
+  priorityNumbers,
+  priorityOf,
+  type Queued,
+  type QueuedMessage,
+} from './outbox.ts'
 
 /**
  * A local flag for messages that combine several texts. Such a message counts as several frames, so
@@ -97,12 +105,12 @@ export class Sender {
 
   /** The counters of a session that rests. */
   get counts(): SenderCounts {
-    const { available, availableToUrgent } = this.credit
+    const { reserveBytes, availableToUrgent } = this.credit
     return {
       messagesSent: this.messagesSent,
       sendLimit: this.#limit,
       sentBytes: this.#limit - availableToUrgent,
-      reservedBytes: availableToUrgent - available,
+      reservedBytes: reserveBytes,
     }
   }
 
@@ -161,7 +169,11 @@ export class Sender {
       writer.commit(body + payload.length, 1)
       return true
     }
-    return this.sendQueued(flags, typeId, id, timestamp, payload)
+    if (!this.#batch(flags, typeId, id, timestamp, payload))
+      return this.sendQueued(flags, typeId, id, timestamp, payload)
+    this.messagesSent += 1
+    // The messages before it wait for credit or for the transport, so there is nothing to pump.
+    return this.#hasRoom()
   }
 
   /**
@@ -219,7 +231,8 @@ export class Sender {
     for (let i = sent; i < payloads.length; i += 1) {
       const payload = payloads[i] as Uint8Array
       const id = (firstId + i) >>> 0
-      this.#queue({ flags, typeId, id, timestamp, payload, offset: 0 })
+      if (!this.#batch(flags, typeId, id, timestamp, payload))
+        this.#queue({ flags, typeId, id, timestamp, payload, offset: 0 })
     }
     if (sent < payloads.length) this.pump()
     this.messagesSent += payloads.length - sent
@@ -307,6 +320,23 @@ export class Sender {
     return isUrgent(flags) ? this.credit.availableToUrgent : this.credit.available
   }
 
+  /** Frames of a batch are never split, so each has to be small beside a record and the peer's window. */
+  #batch(
+    flags: number,
+    typeId: number,
+    id: number,
+    timestamp: number,
+    payload: Uint8Array,
+  ): boolean {
+    const bytesMax = Math.min(this.#writer.recordRoom, this.credit.reserveBytes)
+    const isPlain = flags === 0 && this.#bandwidth === undefined
+    return (
+      isPlain &&
+      messageCreditBytes + payload.length <= bytesMax &&
+      this.#outbox.pushFrame(typeId, id, timestamp, payload)
+    )
+  }
+
   #queue(message: QueuedMessage): void {
     if (!this.#outbox.push(message, priorityOf(message.flags))) throw this.#full()
   }
@@ -332,11 +362,11 @@ export class Sender {
   #pumpOne(): boolean {
     if (this.#bandwidth !== undefined) return this.#pumpWithin(this.#bandwidth)
     const urgent = this.#outbox.peek(true)
-    if (urgent !== undefined) return this.#sendPart(urgent)
+    if (urgent !== undefined) return this.#sendNext(urgent)
     this.#isStreamTurn = !this.#isStreamTurn
     if (this.#isStreamTurn && this.sendStream()) return true
     const message = this.#outbox.peek(false)
-    if (message !== undefined && this.#sendPart(message)) return true
+    if (message !== undefined && this.#sendNext(message)) return true
     return !this.#isStreamTurn && this.sendStream()
   }
 
@@ -356,11 +386,28 @@ export class Sender {
   }
 
   #sendWithin(priority: number, { of: bandwidth, resume }: SenderBandwidth): boolean {
-    const message = this.#outbox.first(priority)
+    // With a limited bandwidth there are no batches.
+    const message = this.#outbox.first(priority) as QueuedMessage | undefined
     if (message === undefined || !bandwidth.admits(priority, resume)) return false
     const { offset } = message
     if (!this.#sendPart(message)) return false
     bandwidth.spend(priority, messageHeaderBytes + message.offset - offset)
+    return true
+  }
+
+  #sendNext(next: Queued): boolean {
+    if (!(next instanceof FrameBatch)) return this.#sendPart(next)
+    const writer = this.#writer
+    if (writer.roomBytes < next.firstFrameBytes) {
+      writer.endRecord()
+      return writer.offset === 0
+    }
+    const { count } = next
+    const bytes = next.moveTo(writer, this.credit)
+    if (bytes === 0) return false
+    const sent = count - next.count
+    this.#outbox.advanceBatch(next, sent, bytes - sent * messageHeaderBytes)
+    writer.commit(writer.offset + bytes, sent, sent)
     return true
   }
 
@@ -378,7 +425,7 @@ export class Sender {
     const creditHead = isFirst ? messageCreditBytes : messagePartHeaderBytes
     const rest = message.payload.length - message.offset
     // A small rest of a record is not worth a part of a large message.
-    if (writer.roomBytes < Math.min(head + rest, writer.recordRoom / 4)) writer.flush()
+    if (writer.roomBytes < Math.min(head + rest, writer.recordRoom / 4)) writer.endRecord()
     if (writer.isBlocked) return false
     const bytes = Math.min(
       rest,

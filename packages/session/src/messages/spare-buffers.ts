@@ -3,20 +3,27 @@
 
 import { ownBytes } from '@myelin/base'
 import { spareSlackMax, sparesBytesMax } from '../limits.ts'
+import { release } from '../records/release.ts'
 
 const spares: Uint8Array[] = []
 let sparesBytes = 0
 
 export function takeSpare(bytes: number): Uint8Array {
-  const spare = spares.pop()
-  sparesBytes -= spare?.length ?? 0
-  const isFitting =
-    spare !== undefined && spare.length >= bytes && spare.length <= spareSlackMax * bytes
-  return isFitting ? spare : ownBytes(2 ** Math.ceil(Math.log2(bytes)))
+  const at = spares.findLastIndex(
+    ({ length }) => length >= bytes && length <= spareSlackMax * bytes,
+  )
+  return at < 0 ? ownBytes(2 ** Math.ceil(Math.log2(bytes))) : remove(at)
 }
 
+/** The oldest make room, and are freed at once. No view of `spare` may be used afterwards. */
 export function keepSpare(spare: Uint8Array): void {
-  if (sparesBytes + spare.length > sparesBytesMax) return
   sparesBytes += spare.length
   spares.push(spare)
+  while (sparesBytes > sparesBytesMax) release(remove(0))
+}
+
+function remove(at: number): Uint8Array {
+  const [spare] = spares.splice(at, 1) as [Uint8Array]
+  sparesBytes -= spare.length
+  return spare
 }

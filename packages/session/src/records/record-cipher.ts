@@ -167,10 +167,11 @@ export class RecordSealer implements Disposable {
     this.#keys = new DirectionKeys(suite, secret, records)
   }
 
-  /** Returns one packet in new memory: header ‖ ciphertext ‖ tag. */
-  seal(plaintext: Uint8Array, isCompressed: boolean): Uint8Array {
+  /** Returns one packet in `target` or new memory: header ‖ ciphertext ‖ tag. */
+  seal(plaintext: Uint8Array, isCompressed: boolean, target?: Uint8Array): Uint8Array {
     const sealedBytes = plaintext.length + tagBytes
-    const packet = pooledBytes(packetHeaderBytes + sealedBytes)
+    const packetBytes = packetHeaderBytes + sealedBytes
+    const packet = target?.subarray(0, packetBytes) ?? pooledBytes(packetBytes)
     writePacketHeader(packet, 0, flagsOf(isCompressed), sealedBytes)
     const keys = this.#keys
     const { length } = plaintext
@@ -237,13 +238,13 @@ export class RecordOpener implements Disposable {
 
   /**
    * Returns undefined if this is not the next record of the session, unchanged. Nothing may be
-   * decrypted after that.
+   * decrypted after that. The plaintext may be written to `spare`, if that has its length.
    */
-  open(header: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
+  open(header: Uint8Array, sealed: Uint8Array, spare?: Uint8Array): Uint8Array | undefined {
     if (sealed.length < tagBytes) return undefined
     const keys = this.#keys
     const length = sealed.length - tagBytes
-    return keys.aead(length).open(keys.key(length), keys.advance(), sealed, header)
+    return keys.aead(length).open(keys.key(length), keys.advance(), sealed, header, spare)
   }
 
   update(): void {

@@ -5,13 +5,12 @@
 // the last one under the old key, so nothing is lost or delayed.
 
 import type { Clock } from '@myelin/base'
-import { aeadEngine } from '@myelin/crypto'
 import type { ByteStream } from '@myelin/transport'
 import { type CompressionName, compress, frameKinds, withoutRequestNote } from '@myelin/wire'
 import { recordBytesMax } from '../limits.ts'
 import type { RecordBuffers } from './record-buffers.ts'
 import { type RecordSealer, sealedOverheadBytes } from './record-cipher.ts'
-import { release } from './release.ts'
+import { RecordOutput } from './record-output.ts'
 
 export interface RekeyLimits {
   readonly messages: number
@@ -49,11 +48,6 @@ export interface RecordWriterOptions {
 
 /** Bytes that the transport may buffer before the writer counts as blocked. */
 const transportBufferBytesMax = 256 * 1024
-/**
- * Records of at least this size are written in parts, if the cipher writes to its own memory. For
- * smaller ones, three writes cost more than a copy.
- */
-const partsFromBytes = recordBytesMax / 4
 /** So many records leave one by one in a turn of the event loop. */
 const promptRecordsMax = 8
 /** After those, a loop that is slow keeps a message back at most until its next one after this time. */
@@ -69,6 +63,7 @@ export class RecordWriter {
   /** The longest frame. One byte of each record is reserved for the key-update frame. */
   readonly recordRoom: number
   readonly #options: RecordWriterOptions
+  readonly #output: RecordOutput
   readonly #flushLater: () => void
   #buffer: Uint8Array | undefined
   #length = 0
@@ -85,6 +80,7 @@ export class RecordWriter {
 
   constructor(options: RecordWriterOptions) {
     this.#options = options
+    this.#output = new RecordOutput(options.stream, options.sealer, options.buffers)
     this.recordRoom = (options.recordBytes ?? recordBytesMax) - 1
     this.#flushLater = () => {
       this.#isFlushDue = false
@@ -97,7 +93,7 @@ export class RecordWriter {
 
   /** Whether everything that was written has left. */
   get isIdle(): boolean {
-    return !this.isBlocked && this.#length === 0 && !this.#isFlushDue
+    return !this.isBlocked && this.#length === 0 && this.#output.isEmpty && !this.#isFlushDue
   }
 
   /** The counters of a session that rests, with which its next writer begins. */
@@ -133,7 +129,7 @@ export class RecordWriter {
    * afterwards. If the frame would not fit, the present record is encrypted first.
    */
   begin(frameBytes: number): Uint8Array {
-    if (this.#length + frameBytes > this.recordRoom) this.flush()
+    if (this.#length + frameBytes > this.recordRoom) this.endRecord()
     this.#buffer ??= this.#options.buffers.take()
     return this.#buffer
   }
@@ -167,9 +163,20 @@ export class RecordWriter {
 
   /** Encrypts and writes the open record now. */
   flush(): void {
+    this.#seal()
+    this.#write()
+  }
+
+  /** Makes room for more frames. The full record leaves with the flush that is due, or before. */
+  endRecord(): void {
+    if (!this.#seal()) this.#write()
+  }
+
+  /** Returns whether the record may wait for the next one. */
+  #seal(): boolean {
     const buffer = this.#buffer
-    if (buffer === undefined || this.#length === 0 || this.#isClosed) return
-    const { stream, buffers, clock } = this.#options
+    if (buffer === undefined || this.#length === 0 || this.#isClosed) return false
+    const { buffers, clock } = this.#options
     const nowMs = clock.monotonicMs()
     this.#bytesOfKey += this.#length
     const isRekeyDue = this.#isRekeyDue(nowMs)
@@ -179,7 +186,8 @@ export class RecordWriter {
     }
     const plaintext = buffer.subarray(0, this.#length)
     const smaller = this.#compress(plaintext, isRekeyDue)
-    const sealed = this.#seal(smaller ?? plaintext, smaller !== undefined)
+    const mayWait = this.#output.add(smaller ?? plaintext, smaller !== undefined)
+    this.bytes += (smaller ?? plaintext).length + sealedOverheadBytes
     if (isRekeyDue) this.#rekey(nowMs)
     buffers.give(buffer)
     this.#buffer = undefined
@@ -187,9 +195,15 @@ export class RecordWriter {
     this.#frames = 0
     this.#messagesInRecord = 0
     this.records += 1
-    this.lastWriteMs = nowMs
+    return mayWait
+  }
+
+  #write(): void {
+    if (this.#output.isEmpty || this.#isClosed) return
+    const { stream, clock } = this.#options
+    this.lastWriteMs = clock.monotonicMs()
     // This comes last, because a transport may call back from within a write.
-    if (!this.#write(sealed) && stream.bufferedBytes > transportBufferBytesMax)
+    if (!this.#output.write() && stream.bufferedBytes > transportBufferBytesMax)
       this.isBlocked = true
   }
 
@@ -214,31 +228,6 @@ export class RecordWriter {
     if (this.#buffer !== undefined) this.#options.buffers.give(this.#buffer)
     this.#buffer = undefined
     this.#options.sealer[Symbol.dispose]()
-  }
-
-  /** Returns one packet, or its parts if that is cheaper. */
-  #seal(plaintext: Uint8Array, isCompressed: boolean): Uint8Array | readonly Uint8Array[] {
-    const { sealer } = this.#options
-    this.bytes += plaintext.length + sealedOverheadBytes
-    return plaintext.length < partsFromBytes || aeadEngine() === 'openssl'
-      ? sealer.seal(plaintext, isCompressed)
-      : sealer.sealParts(plaintext, isCompressed)
-  }
-
-  /** Returns false if the transport's buffer is above its high-water mark. */
-  #write(sealed: Uint8Array | readonly Uint8Array[]): boolean {
-    const { stream } = this.#options
-    let hasRoom = true
-    if (sealed instanceof Uint8Array) {
-      hasRoom = stream.write(sealed)
-      if (stream.isHandedOver) release(sealed)
-      return hasRoom
-    }
-    stream.cork()
-    for (const part of sealed) hasRoom = stream.write(part)
-    stream.uncork()
-    if (stream.isHandedOver) for (const part of sealed) release(part)
-    return hasRoom
   }
 
   #flushSoon(): void {

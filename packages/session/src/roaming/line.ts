@@ -24,6 +24,10 @@ export class Line implements ByteStreamHandlers {
     this.stream.destroy()
   }
 
+  get borrowsChunks(): boolean | undefined {
+    return this.owner?.borrowsChunks
+  }
+
   data(chunk: Uint8Array): void {
     this.owner?.data(chunk)
   }

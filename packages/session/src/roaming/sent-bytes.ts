@@ -2,7 +2,7 @@
 // the beginning of the first connection. The oldest are dropped if there are too many.
 
 import { unacknowledgedBytesMax } from '../limits.ts'
-import { release } from '../records/release.ts'
+import { type RecordBuffers, recycle } from '../records/record-buffers.ts'
 
 /** Is added to the bytes of each chunk, so that many short ones reach the bound, too. */
 const chunkCostBytes = 128
@@ -13,12 +13,17 @@ export class SentBytes {
   #head = 0
   #start = 0
   #end = 0
+  readonly #buffers: RecordBuffers
+
+  constructor(buffers: RecordBuffers) {
+    this.#buffers = buffers
+  }
 
   /** Nobody else may change or release the chunk. */
   add(chunk: Uint8Array): void {
     this.#chunks.push(chunk)
     this.#end += chunk.length
-    while (this.#costBytes > unacknowledgedBytesMax) this.#shift()
+    while (this.#costBytes() > unacknowledgedBytesMax) this.#shift()
   }
 
   /** Forgets the chunks that end at this position or before. `isUnused` lets it free them at once. */
@@ -26,7 +31,7 @@ export class SentBytes {
     for (let next = this.#chunks[this.#head]; next !== undefined; next = this.#chunks[this.#head]) {
       if (this.#start + next.length > position) return
       this.#shift()
-      if (isUnused) release(next)
+      if (isUnused) recycle(next, this.#buffers)
     }
   }
 
@@ -42,7 +47,7 @@ export class SentBytes {
     return chunks.map((chunk, i) => (i === 0 ? chunk.subarray(position - this.#start) : chunk))
   }
 
-  get #costBytes(): number {
+  #costBytes(): number {
     return this.#end - this.#start + (this.#chunks.length - this.#head) * chunkCostBytes
   }
 

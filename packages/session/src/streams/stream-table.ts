@@ -294,7 +294,7 @@ export class StreamTable implements StreamHost {
   #sendFrame(stream: SessionStream, main: RecordWriter, credit: SendCredit): boolean {
     const typeId = stream.isOpening ? this.#session.typeId(stream.type) : 0
     const writer = this.#writerOf(stream, typeId) ?? main
-    if (writer.roomBytes < streamHeaderBytes + 1) writer.flush()
+    if (writer.roomBytes < streamHeaderBytes + 1) writer.endRecord()
     if (writer.isBlocked) return false
     const room = writer.roomBytes - streamHeaderBytes
     const bytes = Math.max(

@@ -1,0 +1,86 @@
+// Encrypts records and passes them to the transport. Full records in a row share a system call, and
+// long ones are encrypted into pooled buffers, which are used again when the system has copied them.
+
+import { aeadEngine } from '@myelin/crypto'
+import type { ByteStream } from '@myelin/transport'
+import { noteReceived } from '#platform'
+import { recordBytesMax } from '../limits.ts'
+import { type RecordBuffers, recycle } from './record-buffers.ts'
+import { type RecordSealer, shortRecordBytesMax } from './record-cipher.ts'
+
+/**
+ * Records of at least this size are written in parts, if the cipher writes to its own memory. For
+ * smaller ones, three writes cost more than a copy.
+ */
+const partsFromBytes = recordBytesMax / 4
+/** A shorter record would waste most of a pooled buffer while the transport keeps it. */
+const pooledFromBytes = recordBytesMax / 2
+/** Records for one system call. Together they stay below the high-water mark of a socket. */
+const gatheredMax = 3
+/** Written records that wait to be recycled. Further ones are left to the garbage collector. */
+const writtenMax = 16
+
+export class RecordOutput {
+  readonly #stream: ByteStream
+  readonly #sealer: RecordSealer
+  readonly #buffers: RecordBuffers
+  #gathered: Uint8Array[] = []
+  readonly #written: Uint8Array[] = []
+  /** False as long as the transport has kept all records, as that of a session that can move does. */
+  #handsOver = false
+
+  constructor(stream: ByteStream, sealer: RecordSealer, buffers: RecordBuffers) {
+    this.#stream = stream
+    this.#sealer = sealer
+    this.#buffers = buffers
+  }
+
+  get isEmpty(): boolean {
+    return this.#gathered.length === 0
+  }
+
+  /** Encrypts a record. Returns whether it is worthwhile to add another before `write`. */
+  add(plaintext: Uint8Array, isCompressed: boolean): boolean {
+    const { length } = plaintext
+    if (length >= partsFromBytes && aeadEngine() !== 'openssl') {
+      this.#gathered.push(...this.#sealer.sealParts(plaintext, isCompressed))
+      return false
+    }
+    const target = length > shortRecordBytesMax ? this.#bufferFor(length) : undefined
+    const count = this.#gathered.push(this.#sealer.seal(plaintext, isCompressed, target))
+    return target !== undefined && length >= pooledFromBytes && count < gatheredMax
+  }
+
+  /** Returns false if the transport's buffer is above its high-water mark. */
+  write(): boolean {
+    const stream = this.#stream
+    const chunks = this.#gathered
+    this.#gathered = []
+    let hasRoom = true
+    if (chunks.length > 1) stream.cork()
+    for (const chunk of chunks) hasRoom = stream.write(chunk)
+    if (chunks.length > 1) stream.uncork()
+    this.#recycle(chunks)
+    return hasRoom
+  }
+
+  #bufferFor(length: number): Uint8Array | undefined {
+    const { isHandedOver } = this.#stream
+    const isWorthwhile =
+      isHandedOver === true || (isHandedOver === false && length >= pooledFromBytes)
+    // Whoever gets a record that fills its memory may detach that.
+    if (isWorthwhile && length < recordBytesMax) return this.#buffers.take()
+    noteReceived(length)
+    return undefined
+  }
+
+  #recycle(chunks: readonly Uint8Array[]): void {
+    const written = this.#written
+    const isHandedOver = this.#stream.isHandedOver === true
+    this.#handsOver ||= isHandedOver
+    if (!this.#handsOver) return
+    for (const chunk of chunks)
+      if (chunk.length > shortRecordBytesMax && written.length < writtenMax) written.push(chunk)
+    while (isHandedOver && written.length > 0) recycle(written.pop() as Uint8Array, this.#buffers)
+  }
+}
