@@ -249,3 +249,22 @@ test('an answer over a long path takes its round trip and nothing more', async (
     assert.equal(tookMs, 2 * delayMs)
   }
 })
+
+test('a path that a busy process has made look long is measured until it proves near', async () => {
+  for (const firstMs of [8, 40]) {
+    const { window, take, trips, clock } = windowOver(firstMs)
+    const pingsAt = []
+    for (let ms = 0; ms < 1_000; ms += 10) {
+      if (window.expectUrgent() && ms > 0) pingsAt.push(ms)
+      window.probed()
+      await clock.advance(10)
+    }
+    assert.deepEqual(pingsAt, [100, 300, 700])
+    await take(1_000_000)
+    assert.equal(window.bytes, 8 * mib)
+    trips.add(0.3)
+    assert.equal(window.expectUrgent(), false)
+    await take(1_000_000)
+    assert.equal(window.bytes, mib)
+  }
+})

@@ -130,8 +130,10 @@ export class Liveness {
     const answered = this.#pings.answer(nonce)
     if (answered === undefined) return false
     const bytes = this.#parts.receiver.receivedBytes - answered.receivedBytes
-    if (this.#parts.window.probed() || bytes <= roundTripBytesMax)
-      this.#parts.roundTrips.add(answered.roundTripMs)
+    const { window, roundTrips } = this.#parts
+    const isShortest = answered.roundTripMs < (roundTrips.shortestMs ?? 0)
+    if (window.probed() || isShortest || bytes <= roundTripBytesMax)
+      roundTrips.add(answered.roundTripMs)
     return true
   }
 

@@ -29,6 +29,11 @@ const nearTripMsMax = 3
 const probedTripMsMax = 20
 /** How long after an urgent message the next one is expected. */
 const urgencyMs = 2_000
+/**
+ * A busy process makes a near path look long. So while urgent messages come, a path that is not near
+ * is measured again after this time, and then after twice the time before.
+ */
+const reprobeMsFirst = 100
 
 export class AdaptiveWindow {
   bytes: number
@@ -41,6 +46,8 @@ export class AdaptiveWindow {
   #urgentUntilMs = 0
   /** Whether little data is in flight, so that a ping can measure the path. */
   #isProbing = false
+  #probedMs = 0
+  #reprobeMs = reprobeMsFirst
   /** The recent data rate, in bytes per ms. */
   #rate = 0
   /** The largest need since the last check. */
@@ -74,7 +81,10 @@ export class AdaptiveWindow {
     this.#sinceMs = nowMs
     this.#bytes = 0
     const isUrgent = nowMs < this.#urgentUntilMs
-    if (isUrgent && (this.#isProbing || tripMs <= nearTripMsMax)) return
+    if (isUrgent && (this.#isProbing || tripMs <= nearTripMsMax)) {
+      this.bytes = this.#bytesMin
+      return
+    }
     const needBytes = this.#needOf(isUrgent ? tripMs : Math.max(tripMs, pauseMs))
     this.#needBytes = Math.max(this.#needBytes, needBytes)
     if (needBytes > this.bytes) this.#widen()
@@ -94,8 +104,15 @@ export class AdaptiveWindow {
     const { nowMs, shortestMs: tripMs } = this.#trips
     const isNew = nowMs >= this.#urgentUntilMs
     this.#urgentUntilMs = nowMs + urgencyMs
-    if (!isNew || tripMs === undefined) return false
+    if (tripMs === undefined) return false
+    if (!isNew) {
+      if (tripMs <= nearTripMsMax || nowMs - this.#probedMs < this.#reprobeMs) return false
+      this.#reprobeMs *= 2
+    }
+    this.#probedMs = nowMs
     this.#isProbing = tripMs <= probedTripMsMax
+    // A long path keeps its window. The ping counts if it is faster even so.
+    if (!isNew && !this.#isProbing) return true
     const needBytes = this.#isProbing ? 0 : Math.ceil(this.#needOf(tripMs))
     this.bytes = Math.min(this.bytes, Math.max(this.#bytesMin, needBytes))
     return this.#isProbing
