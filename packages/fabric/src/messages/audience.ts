@@ -104,22 +104,30 @@ export interface Letter {
 
 /**
  * Gives one peer its copy. Returns undefined if the session has accepted it and has room for more.
- * Otherwise the promise waits until the peer reads, but not forever.
+ * Otherwise the promise waits until the peer reads, but not forever, and tells whether it has room.
  */
 export function postToAudience(
+  parts: AudienceParts,
+  agent: AgentId,
+  letter: Letter,
+): Promise<boolean> | undefined {
+  const link = parts.connections.openLink(agent)
+  if (link === undefined) return postLater(parts, agent, letter)
+  if (link.isStuck) throw passedOver()
+  if (postCopy(link, letter)) return undefined
+  return roomOf(link, { clock: parts.clock, signal: letter.options.signal })
+}
+
+async function postLater(
   { clock, connections }: AudienceParts,
   agent: AgentId,
   letter: Letter,
-): Promise<void> | undefined {
+): Promise<boolean> {
   const { signal } = letter.options
-  const link = connections.openLink(agent)
-  if (link !== undefined) {
-    if (link.isStuck) throw passedOver()
-    return postCopy(link, letter) ? undefined : roomOf(link, { clock, signal })
-  }
-  return connections
-    .through(agent, { signal }, (opened) => (postCopy(opened, letter) ? undefined : opened))
-    .then((full) => (full === undefined ? undefined : roomOf(full, { clock, signal })))
+  const full = await connections.through(agent, { signal }, (link) =>
+    postCopy(link, letter) ? undefined : link,
+  )
+  return full === undefined || (await roomOf(full, { clock, signal }))
 }
 
 /** The program wanted to reach this peer, so a refusal by its roles is logged. */

@@ -12,10 +12,10 @@ export interface RoomOptions {
 }
 
 /**
- * Resolves when the session has room for more, or when the peer has been silent for too long;
- * `link.isStuck` is then true.
+ * Resolves to true when the session has room for more, or to false when the peer has been silent for
+ * too long; `link.isStuck` is then true.
  */
-export async function roomOf(link: Link, { clock, signal }: RoomOptions): Promise<void> {
+export async function roomOf(link: Link, { clock, signal }: RoomOptions): Promise<boolean> {
   const drained = link.drained()
   let isDrained = false
   void drained.then(() => {
@@ -43,6 +43,7 @@ export async function roomOf(link: Link, { clock, signal }: RoomOptions): Promis
     const isMoving = nowMs - movedMs < subscriberPatienceMs
     if (!isDrained && !(isThere && isMoving)) passOver(link, drained)
   }
+  return isDrained
 }
 
 /** Ends a session. Messages that the peer's rate limits hold back get time until `endMs`. */

@@ -14,7 +14,7 @@ import {
   hexEncode,
   type Ok,
   ok,
-  pooledBytes,
+  ownBytes,
   type Result,
   utf8Decode,
   utf8Encode,
@@ -65,13 +65,17 @@ export interface PublicationHead {
 let written: Omit<PublicationHead, 'about'> | undefined
 let read: Ok<PublicationHead> | undefined
 
-/** This makes the only copy of the payload, however many subscribers there are. */
-export function encodePublication({ topic, type, payload }: PublicationFrame): Uint8Array {
+/** Makes the only copy of the payload, however many subscribers there are. Uses `spare` if that is long enough. */
+export function encodePublication(
+  { topic, type, payload }: PublicationFrame,
+  spare?: Uint8Array,
+): Uint8Array {
   if (written?.topic !== topic || written.type !== type)
     written = { topic, type, bytes: encodeTexts([topic, type]) }
   const head = written.bytes
-  const { buffer, byteOffset, length } = pooledBytes(head.length + payload.length)
-  const bytes = new Uint8Array(buffer, byteOffset, length)
+  const length = head.length + payload.length
+  const memory = spare === undefined || spare.length < length ? ownBytes(length) : spare
+  const bytes = memory.length === length ? memory : memory.subarray(0, length)
   bytes.set(head)
   bytes.set(payload, head.length)
   return bytes
@@ -100,7 +104,7 @@ export function decodePublicationHead(
 }
 
 function beginsWith(bytes: Uint8Array, head: Uint8Array): boolean {
-  for (let at = 0; at < head.length; at += 1) if (bytes[at] !== head[at]) return false
+  for (let at = head.length - 1; at >= 0; at -= 1) if (bytes[at] !== head[at]) return false
   return true
 }
 

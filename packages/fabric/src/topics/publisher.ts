@@ -2,7 +2,7 @@
 // all of them. Every session gets the same bytes, and copies them only into its own record, where
 // they are encrypted.
 
-import { type Clock, describeError } from '@myelin/base'
+import { type Clock, describeError, mib } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { publicationTypeName } from '@myelin/wire'
 import type { Connections } from '../connections/connections.ts'
@@ -28,6 +28,17 @@ interface Subscriber {
   openedMs: number
 }
 
+type Failure = PublishOutcome['failed'][number]
+
+interface Tally {
+  readonly topic: string
+  readonly subscribers: number
+  readonly failed: readonly Failure[]
+}
+
+/** Publications up to this length are encoded in memory that is used again. */
+const spareBytesMax = 2 * mib
+
 export interface PublisherParts {
   readonly clock: Clock
   connections(): Connections
@@ -38,6 +49,7 @@ export class Publisher {
   readonly #table = new TopicTable<Subscriber>()
   readonly #subscribers = new Map<AgentId, Subscriber>()
   #last: (Subject & { readonly topic: string }) | undefined
+  #spare: Uint8Array | undefined
 
   constructor(parts: PublisherParts) {
     this.#parts = parts
@@ -55,35 +67,47 @@ export class Publisher {
     const { topic } = frame
     const subject = this.#subjectOf(frame)
     options.signal?.throwIfAborted()
-    const letter = {
-      subject,
-      carrier: publicationTypeName,
-      bytes: encodePublication(frame),
-      options,
-    }
-    const parts = { clock: this.#parts.clock, connections: this.#parts.connections() }
-    const waits: Promise<void>[] = []
-    const failed: { agent: AgentId; reason: string }[] = []
+    // `isFor` may publish too, so the memory is taken away while it is in use.
+    const spare = this.#spare
+    this.#spare = undefined
+    const bytes = encodePublication(frame, spare)
+    const letter = { subject, carrier: publicationTypeName, bytes, options }
+    const connections = this.#parts.connections()
+    const parts = { clock: this.#parts.clock, connections }
+    const failed: Failure[] = []
+    let waits: Promise<boolean>[] | undefined
     let subscribers = 0
     for (const { agent } of this.#table.of(topic)) {
       // Its list is kept, because it counts as soon as the peer is trusted.
-      if (parts.connections.links.any(agent)?.gate.isInAudience === false) continue
+      if (connections.links.any(agent)?.gate.isInAudience === false) continue
       if (options.isFor?.(agent) === false) continue
       subscribers += 1
       try {
         const wait = postToAudience(parts, agent, letter)
-        if (wait !== undefined) waits.push(noting(failed, agent, wait))
+        if (wait === undefined) continue
+        waits ??= []
+        waits.push(noting(failed, agent, wait))
       } catch (error) {
         failed.push({ agent, reason: describeError(error) })
       }
     }
-    const outcome = (): PublishOutcome => {
-      options.signal?.throwIfAborted()
-      const delivered = subscribers - failed.length
-      if (delivered <= 0 && options.ifUnheard !== 'ignore') throw unheard(topic, failed[0]?.reason)
-      return { delivered, failed }
-    }
-    return waits.length === 0 ? outcome() : Promise.all(waits).then(outcome)
+    const tally = { topic, subscribers, failed }
+    const isGrown = bytes.length > (spare?.length ?? 0) && bytes.length <= spareBytesMax
+    const memory = isGrown ? bytes : spare
+    if (waits !== undefined) return this.#afterWaits(waits, memory, tally, options)
+    // A session that has room for more has copied the bytes.
+    this.#spare = memory
+    return outcomeOf(tally, options)
+  }
+
+  async #afterWaits(
+    waits: readonly Promise<boolean>[],
+    memory: Uint8Array | undefined,
+    tally: Tally,
+    options: PublishOptions,
+  ): Promise<PublishOutcome> {
+    if ((await Promise.all(waits)).every(Boolean)) this.#spare = memory
+    return outcomeOf(tally, options)
   }
 
   /** Throws `FABRIC_TOPIC`. Most publications have the topic and type of the one before. */
@@ -153,6 +177,13 @@ export class Publisher {
   }
 }
 
+function outcomeOf({ topic, subscribers, failed }: Tally, options: PublishOptions): PublishOutcome {
+  options.signal?.throwIfAborted()
+  const delivered = subscribers - failed.length
+  if (delivered <= 0 && options.ifUnheard !== 'ignore') throw unheard(topic, failed[0]?.reason)
+  return { delivered, failed }
+}
+
 function unheard(topic: string, reason: string | undefined): FabricError {
   const why =
     reason === undefined
@@ -162,10 +193,9 @@ function unheard(topic: string, reason: string | undefined): FabricError {
   return new FabricError('FABRIC_NO_SUBSCRIBER', `"${topic}": ${why}; ${mend}`)
 }
 
-function noting(
-  failed: { agent: AgentId; reason: string }[],
-  agent: AgentId,
-  wait: Promise<void>,
-): Promise<void> {
-  return wait.catch((error) => void failed.push({ agent, reason: describeError(error) }))
+function noting(failed: Failure[], agent: AgentId, wait: Promise<boolean>): Promise<boolean> {
+  return wait.catch((error) => {
+    failed.push({ agent, reason: describeError(error) })
+    return false
+  })
 }

@@ -146,24 +146,30 @@ function publicationOf(received: Received, topic: string): Publication {
 
 /** A handler that fails does not affect the others. The first failure is logged. */
 function tellAll(listeners: Iterable<Listener>, publication: Publication): unknown {
-  const results: unknown[] = []
-  const failures: unknown[] = []
+  let results: Promise<unknown>[] | undefined
+  let failure: { readonly reason: unknown } | undefined
   for (const { handler } of listeners) {
     try {
       const result = handler(publication)
-      if (result instanceof Promise) results.push(result)
-    } catch (error) {
-      failures.push(error)
+      if (result === undefined || !(result instanceof Promise)) continue
+      results ??= []
+      results.push(result)
+    } catch (reason) {
+      failure ??= { reason }
     }
   }
-  if (results.length === 0) {
-    if (failures.length > 0) throw failures[0]
-    return undefined
-  }
-  return Promise.allSettled(results).then((settled) => {
-    for (const outcome of settled) if (outcome.status === 'rejected') failures.push(outcome.reason)
-    if (failures.length > 0) throw failures[0]
-  })
+  if (results !== undefined) return settle(results, failure)
+  if (failure !== undefined) throw failure.reason
+  return undefined
+}
+
+async function settle(
+  results: readonly Promise<unknown>[],
+  earlier?: { readonly reason: unknown },
+): Promise<void> {
+  const settled = await Promise.allSettled(results)
+  const failure = earlier ?? settled.find((outcome) => outcome.status === 'rejected')
+  if (failure !== undefined) throw failure.reason
 }
 
 /** A message with the payload of a publication and the flow-control credit of its carrier. */

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { defaultPolicy } from '@myelin/guard'
 import { createAgent, type NodeAgent } from '@myelin/node'
+import { eventually } from '@myelin/testkit'
 
 const bytes = (text: string) => new TextEncoder().encode(text)
 const text = (payload: unknown) => new TextDecoder().decode(payload as Uint8Array)
@@ -165,4 +166,35 @@ test('who publishes waits for subscribers that read slowly', { tags: ['slow'] },
   }
   await publishing
   await closeAll(agents)
+})
+
+test('publications stay as they were while a subscriber lags, and when one is made inside another', async (t) => {
+  const agents = await hub(2)
+  t.after(() => closeAll(agents))
+  const [center, ...others] = agents
+  const opening = Promise.withResolvers<void>()
+  const heard = others.map(() => [] as Uint8Array[])
+  for (const [i, other] of others.entries())
+    await other.subscribe('news', ({ payload }) => {
+      heard[i]?.push(payload as Uint8Array)
+      return i === 0 ? opening.promise : undefined
+    }).ready
+  const sent: Uint8Array[] = []
+  const publish = (length: number, options = {}) => {
+    const payload = new Uint8Array(length).fill(sent.length)
+    sent.push(payload)
+    return center.publish('news', payload, options)
+  }
+  const isFor = () => Boolean(center.publish('none', new Uint8Array(50), { ifUnheard: 'ignore' }))
+  for (const length of [900_000, 100, 0, 5_000]) await publish(length, { isFor })
+  // Each of these gives up while its bytes still wait in a queue.
+  for (let i = 0; i < 8; i += 1)
+    await publish(900_000, { signal: AbortSignal.timeout(5) }).catch(() => {})
+  opening.resolve()
+  await eventually(() => heard.every(({ length }) => length === sent.length))
+  for (const all of heard)
+    assert.deepEqual(
+      all.map((payload, i) => Buffer.compare(payload, sent[i] as Uint8Array)),
+      sent.map(() => 0),
+    )
 })
