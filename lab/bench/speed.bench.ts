@@ -225,7 +225,12 @@ function urgentContests(those: PartiesOf, { transfer: payloads }: Amounts): Cont
   return [
     ...urgent(those('XKhfs'), { title: during('normal messages'), priority: 'normal', payloads }),
     ...urgent(those('XKhfs'), { title: during('low messages'), priority: 'low', payloads }),
-    ...urgent(those('XKhfs-stream'), { title: during('a stream'), payloads, p99MsMax: 5 }),
+    ...urgent(those('XKhfs-stream'), {
+      title: during('a stream'),
+      payloads,
+      p99MsMax: 5,
+      withMessages: those('XKhfs'),
+    }),
   ]
 }
 

@@ -15,6 +15,7 @@ const spacingMs = 3
 /** Unless the task allows more. */
 const urgentMsMax = 2
 const idleName = 'idle'
+const messagesName = 'beside messages'
 /** As the issue of priorities is put: at most twice as long as on an idle session. */
 const idleRatioMax = 2
 /** Questions to a session without a transfer; with one they last as long as it does. */
@@ -27,21 +28,30 @@ export interface UrgentTask {
   /** Of 1 MiB. */
   readonly payloads: number
   readonly p99MsMax?: number
+  /** For a transfer in a stream: a party that sends as much in messages, for comparison. */
+  readonly withMessages?: readonly Party[]
 }
 
 export function urgent(parties: readonly Party[], task: UrgentTask): Contest[] {
   return parties.map((party) => {
-    const { title, payloads, p99MsMax = urgentMsMax } = task
+    const { title, payloads, p99MsMax = urgentMsMax, withMessages = [] } = task
+    const p99Goals: readonly Goal[] = [
+      { atMost: p99MsMax },
+      ...withMessages.map(() => ({ peer: messagesName, atMost: 2 })),
+    ]
     const p50Goals: readonly Goal[] = [{ peer: idleName, atMost: idleRatioMax }]
     return {
       title,
       metrics: [
         { metric: `${title}, p50`, unit: 'ms', goals: p50Goals },
-        { metric: `${title}, p99`, unit: 'ms', goals: [{ atMost: p99MsMax }] },
+        { metric: `${title}, p99`, unit: 'ms', goals: p99Goals },
       ],
       contenders: [
         contender(party.name, party, (link) => transfer(link, payloads, task.priority)),
         contender(idleName, party, ignore),
+        ...withMessages.map((other) =>
+          contender(messagesName, other, (link) => transfer(link, payloads)),
+        ),
       ],
     }
   })

@@ -4,7 +4,7 @@ import type { Traffic } from './traffic.ts'
 
 /** What the processes of one contender share. */
 export interface Terms {
-  readonly product: 'myelin' | 'nats' | 'zeromq'
+  readonly product: 'myelin' | 'nats' | 'zeromq' | 'bare' | 'bare-mail'
   readonly traffic: Traffic
   /** The IPv4 address of the sender. */
   readonly host: string

@@ -3,7 +3,7 @@
 import { type BenchOptions, type Contender, type Contest, costOf, type Metric } from '../harness.ts'
 import type { Hosts } from '../peers/host.ts'
 import { temporaryFolder } from '../peers/temporary.ts'
-import { findProgram, whyMissing } from '../rivals/rivals.ts'
+import { findProgram, isRivalName, whyMissing } from '../rivals/rivals.ts'
 import { openNatsBench } from './nats-bench.ts'
 import { entrants, natsBench, type RivalTitle, type Row, rows } from './rows.ts'
 import { openTeam, type Stage, type Team } from './team.ts'
@@ -43,7 +43,10 @@ export async function* agentContests(hosts: Hosts, options: BenchOptions): Async
 }
 
 function whyAbsent(rival: RivalTitle): string | undefined {
-  if (rival !== natsBench) return whyMissing(entrants[rival].product)
+  if (rival !== natsBench) {
+    const { product } = entrants[rival]
+    return isRivalName(product) ? whyMissing(product) : undefined
+  }
   const lacking = ['nats', 'nats-server'].find((program) => findProgram(program) === undefined)
   return lacking && `there is no ${lacking} on the PATH`
 }
@@ -67,7 +70,10 @@ function contenderOf(
 ): Contender {
   let isWarm = false
   const sample = async () => {
-    const fullMs = row.isSustained && isWarm ? sustainedMs : turnMs
+    // The receivers share the processors while each of them compiles its code.
+    const warmUpMs = turnMs * (row.traffic.receivers ?? 1)
+    const measuredMs = row.isSustained ? sustainedMs : turnMs
+    const fullMs = isWarm ? measuredMs : warmUpMs
     isWarm = true
     const { perSecond, processorUs, callUs } = await team.turn(isQuick ? quickMs : fullMs)
     return [perSecond, processorUs, callUs]

@@ -19,12 +19,16 @@ const natsTuned = 'nats.js, noAsyncTraces'
 const zeromq = 'zeromq.js CURVE'
 const synced = 'JetStream, sync always'
 const unsynced = 'JetStream, no sync'
+const floor = 'floor: a bare program'
+const mailFloor = 'floor: a bare program with two syncs'
 export const natsBench = 'nats bench (Go)'
 
 export const entrants = {
   [nats]: { product: 'nats' },
   [natsTuned]: { product: 'nats', isTuned: true },
   [zeromq]: { product: 'zeromq' },
+  [floor]: { product: 'bare' },
+  [mailFloor]: { product: 'bare-mail' },
   [synced]: { product: 'nats', isTuned: true, jetStream: 'sync_interval: always' },
   [unsynced]: { product: 'nats', isTuned: true },
 } as const satisfies Record<string, Entrant>
@@ -39,14 +43,14 @@ export const rows: readonly Row[] = [
     title: 'send, 1 KiB',
     unit: 'messages/s',
     traffic: { call: 'send', size: kib },
-    rivals: [nats, natsBench, zeromq],
+    rivals: [nats, natsBench, zeromq, floor],
     goals: times(2, nats),
   },
   {
     title: 'send, 1 KiB, sustained',
     unit: 'messages/s',
     traffic: { call: 'send', size: kib },
-    rivals: [nats],
+    rivals: [nats, floor],
     goals: times(2, nats),
     isSustained: true,
   },
@@ -61,14 +65,14 @@ export const rows: readonly Row[] = [
     title: 'send, 64 KiB',
     unit: 'messages/s',
     traffic: { call: 'send', size: 64 * kib },
-    rivals: [nats, natsBench, zeromq],
+    rivals: [nats, natsBench, zeromq, floor],
     goals: times(2, zeromq),
   },
   {
     title: 'send, 1 MiB',
     unit: 'messages/s',
     traffic: { call: 'send', size: kib * kib },
-    rivals: [nats, natsBench, zeromq],
+    rivals: [nats, natsBench, zeromq, floor],
     goals: times(1.3, zeromq),
   },
   {
@@ -102,28 +106,35 @@ export const rows: readonly Row[] = [
     title: 'topic, 1 subscriber',
     unit: 'messages/s',
     traffic: { call: 'publish', size: kib },
-    rivals: [nats],
+    rivals: [nats, floor],
     goals: times(1.75, nats),
   },
   {
     title: 'topic, 4 subscribers',
     unit: 'messages/s',
     traffic: { call: 'publish', size: kib, receivers: 4 },
-    rivals: [nats],
+    rivals: [nats, floor],
+    goals: times(1, nats),
+  },
+  {
+    title: 'topic, 16 subscribers',
+    unit: 'messages/s',
+    traffic: { call: 'publish', size: kib, receivers: 16 },
+    rivals: [nats, floor],
     goals: times(1, nats),
   },
   {
     title: 'mail, 1 under way',
     unit: 'mails/s',
     traffic: { call: 'mail', size: kib },
-    rivals: [synced, unsynced],
+    rivals: [synced, unsynced, mailFloor],
     goals: times(0.5, synced),
   },
   {
     title: 'mail, 100 under way',
     unit: 'mails/s',
     traffic: { call: 'mail', size: kib, underWay: 100 },
-    rivals: [synced, unsynced],
+    rivals: [synced, unsynced, mailFloor],
     goals: times(7, synced),
   },
 ]
