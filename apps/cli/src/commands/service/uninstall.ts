@@ -31,7 +31,8 @@ export const serviceUninstall = defineCommand({
       output.result({ name, file, wasInstalled: false }, () => [
         `there is no service ${file}${hint}`,
       ])
-      return hint === '' ? 0 : 1
+      // A mistyped queue would leave its worker running.
+      return hint === '' && options.work === undefined ? 0 : 1
     }
     if (await isLoaded(service, environment))
       await tell(service.disable, environment, `${file} is still installed`)
