@@ -31,6 +31,8 @@ interface Stub {
   /** The part that is replaced. Without it, the whole module is. */
   readonly part?: RegExp
   readonly code: string
+  /** Whether the page would break, and not only grow, if the part were not found. */
+  readonly isRequired?: boolean
 }
 
 const stubs: readonly Stub[] = [
@@ -179,6 +181,7 @@ const stubs: readonly Stub[] = [
     path: /packages.session.*(?:sender|outbox)\.ts$/,
     part: /^ {2}(#batch|#pumpWithin|#sendWithin|pushFrame|advanceBatch)\([\s\S]*?^ {2}\}$/gm,
     code: '$1() {}',
+    isRequired: true,
   },
   {
     path: /packages.session.*sender\.ts$/,
@@ -279,8 +282,11 @@ const stubbing: Plugin = {
   name: 'stubs',
   transform: (source, path) => {
     let result: string | undefined
-    for (const { part, code } of stubs.filter((stub) => stub.path.test(path)))
+    for (const { part, code, isRequired } of stubs.filter((stub) => stub.path.test(path))) {
+      if (part !== undefined && isRequired)
+        assert.notEqual(source.search(part), -1, `${path} lacks ${part}`)
       result = part === undefined ? code : (result ?? source).replace(part, code)
+    }
     return result
   },
 }

@@ -107,7 +107,7 @@ export class Establishment implements Phase {
     })
     const payloadBytesMax = start.isInitiator ? handshakeBytesMax : helloBytesMax
     const used = mayRoam(environment, options)
-      ? new RoamingStream(stream, environment.clock, environment.buffers)
+      ? new RoamingStream(stream, environment.clock)
       : stream
     this.#connection = new Connection(used, payloadBytesMax, () => this)
     if (start.send !== undefined) used.write(encodePacket(0, start.send))

@@ -124,7 +124,7 @@ export const partCopiedBytesMax = recordBytesMax / 2
 export const sendHighWaterBytes = 1 * mib
 /** Queued bytes above which a message is refused. */
 export const sendQueueBytesMax = 2 * messageBytesMax
-/** Spare buffers that a process keeps for the copies of queued messages. */
+/** Spare buffers that a process keeps for the copies of queued messages, and again for encrypted records. */
 export const sparesBytesMax = 4 * mib
 /** A spare buffer is at most this many times as long as its copy, of which the queue counts no more. */
 export const spareSlackMax = 4

@@ -14,7 +14,6 @@ import { VirtualClock, verifies } from '@myelin/testkit'
 import type { ByteStream } from '@myelin/transport'
 import fc from 'fast-check'
 import { moveTimeoutMs, unacknowledgedBytesMax } from '../src/limits.ts'
-import { RecordBuffers } from '../src/records/record-buffers.ts'
 import { RoamingStream } from '../src/roaming/roaming-stream.ts'
 import { SentBytes } from '../src/roaming/sent-bytes.ts'
 import { type Party, party, until, wire } from './pair.ts'
@@ -178,7 +177,7 @@ test('a session moves after it has carried more than it may keep, and after a re
 })
 
 test('what is acknowledged is forgotten, and so is the oldest if nothing is', () => {
-  const sent = new SentBytes(new RecordBuffers())
+  const sent = new SentBytes()
   for (const text of ['ab', 'cde', 'f']) sent.add(bytes(text))
   sent.forget(3, true)
   assert.deepEqual(

@@ -5,13 +5,14 @@ import { randomBytes } from 'node:crypto'
 import { Socket } from 'node:net'
 import { test } from 'node:test'
 import { mib } from '@myelin/base'
-import { aeadEngine } from '@myelin/crypto'
+import { aeadEngine, aes256Gcm } from '@myelin/crypto'
 import { acceptSession, defaultAbilities, dialSession } from '@myelin/session'
 import { type ByteStream, tcp } from '@myelin/transport'
 import { Connection } from '../src/connection.ts'
 import { keepSpare, takeSpare } from '../src/messages/spare-buffers.ts'
-import { RecordOpener } from '../src/records/record-cipher.ts'
-import { party, until } from './pair.ts'
+import { RecordOpener, RecordSealer } from '../src/records/record-cipher.ts'
+import { ownScheme } from '../src/records/record-schemes.ts'
+import { connect, party, until } from './pair.ts'
 
 const skip = aeadEngine() !== 'openssl' && 'this process cannot call OpenSSL directly'
 
@@ -23,14 +24,20 @@ for (const extensions of [[], ['roaming']] as const)
     const options = { abilities: { ...defaultAbilities, extensions }, dataWindowBytes: mib / 4 }
     const [sender, receiver] = [party(options), party(options)]
     const accept = (far: ByteStream) =>
-      void acceptSession(far, receiver.environment, { handlers: receiver.handlers })
+      void acceptSession(far, receiver.environment, {
+        handlers: receiver.handlers,
+        isRoaming: true,
+      })
     await using listener = await tcp().listen('/ip4/127.0.0.1/tcp/0', accept)
     const stream = await tcp().dial(listener.addresses[0] as string)
     const near = await dialSession(stream, sender.environment, {
       handlers: sender.handlers,
       expected: receiver.keys.agent,
+      redial: () => tcp().dial(listener.addresses[0] as string),
     })
     t.after(() => near.close())
+    assert.deepEqual(near.agreement.extensions ?? [], extensions)
+    const seals = t.mock.method(RecordSealer.prototype, 'seal').mock
     const reads = t.mock.method(Connection.prototype, 'data').mock
     const opens = t.mock.method(RecordOpener.prototype, 'open').mock
     const gathered = t.mock.method(Socket.prototype as Required<Socket>, '_writev').mock
@@ -46,12 +53,14 @@ for (const extensions of [[], ['roaming']] as const)
           .filter((one) => one?.length === 0 || (one?.length ?? 0) > 4_096)
           .map((one) => one?.buffer),
       ).size
-    const { hits, misses } = sender.environment.buffers
     const counts = {
       records: near.stats.recordsSent,
       gathered: gathered.callCount(),
-      sealedInto: misses,
-      hits,
+      fullSealedInto: memories(
+        seals.calls
+          .filter((call) => call.arguments[0].length === 65_535)
+          .map((call) => call.result),
+      ),
       readInto: memories(reads.calls.map((call) => call.arguments[0])),
       fullOpenedInto: memories(
         opens.calls
@@ -62,7 +71,10 @@ for (const extensions of [[], ['roaming']] as const)
     const all = JSON.stringify(counts)
     // There are 256 times 64 KiB.
     assert.ok(counts.records < 400 && counts.gathered > 32, all)
-    assert.ok(counts.sealedInto < 40 && hits > 1.5 * counts.records, all)
+    assert.ok(counts.fullSealedInto < 40, all)
+    const text = (payloads[15] as Buffer).subarray(-64)
+    for (const target of new Set(seals.calls.map((call) => call.arguments[2])))
+      assert.ok(target === undefined || !Buffer.from(target.buffer).includes(text), 'plaintext')
     assert.ok(counts.readInto < 10 && counts.fullOpenedInto < 3, all)
   })
 
@@ -74,4 +86,28 @@ test('queued copies of changing lengths use the same memory again', () => {
     keepSpare(spare)
   }
   assert.equal(seen.size, 3)
+})
+
+test('a cipher that returns Buffers changes no stream, neither its own nor that of another session', async (t) => {
+  const open: typeof aes256Gcm.open = (key, nonce, sealed, ad) => {
+    const plain = aes256Gcm.open(key, nonce, sealed, ad)
+    return plain && Buffer.from(plain)
+  }
+  const schemes = [ownScheme({ ...aes256Gcm, name: 'buffers', open })]
+  const abilities = { ...defaultAbilities, suites: ['own'], schemes } as const
+  const text = randomBytes(72_000)
+  const streams = []
+  for (const options of [{ abilities }, {}]) {
+    const receiver = party(options)
+    const { near } = await connect(party(options), receiver)
+    t.after(() => near.close())
+    const stream = near.openStream('data')
+    for (let at = 0; at < text.length; at += 8_000) stream.write(text.subarray(at, at + 8_000))
+    stream.finish()
+    near.post('data', randomBytes(200_000))
+    await until(() => receiver.messages.length === 1)
+    streams.push(...receiver.streams)
+  }
+  assert.equal(streams.length, 2)
+  for (const stream of streams) assert.ok(text.equals(Buffer.concat(await Array.fromAsync(stream))))
 })

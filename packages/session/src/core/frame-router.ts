@@ -123,7 +123,7 @@ export class FrameRouter implements FrameSink {
     const isCopied = payload.length < partCopiedBytesMax
     if (isCopied) this.#reader.noteCopy(payload.length)
     else this.#reader.keepRecord()
-    const chunk = isCopied ? payload.slice() : payload
+    const chunk = isCopied ? new Uint8Array(payload) : payload
     lifecycle.check(streams.data(flags, typeId, streamId, chunk))
   }
 
@@ -268,7 +268,7 @@ export class FrameRouter implements FrameSink {
       id,
       priority,
       sentMs,
-      isCopied ? payload.slice() : payload,
+      isCopied ? new Uint8Array(payload) : payload,
       costBytes,
       isView && !isCopied ? retention.take() : undefined,
       kind === 'request' ? this.#servedOf(id, isView) : undefined,

@@ -135,7 +135,8 @@ export class RecordReader {
 
 function recycle(record: Uint8Array): void {
   const isFull = record.length === recordBytesMax - 1 && record.length === record.buffer.byteLength
-  if (isFull && spare === undefined) spare = record
+  // Some ciphers return a Buffer, whose `slice` would not copy the payloads of other sessions.
+  if (isFull && spare === undefined && record.constructor === Uint8Array) spare = record
   else release(record)
 }
 

@@ -400,7 +400,7 @@ export class Sender {
     const writer = this.#writer
     if (writer.roomBytes < next.firstFrameBytes) {
       writer.endRecord()
-      return writer.offset === 0
+      return true
     }
     const { count } = next
     const bytes = next.moveTo(writer, this.credit)

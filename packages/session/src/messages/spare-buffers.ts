@@ -18,7 +18,8 @@ export function takeSpare(bytes: number): Uint8Array {
 /** The oldest make room, and are freed at once. No view of `spare` may be used afterwards. */
 export function keepSpare(spare: Uint8Array): void {
   sparesBytes += spare.length
-  spares.push(spare)
+  if (spare.length > sparesBytesMax) spares.unshift(spare)
+  else spares.push(spare)
   while (sparesBytes > sparesBytesMax) release(remove(0))
 }
 

@@ -105,7 +105,8 @@ export class AdaptiveWindow {
     const isNew = nowMs >= this.#urgentUntilMs
     this.#urgentUntilMs = nowMs + urgencyMs
     if (tripMs === undefined) return false
-    if (!isNew) {
+    if (isNew) this.#reprobeMs = reprobeMsFirst
+    else {
       if (tripMs <= nearTripMsMax || nowMs - this.#probedMs < this.#reprobeMs) return false
       this.#reprobeMs *= 2
     }

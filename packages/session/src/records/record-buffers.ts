@@ -6,7 +6,6 @@
 import { type Clock, choreClock, type Timer } from '@myelin/base'
 import { recordBuffersKeptMax, recordBuffersReviewMs } from '../limits.ts'
 import { sealedRecordBytesMax } from './record-cipher.ts'
-import { release } from './release.ts'
 
 /** A pool of buffers for records. */
 export class RecordBuffers {
@@ -70,14 +69,4 @@ export class RecordBuffers {
     if (this.#free.length > count) this.#free.length = count
     this.#unused = Math.min(this.#unused, this.#free.length)
   }
-}
-
-export function isInRecordBuffer({ buffer }: Uint8Array): boolean {
-  return buffer.byteLength === sealedRecordBytesMax
-}
-
-/** Frees the memory of a written record. Only its sole owner may call this. */
-export function recycle(record: Uint8Array, buffers: RecordBuffers): void {
-  if (isInRecordBuffer(record)) buffers.give(new Uint8Array(record.buffer))
-  else release(record)
 }

@@ -167,6 +167,11 @@ export class RecordSealer implements Disposable {
     this.#keys = new DirectionKeys(suite, secret, records)
   }
 
+  /** False for the suite `none`. */
+  get encrypts(): boolean {
+    return this.#keys.aead(0) !== plainRecords
+  }
+
   /** Returns one packet in `target` or new memory: header ‖ ciphertext ‖ tag. */
   seal(plaintext: Uint8Array, isCompressed: boolean, target?: Uint8Array): Uint8Array {
     const sealedBytes = plaintext.length + tagBytes

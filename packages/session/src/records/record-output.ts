@@ -5,16 +5,16 @@ import { aeadEngine } from '@myelin/crypto'
 import type { ByteStream } from '@myelin/transport'
 import { noteReceived } from '#platform'
 import { recordBytesMax } from '../limits.ts'
-import { type RecordBuffers, recycle } from './record-buffers.ts'
 import { type RecordSealer, shortRecordBytesMax } from './record-cipher.ts'
+import { recycle, takeSealedBuffer } from './sealed-buffers.ts'
 
 /**
  * Records of at least this size are written in parts, if the cipher writes to its own memory. For
  * smaller ones, three writes cost more than a copy.
  */
 const partsFromBytes = recordBytesMax / 4
-/** A shorter record would waste most of a pooled buffer while the transport keeps it. */
-const pooledFromBytes = recordBytesMax / 2
+/** A shorter record would waste much of a pooled buffer while the transport keeps it. */
+const pooledFromBytes = 0.75 * recordBytesMax
 /** Records for one system call. Together they stay below the high-water mark of a socket. */
 const gatheredMax = 3
 /** Written records that wait to be recycled. Further ones are left to the garbage collector. */
@@ -23,16 +23,14 @@ const writtenMax = 16
 export class RecordOutput {
   readonly #stream: ByteStream
   readonly #sealer: RecordSealer
-  readonly #buffers: RecordBuffers
   #gathered: Uint8Array[] = []
   readonly #written: Uint8Array[] = []
-  /** False as long as the transport has kept all records, as that of a session that can move does. */
+  /** False as long as the transport has kept all records, as TLS and a session that can move do. */
   #handsOver = false
 
-  constructor(stream: ByteStream, sealer: RecordSealer, buffers: RecordBuffers) {
+  constructor(stream: ByteStream, sealer: RecordSealer) {
     this.#stream = stream
     this.#sealer = sealer
-    this.#buffers = buffers
   }
 
   get isEmpty(): boolean {
@@ -66,11 +64,10 @@ export class RecordOutput {
 
   #bufferFor(length: number): Uint8Array | undefined {
     const { isHandedOver } = this.#stream
-    const isWorthwhile =
-      isHandedOver === true || (isHandedOver === false && length >= pooledFromBytes)
-    // Whoever gets a record that fills its memory may detach that.
-    if (isWorthwhile && length < recordBytesMax) return this.#buffers.take()
-    noteReceived(length)
+    const returnsAtOnce = isHandedOver === true && this.#handsOver
+    const isWorthwhile = returnsAtOnce || (isHandedOver !== undefined && length >= pooledFromBytes)
+    if (isWorthwhile && this.#sealer.encrypts) return takeSealedBuffer()
+    if (!returnsAtOnce) noteReceived(length)
     return undefined
   }
 
@@ -81,6 +78,6 @@ export class RecordOutput {
     if (!this.#handsOver) return
     for (const chunk of chunks)
       if (chunk.length > shortRecordBytesMax && written.length < writtenMax) written.push(chunk)
-    while (isHandedOver && written.length > 0) recycle(written.pop() as Uint8Array, this.#buffers)
+    while (isHandedOver && written.length > 0) recycle(written.pop() as Uint8Array)
   }
 }

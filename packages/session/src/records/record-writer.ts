@@ -80,7 +80,7 @@ export class RecordWriter {
 
   constructor(options: RecordWriterOptions) {
     this.#options = options
-    this.#output = new RecordOutput(options.stream, options.sealer, options.buffers)
+    this.#output = new RecordOutput(options.stream, options.sealer)
     this.recordRoom = (options.recordBytes ?? recordBytesMax) - 1
     this.#flushLater = () => {
       this.#isFlushDue = false

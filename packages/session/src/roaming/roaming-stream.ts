@@ -8,7 +8,7 @@
 import type { Clock, Timer } from '@myelin/base'
 import type { ByteStream, ByteStreamHandlers } from '@myelin/transport'
 import { acknowledgeBytes, acknowledgeBytesMin, acknowledgeMs } from '../limits.ts'
-import { isInRecordBuffer, type RecordBuffers } from '../records/record-buffers.ts'
+import { isInSealedBuffer } from '../records/sealed-buffers.ts'
 import { Line } from './line.ts'
 import { SentBytes } from './sent-bytes.ts'
 
@@ -33,7 +33,7 @@ export class RoamingStream implements ByteStream {
   #handlers: ByteStreamHandlers | undefined
   #owner: RoamingOwner | undefined
   /** Undefined if the session cannot move. */
-  #sent: SentBytes | undefined
+  #sent: SentBytes | undefined = new SentBytes()
   /** From a break until the new connection has caught up: what it has not got, the oldest last. */
   #again: Uint8Array[] | undefined
   /** What was written during that time, in order. */
@@ -44,8 +44,7 @@ export class RoamingStream implements ByteStream {
   #isEnding = false
   #isClosed = false
 
-  constructor(stream: ByteStream, clock: Clock, buffers: RecordBuffers) {
-    this.#sent = new SentBytes(buffers)
+  constructor(stream: ByteStream, clock: Clock) {
     this.#clock = clock
     this.#line = new Line(stream)
     const borrows = () => this.#handlers?.borrowsChunks
@@ -96,7 +95,7 @@ export class RoamingStream implements ByteStream {
     if (this.#sent === undefined) return stream.write(bytes)
     if (this.#isEnding) return true
     // Some transports take the memory away, and a short record would keep a whole pool in use.
-    const isOwn = bytes.length === bytes.buffer.byteLength || isInRecordBuffer(bytes)
+    const isOwn = bytes.length === bytes.buffer.byteLength || isInSealedBuffer(bytes)
     const isKept = stream.isHandedOver !== undefined && isOwn
     this.#sent.add(isKept ? bytes : new Uint8Array(bytes))
     if (this.#again === undefined) return stream.write(bytes)

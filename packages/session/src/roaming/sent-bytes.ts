@@ -2,7 +2,7 @@
 // the beginning of the first connection. The oldest are dropped if there are too many.
 
 import { unacknowledgedBytesMax } from '../limits.ts'
-import { type RecordBuffers, recycle } from '../records/record-buffers.ts'
+import { recycle } from '../records/sealed-buffers.ts'
 
 /** Is added to the bytes of each chunk, so that many short ones reach the bound, too. */
 const chunkCostBytes = 128
@@ -13,17 +13,15 @@ export class SentBytes {
   #head = 0
   #start = 0
   #end = 0
-  readonly #buffers: RecordBuffers
-
-  constructor(buffers: RecordBuffers) {
-    this.#buffers = buffers
-  }
+  /** The memory that the chunks keep in use. */
+  #costBytes = 0
 
   /** Nobody else may change or release the chunk. */
   add(chunk: Uint8Array): void {
     this.#chunks.push(chunk)
     this.#end += chunk.length
-    while (this.#costBytes() > unacknowledgedBytesMax) this.#shift()
+    this.#costBytes += costOf(chunk)
+    while (this.#costBytes > unacknowledgedBytesMax) this.#shift()
   }
 
   /** Forgets the chunks that end at this position or before. `isUnused` lets it free them at once. */
@@ -31,7 +29,7 @@ export class SentBytes {
     for (let next = this.#chunks[this.#head]; next !== undefined; next = this.#chunks[this.#head]) {
       if (this.#start + next.length > position) return
       this.#shift()
-      if (isUnused) recycle(next, this.#buffers)
+      if (isUnused) recycle(next)
     }
   }
 
@@ -47,16 +45,18 @@ export class SentBytes {
     return chunks.map((chunk, i) => (i === 0 ? chunk.subarray(position - this.#start) : chunk))
   }
 
-  #costBytes(): number {
-    return this.#end - this.#start + (this.#chunks.length - this.#head) * chunkCostBytes
-  }
-
   #shift(): void {
-    this.#start += (this.#chunks[this.#head] as Uint8Array).length
+    const chunk = this.#chunks[this.#head] as Uint8Array
+    this.#start += chunk.length
+    this.#costBytes -= costOf(chunk)
     this.#chunks[this.#head] = undefined
     this.#head += 1
     if (2 * this.#head < this.#chunks.length) return
     this.#chunks = this.#chunks.slice(this.#head)
     this.#head = 0
   }
+}
+
+function costOf({ buffer }: Uint8Array): number {
+  return buffer.byteLength + chunkCostBytes
 }
