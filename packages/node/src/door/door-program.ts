@@ -5,7 +5,7 @@ import { describeError, type Logger, MyelinError } from '@myelin/base'
 import type { ByteStream } from '@myelin/transport'
 import { describeFault, misuse } from './door-faults.ts'
 import { call, follow } from './door-follow.ts'
-import { agentNumberMin, type DoorFrame, FrameReader, op } from './door-frame.ts'
+import { agentNumberMin, type DoorFrame, FrameReader, op, type ReadWaiting } from './door-frame.ts'
 import { readOptions } from './door-options.ts'
 import { DoorOutput } from './door-output.ts'
 import { request } from './door-requests.ts'
@@ -26,11 +26,11 @@ import { type Answer, json, publish, send } from './outgoing.ts'
 import { Posts } from './posts.ts'
 import type { Entry, ProgramParts } from './program-parts.ts'
 import { Questions } from './questions.ts'
-import { directReadOf } from './standard-input.ts'
 
 export interface DoorProgramParts {
   readonly agent: NarrowedAgent
   readonly logger: Logger
+  readonly readWaiting?: ReadWaiting | undefined
   onClosed(): void
   isClosing?(): boolean
 }
@@ -97,7 +97,7 @@ export class DoorProgram {
   constructor(stream: ByteStream, given: DoorProgramParts) {
     this.#stream = stream
     this.#given = given
-    this.#frames = new FrameReader(directReadOf(stream))
+    this.#frames = new FrameReader(given.readWaiting)
     this.#output = new DoorOutput(stream)
     stream.attach({
       data: (chunk) => this.#data(chunk),

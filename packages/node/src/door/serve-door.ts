@@ -13,6 +13,7 @@ import { type DoorLimits, DoorRights } from './door-rights.ts'
 import { doorProgramsMax } from './limits.ts'
 import { NarrowedAgent } from './narrowed-agent.ts'
 import { SharedTypes } from './shared-types.ts'
+import { directReadOf } from './standard-input.ts'
 import { Targets } from './targets.ts'
 
 export interface DoorOptions {
@@ -65,6 +66,7 @@ export function openDoor(agent: NodeAgent, { logger = silentLogger }: DoorOption
     const program = new DoorProgram(stream, {
       agent: own,
       logger,
+      readWaiting: directReadOf(stream),
       onClosed,
       isClosing: () => isClosing,
     })
