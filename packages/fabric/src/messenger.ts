@@ -1,7 +1,7 @@
 // Sends what the program addresses to one peer: it finds the session or opens one, and takes the
 // path and the delivery guarantee that the options ask for.
 
-import { type Clock, withDeadline } from '@myelin/base'
+import type { Clock } from '@myelin/base'
 import type { Guard } from '@myelin/guard'
 import {
   AnswerReader,
@@ -43,6 +43,7 @@ import {
   readAnswer,
   requireAllowed,
 } from './messages/posting.ts'
+import { whenDrained } from './messages/room.ts'
 import type { Shedding } from './messages/shedding.ts'
 
 export interface MessengerParts {
@@ -276,9 +277,8 @@ export class Messenger {
     await this.#parts.circuitPath.open(this.#parts.targets.other(to), signal)
   }
 
-  async #room(link: Link, signal: AbortSignal | undefined): Promise<void> {
-    const clock = this.#parts.clock
-    await withDeadline(link.drained(), { clock, signal, what: 'the peer to read' })
+  #room(link: Link, signal: AbortSignal | undefined): Promise<void> {
+    return whenDrained(link, { clock: this.#parts.clock, signal })
   }
 }
 

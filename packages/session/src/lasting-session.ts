@@ -177,6 +177,10 @@ export class LastingSession implements SessionOwner, Phase, Beating {
     this.#core?.liveness.holdBack()
   }
 
+  copyQueued(): void {
+    this.#core?.outgoing.copyQueued()
+  }
+
   get remoteAddress(): string {
     return this.#connection.stream.remoteAddress
   }

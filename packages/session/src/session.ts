@@ -53,6 +53,8 @@ export interface Session extends AsyncDisposable {
   readonly isHeldBack: boolean
   /** Tells the peer that its messages wait on purpose, so that it does not take the session for stuck. */
   holdBack(): void
+  /** Copies the payloads of queued messages. Call it if you reuse their memory without waiting for `drain`. */
+  copyQueued(): void
   /** The peer's record, which the handshake has proved. */
   readonly peer: PeerRecord
   /** The version, cipher suite and compression that both sides have agreed on. */

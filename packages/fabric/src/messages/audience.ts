@@ -2,14 +2,14 @@
 // the agent tell by themselves. Whatever goes through all peers, or passes on a message to many,
 // does it here or with `postToAudience`, so that the gate of each peer decides.
 
-import { type Clock, describeError, withDeadline } from '@myelin/base'
+import { type Clock, describeError } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { Connections } from '../connections/connections.ts'
 import type { Link } from '../connections/links.ts'
 import { FabricError } from '../errors.ts'
 import type { DeliveryOptions } from './message.ts'
 import { requireAllowed } from './posting.ts'
-import { passedOver, roomOf } from './room.ts'
+import { passedOver, roomOf, whenDrained } from './room.ts'
 
 /**
  * The result of a broadcast: the peers that got the message, and those that did not, with the
@@ -62,8 +62,7 @@ export class Audience {
     }
     const open = connections.openLink(to)
     const full = open === undefined ? await connections.through(to, { signal }, give) : give(open)
-    if (full !== undefined)
-      await withDeadline(full.drained(), { clock, signal, what: 'the peer to read' })
+    if (full !== undefined) await whenDrained(full, { clock, signal })
   }
 
   /** Peers that get only what is addressed to them appear in neither list of the outcome. */
@@ -104,13 +103,13 @@ export interface Letter {
 
 /**
  * Gives one peer its copy. Returns undefined if the session has accepted it and has room for more.
- * Otherwise the promise waits until the peer reads, but not forever, and tells whether it has room.
+ * Otherwise the promise waits until the peer reads, but not forever.
  */
 export function postToAudience(
   parts: AudienceParts,
   agent: AgentId,
   letter: Letter,
-): Promise<boolean> | undefined {
+): Promise<void> | undefined {
   const link = parts.connections.openLink(agent)
   if (link === undefined) return postLater(parts, agent, letter)
   if (link.isStuck) throw passedOver()
@@ -122,12 +121,12 @@ async function postLater(
   { clock, connections }: AudienceParts,
   agent: AgentId,
   letter: Letter,
-): Promise<boolean> {
+): Promise<void> {
   const { signal } = letter.options
   const full = await connections.through(agent, { signal }, (link) =>
     postCopy(link, letter) ? undefined : link,
   )
-  return full === undefined || (await roomOf(full, { clock, signal }))
+  if (full !== undefined) await roomOf(full, { clock, signal })
 }
 
 /** The program wanted to reach this peer, so a refusal by its roles is logged. */

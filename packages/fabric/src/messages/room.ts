@@ -11,11 +11,25 @@ export interface RoomOptions {
   readonly signal?: AbortSignal | undefined
 }
 
+/** Waits until the session has room for more. However that ends, the caller may reuse its payload. */
+export async function whenDrained(
+  link: Link,
+  options: RoomOptions & { readonly timeoutMs?: number },
+  drained: Promise<void> = link.drained(),
+): Promise<void> {
+  try {
+    await withDeadline(drained, { ...options, what: 'the peer to read' })
+  } catch (error) {
+    link.session.copyQueued()
+    throw error
+  }
+}
+
 /**
- * Resolves to true when the session has room for more, or to false when the peer has been silent for
- * too long; `link.isStuck` is then true.
+ * Resolves when the session has room for more, or when the peer has been silent for too long;
+ * `link.isStuck` is then true.
  */
-export async function roomOf(link: Link, { clock, signal }: RoomOptions): Promise<boolean> {
+export async function roomOf(link: Link, { clock, signal }: RoomOptions): Promise<void> {
   const drained = link.drained()
   let isDrained = false
   void drained.then(() => {
@@ -32,7 +46,7 @@ export async function roomOf(link: Link, { clock, signal }: RoomOptions): Promis
       },
       () => {},
     )
-    await withDeadline(drained, { clock, signal, timeoutMs, what: 'the peer to read' }).catch(() =>
+    await whenDrained(link, { clock, signal, timeoutMs }, drained).catch(() =>
       signal?.throwIfAborted(),
     )
     const { bytesSent } = link.session.stats
@@ -43,7 +57,7 @@ export async function roomOf(link: Link, { clock, signal }: RoomOptions): Promis
     const isMoving = nowMs - movedMs < subscriberPatienceMs
     if (!isDrained && !(isThere && isMoving)) passOver(link, drained)
   }
-  return isDrained
+  if (!isDrained) link.session.copyQueued()
 }
 
 /** Ends a session. Messages that the peer's rate limits hold back get time until `endMs`. */

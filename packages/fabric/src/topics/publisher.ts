@@ -75,7 +75,7 @@ export class Publisher {
     const connections = this.#parts.connections()
     const parts = { clock: this.#parts.clock, connections }
     const failed: Failure[] = []
-    let waits: Promise<boolean>[] | undefined
+    let waits: Promise<void>[] | undefined
     let subscribers = 0
     for (const { agent } of this.#table.of(topic)) {
       // Its list is kept, because it counts as soon as the peer is trusted.
@@ -101,12 +101,13 @@ export class Publisher {
   }
 
   async #afterWaits(
-    waits: readonly Promise<boolean>[],
+    waits: readonly Promise<void>[],
     memory: Uint8Array | undefined,
     tally: Tally,
     options: PublishOptions,
   ): Promise<PublishOutcome> {
-    if ((await Promise.all(waits)).every(Boolean)) this.#spare = memory
+    await Promise.all(waits)
+    this.#spare = memory
     return outcomeOf(tally, options)
   }
 
@@ -193,9 +194,8 @@ function unheard(topic: string, reason: string | undefined): FabricError {
   return new FabricError('FABRIC_NO_SUBSCRIBER', `"${topic}": ${why}; ${mend}`)
 }
 
-function noting(failed: Failure[], agent: AgentId, wait: Promise<boolean>): Promise<boolean> {
+function noting(failed: Failure[], agent: AgentId, wait: Promise<void>): Promise<void> {
   return wait.catch((error) => {
     failed.push({ agent, reason: describeError(error) })
-    return false
   })
 }

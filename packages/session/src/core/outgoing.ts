@@ -133,6 +133,10 @@ export class Outgoing {
     return this.#respond(id, type, payload, flags, priority)
   }
 
+  copyQueued(): void {
+    this.#parts.sender.copyQueued()
+  }
+
   canReply(bytes: number): boolean {
     return !this.#parts.lifecycle.isOpen || this.#parts.sender.hasRoom(bytes)
   }

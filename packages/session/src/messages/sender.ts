@@ -311,6 +311,10 @@ export class Sender {
     return isSent
   }
 
+  copyQueued(): void {
+    this.#outbox.copyBorrowed()
+  }
+
   clear(): void {
     this.#outbox.clear()
     this.#wantsDrain = false
