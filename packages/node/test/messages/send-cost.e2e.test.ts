@@ -16,7 +16,8 @@ const hasCounts = existsSync('/proc/self/io')
 
 async function pair(t: TestContext) {
   const sender = await createAgent({ name: 'sender', listen: ['/ip4/127.0.0.1/tcp/0'] })
-  const receiver = await createAgent({ name: 'receiver' })
+  // In shared memory there would be no system calls to count.
+  const receiver = await createAgent({ name: 'receiver', session: { sharedMemory: false } })
   t.after(() => Promise.all([sender.close(), receiver.close()]))
   const seen = { count: 0 }
   const take = () => void seen.count++
