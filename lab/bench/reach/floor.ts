@@ -49,7 +49,10 @@ async function forward(): Promise<void> {
   const server = createServer({ noDelay: true }).listen(0, '127.0.0.1')
   await once(server, 'listening')
   console.log((server.address() as AddressInfo).port)
+  // A bench without contests ends before its peer has connected.
+  const patience = setTimeout(() => process.exit(1), 10_000)
   const [peer] = (await once(server, 'connection')) as [Socket]
+  clearTimeout(patience)
   const message = Buffer.alloc(messageBytes)
   for (let sent = 0; ; ) {
     // A turn begins with the number of its messages.
