@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { mock, test } from 'node:test'
 import type { Gate } from '@myelin/guard'
 import type { Session } from '@myelin/session'
 import { VirtualClock } from '@myelin/testkit'
@@ -20,6 +20,7 @@ function fullLink(clock: VirtualClock, { answers, reads }: Peer) {
       return { bytesSent: ((clock.monotonicMs() - beganMs) / 1000) * reads }
     },
     ping: () => (answers ? Promise.resolve(1) : new Promise(() => {})),
+    copyQueued() {},
   } as unknown as Session
   return new Link(session, {} as Gate, { handshakeMs: 1, openedMs: 0 })
 }
@@ -27,6 +28,7 @@ function fullLink(clock: VirtualClock, { answers, reads }: Peer) {
 async function waited(peer: Peer, drainsAfterMs = Number.POSITIVE_INFINITY) {
   const clock = new VirtualClock()
   const link = fullLink(clock, peer)
+  const copies = mock.method(link.session, 'copyQueued').mock
   clock.setTimer(drainsAfterMs, () => link.release())
   const beganMs = clock.monotonicMs()
   let ms: number | undefined
@@ -37,6 +39,7 @@ async function waited(peer: Peer, drainsAfterMs = Number.POSITIVE_INFINITY) {
   link.release()
   const wasStuck = link.isStuck
   await waiting
+  if (wasStuck) assert.ok(copies.callCount() > 0, 'the caller may reuse its payload')
   await clock.advance(0)
   assert.equal(link.isStuck, false, 'who reads again is waited for again')
   return { ms, wasStuck }
