@@ -24,7 +24,13 @@ export const lookMs = 60_000
 export const fetchBackoff = { firstMs: 1_000, maxMs: lookMs, jitter: 0.5 } as const
 /** The credential of the next day is fetched at a random time within this one, in ms. */
 export const spreadMs = 3_600_000
+/** A credential that the agent has fetched by itself is first shown after a random time between these, in ms. */
+export const showDelayMsMin = 300_000
+export const showDelayMsMax = 1_800_000
 
-assert(skewMs + spreadMs + lookMs < earlyMs, 'there is time to try again before midnight')
+assert(
+  skewMs + spreadMs + lookMs + showDelayMsMax < earlyMs - skewMs,
+  'a credential that is fetched in advance, even at a second try, can be shown when its day begins',
+)
 assert(unprovedOfCarrierMax < unprovedMax, 'one member cannot take all places')
 assert(carrierRate.burst < visitRate.burst, 'one member cannot use up the rate of all')

@@ -23,7 +23,9 @@ async function prepare({ all, opened }: Scene): Promise<void> {
   )
 }
 
-async function work(at: Machine, _word: string, { all }: Scene): Promise<void> {
+async function work(at: Machine, word: string, { all }: Scene): Promise<void> {
+  // The credential that replaces a damaged one would wait for minutes.
+  if (word === 'mended') await at.ok('credential')
   const to = all[3]?.id ?? ''
   const answer = await at.ok('request', to, 'ping', '--anonymously', '--show', can, '--json')
   assert.equal(JSON.parse(answer).from, to)
@@ -36,7 +38,8 @@ export const uses: readonly Use[] = [
     play: {
       scene: 'mesh',
       prepare,
-      begin: ({ ann }) => until(() => ann.call('credential-fetch', {})),
+      begin: ({ ann, bob }) =>
+        Promise.all([ann, bob].map((at) => until(() => at.call('credential-fetch', {})))),
       work,
     },
     duties: {

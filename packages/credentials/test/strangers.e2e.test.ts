@@ -16,8 +16,7 @@ verifies('R199')
 
 const scene = await visitScene()
 after(() => scene[Symbol.asyncDispose]())
-const { ann, eva, ben, parts, clock } = scene
-await ann.network.credentials.fetch()
+const { eva, ben, parts, clock } = scene
 const credential = parts.wallet.of(parts.wallet.today) as Credential
 const { signal } = new AbortController()
 const dial = () => dialVisit(parts.host, { to: eva.id, shown: 1, signal, ended: () => {} })

@@ -152,7 +152,6 @@ test('the next day is fetched in advance, and a revoked member ends with its day
   await using scene = await visitScene()
   const { ann, eva, served, clock, parts, stores } = scene
   const today = dayOf(clock.wallMs())
-  await ann.network.credentials.fetch()
   const restarted = async () => {
     const wallet = new Wallet(parts.host, parts.scheme)
     await wallet.load()
@@ -178,8 +177,32 @@ test('the next day is fetched in advance, and a revoked member ends with its day
   clock.skipHours(25)
   await assert.rejects(visit.request('predict', some), { code: 'FABRIC_CERTIFICATE_EXPIRED' })
   await eva.network.credentials.fetch()
+  await assert.rejects(ann.network.credentials.fetch(), /certificate_revoked/)
   await assert.rejects(ann.network.credentials.visit('eva', predicting), /certificate_revoked/)
   assert.match(JSON.stringify(await ann.features.health()), /no credential for today/)
+})
+
+test('an authority cannot make a visit follow a fetch', { tags: ['slow'] }, async () => {
+  await using scene = await visitScene()
+  const { ann, eva, clock, parts } = scene
+  clock.skipHours(24)
+  await eva.network.credentials.fetch()
+  const { today } = parts.wallet
+  await assert.rejects(ann.network.credentials.visit('eva', predicting), /no credential for today/)
+  await parts.wallet.settled(today)
+  assert.equal(parts.wallet.of(today), undefined)
+
+  await using late = new Wallet(parts.host, parts.scheme)
+  late.keep()
+  await late.settled(today)
+  // The delay outlasts a restart.
+  await parts.wallet.load()
+  clock.skipHours(3 / 60)
+  await assert.rejects(ann.network.credentials.visit('eva', predicting), /wait \d+ min/)
+  assert.deepEqual(await late.fetch(today), late.toShow(today))
+  clock.skipHours(27 / 60)
+  await using visit = await ann.network.credentials.visit('eva', predicting)
+  await visit.request('predict', some)
 })
 
 test('an agent that starts while its authority is away asks again within seconds', async () => {

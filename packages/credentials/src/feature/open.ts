@@ -2,7 +2,7 @@
 
 import { hexEncode } from '@myelin/base'
 import { is } from '@myelin/base/options'
-import { type Credential, CredentialScheme, dayMs } from '@myelin/bbs'
+import { CredentialScheme, dayMs } from '@myelin/bbs'
 import type { PeerTarget } from '@myelin/fabric'
 import { type HealthLine, peerFault, type RemainingParts } from '@myelin/feature'
 import {
@@ -55,7 +55,9 @@ export class OpenCredentials implements AgentCredentials {
   }
 
   async fetch(): Promise<HeldCredential> {
-    const { day, publicKey, capabilities } = await this.#fetch()
+    const { wallet } = this.parts
+    const { day, publicKey, capabilities } = await wallet.fetch(wallet.today)
+    wallet.keep()
     return {
       day: new Date(day * dayMs).toISOString().slice(0, 10),
       key: hexEncode(publicKey),
@@ -76,7 +78,7 @@ export class OpenCredentials implements AgentCredentials {
     }
     const signal = AbortSignal.any([this.#closing.signal, options.signal ?? []].flat())
     signal.throwIfAborted()
-    requireGranted(wallet.of(wallet.today) ?? (await this.#fetch()), shown)
+    requireGranted(wallet.toShow(wallet.today), shown)
     const ended = (session: Session) => void this.#visits.delete(session)
     const session = await beginVisit(this.parts, { to, shown, signal, ended })
     if (session.isOpen) this.#visits.add(session)
@@ -128,13 +130,6 @@ export class OpenCredentials implements AgentCredentials {
     await Promise.all(Array.from(this.#visits, (session) => session.close()))
     await this.parts.wallet[Symbol.asyncDispose]()
     await this.parts.scheme[Symbol.asyncDispose]()
-  }
-
-  async #fetch(): Promise<Credential> {
-    const { wallet } = this.parts
-    const credential = await wallet.fetch(wallet.today)
-    wallet.keep()
-    return credential
   }
 }
 

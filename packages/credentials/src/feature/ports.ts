@@ -64,7 +64,7 @@ export interface HeldCredential {
 export interface AgentCredentials {
   /** Gets the credential of today from the authority. From then on, the agent fetches each day's by itself. */
   fetch(): Promise<HeldCredential>
-  /** Begins an anonymous visit. If there is no onion route, it rejects, and nothing is sent. */
+  /** Begins an anonymous visit. Without a credential from `fetch` or an onion route, it rejects, and nothing is sent. */
   visit(to: PeerTarget, options: VisitOptions): Promise<Visit>
   /** What the sender of a message has shown, if it is an anonymous visitor whose visit lasts. */
   shownBy(from: AgentId): readonly CapabilityName[] | undefined

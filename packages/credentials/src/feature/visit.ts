@@ -169,9 +169,9 @@ async function prove({ host, scheme, wallet }: VisitParts, session: Session, { t
     throw refused(`${to} accepts only ${accepted}; show less, or have credentials.accept changed`)
   }
   const isToday = [-skewMs, skewMs].some((ms) => dayOf(host.clock.wallMs() + ms) === offer.day)
-  const credential = isToday ? wallet.of(offer.day) : undefined
-  if (credential === undefined)
+  if (!isToday || wallet.of(offer.day) === undefined)
     throw refused(`${to} has another day; compare the clocks, or try again in five minutes`)
+  const credential = wallet.toShow(offer.day)
   if (!equalBytes(digestOf(credential), offer.digest)) {
     const why = 'it has another authority, or yours gives out several keys to tell members apart'
     const mend = 'compare what "myelin credential" prints on both with the audit log'

@@ -1,5 +1,6 @@
 // The credentials of an agent. The authority knows who fetches one and when, so the agent fetches that of the next day in
-// advance, at a random time: a visit that follows a fetch would give its name away.
+// advance, at a random time: a visit that follows a fetch would give its name away. An authority can delay that
+// fetch, so a credential also waits for a time that the authority does not know, unless the user has asked for it.
 
 import {
   askCredential,
@@ -8,6 +9,7 @@ import {
   loadHeld,
 } from '@myelin/authority/anonymous'
 import {
+  ByteReader,
   backoffMs,
   choreClock,
   describeError,
@@ -18,16 +20,29 @@ import {
 } from '@myelin/base'
 import { type Credential, type CredentialScheme, dayOf, earlyMs } from '@myelin/bbs'
 import { CredentialError } from '../errors.ts'
-import { fetchBackoff, lookMs, skewMs, spreadMs } from '../limits.ts'
+import {
+  fetchBackoff,
+  lookMs,
+  showDelayMsMax,
+  showDelayMsMin,
+  skewMs,
+  spreadMs,
+} from '../limits.ts'
 import type { CredentialHost } from './ports.ts'
 import { walletName } from './settings.ts'
+
+interface Held {
+  readonly credential: Credential
+  /** The wall time from which visits may show it. */
+  readonly shownFromMs: number
+}
 
 export class Wallet implements AsyncDisposable {
   /** Why the last fetch has failed. */
   failure: string | undefined
   readonly #host: CredentialHost
   readonly #scheme: CredentialScheme
-  readonly #held = new Map<number, Credential>()
+  readonly #held = new Map<number, Held>()
   readonly #fetching = new Map<number, Promise<Credential>>()
   readonly #closing = new AbortController()
   #saving: Promise<unknown> = Promise.resolve()
@@ -50,14 +65,36 @@ export class Wallet implements AsyncDisposable {
     const bytes = await this.#host.home.store.get(walletName)
     const parsed = parseBoundedJson((bytes && utf8Decode(bytes)) ?? '')
     const listed = parsed.ok && Array.isArray(parsed.value) ? parsed.value : []
-    for (const credential of listed.map(decodeCredential))
-      if (credential !== undefined && (await this.#isSigned(credential).catch(() => false)))
-        this.#held.set(credential.day, credential)
+    for (const fields of listed) {
+      const credential = decodeCredential(fields)
+      const { shownFromMs = 0 } = Object(fields)
+      if (credential === undefined || !Number.isFinite(shownFromMs)) continue
+      if (await this.#isSigned(credential).catch(() => false))
+        this.#held.set(credential.day, { credential, shownFromMs })
+    }
     return bytes !== undefined
   }
 
   of(day: number): Credential | undefined {
-    return this.#held.get(day)
+    return this.#held.get(day)?.credential
+  }
+
+  /** The credential for a visit. It never asks the authority, and throws `CREDENTIAL_MISSING` instead. */
+  toShow(day: number): Credential {
+    const held = this.#held.get(day)
+    if (held === undefined) {
+      const mend =
+        this.failure === undefined
+          ? 'after "myelin enrol TOKEN", run well before a visit: myelin credential'
+          : `the last fetch has failed: ${this.failure}`
+      const message = `this agent has no credential for today; ${mend}`
+      throw new CredentialError('CREDENTIAL_MISSING', message, { kind: 'usage' })
+    }
+    const minutes = Math.ceil((held.shownFromMs - this.#host.clock.wallMs()) / 60_000)
+    if (minutes <= 0) return held.credential
+    const why = 'the credential is so new that the authority could tell who visits'
+    const message = `${why}; wait ${minutes} min, or accept that and run: myelin credential`
+    throw new CredentialError('CREDENTIAL_MISSING', message, { kind: 'usage' })
   }
 
   /** Resolves when a fetch of that day is over, without beginning one. */
@@ -65,12 +102,10 @@ export class Wallet implements AsyncDisposable {
     await this.#fetching.get(day)?.catch(() => {})
   }
 
-  /** Asks the authority, also if there is a credential for that day. */
-  fetch(day: number): Promise<Credential> {
-    const fetching =
-      this.#fetching.get(day) ?? this.#fetch(day).finally(() => this.#fetching.delete(day))
-    this.#fetching.set(day, fetching)
-    return fetching
+  /** Asks the authority for the user, also if there is a credential for that day. Visits may show it at once. */
+  async fetch(day: number): Promise<Credential> {
+    while (this.#fetching.has(day)) await this.settled(day)
+    return await this.#begin(day, 0)
   }
 
   /** Fetches what is missing from now on. It looks every minute, because a machine may sleep or have its clock set. */
@@ -92,7 +127,8 @@ export class Wallet implements AsyncDisposable {
     const days = [this.today, dayOf(clock.wallMs() + this.#aheadMs)]
     const before = this.failure
     const missing = days.filter((day) => !this.#held.has(day))
-    Promise.all(missing.map((day) => this.fetch(day))).then(
+    const delayMs = showDelayMsMin + this.#drawFraction() * (showDelayMsMax - showDelayMsMin)
+    Promise.all(missing.map((day) => this.#fetching.get(day) ?? this.#begin(day, delayMs))).then(
       () => {
         this.#failedLooks = 0
       },
@@ -111,10 +147,17 @@ export class Wallet implements AsyncDisposable {
     this.#timer = choreClock(this.#host.clock).setTimer(delayMs, () => this.#look())
   }
 
-  async #fetch(day: number): Promise<Credential> {
+  #begin(day: number, delayMs: number): Promise<Credential> {
+    const fetching = this.#fetch(day, delayMs).finally(() => this.#fetching.delete(day))
+    this.#fetching.set(day, fetching)
+    return fetching
+  }
+
+  async #fetch(day: number, delayMs: number): Promise<Credential> {
     try {
       const credential = await this.#ask(day)
-      this.#held.set(day, credential)
+      const shownFromMs = delayMs === 0 ? 0 : Math.round(this.#host.clock.wallMs() + delayMs)
+      this.#held.set(day, { credential, shownFromMs })
       await this.#save()
       this.#drawTime()
       this.failure = undefined
@@ -152,7 +195,7 @@ export class Wallet implements AsyncDisposable {
     const saved = this.#saving.then(() => {
       const first = dayOf(clock.wallMs() - skewMs)
       for (const day of this.#held.keys()) if (day < first) this.#held.delete(day)
-      const text = JSON.stringify(Array.from(this.#held.values(), encodeCredential))
+      const text = JSON.stringify(Array.from(this.#held.values(), encodeHeld))
       return home.store.put(walletName, utf8Encode(`${text}\n`))
     })
     this.#saving = saved.catch(() => {})
@@ -160,7 +203,15 @@ export class Wallet implements AsyncDisposable {
   }
 
   #drawTime(): void {
-    const [part = 0] = this.#host.random.fill(new Uint8Array(1))
-    this.#aheadMs = earlyMs - skewMs - (part / 256) * spreadMs
+    this.#aheadMs = earlyMs - skewMs - this.#drawFraction() * spreadMs
   }
+
+  /** With few possible values, the authority could test whether a visit fits a fetch. */
+  #drawFraction(): number {
+    return new ByteReader(this.#host.random.fill(new Uint8Array(4))).u32() / 2 ** 32
+  }
+}
+
+function encodeHeld({ credential, shownFromMs }: Held): object {
+  return { ...encodeCredential(credential), shownFromMs }
 }
