@@ -32,5 +32,6 @@ export const suites: ReadonlyMap<string, () => Promise<Suite | AsyncSuite>> = ne
   ['ja4', async () => (await import('./tls/ja4.ts')).ja4],
   ['tls13-rfc8448', async () => (await import('./tls/tls13-rfc8448.ts')).tls13Rfc8448],
   ['vdaf', async () => (await import('./vdaf.ts')).vdaf],
+  ['vdaf-gpu', async () => (await import('./vdaf-gpu.ts')).vdafGpu],
   ['x509-bsi', async () => (await import('./x509-paths.ts')).bsi],
 ])

@@ -5,7 +5,12 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { printedBy, skipWithoutSwiftShader } from '@myelin/fixtures/learning/swiftshader'
+import { commandWords } from '@myelin/fixtures/command/command-words'
+import {
+  printedBy,
+  skipWithoutSwiftShader,
+  withSwiftShader,
+} from '@myelin/fixtures/learning/swiftshader'
 import { toolsFolder, verifies } from '@myelin/testkit'
 import type { CaseOutcome } from '../src/suite.ts'
 import { vdaf } from '../src/vdaf.ts'
@@ -37,6 +42,17 @@ test('they give them through the shader, too', {
   assertAllPassed(outcomes)
   // Six reports for two servers and six for three, each with one split and a check by each server.
   assert.equal(programs, 6 * 3 + 6 * 4)
+})
+
+test('the command runs them on an adapter, and fails without one', {
+  skip: skip || skipWithoutSwiftShader,
+  tags: ['slow'],
+}, async () => {
+  const words = [...commandWords, 'conformance', 'vdaf-gpu', published]
+  const report = await printedBy([...words, '--json'])
+  assert.partialDeepStrictEqual(report, { passed: 16, failed: 0, skipped: 0 })
+  const withoutDriver = { ...withSwiftShader, VK_DRIVER_FILES: '/none.json' }
+  await assert.rejects(printedBy(words, withoutDriver), /finds no adapter/)
 })
 
 test('a file with a wrong value fails', async (t) => {
