@@ -17,6 +17,7 @@ import {
   queryScale,
   rowsOf,
 } from '../../../packages/inference/src/ckks/layout.ts'
+import { uploadKeys } from '../../../packages/inference/src/key-upload.ts'
 import { type ClientRequest, encodeRequest } from '../../../packages/inference/src/protocol.ts'
 import { ModelServer } from '../../../packages/inference/src/server.ts'
 import { ckksThread } from '../../../packages/inference/src/thread.ts'
@@ -26,8 +27,8 @@ const peer = 'node-seal'
 
 /** The steps of one visit. */
 interface Way {
-  key(part: number): Promise<Uint8Array> | Uint8Array
-  keep(part: number, key: Uint8Array): unknown
+  /** Makes and loads all keys, and tells `count` the bytes of each. */
+  keys(count: (bytes: number) => void): unknown
   encrypt(inputs: Float32Array): Promise<Uint8Array> | Uint8Array
   evaluate(query: Uint8Array): Promise<Uint8Array> | Uint8Array
 }
@@ -54,8 +55,12 @@ export async function ckksContests(
       return answer.subarray(1)
     }
     const ours: Way = {
-      key: (part) => client.run('key', part),
-      keep: (part, key) => call('key', part, key),
+      keys: (count) =>
+        uploadKeys(client, circuit.layout, async (part, key) => {
+          count(key.length)
+          await call('key', part, key)
+          return true
+        }),
       encrypt: (inputs) => client.run('encrypt', inputs),
       evaluate: (query) => call('query', 0, query),
     }
@@ -86,11 +91,9 @@ function contenderOf(name: string, { layout }: Circuit, way: Way): Contender {
   const sample = async () => {
     const times = [performance.now()]
     let keyBytes = 0
-    for (const part of keysOf(layout).keys()) {
-      const key = await way.key(part)
-      keyBytes += key.length
-      await way.keep(part, key)
-    }
+    await way.keys((bytes) => {
+      keyBytes += bytes
+    })
     times.push(performance.now())
     const query = await way.encrypt(inputs)
     times.push(performance.now())
@@ -158,15 +161,17 @@ async function direct({ layout, layers }: Circuit): Promise<Way> {
     evaluator.rescaleToNextInplace(values)
   }
   return {
-    key: (part) => {
-      const kind = kinds[part]!
-      using key =
-        kind === 'relinearise'
-          ? generator.createRelinKeysSerializable()
-          : generator.createGaloisKeysSerializableWithSteps(Int32Array.of(kind))
-      return key.saveToArray(none)
+    keys: (count) => {
+      for (const [part, kind] of kinds.entries()) {
+        using key =
+          kind === 'relinearise'
+            ? generator.createRelinKeysSerializable()
+            : generator.createGaloisKeysSerializableWithSteps(Int32Array.of(kind))
+        const bytes = key.saveToArray(none)
+        count(bytes.length)
+        keys[part]!.loadFromArray(context, bytes)
+      }
     },
-    keep: (part, key) => keys[part]!.loadFromArray(context, key),
     encrypt: (inputs) => {
       using plain = encode(packRows(layout, inputs), queryScale)
       using query = encryptor.encryptSymmetricSerializable(plain)

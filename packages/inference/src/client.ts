@@ -22,9 +22,10 @@ import {
   invalidAnswer,
   unavailable,
 } from './caller.ts'
-import { keysOf, rowsOf } from './ckks/layout.ts'
+import { rowsOf } from './ckks/layout.ts'
 import { frameAnswer } from './ckks/seal-form.ts'
 import { InferenceError } from './errors.ts'
+import { uploadKeys } from './key-upload.ts'
 import { farewellMs, patienceMs, uploadsMax } from './limits.ts'
 import {
   type ClientRequest,
@@ -216,12 +217,10 @@ export class ModelClient implements EncryptedModel {
 
   /** Returns false if the server has forgotten the first keys before it had the last. */
   async #sendKeys(calling: Calling): Promise<boolean> {
-    for (const part of keysOf(this.description.layout).keys()) {
-      const request = this.#request('key', await this.#thread.run('key', part), part)
+    return await uploadKeys(this.#thread, this.description.layout, async (part, key) => {
       this.#hasSentKeys = true
-      if ((await call(calling, request)) === undefined) return false
-    }
-    return true
+      return (await call(calling, this.#request('key', key, part))) !== undefined
+    })
   }
 
   #request(kind: ClientRequest['kind'], body: Uint8Array, part = 0): ClientRequest {

@@ -90,8 +90,11 @@ class Reader {
     this.#ids.push(this.#skip(idBytes))
   }
 
+  /** Without `BigInt`, because a key has thousands of counts. */
   is(count: number): boolean {
-    return this.#word() === BigInt(count)
+    const at = this.#skip(8)
+    if (this.#at > this.#bytes.length) return false
+    return this.#view.getUint32(at, true) === count && this.#view.getUint32(at + 4, true) === 0
   }
 
   /** Returns the size of the object, with its header. */
