@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { type Machine, until } from '@myelin/fixtures/duties'
 import { openScene } from '@myelin/fixtures/duties/stage'
+import { levelModelFile } from '@myelin/fixtures/learning/score-samples'
 import { installPackage, packageEnvironment } from '@myelin/fixtures/package/package-folder'
 import { freePort, patientMs, runTool, SeededRandom, verifies } from '@myelin/testkit'
 
@@ -41,6 +42,20 @@ async function train(first: Machine, others: readonly Machine[]): Promise<void> 
   assert.equal(await coordinator.exit, 0, coordinator.lines.join('\n'))
 }
 
+async function nameMissingParts(at: Machine): Promise<void> {
+  writeFileSync(join(at.folder, 'level.safetensors'), levelModelFile())
+  const commands = {
+    inference: 'model serve level.safetensors --encrypted',
+    scores: 'model commit level.safetensors',
+    gpu: 'conformance vdaf-gpu .',
+  }
+  for (const [part, command] of Object.entries(commands)) {
+    const { code, stderr } = await at.run(...words(command))
+    assert.notEqual(code, 0)
+    assert.ok(stderr.includes(`run: myelin install ${part}`), stderr)
+  }
+}
+
 test('a caller with an anonymous credential gets the predictions of the plain model', {
   tags: ['slow'],
   timeout: patientMs(300_000),
@@ -59,6 +74,7 @@ test('a caller with an anonymous credential gets the predictions of the plain mo
     await ca.ok('ca', 'init', '--url', `http://127.0.0.1:${http}`)
     await ca.ok('ca', 'intermediate', 'europe')
     assert.match((await ca.run(...serve)).stderr, /run: myelin install credentials/)
+    await nameMissingParts(ca)
     for (const part of ['credentials', 'inference']) {
       const installed = await runTool(program, ['install', part], { cwd: folder, environment })
       assert.equal(installed.code, 0, installed.stderr)
