@@ -24,6 +24,7 @@ const software: readonly (readonly [rival: RegExp, name: string, probe: Probe])[
   [/etcd/i, 'etcd', ofProgram],
   [/libp2p/i, 'libp2p', ofPackage],
   [/node-seal/i, 'node-seal', ofPackage],
+  [/bbs-signatures/i, '@digitalbazaar/bbs-signatures', ofPackage],
   [/^ws$/i, 'ws', ofPackage],
   [/grpc/i, '@grpc/grpc-js', ofPackage],
   [/automerge/i, '@automerge/automerge', ofPackage],
