@@ -5,7 +5,10 @@
 import { type MessagePort, parentPort, type Worker } from 'node:worker_threads'
 import { BaseError, describeError, type ErrorKind, MyelinError } from './errors.ts'
 
-/** The functions of a thread by name. Inputs, results and progress are copied as by `structuredClone`. */
+/**
+ * The functions of a thread by name. Inputs, results and progress are copied as by `structuredClone`. A result that is a
+ * `Uint8Array` with a buffer of its own is transferred instead, so the task must not keep it.
+ */
 export type WorkTasks<Progress = never> = Readonly<
   Record<string, (input: never, report: (progress: Progress) => void) => unknown>
 >
@@ -13,6 +16,8 @@ export type WorkTasks<Progress = never> = Readonly<
 export interface WorkOptions<Progress> {
   readonly signal?: AbortSignal | undefined
   readonly onProgress?: ((progress: Progress) => void) | undefined
+  /** Buffers of the input that go to the thread without a copy, and are empty here afterwards. */
+  readonly transfer?: readonly ArrayBuffer[]
 }
 
 interface Failure {
@@ -35,7 +40,9 @@ export function serveWork<Progress>(
   port.on('message', async ({ task, input }: { task: string; input: never }) => {
     try {
       const work = tasks[task] as WorkTasks<Progress>[string]
-      answer({ result: await work(input, (progress) => answer({ progress })) })
+      const result = await work(input, (progress) => answer({ progress }))
+      const isWhole = result instanceof Uint8Array && result.length === result.buffer.byteLength
+      port.postMessage({ result }, isWhole ? [result.buffer as ArrayBuffer] : [])
     } catch (error) {
       const failure =
         error instanceof MyelinError
@@ -69,7 +76,7 @@ export class WorkThread<Tasks extends WorkTasks<Progress>, Progress = never>
   async run<Name extends keyof Tasks & string>(
     task: Name,
     input: Parameters<Tasks[Name]>[0],
-    { signal, onProgress }: WorkOptions<Progress> = {},
+    { signal, ...options }: WorkOptions<Progress> = {},
   ): Promise<Awaited<ReturnType<Tasks[Name]>>> {
     const ended = AbortSignal.any([this.#closing.signal, ...(signal === undefined ? [] : [signal])])
     ended.throwIfAborted()
@@ -77,7 +84,7 @@ export class WorkThread<Tasks extends WorkTasks<Progress>, Progress = never>
     const abort = (): void => aborted.reject(ended.reason)
     ended.addEventListener('abort', abort)
     const turn = this.#last.then(() =>
-      ended.aborted ? aborted.promise : this.#work({ task, input }, aborted.promise, onProgress),
+      ended.aborted ? aborted.promise : this.#work({ task, input }, aborted.promise, options),
     )
     this.#last = turn.catch(() => {})
     this.#pending += 1
@@ -99,7 +106,7 @@ export class WorkThread<Tasks extends WorkTasks<Progress>, Progress = never>
   async #work(
     order: unknown,
     aborted: Promise<never>,
-    onProgress: WorkOptions<Progress>['onProgress'],
+    { onProgress, transfer }: WorkOptions<Progress>,
   ): Promise<unknown> {
     const worker = this.#started()
     const { promise, resolve, reject } = Promise.withResolvers<Answer<Progress>>()
@@ -117,7 +124,7 @@ export class WorkThread<Tasks extends WorkTasks<Progress>, Progress = never>
     worker.on('message', hear).on('error', fail).on('exit', exit).ref()
     let answer: Answer<Progress>
     try {
-      worker.postMessage(order)
+      worker.postMessage(order, transfer)
       answer = await Promise.race([promise, aborted])
     } catch (error) {
       await this.#end()

@@ -77,3 +77,17 @@ test('only the code, the kind and the message of an error leave the thread', asy
     { failure: { code: 'BASE_STORE', kind: 'protocol', message: 'no' } },
   ])
 })
+
+test('bytes with a buffer of their own are transferred, and a view is copied', async (t) => {
+  const { port1, port2 } = new MessageChannel()
+  t.after(() => port1.close())
+  const kept = Uint8Array.of(1, 2, 3)
+  const tasks = { first: (given: Uint8Array) => kept.subarray(0, given.length) }
+  serveWork(tasks, port1)
+  const thread = new WorkThread<typeof tasks>(() => port2 as unknown as Worker)
+  const given = new Uint8Array(2)
+  const part = await thread.run('first', given, { transfer: [given.buffer] })
+  assert.deepEqual([part, given.length, kept.length], [Uint8Array.of(1, 2), 0, 3])
+  const whole = await thread.run('first', new Uint8Array(3))
+  assert.deepEqual([whole, kept.length], [Uint8Array.of(1, 2, 3), 0])
+})

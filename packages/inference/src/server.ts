@@ -162,10 +162,13 @@ export class ModelServer implements EncryptedService {
     if (!this.#clients.use(sender, client)) return 'busy'
     pending.push(sender)
     try {
+      // Cloning would copy the bytes twice, and with them all of the buffer that they lie in.
+      const copy = { ...framed, bytes: new Uint8Array(framed.bytes) }
+      const transfer = [copy.bytes.buffer]
       // No signal is passed on, because an abort would end the thread with the keys of all clients.
       return kind === 'key'
-        ? await this.#thread.run('keep', { client, part, key: framed })
-        : await this.#thread.run('answer', { client, query: framed })
+        ? await this.#thread.run('keep', { client, part, key: copy }, { transfer })
+        : await this.#thread.run('answer', { client, query: copy }, { transfer })
     } catch (error) {
       // The client tries again, and finds a server that has started anew or none.
       if (this.#owned.disposed) return 'busy'
