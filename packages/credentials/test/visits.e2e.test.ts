@@ -205,6 +205,17 @@ test('an authority cannot make a visit follow a fetch', { tags: ['slow'] }, asyn
   await visit.request('predict', some)
 })
 
+test('a fetch shortly before midnight also serves the visits after it', {
+  tags: ['slow'],
+}, async () => {
+  await using scene = await visitScene()
+  const { ann, clock, parts } = scene
+  clock.skipHours(11.9)
+  await ann.network.credentials.fetch()
+  const tomorrow = parts.wallet.today + 1
+  assert.equal(parts.wallet.toShow(tomorrow).day, tomorrow)
+})
+
 test('an agent that starts while its authority is away asks again within seconds', async () => {
   await using scene = await visitScene()
   const { served, clock, parts } = scene

@@ -2,7 +2,7 @@
 
 import { hexEncode } from '@myelin/base'
 import { is } from '@myelin/base/options'
-import { CredentialScheme, dayMs } from '@myelin/bbs'
+import { CredentialScheme, dayMs, dayOf } from '@myelin/bbs'
 import type { PeerTarget } from '@myelin/fabric'
 import { type HealthLine, peerFault, type RemainingParts } from '@myelin/feature'
 import {
@@ -14,6 +14,7 @@ import {
 } from '@myelin/identity'
 import type { Session } from '@myelin/session'
 import { CredentialError, checkOptions } from '../errors.ts'
+import { showDelayMsMax, skewMs } from '../limits.ts'
 import type {
   AgentCredentials,
   CredentialHost,
@@ -55,8 +56,11 @@ export class OpenCredentials implements AgentCredentials {
   }
 
   async fetch(): Promise<HeldCredential> {
-    const { wallet } = this.parts
+    const { host, wallet } = this.parts
     const { day, publicKey, capabilities } = await wallet.fetch(wallet.today)
+    // Left to the wallet, the next credential could still be waiting at midnight. If this fails, the wallet tries again.
+    const soon = dayOf(host.clock.wallMs() + showDelayMsMax + skewMs)
+    if (soon !== day) await wallet.fetch(soon).catch(() => {})
     wallet.keep()
     return {
       day: new Date(day * dayMs).toISOString().slice(0, 10),
