@@ -50,13 +50,22 @@ export class BitEncoding {
     return encoded
   }
 
-  /** Adds the step that turns a share of the bits into a share of the numbers. */
+  /** Adds the steps that turn a share of the bits into a share of the numbers. They overwrite the bits. */
   decode(
     program: FieldProgram,
     { bits, to }: { readonly bits: number; readonly to: number },
   ): void {
     const each = this.#weights.length
-    const weights = program.factors(...this.#weights.map(BigInt))
-    program.step('dot', [each, this.#range.length], [to, 0, 1], [bits, 1, each], [weights, 1])
+    const all = [this.#range.length] as const
+    const lastWeight = program.factors(BigInt(this.#weights[each - 1]!))
+    program.step('multiply', all, [to, 1], [bits + each - 1, each], [lastWeight])
+    if (each === 1) return
+    // The other weights are powers of two, for which Horner's rule needs no product.
+    const sum = [bits + each - 2, each] as const
+    for (let bit = each - 3; bit >= 0; bit -= 1) {
+      program.step('add', all, sum, sum, sum)
+      program.step('add', all, sum, sum, [bits + bit, each])
+    }
+    program.step('add', all, [to, 1], [to, 1], sum)
   }
 }
