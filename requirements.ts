@@ -514,7 +514,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     criterion: '< 1 KB per connection [own state, excluding kernel socket]',
     status: 'planned',
     lacks:
-      'Met by a resting bare session only. An agent in a mesh takes about 13 KiB of heap for each peer.',
+      'Met by a resting bare session only. An agent in a mesh takes about 14 KiB of heap for each peer.',
   },
   R064: {
     document: '000',
@@ -538,7 +538,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     criterion: '< 10 MB for 1000 connections [delta over baseline heap]',
     status: 'planned',
     lacks:
-      'Met by a resting bare session only. An agent in a mesh takes about 13 KiB of heap for each peer.',
+      'Met by a resting bare session only. An agent in a mesh takes about 14 KiB of heap for each peer.',
   },
   R067: {
     document: '000',
