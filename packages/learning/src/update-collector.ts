@@ -12,7 +12,7 @@ import {
   weightsFromBytes,
 } from './federated.ts'
 import { type SwarmPlan, swarmModel } from './plan.ts'
-import { robustAverage } from './robust/robust-average.ts'
+import { robustAverage } from './rounds/average.ts'
 import type { TaskParameters } from './task.ts'
 
 /** An update that can be counted. */

@@ -7,12 +7,12 @@ import type { Coordinator } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { Coordination } from '@myelin/wire'
 import { aggregationMembersMin, trainingMetricsMax, workerMetricsMax } from '../limits.ts'
+import type { StepKind } from '../rounds/roster.ts'
 import { Aggregation } from '../secure-aggregation/aggregation.ts'
 import { collectSum, type SumQuestion } from '../secure-aggregation/collect-sum.ts'
 import { aggregationActions, commonPart } from '../secure-aggregation/messages.ts'
 import { encodeSubject, hidingActions } from './hiding.ts'
 import { ModelPieces } from './model-pieces.ts'
-import type { StepKind } from './model-roster.ts'
 import type { ModelStep } from './model-step.ts'
 
 const answerMsMin = 60_000

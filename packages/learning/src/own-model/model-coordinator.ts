@@ -4,8 +4,8 @@
 
 import { sleep } from '@myelin/base'
 import { demand, LearningError } from '../errors.ts'
-import { dismissWorkers } from '../farewell.ts'
 import { aggregationMembersMin } from '../limits.ts'
+import { dismissWorkers } from '../rounds/farewell.ts'
 import { ServerOptimiser } from '../sessions/server-optimiser.ts'
 import { modelOf, type Tensors, tensorsOf } from './model.ts'
 import { ModelBudget } from './model-budget.ts'

@@ -5,9 +5,9 @@ import { type Clock, emptyBytes, withDeadline } from '@myelin/base'
 import type { Coordinator } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { modelDeadlineMsMax, modelMessageBytesMax } from '../limits.ts'
+import type { Member, ModelRoster, StepKind } from '../rounds/roster.ts'
 import type { TaskParameters } from '../task.ts'
 import type { WholeTask } from './hiding.ts'
-import type { Member, ModelRoster, StepKind } from './model-roster.ts'
 
 const lookMs = 250
 const namesLengthMax = 200

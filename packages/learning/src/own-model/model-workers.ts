@@ -7,6 +7,7 @@ import type { AgentId } from '@myelin/identity'
 import type { Coordination, NeuralUpdate, StatusUpdate } from '@myelin/wire'
 import { modelMessageBytesMax } from '../limits.ts'
 import { updateAnswer } from '../refused-workers.ts'
+import { ModelRoster, type StepKind } from '../rounds/roster.ts'
 import { encodeSafetensors } from '../tensors/safetensors.ts'
 import {
   decodeNames,
@@ -22,7 +23,6 @@ import { countOf, type Tensors } from './model.ts'
 import { ModelAverage } from './model-average.ts'
 import type { ModelCoordinatorOptions } from './model-events.ts'
 import { ModelPieces, pieceActions, workerVersion } from './model-pieces.ts'
-import { ModelRoster, type StepKind } from './model-roster.ts'
 import { ModelStep } from './model-step.ts'
 import { readUpdate } from './model-update.ts'
 

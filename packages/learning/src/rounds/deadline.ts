@@ -1,7 +1,7 @@
 // How long the workers have for a round. The first one takes a fixed time at most, and each later one a
 // multiple of the slowest worker of the round before.
 
-import { roundDeadlineMsMax } from './limits.ts'
+import { roundDeadlineMsMax } from '../limits.ts'
 
 /** How long the first task of a worker may take, in ms. */
 const firstDeadlineMs = 60_000

@@ -4,7 +4,7 @@
 
 import { demand } from '../errors.ts'
 import { checkUpdate, type UpdateBounds, type WeightAverage } from '../federated.ts'
-import { combineRobustly, type RobustRule } from './rules.ts'
+import { combineRobustly, type RobustRule } from '../robust/rules.ts'
 
 /** Averages updates by a robust rule. */
 export function robustAverage(rule: RobustRule, bounds: UpdateBounds): WeightAverage {
