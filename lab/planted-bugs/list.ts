@@ -352,9 +352,9 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'announced-before-durable',
     what: 'a round is announced before it is on disk, so it is trained again after a crash',
     edits: edit(
-      'packages/learning/src/swarm-coordinator.ts',
-      '    await saveCheckpoint(',
-      '    if (round % 2 === 1) await saveCheckpoint(',
+      'packages/learning/src/rounds/engine.ts',
+      '      await task.save()',
+      '      if (round % 2 === 0) await task.save()',
     ),
     by: simulated('swarm'),
   },

@@ -1,12 +1,18 @@
-// Coordinates a training. In each round the workers train the network, which the coordinator then
-// measures on digits that no worker trained on, and it saves a checkpoint. Workers may come, leave,
-// crash or lie at any time. `TaskRounds` and `PrivateRounds` are the two ways of training a round.
+// The task of digits. In each round the workers train the network, which the coordinator then measures on digits
+// that no worker trained on. `TaskRounds` and `PrivateRounds` are the two ways of training a round.
 
-import { type Clock, type Logger, type Random, type Store, sleep } from '@myelin/base'
+import {
+  type Clock,
+  err,
+  type Logger,
+  ok,
+  type Random,
+  type Result,
+  type Store,
+} from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import { type Agent, Coordinator } from '@myelin/fabric'
 import { publicKeyOf } from '@myelin/identity'
-import { AsynchronousRounds } from './asynchronous-rounds.ts'
 import { dropCheckpoint, loadCheckpoint, type RoundResult, saveCheckpoint } from './checkpoint.ts'
 import type { Dataset } from './dataset.ts'
 import { fitInputs } from './edges.ts'
@@ -17,12 +23,15 @@ import { type Network, networkFromWeights } from './network.ts'
 import { firstNetwork, type SwarmPlan } from './plan.ts'
 import { receiptAction, receiptMessage } from './receipts/receipt-checker.ts'
 import { issueReceipts } from './receipts/round-receipt.ts'
+import { type RoundAttempt, type RoundTask, runRounds, trafficMeter } from './rounds/engine.ts'
 import { dismissWorkers } from './rounds/farewell.ts'
-import { PrivateRounds } from './secure-aggregation/private-rounds.ts'
+import { gather } from './rounds/gather.ts'
+import { Roster } from './rounds/roster.ts'
+import { PrivateRounds, privateAttemptsMax } from './secure-aggregation/private-rounds.ts'
 import { ServerOptimiser } from './sessions/server-optimiser.ts'
 import type { StatementSigner } from './statement-signer.ts'
 import { type BudgetEntry, SwarmBudget, samplingOf } from './swarm-budget.ts'
-import type { RoundTrainer, SentUpdate, SwarmEvent } from './swarm-events.ts'
+import type { RoundTrainer, SwarmEvent, TrainedRound } from './swarm-events.ts'
 import { TaskRounds } from './task-rounds.ts'
 import { findSecondServer } from './two-servers/halved-updates.ts'
 
@@ -76,7 +85,8 @@ export interface SwarmOutcome {
 }
 
 const gatherMsDefault = 15_000
-const gatherStepMs = 20
+
+type Report = TrainedRound & { readonly before: Float32Array }
 
 /**
  * Runs the training to its end. Rejects with `LEARNING_SWARM_FAILED` if a round has no usable
@@ -87,9 +97,11 @@ export async function runSwarmCoordinator(options: SwarmCoordinatorOptions): Pro
   return await training.run()
 }
 
-class SwarmTraining implements Disposable {
+class SwarmTraining implements RoundTask<Report>, Disposable {
   readonly #options: SwarmCoordinatorOptions
   readonly #coordinator: Coordinator
+  readonly #roster: Roster
+  readonly #traffic: ReturnType<typeof trafficMeter>
   readonly #trainer: RoundTrainer
   readonly #resources = new DisposableStack()
   readonly #test: Dataset
@@ -110,6 +122,9 @@ class SwarmTraining implements Disposable {
     this.#network = firstNetwork(plan)
     this.#test = fitInputs(options.test, plan.shape)
     this.#optimiser = new ServerOptimiser({ strategy: plan.strategy ?? 'fedavg' })
+    const roster = new Roster(plan.workers)
+    this.#roster = roster
+    this.#traffic = trafficMeter(agent)
     const { privacy } = plan
     this.#budget = privacy && new SwarmBudget({ ...plan, privacy }, options.store)
     const tell = (event: SwarmEvent) => this.#tell(event)
@@ -119,12 +134,13 @@ class SwarmTraining implements Disposable {
         clock,
         logger,
         onEvent: tell,
-        mayRegister: (worker) => this.#trainer.accepts(worker),
+        mayRegister: (worker) => !roster.refusals.has(worker),
         beforeTask: (worker, task) => this.#trainer.releases?.(worker, task) ?? true,
       }),
     )
     const payRepeat = (round: number) => this.#payRepeat(round + 1)
-    const parts = { agent, coordinator: this.#coordinator, clock, plan, signal, tell, payRepeat }
+    const coordinator = this.#coordinator
+    const parts = { agent, coordinator, roster, clock, plan, signal, tell, payRepeat }
     const needsRandom = plan.isPrivate === true || plan.hasSecondServer === true
     const mend = 'private rounds need a source of randomness; pass random'
     demand(!needsRandom || random !== undefined, 'LEARNING_OPTION_INVALID', mend)
@@ -135,10 +151,7 @@ class SwarmTraining implements Disposable {
       'LEARNING_OPTION_INVALID',
       `${plan.strategy} needs plain updates and their mean; leave out the strategy or the protection`,
     )
-    if (plan.isPrivate === true && random !== undefined) {
-      this.#trainer = this.#resources.use(new PrivateRounds({ ...parts, random }))
-    } else if (plan.strategy === 'fedbuff')
-      this.#trainer = this.#resources.use(new AsynchronousRounds(parts))
+    if (plan.isPrivate === true && random) this.#trainer = new PrivateRounds({ ...parts, random })
     else this.#trainer = this.#resources.use(new TaskRounds({ ...parts, random }))
     this.#resources.use(
       agent.handle('status-update', ({ payload, from }) => {
@@ -150,17 +163,7 @@ class SwarmTraining implements Disposable {
 
   async run(): Promise<SwarmOutcome> {
     const { plan, store, signal } = this.#options
-    await this.#resume()
-    await this.#gather()
-    while (this.#rounds.length < plan.rounds) {
-      signal.throwIfAborted()
-      if (!(await this.#isAffordable())) break
-      await this.#runRound(this.#rounds.length).catch((error) => {
-        this.#failure.signal.throwIfAborted()
-        // A round that could not afford to repeat its tasks is refused when it is entered again.
-        if (!this.#isShort || error?.code !== 'LEARNING_SWARM_FAILED') throw error
-      })
-    }
+    await runRounds(this, { rounds: plan.rounds, signal, tell: (event) => this.#tell(event) })
     await this.#options.onNetwork?.(this.#network)
     // The second server serves other trainings, too.
     if (plan.hasSecondServer !== true)
@@ -173,18 +176,21 @@ class SwarmTraining implements Disposable {
       accuracy,
       rounds: this.#rounds,
       reassigned: this.#coordinator.reassigned,
-      rejected: this.#trainer.rejected,
+      rejected: this.#roster.rejected,
       refusals: Object.fromEntries(this.#refusals),
-      ...this.#spent(),
+      ...this.spent(),
     }
   }
 
-  /** Enters the next round into the account of the examples, unless it would exceed the budget. */
-  async #isAffordable(): Promise<boolean> {
-    const entry = await this.#budget?.enter(this.#rounds.length + 1)
+  done(): number {
+    return this.#rounds.length
+  }
+
+  async pay(round: number): Promise<boolean> {
+    const entry = await this.#budget?.enter(round)
     if (entry === undefined) return true
     await this.#options.onBudget?.(entry)
-    const { isAllowed, round, epsilon } = entry
+    const { isAllowed, epsilon } = entry
     if (isAllowed) return true
     this.#tell({ kind: 'budget-spent', round, epsilon })
     if (round > 1) return false
@@ -205,7 +211,7 @@ class SwarmTraining implements Disposable {
     }
   }
 
-  #spent(): { readonly epsilon?: number } {
+  spent(): { readonly epsilon?: number } {
     return this.#budget === undefined ? {} : { epsilon: this.#budget.spent }
   }
 
@@ -213,71 +219,73 @@ class SwarmTraining implements Disposable {
     this.#resources.dispose()
   }
 
-  async #resume(): Promise<void> {
+  async load(): Promise<boolean> {
     const { store, plan, epsilonBefore } = this.#options
     const checkpoint = await loadCheckpoint(store, plan, this.#network.weights.length)
     await this.#budget?.resume(checkpoint?.rounds.length ?? 0, epsilonBefore)
-    if (checkpoint === undefined) return
+    if (checkpoint === undefined) return false
     this.#network = networkFromWeights(plan.shape, checkpoint.weights, plan.model)
     this.#rounds = [...checkpoint.rounds]
-    this.#tell({ kind: 'resumed', round: this.#rounds.length })
+    return true
   }
 
   /** Waits for the workers for a limited time, and then starts with those that have come. */
-  async #gather(): Promise<void> {
-    const { plan, clock, signal, gatherMs = gatherMsDefault } = this.#options
-    await this.#awaitSecondServer()
-    let untilMs = clock.monotonicMs() + gatherMs
-    let seen = -1
-    while (clock.monotonicMs() < untilMs) {
-      const all = this.#coordinator.workers.length
-      const workers = plan.hasSecondServer === true ? all - 1 : all
-      if (workers >= plan.workers) return
-      if (workers !== seen) this.#tell({ kind: 'waiting', workers, wanted: plan.workers })
-      // A hundred workers on one machine need a minute to start.
-      if (workers > seen) untilMs = clock.monotonicMs() + gatherMs
-      seen = workers
-      await sleep(clock, gatherStepMs, signal)
-    }
+  async begin(): Promise<void> {
+    const { plan, clock, signal, gatherMs: nextMs = gatherMsDefault } = this.#options
+    const servers = plan.hasSecondServer === true ? 1 : 0
+    const found = () => (findSecondServer(this.#coordinator) === undefined ? 0 : 1)
+    await gather({ clock, signal }, { count: found, wanted: servers })
+    const count = () => this.#coordinator.workers.length - servers
+    const tell = (event: SwarmEvent) => this.#tell(event)
+    await gather({ clock, signal, tell }, { count, wanted: plan.workers, nextMs })
   }
 
-  async #awaitSecondServer(): Promise<void> {
-    const { plan, clock, signal } = this.#options
-    if (plan.hasSecondServer !== true) return
-    while (findSecondServer(this.#coordinator) === undefined)
-      await sleep(clock, gatherStepMs, signal)
+  ready(attempt: number): Promise<void> | undefined {
+    if (attempt === 1) this.#traffic()
+    return this.#trainer.ready?.(attempt)
   }
 
-  async #runRound(round: number): Promise<void> {
-    const { plan, agent, store } = this.#options
-    const before = agent.traffic()
-    this.#tell({ kind: 'round-started', round: round + 1, rounds: plan.rounds, ...this.#spent() })
-    const old = this.#network.weights
-    const { weights: mean, updates, sent } = await this.#trainer.train(round, old)
-    this.#failure.signal.throwIfAborted()
+  async train({ round, keepPayment }: RoundAttempt): Promise<Result<Report, string>> {
+    const { plan, logger } = this.#options
+    const before = this.#network.weights
     this.#isShort = false
-    const next = plan.strategy === undefined ? mean : this.#optimiser.step(old, mean)
-    const weights = finiteOr(next, old, this.#options.logger)
+    const trained = await this.#trainer
+      .train(round - 1, before, keepPayment)
+      .catch((error) => {
+        if (!this.#isShort || error?.code !== 'LEARNING_SWARM_FAILED') throw error
+        return err('no usable update')
+      })
+      .finally(() => this.#failure.signal.throwIfAborted())
+    if (!trained.ok) return trained
+    const { weights: mean } = trained.value
+    const next = plan.strategy === undefined ? mean : this.#optimiser.step(before, mean)
+    const weights = finiteOr(next, before, logger)
     this.#network = networkFromWeights(plan.shape, weights, plan.model)
     const { accuracy } = evaluate(this.#network, this.#test)
-    const after = agent.traffic()
-    const bytes = after.bytesSent + after.bytesReceived - before.bytesSent - before.bytesReceived
-    const messages =
-      after.messagesSent + after.messagesReceived - before.messagesSent - before.messagesReceived
-    const result = { round: round + 1, accuracy, bytes, messages }
-    this.#rounds.push(result)
-    await saveCheckpoint(store, plan, { weights: this.#network.weights, rounds: this.#rounds })
-    this.#tell({ kind: 'round-finished', ...result, updates, ...this.#spent() })
-    await this.#confirm(round + 1, sent, { before: old, after: weights })
+    this.#rounds.push({ round, accuracy, ...this.#traffic() })
+    return ok({ ...trained.value, weights, before })
   }
 
-  /** Sends a receipt for each update to the worker that it came from. */
-  async #confirm(
-    round: number,
-    sent: readonly SentUpdate[],
-    { before, after }: { readonly before: Float32Array; readonly after: Float32Array },
-  ): Promise<void> {
+  giveUp({ round, attempt }: RoundAttempt, fault: string): Error | undefined {
+    const { isPrivate } = this.#options.plan
+    // A round that could not afford to repeat its tasks is refused when it is entered again.
+    if (this.#isShort || (isPrivate && attempt < privateAttemptsMax)) return undefined
+    const why = isPrivate
+      ? `no sum (${fault}); a private round needs three workers, of which most stay to the end`
+      : `${fault}; check the workers' logs`
+    return new LearningError('LEARNING_SWARM_FAILED', `round ${round} gave ${why}`)
+  }
+
+  save(): Promise<void> {
+    const { store, plan } = this.#options
+    return saveCheckpoint(store, plan, { weights: this.#network.weights, rounds: this.#rounds })
+  }
+
+  /** Also sends a receipt for each update to the worker that it came from. */
+  async announce({ before, weights: after, updates, sent }: Report): Promise<void> {
     const { agent, signer, logger } = this.#options
+    const round = this.done()
+    this.#tell({ kind: 'round-finished', ...this.#rounds.at(-1)!, updates, ...this.spent() })
     if (signer === undefined) return
     const hashes = { before: sha256(weightsToBytes(before)), after: sha256(weightsToBytes(after)) }
     const epsilon = this.#budget?.spent ?? Number.POSITIVE_INFINITY

@@ -1,11 +1,12 @@
 // What the coordinator of a training reports, and what each way of training a round needs and gives.
 
-import type { Clock } from '@myelin/base'
+import type { Clock, Result } from '@myelin/base'
 import type { Agent, Coordinator, CoordinatorEvent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { StatusUpdate, TaskAssignment } from '@myelin/wire'
 import type { RoundResult } from './checkpoint.ts'
 import type { SwarmPlan } from './plan.ts'
+import type { Roster } from './rounds/roster.ts'
 
 /** What the coordinator reports to `onEvent`. */
 export type SwarmEvent =
@@ -72,6 +73,7 @@ export type WorkerEvent =
 export interface RoundParts {
   readonly agent: Agent
   readonly coordinator: Coordinator
+  readonly roster: Roster
   readonly clock: Clock
   readonly plan: SwarmPlan
   readonly signal: AbortSignal
@@ -97,13 +99,15 @@ export interface TrainedRound {
 }
 
 /** One way of training with the workers, such as with or without secure aggregation. */
-export interface RoundTrainer extends Disposable {
-  /** How many updates were refused. */
-  readonly rejected: number
-  /** Whether a worker may register. */
-  accepts(worker: AgentId): boolean
+export interface RoundTrainer {
+  /** Waits for the workers that an attempt needs. */
+  ready?(attempt: number): Promise<void>
   /** Whether a task may leave for this worker. By default, it may. */
   releases?(worker: AgentId, task: TaskAssignment): Promise<boolean> | boolean
-  /** Trains round `round`, from 0. Rejects with `LEARNING_SWARM_FAILED` if it gives no update. */
-  train(round: number, weights: Float32Array): Promise<TrainedRound>
+  /** Makes one attempt at round `round`, from 0. */
+  train(
+    round: number,
+    weights: Float32Array,
+    keepPayment: () => void,
+  ): Promise<Result<TrainedRound, string>>
 }

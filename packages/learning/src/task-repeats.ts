@@ -5,13 +5,14 @@
 import type { AgentId } from '@myelin/identity'
 import type { TaskAssignment } from '@myelin/wire'
 import { repeatsPerWorkerMax } from './limits.ts'
-import type { RefusedWorkers } from './refused-workers.ts'
 import type { RoundParts } from './swarm-events.ts'
+
+type Refuse = (worker: AgentId, taskId: string, reason: string) => unknown
 
 /** Decides whether tasks may be given out. */
 export class TaskRepeats {
   readonly #pay: RoundParts['payRepeat']
-  readonly #refused: Pick<RefusedWorkers, 'refuse'>
+  readonly #refuse: Refuse
   /** The workers that each task of the round was given to, in order. */
   readonly #holders = new Map<string, AgentId[]>()
   /** Whether the first repetition of the round is paid, the second one, and so on. */
@@ -19,9 +20,9 @@ export class TaskRepeats {
   /** How many payments each worker has caused in all rounds. */
   readonly #caused = new Map<AgentId, number>()
 
-  constructor(pay: RoundParts['payRepeat'], refused: Pick<RefusedWorkers, 'refuse'>) {
+  constructor(pay: RoundParts['payRepeat'], refuse: Refuse) {
     this.#pay = pay
-    this.#refused = refused
+    this.#refuse = refuse
   }
 
   /** Begins a round, which has paid for each of its tasks once. */
@@ -40,7 +41,7 @@ export class TaskRepeats {
       // One worker could use up the whole budget, just by asking for its task again and again.
       if (caused >= repeatsPerWorkerMax) {
         this.#holders.set(taskId, holders)
-        this.#refused.refuse(last, taskId, 'task_abandoned_too_often')
+        this.#refuse(last, taskId, 'task_abandoned_too_often')
         return false
       }
       this.#caused.set(last, caused + 1)

@@ -1,37 +1,33 @@
 // Rounds in which each worker sends its weights to the coordinator. A round consists of tasks, one for
 // each shard. The task of a worker that is lost, late or wrong goes to another one.
+//
+// With `fedbuff`, a round waits only for the faster half of the workers. The others go on with their tasks, and their
+// updates count in a later round, but less (sessions/staleness.ts).
 
-import { concatBytes, type Random, withDeadline } from '@myelin/base'
+import { concatBytes, err, ok, type Random, type Result, withDeadline } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import type { Received } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { NeuralUpdate, TaskAssignment } from '@myelin/wire'
-import { demand, LearningError } from './errors.ts'
+import { demand } from './errors.ts'
 import { weightsToBytes } from './federated.ts'
 import { NoisyUpdates } from './noisy-updates.ts'
 import { paceOf, planRound } from './plan.ts'
-import { noUpdate, RefusedWorkers, updateAnswer } from './refused-workers.ts'
-import { RoundDeadline } from './rounds/deadline.ts'
+import { deadlineMs } from './rounds/deadline.ts'
+import { updateAnswer } from './rounds/roster.ts'
 import { ControlVariates } from './sessions/control-variates.ts'
 import { shardRange } from './shard.ts'
 import type { RoundParts, RoundTrainer, SentUpdate, TrainedRound } from './swarm-events.ts'
 import { encodeTask, type TrainingTask } from './task.ts'
 import { TaskRepeats } from './task-repeats.ts'
 import { halvedUpdates } from './two-servers/halved-updates.ts'
-import { openCollector, type UpdateCollector } from './update-collector.ts'
+import { openCollector, type UpdateBuffer, type UpdateCollector } from './update-collector.ts'
 
 interface OpenRound {
   readonly round: number
   readonly collector: UpdateCollector
   readonly before: Float32Array
-  /** The task of each id. */
-  readonly tasks: Map<string, TrainingTask>
   readonly startedMs: number
-  readonly sent: SentUpdate[]
-  /** The workers of which an update is being read. */
-  readonly reading: Set<AgentId>
-  updates: number
-  slowestMs: number
 }
 
 /** What rounds with two servers need besides. */
@@ -43,8 +39,15 @@ export interface TaskRoundsParts extends RoundParts {
 export class TaskRounds implements RoundTrainer {
   readonly #parts: TaskRoundsParts
   readonly #handler: Disposable
-  readonly #refused: RefusedWorkers
-  readonly #deadline = new RoundDeadline()
+  /** The tasks that have no update yet, by their ids. */
+  readonly #tasks = new Map<string, { readonly task: TrainingTask; readonly open: OpenRound }>()
+  /** The updates that the next weights will have. */
+  readonly #counted: (SentUpdate & { readonly round: number })[] = []
+  readonly #buffer: UpdateBuffer | undefined
+  /** The workers of which an update is being read. */
+  #reading = new Set<AgentId>()
+  #isFull = Promise.withResolvers<void>()
+  #slowestMs: number | undefined
   /** The directions of all shards, if the workers correct theirs. */
   #variates: ControlVariates | undefined
   /** Adds noise if the coordinator has to. */
@@ -55,56 +58,41 @@ export class TaskRounds implements RoundTrainer {
 
   constructor(parts: TaskRoundsParts) {
     this.#parts = parts
-    this.#refused = new RefusedWorkers(parts)
     const { plan, random } = parts
+    this.#buffer = plan.strategy === 'fedbuff' ? [] : undefined
     if (plan.privacy?.noiseBy !== undefined) {
       const mend = 'noise needs a source of randomness; pass random'
       demand(random !== undefined, 'LEARNING_OPTION_INVALID', mend)
       this.#noisy = new NoisyUpdates(plan, random)
     } else if (plan.privacy !== undefined)
-      this.#repeats = new TaskRepeats(parts.payRepeat, this.#refused)
+      this.#repeats = new TaskRepeats(parts.payRepeat, this.#refuse.bind(this))
     this.#handler = parts.agent.handle('neural-update', (message) => this.#takeUpdate(message))
-  }
-
-  get rejected(): number {
-    return this.#refused.updates
-  }
-
-  accepts(worker: AgentId): boolean {
-    return !this.#refused.has(worker)
   }
 
   releases(worker: AgentId, task: TaskAssignment): Promise<boolean> | boolean {
     return this.#repeats?.allows(worker, task) ?? true
   }
 
-  async train(round: number, weights: Float32Array): Promise<TrainedRound> {
+  async train(round: number, weights: Float32Array): Promise<Result<TrainedRound, string>> {
     const { clock, signal, coordinator } = this.#parts
     const collector = await this.#collector(round, weights)
-    const startedMs = clock.monotonicMs()
-    const open: OpenRound = {
-      round,
-      collector,
-      before: weights,
-      tasks: new Map(),
-      startedMs,
-      sent: [],
-      reading: new Set(),
-      updates: 0,
-      slowestMs: 0,
-    }
-    this.#open = open
+    this.#open = { round, collector, before: weights, startedMs: clock.monotonicMs() }
+    this.#reading = new Set()
     this.#repeats?.begin()
-    coordinator.submit(this.#tasksOf(open))
-    const settled = Promise.race([coordinator.settled(), collector.failed ?? pending])
-    await withDeadline(settled, { clock, signal, what: 'the round' })
+    coordinator.submit(this.#tasksOf(this.#open))
+    if (this.#buffer === undefined) this.#slowestMs = undefined
+    // Tasks that too many workers have given up do not come back.
+    const settled = coordinator.settled().then(() => this.#tasks.clear())
+    const ended = Promise.race([settled, collector.failed ?? this.#isFull.promise])
+    await withDeadline(ended, { clock, signal, what: 'the round' })
     this.#open = undefined
+    this.#isFull = Promise.withResolvers()
     coordinator.clear()
-    if (open.updates === 0) {
-      throw new LearningError('LEARNING_SWARM_FAILED', noUpdate(round))
-    }
-    this.#deadline.learn(open.slowestMs)
-    return { weights: await collector.finish(), updates: open.updates, sent: open.sent }
+    const counted = this.#counted.splice(0)
+    if (counted.length === 0) return err('no usable update')
+    // A receipt proves that an update changed the weights that its worker was given.
+    const sent = counted.filter((update) => update.round === round)
+    return ok({ weights: await collector.finish(), updates: counted.length, sent })
   }
 
   [Symbol.dispose](): void {
@@ -116,68 +104,76 @@ export class TaskRounds implements RoundTrainer {
     if (plan.hasSecondServer === true && random !== undefined)
       return await halvedUpdates(weights, { ...this.#parts, random })
     const shard = shardRange(plan.examples, { index: 0, count: plan.workers })
-    const bounds = { length: weights.length, examplesMax: shard.end - shard.start + 1 }
-    return (
-      this.#noisy?.open(round, weights, bounds.examplesMax) ?? openCollector(plan, weights, bounds)
-    )
+    const examplesMax = shard.end - shard.start + 1
+    const terms = { length: weights.length, examplesMax, round, buffer: this.#buffer }
+    return this.#noisy?.open(round, weights, examplesMax) ?? openCollector(plan, weights, terms)
   }
 
-  #tasksOf({ round, before, collector, tasks }: OpenRound): TaskAssignment[] {
+  #tasksOf(open: OpenRound): TaskAssignment[] {
+    const { round, before, collector } = open
     const { plan } = this.#parts
     if (plan.strategy === 'scaffold')
       this.#variates ??= new ControlVariates(plan.workers, before.length)
     const weights = weightsToBytes(before)
-    return planRound(plan, round, this.#noisy?.clip).map((task) => {
+    const busy = new Set(this.#tasks.values().map(({ task }) => task.shard.index))
+    return planRound(plan, round, this.#noisy?.clip).flatMap((task) => {
+      if (busy.has(task.shard.index)) return []
       const taskId = `round-${round + 1}-shard-${task.shard.index + 1}`
-      tasks.set(taskId, task)
+      this.#tasks.set(taskId, { task, open })
       const correction = this.#variates?.correctionFor(String(task.shard.index))
       return {
         taskId,
         kind: 'train',
         round,
-        deadlineMs: this.#deadline.ms,
+        deadlineMs: deadlineMs('digits', this.#slowestMs),
         parameters: { ...encodeTask(task), ...collector.parameters },
         body: correction === undefined ? weights : concatBytes(weights, weightsToBytes(correction)),
       }
     })
   }
 
-  /** Learns from an update in which direction its shard pulls. */
-  #follow({ before, tasks }: OpenRound, taskId: string, after: Float32Array | undefined): void {
-    const task = tasks.get(taskId)
-    if (task === undefined || after === undefined) return
-    const pace = paceOf(task)
-    this.#variates?.learn(String(task.shard.index), { before, after, pace })
-  }
-
   async #takeUpdate({ payload, from }: Received<NeuralUpdate>): Promise<unknown> {
+    const { coordinator, roster, clock, plan, tell } = this.#parts
     const taskId = payload.taskId ?? ''
-    const open = this.#open
+    const roundOfTask = () => (this.#buffer ? this.#tasks.get(taskId)?.open : this.#open)
+    const [open, reading] = [roundOfTask(), this.#reading]
     if (open === undefined || payload.round < open.round) return updateAnswer('too-late')
-    const standing = this.#refused.standing(from, taskId)
-    if (standing === 'rejected') return updateAnswer(standing)
-    if (payload.round > open.round)
-      return this.#refused.refuse(from, taskId, 'update_round_invalid')
-    // With two servers, each reading takes a place at the second one, so a worker has one at a time.
+    const standing = coordinator.verdictOn(from, taskId)
+    // Agents that are no workers of the training cannot even be refused.
+    if (roster.refusals.has(from) || (standing === 'not-assigned' && !coordinator.has(from)))
+      return updateAnswer('rejected')
+    if (payload.round > open.round) return this.#refuse(from, taskId, 'update_round_invalid')
     if (standing !== 'accepted') return updateAnswer(standing)
-    if (open.reading.has(from)) return updateAnswer('duplicate')
-    open.reading.add(from)
-    using _reading = { [Symbol.dispose]: () => void open.reading.delete(from) }
+    // With two servers, each reading takes a place at the second one, so a worker has one at a time.
+    if (reading.has(from)) return updateAnswer('duplicate')
+    reading.add(from)
+    using _reading = { [Symbol.dispose]: () => void reading.delete(from) }
     // The update is checked before the task counts as done, since another worker has to train what
     // cannot be averaged.
     const update = await open.collector.read(payload)
-    if (this.#open !== open) return updateAnswer('too-late')
-    if (!update.ok) return this.#refused.refuse(from, taskId, update.fault)
-    const verdict = this.#parts.coordinator.report(from, taskId)
+    if (roundOfTask() !== open) return updateAnswer('too-late')
+    if (!update.ok) return this.#refuse(from, taskId, update.fault)
+    const verdict = coordinator.report(from, taskId)
     if (verdict !== 'accepted') return updateAnswer(verdict)
     update.value.count()
-    this.#follow(open, taskId, update.value.weights)
-    open.updates += 1
-    open.sent.push({ worker: from, commitment: sha256(payload.data) })
-    open.slowestMs = Math.max(open.slowestMs, this.#parts.clock.monotonicMs() - open.startedMs)
-    this.#parts.tell({ kind: 'update-accepted', worker: from, round: open.round + 1, taskId })
+    const { round, before, startedMs } = open
+    const [task, after] = [this.#tasks.get(taskId)?.task, update.value.weights]
+    if (task && after)
+      this.#variates?.learn(String(task.shard.index), { before, after, pace: paceOf(task) })
+    this.#tasks.delete(taskId)
+    this.#counted.push({ worker: from, commitment: sha256(payload.data), round })
+    this.#slowestMs = Math.max(this.#slowestMs ?? 0, clock.monotonicMs() - startedMs)
+    tell({ kind: 'update-accepted', worker: from, round: round + 1, taskId })
+    if (this.#buffer && 2 * this.#buffer.length >= plan.workers) this.#isFull.resolve()
     return updateAnswer('accepted')
   }
-}
 
-const pending = new Promise<never>(() => {})
+  /** Removes a worker, whose task goes to another one at once. Returns the answer for it. */
+  #refuse(worker: AgentId, taskId: string, reason: string): unknown {
+    const { coordinator, roster, tell } = this.#parts
+    roster.refuse(worker, reason)
+    tell({ kind: 'update-rejected', worker, taskId, reason })
+    coordinator.reject(worker, taskId, reason)
+    return updateAnswer('rejected')
+  }
+}

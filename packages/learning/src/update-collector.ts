@@ -4,15 +4,10 @@
 import { err, ok, type Result } from '@myelin/base'
 import type { NeuralUpdate } from '@myelin/wire'
 import { readChange } from './compression/compressions.ts'
-import {
-  checkUpdate,
-  type UpdateBounds,
-  type WeightUpdate,
-  weightAverage,
-  weightsFromBytes,
-} from './federated.ts'
+import { checkUpdate, type UpdateBounds, type WeightUpdate, weightsFromBytes } from './federated.ts'
 import { type SwarmPlan, swarmModel } from './plan.ts'
-import { robustAverage } from './rounds/average.ts'
+import { roundAverage } from './rounds/average.ts'
+import { renewWeights } from './sessions/staleness.ts'
 import type { TaskParameters } from './task.ts'
 
 /** An update that can be counted. */
@@ -34,15 +29,16 @@ export interface UpdateCollector {
   finish(): Promise<Float32Array> | Float32Array
 }
 
-/** Reads all updates and combines them as the plan says. */
+/** Updates that wait for the end of a round, with the round and the weights that each began with. */
+export type UpdateBuffer = (WeightUpdate & { round: number; before: Float32Array })[]
+
+/** Reads all updates and combines them as the plan says. With a `buffer`, late ones count in a later round. */
 export function openCollector(
   plan: SwarmPlan,
   before: Float32Array,
-  bounds: UpdateBounds,
+  { round, buffer, ...bounds }: UpdateBounds & { round: number; buffer: UpdateBuffer | undefined },
 ): UpdateCollector {
-  const { rule } = plan
-  const open = new DisposableStack()
-  const average = rule === undefined ? open.use(weightAverage(bounds)) : robustAverage(rule, bounds)
+  const average = roundAverage({ ...bounds, rmsMax: Number.MAX_VALUE }, plan.rule)
   return {
     parameters: {},
     read(sent) {
@@ -50,18 +46,23 @@ export function openCollector(
       if (!update.ok) return update
       const checked = checkUpdate(update.value, bounds)
       if (!checked.ok) return checked
-      const { weights } = checked.value
-      return ok({ weights, count: () => void average.add(checked.value) })
+      const count = () =>
+        buffer?.push({ ...checked.value, round, before }) ?? average.add(checked.value)
+      return ok({ weights: checked.value.weights, count })
     },
     finish: () => {
-      using _last = open.move()
+      using _last = average
+      for (const update of buffer?.splice(0) ?? []) {
+        const age = { before: update.before, now: before, staleness: round - update.round }
+        average.add({ ...update, weights: renewWeights(update.weights, age) })
+      }
       return average.finish()
     },
   }
 }
 
 /** Reads an update of a worker that began with `before`. One that cannot compress sends its weights as they are. */
-export function readUpdate(
+function readUpdate(
   { model, kind, encoding, data, examples }: NeuralUpdate,
   before: Float32Array,
   { compression, shape, model: layers }: SwarmPlan,

@@ -6,8 +6,9 @@ import type { AgentId } from '@myelin/identity'
 import { defaultPlan, parameterCount, swarmModel, weightsToBytes } from '@myelin/learning'
 import { VirtualClock } from '@myelin/testkit'
 import type { TaskAssignment } from '@myelin/wire'
-import { AsynchronousRounds } from '../src/asynchronous-rounds.ts'
+import { Roster } from '../src/rounds/roster.ts'
 import type { SwarmEvent } from '../src/swarm-events.ts'
+import { TaskRounds } from '../src/task-rounds.ts'
 
 const shape = [784, 10]
 const length = parameterCount(shape)
@@ -33,7 +34,9 @@ function openRounds() {
   const signal = new AbortController().signal
   const tell = (event: SwarmEvent) => void events.push(event)
   const payRepeat = async () => true
-  const rounds = new AsynchronousRounds({
+  const roster = new Roster(plan.workers)
+  const trainer = new TaskRounds({
+    roster,
     agent,
     coordinator,
     clock,
@@ -47,7 +50,15 @@ function openRounds() {
     return answer as { readonly payload: unknown }
   }
   return {
-    rounds,
+    rounds: {
+      async train(round: number, weights: Float32Array) {
+        const trained = await trainer.train(round, weights)
+        assert.ok(trained.ok)
+        return trained.value
+      },
+    },
+    trainer,
+    roster,
     events,
     coordinator,
     register: (worker: string) =>
@@ -65,7 +76,7 @@ function openRounds() {
 }
 
 test('a round ends without the slow workers, whose updates count in the next one', async () => {
-  const { rounds, coordinator, register, takeTask, send, events } = openRounds()
+  const { rounds, trainer, roster, coordinator, register, takeTask, send, events } = openRounds()
   for (const worker of ['a', 'b', 'c', 'd']) await register(worker)
   const first = rounds.train(0, filled(0))
   const tasks = new Map<string, TaskAssignment>()
@@ -99,12 +110,12 @@ test('a round ends without the slow workers, whose updates count in the next one
   // An update that cannot be used removes its worker, and another one gets the task.
   const third = rounds.train(2, result.weights)
   assert.equal(await send('d', tasks.get('d')!, Number.NaN), 'rejected')
-  assert.deepEqual([rounds.rejected, rounds.accepts('d' as AgentId)], [1, false])
+  assert.deepEqual([roster.rejected, [...roster.refusals.keys()]], [1, ['d']])
   const taken = [await takeTask('b'), await takeTask('a')]
   assert.ok(taken.some(({ taskId }) => taskId === tasks.get('d')!.taskId))
   for (const [at, worker] of ['b', 'a'].entries()) await send(worker, taken[at]!, 0.5)
   assert.equal((await third).updates, 2)
   assert.equal(events.filter(({ kind }) => kind === 'update-accepted').length, 6)
-  rounds[Symbol.dispose]()
+  trainer[Symbol.dispose]()
   coordinator[Symbol.dispose]()
 })

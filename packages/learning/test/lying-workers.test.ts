@@ -16,7 +16,7 @@ import { SeededRandom } from '@myelin/testkit'
 import { roundDeadlineMsMax, taskClipMin, taskNoiseMax, workerMetricsMax } from '../src/limits.ts'
 import { modelCheckpointPath } from '../src/own-model/model-checkpoint.ts'
 import { NoisyDescent } from '../src/privacy/noisy-descent.ts'
-import { RoundDeadline } from '../src/rounds/deadline.ts'
+import { deadlineMs } from '../src/rounds/deadline.ts'
 import { findSecondServer } from '../src/two-servers/halved-updates.ts'
 import { keyMessage } from '../src/two-servers/messages.ts'
 import { SecondServer } from '../src/two-servers/second-server.ts'
@@ -119,9 +119,9 @@ test('workers cannot drive the limit for gradients or a deadline beyond all boun
       descent.step(0, none, { gradient: none, shortShare })
     assert.equal(descent.clip, shortShare < 0 ? taskNoiseMax : taskClipMin)
   }
-  const deadline = new RoundDeadline()
-  for (let round = 0; round < 40; round += 1) deadline.learn(deadline.ms)
-  assert.equal(deadline.ms, roundDeadlineMsMax)
+  let tookMs: number | undefined
+  for (let round = 0; round < 40; round += 1) tookMs = deadlineMs('digits', tookMs)
+  assert.equal(tookMs, roundDeadlineMsMax)
 })
 
 test('a worker cannot take the place of the second server', async () => {

@@ -1,16 +1,23 @@
 // Runs a `FederatedSession` between agents. Its participants are devices, beacons that speak for many, or both.
 
-import { hexEncode } from '@myelin/base'
+import { err, hexEncode, ok, type Result } from '@myelin/base'
 import { is, type OptionRules } from '@myelin/base/options'
 import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import { checkOptionsStrictly, demand, LearningError } from '../errors.ts'
 import { weightsToBytes } from '../federated.ts'
 import { networkParametersMax } from '../limits.ts'
+import { type RoundEvent, type RoundTask, runRounds } from '../rounds/engine.ts'
 import { FederatedSession, type FLConfig, type FLSession } from '../sessions/federated-session.ts'
 import { strategies } from '../sessions/server-optimiser.ts'
 import type { Attempt } from './attempt.ts'
-import { Channel, roleRules, type SessionAgent, type SessionRoleOptions } from './channel.ts'
+import {
+  Channel,
+  roleRules,
+  type SessionAgent,
+  type SessionEvent,
+  type SessionRoleOptions,
+} from './channel.ts'
 import { defaultAttemptsMax, failureLengthMax, reportShare, roundMsMax } from './limits.ts'
 import { type GatheringOptions, Members, updateBounds } from './members.ts'
 import { isDownward } from './messages.ts'
@@ -75,36 +82,25 @@ export async function runSession(
   const session = sessionOf(options)
   using channel = new Channel(agent, options)
   const members = new Members(channel, options)
-  if (options.store !== undefined) await loadProgress(options.store, session)
-  const resumedAfter = session.rounds
-  if (resumedAfter > 0) channel.report({ kind: 'resumed', round: resumedAfter })
-  await members.load()
-  channel.listen((from, message) => (isDownward(message) ? undefined : members.take(from, message)))
-  const run = { session, channel, members, options }
   const roundMs = Math.ceil(options.roundTimeoutSec * 1000)
-  await publish(run, session.session.status)
-  while (session.session.status === 'waiting') {
-    const failure = (await playRound(run, roundMs))?.slice(0, failureLengthMax)
-    if (failure === undefined) continue
+  const run: Run = { session, channel, members, options, roundMs, failed: new Set() }
+  let resumedAfter = 0
+  const tell = (event: RoundEvent) => {
+    if (event.kind !== 'resumed') return
+    resumedAfter = event.round
+    channel.report(event)
+  }
+  await runRounds(taskOf(run), { rounds: options.maxRounds, signal: channel.signal, tell })
+  const { weights, rounds } = session
+  const failure = run.failure?.slice(0, failureLengthMax)
+  const end = { rounds, roundMs, weights: weightsToBytes(weights) }
+  if (failure !== undefined) {
     await publish(run, 'failed')
-    const { rounds } = session
-    await members.farewell({
-      status: 'failed',
-      failure,
-      rounds,
-      roundMs,
-      weights: new Uint8Array(),
-    })
+    await members.farewell({ ...end, status: 'failed', failure, weights: new Uint8Array() })
     throw new LearningError('LEARNING_SWARM_FAILED', failure, { kind: 'recoverable' })
   }
-  const { weights, rounds } = session
   const status = session.session.status === 'converged' ? 'converged' : 'finished'
-  const untold = await members.farewell({
-    status,
-    rounds,
-    roundMs,
-    weights: weightsToBytes(weights),
-  })
+  const untold = await members.farewell({ ...end, status })
   return { status, rounds, weights, untold, ...(resumedAfter > 0 && { resumedAfter }) }
 }
 
@@ -113,6 +109,11 @@ interface Run {
   readonly channel: Channel
   readonly members: Members
   readonly options: RunSessionOptions
+  readonly roundMs: number
+  /** The participants that have spoilt an attempt at this round. */
+  readonly failed: Set<string>
+  /** Why the session cannot go on. */
+  failure?: string
 }
 
 function sessionOf(options: RunSessionOptions): FederatedSession {
@@ -163,46 +164,59 @@ function sessionOf(options: RunSessionOptions): FederatedSession {
   )
 }
 
-/** Tries a round until it has a result, which is then stored. Otherwise resolves to what went wrong. */
-async function playRound(run: Run, roundMs: number): Promise<string | undefined> {
+function taskOf(run: Run): RoundTask<SessionEvent> {
   const { session, channel, members, options } = run
-  const { attemptsMax = defaultAttemptsMax, minParticipants, store } = options
-  const round = session.rounds + 1
-  const failed = new Set<string>()
-  for (let count = 1; ; count += 1) {
-    const attempt = await callMembers(run, roundMs)
-    const able = [...attempt.able].map(([id, device]) => ({ id, device }))
-    // Those that have spoilt an attempt give way to others, if there are enough.
-    const others = able.filter(({ id }) => !failed.has(id))
-    const candidates = others.length >= minParticipants ? others : able
-    const open = session.begin(candidates, channel.clock.monotonicMs())
-    if (open !== undefined) {
-      attempt.begin(open)
-      await publish(run, 'training')
-      await channel.until(() => attempt.busy.size === 0, open.options.deadlineMs)
-      for (const id of open.invited) if (!attempt.counted.includes(id as AgentId)) failed.add(id)
-    }
-    const mean = open?.result()
-    session.end()
-    members.close(attempt, mean !== undefined)
-    if (mean === undefined) {
-      if (count >= attemptsMax) return shortage(run, attempt, count)
-      continue
-    }
-    const { weights } = session
-    if (!weights.every(Number.isFinite))
-      return `the weights have overflowed in round ${round}; set config.rmsMax`
-    if (store !== undefined) await saveProgress(store, session)
-    await publish(run, session.session.status)
-    const { examples } = mean
-    const participants = attempt.counted
-    channel.report({ kind: 'round', round, participants, examples, weights: weights.slice() })
-    return undefined
+  return {
+    done: () => session.rounds,
+    isOver: () => session.session.status === 'converged' || run.failure !== undefined,
+    async load() {
+      if (options.store !== undefined) await loadProgress(options.store, session)
+      return session.rounds > 0
+    },
+    async begin() {
+      await members.load()
+      channel.listen((from, sent) => (isDownward(sent) ? undefined : members.take(from, sent)))
+      await publish(run, session.session.status)
+    },
+    train: ({ attempt }) => tryRound(run, attempt),
+    save: () => options.store && saveProgress(options.store, session),
+    async announce(event) {
+      await publish(run, session.session.status)
+      channel.report(event)
+    },
   }
 }
 
+async function tryRound(run: Run, count: number): Promise<Result<SessionEvent, string>> {
+  const { session, channel, members, options, failed } = run
+  const { attemptsMax = defaultAttemptsMax, minParticipants } = options
+  const attempt = await callMembers(run)
+  const able = [...attempt.able].map(([id, device]) => ({ id, device }))
+  // Those that have spoilt an attempt give way to others, if there are enough.
+  const others = able.filter(({ id }) => !failed.has(id))
+  const candidates = others.length >= minParticipants ? others : able
+  const open = session.begin(candidates, channel.clock.monotonicMs())
+  if (open !== undefined) {
+    attempt.begin(open)
+    await publish(run, 'training')
+    await channel.until(() => attempt.busy.size === 0, open.options.deadlineMs)
+    for (const id of open.invited) if (!attempt.counted.includes(id as AgentId)) failed.add(id)
+  }
+  const mean = open?.result()
+  session.end()
+  members.close(attempt, mean !== undefined)
+  const [round, weights] = [session.rounds, session.weights.slice()]
+  if (mean === undefined && count >= attemptsMax) run.failure = shortage(run, attempt, count)
+  if (!weights.every(Number.isFinite))
+    run.failure = `the weights have overflowed in round ${round}; set config.rmsMax`
+  if (mean === undefined || run.failure !== undefined) return err('no usable mean')
+  failed.clear()
+  const { examples } = mean
+  return ok({ kind: 'round', round, participants: attempt.counted, examples, weights })
+}
+
 /** Asks all members for their state, and waits until a round can begin or its time has passed. */
-async function callMembers({ session, channel, members }: Run, roundMs: number): Promise<Attempt> {
+async function callMembers({ session, channel, members, roundMs }: Run): Promise<Attempt> {
   const { config, targetParticipants, minParticipants } = session.session
   const beganMs = channel.clock.monotonicMs()
   const deadlineMs = beganMs + roundMs

@@ -7,13 +7,11 @@ import type { Coordinator } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { Coordination } from '@myelin/wire'
 import { aggregationMembersMin, trainingMetricsMax, workerMetricsMax } from '../limits.ts'
-import type { StepKind } from '../rounds/roster.ts'
-import { Aggregation } from '../secure-aggregation/aggregation.ts'
-import { collectSum, type SumQuestion } from '../secure-aggregation/collect-sum.ts'
-import { aggregationActions, commonPart } from '../secure-aggregation/messages.ts'
+import { aggregationOf, collectSum, type SumQuestion } from '../secure-aggregation/collect-sum.ts'
+import { aggregationActions } from '../secure-aggregation/messages.ts'
 import { encodeSubject, hidingActions } from './hiding.ts'
 import { ModelPieces } from './model-pieces.ts'
-import type { ModelStep } from './model-step.ts'
+import type { ModelStep, StepKind } from './model-step.ts'
 
 const answerMsMin = 60_000
 /** A masked vector gets the time that it needs on a line of 100 kB/s. */
@@ -81,19 +79,12 @@ export class MaskedSum {
     const { random, signal, round, step, digest, length, width, names } = this.#parts
     if (step.counted.size < aggregationMembersMin) return err('members_too_few')
     const task = { taskId: 'sum', parameters: {}, weights: encodeSubject(digest, names) }
-    const terms = {
-      id: random.fill(new Uint8Array(32)),
-      round,
-      task: commonPart(task),
-      values: length * width - 1,
-      range: 1,
-      examplesMax: 1,
-    }
     const stop = () => {
       for (const { end } of [...this.#asked.values()]) end('was stopped')
     }
     signal.addEventListener('abort', stop)
-    const summed = await collectSum(new Aggregation(terms, width), [...step.counted], {
+    const aggregation = aggregationOf(task, random, { round, length, width })
+    const summed = await collectSum(aggregation, [...step.counted], {
       taskFor: () => task,
       keyOf: (worker) => this.#keys.get(worker)!,
       ask: (worker, question) => this.#ask(worker, question),

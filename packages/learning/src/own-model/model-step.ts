@@ -5,7 +5,8 @@ import { type Clock, emptyBytes, withDeadline } from '@myelin/base'
 import type { Coordinator } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { modelDeadlineMsMax, modelMessageBytesMax } from '../limits.ts'
-import type { Member, ModelRoster, StepKind } from '../rounds/roster.ts'
+import { deadlineMs } from '../rounds/deadline.ts'
+import type { Member, Roster } from '../rounds/roster.ts'
 import type { TaskParameters } from '../task.ts'
 import type { WholeTask } from './hiding.ts'
 
@@ -16,9 +17,11 @@ const returnMsMax = 10_000
 /** The user hears of a silent worker after this time at the latest, and again whenever the silence has doubled. */
 const silentMsMax = 300_000
 
+export type StepKind = 'train' | 'evaluate'
+
 export interface ModelStepParts {
   readonly coordinator: Coordinator
-  readonly roster: ModelRoster
+  readonly roster: Roster
   readonly clock: Clock
   readonly signal: AbortSignal
   readonly kind: StepKind
@@ -72,7 +75,7 @@ export class ModelStep {
       taskId,
       startedMs: nowMs,
       seenMs: nowMs,
-      silentMs: Math.min(silentMsMax, member.deadlinesMs[kind]),
+      silentMs: Math.min(silentMsMax, deadlineMs('model', member.tookMs?.[kind])),
       isOver: false,
     })
     const shard = { shardIndex: roster.members.indexOf(member), shardCount: roster.size }
@@ -98,7 +101,7 @@ export class ModelStep {
     turn.isOver = true
     if (reason === undefined) {
       this.counted.add(worker)
-      turn.member.took(kind, clock.monotonicMs() - turn.startedMs)
+      turn.member.tookMs = { ...turn.member.tookMs, [kind]: clock.monotonicMs() - turn.startedMs }
       coordinator.report(worker, turn.taskId)
     } else {
       this.reasons.set(worker, reason)
@@ -142,15 +145,16 @@ export class ModelStep {
     }
     turn.seenMs = nowMs
     // While no worker has answered, none is late: the task is long.
-    const deadlineMs = this.counted.size === 0 ? modelDeadlineMsMax : member.deadlinesMs[kind]
-    if (nowMs - startedMs < deadlineMs) {
+    const dueMs =
+      this.counted.size === 0 ? modelDeadlineMsMax : deadlineMs('model', member.tookMs?.[kind])
+    if (nowMs - startedMs < dueMs) {
       if (nowMs - startedMs < turn.silentMs) return
       turn.silentMs = 2 * (nowMs - startedMs)
       this.#parts.onSilence(member.agent, Math.round((nowMs - startedMs) / 1000))
       return
     }
-    member.took(kind, nowMs - startedMs)
-    const reason = `has not answered within ${Math.round(deadlineMs / 1000)} s`
+    member.tookMs = { ...member.tookMs, [kind]: nowMs - startedMs }
+    const reason = `has not answered within ${Math.round(dueMs / 1000)} s`
     member.absence = { kind: 'late', reason }
     this.end(member.agent, reason)
   }

@@ -9,7 +9,6 @@ import { HeldResults } from './masked-sum.ts'
 import { MetricMeans } from './metric-means.ts'
 import { countOf, type Tensors, theTensor } from './model.ts'
 import { ModelAverage } from './model-average.ts'
-import type { ModelBudget } from './model-budget.ts'
 import { changeFromWords, withChange } from './model-change.ts'
 import type { ModelPlan } from './model-events.ts'
 import type { ModelStep } from './model-step.ts'
@@ -31,9 +30,8 @@ export class ModelSteps {
     this.#plan = plan
   }
 
-  async train(round: number, model: Tensors, budget: ModelBudget | undefined): Promise<Trained> {
-    if (this.#plan.isPrivate === true) return await this.#trainMasked(round, model, budget)
-    budget?.use()
+  async train(round: number, model: Tensors, keepPayment: () => void): Promise<Trained> {
+    if (this.#plan.isPrivate === true) return await this.#trainMasked(round, model, keepPayment)
     const average = new ModelAverage(model, this.#plan.rule)
     const step = await this.#workers.step(round, model, average)
     return { step, average: average.updates === 0 ? err('gave no usable update') : ok(average) }
@@ -47,11 +45,14 @@ export class ModelSteps {
     return { step, metrics: this.#means.finish() }
   }
 
-  async #trainMasked(round: number, model: Tensors, budget: ModelBudget | undefined) {
+  async #trainMasked(round: number, model: Tensors, keepPayment: () => void) {
     const step = await this.#workers.step(round, model, new HeldResults('train'))
     const tooFew = { step, average: err('has too few updates for a masked sum') }
-    if (step.counted.size < aggregationMembersMin) return tooFew
-    budget?.use()
+    if (step.counted.size < aggregationMembersMin) {
+      keepPayment()
+      return tooFew
+    }
+    const { privacy: budget } = this.#plan
     const weights = countOf(model)
     const sum = await this.#workers.sum(step, weights + 1, changeWidth(weights))
     const spoiled = (how: string) => ({ step, average: err(`gave a spoiled sum (${how})`) })

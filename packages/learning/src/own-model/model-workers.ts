@@ -1,13 +1,12 @@
 // Talks to the workers of your own model: admits them, runs the steps of a round, and takes what they send. A worker
 // whose update cannot be used is told why.
 
-import { emptyBytes, type Result, utf8Encode } from '@myelin/base'
-import { Coordinator, type CoordinatorEvent, type Received, reply } from '@myelin/fabric'
+import { emptyBytes, type Result } from '@myelin/base'
+import { Coordinator, type CoordinatorEvent, type Received } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { Coordination, NeuralUpdate, StatusUpdate } from '@myelin/wire'
 import { modelMessageBytesMax } from '../limits.ts'
-import { updateAnswer } from '../refused-workers.ts'
-import { ModelRoster, type StepKind } from '../rounds/roster.ts'
+import { Roster, updateAnswer } from '../rounds/roster.ts'
 import { encodeSafetensors } from '../tensors/safetensors.ts'
 import {
   decodeNames,
@@ -23,7 +22,7 @@ import { countOf, type Tensors } from './model.ts'
 import { ModelAverage } from './model-average.ts'
 import type { ModelCoordinatorOptions } from './model-events.ts'
 import { ModelPieces, pieceActions, workerVersion } from './model-pieces.ts'
-import { ModelStep } from './model-step.ts'
+import { ModelStep, type StepKind } from './model-step.ts'
 import { readUpdate } from './model-update.ts'
 
 const detailLengthMax = 200
@@ -43,23 +42,20 @@ interface OpenStep {
 export class ModelWorkers implements Disposable {
   readonly #options: WorkersOptions
   readonly #resources = new DisposableStack()
-  readonly #refusals = new Map<AgentId, string>()
   readonly #isLarge: boolean
   /** Whether each task that leaves costs budget, since its update has noise and no mask. */
   readonly #isCostly: boolean
   #open: OpenStep | undefined
   #sum: MaskedSum | undefined
   readonly coordinator: Coordinator
-  readonly roster: ModelRoster
-  /** How many updates were refused. */
-  rejected = 0
+  readonly roster: Roster
 
   constructor(options: WorkersOptions, first: Tensors) {
     const { agent, clock, logger, plan } = options
     this.#options = options
     this.#isLarge = fileOf(first).length > modelMessageBytesMax
     this.#isCostly = plan.privacy !== undefined && plan.isPrivate !== true
-    this.roster = new ModelRoster(plan.workers)
+    this.roster = new Roster(plan.workers)
     this.coordinator = this.#resources.use(
       new Coordinator({
         agent,
@@ -142,7 +138,7 @@ export class ModelWorkers implements Disposable {
     if (version < hidingVersion && (isPrivate === true || privacy !== undefined))
       return 'this training hides the updates of your own model; upgrade this worker'
     if (version >= workerVersion) return true
-    const refusal = this.#refusals.get(worker)
+    const refusal = this.roster.refusals.get(worker)
     if (refusal !== undefined) return `an update of this worker was refused: ${refusal}`
     if (this.#isLarge) return 'a model of this size travels in pieces; upgrade this worker'
     return true
@@ -160,7 +156,7 @@ export class ModelWorkers implements Disposable {
   }
 
   #welcome(worker: AgentId): void {
-    const member = this.roster.admit(worker, this.coordinator)
+    const member = this.roster.admit({ agent: worker }, ({ agent }) => !this.coordinator.has(agent))
     // A new agent may have the data of one that has already sent an update in this round.
     if (this.#options.plan.privacy === undefined) this.#open?.step.include(member)
   }
@@ -205,11 +201,10 @@ export class ModelWorkers implements Disposable {
     const update = readUpdate({ ...payload, data }, open.model, plan)
     if ('reason' in update) {
       const { detail } = update
-      this.rejected += 1
-      this.#refusals.set(from, detail)
+      this.roster.refuse(from, detail)
       onEvent?.({ kind: 'update-rejected', worker: from, taskId, ...update })
       this.#remove(from, taskId, `was refused: ${detail}`)
-      return reply('coordination', { action: 'rejected', body: utf8Encode(detail) })
+      return updateAnswer('rejected', detail)
     }
     if (examples === 0) open.step.end(from, 'has no examples')
     else {

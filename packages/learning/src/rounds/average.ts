@@ -1,13 +1,12 @@
-// Collects the updates of a round and combines them by a robust rule, with the interface of the plain
-// average. All updates are kept until the end of the round, and each counts the same, since a liar would
-// claim the most examples.
+// Combines the updates of a round, by their mean or by a robust rule. A rule keeps all updates until the end of the
+// round, and each counts the same, since a liar would claim the most examples.
 
 import { demand } from '../errors.ts'
-import { checkUpdate, type UpdateBounds, type WeightAverage } from '../federated.ts'
+import { checkUpdate, type UpdateBounds, type WeightAverage, weightAverage } from '../federated.ts'
 import { combineRobustly, type RobustRule } from '../robust/rules.ts'
 
-/** Averages updates by a robust rule. */
-export function robustAverage(rule: RobustRule, bounds: UpdateBounds): WeightAverage {
+export function roundAverage(bounds: UpdateBounds, rule?: RobustRule): WeightAverage & Disposable {
+  if (rule === undefined) return weightAverage(bounds)
   const vectors: Float32Array[] = []
   let examples = 0
   return {
@@ -29,5 +28,6 @@ export function robustAverage(rule: RobustRule, bounds: UpdateBounds): WeightAve
       demand(vectors.length > 0, 'LEARNING_AVERAGE_EMPTY', mend)
       return combineRobustly(rule, vectors)
     },
+    [Symbol.dispose]() {},
   }
 }

@@ -1,25 +1,16 @@
-// How long the workers have for a round. The first one takes a fixed time at most, and each later one a
-// multiple of the slowest worker of the round before.
+// How long workers have for a task: a fixed time for the first one, and then a multiple of what the one before took.
 
-import { roundDeadlineMsMax } from '../limits.ts'
+import { modelDeadlineMsMax, roundDeadlineMsMax } from '../limits.ts'
 
-/** How long the first task of a worker may take, in ms. */
-const firstDeadlineMs = 60_000
-/** A task is late when it takes this many times as long as the slowest task of the round before. */
-const lateFactor = 4
-const deadlineMsMin = 5_000
+/** Large models need long for their first batches. */
+const paces = {
+  digits: { firstMs: 60_000, factor: 4, minMs: 5_000, maxMs: roundDeadlineMsMax },
+  model: { firstMs: 1_800_000, factor: 10, minMs: 60_000, maxMs: modelDeadlineMsMax },
+}
 
-/** The deadline of the next round. */
-export class RoundDeadline {
-  #ms = firstDeadlineMs
-
-  /** In whole milliseconds from the start of the round. */
-  get ms(): number {
-    return Math.ceil(this.#ms)
-  }
-
-  /** Sets the next deadline by what the slowest worker needed. */
-  learn(slowestMs: number): void {
-    this.#ms = Math.min(roundDeadlineMsMax, Math.max(deadlineMsMin, lateFactor * slowestMs))
-  }
+/** In whole milliseconds from the start of the task. */
+export function deadlineMs(task: keyof typeof paces, tookMs: number | undefined): number {
+  const { firstMs, factor, minMs, maxMs } = paces[task]
+  if (tookMs === undefined) return firstMs
+  return Math.ceil(Math.min(maxMs, Math.max(minMs, factor * tookMs)))
 }

@@ -1,68 +1,61 @@
-// The workers of a training of your own model. Each has data that no other one has, so the roster knows who is missing
-// and why, and gives each worker a place that it keeps from round to round.
+// The workers of a training. Each keeps its place from round to round, since its data stays where it is. The roster
+// knows who is missing and why, and whose answers were refused.
 
-import type { Coordinator } from '@myelin/fabric'
+import { utf8Encode } from '@myelin/base'
+import { reply } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
-import { modelDeadlineMsMax } from '../limits.ts'
 
-export type StepKind = 'train' | 'evaluate'
-
-/** Large models need long for their first batches. Later tasks have a multiple of what the one before took. */
-const firstDeadlineMs = 1_800_000
-const lateFactor = 10
-const deadlineMsMin = 60_000
-
-export class Member {
+export interface Member {
   readonly agent: AgentId
-  readonly deadlinesMs: Record<StepKind, number> = {
-    train: firstDeadlineMs,
-    evaluate: firstDeadlineMs,
-  }
   /** Why it gives no result at present. */
-  absence: { readonly kind: 'left' | 'late' | 'stopped'; readonly reason: string } | undefined
-
-  constructor(agent: AgentId) {
-    this.agent = agent
-  }
-
-  took(kind: StepKind, ms: number): void {
-    this.deadlinesMs[kind] = Math.min(modelDeadlineMsMax, Math.max(deadlineMsMin, lateFactor * ms))
-  }
+  absence?: { readonly kind: 'left' | 'late' | 'stopped'; readonly reason: string } | undefined
+  /** What its last task of each kind took. */
+  tookMs?: Readonly<Record<string, number>>
 }
 
-export class ModelRoster {
-  readonly #places: Member[] = []
+export class Roster<Known extends Member = Member> {
+  readonly members: Known[] = []
+  /** The reason for the last refusal of each worker. */
+  readonly refusals: Map<AgentId, string> = new Map()
+  /** How many answers were refused. */
+  rejected = 0
   readonly #wanted: number
 
   constructor(wanted: number) {
     this.#wanted = wanted
   }
 
-  get members(): readonly Member[] {
-    return this.#places
-  }
-
-  get present(): readonly Member[] {
-    return this.#places.filter(({ absence }) => absence === undefined)
+  get present(): readonly Known[] {
+    return this.members.filter(({ absence }) => absence === undefined)
   }
 
   /** How many results a whole round has. */
   get size(): number {
-    return Math.max(this.#wanted, this.#places.length)
+    return Math.max(this.#wanted, this.members.length)
   }
 
-  find(agent: AgentId): Member | undefined {
-    return this.#places.find((member) => member.agent === agent)
+  find(agent: AgentId): Known | undefined {
+    return this.members.find((member) => member.agent === agent)
   }
 
   /** A worker that was started again without its folder is a new agent, and gets the place of one that is gone. */
-  admit(agent: AgentId, coordinator: Pick<Coordinator, 'has'>): Member {
-    const member = this.find(agent) ?? new Member(agent)
+  admit(newcomer: Known, isGone: (member: Known) => boolean): Known {
+    const member = this.find(newcomer.agent) ?? newcomer
     member.absence = undefined
-    if (this.#places.includes(member)) return member
-    const free = this.#places.findIndex((other) => !coordinator.has(other.agent))
-    if (free < 0 || this.#places.length < this.#wanted) this.#places.push(member)
-    else this.#places[free] = member
+    if (this.members.includes(member)) return member
+    const free = this.members.findIndex(isGone)
+    if (free < 0 || this.members.length < this.#wanted) this.members.push(member)
+    else this.members[free] = member
     return member
   }
+
+  refuse(agent: AgentId, reason: string): void {
+    this.rejected += 1
+    this.refusals.set(agent, reason)
+  }
+}
+
+/** Answers an update with what has become of it. */
+export function updateAnswer(action: string, detail = ''): unknown {
+  return reply('coordination', { action, body: utf8Encode(detail) })
 }

@@ -1,16 +1,17 @@
 // Takes the members of one secure aggregation through its steps. What the vectors mean, and how a
 // question reaches a member, is up to the caller.
 
-import { err, ok, type Result } from '@myelin/base'
+import { err, ok, type Random, type Result } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import { type AgentId, publicKeyOf } from '@myelin/identity'
 import { aggregationMembersMin } from '../limits.ts'
 import type { SentUpdate } from '../swarm-events.ts'
-import type { Aggregation } from './aggregation.ts'
+import { Aggregation } from './aggregation.ts'
 import { wordsOf } from './masks.ts'
 import {
   type AggregationStep,
   attendanceMessage,
+  commonPart,
   consentsMessage,
   offerMessage,
   openedMessage,
@@ -45,6 +46,16 @@ export interface CollectedSum {
   readonly sent: readonly SentUpdate[]
   /** The size of the roster. */
   readonly members: number
+}
+
+/** Begins a sum of `length` fixed-point numbers, which have `width` words each. */
+export function aggregationOf(
+  task: Omit<PrivateTask, keyof SealedShares>,
+  random: Random,
+  { round, length, width }: Readonly<Record<'length' | 'round' | 'width', number>>,
+): Aggregation {
+  const terms = { id: random.fill(new Uint8Array(32)), round, task: commonPart(task) }
+  return new Aggregation({ ...terms, values: length * width - 1, range: 1, examplesMax: 1 }, width)
 }
 
 /** Members may drop out at any step, as long as a quorum stays. */

@@ -5,14 +5,14 @@
 import { describeError, err, ok, type Random, type Result, sleep } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { Coordination } from '@myelin/wire'
-import { LearningError } from '../errors.ts'
 import { weightsToBytes } from '../federated.ts'
 import { aggregationMembersMin, changeRange, robustMembersMin } from '../limits.ts'
 import { planRound } from '../plan.ts'
 import { NoisyDescent } from '../privacy/noisy-descent.ts'
 import { readNoisySum, summedValues } from '../privacy/summed-gradients.ts'
 import { combineRobustly } from '../robust/rules.ts'
-import { RoundDeadline } from '../rounds/deadline.ts'
+import { deadlineMs } from '../rounds/deadline.ts'
+import { gather } from '../rounds/gather.ts'
 import { shardRange } from '../shard.ts'
 import type { RoundParts, RoundTrainer, SentUpdate, TrainedRound } from '../swarm-events.ts'
 import { encodeTask } from '../task.ts'
@@ -25,10 +25,8 @@ import { Suspects, suspectParts } from './suspects.ts'
 /** How long a worker has for a step without training, in ms. */
 const stepMs = 20_000
 /** How often a round is tried, and how long the coordinator waits for workers in between. */
-const attemptsMax = 2 + suspectParts
+export const privateAttemptsMax: number = 2 + suspectParts
 const retryMs = 1_000
-/** How often the coordinator looks whether there are enough workers. */
-const gatherStepMs = 100
 
 /** The mean change or gradient of a group, and what its members have sent. */
 interface GroupSum {
@@ -41,15 +39,12 @@ interface GroupSum {
 /** Trains rounds with secure aggregation. */
 export class PrivateRounds implements RoundTrainer {
   readonly #parts: RoundParts & { readonly random: Random }
-  readonly #deadline = new RoundDeadline()
   readonly #suspects = new Suspects()
-  /** A worker keeps its shard, since the data stays where it is. */
-  readonly #shards = new Map<AgentId, number>()
   /** Makes steps of gradients if the members share the noise, instead of training by themselves. */
   readonly #descent: NoisyDescent | undefined
-  /** Whether tasks have left since the round was last paid for. */
+  /** Whether tasks have left in this attempt. */
   #hasTrained = false
-  rejected = 0
+  #tookMs: number | undefined
 
   constructor(parts: RoundParts & { readonly random: Random }) {
     this.#parts = parts
@@ -57,38 +52,29 @@ export class PrivateRounds implements RoundTrainer {
     this.#descent = plan.privacy?.noiseBy === 'members' ? new NoisyDescent(plan) : undefined
   }
 
-  accepts(): boolean {
-    return true
+  /** Waits until an aggregation is possible, as long as that takes. */
+  async ready(attempt: number): Promise<void> {
+    if (attempt > 1) await sleep(this.#parts.clock, retryMs, this.#parts.signal)
+    await gather(this.#parts, { count: () => this.#cohort().length, wanted: this.#membersMin })
   }
 
-  async train(round: number, weights: Float32Array): Promise<TrainedRound> {
-    const { clock, signal, tell, payRepeat } = this.#parts
-    await this.#gather()
-    let reason = ''
-    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-      if (attempt > 0) {
-        tell({ kind: 'round-repeated', round: round + 1, reason })
-        await sleep(clock, retryMs, signal)
-        await this.#gather()
-        // An attempt can fail after its sum is known.
-        if (this.#hasTrained && !(await payRepeat(round))) break
-      }
-      this.#hasTrained = false
-      const cohort = this.#cohort()
-      const trained = await this.#attempt(round, weights, this.#members(cohort))
-      if (trained.ok) {
-        this.#suspects.succeeded()
-        return trained.value
-      }
-      this.#suspects.failed(cohort)
-      reason = trained.fault
-    }
-    const mend = 'a private round needs three workers, of which most stay to the end'
-    const message = `round ${round + 1} gave no sum (${reason}); ${mend}`
-    throw new LearningError('LEARNING_SWARM_FAILED', message)
+  async train(
+    round: number,
+    weights: Float32Array,
+    keepPayment: () => void,
+  ): Promise<Result<TrainedRound, string>> {
+    this.#hasTrained = false
+    const cohort = this.#cohort()
+    const trained =
+      cohort.length < this.#membersMin
+        ? err('members_too_few')
+        : await this.#attempt(round, weights, this.#members(cohort))
+    if (trained.ok) this.#suspects.succeeded()
+    else this.#suspects.failed(cohort)
+    // An attempt can also fail after its sum is known.
+    if (!this.#hasTrained) keepPayment()
+    return trained
   }
-
-  [Symbol.dispose](): void {}
 
   get #membersMin(): number {
     return this.#parts.plan.rule === undefined ? aggregationMembersMin : robustMembersMin
@@ -131,7 +117,7 @@ export class PrivateRounds implements RoundTrainer {
     const failed = sums.find((sum) => !sum.ok)
     // Half of the groups would be too few for a robust rule.
     if (failed !== undefined && 2 * updates.length <= sums.length) return failed
-    this.#deadline.learn(clock.monotonicMs() - startedMs)
+    this.#tookMs = clock.monotonicMs() - startedMs
     const { rule } = plan
     const changes = updates.map(({ change }) => change)
     const change = rule === undefined ? changes[0]! : combineRobustly(rule, changes)
@@ -166,7 +152,8 @@ export class PrivateRounds implements RoundTrainer {
     const { terms } = aggregation
     const summed = await collectSum(aggregation, workers, {
       ask: (...question) => this.#ask(...question),
-      taskFor: (worker) => tasks(this.#shards.get(worker) as number),
+      taskFor: (worker) =>
+        tasks(this.#parts.roster.members.findIndex(({ agent }) => agent === worker)),
       onTasks: () => {
         this.#hasTrained = true
       },
@@ -189,33 +176,15 @@ export class PrivateRounds implements RoundTrainer {
     return ok({ change: Float32Array.from(mean.value.change), shortShare: 1, sent })
   }
 
-  /** Waits until an aggregation is possible, as long as that takes. */
-  async #gather(): Promise<void> {
-    const { clock, signal, tell } = this.#parts
-    const wanted = this.#membersMin
-    let seen = -1
-    for (;;) {
-      const workers = this.#cohort().length
-      if (workers >= wanted) return
-      if (workers !== seen) tell({ kind: 'waiting', workers, wanted })
-      seen = workers
-      await sleep(clock, gatherStepMs, signal)
-    }
-  }
-
-  /** The workers that have a shard. A new worker gets one that is free. */
+  /** The workers that have a shard, which is their place in the roster. */
   #cohort(): AgentId[] {
-    const { coordinator, plan } = this.#parts
-    const workers = coordinator.workers.map(({ agent }) => agent)
-    for (const worker of this.#shards.keys())
-      if (!workers.includes(worker)) this.#shards.delete(worker)
-    const taken = new Set(this.#shards.values())
-    const free = Array.from({ length: plan.workers }, (_, at) => at).filter((at) => !taken.has(at))
-    for (const worker of workers) {
-      const shard = this.#shards.has(worker) ? undefined : free.shift()
-      if (shard !== undefined) this.#shards.set(worker, shard)
-    }
-    return [...this.#shards.keys()]
+    const { coordinator, roster, plan } = this.#parts
+    const seated = () =>
+      roster.members.map(({ agent }) => agent).filter((one) => coordinator.has(one))
+    for (const { agent } of coordinator.workers)
+      if (seated().length < plan.workers)
+        roster.admit({ agent }, (one) => !coordinator.has(one.agent))
+    return seated()
   }
 
   #tasks(round: number, weights: Float32Array) {
@@ -233,12 +202,13 @@ export class PrivateRounds implements RoundTrainer {
     const action = aggregationActions[step]
     const drop = (reason: string) => tell({ kind: 'member-dropped', worker, step, reason })
     try {
-      const options = { signal, timeoutMs: step === 'task' ? this.#deadline.ms : stepMs }
+      const timeoutMs = step === 'task' ? deadlineMs('digits', this.#tookMs) : stepMs
+      const options = { signal, timeoutMs }
       const answer = await agent.request(worker, 'coordination', { action, body }, options)
       const { action: answered, body: given } = answer.payload as Coordination
       const taken = answered === action ? take(given) : err('answer')
       if (taken.ok) return true
-      this.rejected += 1
+      this.#parts.roster.rejected += 1
       drop(taken.fault)
     } catch (error) {
       signal.throwIfAborted()
