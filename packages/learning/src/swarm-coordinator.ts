@@ -16,13 +16,14 @@ import { publicKeyOf } from '@myelin/identity'
 import { dropCheckpoint, loadCheckpoint, type RoundResult, saveCheckpoint } from './checkpoint.ts'
 import type { Dataset } from './dataset.ts'
 import { fitInputs } from './edges.ts'
-import { demand, LearningError } from './errors.ts'
+import { LearningError } from './errors.ts'
 import { evaluate } from './evaluation.ts'
 import { finiteOr, weightsToBytes } from './federated.ts'
 import { type Network, networkFromWeights } from './network.ts'
 import { firstNetwork, type SwarmPlan } from './plan.ts'
 import { receiptAction, receiptMessage } from './receipts/receipt-checker.ts'
 import { issueReceipts } from './receipts/round-receipt.ts'
+import { demandDefences } from './rounds/defences.ts'
 import { type RoundAttempt, type RoundTask, runRounds, trafficMeter } from './rounds/engine.ts'
 import { dismissWorkers } from './rounds/farewell.ts'
 import { gather } from './rounds/gather.ts'
@@ -93,6 +94,7 @@ type Report = TrainedRound & { readonly before: Float32Array }
  * update, or if failed attempts have used up the privacy budget before the first round.
  */
 export async function runSwarmCoordinator(options: SwarmCoordinatorOptions): Promise<SwarmOutcome> {
+  demandDefences('digits', options.plan, options.random)
   using training = new SwarmTraining(options)
   return await training.run()
 }
@@ -141,16 +143,6 @@ class SwarmTraining implements RoundTask<Report>, Disposable {
     const payRepeat = (round: number) => this.#payRepeat(round + 1)
     const coordinator = this.#coordinator
     const parts = { agent, coordinator, roster, clock, plan, signal, tell, payRepeat }
-    const needsRandom = plan.isPrivate === true || plan.hasSecondServer === true
-    const mend = 'private rounds need a source of randomness; pass random'
-    demand(!needsRandom || random !== undefined, 'LEARNING_OPTION_INVALID', mend)
-    const isHidden = needsRandom || plan.privacy !== undefined || plan.rule !== undefined
-    const needsUpdates = plan.strategy === 'scaffold' || plan.strategy === 'fedbuff'
-    demand(
-      !(needsUpdates && isHidden),
-      'LEARNING_OPTION_INVALID',
-      `${plan.strategy} needs plain updates and their mean; leave out the strategy or the protection`,
-    )
     if (plan.isPrivate === true && random) this.#trainer = new PrivateRounds({ ...parts, random })
     else this.#trainer = this.#resources.use(new TaskRounds({ ...parts, random }))
     this.#resources.use(

@@ -9,7 +9,6 @@ import { sha256 } from '@myelin/crypto'
 import type { Received } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { NeuralUpdate, TaskAssignment } from '@myelin/wire'
-import { demand } from './errors.ts'
 import { weightsToBytes } from './federated.ts'
 import { NoisyUpdates } from './noisy-updates.ts'
 import { paceOf, planRound } from './plan.ts'
@@ -60,11 +59,8 @@ export class TaskRounds implements RoundTrainer {
     this.#parts = parts
     const { plan, random } = parts
     this.#buffer = plan.strategy === 'fedbuff' ? [] : undefined
-    if (plan.privacy?.noiseBy !== undefined) {
-      const mend = 'noise needs a source of randomness; pass random'
-      demand(random !== undefined, 'LEARNING_OPTION_INVALID', mend)
-      this.#noisy = new NoisyUpdates(plan, random)
-    } else if (plan.privacy !== undefined)
+    if (plan.privacy?.noiseBy !== undefined) this.#noisy = new NoisyUpdates(plan, random!)
+    else if (plan.privacy !== undefined)
       this.#repeats = new TaskRepeats(parts.payRepeat, this.#refuse.bind(this))
     this.#handler = parts.agent.handle('neural-update', (message) => this.#takeUpdate(message))
   }

@@ -5,6 +5,8 @@
 import { err, ok } from '@myelin/base'
 import { is, type OptionRules } from '@myelin/base/options'
 import { checkOptionsStrictly, demand } from '../errors.ts'
+import type { RobustRule } from '../robust/rules.ts'
+import { demandDefences } from '../rounds/defences.ts'
 import { FederatedRound } from '../sessions/federated-round.ts'
 import { Channel, roleRules, type SessionAgent } from './channel.ts'
 import type { GatheredResult } from './coordinator.ts'
@@ -21,6 +23,8 @@ export interface RunBeaconOptions extends ParticipantOptions, GatheringOptions {
   readonly examplesMax?: number
   /** The highest root mean square that the weights of an update may have. */
   readonly rmsMax?: number
+  /** How updates are combined, if not by their mean. Each then counts the same. */
+  readonly rule?: RobustRule | undefined
 }
 
 const runBeaconRules: OptionRules<RunBeaconOptions> = {
@@ -29,6 +33,7 @@ const runBeaconRules: OptionRules<RunBeaconOptions> = {
   minParticipants: is.number,
   examplesMax: is.number,
   rmsMax: is.number,
+  rule: is.text,
   device: is.callback,
 }
 
@@ -65,10 +70,11 @@ export async function runBeacon(
 }
 
 function gathering(channel: Channel, members: Members, options: RunBeaconOptions): Work {
-  const { minParticipants = 1 } = options
+  const { minParticipants = 1, rule } = options
   const isCount = Number.isSafeInteger(minParticipants) && minParticipants >= 1
   demand(isCount, 'LEARNING_OPTION_INVALID', 'minParticipants must be a whole number from 1')
-  const bounds = { ...updateBounds(options), minParticipants }
+  demandDefences('devices', { workers: minParticipants, rule })
+  const bounds = { ...updateBounds(options), minParticipants, rule }
   const { clock } = channel
   return async (weights, task, signal) => {
     const { round, roundMs, withinMs, untilMs } = task

@@ -124,13 +124,14 @@ function sessionOf(options: RunSessionOptions): FederatedSession {
     limits: is.object,
     examplesMax: is.number,
     rmsMax: is.number,
+    rule: is.text,
   })
   checkOptionsStrictly('config.limits', config.limits ?? {}, {
     batteryMin: is.number,
     memoryBytesMin: is.number,
     transferSecMax: is.number,
   })
-  const { strategy = 'fedavg' } = config
+  const { strategy = 'fedavg', rule } = config
   const { batteryMin = 0, memoryBytesMin = 0, transferSecMax = Infinity } = config.limits ?? {}
   const check = (isRight: boolean, mend: string) => demand(isRight, 'LEARNING_OPTION_INVALID', mend)
   const usable = strategies.filter((name) => !localStrategies.includes(name))
@@ -159,7 +160,7 @@ function sessionOf(options: RunSessionOptions): FederatedSession {
   const limits = { batteryMin, memoryBytesMin, transferSecMax }
   const terms = { sessionId, targetParticipants, minParticipants, maxRounds, roundTimeoutSec }
   return new FederatedSession(
-    { ...terms, convergenceThreshold, config: { strategy, limits, ...updateBounds(config) } },
+    { ...terms, convergenceThreshold, config: { strategy, rule, limits, ...updateBounds(config) } },
     weights.slice(),
   )
 }

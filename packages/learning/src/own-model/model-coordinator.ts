@@ -5,6 +5,7 @@
 import { ok, type Result, sleep } from '@myelin/base'
 import { demand, LearningError } from '../errors.ts'
 import { aggregationMembersMin } from '../limits.ts'
+import { demandDefences } from '../rounds/defences.ts'
 import { type RoundAttempt, type RoundTask, runRounds, trafficMeter } from '../rounds/engine.ts'
 import { dismissWorkers } from '../rounds/farewell.ts'
 import { gather } from '../rounds/gather.ts'
@@ -39,13 +40,7 @@ const attemptsMax = 3
  * `myelin.swarm.work` in Python. Rejects with `LEARNING_SWARM_FAILED` if a round has no usable update, or no worker.
  */
 export async function runModelCoordinator(options: ModelCoordinatorOptions): Promise<ModelOutcome> {
-  const { isPrivate, workers, rule, examplesMax, weightMax } = options.plan
-  const isMaskable = workers >= aggregationMembersMin && !(rule ?? examplesMax ?? weightMax)
-  demand(
-    isPrivate !== true || (isMaskable && options.random !== undefined),
-    'LEARNING_OPTION_INVALID',
-    'a private training needs "random" and three workers, and can have neither a rule nor bounds',
-  )
+  demandDefences('model', options.plan, options.random)
   using training = new ModelTraining(options)
   return await training.run()
 }

@@ -8,19 +8,19 @@ import { combineRobustly, type RobustRule } from '../robust/rules.ts'
 export function roundAverage(bounds: UpdateBounds, rule?: RobustRule): WeightAverage & Disposable {
   if (rule === undefined) return weightAverage(bounds)
   const vectors: Float32Array[] = []
-  let examples = 0
+  const examples: number[] = []
   return {
     get updates() {
       return vectors.length
     },
     get examples() {
-      return examples
+      return winsorisedSum(examples)
     },
     add(update) {
       const checked = checkUpdate(update, bounds)
       if (!checked.ok) return checked
-      vectors.push(update.weights)
-      examples += update.examples
+      vectors.push(update.weights.slice())
+      examples.push(update.examples)
       return checked
     },
     finish() {
@@ -30,4 +30,12 @@ export function roundAverage(bounds: UpdateBounds, rule?: RobustRule): WeightAve
     },
     [Symbol.dispose]() {},
   }
+}
+
+/** The highest and the lowest third count as the nearest other value, so a third of liars stays among the honest. */
+export function winsorisedSum(values: readonly number[]): number {
+  const sorted = Float64Array.from(values).sort()
+  const cut = Math.floor(values.length / 3)
+  const [low, high] = [sorted[cut]!, sorted.at(-1 - cut)!]
+  return sorted.reduce((sum, value) => sum + Math.max(low, Math.min(high, value)), 0)
 }

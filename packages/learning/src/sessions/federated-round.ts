@@ -3,7 +3,9 @@
 // any number of tiers.
 
 import { err, ok, type Result } from '@myelin/base'
-import { type UpdateFault, type WeightUpdate, weightAverage } from '../federated.ts'
+import type { UpdateFault, WeightAverage, WeightUpdate } from '../federated.ts'
+import type { RobustRule } from '../robust/rules.ts'
+import { roundAverage } from '../rounds/average.ts'
 import type { ControlVariates } from './control-variates.ts'
 import { renewWeights } from './staleness.ts'
 
@@ -21,6 +23,8 @@ export interface FederatedRoundOptions {
   readonly examplesMax?: number
   /** The highest root mean square that the weights of an update may have. */
   readonly rmsMax?: number
+  /** How updates are combined, if not by their mean. Each then counts the same. */
+  readonly rule?: RobustRule | undefined
   /** What the participants that are still busy have begun with (`fedbuff`). */
   readonly busy?: ReadonlyMap<string, RoundBeginning>
   /** The round is over when so many updates have come, instead of all. */
@@ -56,7 +60,7 @@ export class FederatedRound {
   readonly options: FederatedRoundOptions
   readonly #participants: Set<string>
   readonly #waiting: Set<string>
-  readonly #average: ReturnType<typeof weightAverage>
+  readonly #average: WeightAverage
   readonly #refusals = new Map<RoundFault, number>()
 
   constructor(options: FederatedRoundOptions) {
@@ -65,7 +69,7 @@ export class FederatedRound {
     this.#participants = new Set(options.participants)
     const { examplesMax, rmsMax } = options
     const bounds = { ...(examplesMax && { examplesMax }), ...(rmsMax && { rmsMax }) }
-    this.#average = weightAverage({ length: options.weights.length, ...bounds })
+    this.#average = roundAverage({ length: options.weights.length, ...bounds }, options.rule)
   }
 
   /** The participants that have sent nothing usable yet. */

@@ -4,6 +4,8 @@
 
 import { demand } from '../errors.ts'
 import type { WeightUpdate } from '../federated.ts'
+import type { RobustRule } from '../robust/rules.ts'
+import { demandDefences } from '../rounds/defences.ts'
 import { ControlVariates } from './control-variates.ts'
 import { type DeviceFault, type DeviceLimits, type DeviceState, deviceFault } from './device.ts'
 import {
@@ -23,6 +25,8 @@ export interface FLConfig {
   readonly examplesMax?: number
   /** The highest root mean square that the weights of an update may have. */
   readonly rmsMax?: number
+  /** How updates are combined, if not by their mean. Each then counts the same. */
+  readonly rule?: RobustRule | undefined
 }
 
 /**
@@ -87,6 +91,8 @@ export class FederatedSession {
       'LEARNING_OPTION_INVALID',
       'a session needs a round, time for it, and a target of at least minParticipants',
     )
+    const { rule, strategy } = terms.config
+    demandDefences('devices', { workers: minParticipants, rule, strategy })
     this.#terms = terms
     this.#optimiser = new ServerOptimiser(terms.config)
     this.#weights = weights
@@ -162,6 +168,7 @@ export class FederatedSession {
       deadlineMs: nowMs + roundTimeoutSec * 1000,
       ...(config.examplesMax && { examplesMax: config.examplesMax }),
       ...(config.rmsMax && { rmsMax: config.rmsMax }),
+      ...(config.rule && { rule: config.rule }),
       ...this.#furtherTerms(candidates.length),
     })
     return this.#open

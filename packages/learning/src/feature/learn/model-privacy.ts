@@ -1,9 +1,13 @@
 // What --private and --epsilon mean for your own model.
 
 import { usageError } from '@myelin/command'
-import { aggregationMembersMin, taskClipMin, taskNoiseMax } from '../../limits.ts'
+import { taskClipMin, taskNoiseMax } from '../../limits.ts'
 import type { ModelPlan } from '../../own-model/model-events.ts'
-import { type PrivacyOptionValues, positiveNumber } from '../swarm/privacy-options.ts'
+import {
+  type PrivacyOptionValues,
+  positiveNumber,
+  refuseConflicts,
+} from '../swarm/privacy-options.ts'
 
 /** The norm of a worker's change in one round. */
 const clipByDefault = 1
@@ -12,7 +16,8 @@ type Given = Partial<PrivacyOptionValues>
 
 /** Adds secure aggregation and the budget, with the least noise that lasts for all rounds. */
 export async function withModelPrivacy(plan: ModelPlan, given: Given): Promise<ModelPlan> {
-  const masked = given.private === true ? withMasks(plan) : plan
+  const masked = given.private === true ? { ...plan, isPrivate: true } : plan
+  refuseConflicts('model', masked)
   const epsilon = positiveNumber('epsilon', given.epsilon)
   if (given['noise-by'] !== undefined && given['noise-by'] !== 'workers')
     throw usageError('the workers of your own model add the noise; leave out --noise-by')
@@ -35,14 +40,4 @@ export async function withModelPrivacy(plan: ModelPlan, given: Given): Promise<M
     if (value < taskClipMin || value > taskNoiseMax)
       throw usageError(`--${name} must be from ${taskClipMin} to ${taskNoiseMax}`)
   return { ...masked, privacy: { epsilon, clip, noise } }
-}
-
-function withMasks(plan: ModelPlan): ModelPlan {
-  if (plan.workers < aggregationMembersMin)
-    throw usageError('--private needs at least three workers; raise --agents')
-  const needs = { average: plan.rule, 'max-rows': plan.examplesMax, 'max-weight': plan.weightMax }
-  const [name] = Object.entries(needs).find(([, value]) => value !== undefined) ?? []
-  if (name !== undefined)
-    throw usageError(`--${name} needs single updates, which --private hides; leave one of them out`)
-  return { ...plan, isPrivate: true }
 }

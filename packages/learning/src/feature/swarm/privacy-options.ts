@@ -3,6 +3,7 @@
 import type { OptionSpecs } from '@myelin/command'
 import { usageError } from '@myelin/command'
 import type { NoiseSource, PlanPrivacy, SwarmPlan } from '../../plan.ts'
+import { conflictIn } from '../../rounds/defences.ts'
 
 const noiseNames = ['workers', 'coordinator', 'tree'] as const satisfies readonly (
   | 'workers'
@@ -80,27 +81,10 @@ export async function withBudget(
 
 /** Workers that hide their updates from the coordinator can share the noise. */
 function noiseSource(plan: SwarmPlan, options: PrivacyOptionValues): NoiseSource | undefined {
-  const { 'noise-by': text } = options
-  const name = noiseNames.find((one) => one === (text ?? 'workers'))
-  if (name === undefined) {
-    const shown = JSON.stringify(text?.slice(0, 40))
-    throw usageError(`unknown --noise-by ${shown}; use one of ${noiseNames.join(', ')}`)
-  }
+  const name = choiceOf('noise-by', options['noise-by'] ?? 'workers', noiseNames)
   if (name === 'workers' && !options.private) return undefined
-  if (name !== 'workers' && options.private)
-    throw usageError(
-      `--private hides the updates from the coordinator; leave out --noise-by ${name}`,
-    )
-  const { compression, strategy, proximal, hasSecondServer, rule } = plan
-  const others = {
-    '--compress': compression,
-    '--strategy': strategy ?? proximal,
-    '--two-servers': hasSecondServer,
-    '--average': options.private ? undefined : rule,
-  }
-  const other = Object.entries(others).find(([, value]) => value !== undefined)
-  if (other !== undefined)
-    throw usageError(`this noise belongs to the mean of all gradients; leave out ${other[0]}`)
+  if ((plan.strategy ?? plan.proximal) !== undefined)
+    throw usageError('this noise belongs to the mean of all gradients; leave out --strategy')
   return name === 'workers' ? 'members' : name
 }
 
@@ -132,4 +116,16 @@ export function positiveNumber(name: string, text: string | undefined): number |
   throw usageError(
     `--${name} ${JSON.stringify(text.slice(0, 40))} is not a number above 0, such as 8`,
   )
+}
+
+export function choiceOf<Name>(option: string, text: string, names: readonly Name[]): Name {
+  const name = names.find((one) => one === text)
+  if (name !== undefined) return name
+  const shown = JSON.stringify(text.slice(0, 40))
+  throw usageError(`unknown --${option} ${shown}; use one of ${names.join(', ')}`)
+}
+
+export function refuseConflicts(...plan: Parameters<typeof conflictIn>): void {
+  const conflict = conflictIn(...plan)
+  if (conflict !== undefined) throw usageError(conflict)
 }

@@ -6,19 +6,11 @@ import { usageError } from '@myelin/command'
 import type { Compression } from '../../compression/compressions.ts'
 import type { models } from '../../models/named-models.ts'
 import type { SwarmPlan } from '../../plan.ts'
-import type { RobustRule } from '../../robust/rules.ts'
+import { type RobustRule, robustRules } from '../../robust/rules.ts'
 import type { Strategy } from '../../sessions/server-optimiser.ts'
-import { privacyOptions, withBudget } from './privacy-options.ts'
+import { choiceOf, privacyOptions, refuseConflicts, withBudget } from './privacy-options.ts'
 
-/** The mean, and the rules of @myelin/learning, which loads slowly. */
-const averages = [
-  'mean',
-  'trimmed-mean',
-  'median',
-  'krum',
-  'multi-krum',
-  'geometric-median',
-] as const satisfies readonly ('mean' | RobustRule)[]
+const averages = ['mean', ...robustRules] as const
 
 const strategyNames = [
   'fedavg',
@@ -44,6 +36,8 @@ const modelNames = ['dense', 'convolution'] as const satisfies readonly (
 )[]
 /** The force of fedprox. */
 const proximal = 0.01
+/** The hidden layer is small, since both servers check each bit of an update. */
+const twoServers = { hasSecondServer: true, shape: [784, 32, 10] } as const
 
 export const trainingOptions = {
   agents: {
@@ -141,22 +135,12 @@ export async function planOf(
   filesCount?: number,
   losses = 0,
 ): Promise<SwarmPlan> {
-  const { aggregationMembersMin, defaultPlan, mnistPlan, robustMembersMin } = await import(
-    '../../index.ts'
-  )
+  const { defaultPlan, mnistPlan } = await import('../../index.ts')
   const base =
     options.data === undefined
       ? defaultPlan
       : { ...mnistPlan, examples: filesCount ?? mnistPlan.examples }
   const workers = wholeNumber('agents', options.agents, 1, agentsMax) ?? base.workers
-  const rule = ruleOf(options.average)
-  const needed = rule.rule === undefined ? aggregationMembersMin : robustMembersMin
-  if (options['two-servers'] && workers < aggregationMembersMin + losses)
-    throw usageError(`--two-servers needs --agents ${aggregationMembersMin + losses} or more`)
-  if (options.private && workers < needed + losses) {
-    const what = rule.rule === undefined ? '--private' : `--private with --average ${rule.rule}`
-    throw usageError(`${what} needs --agents ${needed + losses} or more`)
-  }
   const seed = wholeNumber('seed', options.seed, 0, seedMax)
   const plan = {
     ...base,
@@ -167,13 +151,16 @@ export async function planOf(
       wholeNumber('examples', options.examples, workers, filesCount ?? examplesMax) ??
       base.examples,
     ...(options.private && { isPrivate: true as const }),
-    ...rule,
-    ...compressionOf(options),
-    ...twoServers(options),
+    ...ruleOf(options.average),
+    ...(options.compress !== undefined && {
+      compression: choiceOf('compress', options.compress, compressionNames),
+    }),
+    ...(options['two-servers'] && twoServers),
     ...(await networkOf(options)),
     ...strategyOf(options),
   }
   const budgeted = await withBudget(plan, options)
+  refuseConflicts('digits', budgeted, { spare: losses })
   // Three separate random streams for training digits, test digits and weights.
   return seed === undefined
     ? budgeted
@@ -181,14 +168,9 @@ export async function planOf(
 }
 
 export function ruleOf(text = 'mean'): { readonly rule?: RobustRule } {
-  const rule = averages.find((name) => name === text)
-  if (rule !== undefined) return rule === 'mean' ? {} : { rule }
-  const shown = JSON.stringify(text.slice(0, 40))
-  throw usageError(`unknown --average ${shown}; use one of ${averages.join(', ')}`)
+  const rule = choiceOf('average', text, averages)
+  return rule === 'mean' ? {} : { rule }
 }
-
-/** Options that hide updates from the coordinator, or keep it from taking their mean. */
-const protections = ['private', 'two-servers', 'average', 'epsilon'] as const
 
 /** What each strategy changes about the plan. Gradients that are corrected need no momentum. */
 const strategyChanges: Readonly<Record<(typeof strategyNames)[number], Partial<SwarmPlan>>> = {
@@ -204,36 +186,14 @@ const strategyChanges: Readonly<Record<(typeof strategyNames)[number], Partial<S
 }
 
 export function strategyNameOf(text = 'fedavg'): (typeof strategyNames)[number] {
-  const name = strategyNames.find((candidate) => candidate === text)
-  if (name !== undefined) return name
-  const shown = JSON.stringify(text.slice(0, 40))
-  throw usageError(`unknown --strategy ${shown}; use one of ${strategyNames.join(', ')}`)
+  return choiceOf('strategy', text, strategyNames)
 }
 
 function strategyOf(options: TrainingOptionValues): Partial<SwarmPlan> {
   const name = strategyNameOf(options.strategy)
-  const protection = protections.find(
-    (option) => options[option] && !(option === 'average' && options.average === 'mean'),
-  )
-  const needsUpdates = name === 'scaffold' || name === 'fedbuff'
-  if (protection !== undefined && (needsUpdates || (name === 'diloco' && protection === 'epsilon')))
-    throw usageError(
-      `--strategy ${name} cannot be combined with --${protection}; leave out one of them`,
-    )
+  if (name === 'diloco' && options.epsilon)
+    throw usageError('--strategy diloco cannot be combined with --epsilon; leave one of them out')
   return strategyChanges[name]
-}
-
-function compressionOf(options: TrainingOptionValues): Pick<SwarmPlan, 'compression'> {
-  const { compress } = options
-  if (compress === undefined) return {}
-  const compression = compressionNames.find((candidate) => candidate === compress)
-  if (compression === undefined) {
-    const shown = JSON.stringify(compress.slice(0, 40))
-    throw usageError(`unknown --compress ${shown}; use one of ${compressionNames.join(', ')}`)
-  }
-  if (options.private)
-    throw usageError('masked updates cannot be compressed; leave out --compress or --private')
-  return { compression }
 }
 
 /** Deeper networks need smaller steps than the default one. */
@@ -259,19 +219,6 @@ async function networkOf({
     )
   }
   return { model: layers, shape, learningRate: modelLearningRate }
-}
-
-/** The layer between pixels and digits, since both servers check each bit of an update. */
-const hiddenUnits = 32
-
-function twoServers(
-  options: TrainingOptionValues,
-): Partial<Pick<SwarmPlan, 'hasSecondServer' | 'shape'>> {
-  if (!options['two-servers']) return {}
-  const other = (['private', 'compress', 'average'] as const).find((name) => options[name])
-  if (other !== undefined)
-    throw usageError(`--two-servers cannot be combined with --${other}; leave out one of them`)
-  return { hasSecondServer: true, shape: [784, hiddenUnits, 10] }
 }
 
 /** The options as command-line words, for a child process. */
