@@ -10,18 +10,7 @@ import { ByteReader, ByteWriter, equalBytes, type Store } from '@myelin/base'
 import { weightsFromBytes, weightsToBytes } from './federated.ts'
 import { taskRoundMax } from './limits.ts'
 import type { SwarmPlan } from './plan.ts'
-
-/** The result of one round. */
-export interface RoundResult {
-  /** The number of the round, from 1. */
-  readonly round: number
-  /** The accuracy on the test set, from 0 to 1. */
-  readonly accuracy: number
-  /** The bytes that the coordinator has sent and received. */
-  readonly bytes: number
-  /** The messages that the coordinator has sent and received. */
-  readonly messages: number
-}
+import type { RoundResult } from './rounds/events.ts'
 
 /** The state of a training after a round. */
 export interface Checkpoint {

@@ -23,7 +23,7 @@
  * ```
  */
 
-export { type Checkpoint, loadCheckpoint, type RoundResult, saveCheckpoint } from './checkpoint.ts'
+export { type Checkpoint, loadCheckpoint, saveCheckpoint } from './checkpoint.ts'
 export {
   type Compression,
   type CompressionFault,
@@ -176,6 +176,7 @@ export {
 } from './replicated-coordinator.ts'
 export { ChangeClip, type ChangeClipOptions } from './robust/change-clip.ts'
 export { combineRobustly, type RobustRule, robustRules } from './robust/rules.ts'
+export type { RoundResult, SwarmEvent, WorkerEvent } from './rounds/events.ts'
 export {
   Aggregation,
   type AggregationFault,
@@ -243,7 +244,6 @@ export {
   type SwarmCoordinatorOptions,
   type SwarmOutcome,
 } from './swarm-coordinator.ts'
-export type { SwarmEvent, WorkerEvent } from './swarm-events.ts'
 export { runSwarmWorker, type SwarmWorkerOptions, type WorkerPrivacy } from './swarm-worker.ts'
 export {
   decodeTask,

@@ -11,13 +11,13 @@ import { Refusal } from '@myelin/fabric'
 import { checkpointPath, loadCheckpoint } from './checkpoint.ts'
 import { LearningError } from './errors.ts'
 import { firstNetwork } from './plan.ts'
+import type { SwarmEvent } from './rounds/events.ts'
 import { accountPath } from './swarm-budget.ts'
 import {
   runSwarmCoordinator,
   type SwarmCoordinatorOptions,
   type SwarmOutcome,
 } from './swarm-coordinator.ts'
-import type { SwarmEvent } from './swarm-events.ts'
 
 /** What the coordinators need of the cluster that they share. `agent.cluster` has it. */
 export interface TrainingCluster {

@@ -4,7 +4,7 @@ import { sha256 } from '@myelin/crypto'
 import { type Received, Refusal } from '@myelin/fabric'
 import { type AgentId, publicKeyOf } from '@myelin/identity'
 import { type Coordination, checks, schemaType } from '@myelin/wire'
-import type { WorkerEvent } from '../swarm-events.ts'
+import type { WorkerEvent } from '../rounds/events.ts'
 import {
   checkReceipt,
   type OwnPart,

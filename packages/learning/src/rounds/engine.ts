@@ -4,7 +4,7 @@
 
 import type { Result } from '@myelin/base'
 import type { Agent } from '@myelin/fabric'
-import type { SwarmEvent } from '../swarm-events.ts'
+import type { SwarmEvent } from './events.ts'
 
 export type RoundEvent = Extract<
   SwarmEvent,

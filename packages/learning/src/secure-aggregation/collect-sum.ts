@@ -5,7 +5,7 @@ import { err, ok, type Random, type Result } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import { type AgentId, publicKeyOf } from '@myelin/identity'
 import { aggregationMembersMin } from '../limits.ts'
-import type { SentUpdate } from '../swarm-events.ts'
+import type { SentUpdate } from '../rounds/events.ts'
 import { Aggregation } from './aggregation.ts'
 import { wordsOf } from './masks.ts'
 import {

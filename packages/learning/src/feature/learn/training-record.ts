@@ -10,7 +10,7 @@ import type { OptionSpecs } from '@myelin/command'
 import { CliError } from '@myelin/command'
 import type { ModelEvent, RoundGaps } from '../../own-model/model-events.ts'
 import type { SwarmPlan } from '../../plan.ts'
-import type { SwarmEvent } from '../../swarm-events.ts'
+import type { SwarmEvent } from '../../rounds/events.ts'
 import type { CoordinatorLine } from '../swarm/events.ts'
 import type { LearnOptionValues } from './learn-options.ts'
 

@@ -1,11 +1,10 @@
 // The events that the processes of a swarm write to their standard outputs, as one JSON value per
 // line. The supervisor validates them, although they come from its own children.
 
-import type { RoundResult } from '../../checkpoint.ts'
 import type { Prio3Choice } from '../../prio3/engines/prio3-gpu.ts'
 import type { LeadershipEvent } from '../../replicated-coordinator.ts'
+import type { RoundResult, SwarmEvent, WorkerEvent } from '../../rounds/events.ts'
 import type { SwarmOutcome } from '../../swarm-coordinator.ts'
-import type { SwarmEvent, WorkerEvent } from '../../swarm-events.ts'
 
 export type CoordinatorLine =
   | { readonly event: 'listening'; readonly agent: string; readonly addresses: readonly string[] }

@@ -1,12 +1,8 @@
-// What the coordinator of a training reports, and what each way of training a round needs and gives.
+// What the coordinator and the workers of a training report.
 
-import type { Clock, Result } from '@myelin/base'
-import type { Agent, Coordinator, CoordinatorEvent } from '@myelin/fabric'
+import type { CoordinatorEvent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
-import type { StatusUpdate, TaskAssignment } from '@myelin/wire'
-import type { RoundResult } from './checkpoint.ts'
-import type { SwarmPlan } from './plan.ts'
-import type { Roster } from './rounds/roster.ts'
+import type { StatusUpdate } from '@myelin/wire'
 
 /** What the coordinator reports to `onEvent`. */
 export type SwarmEvent =
@@ -69,45 +65,20 @@ export type WorkerEvent =
   /** The coordinator has finished its training. It may begin another one. */
   | { readonly kind: 'training-ended' }
 
-/** What a round needs of the coordinator. */
-export interface RoundParts {
-  readonly agent: Agent
-  readonly coordinator: Coordinator
-  readonly roster: Roster
-  readonly clock: Clock
-  readonly plan: SwarmPlan
-  readonly signal: AbortSignal
-  readonly tell: (event: SwarmEvent) => void
-  /** Pays for training round `round`, from 0, once more. Resolves to false if the privacy budget is too small. */
-  readonly payRepeat: (round: number) => Promise<boolean>
+/** The result of one round. */
+export interface RoundResult {
+  /** The number of the round, from 1. */
+  readonly round: number
+  /** The accuracy on the test set, from 0 to 1. */
+  readonly accuracy: number
+  /** The bytes that the coordinator has sent and received. */
+  readonly bytes: number
+  /** The messages that the coordinator has sent and received. */
+  readonly messages: number
 }
 
 /** An update that went into a round. */
 export interface SentUpdate {
   readonly worker: AgentId
   readonly commitment: Uint8Array
-}
-
-/** The result of a round. */
-export interface TrainedRound {
-  /** The new weights of the global network. */
-  readonly weights: Float32Array
-  /** How many workers have contributed. */
-  readonly updates: number
-  /** What each of them has sent, as its SHA-256. */
-  readonly sent: readonly SentUpdate[]
-}
-
-/** One way of training with the workers, such as with or without secure aggregation. */
-export interface RoundTrainer {
-  /** Waits for the workers that an attempt needs. */
-  ready?(attempt: number): Promise<void>
-  /** Whether a task may leave for this worker. By default, it may. */
-  releases?(worker: AgentId, task: TaskAssignment): Promise<boolean> | boolean
-  /** Makes one attempt at round `round`, from 0. */
-  train(
-    round: number,
-    weights: Float32Array,
-    keepPayment: () => void,
-  ): Promise<Result<TrainedRound, string>>
 }
