@@ -176,7 +176,7 @@ export {
 } from './replicated-coordinator.ts'
 export { ChangeClip, type ChangeClipOptions } from './robust/change-clip.ts'
 export { combineRobustly, type RobustRule, robustRules } from './robust/rules.ts'
-export type { RoundResult, SwarmEvent, WorkerEvent } from './rounds/events.ts'
+export type { RoundResult, SwarmEvent, TaskParameters, WorkerEvent } from './rounds/events.ts'
 export {
   Aggregation,
   type AggregationFault,
@@ -251,7 +251,6 @@ export {
   loadShard,
   runTask,
   type TaskFault,
-  type TaskParameters,
   type TaskResult,
   type TaskSource,
   type TrainingTask,

@@ -10,16 +10,12 @@ import { type WeightUpdate, weightsFromBytes } from './federated.ts'
 import { networkFromWeights, parameterCount } from './network.ts'
 import { type ClippedGradient, clippedGradient } from './privacy/clipped-gradient.ts'
 import type { GradientRequest } from './privacy/gradient-request.ts'
+import type { PrivacyUse } from './privacy/ledger.ts'
+import { sumCost } from './privacy/summed-gradients.ts'
+import type { TaskParameters } from './rounds/events.ts'
 import { shardRange } from './shard.ts'
-import {
-  decodeTask,
-  loadShard,
-  runTask,
-  type TaskParameters,
-  type TaskResult,
-  type TrainingTask,
-} from './task.ts'
-import type { TaskAccount } from './task-account.ts'
+import { decodeTask, loadShard, runTask, type TaskResult, type TrainingTask } from './task.ts'
+import { refusal, type TaskAccount } from './task-account.ts'
 
 /** What a trainer needs of its worker. */
 export interface ShardTrainerParts {
@@ -129,11 +125,8 @@ export class ShardTrainer {
         'LEARNING_TASK_INVALID',
         `task ${taskId} has no usable weights: ${weights.fault}`,
       )
-    await this.#parts.account?.enter(
-      task.value,
-      this.#dataOf(task.value).count,
-      received.noiseShare,
-    )
+    const use = () => useOf(task.value, this.#dataOf(task.value).count, received.noiseShare)
+    await this.#parts.account?.spend(use)
     return { task: task.value, weights: weights.value, length }
   }
 
@@ -177,4 +170,24 @@ export class ShardTrainer {
     if (this.#shard?.key !== key) this.#shard = { key, data: loadShard(task, this.#parts.whole) }
     return this.#shard.data
   }
+}
+
+/** What a task on so many examples costs. Throws if that is unknown. */
+export function useOf(task: TrainingTask, examples: number, noiseShare = 0): PrivacyUse {
+  const { privacy, gradient, epochs, shape, model } = task
+  // One other label would move many examples into the shard or out of it.
+  if (task.source === 'idx' && task.classesPerShard > 0)
+    throw refusal('the task chooses the examples of this worker by their labels')
+  const batchSize = Math.min(task.batchSize, examples)
+  if (privacy !== undefined)
+    return {
+      rate: batchSize / examples,
+      steps: epochs * Math.ceil(examples / batchSize),
+      noise: privacy.noise,
+    }
+  const noise = (gradient?.noise ?? 0) * Math.sqrt(noiseShare)
+  // Without noise by the members, the coordinator sees the gradient.
+  if (noise === 0)
+    throw refusal('the task does not hide the examples of this worker from the coordinator')
+  return { ...sumCost(parameterCount(shape, model), task.examples), noise }
 }

@@ -1,14 +1,11 @@
 // The account that a worker keeps of its own examples, so that it need not trust the coordinator with them. It
-// computes what each task tells about an example, and refuses the task if that is too much or unknown.
+// refuses a task that would tell too much about an example, or whose cost is unknown.
 
 import type { Store } from '@myelin/base'
 import { LearningError } from './errors.ts'
 import { accountKindsMax } from './limits.ts'
-import { parameterCount } from './network.ts'
 import { type PrivacyBudget, PrivacyLedger, type PrivacyUse } from './privacy/ledger.ts'
-import { sumCost } from './privacy/summed-gradients.ts'
 import { loadUses, saveUses } from './privacy/worker-uses.ts'
-import type { TrainingTask } from './task.ts'
 
 /** The latest entry into each store. Entries follow each other, also those of several workers with one store. */
 const entries = new WeakMap<object, Promise<unknown>>()
@@ -36,19 +33,6 @@ export class TaskAccount {
     return this.#refusal.signal
   }
 
-  /**
-   * Enters a task on so many examples, and resolves when that is stored. `noiseShare` is the part of the variance of
-   * shared noise on which the worker can rely. Throws `LEARNING_TASK_INVALID` if the worker should not do the task.
-   */
-  enter(task: TrainingTask, examples: number, noiseShare = 0): Promise<void> {
-    return this.#inTurn(() => useOf(task, examples, noiseShare))
-  }
-
-  /** Does the same for a use whose cost the caller knows. */
-  spend(use: PrivacyUse): Promise<void> {
-    return this.#inTurn(() => use)
-  }
-
   /** What has been spent so far, as ε. */
   get spent(): number {
     return this.#ledger.spent
@@ -58,9 +42,10 @@ export class TaskAccount {
     return this.#ledger.uses
   }
 
-  async #inTurn(use: () => PrivacyUse): Promise<void> {
+  /** Resolves when the use is stored. Throws `LEARNING_TASK_INVALID` if the worker should not do the task. */
+  async spend(use: PrivacyUse | (() => PrivacyUse)): Promise<void> {
     const queue = this.#store ?? this
-    const enter = () => this.#enter(use())
+    const enter = () => this.#enter(typeof use === 'function' ? use() : use)
     const entered = (entries.get(queue) ?? Promise.resolve()).then(enter, enter)
     entries.set(queue, entered)
     try {
@@ -97,26 +82,6 @@ export class TaskAccount {
   }
 }
 
-/** Throws for a task whose cost is unknown. */
-function useOf(task: TrainingTask, examples: number, noiseShare: number): PrivacyUse {
-  const { privacy, gradient, epochs, shape, model } = task
-  // One other label would move many examples into the shard or out of it.
-  if (task.source === 'idx' && task.classesPerShard > 0)
-    throw refusal('the task chooses the examples of this worker by their labels')
-  const batchSize = Math.min(task.batchSize, examples)
-  if (privacy !== undefined)
-    return {
-      rate: batchSize / examples,
-      steps: epochs * Math.ceil(examples / batchSize),
-      noise: privacy.noise,
-    }
-  const noise = (gradient?.noise ?? 0) * Math.sqrt(noiseShare)
-  // Without noise by the members, the coordinator sees the gradient.
-  if (noise === 0)
-    throw refusal('the task does not hide the examples of this worker from the coordinator')
-  return { ...sumCost(parameterCount(shape, model), task.examples), noise }
-}
-
-function refusal(reason: string): LearningError {
+export function refusal(reason: string): LearningError {
   return new LearningError('LEARNING_TASK_INVALID', reason)
 }

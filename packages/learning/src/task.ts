@@ -32,6 +32,7 @@ import { type OptimiserName, optimisers } from './models/optimiser.ts'
 import { countParameters, modelOf, type NetworkShape, networkFromWeights } from './network.ts'
 import type { ExamplePrivacy } from './privacy/example-privacy.ts'
 import { decodeRequest, encodeRequest, type GradientRequest } from './privacy/gradient-request.ts'
+import type { TaskParameters } from './rounds/events.ts'
 import { SeededRandom } from './seeded-random.ts'
 import { partitionByLabel, partitionIid, type Shard, shardRange } from './shard.ts'
 import { type TrainingProgress, type TrainingReport, trainSteps } from './training.ts'
@@ -86,9 +87,6 @@ export interface TrainingTask {
   /** Whether the weights are followed by a correction of the gradients (see `ControlVariates`). */
   readonly hasCorrection?: true
 }
-
-/** A task in the form in which a message carries it. */
-export type TaskParameters = Record<string, number | string | boolean>
 
 /** Why a task is refused. */
 export type TaskFault =

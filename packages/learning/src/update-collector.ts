@@ -7,8 +7,8 @@ import { readChange } from './compression/compressions.ts'
 import { checkUpdate, type UpdateBounds, type WeightUpdate, weightsFromBytes } from './federated.ts'
 import { type SwarmPlan, swarmModel } from './plan.ts'
 import { roundAverage } from './rounds/average.ts'
+import type { TaskParameters } from './rounds/events.ts'
 import { renewWeights } from './sessions/staleness.ts'
-import type { TaskParameters } from './task.ts'
 
 /** An update that can be counted. */
 export interface ReadUpdate {

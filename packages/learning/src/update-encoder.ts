@@ -4,8 +4,8 @@
 import type { NeuralUpdate } from '@myelin/wire'
 import type { ErrorFeedback } from './compression/error-feedback.ts'
 import { weightsToBytes } from './federated.ts'
+import type { TaskParameters } from './rounds/events.ts'
 import type { TrainedTask } from './shard-trainer.ts'
-import type { TaskParameters } from './task.ts'
 import { halvedEncoding } from './two-servers/messages.ts'
 import { protectChange, type UploadParts } from './two-servers/upload.ts'
 

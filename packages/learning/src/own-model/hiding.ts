@@ -7,8 +7,8 @@
 import { concatBytes, utf8Decode, utf8Encode } from '@myelin/base'
 import type { TaskAssignment } from '@myelin/wire'
 import { trainingMetricsMax } from '../limits.ts'
+import type { TaskParameters } from '../rounds/events.ts'
 import { commonPart } from '../secure-aggregation/messages.ts'
-import type { TaskParameters } from '../task.ts'
 import type { ModelPlan } from './model-events.ts'
 
 /** A worker says this when it registers if it hides what a task asks it to. Older ones would send it as it is. */

@@ -4,9 +4,8 @@ import type { Clock, Logger, Random, Store } from '@myelin/base'
 import type { Agent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { RobustRule } from '../robust/rules.ts'
-import type { SwarmEvent } from '../rounds/events.ts'
+import type { SwarmEvent, TaskParameters } from '../rounds/events.ts'
 import type { Strategy } from '../sessions/server-optimiser.ts'
-import type { TaskParameters } from '../task.ts'
 import type { Model } from './model.ts'
 
 /** The plan of a training whose workers have a model and data of their own. */

@@ -6,8 +6,8 @@ import type { Coordinator } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { modelDeadlineMsMax, modelMessageBytesMax } from '../limits.ts'
 import { deadlineMs } from '../rounds/deadline.ts'
+import type { TaskParameters } from '../rounds/events.ts'
 import type { Member, Roster } from '../rounds/roster.ts'
-import type { TaskParameters } from '../task.ts'
 import type { WholeTask } from './hiding.ts'
 
 const lookMs = 250

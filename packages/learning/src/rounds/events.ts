@@ -1,4 +1,4 @@
-// What the coordinator and the workers of a training report.
+// What the coordinator and the workers of a training report and exchange.
 
 import type { CoordinatorEvent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
@@ -82,3 +82,6 @@ export interface SentUpdate {
   readonly worker: AgentId
   readonly commitment: Uint8Array
 }
+
+/** A task in the form in which a message carries it. */
+export type TaskParameters = Record<string, number | string | boolean>
