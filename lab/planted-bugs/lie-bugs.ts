@@ -117,7 +117,7 @@ export const plantedLieBugs: readonly PlantedBug[] = [
     what: 'a private worker takes any peer for its coordinator',
     edits: [
       edit(
-        'learning/src/secure-aggregation/private-worker.ts',
+        'learning/src/digits/private-worker.ts',
         'if (from !== this.#parts.coordinator())',
         'if (false)',
       ),

@@ -113,7 +113,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'packages/jobs/src/result-proof.ts': 'digests in a signed proof',
   'packages/keystore/src/tpm/quote.ts':
     'the nonce and the registers of a quote, which travel openly',
-  'packages/learning/src/checkpoint.ts': 'the digest of a plan, from the own disk',
+  'packages/learning/src/digits/checkpoint.ts': 'the digest of a plan, from the own disk',
   'packages/learning/src/feature/learn/coordinate-model.ts': 'two model files of the own disk',
   'packages/learning/src/own-model/update-guard.ts': 'the digest of a model that all workers get',
   'packages/learning/src/prio3/prio3-sum-vec.ts': 'a seed that both servers know',

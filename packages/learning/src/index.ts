@@ -23,7 +23,6 @@
  * ```
  */
 
-export { type Checkpoint, loadCheckpoint, saveCheckpoint } from './checkpoint.ts'
 export {
   type Compression,
   type CompressionFault,
@@ -40,15 +39,56 @@ export {
   selectExamples,
   sliceDataset,
 } from './dataset.ts'
+export { type Checkpoint, loadCheckpoint, saveCheckpoint } from './digits/checkpoint.ts'
 export {
   defaultPlan,
   defaultPrivacy,
   defaultShape,
   defaultSummedPrivacy,
   mnistPlan,
-} from './defaults.ts'
-export { type DigitsOptions, generateDigits } from './digits.ts'
-export { describeEdges, fitInputs } from './edges.ts'
+} from './digits/defaults.ts'
+export { type DigitsOptions, generateDigits } from './digits/digits.ts'
+export { describeEdges, fitInputs } from './digits/edges.ts'
+export { type IdxFault, parseIdxImages, parseIdxLabels } from './digits/idx.ts'
+export {
+  firstNetwork,
+  type NoiseSource,
+  type PlanPrivacy,
+  paceOf,
+  planRound,
+  privacyUse,
+  roundCost,
+  type SwarmPlan,
+  swarmModel,
+  testDigits,
+} from './digits/plan.ts'
+export {
+  type LeadershipEvent,
+  type ReplicatedCoordinatorOptions,
+  runReplicatedCoordinator,
+  type TrainingCluster,
+} from './digits/replicated-coordinator.ts'
+export type { BudgetEntry } from './digits/swarm-budget.ts'
+export {
+  runSwarmCoordinator,
+  type SwarmCoordinatorOptions,
+  type SwarmOutcome,
+} from './digits/swarm-coordinator.ts'
+export {
+  runSwarmWorker,
+  type SwarmWorkerOptions,
+  type WorkerPrivacy,
+} from './digits/swarm-worker.ts'
+export {
+  decodeTask,
+  encodeTask,
+  loadShard,
+  runTask,
+  type TaskFault,
+  type TaskResult,
+  type TaskSource,
+  type TrainingTask,
+} from './digits/task.ts'
 export { LearningError, type LearningErrorCode } from './errors.ts'
 export { type Evaluation, evaluate } from './evaluation.ts'
 export {
@@ -71,7 +111,6 @@ export {
 } from './gossip/gossip-training.ts'
 export type { GossipAbsence } from './gossip/member-calls.ts'
 export type { GossipTerms } from './gossip/terms.ts'
-export { type IdxFault, parseIdxImages, parseIdxLabels } from './idx.ts'
 export {
   aggregationMembersMax,
   aggregationMembersMin,
@@ -127,18 +166,6 @@ export {
 } from './pipeline/pipeline.ts'
 export { RemoteStage, type RemoteStageOptions, type Stage } from './pipeline/remote-stage.ts'
 export { type ServeStagesOptions, serveStages } from './pipeline/stage-server.ts'
-export {
-  firstNetwork,
-  type NoiseSource,
-  type PlanPrivacy,
-  paceOf,
-  planRound,
-  privacyUse,
-  roundCost,
-  type SwarmPlan,
-  swarmModel,
-  testDigits,
-} from './plan.ts'
 export { type Prio3Choice, Prio3Gpu, type Prio3GpuOptions } from './prio3/engines/prio3-gpu.ts'
 export type { Prio3Engine } from './prio3/engines/program.ts'
 export {
@@ -168,12 +195,6 @@ export {
   type RoundReceipt,
   type Sampling,
 } from './receipts/round-receipt.ts'
-export {
-  type LeadershipEvent,
-  type ReplicatedCoordinatorOptions,
-  runReplicatedCoordinator,
-  type TrainingCluster,
-} from './replicated-coordinator.ts'
 export { ChangeClip, type ChangeClipOptions } from './robust/change-clip.ts'
 export { combineRobustly, type RobustRule, robustRules } from './robust/rules.ts'
 export type { RoundResult, SwarmEvent, TaskParameters, WorkerEvent } from './rounds/events.ts'
@@ -238,23 +259,6 @@ export {
 } from './sessions/server-optimiser.ts'
 export { partitionByLabel, partitionIid, type Shard, shardRange } from './shard.ts'
 export type { StatementSigner } from './statement-signer.ts'
-export type { BudgetEntry } from './swarm-budget.ts'
-export {
-  runSwarmCoordinator,
-  type SwarmCoordinatorOptions,
-  type SwarmOutcome,
-} from './swarm-coordinator.ts'
-export { runSwarmWorker, type SwarmWorkerOptions, type WorkerPrivacy } from './swarm-worker.ts'
-export {
-  decodeTask,
-  encodeTask,
-  loadShard,
-  runTask,
-  type TaskFault,
-  type TaskResult,
-  type TaskSource,
-  type TrainingTask,
-} from './task.ts'
 export {
   type NetworkFileFault,
   type NetworkForm,

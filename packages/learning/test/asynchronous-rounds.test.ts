@@ -6,9 +6,9 @@ import type { AgentId } from '@myelin/identity'
 import { defaultPlan, parameterCount, swarmModel, weightsToBytes } from '@myelin/learning'
 import { VirtualClock } from '@myelin/testkit'
 import type { TaskAssignment } from '@myelin/wire'
+import { TaskRounds } from '../src/digits/task-rounds.ts'
 import type { SwarmEvent } from '../src/rounds/events.ts'
 import { Roster } from '../src/rounds/roster.ts'
-import { TaskRounds } from '../src/task-rounds.ts'
 
 const shape = [784, 10]
 const length = parameterCount(shape)

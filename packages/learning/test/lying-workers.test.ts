@@ -13,11 +13,11 @@ import {
   testDigits,
 } from '@myelin/learning'
 import { SeededRandom } from '@myelin/testkit'
+import { findSecondServer } from '../src/digits/halved-updates.ts'
 import { roundDeadlineMsMax, taskClipMin, taskNoiseMax, workerMetricsMax } from '../src/limits.ts'
 import { modelCheckpointPath } from '../src/own-model/model-checkpoint.ts'
 import { NoisyDescent } from '../src/privacy/noisy-descent.ts'
 import { deadlineMs } from '../src/rounds/deadline.ts'
-import { findSecondServer } from '../src/two-servers/halved-updates.ts'
 import { keyMessage } from '../src/two-servers/messages.ts'
 import { SecondServer } from '../src/two-servers/second-server.ts'
 import { ScriptedWorkers } from './scripted-workers.ts'

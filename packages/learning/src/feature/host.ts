@@ -7,7 +7,7 @@ import type { SecurityLog } from '@myelin/guard'
 import type { AuditRecord } from '@myelin/guard/audit'
 import type { AgentId, TrustStore } from '@myelin/identity'
 import type { StatusUpdate } from '@myelin/wire'
-import type { TrainingCluster } from '../replicated-coordinator.ts'
+import type { TrainingCluster } from '../digits/replicated-coordinator.ts'
 
 export interface TrainingHost extends CommandHost {
   createAgent(options: TrainingAgentOptions): Promise<TrainingAgent>

@@ -10,11 +10,12 @@ import { isInStore } from '@myelin/feature'
 import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 import { defaultPlan } from '@myelin/learning'
 import { createAgent, restoreFolder, saveFolder } from '@myelin/node'
+import { useOf } from '../../src/digits/shard-trainer.ts'
+import { SwarmBudget } from '../../src/digits/swarm-budget.ts'
+import type { TrainingTask } from '../../src/digits/task.ts'
 import { training } from '../../src/feature/index.ts'
 import { accountsIn, lockTraining } from '../../src/feature/training-folder.ts'
 import { markRestored } from '../../src/privacy/restored-account.ts'
-import { SwarmBudget } from '../../src/swarm-budget.ts'
-import type { TrainingTask } from '../../src/task.ts'
 import { TaskAccount } from '../../src/task-account.ts'
 
 const slow = { tags: ['slow'] }
@@ -38,7 +39,7 @@ test('a restored privacy account is used up until its owner states the total', s
   const root = folderOf(t)
   const [home, from, folder] = [join(root, 'home'), join(root, 'saved'), join(root, 'again')]
   await (await createAgent({ home })).close()
-  await (await TaskAccount.open(budget, fileStore(home))).enter(task, 100)
+  await (await TaskAccount.open(budget, fileStore(home))).spend(useOf(task, 100))
   await new SwarmBudget(plan, fileStore(home)).enter(1)
   await saveFolder({ folder: home, target: from })
   const { todo } = await restoreFolder({ from, folder })
@@ -48,8 +49,8 @@ test('a restored privacy account is used up until its owner states the total', s
   await assert.rejects(new SwarmBudget(plan, store).resume(1), /counts as used up/)
 
   assert.equal((await runMyelin(['learn', 'spent', '1.3', '--home', folder])).code, 0)
-  await (await TaskAccount.open(budget, store)).enter(task, 100)
-  await assert.rejects((await TaskAccount.open(budget, store)).enter(task, 100), /exceed/)
+  await (await TaskAccount.open(budget, store)).spend(useOf(task, 100))
+  await assert.rejects((await TaskAccount.open(budget, store)).spend(useOf(task, 100)), /exceed/)
   const coordinator = new SwarmBudget(plan, store)
   await coordinator.resume(1)
   assert.ok(coordinator.spent >= 1.3)

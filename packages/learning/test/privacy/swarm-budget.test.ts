@@ -15,7 +15,7 @@ import {
   type TrainingCluster,
   testDigits,
 } from '@myelin/learning'
-import { accountPath, SwarmBudget } from '../../src/swarm-budget.ts'
+import { accountPath, SwarmBudget } from '../../src/digits/swarm-budget.ts'
 import { ScriptedWorkers } from '../scripted-workers.ts'
 
 const size = { workers: 1, rounds: 3, examples: 20, epochs: 1, testExamples: 2, shape: [784, 10] }

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { utf8Decode, utf8Encode } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
+import { useOf } from '../../src/digits/shard-trainer.ts'
+import type { TrainingTask } from '../../src/digits/task.ts'
 import { markRestored, stateSpent } from '../../src/privacy/restored-account.ts'
 import { sumCost } from '../../src/privacy/summed-gradients.ts'
-import { useOf } from '../../src/shard-trainer.ts'
-import type { TrainingTask } from '../../src/task.ts'
 import { TaskAccount } from '../../src/task-account.ts'
 
 const examples = 100

@@ -5,6 +5,8 @@ import { signerOf, termsOf, unwrap } from '@myelin/fixtures/learning/cohort'
 import { type AgentId, AgentKeys } from '@myelin/identity'
 import { Aggregation, AggregationMember, weightsToBytes } from '@myelin/learning'
 import { SeededRandom, VirtualClock, verifies } from '@myelin/testkit'
+import { PrivateWorker } from '../../src/digits/private-worker.ts'
+import type { ReceivedTask, ShardTrainer } from '../../src/digits/shard-trainer.ts'
 import { ReceiptChecker } from '../../src/receipts/receipt-checker.ts'
 import { reliableMembers } from '../../src/secure-aggregation/fellows.ts'
 import {
@@ -15,8 +17,6 @@ import {
   taskMessage,
   termsMessage,
 } from '../../src/secure-aggregation/messages.ts'
-import { PrivateWorker } from '../../src/secure-aggregation/private-worker.ts'
-import type { ReceivedTask, ShardTrainer } from '../../src/shard-trainer.ts'
 
 const random = new SeededRandom('private worker')
 const clock: Clock = new VirtualClock()

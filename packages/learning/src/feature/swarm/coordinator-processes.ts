@@ -3,7 +3,7 @@
 
 import { join } from 'node:path'
 import { CliError, printable } from '@myelin/command'
-import type { LeadershipEvent } from '../../replicated-coordinator.ts'
+import type { LeadershipEvent } from '../../digits/replicated-coordinator.ts'
 import type { SwarmEvent } from '../../rounds/events.ts'
 import { Child, type ChildExit, reasonOf } from './child.ts'
 import type { CoordinatorLine } from './events.ts'

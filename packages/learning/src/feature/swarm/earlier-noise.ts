@@ -3,7 +3,7 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import type { SwarmPlan } from '../../plan.ts'
+import type { SwarmPlan } from '../../digits/plan.ts'
 
 export interface TrainingPlace {
   readonly noise?: string | undefined
@@ -23,7 +23,7 @@ export async function keepingEarlierNoise(
   if (privacy === undefined || privacy.noiseBy !== undefined || noise !== undefined) return plan
   const [learning, { accountPath }, { fileStore }] = await Promise.all([
     import('../../index.ts'),
-    import('../../swarm-budget.ts'),
+    import('../../digits/swarm-budget.ts'),
     import('@myelin/base/system'),
   ])
   const has = (name: string) => home !== undefined && existsSync(join(home, name))

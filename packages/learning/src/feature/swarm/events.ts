@@ -1,10 +1,10 @@
 // The events that the processes of a swarm write to their standard outputs, as one JSON value per
 // line. The supervisor validates them, although they come from its own children.
 
+import type { LeadershipEvent } from '../../digits/replicated-coordinator.ts'
+import type { SwarmOutcome } from '../../digits/swarm-coordinator.ts'
 import type { Prio3Choice } from '../../prio3/engines/prio3-gpu.ts'
-import type { LeadershipEvent } from '../../replicated-coordinator.ts'
 import type { RoundResult, SwarmEvent, WorkerEvent } from '../../rounds/events.ts'
-import type { SwarmOutcome } from '../../swarm-coordinator.ts'
 
 export type CoordinatorLine =
   | { readonly event: 'listening'; readonly agent: string; readonly addresses: readonly string[] }

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import type { Result } from '@myelin/base'
 import { CliError } from '@myelin/command'
 import { type Dataset, dataset } from '../../dataset.ts'
-import { parseIdxImages, parseIdxLabels } from '../../idx.ts'
+import { parseIdxImages, parseIdxLabels } from '../../digits/idx.ts'
 import { idxBytesMax } from '../../limits.ts'
 
 export type IdxPart = 'train' | 't10k'

@@ -2,7 +2,7 @@
 
 import type { OptionSpecs } from '@myelin/command'
 import { usageError } from '@myelin/command'
-import type { NoiseSource, PlanPrivacy, SwarmPlan } from '../../plan.ts'
+import type { NoiseSource, PlanPrivacy, SwarmPlan } from '../../digits/plan.ts'
 import { conflictIn } from '../../rounds/defences.ts'
 
 const noiseNames = ['workers', 'coordinator', 'tree'] as const satisfies readonly (

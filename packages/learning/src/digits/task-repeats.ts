@@ -4,7 +4,7 @@
 
 import type { AgentId } from '@myelin/identity'
 import type { TaskAssignment } from '@myelin/wire'
-import { repeatsPerWorkerMax } from './limits.ts'
+import { repeatsPerWorkerMax } from '../limits.ts'
 import type { RoundParts } from './round-trainer.ts'
 
 type Refuse = (worker: AgentId, taskId: string, reason: string) => unknown

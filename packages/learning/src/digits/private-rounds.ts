@@ -7,21 +7,26 @@ import type { AgentId } from '@myelin/identity'
 import type { Coordination } from '@myelin/wire'
 import { weightsToBytes } from '../federated.ts'
 import { aggregationMembersMin, changeRange, robustMembersMin } from '../limits.ts'
-import { planRound } from '../plan.ts'
 import { NoisyDescent } from '../privacy/noisy-descent.ts'
 import { readNoisySum, summedValues } from '../privacy/summed-gradients.ts'
 import { combineRobustly } from '../robust/rules.ts'
-import type { RoundParts, RoundTrainer, TrainedRound } from '../round-trainer.ts'
 import { deadlineMs } from '../rounds/deadline.ts'
 import type { SentUpdate } from '../rounds/events.ts'
 import { gather } from '../rounds/gather.ts'
+import { Aggregation } from '../secure-aggregation/aggregation.ts'
+import { collectSum, type SumQuestion } from '../secure-aggregation/collect-sum.ts'
+import {
+  aggregationActions,
+  commonPart,
+  type PrivateTask,
+  type SealedShares,
+} from '../secure-aggregation/messages.ts'
+import { meanOfSum } from '../secure-aggregation/quantise.ts'
+import { Suspects, suspectParts } from '../secure-aggregation/suspects.ts'
 import { shardRange } from '../shard.ts'
-import { encodeTask } from '../task.ts'
-import { Aggregation } from './aggregation.ts'
-import { collectSum, type SumQuestion } from './collect-sum.ts'
-import { aggregationActions, commonPart, type PrivateTask, type SealedShares } from './messages.ts'
-import { meanOfSum } from './quantise.ts'
-import { Suspects, suspectParts } from './suspects.ts'
+import { planRound } from './plan.ts'
+import type { RoundParts, RoundTrainer, TrainedRound } from './round-trainer.ts'
+import { encodeTask } from './task.ts'
 
 /** How long a worker has for a step without training, in ms. */
 const stepMs = 20_000

@@ -2,12 +2,12 @@
 // everything that is computed with it then hide the examples from all others.
 
 import { err, ok, type Random } from '@myelin/base'
+import type { ClippedGradient } from '../privacy/clipped-gradient.ts'
+import { GaussianNoise } from '../privacy/gaussian-noise.ts'
+import { NoisyDescent } from '../privacy/noisy-descent.ts'
+import { countedGradient, exampleReach, readCounted } from '../privacy/summed-gradients.ts'
+import { TreeNoise } from '../privacy/tree-noise.ts'
 import { roundsOfTree, type SwarmPlan, swarmModel } from './plan.ts'
-import type { ClippedGradient } from './privacy/clipped-gradient.ts'
-import { GaussianNoise } from './privacy/gaussian-noise.ts'
-import { NoisyDescent } from './privacy/noisy-descent.ts'
-import { countedGradient, exampleReach, readCounted } from './privacy/summed-gradients.ts'
-import { TreeNoise } from './privacy/tree-noise.ts'
 import type { UpdateCollector } from './update-collector.ts'
 
 /** How an update holds the 64-bit sums of its gradients. */

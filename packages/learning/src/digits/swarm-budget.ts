@@ -6,12 +6,12 @@
 // stays until that training has ended.
 
 import { hexEncode, type Store } from '@myelin/base'
+import { demand } from '../errors.ts'
+import { type LoadedAccount, loadAccount, saveAccount } from '../privacy/account-file.ts'
+import { PrivacyLedger } from '../privacy/ledger.ts'
+import type { Sampling } from '../receipts/round-receipt.ts'
 import { planDigest } from './checkpoint.ts'
-import { demand } from './errors.ts'
 import { type PlanPrivacy, privacyUse, type SwarmPlan } from './plan.ts'
-import { type LoadedAccount, loadAccount, saveAccount } from './privacy/account-file.ts'
-import { PrivacyLedger } from './privacy/ledger.ts'
-import type { Sampling } from './receipts/round-receipt.ts'
 
 const version = 1
 /** Two computations of the same ε may differ by their rounding. */

@@ -2,12 +2,12 @@
 // task says which.
 
 import type { NeuralUpdate } from '@myelin/wire'
-import type { ErrorFeedback } from './compression/error-feedback.ts'
-import { weightsToBytes } from './federated.ts'
-import type { TaskParameters } from './rounds/events.ts'
+import type { ErrorFeedback } from '../compression/error-feedback.ts'
+import { weightsToBytes } from '../federated.ts'
+import type { TaskParameters } from '../rounds/events.ts'
+import { halvedEncoding } from '../two-servers/messages.ts'
+import { protectChange, type UploadParts } from '../two-servers/upload.ts'
 import type { TrainedTask } from './shard-trainer.ts'
-import { halvedEncoding } from './two-servers/messages.ts'
-import { protectChange, type UploadParts } from './two-servers/upload.ts'
 
 /** What the encoder needs of a worker. */
 export interface UpdateEncoderParts extends UploadParts {

@@ -7,10 +7,10 @@
 
 import { createHash } from 'node:crypto'
 import { ByteReader, ByteWriter, equalBytes, type Store } from '@myelin/base'
-import { weightsFromBytes, weightsToBytes } from './federated.ts'
-import { taskRoundMax } from './limits.ts'
+import { weightsFromBytes, weightsToBytes } from '../federated.ts'
+import { taskRoundMax } from '../limits.ts'
+import type { RoundResult } from '../rounds/events.ts'
 import type { SwarmPlan } from './plan.ts'
-import type { RoundResult } from './rounds/events.ts'
 
 /** The state of a training after a round. */
 export interface Checkpoint {

@@ -4,7 +4,7 @@
 
 import { gunzipSync } from 'node:zlib'
 import { ByteReader, err, ok, type Result } from '@myelin/base'
-import { datasetExamplesMax, digitClasses, digitSide, idxBytesMax } from './limits.ts'
+import { datasetExamplesMax, digitClasses, digitSide, idxBytesMax } from '../limits.ts'
 
 const imagesMagic = 0x0803
 const labelsMagic = 0x0801

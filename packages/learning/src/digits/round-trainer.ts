@@ -4,9 +4,9 @@ import type { Clock, Result } from '@myelin/base'
 import type { Agent, Coordinator } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { TaskAssignment } from '@myelin/wire'
+import type { SentUpdate, SwarmEvent } from '../rounds/events.ts'
+import type { Roster } from '../rounds/roster.ts'
 import type { SwarmPlan } from './plan.ts'
-import type { SentUpdate, SwarmEvent } from './rounds/events.ts'
-import type { Roster } from './rounds/roster.ts'
 
 /** What a round needs of the coordinator. */
 export interface RoundParts {

@@ -4,12 +4,12 @@
 // generated without the rest.
 
 import { is } from '@myelin/base/options'
-import type { Dataset } from './dataset.ts'
+import type { Dataset } from '../dataset.ts'
+import { checkOptions, demand } from '../errors.ts'
+import { datasetExamplesMax, digitClasses, digitPixels, digitSide } from '../limits.ts'
+import { SeededRandom } from '../seeded-random.ts'
 import { appendStroke, blur, createPolyline, drawLine, type Polyline } from './digit-raster.ts'
 import { digitStyles, type Style } from './digit-styles.ts'
-import { checkOptions, demand } from './errors.ts'
-import { datasetExamplesMax, digitClasses, digitPixels, digitSide } from './limits.ts'
-import { SeededRandom } from './seeded-random.ts'
 
 /** Options of `generateDigits`. */
 export interface DigitsOptions {

@@ -4,9 +4,9 @@
 // learns from few noisy steps what it would otherwise need many exact ones for (Tramèr and Boneh 2021,
 // "Differentially Private Learning Needs Better Features").
 
-import { type Dataset, dataset, pixelsOf } from './dataset.ts'
-import { digitPixels, digitSide, edgeCellSide, edgeDirections, edgeInputs } from './limits.ts'
-import type { NetworkShape } from './network.ts'
+import { type Dataset, dataset, pixelsOf } from '../dataset.ts'
+import { digitPixels, digitSide, edgeCellSide, edgeDirections, edgeInputs } from '../limits.ts'
+import type { NetworkShape } from '../network.ts'
 
 const cellsPerRow = digitSide / edgeCellSide
 /** The Euclidean norm of a description, whose largest numbers then nearly fill a byte. */

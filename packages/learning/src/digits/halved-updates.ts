@@ -7,8 +7,6 @@ import type { AgentId } from '@myelin/identity'
 import type { Coordination, NeuralUpdate } from '@myelin/wire'
 import { LearningError } from '../errors.ts'
 import { uploadRange } from '../limits.ts'
-import { swarmModel } from '../plan.ts'
-import type { ReadUpdate, UpdateCollector } from '../update-collector.ts'
 import {
   beginMessage,
   checkMessage,
@@ -22,7 +20,9 @@ import {
   totalMessage,
   uploadActions,
   uploadMessage,
-} from './messages.ts'
+} from '../two-servers/messages.ts'
+import { swarmModel } from './plan.ts'
+import type { ReadUpdate, UpdateCollector } from './update-collector.ts'
 
 export interface HalvedUpdatesParts {
   readonly agent: Pick<Agent, 'request'>

@@ -3,12 +3,17 @@
 
 import { err, ok, type Result } from '@myelin/base'
 import type { NeuralUpdate } from '@myelin/wire'
-import { readChange } from './compression/compressions.ts'
-import { checkUpdate, type UpdateBounds, type WeightUpdate, weightsFromBytes } from './federated.ts'
+import { readChange } from '../compression/compressions.ts'
+import {
+  checkUpdate,
+  type UpdateBounds,
+  type WeightUpdate,
+  weightsFromBytes,
+} from '../federated.ts'
+import { roundAverage } from '../rounds/average.ts'
+import type { TaskParameters } from '../rounds/events.ts'
+import { renewWeights } from '../sessions/staleness.ts'
 import { type SwarmPlan, swarmModel } from './plan.ts'
-import { roundAverage } from './rounds/average.ts'
-import type { TaskParameters } from './rounds/events.ts'
-import { renewWeights } from './sessions/staleness.ts'
 
 /** An update that can be counted. */
 export interface ReadUpdate {

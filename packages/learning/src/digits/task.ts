@@ -5,12 +5,10 @@
 // crashed can be given to another one.
 
 import { err, ok, type Random, type Result } from '@myelin/base'
-import { type Compression, compressions } from './compression/compressions.ts'
-import { type Dataset, selectExamples, sliceDataset } from './dataset.ts'
-import { generateDigits } from './digits.ts'
-import { fitInputs } from './edges.ts'
-import { demand, LearningError } from './errors.ts'
-import type { WeightUpdate } from './federated.ts'
+import { type Compression, compressions } from '../compression/compressions.ts'
+import { type Dataset, selectExamples, sliceDataset } from '../dataset.ts'
+import { demand, LearningError } from '../errors.ts'
+import type { WeightUpdate } from '../federated.ts'
 import {
   datasetExamplesMax,
   digitClasses,
@@ -26,16 +24,18 @@ import {
   taskProximalMax,
   taskRoundMax,
   taskValuesMax,
-} from './limits.ts'
-import { wordsOf } from './models/model.ts'
-import { type OptimiserName, optimisers } from './models/optimiser.ts'
-import { countParameters, modelOf, type NetworkShape, networkFromWeights } from './network.ts'
-import type { ExamplePrivacy } from './privacy/example-privacy.ts'
-import { decodeRequest, encodeRequest, type GradientRequest } from './privacy/gradient-request.ts'
-import type { TaskParameters } from './rounds/events.ts'
-import { SeededRandom } from './seeded-random.ts'
-import { partitionByLabel, partitionIid, type Shard, shardRange } from './shard.ts'
-import { type TrainingProgress, type TrainingReport, trainSteps } from './training.ts'
+} from '../limits.ts'
+import { wordsOf } from '../models/model.ts'
+import { type OptimiserName, optimisers } from '../models/optimiser.ts'
+import { countParameters, modelOf, type NetworkShape, networkFromWeights } from '../network.ts'
+import type { ExamplePrivacy } from '../privacy/example-privacy.ts'
+import { decodeRequest, encodeRequest, type GradientRequest } from '../privacy/gradient-request.ts'
+import type { TaskParameters } from '../rounds/events.ts'
+import { SeededRandom } from '../seeded-random.ts'
+import { partitionByLabel, partitionIid, type Shard, shardRange } from '../shard.ts'
+import { type TrainingProgress, type TrainingReport, trainSteps } from '../training.ts'
+import { generateDigits } from './digits.ts'
+import { fitInputs } from './edges.ts'
 
 /**
  * `digits` means the digits that `generateDigits` makes; `idx` means MNIST-like files that the

@@ -11,10 +11,15 @@ import { hideGradient } from '../privacy/summed-gradients.ts'
 import { quorumOf } from '../quorum.ts'
 import { type ReceiptChecker, receiptAction } from '../receipts/receipt-checker.ts'
 import type { WorkerEvent } from '../rounds/events.ts'
-import type { ReceivedTask, ShardTrainer } from '../shard-trainer.ts'
+import {
+  type AgreedTask,
+  type Mask,
+  MemberSteps,
+  stepOf,
+} from '../secure-aggregation/member-steps.ts'
+import { quantise, type ValueScale } from '../secure-aggregation/quantise.ts'
 import type { StatementSigner } from '../statement-signer.ts'
-import { type AgreedTask, type Mask, MemberSteps, stepOf } from './member-steps.ts'
-import { quantise, type ValueScale } from './quantise.ts'
+import type { ReceivedTask, ShardTrainer } from './shard-trainer.ts'
 
 /** What private rounds need of a worker. */
 export interface PrivateWorkerParts {

@@ -8,10 +8,10 @@
 
 import { type Store, sleep, utf8Decode, utf8Encode } from '@myelin/base'
 import { Refusal } from '@myelin/fabric'
+import { LearningError } from '../errors.ts'
+import type { SwarmEvent } from '../rounds/events.ts'
 import { checkpointPath, loadCheckpoint } from './checkpoint.ts'
-import { LearningError } from './errors.ts'
 import { firstNetwork } from './plan.ts'
-import type { SwarmEvent } from './rounds/events.ts'
 import { accountPath } from './swarm-budget.ts'
 import {
   runSwarmCoordinator,

@@ -2,7 +2,7 @@
 // pixels. The functions are pure and use buffers of the caller, so drawing a digit allocates no
 // memory.
 
-import { digitPixels, digitSide } from './limits.ts'
+import { digitPixels, digitSide } from '../limits.ts'
 
 /**
  * The points of all strokes of one digit, before and after they are converted to pixel coordinates.

@@ -1,7 +1,7 @@
 // The training that `myelin swarm` runs by default. Its values were tuned with
 // bench/convergence.bench.ts.
 
-import { digitClasses, digitPixels, edgeInputs } from './limits.ts'
+import { digitClasses, digitPixels, edgeInputs } from '../limits.ts'
 import type { SwarmPlan } from './plan.ts'
 
 /**
