@@ -59,7 +59,7 @@ export {
   showPayload,
   showValue,
 } from './payload.ts'
-export { readInputFile, readProof } from './proof-file.ts'
+export { readFileStart, readInputFile, readProof } from './proof-file.ts'
 export type { ServiceContext, ServiceHost } from './service-host.ts'
 export { StopRequest, tellingStop } from './stop-request.ts'
 export { printKeys, printStored, rawOption, type StoredValue, storedLine } from './stored-value.ts'

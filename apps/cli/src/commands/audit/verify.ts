@@ -8,6 +8,7 @@ import {
   numberOption,
   type Output,
   printable,
+  readFileStart,
   readInputFile,
   usageError,
 } from '@myelin/command'
@@ -70,7 +71,7 @@ export const auditVerify = defineCommand({
   run: async ({ options, operands, environment, output }) => {
     const { path } = operands
     const isFile = path !== undefined && statSync(path, { throwIfNoEntry: false })?.isFile()
-    const content = isFile ? readInputFile(path).subarray(0, proofBytesMax) : undefined
+    const content = isFile ? readFileStart(path, proofBytesMax) : undefined
     const isProof = content !== undefined && isProofFile(content)
     if (options.anchored ? isProof : options.rekor !== undefined)
       throw usageError('anchors are checked for a whole log, with both --anchored and --rekor')
