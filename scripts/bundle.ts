@@ -44,6 +44,8 @@ const contained = [
   /^@modelcontextprotocol\/|^zod\b|^@opentelemetry\/api$/,
   // For web pages, and @noble/curves for dark domains.
   /^@noble\/(?:curves|post-quantum)\b/,
+  // Installed, the reader of workbooks would take 4.7 MB.
+  /^(?:read-excel-file|fflate)(?:$|\/)/,
   // Every agent reads addresses, and these are fifty files. They stay dependencies, so that `npm audit` sees them.
   /^(?:@multiformats\/multiaddr|@chainsafe\/is-ip|multiformats|uint8arrays|uint8-varint)(?:$|\/)/,
 ]
