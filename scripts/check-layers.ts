@@ -53,6 +53,7 @@ const shellFiles = [
   ),
   'packages/learning/src/tables/files/table-file.ts',
   'packages/learning/src/tables/files/table-of-rows.ts',
+  'packages/learning/src/tables/files/workbook-table.ts',
   'packages/learning/src/tables/training/row-store.ts',
 ]
 

@@ -16,8 +16,19 @@ const address = /^(?:(?:1?\d?\d|2[0-4]\d|25[0-5])(?:\.|$)){4}$/
 /** A decimal mark. */
 export type Mark = '.' | ','
 
-export function markersOf(missing: readonly string[] = usualMarkers): ReadonlySet<string> {
-  return new Set(['', ...missing.map(cleanText)])
+/** The cells that stand for an empty one. A marker such as -999 is also there as a number, and so matches -999.0. */
+export type Markers = ReadonlySet<string | number>
+
+export function markersOf(missing: readonly string[] = usualMarkers): Markers {
+  const texts = missing.map(cleanText)
+  return new Set(['', ...texts, ...texts.flatMap((text) => numberOf(text, '.') ?? [])])
+}
+
+/** A cell that is only copied. It is a number only if that prints as the same text. */
+export function copiedCell(text: string): string | number | null {
+  if (text === '') return null
+  const number = Number(text)
+  return Math.abs(number) <= Number.MAX_SAFE_INTEGER && `${number}` === text ? number : text
 }
 
 /** A text in the one form in which it is compared. */

@@ -17,7 +17,12 @@ export function csvLine(cells: readonly Cell[]): string {
 
 function csvCell(cell: Cell): string {
   if (typeof cell !== 'string') return `${cell ?? ''}`
-  const isFormula = formula.test(cell) && !isNumber(cell.trim()) && !/^[-+]\d+$/.test(cell)
+  const isFormula = formula.test(cell) && !isSignedNumber(cell.trim()) && !/^[-+]\d+$/.test(cell)
   const text = isFormula ? `'${cell}` : cell
   return /[",;|\t\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
+}
+
+/** A spreadsheet takes the phone number +49 151 234 for a formula. */
+function isSignedNumber(text: string): boolean {
+  return isNumber(text) && !/^\+.*\s/.test(text)
 }

@@ -1,8 +1,15 @@
 // Which decimal mark each column of a file has. A number such as 0,5 or 1,234.5 shows it. 1,234 does not,
 // and is read only when its column, or else all other columns, have shown theirs.
 
-import type { Cell } from '../table.ts'
-import { cleanText, isNumber, type Mark, markersOf, numberOf, plainNumber } from './cell-text.ts'
+import { type BatchOptions, type Cell, columnsRead } from '../table.ts'
+import {
+  cleanText,
+  type Mark,
+  type Markers,
+  markersOf,
+  numberOf,
+  plainNumber,
+} from './cell-text.ts'
 import { markRows } from './limits.ts'
 import type { Records } from './records.ts'
 import { refusal, shown } from './refusal.ts'
@@ -20,7 +27,7 @@ interface MarkedTable {
 
 export class DecimalMarks {
   readonly #table: MarkedTable
-  readonly #markers: ReadonlySet<string>
+  readonly #markers: Markers
   /** Whether a number such as -999 stands for an empty cell. */
   readonly #hasNumberMarkers: boolean
   readonly #given: Mark | undefined
@@ -28,18 +35,27 @@ export class DecimalMarks {
   readonly #codes: Uint8Array
   /** The marks that numbers have shown. */
   readonly #seen = new Set<Mark>()
+  /** Those of columns that are not read. They count last, because "1,2" may be a list there. */
+  readonly #seenElsewhere = new Set<Mark>()
   #surveyedRows = 0
 
   constructor(table: MarkedTable, { decimal, missing }: TableOptions) {
     this.#table = table
     this.#markers = markersOf(missing)
-    this.#hasNumberMarkers = [...this.#markers].some(isNumber)
+    this.#hasNumberMarkers = [...this.#markers].some((marker) => typeof marker === 'number')
     this.#given = decimal
     this.#codes = new Uint8Array(table.columns.length).fill(decimal?.charCodeAt(0) ?? 0)
   }
 
   /** Returns undefined if the cell cannot be read before `settle`. */
   cellOf(written: string, column: number, line: number): Cell | undefined {
+    const cell = this.#read(written, column, line)
+    return this.#hasNumberMarkers && typeof cell === 'number' && this.#markers.has(cell)
+      ? null
+      : cell
+  }
+
+  #read(written: string, column: number, line: number): Cell | undefined {
     if (written === '') return null
     const plain = plainNumber(written, this.#codes[column] || -1)
     if (!Number.isNaN(plain) && !this.#hasNumberMarkers) return plain
@@ -61,7 +77,7 @@ export class DecimalMarks {
   }
 
   /** Reads a cell such as 1,234, after looking through the file for numbers that show the mark. */
-  async settle(written: string, column: number, line: number, signal?: AbortSignal): Promise<Cell> {
+  async settle(written: string, column: number, line: number, wanted: BatchOptions): Promise<Cell> {
     const text = cleanText(written)
     // Between commas, a point is the decimal mark unless the file shows otherwise.
     const usual = this.#table.delimiter === ',' && text.includes('.') ? '.' : undefined
@@ -70,9 +86,10 @@ export class DecimalMarks {
     const isSettled = (): boolean =>
       this.#codes[column] !== 0 || (this.#surveyedRows >= markRows && ofOthers() !== undefined)
     if (this.#surveyedRows < Number.POSITIVE_INFINITY && !isSettled()) {
-      await this.#survey(isSettled, signal)
+      await this.#survey(isSettled, wanted)
     }
-    const mark = ofOthers()
+    const [elsewhere, another] = this.#seenElsewhere
+    const mark = ofOthers() ?? (another ? undefined : elsewhere) ?? wanted.usualDecimal
     if (this.#codes[column] === 0 && mark !== undefined) this.#adopt(column, mark)
     const cell = this.cellOf(text, column, line)
     if (cell !== undefined) return cell
@@ -80,18 +97,27 @@ export class DecimalMarks {
     throw this.#refusal(column, line, `${shown(text)} is ambiguous: ${readings}. ${mend}`)
   }
 
-  async #survey(isSettled: () => boolean, signal: AbortSignal | undefined): Promise<void> {
+  async #survey(isSettled: () => boolean, wanted: BatchOptions): Promise<void> {
+    const isRead = columnsRead(this.#table.columns, wanted)
     let rows = 0
     for await (const { records, lines } of this.#table.records()) {
-      signal?.throwIfAborted()
+      wanted.signal?.throwIfAborted()
       for (const [row, record] of records.entries()) {
-        for (const [column, text] of record.entries()) this.cellOf(text, column, lines[row]!)
+        for (const [column, text] of record.entries()) {
+          if (isRead[column]) this.cellOf(text, column, lines[row]!)
+          else this.#noteElsewhere(cleanText(text))
+        }
       }
       rows += records.length
       this.#surveyedRows = Math.max(this.#surveyedRows, rows)
       if (isSettled()) return
     }
     this.#surveyedRows = Number.POSITIVE_INFINITY
+  }
+
+  #noteElsewhere(text: string): void {
+    const marks = (['.', ','] as const).filter((mark) => numberOf(text, mark) !== undefined)
+    if (marks.length === 1) this.#seenElsewhere.add(marks[0]!)
   }
 
   /** Returns false if the mark contradicts what is known. */

@@ -8,8 +8,13 @@ import type { TableOptions } from './table-options.ts'
 /** If two fit equally well, the first one wins: it is the less likely one inside a cell. */
 const delimiters = ['\t', ';', '|', ',']
 
-/** The form of a text table. Its first record is the header. */
+/** The header as R's `write.table` writes it by default. */
+const quotedNames = /^"[^"\n]+"(?: "[^"\n]+")+\n/
+
+/** The form of a text table. */
 export interface Layout extends RecordForm {
+  /** Whether the first record has the names of the columns. */
+  readonly hasHeader: boolean
   readonly columns: readonly string[]
   /** Where in a record each column is. */
   readonly places: readonly number[]
@@ -26,7 +31,7 @@ export interface Start {
   readonly isLast: boolean
 }
 
-interface Row {
+export interface Row {
   readonly cells: readonly string[]
   readonly line: number
 }
@@ -45,23 +50,96 @@ export function layoutOf(start: Start, options: TableOptions): Layout {
     if (!isLast && rows.length > 1) rows.pop()
     return rows.filter(({ cells }) => !cells.every(isBlank))
   }
-  const delimiter = options.delimiter ?? declared ?? delimiterOf(rowsBy)
+  const delimiter =
+    options.delimiter ?? declared ?? (quotedNames.test(body) ? ' ' : delimiterOf(rowsBy))
   const rows = rowsBy(delimiter)
+  const mayNameRows = options.header === undefined && (delimiter !== ',' || /^".*\n"/.test(body))
+  if (mayNameRows && hasRowNames(rows))
+    rows[0] = { line: rows[0]!.line, cells: ['', ...rows[0]!.cells] }
+  return layoutOfRows({ name, delimiter, firstLine: line }, rows, options)
+}
+
+/** Finds the header among the first rows that are not empty. */
+export function layoutOfRows(
+  form: RecordForm,
+  rows: readonly Row[],
+  options: TableOptions,
+): Layout {
+  const { name, delimiter, firstLine: line } = form
   if (rows.length === 0) {
     const fault = line > 1 ? `the file is empty from line ${line} on.` : 'the file is empty.'
     throw refusal({ name }, `${fault} A table needs a line with the names of its columns.`)
   }
+  if (options.header !== undefined || (options.headerLine === undefined && beginsWithData(rows)))
+    return layoutWithoutHeader(form, rows, options.header ?? [])
   const [header, ...below] = options.headerLine === undefined ? rows.slice(titlesIn(rows)) : rows
   const { cells, line: firstLine } = header!
   if (options.headerLine === undefined && isData(cells)) {
-    const mend = `Add a line with names above it, or confirm it with --header-line ${firstLine}.`
+    const mend = `If it is data, pass --header none or --header NAMES; if not, --header-line ${firstLine}.`
     throw refusal({ name, line: firstLine }, `the header has only numbers. ${mend}`)
   }
   const places = placesOf(name, header!, below)
   const columns = places.map((place) => columnName(cells[place]!))
   const width = (places.at(-1) ?? 0) + 1
   const lengths = [width, cells.length, Math.max(width, usualLength(below))]
-  return { name, delimiter, firstLine, columns, places, header: cells, lengths }
+  return { name, delimiter, firstLine, columns, places, header: cells, lengths, hasHeader: true }
+}
+
+function layoutWithoutHeader(
+  form: RecordForm,
+  rows: readonly Row[],
+  names: readonly string[],
+): Layout {
+  const { cells, line } = rows[0]!
+  if (names.length > 0 && names.length !== cells.length) {
+    const fault = `the row has ${cells.length} cells, and --header names ${names.length} columns.`
+    throw refusal({ name: form.name, line }, `${fault} Name each column.`)
+  }
+  const columns = cells.map((_, at) => columnName(names[at] ?? `column${at + 1}`))
+  const places = [...cells.keys()]
+  return {
+    ...form,
+    firstLine: line,
+    columns,
+    places,
+    header: columns,
+    lengths: [cells.length],
+    hasHeader: false,
+  }
+}
+
+/** The first row has numbers wherever the others have, and most of its texts recur in their columns. */
+function beginsWithData([first, ...below]: readonly Row[]): boolean {
+  const columns = first!.cells
+    .map(cleanText)
+    .map((text, at) => {
+      const others = below.map(({ cells }) => cleanText(cells[at] ?? ''))
+      const hasNumbers = others.filter(isNumber).length > others.length / 2
+      return { text, hasNumbers, recurs: others.filter((other) => other === text).length > 1 }
+    })
+    .filter(({ text }) => text !== '')
+  const { numbers = [], texts = [] } = Object.groupBy(columns, ({ hasNumbers }) =>
+    hasNumbers ? 'numbers' : 'texts',
+  )
+  const recurring = texts.filter(({ recurs }) => recurs).length
+  return (
+    numbers.length > 0 &&
+    numbers.every(({ text }) => isNumber(text)) &&
+    recurring >= Math.max(1, texts.length / 2)
+  )
+}
+
+/** R's `write.table` puts a different name before each row, and nothing above these. */
+function hasRowNames([header, ...below]: readonly Row[]): boolean {
+  const width = header?.cells.length ?? 0
+  return (
+    width > 1 &&
+    below.every(({ cells }) => cells.length === width + 1) &&
+    below.some(({ cells }) => !isBlank(cells[width]!)) &&
+    new Set(below.map(({ cells }) => cells[0])).size === below.length &&
+    // Otherwise the first row is a title, and the second one the header.
+    (below[0]!.cells.some(isNumber) || !below.some(({ cells }) => cells.some(isNumber)))
+  )
 }
 
 function delimiterOf(rowsBy: (delimiter: string) => Row[]): string {
@@ -77,7 +155,14 @@ function delimiterOf(rowsBy: (delimiter: string) => Row[]): string {
       rows.slice(1).every(({ cells }) => cells.length === 1 || isNumber(cells.join(',').trim()))
     if (fit > best.fit) best = { delimiter: isOneColumn ? ';' : delimiter, fit }
   }
-  return best.delimiter
+  if (best.fit > 0) return best.delimiter
+  // Spaces also stand inside the texts of a single column, so they must give an even table with numbers.
+  const [header, ...below] = rowsBy(' ').map(({ cells }) => cells)
+  const isEven = below.every((cells) => cells.length === below[0]!.length && cells.some(isNumber))
+  const extra = (below[0]?.length ?? 0) - (header?.length ?? 0)
+  return below.length > 1 && header!.length > 2 && isEven && (extra === 0 || extra === 1)
+    ? ' '
+    : ','
 }
 
 /** The right delimiter cuts all rows, into as many cells each, and leaves no other one in them. */

@@ -20,3 +20,17 @@ export const batchCells = 32 * 1024
 
 /** An error shows this much of a cell or a name. */
 export const shownCharsMax = 40
+
+/** A row group of Parquet is read in pieces of at most so many cells, and about so many unpacked bytes. */
+export const parquetPieceCells = 2 ** 22
+export const parquetPieceBytes = 64 * 1024 * 1024
+
+/** The rows of one row group, and the bytes of one column in it. A single page may hold them all. */
+export const parquetGroupRowsMax = 2 ** 24
+export const parquetColumnBytesMax = 256 * 1024 * 1024
+
+/** A workbook is read as a whole. This bounds its file, and its XML when that is unpacked. */
+export const workbookBytesMax = 128 * 1024 * 1024
+
+/** Rows times columns up to the last value, summed over the sheets. Empty cells take memory too. */
+export const workbookCellsMax = 2 ** 24

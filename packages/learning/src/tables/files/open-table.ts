@@ -10,13 +10,13 @@ import { openTextTable } from './text-table.ts'
 
 /** PAR1, and the first byte of the Thrift structure after it, which a name such as PAR1 lacks. */
 const parquetStart = '5041523115'
+const zipStart = '504b0304'
 const saveAsCsv = 'Save the table as CSV.'
 const unpack = 'Unpack it, or compress it with gzip.'
 
 /** Files that are taken for tables, by their first bytes in hexadecimal. */
 const otherFormats: readonly (readonly [RegExp, string])[] = [
-  [/^504b0304/, `an Excel workbook (.xlsx) or another ZIP archive. ${saveAsCsv}`],
-  [/^d0cf11e0/, `an Excel workbook (.xls). ${saveAsCsv}`],
+  [/^d0cf11e0/, 'an old Excel workbook (.xls), or has a password. Save it as .xlsx or CSV.'],
   [/^4152524f573100/, 'an Arrow or Feather file. Save the table as Parquet or CSV.'],
   [/^(?:efbbbf)?(?:5b(?:0d|0a|20)*7b|7b(?:0d|0a|20)*22)/, `JSON. ${saveAsCsv}`],
   [/^(?:28b52ffd|fd377a58|425a683.314159)/, `compressed with zstd, xz or bzip2. ${unpack}`],
@@ -29,18 +29,30 @@ const tableRules: OptionRules<TableOptions> = {
   encoding: is.text,
   headerLine: is.number,
   missing: is.list,
+  header: is.list,
+  sheet: is.text,
+  dateOrder: is.oneOf('day-first', 'month-first'),
 }
 
 /**
- * Opens a CSV, TSV or Parquet file, and recognises its encoding, delimiter, header and decimal mark. The
+ * Opens a CSV, TSV, Excel or Parquet file, and recognises its encoding, delimiter, header and decimal mark. The
  * table holds no file open. Throws `LEARNING_DATASET_INVALID` for what is broken or ambiguous, here or when
  * the rows are read.
  */
 export async function openTable(path: string, options: TableOptions = {}): Promise<Table> {
   checkOptions('openTable', options, tableRules)
   checkTableOptions(options)
-  const file = await TableFile.at(path)
+  const { missing, decimal, dateOrder } = options
+  const table = await openFile(await TableFile.at(path), options)
+  return { ...table, rules: { missing, decimal, dateOrder } }
+}
+
+async function openFile(file: TableFile, options: TableOptions): Promise<Table> {
   const start = Buffer.from(await file.slice(0, 16)).toString('hex')
+  if (start.startsWith(zipStart)) {
+    return (await import('./workbook-table.ts')).openWorkbookTable(file, options)
+  }
+  if (options.sheet !== undefined) throw refusal(file, 'this is no workbook. Leave out --sheet.')
   if (start.startsWith(parquetStart)) {
     return (await import('./parquet-table.ts')).openParquetTable(file, options)
   }

@@ -1,29 +1,35 @@
-// A Parquet file as a table, by the optional package hyparquet. One row group is in memory at a time. The
-// line of a row is its number from 1.
+// A Parquet file as a table, by the optional package hyparquet. A piece of a row group is in memory at a
+// time. The line of a row is its number from 1.
 
-import { brotliDecompressSync, gunzipSync, zstdDecompressSync } from 'node:zlib'
+import { mib, utf8Decode } from '@myelin/base'
 import { importOptional } from '@myelin/base/optional'
-import { lz4Decompress } from '@myelin/wire'
-import type { AsyncBuffer, Compressors, FileMetaData } from 'hyparquet'
+import type { AsyncBuffer, FileMetaData, RowGroup, SchemaElement } from 'hyparquet'
 import { LearningError } from '../../errors.ts'
-import type { BatchOptions, Cell, RowBatch, Table } from '../table.ts'
+import {
+  type BatchOptions,
+  checkedBatchOptions,
+  columnsRead,
+  type RowBatch,
+  type Table,
+} from '../table.ts'
 import { columnName, markersOf } from './cell-text.ts'
+import {
+  parquetColumnBytesMax,
+  parquetGroupRowsMax,
+  parquetPieceBytes,
+  parquetPieceCells,
+} from './limits.ts'
+import { compressors } from './parquet-codecs.ts'
 import { demandDistinct, refusal } from './refusal.ts'
 import type { TableFile } from './table-file.ts'
 import { batchesOf } from './table-of-rows.ts'
 import type { TableOptions } from './table-options.ts'
-import { cellOfValue } from './value-cell.ts'
+import { textOfValue } from './value-cell.ts'
 
-/** The package has Snappy itself. */
-const compressors: Compressors = {
-  BROTLI: (input, length) => brotliDecompressSync(input, { maxOutputLength: length || 1 }),
-  GZIP: (input, length) => gunzipSync(input, { maxOutputLength: length || 1 }),
-  ZSTD: (input, length) => zstdDecompressSync(input, { maxOutputLength: length || 1 }),
-  LZ4_RAW(input, length) {
-    const output = new Uint8Array(length)
-    if (lz4Decompress(input, output) !== length) throw new Error('a page of LZ4 is damaged')
-    return output
-  },
+/** A `Date` would lose what is finer than a millisecond. */
+const parsers = {
+  timestampFromMicroseconds: (count: bigint) => timeText(count, 6),
+  timestampFromNanoseconds: (count: bigint) => timeText(count, 9),
 }
 
 type Parquet = typeof import('hyparquet')
@@ -32,6 +38,8 @@ interface Source {
   readonly parquet: Parquet
   readonly file: AsyncBuffer
   readonly metadata: FileMetaData
+  /** Whether bytes without a type are taken for text. */
+  readonly utf8: boolean
 }
 
 export async function openParquetTable(
@@ -53,62 +61,123 @@ export async function openParquetTable(
     slice: async (start, end = size) => (await stored.slice(start, end)).buffer,
   }
   const metadata = await parquet.parquetMetadataAsync(file).catch(fail)
-  const fields = parquet.parquetSchema(metadata).children.map(({ element }) => element.name)
+  const fields = parquet.parquetSchema(metadata).children.map(({ element }) => element)
   // Of the indexes that pandas has left in a table, the first one is kept.
-  const index = fields.find((field) => columnName(field) === '')
-  const kept = fields.filter((field) => field === index || columnName(field) !== '')
-  const columns = kept.map(columnName)
+  const index = fields.find((field) => columnName(field.name) === '')
+  const kept = fields.filter((field) => field === index || columnName(field.name) !== '')
+  const columns = kept.map((field) => columnName(field.name))
   demandDistinct(columns, stored)
   const markers = markersOf(options.missing)
   const total = Number(metadata.num_rows)
 
-  async function* batches(batchOptions: BatchOptions = {}): AsyncGenerator<RowBatch> {
+  async function* batches(wanted: BatchOptions = {}): AsyncGenerator<RowBatch> {
+    const { signal, copiesOthers } = checkedBatchOptions(wanted)
+    const isRead = columnsRead(columns, wanted)
+    const needed = new Set(
+      kept.filter((_, at) => isRead[at] || copiesOthers).map((field) => field.name),
+    )
+    const steps = metadata.row_groups.map((group) => pieceRowsOf(name, group, needed))
     let first = 0
-    for (const group of metadata.row_groups) {
-      const count = Number(group.num_rows)
-      const values: ArrayLike<unknown>[] = []
-      for (const field of kept) {
-        batchOptions.signal?.throwIfAborted()
-        values.push(await readColumn({ parquet, file, metadata }, field, first, count).catch(fail))
+    for (const [at, group] of metadata.row_groups.entries())
+      for (const end = first + Number(group.num_rows); first < end; ) {
+        const count = Math.min(steps[at]!, end - first)
+        const values: unknown[][] = []
+        for (const field of kept) {
+          signal?.throwIfAborted()
+          const source = { parquet, file, metadata, utf8: isRead[values.length]! }
+          const read = needed.has(field.name)
+            ? await readColumn(source, field.name, first, count).catch(fail)
+            : []
+          values.push(isRead[values.length] ? read : asWritten(read, field))
+        }
+        const range = { name, columns, markers, first, count, total }
+        yield* batchesOf(range, (row) => values.map((column) => column[row]), wanted)
+        first += count
       }
-      const rowAt = (row: number): Cell[] =>
-        values.map((ofColumn, at) => {
-          const cell = cellOfValue(ofColumn[row], markers)
-          if (cell !== undefined) return cell
-          const place = { name, line: first + row + 1, column: columns[at] }
-          throw refusal(place, 'the cell is a list, a structure or bytes. Remove the column.')
-        })
-      yield* batchesOf({ first, count, total, width: columns.length }, rowAt, batchOptions)
-      first += count
-    }
   }
   return { name, columns, batches }
 }
 
-/** The values of a column in one row group. */
+/** How many rows of a group are read at once. Refuses a group of which even one column is too large. */
+export function pieceRowsOf(name: string, group: RowGroup, fields: ReadonlySet<string>): number {
+  const mend = 'Save the file with smaller row groups.'
+  const rows = Number(group.num_rows)
+  let bytes = 1
+  for (const { meta_data: chunk } of group.columns) {
+    const column = chunk?.path_in_schema[0] ?? ''
+    if (chunk === undefined || !fields.has(column)) continue
+    const count = Math.max(rows, Number(chunk.num_values))
+    const size = Math.max(
+      Number(chunk.total_uncompressed_size),
+      Number(chunk.total_compressed_size),
+    )
+    if (count > parquetGroupRowsMax)
+      throw refusal(
+        { name, column },
+        `a row group has ${count} values, and the limit is ${parquetGroupRowsMax}. ${mend}`,
+      )
+    if (size > parquetColumnBytesMax)
+      throw refusal(
+        { name, column },
+        `a row group has ${Math.ceil(size / mib)} MiB, and the limit is ${parquetColumnBytesMax / mib}. ${mend}`,
+      )
+    bytes += size
+  }
+  return Math.max(
+    1,
+    Math.floor(Math.min(parquetPieceCells / fields.size, (rows * parquetPieceBytes) / bytes)),
+  )
+}
+
+/** The values of a column in some rows of one group. Whole pages are decoded, so there may be more. */
 async function readColumn(
   { parquet, ...source }: Source,
   field: string,
-  rowStart: number,
+  first: number,
   count: number,
-): Promise<ArrayLike<unknown>> {
-  if (count === 0) return []
-  const chunks: ArrayLike<unknown>[] = []
+): Promise<unknown[]> {
+  const values = new Array<unknown>(count)
+  let found = 0
   await parquet.parquetRead({
     ...source,
     compressors,
+    parsers,
     columns: [field],
-    rowStart,
-    rowEnd: rowStart + count,
-    onChunk: ({ columnData }) => chunks.push(columnData),
+    rowStart: first,
+    rowEnd: first + count,
+    onChunk: ({ columnData, rowStart }) => {
+      const end = Math.min(first + count, rowStart + columnData.length)
+      for (let row = Math.max(first, rowStart); row < end; row += 1, found += 1)
+        values[row - first] = columnData[row - rowStart]
+    },
   })
-  const found = chunks.reduce((sum, { length }) => sum + length, 0)
   if (found !== count) throw new Error(`a column has ${found} of ${count} values`)
-  if (chunks.length === 1) return chunks[0]!
-  const values = new Array<unknown>(count)
-  let row = 0
-  for (const chunk of chunks) {
-    for (let at = 0; at < chunk.length; at += 1, row += 1) values[row] = chunk[at]
-  }
   return values
+}
+
+/** Times of day come as counts. As doubles, decimals and 32-bit floats would get digits that they never had. */
+function asWritten(
+  values: unknown[],
+  { type, scale, logical_type: meaning }: SchemaElement,
+): unknown[] {
+  return values.map((value) => {
+    if (value instanceof Uint8Array) return utf8Decode(value) ?? value
+    if (meaning?.type === 'TIME' && (typeof value === 'number' || typeof value === 'bigint'))
+      return (
+        timeText(BigInt(value), { MILLIS: 3, MICROS: 6, NANOS: 9 }[meaning.unit]).slice(11) ||
+        '00:00:00'
+      )
+    if (typeof value !== 'number' || (type !== 'FLOAT' && !scale)) return value
+    if (scale) return Number(value.toPrecision(15))
+    const rounded = [6, 7, 8, 9].map((digits) => Number(value.toPrecision(digits)))
+    return rounded.find((one) => Math.fround(one) === value) ?? value
+  })
+}
+
+function timeText(count: bigint, digits: number): string {
+  const perMs = 10n ** BigInt(digits - 3)
+  const rest = ((count % perMs) + perMs) % perMs
+  const date = new Date(Number((count - rest) / perMs))
+  if (rest === 0n || Number.isNaN(date.getTime())) return textOfValue(date)
+  return date.toISOString().slice(0, -1).replace('T', ' ') + `${rest}`.padStart(digits - 3, '0')
 }

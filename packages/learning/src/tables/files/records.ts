@@ -24,6 +24,7 @@ interface Parsed extends Records {
 /** What a text is cut by, and what errors call it. */
 export interface RecordForm {
   readonly name: string
+  /** Empty for a sheet. */
   readonly delimiter: string
   /** Lines above this one are not parsed, since a title need not be CSV. */
   readonly firstLine: number

@@ -38,3 +38,8 @@ export function demandDistinct(columns: readonly string[], place: Place): void {
     seen.add(column)
   }
 }
+
+/** A fault of the tables of all sites together. */
+export function unusable(message: string): LearningError {
+  return new LearningError('LEARNING_DATASET_INVALID', message)
+}

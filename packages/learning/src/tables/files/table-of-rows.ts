@@ -2,11 +2,11 @@
 
 import { setImmediate } from 'node:timers/promises'
 import type { BatchOptions, Cell, RowBatch, Table } from '../table.ts'
-import { checkedBatchOptions } from '../table.ts'
-import { columnName, markersOf } from './cell-text.ts'
+import { checkedBatchOptions, columnsRead } from '../table.ts'
+import { columnName, type Markers, markersOf } from './cell-text.ts'
 import { batchCells } from './limits.ts'
 import { demandDistinct, refusal } from './refusal.ts'
-import { cellOfValue } from './value-cell.ts'
+import { cellOfValue, copiedValue, textOfValue } from './value-cell.ts'
 
 /**
  * A table with a row for each object, and a column for each key of any of them. Values are read as in a
@@ -25,49 +25,53 @@ export function tableOfRows(name: string, rows: Iterable<object>): Table {
   const columns = [...keys].map(columnName)
   demandDistinct(columns, { name })
   const markers = markersOf()
-  const cells = objects.map((row, at) =>
-    Array.from(keys, (column): Cell => {
-      const cell = Object.hasOwn(row, column)
-        ? cellOfValue(Reflect.get(row, column), markers)
-        : null
-      if (cell !== undefined) return cell
+  const values = objects.map((row, at) =>
+    Array.from(keys, (column): unknown => {
+      const value = Object.hasOwn(row, column) ? Reflect.get(row, column) : null
+      if (cellOfValue(value, markers) !== undefined)
+        return value instanceof Date ? new Date(value) : value
       throw refusal(
         { name, line: at + 1, column },
         'a cell is a number, a text, a boolean or a date.',
       )
     }),
   )
-  const whole = { first: 0, count: cells.length, total: cells.length, width: columns.length }
-  return { name, columns, batches: (options) => batchesOf(whole, (at) => cells[at]!, options) }
+  const whole = { name, columns, markers, first: 0, count: values.length, total: values.length }
+  return { name, columns, batches: (options) => batchesOf(whole, (at) => values[at]!, options) }
 }
 
-/** `count` rows after the `first` ones of a table that has `total` rows and `width` columns. */
-interface RowRange {
+/** `count` rows after the `first` ones of a table that has `total` rows. */
+interface RowRange extends Pick<Table, 'columns' | 'name'> {
+  readonly markers: Markers
   readonly first: number
   readonly count: number
   readonly total: number
-  readonly width: number
 }
 
-/** Rows that are in memory, in batches. `rowAt` counts from the start of the range. */
+/** Values that are in memory, in batches. `valuesAt` counts rows from the start of the range. */
 export async function* batchesOf(
-  { first, count, total, width }: RowRange,
-  rowAt: (index: number) => readonly Cell[],
+  { name, columns, markers, first, count, total }: RowRange,
+  valuesAt: (row: number) => readonly unknown[],
   wanted: BatchOptions = {},
 ): AsyncGenerator<RowBatch> {
   const { signal, keepsTexts } = checkedBatchOptions(wanted)
-  const step = Math.ceil(batchCells / Math.max(1, width))
+  const isRead = columnsRead(columns, wanted)
+  const cellsOf = (values: readonly unknown[], line: number): Cell[] =>
+    values.map((value, at) => {
+      const cell = isRead[at] ? cellOfValue(value, markers) : copiedValue(value)
+      if (cell !== undefined) return cell
+      const fault = 'the cell is a list, a structure or bytes. Leave the column out with --ignore.'
+      throw refusal({ name, line, column: columns[at] }, fault)
+    })
+  const step = Math.ceil(batchCells / Math.max(1, columns.length))
   for (let start = 0; start < count; start += step) {
     await setImmediate()
     signal?.throwIfAborted()
     const length = Math.min(step, count - start)
-    const rows: (readonly Cell[])[] = []
-    const lines: number[] = []
-    for (let at = start; at < start + length; at += 1) {
-      rows.push(rowAt(at))
-      lines.push(first + at + 1)
-    }
-    const texts = keepsTexts && { texts: rows.map((row) => row.map((cell) => `${cell ?? ''}`)) }
+    const values = Array.from({ length }, (_, at) => valuesAt(start + at))
+    const lines = values.map((_, at) => first + start + at + 1)
+    const rows = values.map((row, at) => cellsOf(row, lines[at]!))
+    const texts = keepsTexts && { texts: values.map((row) => row.map(textOfValue)) }
     yield { rows, lines, progress: (first + start + length) / total, ...texts }
   }
 }

@@ -3,6 +3,7 @@
 
 import type { OptionSpecs } from '@myelin/command'
 import { demand } from '../../errors.ts'
+import { type DateOrder, dateOrders } from '../reading-rules.ts'
 
 /** Options of `openTable`. Each replaces what would be recognised from the file. */
 export interface TableOptions {
@@ -16,6 +17,12 @@ export interface TableOptions {
   readonly headerLine?: number | undefined
   /** The texts that stand for an empty cell, instead of NA, NaN, null and the like. */
   readonly missing?: readonly string[] | undefined
+  /** For a file without a header: the names of its columns, or an empty list for `column1`, `column2` and so on. */
+  readonly header?: readonly string[] | undefined
+  /** The name of a sheet of a workbook. */
+  readonly sheet?: string | undefined
+  /** How to read a date such as 01/02/2024. */
+  readonly dateOrder?: DateOrder | undefined
 }
 
 /** The options of every command that reads a table. */
@@ -46,6 +53,23 @@ export const tableOptions = {
     repeats: true,
     describes: 'a text that stands for an empty cell (default: NA, NaN, null and the like)',
   },
+  header: {
+    kind: 'text',
+    value: 'NAMES',
+    describes:
+      'for a file without a header: the names of its columns, with commas between them, or none',
+  },
+  sheet: {
+    kind: 'text',
+    value: 'NAME',
+    describes: 'the sheet of a workbook (default: the only one with a table)',
+  },
+  'date-order': {
+    kind: 'text',
+    value: 'ORDER',
+    values: dateOrders,
+    describes: 'day-first or month-first, for dates such as 01/02/2024 (default: recognised)',
+  },
 } as const satisfies OptionSpecs
 
 /** The values of `tableOptions` as a command gets them. */
@@ -53,6 +77,9 @@ export interface TableOptionValues {
   readonly decimal?: string | undefined
   readonly delimiter?: string | undefined
   readonly encoding?: string | undefined
+  readonly header?: string | undefined
+  readonly sheet?: string | undefined
+  readonly 'date-order'?: string | undefined
   readonly 'header-line'?: string | undefined
   readonly missing?: readonly string[] | undefined
 }
@@ -67,6 +94,9 @@ export function readTableOptions(values: TableOptionValues): TableOptions {
     encoding,
     headerLine: line === undefined ? undefined : Number(line),
     missing: missing?.length ? missing : undefined,
+    header: values.header === 'none' ? [] : values.header?.split(','),
+    sheet: values.sheet,
+    dateOrder: values['date-order'] as DateOrder | undefined,
   })
 }
 
@@ -77,6 +107,10 @@ export function checkTableOptions(options: TableOptions): TableOptions {
   demand(/^[^"\r\n\ufeff]$/.test(delimiter), code, '--delimiter is tab or one character, no quote')
   demand(isEncoding(encoding), code, '--encoding is a name such as utf-8, windows-1251 or gbk')
   demand(Number.isInteger(headerLine) && headerLine > 0, code, '--header-line is a number from 1')
+  const { header = [], dateOrder = 'day-first' } = options
+  const areNames = header.every((name) => typeof name === 'string' && name.trim() !== '')
+  demand(areNames, code, '--header is none, or names with commas between them')
+  demand(dateOrders.includes(dateOrder), code, '--date-order is day-first or month-first')
   return options
 }
 

@@ -1,48 +1,22 @@
 // A CSV or TSV file as a table. Only one piece of the file is in memory at a time.
 
-import type { BatchOptions, Cell, RowBatch, Table } from '../table.ts'
-import { checkedBatchOptions } from '../table.ts'
-import { DecimalMarks } from './decimal-marks.ts'
+import type { Table } from '../table.ts'
 import { readText } from './file-text.ts'
-import { type Layout, layoutOf, type Start } from './layout.ts'
+import { layoutOf, type Start } from './layout.ts'
 import { layoutCharsMax, layoutLines } from './limits.ts'
-import { breaksIn, isBlank, type Records, readRecords } from './records.ts'
-import { demandDistinct, refusal } from './refusal.ts'
+import { recordTable } from './record-table.ts'
+import { breaksIn, readRecords } from './records.ts'
+import { refusal } from './refusal.ts'
 import type { TableFile } from './table-file.ts'
 import type { TableOptions } from './table-options.ts'
-import { TotalRow } from './total-row.ts'
 
 export async function openTextTable(file: TableFile, options: TableOptions): Promise<Table> {
   const layout = layoutOf(await readStart(file, options), options)
-  const { name, columns, delimiter } = layout
   const pieces = (): ReturnType<typeof readRecords> =>
     readRecords(readText(file, options.encoding), layout)
   // A header with a broken quote has no names to go by.
   for await (const { records } of pieces()) if (records.length > 0) break
-  demandDistinct(columns, { name, line: layout.firstLine })
-
-  async function* records(): AsyncGenerator<Records & { readonly progress: number }> {
-    for await (const piece of pieces()) yield { ...piece, ...rowsOf(piece, layout) }
-  }
-  const marks = new DecimalMarks({ name, columns, delimiter, records }, options)
-
-  async function* batches(wanted: BatchOptions = {}): AsyncGenerator<RowBatch> {
-    const { signal, keepsTexts } = checkedBatchOptions(wanted)
-    const totals = new TotalRow()
-    for await (const { records: texts, lines, progress } of records()) {
-      signal?.throwIfAborted()
-      const rows: Cell[][] = []
-      for (let open = convert(texts, lines, marks, rows); open !== undefined; ) {
-        const row = rows.length
-        await marks.settle(texts[row]![open]!, open, lines[row]!, signal)
-        open = convert(texts, lines, marks, rows)
-      }
-      totals.watch(rows, lines)
-      if (rows.length > 0) yield { rows, lines, progress, ...(keepsTexts && { texts }) }
-    }
-    totals.demandNone(name, columns)
-  }
-  return { name, columns, batches }
+  return recordTable(layout, pieces, options)
 }
 
 async function readStart(file: TableFile, options: TableOptions): Promise<Start> {
@@ -62,75 +36,4 @@ async function readStart(file: TableFile, options: TableOptions): Promise<Start>
     }
   }
   return { name, text, isLast: true }
-}
-
-/** Adds to `rows` those that it lacks. Stops at a cell whose decimal mark is open, and returns its column. */
-function convert(
-  texts: readonly (readonly string[])[],
-  lines: readonly number[],
-  marks: DecimalMarks,
-  rows: Cell[][],
-): number | undefined {
-  for (let row = rows.length; row < texts.length; row += 1) {
-    const record = texts[row]!
-    const cells = new Array<Cell>(record.length)
-    for (let column = 0; column < record.length; column += 1) {
-      const cell = marks.cellOf(record[column]!, column, lines[row]!)
-      if (cell === undefined) return column
-      cells[column] = cell
-    }
-    rows.push(cells)
-  }
-  return undefined
-}
-
-/** The records that are rows, each with a text for each column. */
-function rowsOf(piece: Records, layout: Layout): Records {
-  const { name, header, places, columns, firstLine, lengths } = layout
-  const width = lengths[0]!
-  const named = places.at(-1)!
-  const kept = new Set(places)
-  const records: string[][] = []
-  const lines: number[] = []
-  for (let at = 0; at < piece.records.length; at += 1) {
-    const record = piece.records[at]!
-    const line = piece.lines[at]!
-    if (line === firstLine || record.every(isBlank)) continue
-    if (record[named] === header[named] && isRepeated(record, layout)) {
-      throw refusal({ name, line }, 'the header is repeated here. Remove this line.')
-    }
-    lines.push(line)
-    if (record.length === width && width === columns.length) {
-      records.push(record)
-      continue
-    }
-    const stray = record.findIndex(
-      (text, place) => !kept.has(place) && isBlank(header[place] ?? '') && !isBlank(text),
-    )
-    if (stray >= 0 && stray < width && lengths.includes(record.length)) {
-      const fault = 'this cell is in a column without a name. Name the column, or empty the cell.'
-      throw refusal({ name, line, column: stray + 1 }, fault)
-    }
-    if (stray >= 0 || !lengths.includes(record.length)) throw unevenRow(record, line, layout)
-    records.push(places.map((place) => record[place]!))
-  }
-  return { records, lines }
-}
-
-/** Names that are numbers, as pandas gives them, may be a row as well. */
-function isRepeated(record: readonly string[], { header, places }: Layout): boolean {
-  const isSame = places.every((place) => record[place] === header[place])
-  return isSame && places.length > 1 && header.some((name) => /\p{L}/u.test(name))
-}
-
-function unevenRow(record: readonly string[], line: number, layout: Layout): Error {
-  const { name, header, lengths, delimiter, firstLine } = layout
-  const width = lengths[0]!
-  const fault = `the row has ${record.length} ${record.length === 1 ? 'cell' : 'cells'}, and the header in line ${firstLine} has ${width}.`
-  if (record.length < width) {
-    const column = header[record.length]?.trim() || record.length + 1
-    return refusal({ name, line, column }, `${fault} Add the missing cells, or remove the line.`)
-  }
-  const mend = `Put cells that contain ${JSON.stringify(delimiter)} in quotes, or check --delimiter and --header-line.`
-  return refusal({ name, line, column: width + 1 }, `${fault} ${mend}`)
 }

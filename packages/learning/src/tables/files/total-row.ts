@@ -6,6 +6,9 @@ import { refusal } from './refusal.ts'
 const label =
   /^(?:(?:grand )?totals?|sum|summe|gesamt|(?:gesamt)?ergebnis|totale|totaal|итого|合計|合计):?$/i
 
+/** A number that is still a text, such as $1,250. */
+const sum = /^\P{L}*\d\P{L}*$/u
+
 /** It is the last row, begins with a word that no other row begins with, and has no other text. */
 export class TotalRow {
   #labelled = 0
@@ -16,7 +19,8 @@ export class TotalRow {
     if (last === undefined) return
     for (const row of rows) if (isLabelled(row)) this.#labelled += 1
     const others = last.slice(1).filter((cell) => cell !== null)
-    const hasSums = others.length > 0 && others.every((cell) => typeof cell === 'number')
+    const hasSums =
+      others.length > 0 && others.every((cell) => typeof cell === 'number' || sum.test(cell))
     this.#lastLine = isLabelled(last) && hasSums ? lines.at(-1) : undefined
   }
 

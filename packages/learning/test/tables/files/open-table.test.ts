@@ -111,6 +111,27 @@ test('the index of pandas has no name, however often it was saved', async () => 
   }
 })
 
+test('the row names of R become a column without a name', async () => {
+  for (const delimiter of ' \t,') {
+    const content = '"a"_"b c"\n"1"_5_"x y"\n"Mazda RX4"_6_NA\n'.replaceAll('_', delimiter)
+    assert.deepEqual(await read(content), [
+      ['', 'a', 'b c'],
+      [1, 5, 'x y'],
+      ['Mazda RX4', 6, null],
+    ])
+  }
+})
+
+test('a file without a header keeps its first row', async () => {
+  const content = '39, Private\n50, Private\n38, State-gov\n53, Private\n'
+  assert.deepEqual((await read(content)).slice(0, 2).flat(), ['column1', 'column2', 39, 'Private'])
+  assert.deepEqual(await read('1,2\n', { header: ['a', 'b'] }), [
+    ['a', 'b'],
+    [1, 2],
+  ])
+  await assert.rejects(read(content, { header: ['a'] }), refused(/2 cells, and --header names 1/))
+})
+
 test('one column with decimal commas is not taken for two', async () => {
   assert.deepEqual(await read('x\n1,5\n2\n2,25\n'), [['x'], [1.5], [2], [2.25]])
 })

@@ -4,10 +4,11 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { csvLine } from '../../../src/tables/files/csv-line.ts'
 import { openTable } from '../../../src/tables/files/open-table.ts'
+import { compressors } from '../../../src/tables/files/parquet-codecs.ts'
 import { openParquetTable } from '../../../src/tables/files/parquet-table.ts'
 import { TableFile } from '../../../src/tables/files/table-file.ts'
 import { tableOfRows } from '../../../src/tables/files/table-of-rows.ts'
-import { contentOf, tableFolder } from './saved-table.ts'
+import { contentOf, sheetOf, tableFolder, workbookOf } from './saved-table.ts'
 
 const save = tableFolder()
 /** Written by pyarrow from `objects`, in two row groups and with another compression for each column. */
@@ -60,4 +61,34 @@ test('a line of CSV neutralises formulas and leaves numbers alone', () => {
   assert.equal(csvLine(['=A("x")', '\tx']), `"'=A(""x"")","'\tx"`)
   assert.equal(csvLine([-3.5, '-3.5', '-3,5', '-1e-7', '-', null]), '-3.5,-3.5,"-3,5",-1e-7,-,')
   assert.equal(csvLine([null]), '""')
+})
+
+test('the codec LZ4 is read with and without the frames of Hadoop', () => {
+  // A block of three literals.
+  const block = [0x30, 7, 8, 9]
+  const frame = [0, 0, 0, 3, 0, 0, 0, 4, ...block]
+  assert.deepEqual([...compressors.LZ4!(Uint8Array.from(block), 3)], [7, 8, 9])
+  assert.deepEqual([...compressors.LZ4!(Uint8Array.of(...frame, ...frame), 6)], [7, 8, 9, 7, 8, 9])
+})
+
+test('a workbook gives the values that a spreadsheet shows', { tags: ['slow'] }, async () => {
+  // Written by XlsxWriter: a sheet of notes, and two with a title above a table that begins in column B.
+  const path = join(import.meta.dirname, 'xlsxwriter.xlsx')
+  await assert.rejects(openTable(path), /Choose one with --sheet: "2023", "2024"/)
+  assert.deepEqual(await contentOf(openTable(path, { sheet: '2024' })), [
+    ['code', 'seen', 'at', 'price', 'share', 'twice', 'ok'],
+    ['007', '2024-01-31 08:00:00', '08:30:00', 1250.5, 0.135, 2501, 'True'],
+    ['x', '2024-02-29', '00:00:00', -1.234, 1, null, 'False'],
+  ])
+  const german = workbookOf(
+    sheetOf([
+      ['a', 'b'],
+      ['1,5', '1.200'],
+      ['2,5', '7'],
+    ]),
+  )
+  assert.deepEqual((await contentOf(openTable(save(german))))[1], [1.5, 1200])
+  const formula = '<row r="2"><c r="A2"><v>1</v></c><c r="B2"><f>A2*2</f><v /></c></row>'
+  const uncomputed = openTable(save(workbookOf(sheetOf([['a', 'b']]) + formula)))
+  await assert.rejects(contentOf(uncomputed), /line 2, column "b": the formula has no result/)
 })
